@@ -10,6 +10,7 @@
 #include "kernel/checker/infer/rounds.h"
 #include "kernel/checker/infer/secret_calls.h"
 #include "kernel/checker/infer/shown_functions.h"
+#include "kernel/code/purity.h"
 
 namespace m31::types {
 
@@ -48,6 +49,7 @@ Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const No
   for (std::size_t i = 0, last = 0; i < match.arg_of_param.size(); ++i) {
     if (match.arg_of_param[i] < 0) continue;
     auto at = static_cast<std::size_t>(match.arg_of_param[i]);
+    if (code::is_constant(*args[at].value)) continue;
     in_order &= at >= last;
     last = at;
   }

@@ -64,9 +64,8 @@ const Expr* through_middle(const ExprBuilder& build, const FlowChain& chain, con
     Kids kids{input};
     for (const Expr* given : stage->kids.subspan(1))
       kids.push_back(has_no_value(*given) ? build.make(Op::none, given->type) : argument(used++));
-    if (is_probe(*stage)) kids.back() = build.boolean(!is_segment);
     Expr* const call = build.make(stage->op, stage->type, kids);
-    call->callee = stage->callee;
+    call->callee = is_segment && is_probe(*stage) ? &probe_of_segment(*stage) : stage->callee;
     call->text = stage->text;
     if (stage->op == Op::call) call->integer = known_stage;
     input = call;
@@ -92,6 +91,15 @@ class FlowJoins {
       condition = build_.if_else(build_.native("join.isSteady", bool_type(), {argument_(join)}), condition,
                                  build_.boolean(false));
     return condition;
+  }
+  // Returns `if a join is late: whole() else: in_segments`.
+  const Expr* unless_late(const Expr* in_segments, const std::function<const Expr*()>& whole) const {
+    if (probes_.empty()) return in_segments;
+    const Expr* is_late = build_.boolean(false);
+    for (const auto& [probe, join] : probes_)
+      is_late =
+          build_.if_else(build_.native("join.isLate", bool_type(), {argument_(join)}), build_.boolean(true), is_late);
+    return build_.if_else(is_late, build_.block({whole(), build_.none()}), in_segments);
   }
   const Expr* ends() const {
     Kids calls;
@@ -175,10 +183,13 @@ class EndRewriter {
                                                 flow.call("flow.handOver", no_type(), {&part}), build.none());
     const Expr* const merge = with_flow(*merging.kids[1]);
     const Expr* const take = build.set(merging.index, flow.call("flow.takePart", part.type));
-    at[-1] = flow.begin(parameter(build, 0), false);
     const Expr* const loop =
         flow.loop(carrying_.then(build, read), function_, build.block({take, merge, build.none()}), joins);
-    at[0] = build.make(Op::finally_, no_type(), {build.block({loop, hand_over}), flow.call("flow.end", no_type())});
+    const Expr* const rest =
+        build.make(Op::finally_, no_type(), {build.block({loop, hand_over}), flow.call("flow.end", no_type())});
+    at[-1] = joins.unless_late(build.block({flow.begin(parameter(build, 0), false), rest}),
+                               [&] { return with_stream(reading, [](const Expr* head) { return head; }); });
+    statements.erase(at);
     return build.make(Op::block, function_.body->type, statements);
   }
 
@@ -285,11 +296,15 @@ const FnInstance* FlowFunctions::in_order(const FlowChain& chain, const FnInstan
   Carrying carrying{carrying_, has_places(chain)};
   const Expr* const own = through_middle(build, chain, flow.segment(), argument, carrying);
   const Expr* const part = flow.call("flow.takePart", types::list_of(last.type->args[0]));
-  function.body =
+  const FlowJoins joins(build, chain, argument);
+  const Expr* const in_segments =
       build.block({flow.begin(build.read(0), true),
                    flow.loop(carrying.then(build, for_each(build, Op::for_stream, own, give)), *collector,
-                             for_each(build, Op::for_list, part, give_mapped), FlowJoins(build, chain, argument)),
+                             for_each(build, Op::for_list, part, give_mapped), joins),
                    flow.call("flow.end", no_type())});
+  function.body = joins.unless_late(in_segments, [&] {
+    return for_each(build, Op::for_stream, through_middle(build, chain, build.read(0), argument, carrying), give);
+  });
   return &function;
 }
 

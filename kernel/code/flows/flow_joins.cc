@@ -12,10 +12,11 @@ using core::FnInstance;
 
 }  // namespace
 
-// The key functions are passed to both halves, so their expressions are evaluated twice.
+// The functions for keys and times are passed to both halves, so their expressions are evaluated twice.
 bool is_join(const Expr& call) {
   return is_library_call(call) && call.callee->name == "joinBy" && called_in(call, "_probed") != nullptr &&
-         std::all_of(call.kids.begin() + 2, call.kids.end() - 1, [](const Expr* key) { return is_pure(*key); });
+         std::all_of(call.kids.begin() + 2, call.kids.end() - 3, [](const Expr* key) { return is_pure(*key); }) &&
+         is_pure(*call.kids.back());
 }
 
 bool is_probe(const Expr& stage) { return is_library_call(stage) && stage.callee->name == "_probed"; }
@@ -25,13 +26,17 @@ FlowChain with_probes(const FlowChain& chain, FnInstance& function, Arena& arena
   for (const Expr*& stage : changed.middle) {
     if (!is_join(*stage)) continue;
     const ExprBuilder build(arena, function, *stage);
-    const auto kids = stage->kids;  // These are xs, ys, f, perhaps g, and inner.
+    const auto kids = stage->kids;  // These are xs, ys, f, perhaps g, inner, how and asOf.
+    const auto options = kids.last(3);
     const Expr* const join = build.call(*called_in(*stage, "_startJoin"),
-                                        {kids[1], build.copy_of(*kids[2]), build.copy_of(*kids[kids.size() - 2])});
-    stage = build.call(*called_in(*stage, "_probed"), {kids[0], join, kids[2], kids.back(), build.boolean(true)});
+                                        {kids[1], build.copy_of(*kids[2]), build.copy_of(*kids[kids.size() - 4]),
+                                         options[0], options[1], build.copy_of(*options[2])});
+    stage = build.call(*called_in(*stage, "_probed"), {kids[0], join, kids[2], options[2]});
   }
   return changed;
 }
+
+const FnInstance& probe_of_segment(const Expr& probe) { return *called_in(*probe.callee->body, "_probedRows"); }
 
 const FnInstance& end_of_probe(const Expr& probe) { return *called_in(*probe.callee->body, "_endJoin"); }
 

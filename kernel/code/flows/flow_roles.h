@@ -130,7 +130,8 @@ constexpr bool has_role(std::string_view function, Role role) {
 
 // Returns whether the stage leaves the columns of its rows as they are. With `may_add`, further ones may follow them.
 constexpr bool keeps_columns(std::string_view stage, bool may_add) {
-  return has_role(stage, Role::drops_items) || (may_add && (has_role(stage, Role::adds_columns) || stage == "_probed"));
+  return has_role(stage, Role::drops_items) ||
+         (may_add && (has_role(stage, Role::adds_columns) || stage.starts_with("_probed")));
 }
 
 }  // namespace m31::code

@@ -67,7 +67,6 @@ constexpr Move moves[] = {
     {"partition.next", 1, "", ""},
     {"partitioner.columns", 1, "", ""},
     {"partitioner.putGroup", 2, "", "", nowhere},
-    {"partitioner.putRow", 2, "", "", nowhere},
     {"parts.match", 0, "", "", nowhere},
     {"parts.take", 0, "", "", nowhere},  // The other form of the flow makes the same use of the rows.
     {"reverse.list", 0, "", ""},

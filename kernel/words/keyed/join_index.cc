@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <bit>
+#include <ranges>
 #include <vector>
 
 #include "kernel/vm/cell_equality.h"
 #include "kernel/vm/short_text.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
+#include "kernel/words/keyed/instant.h"
 
 namespace m31::words {
 namespace {
@@ -18,6 +20,12 @@ constexpr unsigned cursor_bits = 40;
 constexpr Slot is_link = Slot{1} << (cursor_bits - 1), cursor_mask = 2 * is_link - 1;
 // The key of the last row stands for all, which matters where equal keys are spelt differently.
 enum LinkWord : std::uint8_t { link_row, link_next, link_last_row };
+// In a timeline, each key has a link, whose first two words are its first entry and the number of its entries.
+struct TimelineEntry {
+  ExactNumber time;
+  Slot row;
+  auto operator<=>(const TimelineEntry&) const = default;
+};
 constexpr std::size_t joined_row_bytes = 256, short_row_words = 8;
 
 std::size_t word_count_of(Slot bytes) { return vm::text_of(bytes).size() / sizeof(Slot); }
@@ -218,15 +226,24 @@ std::optional<JoinIndex::Cursor> JoinIndex::find_quickly(Slot table, Slot boxed_
   return is_in_doubt ? std::nullopt : std::optional(found);
 }
 
+bool JoinIndex::has_other_form(Slot table, Slot boxed_key) {
+  const Slot sample = vm::as<Fields>(table)->sample;
+  return boxed_key && sample && std::ranges::max(vm::hashes_in_other_form(sample, boxed_key)) != 0;
+}
+
 JoinIndex::Cursor JoinIndex::after(Slot table, Cursor cursor) {
   if (cursor < static_cast<Cursor>(is_link)) return no_row;
   return static_cast<Cursor>(word_in(vm::as<Fields>(table)->links, static_cast<Slot>(cursor) - is_link + link_next));
 }
 
+JoinIndex::Cursor JoinIndex::row_at(Slot table, Cursor cursor) {
+  if (cursor < static_cast<Cursor>(is_link)) return cursor;
+  return static_cast<Cursor>(word_in(vm::as<Fields>(table)->links, static_cast<Slot>(cursor) - is_link + link_row));
+}
+
 void JoinIndex::fill(Cursor cursor, const vm::Root& record, const vm::Root& places) {
   if (cursor < 0) return;
-  const auto bits = static_cast<Slot>(cursor);
-  RowReader row(*this, bits >= is_link ? word_in(fields().links, bits - is_link + link_row) : bits);
+  RowReader row(*this, row_at(table_, cursor));
   row.cells.skip(row.head.key_size);
   const vm::Root columns(heap_, vm::list_at(fields().columns, row.head.batch));
   for (std::size_t i = 0; i < vm::list_count(columns.get()); ++i) {
@@ -238,6 +255,85 @@ void JoinIndex::fill(Cursor cursor, const vm::Root& record, const vm::Root& plac
     const Slot cell = row.cells.next_any();
     vm::field_slot(record.get(), static_cast<std::uint32_t>(place)) = cell;
   }
+}
+
+Slot JoinIndex::cells_at(Cursor cursor) {
+  const vm::Root cells(heap_, vm::make_list(heap_, true, fields().width));
+  cells.as<vm::List>()->count = fields().width;
+  RowReader row(*this, row_at(table_, cursor));
+  row.cells.skip(row.head.key_size);
+  const vm::Root columns(heap_, vm::list_at(fields().columns, row.head.batch));
+  for (std::size_t i = 0; i < vm::list_count(columns.get()); ++i) {
+    const Slot cell = row.cells.next_any();
+    vm::items_of(cells.get())[vm::list_at(columns.get(), i)] = cell;
+  }
+  return cells.get();
+}
+
+Slot JoinIndex::all_rows() {
+  vm::Root rows(heap_, vm::make_list(heap_, false, 0));
+  for (Slot row = 0; row < word_count_of(fields().rows); row += 1 + head_at(address_in(fields().rows, row)).size) {
+    vm::note_cancellable_work(joined_row_bytes);
+    vm::list_append(heap_, rows, row);
+  }
+  return rows.get();
+}
+
+// Returns None if the row has no time.
+Slot JoinIndex::time_of(Slot row) {
+  RowReader reader(*this, row);
+  const Slot columns = vm::list_at(fields().columns, reader.head.batch);
+  if (vm::list_count(columns) == 0 || vm::list_at(columns, 0) != 0) return 0;
+  reader.cells.skip(reader.head.key_size);
+  return reader.cells.next_any();
+}
+
+void JoinIndex::order_by_time() {
+  std::vector<Slot> slots(word_count_of(fields().slots)), links;
+  // There is a link for each row of a key but the last. The spare entry keeps the timeline from being empty.
+  std::size_t entry_count = word_count_of(fields().links) / (link_last_row + 1) + 1;
+  for (std::size_t i = 0; i < slots.size(); ++i) entry_count += (slots[i] = word_in(fields().slots, i)) != 0 ? 1 : 0;
+  const data::Text memory = room_for_words(entry_count * sizeof(TimelineEntry) / sizeof(Slot));
+  auto* const entries = reinterpret_cast<TimelineEntry*>(memory.buffer()->bytes);
+  std::size_t end = 0;
+  for (Slot& slot : slots) {
+    if (slot == 0) continue;
+    const std::size_t begin = end;
+    Slot row = 0;
+    for (auto cursor = static_cast<Cursor>(slot & cursor_mask); cursor != no_row; cursor = after(table_, cursor)) {
+      vm::note_cancellable_work(joined_row_bytes);
+      row = row_at(table_, cursor);
+      if (const Slot time = time_of(row)) entries[end++] = {ExactNumber::of(vm::held(time)), row};
+    }
+    if (!std::is_sorted(entries + begin, entries + end))
+      std::sort(entries + begin, entries + end,
+                [](const auto& a, const auto& b) { return cancellable_work(sizeof a), a < b; });
+    slot = (slot & ~cursor_mask) | is_link | links.size();
+    links.insert(links.end(), {begin, end - begin, row});
+  }
+  std::fill(entries + end, entries + entry_count, TimelineEntry());
+  const Slot timeline = vm::make_string(heap_, memory, true);
+  fields().timeline = timeline;
+  for (const auto& [field, words] : {std::pair(&Fields::slots, &slots), std::pair(&Fields::links, &links)}) {
+    const Slot bytes = bytes_of_words(heap_, *words);
+    fields().*field = bytes;
+  }
+}
+
+JoinIndex::Cursor JoinIndex::latest(Slot table, Cursor key, Slot boxed_time) {
+  const Fields& fields = *vm::as<Fields>(table);
+  if (key == no_row || word_count_of(fields.timeline) == 0) return key;
+  if (!boxed_time) return no_row;
+  const Slot link = static_cast<Slot>(key) - is_link, begin = word_in(fields.links, link);
+  const auto entry_at = [&](Slot number) {
+    TimelineEntry entry{};
+    std::memcpy(&entry, address_in(fields.timeline, number * sizeof entry / sizeof(Slot)), sizeof entry);
+    return entry;
+  };
+  const ExactNumber time = ExactNumber::of(vm::held(boxed_time));
+  const auto numbers = std::views::iota(begin, begin + word_in(fields.links, link + 1));
+  const auto later = std::ranges::partition_point(numbers, [&](Slot number) { return entry_at(number).time <= time; });
+  return later == numbers.begin() ? no_row : static_cast<Cursor>(entry_at(later[-1]).row);
 }
 
 Slot JoinIndex::all_keys() {

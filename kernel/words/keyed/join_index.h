@@ -25,10 +25,20 @@ class JoinIndex {
   Cursor find(const Slot& boxed_key);  // The key must be a root. May collect.
   // This neither allocates nor throws. It returns nothing unless the words of the key decide.
   static std::optional<Cursor> find_quickly(Slot table, Slot boxed_key);
+  static bool has_other_form(Slot table, Slot boxed_key);  // `find` would also look under another hash.
   static Cursor after(Slot table, Cursor cursor);
   // Puts the cells of the row into a record. `places` has the field for each column, or -1. May collect.
   void fill(Cursor cursor, const vm::Root& record, const vm::Root& places);
-  Slot all_keys();  // Returns a List[Any].
+  static Cursor row_at(Slot table, Cursor cursor);  // Returns a cursor of the same row that leads to no other.
+  // These return lists, and may collect.
+  Slot cells_at(Cursor cursor);  // It has an Any for each column.
+  Slot all_keys();
+  Slot all_rows();
+
+  // For an as-of join, this sorts the rows of each key by column 0. A cursor from `find` is then only good for
+  // `latest`.
+  void order_by_time();
+  static Cursor latest(Slot table, Cursor key, Slot boxed_time);
 
  private:
   // These are the fields of the record in share/m31/rows.m31.
@@ -36,11 +46,14 @@ class JoinIndex {
     Slot rows, slots, links;
     Slot unpacked, columns;  // For each batch, these have what was not packed, and the numbers of its stored columns.
     Slot sample;
+    std::uint64_t width;
+    Slot timeline;  // It is empty unless the rows are ordered by time.
   };
   class RowReader;
   class SlotFiller;
   Fields& fields() const { return *vm::as<Fields>(table_); }
   void gather_rows(const Slot& batches);
+  Slot time_of(Slot row);
   bool has_key(Slot row, const Slot& boxed_key);
   // has_key(row) is called where the words differ. It may collect.
   template <class HasKey>

@@ -1,9 +1,12 @@
 // The native parts of share/m31/join_words.m31.
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/ops.h"
 #include "kernel/vm/value_ops.h"
+#include "kernel/words/keyed/instant.h"
 #include "kernel/words/keyed/join_index.h"
 
 namespace m31::words {
@@ -21,6 +24,8 @@ struct JoinState : vm::Object {
 struct JoinFacts : vm::Object {
   Slot names, shared_keys;
   std::uint64_t has_ints, has_codes;
+  Slot partitioner;
+  std::uint64_t keeps_others;
 };
 struct Join : vm::Object {
   Slot table, facts, state;
@@ -55,6 +60,54 @@ vm::NativeStatus build_join_table(vm::NativeCall& call) {
   return done(call, call.args[0]);
 }
 
+// The first argument of these is a table.
+vm::NativeStatus order_join_by_time(vm::NativeCall& call) {
+  call.args[0] = vm::own(call.heap, call.args[0]);
+  JoinIndex(call.heap, call.args[0]).order_by_time();
+  return done(call, call.args[0]);
+}
+vm::NativeStatus keys_of_join(vm::NativeCall& call) {
+  return done(call, JoinIndex(call.heap, call.args[0]).all_keys());
+}
+vm::NativeStatus rows_of_join(vm::NativeCall& call) {
+  return done(call, JoinIndex(call.heap, call.args[0]).all_rows());
+}
+vm::NativeStatus cells_of_join(vm::NativeCall& call) {
+  return done(call, JoinIndex(call.heap, call.args[0]).cells_at(static_cast<JoinIndex::Cursor>(call.args[1])));
+}
+
+// args: a key. Keys with the same result have the same types in the same places.
+vm::NativeStatus types_of_key(vm::NativeCall& call) {
+  const vm::Held key = vm::held(call.args[0]);
+  Slot mixed = key.type->id;
+  for (std::uint32_t i = 0; key.type->kind == types::TypeKind::tuple && i < key.type->args.size(); ++i)
+    mixed = vm::hash_scalar(mixed) + vm::held(key.type->args[i], vm::field_slot(key.value, i)).type->id;
+  return done(call, mixed);
+}
+
+// args: a time.
+vm::NativeStatus kind_of_instant(vm::NativeCall& call) {
+  return done(call, static_cast<Slot>(std::int64_t{std::to_underlying(Instant::of(call.args[0]).kind)}));
+}
+
+// args: a time, the kind of the times before it. Returns its number, or None if it is missing.
+vm::NativeStatus number_of_instant(vm::NativeCall& call) {
+  const Instant instant = Instant::of(call.args[0]);
+  const auto wanted = static_cast<InstantKind>(call.args[1]);
+  if (instant.kind == InstantKind::missing) return done(call, 0);
+  if (instant.kind != InstantKind::unfit && (wanted == InstantKind::missing || wanted == instant.kind))
+    return done(call, vm::make_box(call.heap, instant.number.type->id, instant.number.value, false));
+  const vm::Held time = vm::held(call.args[0]);
+  const char* const kind = wanted == InstantKind::number     ? "a number, as in the second table"
+                           : wanted == InstantKind::moment   ? "a date or a time, as in the second table"
+                           : wanted == InstantKind::duration ? "a duration, as in the second table"
+                                                             : "a number, a duration, a date or a time";
+  return call.raise(
+      ErrorKind::type_error,
+      fmt::format("joinBy: `asOf` must return {}, not {:.80}; convert the column with `typed` or `time.parseAs`", kind,
+                  data::show(time.type, vm::read(time.type, time.value))));
+}
+
 // args: a table, what else is known about it, a state.
 vm::NativeStatus make_join(vm::NativeCall& call) {
   auto* const join = vm::as<Join>(vm::make_record(call.heap, call.result_type, 0));
@@ -76,7 +129,20 @@ vm::NativeStatus set_join_state(vm::NativeCall& call) {
   return done(call, 0);
 }
 Slot is_join_steady(Slot join, Slot) { return vm::as<JoinState>(vm::as<Join>(join)->state)->is_steady; }
-vm::NativeStatus keys_of_join(vm::NativeCall& call) { return done(call, TableOfJoin(call)->all_keys()); }
+Slot is_join_late(Slot join, Slot) {
+  const JoinFacts& facts = *vm::as<JoinFacts>(vm::as<Join>(join)->facts);
+  return facts.keeps_others != 0 || vm::list_count(facts.partitioner) > 0;
+}
+vm::NativeStatus key_has_other_form(vm::NativeCall& call) {
+  return done(call, JoinIndex::has_other_form(vm::as<Join>(call.args[0])->table, call.args[1]));
+}
+Slot own_cursor(Slot join, Slot cursor) {
+  return JoinIndex::row_at(vm::as<Join>(join)->table, static_cast<JoinIndex::Cursor>(cursor));
+}
+vm::NativeStatus latest_match(vm::NativeCall& call) {
+  const auto key = static_cast<JoinIndex::Cursor>(call.args[1]);
+  return done(call, JoinIndex::latest(vm::as<Join>(call.args[0])->table, key, call.args[2]));
+}
 
 vm::NativeStatus first_match(vm::NativeCall& call) {
   return done(call, static_cast<Slot>(TableOfJoin(call)->find(call.args[1])));
@@ -137,7 +203,8 @@ void copy_row(vm::NativeCall& call, const vm::Root& record) {
   }
 }
 
-// args: a join, a row, a cursor. Returns the joined row if the row is known, and otherwise the added columns alone.
+// args: a join, a row, and a cursor or its cells. Returns the joined row if the row is known, and otherwise the added
+// columns alone.
 vm::NativeStatus joined_row(vm::NativeCall& call) {
   const bool is_known = join_knows_row(call.args[0], call.args[1]) != 0;
   const types::Type* const type = vm::held(is_known ? state_of_join(call).joined : state_of_join(call).added).type;
@@ -145,7 +212,10 @@ vm::NativeStatus joined_row(vm::NativeCall& call) {
   if (is_known) copy_row(call, record);
   const vm::Root places(call.heap,
                         is_known ? state_of_join(call).places_in_joined : state_of_join(call).places_in_added);
-  TableOfJoin(call)->fill(static_cast<JoinIndex::Cursor>(call.args[2]), record, places);
+  if (!call.types[2]->is_ref) TableOfJoin(call)->fill(static_cast<JoinIndex::Cursor>(call.args[2]), record, places);
+  for (std::size_t i = 0; call.types[2]->is_ref && i < vm::list_count(call.args[2]); ++i)
+    if (const auto place = static_cast<std::int64_t>(vm::list_at(places.get(), i)); place >= 0)
+      vm::share(vm::field_slot(record.get(), place) = vm::list_at(call.args[2], i));
   call.fuel -= static_cast<std::int64_t>(type->args.size());
   return done(call, vm::make_box(call.heap, type->id, record.get(), true));
 }
@@ -177,6 +247,16 @@ constexpr vm::NativeEntry join_entries[] = {{"join.pack", pack_join_rows, 0, 1},
                                             {"join.setState", set_join_state, 0b10},
                                             quick_entry<is_join_steady>("join.isSteady"),
                                             {"join.keys", keys_of_join},
+                                            {"join.cursors", rows_of_join},
+                                            {"join.cells", cells_of_join},
+                                            {"join.orderByTime", order_join_by_time, 1},
+                                            {"join.latest", latest_match},
+                                            {"join.instant", number_of_instant},
+                                            {"join.kindOfInstant", kind_of_instant},
+                                            {"join.typesOfKey", types_of_key},
+                                            {"join.hasOtherForm", key_has_other_form},
+                                            quick_entry<is_join_late>("join.isLate"),
+                                            quick_entry<own_cursor>("join.ownCursor"),
                                             {"join.first", first_match},
                                             quick_entry<next_match>("join.next"),
                                             quick_entry<join_knows_row>("join.knows"),
