@@ -1,5 +1,6 @@
 // The native functions that sort a stream of any size (share/m31/sorting_words.m31). A sorter is passed as a list of
 // one handle.
+#include "kernel/vm/cell_box.h"
 #include "kernel/words/flows/mapper.h"
 #include "kernel/words/sorting/stream_sorter.h"
 #include "kernel/words/streams/bytes_result.h"
@@ -40,10 +41,25 @@ NativeStatus next_sorted(NativeCall& call) { return sorter_in(call.args[1]).next
 
 NativeStatus keeps_equals(NativeCall& call) { return done(call, sorter_in(call.args[0]).keeps_equals_together()); }
 
+// args: a key. Returns Bytes that have the opposite order.
+NativeStatus descending_key(NativeCall& call) {
+  const bool is_missing =
+      vm::is_boxed(call.types[0]) && (!call.args[0] || vm::cell_format(call.args[0]) == data::missing_value_cell ||
+                                      vm::cell_format(call.args[0]) == data::missing_cell);
+  RecordBytes ascending;
+  ascending.add_byte(is_missing ? 0 : 1);
+  KeyBytes().append({call.types[0], call.args[0]}, ascending);
+  std::string bytes(ascending.view());
+  for (char& byte : bytes) byte = static_cast<char>(~byte);
+  spent(call, bytes.size());
+  return done(call, vm::make_string(call.heap, bytes, true));
+}
+
 constexpr vm::NativeEntry sorting_entries[] = {
-    {"sorter.maySpill", may_spill},      {"sorter.start", start_sorter},   {"sorter.add", add_to_sorter, 0b100, 0b1},
-    {"sorter.take", take_sorter_part},   {"sorter.part", add_sorter_part}, {"sorter.next", next_sorted},
-    {"sorter.keepsEquals", keeps_equals}};
+    {"sort.descending", descending_key}, {"sorter.maySpill", may_spill},
+    {"sorter.start", start_sorter},      {"sorter.add", add_to_sorter, 0b100, 0b1},
+    {"sorter.take", take_sorter_part},   {"sorter.part", add_sorter_part},
+    {"sorter.next", next_sorted},        {"sorter.keepsEquals", keeps_equals}};
 
 }  // namespace
 }  // namespace m31::words

@@ -24,6 +24,7 @@ constexpr std::pair<std::string_view, std::string_view> group_stages[] = {
     {"map.values", "_thenValues"},
     {"mapValues", "_thenMapValues"},
     {"summarizeBy", "_thenSummarize"},
+    {"columnsBy", "_thenColumns"},
 };
 
 std::string_view called_name(const Expr& call) { return call.op == Op::native ? call.text : library_callee(call); }
@@ -41,12 +42,14 @@ bool has_plain_arguments(const Expr& call) {
   return std::ranges::all_of(call.kids.subspan(1), is_plain);
 }
 
+bool is_grouping_stage(std::string_view name) { return name == "summarizeBy" || name == "columnsBy"; }
+
 // `freq` of strings has a native table of its own.
 bool groups_stream(Inference& in, const Expr& call) {
   const std::string_view name = called_name(call);
   if (input_kind_of(in, call) != TypeKind::stream) return name == "_wholeGroups";
   if (name == "freq") return in.vars.zonk(call.type)->args[0]->kind != TypeKind::string;
-  return name == "groupBy" || name == "summarizeBy" || name == "countBy" || name == "_sumByFields" ||
+  return name == "groupBy" || is_grouping_stage(name) || name == "countBy" || name == "_sumByFields" ||
          ((name == "sumBy" || name == "meanBy") && call.kids.size() == 3);
 }
 
@@ -66,7 +69,7 @@ class GroupedFlow {
       flow.first_ = call;
       if (is_first) return flow;
       // `flatMap` of a Map gets its keys.
-      if (!is_stage || name == "summarizeBy" || (name == "flatMap" && input_kind_of(in, *call) == TypeKind::map))
+      if (!is_stage || is_grouping_stage(name) || (name == "flatMap" && input_kind_of(in, *call) == TypeKind::map))
         return std::nullopt;
     }
   }
@@ -117,7 +120,7 @@ class GroupedFlow {
     if (name == "sumBy" || name == "_sumByFields")
       return call("_sumEntries", {call(name == "sumBy" ? "_sumGroups" : "_sumGroupsByFields", kids)});
     if (kids.size() == 1) kids.push_back(call("_itself", {}));
-    if (name == "summarizeBy") kids.pop_back();
+    if (is_grouping_stage(name)) kids.resize(2);
     GroupPlan plan;
     const auto end = [&] { return with_partitions(in_, *call_of_plan(in_, plan, name, kids, first_->span)); };
     if (name == "meanBy") {

@@ -51,6 +51,9 @@ Expr* call_with_own_order(Inference& in, const Match& match, const std::vector<A
   // A sort on disk is only tried out (sorted_flows.h), so after this error the stream is sorted in memory.
   if (function == "sorter.start" && has_own_order(in, item_of(item_of(1)->kind == TypeKind::none ? 0 : 1), span))
     return in.error(span, "a type that defines `<` cannot be sorted on disk");
+  if (function == "sort.descending" && has_own_order(in, in.vars.zonk(args[0].value->type), span))
+    return in.error(span, "`desc` cannot reverse the order of a type that defines `<`",
+                    "apply it to the fields that `<` compares");
   const auto* const call = std::ranges::find(ordered_calls, function, &OrderedCall::function);
   if (call == std::end(ordered_calls) || !has_own_order(in, item_of(call->keys), span)) return nullptr;
   std::vector<Expr*> values;
