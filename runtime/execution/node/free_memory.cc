@@ -1,5 +1,6 @@
 #include "runtime/execution/node/free_memory.h"
 
+#include <malloc.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -13,6 +14,9 @@ namespace m31::runtime {
 
 namespace {
 
+constexpr std::size_t tight_limit_bytes = std::size_t{1} << 30;
+constexpr int returned_block_bytes = 4 << 20;
+
 std::atomic<std::size_t> process_bytes_max{0};  // 0: what the machine has
 std::atomic<bool> limit_heeds_machine{false};
 
@@ -21,9 +25,16 @@ std::atomic<bool> limit_heeds_machine{false};
 void limit_memory(std::size_t bytes_max, bool heeds_machine) {
   limit_heeds_machine.store(heeds_machine);
   process_bytes_max.store(bytes_max);
+  // Otherwise malloc keeps up to 64 MiB of freed memory for each thread, and that counts against the limit.
+  if (bytes_max == 0 || bytes_max > tight_limit_bytes) return;
+  ::mallopt(M_MMAP_THRESHOLD, returned_block_bytes);
+  ::mallopt(M_TRIM_THRESHOLD, 2 * returned_block_bytes);
 }
 
-bool has_free_memory(std::size_t bytes) { return bytes <= free_memory_bytes(); }
+bool has_free_memory(std::size_t bytes) {
+  if (bytes <= free_memory_bytes()) return true;
+  return bytes < process_bytes_max.load() && ::malloc_trim(0) != 0 && bytes <= free_memory_bytes();
+}
 
 std::size_t free_memory_bytes() {
   std::uint64_t allowed = SIZE_MAX;
