@@ -16,6 +16,7 @@
 #include "kernel/vm/ops.h"
 #include "kernel/vm/raise.h"
 #include "kernel/vm/unwind.h"
+#include "kernel/vm/warning_hold.h"
 #include "kernel/vm/work.h"
 
 namespace m31::vm {
@@ -281,6 +282,9 @@ std::size_t memory_bytes(const Fibril& fibril) {
 void* host_data(const Fibril& fibril) { return fibril.host_data; }
 void set_host_data(Fibril& fibril, void* data) { fibril.host_data = data; }
 void warn(Fibril& fibril, std::string_view message) {
+  const Slot handle = get_global(fibril, WarningHold::symbol);
+  const bool is_handle = handle && global_type(fibril, WarningHold::symbol)->is_ref && object(handle)->kind() == ObjectKind::handle;
+  if (auto* const hold = is_handle ? dynamic_cast<WarningHold*>(as<Handle>(handle)->object) : nullptr) return hold->hold(message);
   if (fibril.host) fibril.host->warn(fibril, message);
 }
 

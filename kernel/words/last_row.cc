@@ -19,25 +19,33 @@ bool reads_stream(const vm::FrameInfo& frame) {
          });
 }
 
+bool is_at_row(const RowStream& rows) {
+  return rows.use.is_at_item || rows.mapped_taken > 0 || rows.replayed_place.line > 0;
+}
+
+}  // namespace
+
 RowStream* latest_reader(const vm::Heap& heap) {
   RowStream* latest = nullptr;
   for (const vm::External* each = heap.externals; each; each = each->next) {
     if (each->kind() != vm::ObjectKind::handle) continue;
     auto* const rows = dynamic_cast<RowStream*>(static_cast<const vm::Handle*>(each)->object);
-    if (rows && (!latest || rows->use.begun_at > latest->use.begun_at) &&
-        (rows->use.is_at_item || rows->mapped_taken > 0))
-      latest = rows;
+    if (rows && (!latest || rows->use.begun_at > latest->use.begun_at) && is_at_row(*rows)) latest = rows;
   }
   return latest;
 }
 
-}  // namespace
+std::optional<ItemPlaces::Place> place_of_row(RowStream& rows) {
+  if (!is_at_row(rows)) return std::nullopt;
+  if (rows.replayed_place.line > 0) return rows.replayed_place;
+  if (rows.mapped_taken > 0) return rows.mapped_places.find(rows.mapped_taken - 1, rows.counts().lines);
+  return ItemPlaces::Place{std::string(rows.file_name()), rows.line()};
+}
 
 std::string about_last_row(vm::Fibril& trapped, std::string_view headline) {
   RowStream* const rows = latest_reader(vm::heap_of(trapped));
   if (!rows || !std::ranges::any_of(vm::trace(trapped), reads_stream)) return {};
-  const auto place = rows->mapped_taken > 0 ? rows->mapped_places.find(rows->mapped_taken - 1, rows->counts().lines)
-                                            : ItemPlaces::Place{std::string(rows->file_name()), rows->line()};
+  const auto place = place_of_row(*rows);
   if (!place) return {};
   const std::string line = fmt::format("{} {}", dynamic_cast<ParquetStream*>(rows) ? "row" : "line", place->line);
   if (headline.contains(line)) return {};

@@ -2,12 +2,17 @@
 // processed one row at a time, so its reader does.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "kernel/vm/fibril.h"
+#include "kernel/words/streams/item_places.h"
 
 namespace m31::words {
+
+RowStream* latest_reader(const vm::Heap& heap);  // Returns the one on whose row the fibril works, or null.
+std::optional<ItemPlaces::Place> place_of_row(RowStream& rows);
 
 // Returns lines for the report of the error that has ended this fibril, such as "  while reading hits.jsonl, line 3\n".
 // The result is empty if the fibril was not working on a row, or if `headline` names a line already.

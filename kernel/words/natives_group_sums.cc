@@ -1,5 +1,6 @@
 // A sum for each group (rows._Sums in share/m31/group_words.m31). Sums of plain numbers lie side by side in one list of
 // words. A sum that needs more is spilled: it becomes a RunningSum, and the library adds to it.
+#include <bit>
 #include <cmath>
 
 #include "kernel/vm/cell_box.h"
@@ -39,6 +40,18 @@ struct FlatSum {
   [[gnu::always_inline]] bool add_cell(Slot x) {
     return !x || add(vm::held(x).type->kind, vm::held(x).value) || vm::is_missing_cell(x);
   }
+  // REQUIRES: it is not spilled.
+  RunningSum widened() const {
+    if (count == 0) return {};
+    return {{},
+            has_floats ? RunningSum::Kind::floats : RunningSum::Kind::ints,
+            static_cast<std::int64_t>(count),
+            has_floats ? 0 : static_cast<std::int64_t>(pair.high),
+            static_cast<std::uint64_t>(2 * flat_ints_max),
+            pair,
+            0,
+            0};
+  }
 };
 constexpr std::size_t flat_sum_words = sizeof(FlatSum) / sizeof(Slot);
 
@@ -53,15 +66,7 @@ struct GroupSums : vm::Object {
     if (group >= count()) return {};
     const FlatSum& sum = flat(group);
     if (sum.is_spilled) return *vm::as<RunningSum>(vm::list_at(spilled, sum.count));
-    if (sum.count == 0) return {};
-    return {{},
-            sum.has_floats ? RunningSum::Kind::floats : RunningSum::Kind::ints,
-            static_cast<std::int64_t>(sum.count),
-            sum.has_floats ? 0 : static_cast<std::int64_t>(sum.pair.high),
-            static_cast<std::uint64_t>(2 * flat_ints_max),
-            sum.pair,
-            0,
-            0};
+    return sum.widened();
   }
 };
 
@@ -75,6 +80,14 @@ GroupSums& sums_in(const vm::NativeCall& call, std::size_t argument) { return *v
   return sums_in(call, 0).flat(group);
 }
 
+// REQUIRES: it has no references.
+Slot heap_copy_of(vm::Heap& heap, RunningSum value) {
+  auto* const made = vm::as<RunningSum>(RunningSum::make(heap));
+  value.header = made->header;
+  *made = value;
+  return vm::slot_of(made);
+}
+
 // Returns a RunningSum that is marked as shared. May collect.
 Slot running_sum_of(vm::NativeCall& call, std::size_t argument, std::size_t group) {
   const GroupSums& sums = sums_in(call, argument);
@@ -83,11 +96,7 @@ Slot running_sum_of(vm::NativeCall& call, std::size_t argument, std::size_t grou
     vm::share(sum);
     return sum;
   }
-  RunningSum value = sums.at(group);
-  auto* const made = vm::as<RunningSum>(RunningSum::make(call.heap));
-  value.header = made->header;
-  *made = value;
-  return vm::slot_of(made);
+  return heap_copy_of(call.heap, sums.at(group));
 }
 
 // Returns the index of the group's sum among the spilled ones of argument 0. May collect.
@@ -180,32 +189,80 @@ vm::NativeStatus merge_groups(vm::NativeCall& call) {
   return done(call, 0);
 }
 
-// args: the sums, a group. Returns its number if it has had exactly one, and otherwise None.
-vm::NativeStatus lone_number(vm::NativeCall& call) {
+// args: the sums, a group. Returns its total, or None unless that is a flat sum of something.
+vm::NativeStatus flat_total(vm::NativeCall& call) {
   const GroupSums& sums = sums_in(call, 0);
   const FlatSum sum = call.args[1] < sums.count() ? sums.flat(call.args[1]) : FlatSum();
-  if (sum.is_spilled || sum.count != 1) return done(call, 0);
-  const Slot number = sum.has_floats ? vm::slot_of_float(sum.pair.high) : static_cast<std::int64_t>(sum.pair.high);
+  if (sum.is_spilled || sum.count == 0) return done(call, 0);
+  const Slot number =
+      sum.has_floats ? vm::slot_of_float(sum.pair.high + sum.pair.low) : static_cast<std::int64_t>(sum.pair.high);
   return done(call, vm::make_box(call.heap, types::basic(sum.has_floats ? TypeKind::float_ : TypeKind::int_)->id,
                                  number, false));
 }
 
+// For partitions, the flat sums become three columns of Ints, which are short as varints: a tag, and the two Floats
+// with their bytes reversed. A tag is 0 without items, and otherwise has the count above these bits.
+enum SumTag : std::uint8_t { has_items_tag = 1, has_floats_tag = 2, is_spilled_tag = 4, count_unit_tag = 8 };
+
+FlatSum flat_sum_in(Slot columns, std::size_t entry) {
+  if (entry >= vm::list_count(vm::field_slot(columns, 0))) return {};
+  const auto word = [&](std::uint32_t column) { return vm::list_at(vm::field_slot(columns, column), entry); };
+  const Slot tag = word(0);
+  return {{vm::float_of(std::byteswap(word(1))), vm::float_of(std::byteswap(word(2)))},
+          tag / count_unit_tag,
+          (tag & has_floats_tag) != 0,
+          (tag & is_spilled_tag) != 0,
+          tag != 0};
+}
+
+// args: the sums, the number of the column.
+vm::NativeStatus column_of_sums(vm::NativeCall& call) {
+  const std::size_t count = sums_in(call, 0).count();
+  const Slot column = vm::make_list(call.heap, false, count);
+  vm::as<vm::List>(column)->count = count;
+  for (std::size_t i = 0; i < count; ++i) {
+    const FlatSum& sum = sums_in(call, 0).flat(i);
+    const Slot tag = sum.is_spilled ? Slot{is_spilled_tag}
+                                    : sum.count * count_unit_tag + sum.has_floats * has_floats_tag + sum.has_items;
+    vm::items_of(column)[i] =
+        call.args[1] == 0 ? tag : std::byteswap(vm::slot_of_float(call.args[1] == 1 ? sum.pair.high : sum.pair.low));
+  }
+  return done(call, column);
+}
+
+// args: the sums (var), those columns, the group of each entry, the entry to begin at. Returns the first entry that is
+// spilled or cannot be added to a flat sum, or else their number.
+vm::NativeStatus continue_flat_sums(vm::NativeCall& call) {
+  std::size_t i = call.args[3];
+  for (; i < vm::list_count(call.args[2]); ++i) {
+    const FlatSum more = flat_sum_in(call.args[1], i);
+    FlatSum& sum = own_flat_sum(call, vm::list_at(call.args[2], i));
+    sum.has_items |= more.has_items;
+    if (more.is_spilled || (more.count > 0 && !sum.add(more.pair.high, more.pair.low, more.has_floats, more.count)))
+      break;
+  }
+  return done(call, i);
+}
+
+// args: those columns, an entry that is not spilled.
+vm::NativeStatus sum_of_entry(vm::NativeCall& call) {
+  return done(call, heap_copy_of(call.heap, flat_sum_in(call.args[0], call.args[1]).widened()));
+}
+
 // args: the sums (var), a group, a sum of its next values. Returns false if that cannot be merged.
 vm::NativeStatus continue_group(vm::NativeCall& call) {
-  using enum RunningSum::Kind;
-  FlatSum& sum = own_flat_sum(call, call.args[1]);
-  sum.has_items = 1;
-  const RunningSum &more = *vm::as<RunningSum>(call.args[2]), before = sums_in(call, 0).at(call.args[1]);
-  const bool is_flat =
-      !more.wide && (more.kind <= ints || more.kind == floats) && static_cast<double>(more.reach) <= 2 * flat_ints_max;
-  if (is_flat && sum.add(more.pair.high, more.pair.low, more.kind == floats, more.count)) return done(call, 1);
-  if (before.kind != nothing && !before.can_merge(more)) return done(call, 0);
+  const RunningSum before = sums_in(call, 0).at(call.args[1]);
+  if (before.kind != RunningSum::Kind::nothing && !before.can_merge(*vm::as<RunningSum>(call.args[2])))
+    return done(call, 0);
   const std::size_t index = own_spilled_sum(call, call.args[1]);
   RunningSum::merge(call.heap, vm::list_at(sums_in(call, 0).spilled, index), call.args[2]);
   return done(call, 1);
 }
 
-constexpr vm::NativeEntry group_sum_entries[] = {{"sums.lone", lone_number},
+constexpr vm::NativeEntry group_sum_entries[] = {{"sums.total", flat_total},
+                                                 {"sums.column", column_of_sums},
+                                                 {"sums.continueFlat", continue_flat_sums, 0, 1},
+                                                 {"sums.entry", sum_of_entry},
                                                  {"sums.continue", continue_group, 0, 1},
                                                  {"sums.add", add_to_group, 0, 1, fast_path_of_add},
                                                  {"sums.spill", spill_group, 0, 1},

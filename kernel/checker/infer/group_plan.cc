@@ -11,23 +11,21 @@ namespace m31::types {
 namespace {
 
 // In these patterns, {s} is the state of the step, {f} its argument, {x} its input, and {item} what it keeps. {like}
-// and {likeItem} are empty lists of their types. `moved` is what a record holds for the group `at`, and `absorb` adds
-// it.
+// and {likeItem} are empty lists of their types. `moved` makes columns for partitions, and `absorb` adds such columns.
+// Without these two, the state is a column itself, and is added by `merge`.
 struct StepCode {
   std::string_view label, start, add, can_merge, merge, moved, absorb;
 };
 
-constexpr StepCode stage_code(std::string_view absorb) {
-  return {.start = "_noFailures({like})", .moved = "_failureAt(states.{s}, at)", .absorb = absorb};
-}
+constexpr StepCode stage_code(std::string_view absorb) { return {.start = "_noFailures({like})", .absorb = absorb}; }
 constexpr StepCode sum_code(std::string_view label, std::string_view add) {
   return {label,
           "_noGroupSums({like})",
           add,
           "_canMergeGroupSums({s}, more.{s}, places)",
           "_mergeGroupSums({s}, more.{s}, places)",
-          "_movedSum(states.{s}, at)",
-          "_absorbSum({s}, at, group.{s})"};
+          "_movedSums(states.{s})",
+          "_absorbSums({s}, more.{s}, places)"};
 }
 constexpr StepCode leaders_code(std::string_view label, std::string_view start) {
   return {label,
@@ -35,41 +33,38 @@ constexpr StepCode leaders_code(std::string_view label, std::string_view start) 
           "if not _lead({s}, at, {x}, {item}): _leadOddly({s}, at, {x}, {item})",
           "_commonKind({s}.kind, more.{s}.kind) >= 0",
           "_mergeLeaders({s}, more.{s}, places)",
-          "_movedLeaders(states.{s}, at)",
-          "_absorbLeaders({s}, at, group.{s})"};
+          "{{states.{s}.marks, states.{s}.items, states.{s}.others}}",
+          "_absorbLeaders({s}, more.{s}, places)"};
 }
-constexpr std::string_view first_failure = "for x in group.{s}: if at not in {s}: {s}[at] = x";
+constexpr std::string_view first_failure = "for i, x in more.{s}: if places[i] not in {s}: {s}[places[i]] = x";
 constexpr std::string_view add_to_sums = "if not _addToGroup({s}, at, {x}): _ = _addUnusual({s}, keys, at, {x})";
-constexpr std::string_view start_lists = "_noLists({like})", moved_list = "_valuesAt(states.{s}, at)";
+constexpr std::string_view start_lists = "_noLists({like})";
 
 // They are in the order of GroupPlan::Kind.
 constexpr StepCode step_codes[] = {
     {},
     stage_code(first_failure),
-    stage_code("for x in group.{s}: {s}[at] = x"),
+    stage_code("for i, x in more.{s}: {s}[places[i]] = x"),
     stage_code(first_failure),
     {},
     sum_code("mean",
              "if not _addToGroup({s}, at, {x}) and not _addUnusual({s}, keys, at, {x}): "
              "_ = _checkedSum((at, 0), {s}, watch.function)"),
     {"count", "_noCounts()", "if at < len({s}): {s}[at] += 1 else: _countFirst({s}, at)", "",
-     "_mergeGroupCounts({s}, more.{s}, places)", "states.{s}.get(at, 0)", "_absorbCount({s}, at, group.{s})"},
+     "_mergeGroupCounts({s}, more.{s}, places)"},
     sum_code("sum", add_to_sums),
     sum_code("mean", add_to_sums),
     leaders_code("min", "_noLeaders({like}, {likeItem}, 1, 0)"),
     leaders_code("max", "_noLeaders({like}, {likeItem}, 1, 1)"),
     leaders_code("top", "_noLeaders({like}, {likeItem}, {f}, 2)"),
     {"first", start_lists, "_keepFirst({s}, at, {x})", "",
-     "for i in 0..len(more.{s}): for x in more.{s}[i]: _keepFirst({s}, places[i], x)", moved_list,
-     "for x in group.{s}: _keepFirst({s}, at, x)"},
+     "for i in 0..len(more.{s}): for x in more.{s}[i]: _keepFirst({s}, places[i], x)"},
     {"last", start_lists, "_keepLast({s}, at, {x})", "",
-     "for i in 0..len(more.{s}): for x in more.{s}[i]: _keepLast({s}, places[i], x)", moved_list,
-     "for x in group.{s}: _keepLast({s}, at, x)"},
+     "for i in 0..len(more.{s}): for x in more.{s}[i]: _keepLast({s}, places[i], x)"},
     {"distinct values", "_noDistinct({like})", "_keepDistinct({s}, at, {x})", "",
      "for i in 0..len(more.{s}.lists): for x in more.{s}.lists[i]: _keepDistinct({s}, places[i], x)",
-     "_valuesAt(states.{s}.lists, at)", "for x in group.{s}: _keepDistinct({s}, at, x)"},
-    {"all values", start_lists, "_keepValue({s}, at, {x}); valueCount += 1", "", "_mergeValues({s}, more.{s}, places)",
-     moved_list, "_absorbValues({s}, at, group.{s})"},
+     "{{states.{s}.lists}}"},
+    {"all values", start_lists, "_keepValue({s}, at, {x}); valueCount += 1", "", "_mergeValues({s}, more.{s}, places)"},
 };
 
 const StepCode& code_of(const GroupPlan::Step& step) { return step_codes[std::to_underlying(step.kind)]; }
@@ -80,7 +75,7 @@ constexpr std::string_view end_pattern =
   like0: List[T] = []
   keys, hasFailed = _keyTable([key(x) for x in like0]), False
 {starts}  watch, rowCount, valueCount, due = _watch("{written}", mayPartition), 0, 0, 0
-  form = {{group: (states, at) => {{{moved}}}, emptied: states => {{states.hasFailed{emptied}}}, absorbed: {absorber}}}
+  form = {{columns: states => {{{moved}}}, emptied: states => {{states.hasFailed{emptied}}}, absorbed: {absorber}}}
   for x0 in xs:
     at = _numberOf(keys, key(x0))
 {adds}    rowCount += 1
@@ -104,9 +99,8 @@ constexpr std::string_view absorber_pattern = R"(fn {name}(table, partition: _Pa
   keys = table[0]{states_of_table}
   hasFailed = False
   positions: List[Int] = []
-  for position, key, group in _recordsOf(partition, last):
-    at = _numberOf(keys, key)
-    if at == len(positions): positions.append(position)
+  for block in _blocksOf(partition, last):
+    places, more = _placesOf(keys, positions, block[0], block[1]), block[2]
 {absorbs}  ((keys, {{hasFailed{states}}}), positions)
 )";
 constexpr std::string_view state_of_table = "; {s} = table[1].{s}";
@@ -189,8 +183,9 @@ std::string GroupPlan::end_named(std::string_view name, std::string_view absorbe
     if (is_group_stage(step) && step.kind != Kind::filter)
       starts += expand("  like{n} = [{f}(x) for x in {like}]\n", i);
     starts += expand("  {s} = " + std::string(code.start) + "\n", i);
-    moved += expand((moved.empty() ? "{s}: " : ", {s}: ") + std::string(code.moved), i);
-    if (step.kind == Kind::distinct) entries += expand(" + {s}.seen.count", i);
+    moved +=
+        expand((moved.empty() ? "{s}: " : ", {s}: ") + std::string(code.moved.empty() ? "states.{s}" : code.moved), i);
+    if (step.kind == Kind::distinct) entries += expand(" + {s}.seen.count // 8", i);
     if (!code.can_merge.empty()) refusals += " or not (" + expand(code.can_merge, i) + ")";
     if (!code.merge.empty()) merges += "      " + expand(code.merge, i) + "\n";
   }
@@ -208,7 +203,10 @@ std::string GroupPlan::end_named(std::string_view name, std::string_view absorbe
 
 std::string GroupPlan::absorber_named(std::string_view name) const {
   std::string absorbs;
-  for (std::size_t i = 1; i < steps_.size(); ++i) absorbs += "    " + expand(code_of(steps_[i]).absorb, i) + "\n";
+  for (std::size_t i = 1; i < steps_.size(); ++i) {
+    const StepCode& code = code_of(steps_[i]);
+    absorbs += "    " + expand(code.absorb.empty() ? code.merge : code.absorb, i) + "\n";
+  }
   return fmt::format(absorber_pattern, fmt::arg("name", name), fmt::arg("absorbs", absorbs),
                      fmt::arg("states_of_table", for_each_state(state_of_table)),
                      fmt::arg("states", for_each_state(", {s}")));

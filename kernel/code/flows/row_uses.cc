@@ -66,7 +66,7 @@ constexpr Move moves[] = {
     {"partition.deliver", 1, "", "", nowhere},
     {"partition.next", 1, "", ""},
     {"partitioner.columns", 1, "", ""},
-    {"partitioner.putGroup", 2, "", "", nowhere},
+    {"partitioner.put", 2, "", "", nowhere},
     {"parts.match", 0, "", "", nowhere},
     {"parts.take", 0, "", "", nowhere},  // The other form of the flow makes the same use of the rows.
     {"reverse.list", 0, "", ""},

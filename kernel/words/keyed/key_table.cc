@@ -13,6 +13,8 @@ namespace {
 
 constexpr std::size_t entry_head_words = 2, key_slots_min = 16, sampled_keys = 3;
 constexpr std::size_t recalled_ints_min = 4096, recalled_ints_per_key = 8;
+// A small table has room to spare, because a new key is then found missing at the first try.
+constexpr std::size_t sparse_keys_max = 16'384;
 constexpr Slot lower_half = 0xffff'ffff;
 // A list has fewer than 2^32 items, and the list of entries doubles when it grows.
 constexpr std::size_t entry_words_max = std::size_t{1} << 30;
@@ -96,7 +98,7 @@ std::optional<std::size_t> KeyTable::find_in_other_form(MakeKey make_key) {
 
 void KeyTable::make_room(std::size_t key_count) {
   const std::size_t before = vm::list_count(fields().slots);
-  const std::size_t wanted = key_count + key_count / 2 + 1;
+  const std::size_t wanted = key_count + (key_count < sparse_keys_max ? 2 * key_count : key_count / 2) + 1;
   if (wanted <= before) return;
   const std::size_t slot_count = std::bit_ceil(std::max(key_slots_min, wanted));
   vm::note_work(slot_count * sizeof(Slot));
@@ -158,7 +160,7 @@ inline std::size_t KeyTable::look_up(const Slot& key) {
   if (const auto number = find(packed.hash(), packed.words(), make_key)) [[likely]]
     return *number;
   if (key_type_->kind == types::TypeKind::any) note_form(key);
-  if (const auto number = find_in_other_form(make_key)) return *number;
+  if (const auto number = fields().needs_order ? find_in_other_form(make_key) : std::nullopt) return *number;
   add(packed.hash(), packed.words(), make_key);
   return count() - 1;
 }

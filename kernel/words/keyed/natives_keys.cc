@@ -33,6 +33,22 @@ vm::FastPath fast_path_of_number(std::span<const types::Type* const> types) {
   return types[1]->kind == TypeKind::int_ ? fast_number_of_key<TypeKind::int_> : nullptr;
 }
 
+// args: a table (var), a list of keys. Returns their numbers.
+vm::NativeStatus number_each_key(vm::NativeCall& call) {
+  const std::size_t count = vm::list_count(call.args[1]);
+  const vm::Root numbers(call.heap, vm::make_list(call.heap, false, count));
+  vm::Root reference(call.heap, 0);
+  Slot scalar = 0;
+  Slot& key = call.types[1]->args[0]->is_ref ? vm::Heap::slot(&reference) : scalar;
+  for (std::size_t i = 0; i < count; ++i) {
+    vm::note_cancellable_work(entry_work_bytes);
+    key = vm::list_at(call.args[1], i);
+    const std::size_t number = table_in(call, 0).number_of(key);
+    vm::items_of(numbers.get())[numbers.as<vm::List>()->count++] = number;
+  }
+  return done(call, numbers.get());
+}
+
 // args: a table, the table of a part.
 vm::NativeStatus numbers_of_keys(vm::NativeCall& call) {
   KeyTable part = table_in(call, 1);
@@ -75,7 +91,8 @@ vm::NativeStatus keys_to_list(vm::NativeCall& call) {
   return done(call, keys.get());
 }
 
-constexpr vm::NativeEntry keys_entries[] = {{"keys.toList", keys_to_list},
+constexpr vm::NativeEntry keys_entries[] = {{"keys.numberEach", number_each_key, 0, 1},
+                                            {"keys.toList", keys_to_list},
                                             {"keys.numberOf", number_of_key, 0b10, 1, fast_path_of_number},
                                             {"keys.numbersOf", numbers_of_keys},
                                             {"keys.adopt", adopt_keys, 0, 1},

@@ -15,10 +15,11 @@ std::uint32_t partition_hash(std::uint64_t hash) { return (hash ^ hash >> 31) * 
 
 std::size_t flat_bytes_max_of(const vm::Fibril& fibril) { return usual_flat_bytes_max + 8 * vm::used_bytes(fibril); }
 
-bool RecordWriter::add(std::uint64_t hash, vm::Held key, vm::Held value, std::size_t bytes_max) {
+bool RecordWriter::add(std::uint64_t hash, vm::Held key, const RecordColumns& columns, std::size_t at,
+                       std::size_t bytes_max) {
   record_.clear();
   if (size() > bytes_max || !write_flat(key, types_, record_) ||
-      !write_flat(value, types_, record_, bytes_max - size()))
+      !columns.write(at, types_, record_, bytes_max - size()))
     return false;
   KeyedRecord{partition_hash(hash), 0, record_.view()}.append_to(block_);
   return true;

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "kernel/words/sorting/flat_values.h"
+#include "kernel/words/partitions/record_columns.h"
 
 namespace m31::words {
 
@@ -45,7 +45,7 @@ class RecordWriter {
  public:
   // `hash` is that of a PackedKey. Returns false and adds nothing if the key or the value has to stay in the heap, or
   // if the records would pass `bytes_max`.
-  bool add(std::uint64_t hash, vm::Held key, vm::Held value, std::size_t bytes_max);
+  bool add(std::uint64_t hash, vm::Held key, const RecordColumns& columns, std::size_t at, std::size_t bytes_max);
   std::size_t size() const { return block_.size(); }
   void clear() { block_.clear(); }
   // Returns a part, which is the types that its records name, and the records. It is empty if there are none.

@@ -51,20 +51,7 @@ NativeStatus is_mappers_partitioner(NativeCall& call) {
   return done(call, vm::list_count(call.args[0]) > 0 && partitioner_of(call).is_in_mapper());
 }
 
-NativeStatus put_group_record(NativeCall& call) {
-  KeyTable keys(call.heap, call.args[1], call.types[1]);
-  partitioner_of(call).put_group(call, keys, call.types[1]->args[0], call.types[2], call.args[2]);
-  return done(call, 0);
-}
-
-NativeStatus put_row_record(NativeCall& call) {
-  PackedKey packed;
-  packed.pack_any(call.args[1]);
-  partitioner_of(call).put(call.fibril, packed.hash(), argument_of(call, 1), argument_of(call, 2));
-  return done(call, 0);
-}
-
-NativeStatus commit_records(NativeCall& call) { return partitioner_of(call).commit(call); }
+NativeStatus put_records(NativeCall& call) { return partitioner_of(call).put(call); }
 NativeStatus take_record_part(NativeCall& call) { return done_with_bytes(call, partitioner_of(call).take_part()); }
 NativeStatus add_record_part(NativeCall& call) {
   return partitioner_of(call).add_part(call, counted_text(call.args[1]));
@@ -97,8 +84,17 @@ NativeStatus deliver_items(NativeCall& call) {
 }
 
 NativeStatus reach_place(NativeCall& call) {
-  task_of(call).reach(call.args[1], argument_of(call, 2), call.args[3] != 0);
+  task_of(call).reach(static_cast<std::int64_t>(call.args[1]), argument_of(call, 2));
   return done(call, 0);
+}
+
+std::int64_t fast_reach_place(vm::Stepper&, Slot& result, Slot task, Slot stage, Slot position) noexcept {
+  native_object<PartitionTask>(task)->reach(static_cast<std::int64_t>(stage), position);
+  result = 0;
+  return 1;
+}
+vm::FastPath fast_path_of_reach(std::span<const types::Type* const> types) {
+  return types[2]->kind == types::TypeKind::int_ ? fast_reach_place : nullptr;
 }
 
 NativeStatus agree_on_fact(NativeCall& call) {
@@ -112,9 +108,7 @@ constexpr vm::NativeEntry partition_entries[] = {{"partitioner.start", start_par
                                                  {"partitioner.review", review_table},
                                                  {"partitioner.reviewJoin", review_join},
                                                  {"partitioner.isInMapper", is_mappers_partitioner},
-                                                 {"partitioner.putGroup", put_group_record},
-                                                 {"partitioner.putRow", put_row_record},
-                                                 {"partitioner.commit", commit_records},
+                                                 {"partitioner.put", put_records},
                                                  {"partitioner.take", take_record_part},
                                                  {"partitioner.add", add_record_part},
                                                  {"partitioner.leftover", next_leftover},
@@ -125,7 +119,7 @@ constexpr vm::NativeEntry partition_entries[] = {{"partitioner.start", start_par
                                                  {"partition.next", next_partition_records},
                                                  {"partition.heavyKey", heavy_partition_key},
                                                  {"partition.deliver", deliver_items},
-                                                 {"partition.reach", reach_place},
+                                                 {"partition.reach", reach_place, 0, 0, fast_path_of_reach},
                                                  {"partition.agree", agree_on_fact}};
 
 }  // namespace

@@ -9,7 +9,7 @@ namespace {
 constexpr unsigned first_division_bits = 8, later_division_bits_max = 6;
 constexpr std::size_t partition_block_bytes_min = 64, partition_block_bytes_max = std::size_t{64} << 10;
 // In a reducer's heap, records take ten to twenty times their size. This much still fits in a core's caches.
-constexpr std::size_t partition_bytes_max = std::size_t{512} << 10;
+constexpr std::size_t partition_bytes_max = std::size_t{384} << 10;
 constexpr std::size_t waiting_part_bytes_max = std::size_t{32} << 20;
 
 }  // namespace
@@ -20,7 +20,7 @@ PartitionSet::PartitionSet(std::shared_ptr<vm::Scratch> lent, std::string_view f
     : ScratchJobs(std::move(lent), function),
       memory_bytes_(scratch->memory_bytes()),
       jobs_max_(std::clamp(scratch->thread_count(), 1U, 1U << (first_division_bits - later_division_bits_max))),
-      wanted_bytes_(std::clamp(memory_bytes_ / 128, partition_block_bytes_min, partition_bytes_max)),
+      wanted_bytes_(std::clamp(memory_bytes_ / 256, partition_block_bytes_min, partition_bytes_max)),
       store_(scratch, memory_bytes_ / 4,
              std::clamp(std::bit_floor(memory_bytes_ / 8 >> first_division_bits), partition_block_bytes_min,
                         partition_block_bytes_max)),

@@ -1,16 +1,19 @@
 #include "kernel/words/partitions/partition_task.h"
 
 #include <algorithm>
+#include <array>
+#include <bit>
 #include <utility>
 
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/ops.h"
 #include "kernel/vm/work.h"
+#include "kernel/words/partitions/record_columns.h"
 
 namespace m31::words {
 namespace {
 
-constexpr std::size_t unpacked_records_at_once = 128;
+constexpr std::size_t unpacked_records_at_once = 256;
 
 }  // namespace
 
@@ -58,29 +61,27 @@ NativeStatus PartitionTask::fetch(NativeCall& call) {
   return NativeStatus::done;
 }
 
-Slot PartitionTask::unpack(NativeCall& call, const KeyedRecord& record) {
-  const types::Type* const type = call.result_type->args[0];
-  const vm::Root made(call.heap, vm::make_record(call.heap, type, 0));
-  std::string_view rest = record.bytes;
-  vm::field_slot(made.get(), 0) = record.position;
-  const Slot key = read_flat(call.heap, type->args[1], types_, rest);
-  vm::field_slot(made.get(), 1) = key;
-  if (record.hash == heavy_hash_ && heavy_key_.empty()) heavy_key_.assign(record.bytes.begin(), rest.begin());
-  const Slot value = read_flat(call.heap, type->args[2], types_, rest);
-  vm::field_slot(made.get(), 2) = value;
-  spent(call, 4 * record.bytes.size());
-  return made.get();
-}
-
 NativeStatus PartitionTask::next_records(NativeCall& call, std::uint64_t end) {
   if (const NativeStatus status = fetch(call); status != NativeStatus::done) return status;
-  vm::Root records(call.heap, vm::make_list(call.heap, true, unpacked_records_at_once));
+  std::array<std::string_view, unpacked_records_at_once> records;
+  const vm::Root made(call.heap, vm::make_record(call.heap, call.result_type, 0));
+  const Slot positions = vm::make_list(call.heap, false, records.size());
+  std::size_t count = 0;
   KeyedRecord record;
-  for (std::string_view rest = unread_;
-       vm::list_count(records.get()) < unpacked_records_at_once && record.take_from(rest) && record.position < end;
-       unread_ = rest)
-    vm::list_append(call.heap, records, unpack(call, record));
-  return done(call, records.get());
+  for (std::string_view rest = unread_; count < records.size() && record.take_from(rest) && record.position < end;
+       unread_ = rest) {
+    if (record.hash == heavy_hash_ && heavy_key_.empty()) heavy_key_ = record.bytes.substr(0, usual_flat_bytes_max);
+    vm::items_of(positions)[count] = record.position;
+    records[count++] = record.bytes;
+    spent(call, 4 * record.bytes.size());
+  }
+  vm::as<vm::List>(positions)->count = count;
+  vm::field_slot(made.get(), 0) = positions;
+  for (const std::uint32_t field : {1, 2}) {
+    const Slot columns = RecordColumns::read(call.heap, call.result_type->args[field], types_, {records.data(), count});
+    vm::field_slot(made.get(), field) = columns;
+  }
+  return done(call, made.get());
 }
 
 NativeStatus PartitionTask::heavy_key(NativeCall& call) {
@@ -91,16 +92,17 @@ NativeStatus PartitionTask::heavy_key(NativeCall& call) {
   return done(call, keys.get());
 }
 
-void PartitionTask::reach(std::uint64_t stage, vm::Held mark, bool is_backwards) {
-  stage_ = stage;
-  is_backwards_ = is_backwards;
-  mark_.clear();
+void PartitionTask::reach(std::int64_t stage, vm::Held mark) {
+  if (mark.type->kind == types::TypeKind::int_) return reach(stage, mark.value);
+  reach(stage, 0);
   key_bytes_.append(mark, mark_);
 }
 
 StagePlace PartitionTask::place() const {
-  StagePlace place{stage_, std::string(mark_.view())};
-  if (is_backwards_)
+  RecordBytes bytes = mark_;
+  bytes.add(std::byteswap(position_));
+  StagePlace place{static_cast<std::uint64_t>(std::abs(stage_)), std::string(bytes.view())};
+  if (stage_ < 0)
     for (char& byte : place.mark) byte = static_cast<char>(~byte);
   return place;
 }

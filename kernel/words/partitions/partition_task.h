@@ -20,11 +20,17 @@ class PartitionTask final : public NativeObject {
   // same partition may have delivered the first ones.
   void give_to_owner(Counted<StreamSorter> sorter, std::uint64_t delivered_count);
 
-  // Its result is a list of the next (position, key, value) before the position `end`, which is empty if none is left.
+  // Its result has the positions, the keys and the columns of the next records before the position `end`.
   NativeStatus next_records(NativeCall& call, std::uint64_t end);
   // Its result is a list of the key that makes this partition large, if there is one and it has been read.
   NativeStatus heavy_key(NativeCall& call);
-  void reach(std::uint64_t stage, vm::Held mark, bool is_backwards);
+  // A stage that takes its items backwards is passed as a negative number.
+  void reach(std::int64_t stage, vm::Held mark);
+  void reach(std::int64_t stage, std::uint64_t position) {
+    stage_ = stage;
+    position_ = position;
+    mark_.clear();
+  }
   // These are lists. Without marks, the items are only counted.
   NativeStatus deliver(NativeCall& call, vm::Held items, vm::Held marks);
 
@@ -35,7 +41,6 @@ class PartitionTask final : public NativeObject {
  private:
   struct Fetcher;
   NativeStatus fetch(NativeCall& call);
-  Slot unpack(NativeCall& call, const KeyedRecord& record);
 
   const std::shared_ptr<Fetcher> fetcher_;
   const std::shared_ptr<Findings> findings_;
@@ -44,10 +49,10 @@ class PartitionTask final : public NativeObject {
   std::string_view unread_;
   std::optional<std::uint32_t> heavy_hash_;
   std::string heavy_key_;
-  std::uint64_t stage_ = 0, delivered_count_ = 0, repeated_count_ = 0;
+  std::int64_t stage_ = 0;
+  std::uint64_t position_ = 0, delivered_count_ = 0, repeated_count_ = 0;
   KeyBytes key_bytes_;
   RecordBytes mark_;
-  bool is_backwards_ = false;
 };
 
 }  // namespace m31::words

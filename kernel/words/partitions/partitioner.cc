@@ -1,6 +1,8 @@
 #include "kernel/words/partitions/partitioner.h"
 
 #include "kernel/vm/layout.h"
+#include "kernel/vm/work.h"
+#include "kernel/words/keyed/key_table.h"
 #include "kernel/words/streams/bytes_result.h"
 #include "kernel/words/streams/run_report.h"
 
@@ -17,7 +19,9 @@ Partitioner::Partitioner(std::shared_ptr<vm::Scratch> scratch, std::string_view 
     : scratch_(std::move(scratch)),
       function_(function),
       forced_keys_(scratch_ ? scratch_->forced_table_keys() : 0),
-      first_heap_bytes_(vm::used_bytes(fibril)) {}
+      first_heap_bytes_(vm::used_bytes(fibril)) {
+  if (is_in_mapper()) limits_.keep_tables_small();
+}
 
 void Partitioner::close() {
   if (reducers_) reducers_->close();
@@ -28,18 +32,25 @@ void Partitioner::close() {
   scratch_.reset();
 }
 
+bool Partitioner::is_memory_short(const vm::Fibril& fibril, std::uint64_t weight, bool is_reluctant) {
+  const std::size_t grown = vm::used_bytes(fibril) - std::min(vm::used_bytes(fibril), first_heap_bytes_);
+  if (weight < moved_weight_min || grown < moved_bytes_min) return false;
+  if (!is_reluctant) return grown > scratch_->memory_bytes() / 4;
+  if (weight < checked_weight_ + checked_weight_ / 16) return false;
+  checked_weight_ = weight;
+  return grown > scratch_->free_bytes() / 3;
+}
+
 bool Partitioner::is_full(const vm::Fibril& fibril, const TableLimits::Size& size, bool is_reluctant) {
-  if (is_in_mapper()) return size.weight() >= TableLimits::small_weight;
-  const auto is_memory_short = [&] {
-    const std::size_t grown = vm::used_bytes(fibril) - std::min(vm::used_bytes(fibril), first_heap_bytes_);
-    return size.weight() >= moved_weight_min && grown > moved_bytes_min && grown > scratch_->memory_bytes() / 3;
-  };
+  const bool is_large = limits_.is_too_large(size);
   const bool is_due = forced_keys_ > 0 ? size.weight() >= forced_keys_
                       : limits_.keeps_tables_small(size.rows)
-                          ? limits_.is_too_large(size)
-                          : (!is_reluctant && limits_.is_too_large(size)) || is_memory_short();
-  if (is_due) limits_.was_emptied(size);
-  return is_due;
+                          ? is_large
+                          : (is_large && !is_reluctant) || is_memory_short(fibril, size.weight(), is_reluctant);
+  if (!is_due) return false;
+  limits_.was_emptied(size);
+  checked_weight_ = 0;
+  return true;
 }
 
 // Building the index takes `bytes` more, and as much has to be left for the rest of the flow.
@@ -47,17 +58,27 @@ bool Partitioner::is_too_large_for_join(std::size_t rows, std::size_t bytes) {
   return forced_keys_ > 0 ? rows >= forced_keys_ : bytes > moved_bytes_min && bytes > scratch_->free_bytes() / 2;
 }
 
-void Partitioner::put(const vm::Fibril& fibril, std::uint64_t hash, vm::Held key, vm::Held value) {
-  if (bytes_max_ == 0) bytes_max_ = writer_.size() + flat_bytes_max_of(fibril);
-  is_stuck_ = is_stuck_ || !writer_.add(hash, key, value, bytes_max_);
-}
-
-void Partitioner::put_group(NativeCall& call, KeyTable& keys, const types::Type* key_type, const types::Type* type,
-                            const Slot& value) {
-  const std::size_t entry = std::exchange(next_entry_, keys.entry_after(next_entry_)), before = writer_.size();
-  const Slot key = keys.key_at(entry);
-  put(call.fibril, keys.hash_at(entry), {key_type, key}, {type, value});
-  spent(call, 4 * (writer_.size() - before));
+bool Partitioner::write_records(NativeCall& call) {
+  const RecordColumns columns(call.heap, {call.types[2], call.args[2]});
+  const std::size_t bytes_max = writer_.size() + flat_bytes_max_of(call.fibril);
+  const auto write = [&](std::uint64_t hash, Slot key, std::size_t at) {
+    const std::size_t before = writer_.size();
+    const bool is_flat = writer_.add(hash, {call.types[1]->args[0], key}, columns, at, bytes_max);
+    vm::note_cancellable_work(4 * (writer_.size() - before));
+    return is_flat;
+  };
+  if (call.types[1]->kind == types::TypeKind::list) {
+    PackedKey packed;
+    for (std::size_t i = 0; i < vm::list_count(call.args[1]); ++i) {
+      packed.pack_any(vm::list_at(call.args[1], i));
+      if (!write(packed.hash(), vm::list_at(call.args[1], i), i)) return false;
+    }
+    return true;
+  }
+  KeyTable keys(call.heap, call.args[1], call.types[1]);
+  for (std::size_t i = 0, entry = 0; i < keys.count(); ++i, entry = keys.entry_after(entry))
+    if (!write(keys.hash_at(entry), keys.key_at(entry), i)) return false;
+  return true;
 }
 
 PartitionSet& Partitioner::set(vm::Fibril& fibril) {
@@ -67,17 +88,16 @@ PartitionSet& Partitioner::set(vm::Fibril& fibril) {
   return *(set_ = std::make_shared<PartitionSet>(scratch_, function_));
 }
 
-NativeStatus Partitioner::commit(NativeCall& call) {
-  next_entry_ = bytes_max_ = 0;
+NativeStatus Partitioner::put(NativeCall& call) {
   if (is_in_mapper())
-    return is_stuck_ ? call.raise(ErrorKind::limit_exceeded, "only the owner can group this split") : done(call, 1);
-  if (is_stuck_) {
-    writer_ = RecordWriter();
-    return done(call, 0);
-  }
+    return write_records(call) ? done(call, 1)
+                               : call.raise(ErrorKind::limit_exceeded, "only the owner can group this split");
   if (const NativeStatus status = add_part(call, {}); status != NativeStatus::done) return status;
+  writer_.clear();
+  is_stuck_ = is_stuck_ || !write_records(call);
+  if (is_stuck_) writer_ = RecordWriter();
   set_->add(adopted_text(writer_.take_part()));
-  return done(call, 1);
+  return done(call, !is_stuck_);
 }
 
 NativeStatus Partitioner::add_part(NativeCall& call, const data::Text& part) {

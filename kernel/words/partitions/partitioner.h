@@ -6,7 +6,6 @@
 #include <string>
 #include <utility>
 
-#include "kernel/words/keyed/key_table.h"
 #include "kernel/words/partitions/reducer_pool.h"
 #include "kernel/words/partitions/table_limits.h"
 
@@ -29,12 +28,9 @@ class Partitioner final : public NativeObject {
   bool is_stuck() const { return is_stuck_; }  // A value could not leave the heap, so nothing more is moved.
 
   // ---- making records
-  void put(const vm::Fibril& fibril, std::uint64_t hash, vm::Held key, vm::Held value);
-  // Adds a record for the next key of the table. `value` is a register of the call.
-  void put_group(NativeCall& call, KeyTable& keys, const types::Type* key_type, const types::Type* type,
-                 const Slot& value);
-  // Its result says whether the records since the last call were taken. If not, none of them was.
-  NativeStatus commit(NativeCall& call);
+  // Makes a record for each key of a key table or of a List[Any], with its entries in the columns. These are arguments
+  // 1 and 2. The result is false if one of them cannot leave the heap, and then none has.
+  NativeStatus put(NativeCall& call);
   std::string take_part() { return writer_.take_part(); }
   NativeStatus add_part(NativeCall& call, const data::Text& part);
 
@@ -45,6 +41,8 @@ class Partitioner final : public NativeObject {
   const Findings& findings() const { return *findings_; }
 
  private:
+  bool is_memory_short(const vm::Fibril& fibril, std::uint64_t weight, bool is_reluctant);
+  bool write_records(NativeCall& call);
   PartitionSet& set(vm::Fibril& fibril);
   NativeStatus owners_task(NativeCall& call, StreamSorter& sorter, std::span<const Partition* const> partitions,
                            std::uint64_t delivered_count);
@@ -54,7 +52,7 @@ class Partitioner final : public NativeObject {
   const std::size_t forced_keys_, first_heap_bytes_;
   TableLimits limits_;
   RecordWriter writer_;
-  std::size_t next_entry_ = 0, bytes_max_ = 0;
+  std::uint64_t checked_weight_ = 0;
   bool is_stuck_ = false;
   std::shared_ptr<PartitionSet> set_;
   std::shared_ptr<Findings> findings_;

@@ -15,13 +15,14 @@ class TableLimits {
  public:
   struct Size {
     std::uint64_t rows = 0;     // This includes the rows of earlier tables.
-    std::uint64_t entries = 0;  // These are keys, and the distinct values of groups.
+    std::uint64_t entries = 0;  // These are keys. The distinct values of groups count for a fraction.
     std::uint64_t values = 0;   // These are kept whether or not they repeat.
     std::uint64_t weight() const { return entries + values; }
   };
-  static constexpr std::uint64_t large_weight = 100'000, small_weight = 8192, rows_per_weight = 8;
+  static constexpr std::uint64_t large_weight = 100'000, small_weight = 4096, rows_per_weight = 8;
 
   bool keeps_tables_small(std::uint64_t rows) const { return rows < small_until_rows_; }
+  void keep_tables_small() { small_until_rows_ = UINT64_MAX; }
   bool is_too_large(const Size& size) const {
     return size.weight() >=
            (keeps_tables_small(size.rows) ? small_weight_ : std::max(large_weight, size.rows / rows_per_weight));

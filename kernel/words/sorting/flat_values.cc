@@ -59,12 +59,10 @@ class FlatWriter {
     if (type->kind == TypeKind::list) return write_list(type->args[0], value, level + 1);
     if (type->kind == TypeKind::map) return write_map(type, value, level + 1);
     if (is_fixed_kind(type->kind)) return write_fixed(type, value, level + 1);
-    if (type->kind == TypeKind::float_)
-      to_.add(value);
+    if (!type->is_ref)
+      write_flat_scalar({type, value}, to_);
     else if (type->kind == TypeKind::string || type->kind == TypeKind::bytes)
       write_text(value);
-    else if (!type->is_ref)
-      write_integer(value);
     else
       return vm::is_boxed(type) && write_any(value, level);
     return true;
@@ -131,11 +129,14 @@ class FlatReader {
   FlatReader(vm::Heap& heap, FlatTypes& types, std::string_view bytes) : heap_(heap), types_(types), bytes_(bytes) {}
   std::string_view rest() const { return bytes_; }
 
+  [[gnu::always_inline]] Slot read_scalar(const Type* type) {
+    return type->kind == TypeKind::float_ ? get<Slot>() : static_cast<Slot>(data::unzigzag(varint()));
+  }
+
   Slot read(const Type* type, unsigned level) {
     require(level <= flat_levels_max + 1);
     if (vm::is_boxed(type)) return read_any(level);
-    if (type->kind == TypeKind::float_) return get<Slot>();
-    if (!type->is_ref) return static_cast<Slot>(data::unzigzag(varint()));
+    if (!type->is_ref) return read_scalar(type);
     if (type->kind == TypeKind::string || type->kind == TypeKind::bytes)
       return vm::make_string(heap_, sized(), type->kind == TypeKind::bytes);
     if (type->kind == TypeKind::list) return read_list(type->args[0], level + 1);
@@ -276,6 +277,17 @@ Slot read_flat(vm::Heap& heap, const Type* type, FlatTypes& types, std::string_v
   const Slot value = reader.read(type, 0);
   bytes = reader.rest();
   return value;
+}
+
+Slot read_flat_of_each(vm::Heap& heap, const Type* type, FlatTypes& types, std::span<std::string_view> all) {
+  const vm::Root list(heap, vm::make_list(heap, type->is_ref, all.size()));
+  for (std::string_view& bytes : all) {
+    FlatReader reader(heap, types, bytes);
+    const Slot value = type->is_ref ? reader.read(type, 0) : reader.read_scalar(type);
+    list.as<vm::List>()->slots()[list.as<vm::List>()->count++] = value;
+    bytes = reader.rest();
+  }
+  return list.get();
 }
 
 }  // namespace m31::words

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string_view>
 #include <unordered_map>
 #include <vector>
@@ -33,8 +34,15 @@ inline constexpr std::size_t usual_flat_bytes_max = std::size_t{1} << 20;
 // holds a function or a handle, is very deep, or has collections of more than `bytes_max`, which it probably shares
 // with other values.
 bool write_flat(vm::Held value, FlatTypes& types, RecordBytes& to, std::size_t bytes_max = usual_flat_bytes_max);
+// The same for a value that is no reference.
+[[gnu::always_inline]] inline void write_flat_scalar(vm::Held x, RecordBytes& to) {
+  x.type->kind == types::TypeKind::float_ ? to.add(x.value)
+                                          : to.add_varint(data::zigzag(static_cast<std::int64_t>(x.value)));
+}
 // Takes a value off the front of `bytes`, which must not lie in the heap. May collect. Throws vm::LimitPassed if they
 // are malformed.
 vm::Slot read_flat(vm::Heap& heap, const types::Type* type, FlatTypes& types, std::string_view& bytes);
+// Does that for each of them, and returns a list.
+vm::Slot read_flat_of_each(vm::Heap& heap, const types::Type* type, FlatTypes& types, std::span<std::string_view> all);
 
 }  // namespace m31::words

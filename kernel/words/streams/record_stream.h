@@ -77,6 +77,7 @@ class RowStream : public ItemStream {
   // While the program takes the items of a mapper, these are their places, and the number of those that it has taken.
   ItemPlaces mapped_places;
   std::uint64_t mapped_taken = 0;
+  ItemPlaces::Place replayed_place;   // Unless its line is 0, a stage has read ahead, and the program works on this row.
 
   // ---- for checkpoints (kernel/words/saved_streams.h)
   void mark_positions_in(MarkedSource& source);   // It takes the place of the source of texts().

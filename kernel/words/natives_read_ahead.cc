@@ -1,0 +1,93 @@
+// A join or `uniq` that has run out of memory reads all of its input before it gives further rows. These functions hide
+// that: the warnings from reading a row, and its line, are brought back when the row is given
+// (share/m31/partitions.m31).
+#include <algorithm>
+#include <vector>
+
+#include "kernel/vm/warning_hold.h"
+#include "kernel/words/flows/effectless_host.h"
+#include "kernel/words/last_row.h"
+#include "kernel/words/streams/record_stream.h"
+
+namespace m31::words {
+namespace {
+
+// A ticket has the number of events before its row, and below that the row's line, or 0.
+constexpr unsigned ticket_line_bits = 40;
+
+class ReadAhead final : public NativeObject, public vm::WarningHold {
+ public:
+  void hold(std::string_view message) override {
+    if (warning_count_ == kept_warnings_max || std::ranges::count(events_, message, &Event::text) > 0) return;
+    events_.push_back({std::string(message), true});
+    ++warning_count_;
+  }
+
+  Slot ticket(const vm::Heap& heap) {
+    if (!std::exchange(has_looked_, true))
+      if (RowStream* const rows = latest_reader(heap)) rows_ = retained(*rows);
+    const auto place = rows_ ? place_of_row(*rows_) : std::nullopt;
+    if (place && place->file != read_file_) events_.push_back({read_file_ = place->file, false});
+    return events_.size() << ticket_line_bits | (place ? place->line : 0);
+  }
+
+  void replay(vm::Fibril& fibril, Slot ticket) {
+    for (; replayed_ < std::min<std::size_t>(ticket >> ticket_line_bits, events_.size()); ++replayed_) {
+      const Event& event = events_[replayed_];
+      event.is_warning ? vm::warn(fibril, event.text) : void(given_file_ = event.text);
+    }
+    if (!rows_) return;
+    rows_->replayed_place.file = given_file_;
+    rows_->replayed_place.line = static_cast<std::int64_t>(ticket & ((Slot{1} << ticket_line_bits) - 1));
+  }
+
+  Counted<vm::HostObject> outer;  // This one held the warnings before, unless it is null.
+
+ private:
+  struct Event {
+    std::string text;  // This is a warning, or the file of the rows that follow.
+    bool is_warning;
+  };
+  std::vector<Event> events_;
+  std::size_t warning_count_ = 0, replayed_ = 0;
+  bool has_looked_ = false;
+  Counted<RowStream> rows_;
+  std::string read_file_, given_file_;
+};
+
+ReadAhead& read_ahead_of(const NativeCall& call) { return *native_object<ReadAhead>(call.args[0]); }
+
+NativeStatus begin_reading_ahead(NativeCall& call) {
+  const Slot handle = vm::make_handle(call.heap, new ReadAhead);
+  if (const Slot outer = vm::get_global(call.fibril, vm::WarningHold::symbol))
+    native_object<ReadAhead>(handle)->outer = retained(*vm::as<vm::Handle>(outer)->object);
+  vm::set_global(call.fibril, vm::WarningHold::symbol, call.result_type, handle);
+  return done(call, handle);
+}
+
+NativeStatus end_reading_ahead(NativeCall& call) {
+  vm::set_global(call.fibril, vm::WarningHold::symbol, types::basic(types::TypeKind::none), 0);
+  if (vm::HostObject* const outer = read_ahead_of(call).outer.release())
+    vm::set_global(call.fibril, vm::WarningHold::symbol, call.types[0], vm::make_handle(call.heap, outer));
+  return done(call, 0);
+}
+
+NativeStatus ticket_of_row(NativeCall& call) { return done(call, read_ahead_of(call).ticket(call.heap)); }
+
+NativeStatus replay_row(NativeCall& call) {
+  read_ahead_of(call).replay(call.fibril, call.args[1]);
+  return done(call, 0);
+}
+
+constexpr vm::NativeEntry read_ahead_entries[] = {{"ahead.begin", begin_reading_ahead},
+                                                  {"ahead.end", end_reading_ahead},
+                                                  {"ahead.ticket", ticket_of_row},
+                                                  {"ahead.replay", replay_row}};
+
+}  // namespace
+}  // namespace m31::words
+
+namespace m31::vm {
+extern const NativeTable read_ahead_natives;
+const NativeTable read_ahead_natives = words::read_ahead_entries;
+}  // namespace m31::vm
