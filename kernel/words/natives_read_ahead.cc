@@ -23,10 +23,14 @@ class ReadAhead final : public NativeObject, public vm::WarningHold {
     ++warning_count_;
   }
 
-  Slot ticket(const vm::Heap& heap) {
+  RowStream* reader(const vm::Heap& heap) {
     if (!std::exchange(has_looked_, true))
       if (RowStream* const rows = latest_reader(heap)) rows_ = retained(*rows);
-    const auto place = rows_ ? place_of_row(*rows_) : std::nullopt;
+    return rows_.get();
+  }
+
+  Slot ticket(const vm::Heap& heap) {
+    const auto place = reader(heap) ? place_of_row(*rows_) : std::nullopt;
     if (place && place->file != read_file_) events_.push_back({read_file_ = place->file, false});
     return events_.size() << ticket_line_bits | (place ? place->line : 0);
   }
@@ -69,7 +73,8 @@ NativeStatus end_reading_ahead(NativeCall& call) {
   vm::set_global(call.fibril, vm::WarningHold::symbol, types::basic(types::TypeKind::none), 0);
   if (vm::HostObject* const outer = read_ahead_of(call).outer.release())
     vm::set_global(call.fibril, vm::WarningHold::symbol, call.types[0], vm::make_handle(call.heap, outer));
-  return done(call, 0);
+  RowStream* const rows = read_ahead_of(call).reader(call.heap);
+  return done(call, rows ? vm::make_handle(call.heap, retained(*rows).release()) : call.args[0]);
 }
 
 NativeStatus ticket_of_row(NativeCall& call) { return done(call, read_ahead_of(call).ticket(call.heap)); }

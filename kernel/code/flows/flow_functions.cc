@@ -49,9 +49,9 @@ struct Carrying {
   }
 };
 
-// Applies the stages to `input`, which is a segment or the whole head.
+// Applies the stages to `input`, which is a segment or the whole head. With `is_late`, the caller ends the joins.
 const Expr* through_middle(const ExprBuilder& build, const FlowChain& chain, const Expr* input,
-                           const MakeArgument& argument, Carrying& carrying) {
+                           const MakeArgument& argument, Carrying& carrying, bool is_late = false) {
   const bool is_segment = input->op == Op::native && input->text == "flow.segment";
   const auto flow = [&build, segment = input] { return build.read(segment->kids[0]->index); };
   std::uint32_t used = 0;
@@ -64,6 +64,7 @@ const Expr* through_middle(const ExprBuilder& build, const FlowChain& chain, con
     Kids kids{input};
     for (const Expr* given : stage->kids.subspan(1))
       kids.push_back(has_no_value(*given) ? build.make(Op::none, given->type) : argument(used++));
+    if (is_probe(*stage)) is_segment ? kids.pop_back() : void(kids.back() = build.boolean(!is_late));
     Expr* const call = build.make(stage->op, stage->type, kids);
     call->callee = is_segment && is_probe(*stage) ? &probe_of_segment(*stage) : stage->callee;
     call->text = stage->text;
@@ -99,7 +100,7 @@ class FlowJoins {
     for (const auto& [probe, join] : probes_)
       is_late =
           build_.if_else(build_.native("join.isLate", bool_type(), {argument_(join)}), build_.boolean(true), is_late);
-    return build_.if_else(is_late, build_.block({whole(), build_.none()}), in_segments);
+    return build_.if_else(is_late, build_.block({whole(), ends()}), in_segments);
   }
   const Expr* ends() const {
     Kids calls;
@@ -214,7 +215,7 @@ class EndRewriter {
       if (each.op != Op::local || each.index != 0) return nullptr;
       return through_middle(
           build, chain_, input(parameter(build, 0)), [&](std::uint32_t i) { return parameter(build, i + 1); },
-          carrying_);
+          carrying_, is_end(function_));
     });
   }
 
@@ -303,7 +304,7 @@ const FnInstance* FlowFunctions::in_order(const FlowChain& chain, const FnInstan
                              for_each(build, Op::for_list, part, give_mapped), joins),
                    flow.call("flow.end", no_type())});
   function.body = joins.unless_late(in_segments, [&] {
-    return for_each(build, Op::for_stream, through_middle(build, chain, build.read(0), argument, carrying), give);
+    return for_each(build, Op::for_stream, through_middle(build, chain, build.read(0), argument, carrying, true), give);
   });
   return &function;
 }

@@ -31,7 +31,7 @@ FlowChain with_probes(const FlowChain& chain, FnInstance& function, Arena& arena
     const Expr* const join = build.call(*called_in(*stage, "_startJoin"),
                                         {kids[1], build.copy_of(*kids[2]), build.copy_of(*kids[kids.size() - 4]),
                                          options[0], options[1], build.copy_of(*options[2])});
-    stage = build.call(*called_in(*stage, "_probed"), {kids[0], join, kids[2], options[2]});
+    stage = build.call(*called_in(*stage, "_probed"), {kids[0], join, kids[2], options[2], build.boolean(true)});
   }
   return changed;
 }
