@@ -160,13 +160,14 @@ NativeStatus any_merge(NativeCall& call) {
     for (std::string_view name : fields)
       if (std::ranges::find(names, name) == names.end()) names.push_back(name);
   }
-  const Type* const type = has_map ? types::map_of(string, any) : types::record_of(names, std::vector<const Type*>(names.size(), any));
+  static const Type* const map_type = types::map_of(string, any);
+  const Type* const type = has_map ? map_type : types::record_of(names, std::vector<const Type*>(names.size(), any));
   if (count == 2 && !has_map && names.size() <= std::size(last_merge.places[0])) {
     last_merge = {{part(0).type, part(1).type}, type};
     for (std::size_t i = 0; i < 2; ++i)
       std::ranges::transform(types::field_names(part(i).type), last_merge.places[i], [&](std::string_view name) { return types::field_index(type, name); });
   }
-  Root whole(call.heap, has_map ? make_map(call.heap, true, true, names.size()) : make_record(call.heap, type, 0));
+  Root whole(call.heap, has_map ? make_map(call.heap, true, true, names.size() + (part(0).type->kind == TypeKind::map ? as<Map>(part(0).value)->live : 0)) : make_record(call.heap, type, 0));
   const auto set = [&](std::string_view name, const Type* of, Slot value) {
     Root boxed(call.heap, boxed_part(call.heap, of, value));
     share(boxed.get());
@@ -181,7 +182,12 @@ NativeStatus any_merge(NativeCall& call) {
     if (of->kind == TypeKind::map) {
       for (std::size_t e = 0; e < as<Map>(part(i).value)->used; ++e) {
         const MapEntry entry = entries_of(part(i).value)[e];
-        if (entry.hash) set(std::string(text_of(entry.key)), of->args[1], entry.value);
+        if (entry.hash && i == 0) {   // Its keys are new, so they need not be looked up.
+          const Slot boxed = boxed_part(call.heap, of->args[1], entry.value), key = entries_of(part(i).value)[e].key;
+          share(boxed), share(key);
+          map_append(call.heap, whole, {entry.hash, key, boxed});
+        }
+        if (entry.hash && i > 0) set(std::string(text_of(entry.key)), of->args[1], entry.value);
       }
       continue;
     }

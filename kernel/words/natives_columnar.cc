@@ -34,8 +34,37 @@ void add_empty_columns(vm::Heap& heap, Root& table, const Type* row) {
   for (const std::string_view name : types::field_names(row)) column_named(heap, table, name, 0);
 }
 
+// Returns the type of the rows if they are records of Anys that all have it, and otherwise null.
+const Type* common_row_type(const Type* item, Slot rows) {
+  if (vm::list_count(rows) == 0) return nullptr;
+  const Type* const type = vm::held(item, vm::list_at(rows, 0)).type;
+  const auto has_type = [&](Slot row) { return cancellable_work(sizeof(vm::Box)), vm::held(item, row).type == type; };
+  return type->kind == TypeKind::record && !type->args.empty() && std::ranges::all_of(type->args, vm::is_boxed) &&
+                 std::all_of(vm::items_of(rows), vm::items_of(rows) + vm::list_count(rows), has_type)
+             ? type
+             : nullptr;
+}
+
+NativeStatus split_like_rows(NativeCall& call, const Type* type) {
+  const std::size_t count = vm::list_count(call.args[0]), width = type->args.size();
+  Root table(call.heap, vm::make_map(call.heap, true, true, width));
+  for (const std::string_view name : type->names) {
+    const Root key(call.heap, vm::make_string(call.heap, name));
+    const Slot cells = list_of_nones(call.heap, count);
+    vm::map_append(call.heap, table, {vm::hash_text(name), key.get(), cells});
+  }
+  for (std::size_t i = 0; i < count; ++i) {
+    vm::note_cancellable_work(cell_work * width);
+    const Slot* cell = &vm::field_slot(vm::held(call.types[0]->args[0], vm::list_at(call.args[0], i)).value, 0);
+    for (const vm::MapEntry& column : vm::entries_of(table.get())) vm::share(vm::items_of(column.value)[i] = *cell++);
+  }
+  return done(call, table.get());
+}
+
 // args: the rows, the word that asks.
 NativeStatus split_rows(NativeCall& call) {
+  if (const Type* const type = common_row_type(call.types[0]->args[0], call.args[0]))
+    return split_like_rows(call, type);
   const std::size_t count = vm::list_count(call.args[0]);
   Root table(call.heap, vm::make_map(call.heap, true, true, 0));
   if (const Type* const item = call.types[0]->args[0]; count == 0)
@@ -87,6 +116,7 @@ NativeStatus split_rows(NativeCall& call) {
 template <bool consumes>
 NativeStatus zip_columns(NativeCall& call) {
   std::vector<std::string_view> names;
+  names.reserve(vm::entries_of(call.args[0]).size());
   for (const vm::MapEntry& entry : vm::entries_of(call.args[0])) {
     if (!entry.hash || names.size() == data::table_columns_max)
       return call.raise(ErrorKind::limit_exceeded, "a table can have at most 16,384 columns");
@@ -97,14 +127,17 @@ NativeStatus zip_columns(NativeCall& call) {
                                     names.back(), vm::list_count(entry.value)));
   }
   const std::size_t width = names.size(), count = width ? vm::list_count(column_at(call.args[0], 0)) : 0;
-  const Type* const type = types::record_of(names, std::vector(width, types::basic(TypeKind::any)));
+  // Each group of a table asks for the same type, and finding one takes a lock.
+  thread_local const Type* last_type = nullptr;
+  if (!last_type || !std::ranges::equal(last_type->names, names))
+    last_type = types::record_of(names, std::vector(width, types::basic(TypeKind::any)));
+  const Type* const type = last_type;
   if (count == 0) return done(call, vm::make_empty_table(call.heap, width ? type : nullptr));
   Root rows(call.heap, list_of_nones(call.heap, count));
   vm::make_room_to_keep(call.heap, count * (sizeof(vm::Box) + 8 + 8 * width));
   for (std::size_t i = 0; i < count; ++i) {
     vm::note_cancellable_work(cell_work * width);
-    const Slot row =
-        width < 32 ? vm::make_fixed(call.heap, width, (1U << width) - 1) : vm::make_record(call.heap, type, 0);
+    const Slot row = vm::make_row_record(call.heap, type);
     Slot* field = &vm::field_slot(row, 0);
     for (const vm::MapEntry& column : vm::entries_of(call.args[0])) vm::share(*field++ = vm::list_at(column.value, i));
     const Slot box = vm::make_box(call.heap, type->id, row, true);
@@ -114,6 +147,31 @@ NativeStatus zip_columns(NativeCall& call) {
         discard_pages(vm::items_of(column.value), sizeof(Slot) * i);
   }
   return done(call, rows.get());
+}
+
+// args: an Any. The result is a copy of its Map, so no name is hashed again.
+NativeStatus plain_columns(NativeCall& call) {
+  const Held given = vm::held(call.args[0]);
+  const auto is_column = [](const vm::MapEntry& entry) {
+    return entry.hash && vm::held(entry.value).type->kind == TypeKind::list;
+  };
+  if (given.type->kind != TypeKind::map || given.type->args[0]->kind != TypeKind::string ||
+      given.type->args[1]->kind != TypeKind::any || !std::ranges::all_of(vm::entries_of(given.value), is_column))
+    return done(call, vm::make_map(call.heap, true, true, 0));
+  vm::share(given.value);
+  const Root table(call.heap, vm::own(call.heap, given.value));
+  for (std::size_t i = 0; i < vm::entries_of(table.get()).size(); ++i) {
+    const Type* const item = vm::held(column_at(table.get(), i)).type->args[0];
+    const Root list(call.heap, vm::held(column_at(table.get(), i)).value);
+    const Root cells(call.heap, vm::is_boxed(item) ? list.get() : list_of_nones(call.heap, vm::list_count(list.get())));
+    for (std::size_t k = 0; !vm::is_boxed(item) && k < vm::list_count(list.get()); ++k) {
+      vm::note_cancellable_work(cell_work);
+      const Slot cell = shared_box(call.heap, item, vm::list_at(list.get(), k));
+      vm::items_of(cells.get())[k] = cell;
+    }
+    vm::share(column_at(table.get(), i) = cells.get());
+  }
+  return done(call, table.get());
 }
 
 // If it returns True, the caller goes on to read the rows without a loop.
@@ -272,6 +330,7 @@ NativeStatus warn_of_table(NativeCall& call) {
 constexpr vm::NativeEntry columns_entries[] = {{"columns.split", split_rows},
                                                {"columns.zip", zip_columns<false>},
                                                {"columns.consume", zip_columns<true>},
+                                               {"columns.plain", plain_columns},
                                                {"columns.isCsv", is_csv},
                                                {"columns.read", read_columns},
                                                {"columns.isMissing", is_missing},

@@ -48,6 +48,7 @@ struct Move {
 };
 constexpr auto into_first = Move::Target::first_argument, nowhere = Move::Target::nowhere;
 constexpr Move moves[] = {
+    {"any.merge", 0, "[]", ""},
     {"contains.map", 0, "", "", nowhere},
     {"count.list", 0, "", "", nowhere},
     {"count.map", 0, "", "", nowhere},
@@ -163,6 +164,15 @@ class RowTracker {
 
   Paths after_call(const Expr& call, const std::vector<Paths>& arguments, Frame& frame) {
     const FnInstance& callee = *call.callee;
+    if (callee.is_of_library && (callee.name == "_byColumn" || callee.name == "_byRow")) {
+      const bool is_by_row = callee.name == "_byRow";
+      // The reader of a stream would be asked for all of its columns.
+      const bool is_known =
+          arguments[0] == Paths{is_by_row ? "" : item_step} && call.kids[0]->type->kind != types::TypeKind::stream;
+      uses_.is_whole |= !is_known;
+      uses_.needs_names = true;
+      return {is_by_row ? item_step : field_step(0)};
+    }
     if (callee.is_of_library && callee.name == "_leftByReducers") return {};
     if (callee.is_of_library && (callee.name == "_handedOn" || callee.name == "_allHandedOn")) {
       escape(arguments[0] == Paths{callee.name == "_handedOn" ? "" : item_step} ? Paths() : arguments[0]);
@@ -194,6 +204,7 @@ class RowTracker {
     Paths result;
     for (std::size_t i = 0; i < arguments.size(); ++i) {
       if (arguments[i].empty()) continue;
+      uses_.needs_names |= native.text == "any.merge";
       const auto* const move = std::ranges::find_if(
           moves, [&](const Move& each) { return each.native == native.text && each.argument == i; });
       if (const Expr* const name = field_read_by(native); name && i == 0) {

@@ -43,9 +43,10 @@ std::size_t Reducer::copied_bytes(vm::Fibril& owner, Slot function) {
 
 bool Reducer::holds_handles() const { return handle_count(fibril_->heap) > 0; }
 
-void Reducer::begin(Counted<PartitionTask> task) {
+void Reducer::begin(Counted<PartitionTask> task, std::size_t expected_bytes) {
   task_ = std::move(task);
   vm::restart(*fibril_, code_);
+  vm::make_room(fibril_->heap, expected_bytes);
   const Slot handle = vm::make_handle(fibril_->heap, retained(*task_).release());
   Slot* const slots = vm::argument_slots(*fibril_);
   slots[0] = handle;

@@ -20,7 +20,8 @@ class Reducer final : public EffectlessHost {
   std::size_t heap_bytes() const { return vm::used_bytes(*fibril_); }
   bool is_broken() const { return vm::is_killed(*fibril_) || vm::is_over_memory(*fibril_); }
 
-  void begin(Counted<PartitionTask> task);
+  // A collection costs nothing between two partitions, so it makes room for so many bytes first.
+  void begin(Counted<PartitionTask> task, std::size_t expected_bytes);
   enum class Progress : std::uint8_t { going, finished, failed };
   Progress run();  // It takes about a millisecond.
   const PartitionTask& task() const { return *task_; }

@@ -10,7 +10,7 @@ namespace {
 constexpr std::chrono::milliseconds reducing_job_time{20};
 // This includes the room that a collection needs.
 constexpr std::size_t heap_bytes_per_record_byte = 24;
-constexpr std::size_t reducer_heap_bytes_min = std::size_t{1} << 20;
+constexpr std::size_t reducer_heap_bytes_min = std::size_t{1} << 20, reducer_room_bytes_max = std::size_t{12} << 20;
 constexpr std::size_t waiting_item_bytes_max = std::size_t{32} << 20;
 
 }  // namespace
@@ -106,7 +106,9 @@ void ReducerPool::work(Worker& worker) {
 Reducer::Progress ReducerPool::advance(Worker& worker) {
   Reducer& reducer = *worker.reducer;
   if (!std::exchange(worker.has_begun, true))
-    reducer.begin(Counted<PartitionTask>(new PartitionTask(set_, {&worker.partition, 1}, findings_)));
+    reducer.begin(Counted<PartitionTask>(new PartitionTask(set_, {&worker.partition, 1}, findings_)),
+                  std::min({worker.partition->bytes * heap_bytes_per_record_byte,
+                            set_->memory_bytes() / 8 / workers_.size(), reducer_room_bytes_max}));
   const Reducer::Progress progress = reducer.run();
   if (progress != Reducer::Progress::going && !reducer.is_broken() && set_->is_large(*worker.partition))
     reducer.free_garbage();

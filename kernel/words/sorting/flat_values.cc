@@ -232,8 +232,9 @@ class FlatReader {
 
   Slot read_fixed(const Type* type, unsigned level) {
     const std::uint64_t tag = vm::is_sum(type) ? varint() : 0;
+    const bool is_row = type->kind == TypeKind::record && std::ranges::all_of(type->args, &Type::is_ref);
     require(tag == 0 || tag < type->constructors.size());
-    const vm::Root record(heap_, vm::make_record(heap_, type, tag));
+    const vm::Root record(heap_, is_row ? vm::make_row_record(heap_, type) : vm::make_record(heap_, type, tag));
     for (std::uint32_t slot = vm::is_sum(type) ? 1 : 0; const Type* const field : vm::field_types(type, tag)) {
       const Slot value = vm::is_boxed(field) ? read_any(level) : read(field, level);
       vm::field_slot(record.get(), slot++) = value;

@@ -429,6 +429,7 @@ const std::map<std::string_view, std::string_view> long_words = {
      "_adoptKeys(a, b, list(0..50000))"},
     {"keys.toMap", "sums = spread(0..50000) | sumBy(x => x, x => x)"},
     {"keys.numberEach", "keys = _keyTable([0])\n_numberEach(keys, list(0..100000))"},
+    {"columns.plain", "len(_plainColumns([\"a\": _cell(list(0..400000))]))"},
     {"keys.toList", "spread(0..50000) | sumBy(x => x, x => x) | len"},
     {"sums.canMerge", "a = _noGroupSums([0])\n_addToSpilled(a, 100000, 1)\n_canAdd(a, a, list(0..=100000))"},
     {"sums.merge",
