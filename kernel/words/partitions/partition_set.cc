@@ -8,7 +8,7 @@ namespace {
 
 constexpr unsigned first_division_bits = 8, later_division_bits_max = 6;
 constexpr std::size_t partition_block_bytes_min = 64, partition_block_bytes_max = std::size_t{64} << 10;
-// In a reducer's heap, records take ten to twenty times their size. This much still fits in a core's caches.
+// In a reducer's heap, records take ten to twenty times their size.
 constexpr std::size_t partition_bytes_max = std::size_t{384} << 10;
 constexpr std::size_t waiting_part_bytes_max = std::size_t{32} << 20;
 
@@ -69,6 +69,11 @@ void PartitionSet::start_due_jobs() {
     submit([this, large = std::make_shared<Partition>(std::move(to_divide_.back()))] { divide(*large); });
 }
 
+// Smaller partitions are reduced more quickly, but on disk that is not worth writing them again.
+std::size_t PartitionSet::divided_bytes() const {
+  return scratch->written_bytes() > 0 ? wanted_bytes_ : wanted_bytes_ / 4;
+}
+
 void PartitionSet::take_parts_in() {
   std::unique_lock lock(mutex);
   for (std::size_t left = waiting_parts_.size(); left > 0; --left) {
@@ -90,7 +95,7 @@ void PartitionSet::take_parts_in() {
 }
 
 void PartitionSet::divide(Partition& large) {
-  const auto wanted_bits = static_cast<unsigned>(std::bit_width(large.bytes / wanted_bytes_));
+  const auto wanted_bits = static_cast<unsigned>(std::bit_width(large.bytes / divided_bytes()));
   Divider divider(store_, large.used_bits,
                   std::min({wanted_bits, later_division_bits_max, KeyedRecord::hash_bits - large.used_bits}));
   std::string buffer;
@@ -107,7 +112,7 @@ void PartitionSet::divide(Partition& large) {
 void PartitionSet::keep(std::vector<Partition> made) {
   const std::lock_guard lock(mutex);
   for (Partition& each : made) {
-    const bool gains = each.bytes - each.lead > 2 * wanted_bytes_ && each.used_bits < KeyedRecord::hash_bits;
+    const bool gains = each.bytes - each.lead > 2 * divided_bytes() && each.used_bits < KeyedRecord::hash_bits;
     (gains ? to_divide_ : finished_).push_back(std::move(each));
   }
 }

@@ -30,6 +30,7 @@ class PartitionSet final : public ScratchJobs {
 
  private:
   void start_due_jobs() override;
+  std::size_t divided_bytes() const;
   void take_parts_in();
   void divide(Partition& large);
   void keep(std::vector<Partition> made);
