@@ -37,7 +37,8 @@ class BatchPacker {
         heap_(fibril.heap),
         keys_(keys),
         table_(table),
-        batch_(heap_, vm::make_record(heap_, type, 0)) {
+        batch_(heap_, vm::make_record(heap_, type, 0)),
+        examples_(vm::entries_of(table).size()) {
     for (const auto field : {&JoinBatch::unpacked, &JoinBatch::names, &JoinBatch::stored_names}) {
       const Slot list = vm::make_list(heap_, true, 0);
       batch().*field = list;
@@ -68,7 +69,7 @@ class BatchPacker {
       if (const std::size_t size = pack_cell(value, cell))
         words_.insert(words_.end(), cell.begin(), cell.begin() + size);
       else
-        add_reference(value);
+        add_unusual(value, examples_[column]);
     }
     words_[offset] = std::bit_cast<Slot>(
         RowHead{.size = words_.size() - offset - 1, .key_size = std::max<Slot>(key.words().size(), 1), .batch = 0});
@@ -102,6 +103,18 @@ class BatchPacker {
     append(&JoinBatch::unpacked, value);
   }
 
+  // `example` is the index of the column's last cell that was not packed.
+  void add_unusual(Slot value, std::size_t& example) {
+    const std::size_t count = vm::list_count(batch().unpacked);
+    if (const auto moment =
+            example < count ? pack_moment(value, vm::list_at(batch().unpacked, example), example) : std::nullopt) {
+      words_.insert(words_.end(), moment->begin(), moment->end());
+      return;
+    }
+    example = count;
+    add_reference(value);
+  }
+
   void note_key(Slot key) {
     if (!key || vm::is_missing_cell(key)) return;
     if (!batch().sample) vm::share(batch().sample = key);
@@ -115,7 +128,7 @@ class BatchPacker {
   vm::Heap& heap_;
   const Slot &keys_, &table_;
   const vm::Root batch_;
-  std::vector<std::size_t> stored_;
+  std::vector<std::size_t> stored_, examples_;
   std::vector<Slot> words_, row_words_;
 };
 

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <vector>
 
+#include "kernel/data/moment.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/ops.h"
 #include "kernel/vm/value_ops.h"
@@ -146,6 +147,20 @@ std::size_t pack_cell(Slot boxed, std::span<Slot> to) {
   return end ? static_cast<std::size_t>(end - to.data()) : 0;
 }
 
+std::optional<std::array<Slot, 2>> pack_moment(Slot boxed, Slot example, std::size_t index) {
+  const vm::Held x = vm::held(boxed), other = vm::held(example);
+  if (x.type != other.type || !data::is_moment(x.type) || vm::cell_format(boxed) != vm::cell_format(example) ||
+      (vm::object(boxed)->header & vm::flag_wide) != 0)
+    return std::nullopt;
+  const auto field = [&](std::uint32_t i) { return vm::field_slot(x.value, i); };
+  const bool is_time = data::is_time(x.type);
+  if (is_time ? vm::text_of(field(1)) != vm::text_of(vm::field_slot(other.value, 1))
+              : (field(0) | field(1) | field(2)) > UINT16_MAX)
+    return std::nullopt;
+  return std::array{first_word(PackedTag::moment, index),
+                    is_time ? field(0) : field(0) | field(1) << 16 | field(2) << 32};
+}
+
 Slot pack_reference(std::size_t index) { return first_word(PackedTag::reference, index); }
 
 bool is_reference(Slot word) { return tag_in_first_word(word) == PackedTag::reference; }
@@ -164,6 +179,19 @@ Slot ValueUnpacker::next_tuple(std::size_t count) {
   return vm::make_box(heap_, type->id, next(type), true);
 }
 
+Slot ValueUnpacker::next_moment(std::size_t index) {
+  const Slot word = *words_++;
+  const Type* const type = vm::held(vm::list_at(unpacked_.get(), index)).type;
+  const Slot moment = vm::make_record(heap_, type, 0), example = vm::list_at(unpacked_.get(), index);
+  if (data::is_time(type)) {
+    vm::field_slot(moment, 0) = word;
+    vm::share(vm::field_slot(moment, 1) = vm::field_slot(vm::held(example).value, 1));
+  } else {
+    for (std::uint32_t i = 0; i < 3; ++i) vm::field_slot(moment, i) = word >> 16 * i & UINT16_MAX;
+  }
+  return vm::make_cell(heap_, type, moment, vm::cell_format(example));
+}
+
 Slot ValueUnpacker::next_any() {
   const Slot first = *words_++, number = number_in_first_word(first);
   const auto format = static_cast<data::CellFormat>(first >> 8);
@@ -173,6 +201,8 @@ Slot ValueUnpacker::next_any() {
       return 0;
     case PackedTag::tuple:
       return next_tuple(number);
+    case PackedTag::moment:
+      return next_moment(number);
     case PackedTag::reference:
       vm::share(vm::list_at(unpacked_.get(), number));
       return vm::list_at(unpacked_.get(), number);
@@ -203,7 +233,7 @@ void ValueUnpacker::skip_cell() {
   const Slot first = *words_++;
   const PackedTag tag = tag_in_first_word(first);
   if (tag == PackedTag::string) words_ += words_of_text(number_in_first_word(first));
-  if (tag == PackedTag::integer || tag == PackedTag::real) ++words_;
+  if (tag == PackedTag::integer || tag == PackedTag::real || tag == PackedTag::moment) ++words_;
   if ((first & has_side_text) != 0) words_ += 1 + words_of_text(*words_);
 }
 

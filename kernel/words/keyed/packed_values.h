@@ -7,6 +7,7 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <span>
 
 #include "kernel/data/cell_format.h"
@@ -44,7 +45,7 @@ class PackedKey {
 };
 
 // The first word of a value has its tag in bits 0-3, the cell's format in bits 8-23, and a signed number above them.
-enum class PackedTag : std::uint8_t { none, small_int, integer, real, boolean, string, tuple, reference };
+enum class PackedTag : std::uint8_t { none, small_int, integer, real, boolean, string, tuple, reference, moment };
 inline constexpr unsigned packed_number_shift = 24;
 inline Slot first_word(PackedTag tag, Slot number, data::CellFormat format = 0) {
   return static_cast<Slot>(tag) | Slot{format} << 8 | number << packed_number_shift;
@@ -59,6 +60,9 @@ inline bool is_packed_string(std::span<const Slot> words, vm::ShortText text, da
 std::size_t pack_cell(Slot boxed, std::span<Slot> to);
 // Returns the one word that stands for the Any at this index in a list of those that could not be packed.
 Slot pack_reference(std::size_t index);
+// A date or a time is packed as two words, which refer to one in that list that has the same type, format and zone.
+// Returns nothing unless `example` is such a one.
+std::optional<std::array<Slot, 2>> pack_moment(Slot boxed, Slot example, std::size_t index);
 bool is_reference(Slot word);
 
 class ValueUnpacker {
@@ -74,6 +78,7 @@ class ValueUnpacker {
  private:
   std::string_view next_text(std::size_t size);
   Slot next_string(std::size_t size);
+  Slot next_moment(std::size_t index);
   Slot next_tuple(std::size_t count);
 
   vm::Heap& heap_;
