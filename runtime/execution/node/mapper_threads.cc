@@ -45,14 +45,16 @@ std::function<void()> MapperThreads::next_job() {
 }
 
 void MapperThreads::submit(std::function<void()> job, std::uint64_t group) {
-  std::unique_lock lock(mutex_);
-  jobs_.emplace(group, std::move(job));
-  lock.unlock();
+  // If an allocation fails, no job may be left in the queue without a turn in the pool.
+  decltype(jobs_) added;
+  added.emplace(group, std::move(job));
+  const std::lock_guard lock(mutex_);
   pool_.submit([this] {
     // The name tells these threads from the others in `top -H` and in the benchmark.
     [[maybe_unused]] static thread_local const int named = pthread_setname_np(pthread_self(), "m31-mapper");
     next_job()();
   });
+  jobs_.merge(added);
 }
 
 std::shared_ptr<vm::SplitLog> MapperThreads::begin_flow(vm::Fibril& owner, const vm::ChunkSource& source) {
