@@ -114,8 +114,8 @@ bool raise_error(Fibril& fibril, ErrorKind kind, std::string_view message, std::
 // An object for each type that the error ever had: one before the module of errors was read, one after.
 Slot memory_error() {
   static constexpr ErrorKind kind = ErrorKind::limit_exceeded;
-  static constexpr char text[] = "there is not enough memory: process less data at a time, or read it as a stream; a sort can use the disk if its "
-                                 "result goes directly to `host.save` or a loop, and `duck.query` can group and join on disk";
+  static constexpr char text[] = "there is not enough memory: process less data at a time, or read it as a stream; a sort or a grouping can use the "
+                                 "disk if its result goes directly to `host.save` or a loop";
   struct Constant {
     Constant* next;
     std::uint64_t box[3], record[2], message[1 + (sizeof text + 7) / 8];

@@ -13,6 +13,7 @@ import shell
 from flow_agents import mappers_of
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "flows"))
+import partitions_test  # noqa: E402
 import summaries_test  # noqa: E402
 
 ROUNDS = int(os.environ.get("M31_TEST_ROUNDS")
@@ -51,6 +52,14 @@ class Generated(flow_agents.FlowAgentTest):
                 XDG_STATE_HOME=self.environment["XDG_STATE_HOME"])
 
         summaries_test.check_generated(self, compare, ROUNDS)
+
+    def test_agents_can_make_the_records_of_partitions(self):
+        self.local("a")
+        summaries_test.check_generated(
+            self, lambda number: partitions_test.compare_generated(
+                number, M31_CONSTELLATION="local:a", M31_PLACE="agents",
+                XDG_RUNTIME_DIR=self.folder,
+                XDG_STATE_HOME=self.environment["XDG_STATE_HOME"]), ROUNDS)
 
 
 @unittest.skipUnless(shell.RELEASE, "its files are large")

@@ -41,6 +41,13 @@ class Generator(summary_cases.Generator):
     def any_key(self):
         return MIXED_KEY if self.r.random() < 0.25 else super().any_key()
 
+    def join(self):
+        text = super().join()
+        options = ["", "", ", asOf: (.b, .w)"]
+        if "inner" not in text:
+            options += [f', how: "{how}"' for how in ("full", "semi", "anti")]
+        return text[:-1] + self.r.choice(options) + ")"
+
     def staged(self):
         r = self.r
         key, x = self.any_key(), self.aggregate()

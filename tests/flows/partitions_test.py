@@ -9,17 +9,18 @@ import unittest
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import partition_cases  # noqa: E402
 import seeds  # noqa: E402
+import shell  # noqa: E402
 import summaries_test  # noqa: E402
 from summaries_test import report, run  # noqa: E402
 
 
-def compare_generated(number):
+def compare_generated(number, **agents):
     r = seeds.generator("partitions", number)
     files, code = partition_cases.case(r, r.choice([1, 1, 5]))
     ways = [(1, {"M31_TABLE_KEYS": "2"}),
             (2, {"M31_TABLE_KEYS": r.choice(["2", "2", "5", "30"]),
                  "M31_SPLIT_BYTES": r.choice(["30", "300", "1000"]),
-                 "M31_SORT_BYTES": r.choice(["1024", "100000"])})]
+                 "M31_SORT_BYTES": r.choice(["1024", "100000"]), **agents})]
     with tempfile.TemporaryDirectory() as folder:
         for name, data in files.items():
             with open(os.path.join(folder, name), "wb") as file:
@@ -37,6 +38,37 @@ class Generated(unittest.TestCase):
     def test_partitions_change_nothing(self):
         summaries_test.check_generated(self, compare_generated,
                                        summaries_test.ROUNDS)
+
+
+class Keys(shell.ShellTest):
+    def check(self, code, **way):
+        whole = run(self.folder, code, 1)
+        self.assertEqual(whole[0], 0, whole[2])
+        self.assertEqual(run(self.folder, code, 2, **way), whole)
+        return whole
+
+    def test_a_split_does_not_decide_whether_a_date_finds_its_string(self):
+        self.write("t.txt", "0\n1\n2\n" + "2\n1\n" * 300)
+        keys = ("day = time.date(2026, 1, 13)\n"
+                'keys: List[Any] = [day - 1, "13.01.2026", day]\n'
+                'files("t.txt") | map(line => keys[Int.parse(line)]) | ')
+        for end in "sumBy(k => k, k => 1)", "countBy(k => k) | top(3)":
+            self.check(keys + end, M31_SPLIT_BYTES="30")
+
+    def test_a_label_is_not_merged_with_a_number_of_a_later_table(self):
+        self.write("t.csv", "k,p\n3.1,x\n" + "".join(
+            f"{n},{'x' * 40_000}\n" for n in range(4))
+            + "3.10,x\n3.9.2,x\n3.10,x\n")
+        self.check('files("t.csv") | csv | summarizeBy(.k, g => len(g))',
+                   M31_TABLE_KEYS="5")
+
+    def test_a_partitioned_join_warns_about_codes(self):
+        self.write("a.csv", "k\n6\n007\n")
+        self.write("b.csv", "k\n6\n7\n8\n")
+        _, _, err = self.check(
+            'files("a.csv") | csv | joinBy(files("b.csv") | csv, .k)',
+            M31_TABLE_KEYS="2")
+        self.assertIn(b"is a code", err)
 
 
 if __name__ == "__main__":

@@ -320,9 +320,8 @@ const FnInstance* FlowFunctions::collector_of(const FnInstance& items, const FnI
   Carrying carrying{carrying_, has_places(chain)};
   const Expr* stream =
       through_middle(build, chain, build.native("flow.segment", chain.head->type, {build.read(0)}), argument, carrying);
-  if (sieve && sieve->parameter_count == 1) stream = build.call(*sieve, {stream});
-  if (sieve && sieve->parameter_count > 1)
-    stream = build.call(*sieve, {stream, build.make(Op::none, sieve->locals[1].type)});
+  if (const FnInstance* const plain = sieve ? called_in(*sieve->body, "_firsts") : nullptr)
+    stream = build.call(*plain, {stream, build.make(Op::none, plain->locals[1].type)});
   const types::Type* const list_type = types::list_of(items.result->args[0]);
   const std::uint32_t list = build.add_local(list_type);
   const auto append = [&](const Expr* item) {

@@ -99,7 +99,8 @@ bool is_library_call(const Expr& expr) { return expr.op == Op::call && expr.call
 
 const FnInstance* called_in(const Expr& expr, std::string_view name) {
   if (is_library_call(expr) && expr.callee->name == name) return expr.callee;
-  if (is_library_call(expr) && expr.callee->name == "joinBy") return called_in(*expr.callee->body, name);
+  if (is_library_call(expr) && (expr.callee->name == "joinBy" || expr.callee->name.starts_with("uniq")))
+    return called_in(*expr.callee->body, name);
   for (const Expr* kid : expr.kids)
     if (const FnInstance* const found = called_in(*kid, name)) return found;
   return nullptr;

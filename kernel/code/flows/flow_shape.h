@@ -40,7 +40,7 @@ std::string_view stage_name(const core::Expr& call);
 // Returns whether the library's function of this name treats each item of a stream by itself.
 bool is_stage_name(std::string_view name);
 bool is_library_call(const core::Expr& expr);
-// Returns the function of this name that `expr` calls, itself or through the other form of `joinBy`.
+// Returns the function of this name that `expr` calls, itself or through another form of `joinBy` or `uniq`.
 const core::FnInstance* called_in(const core::Expr& expr, std::string_view name);
 // Returns a function without a body that gives items, and that traces leave out.
 core::FnInstance stage_function(std::string name, std::string identity,

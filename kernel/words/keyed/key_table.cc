@@ -40,6 +40,22 @@ bool have_same_words(std::span<const Slot> a, std::span<const Slot> b) {
   return difference == 0;
 }
 
+// The number 3.10 equals both the number 3.1 and the label 3.10, but those two differ.
+bool has_label_for_number(const types::Type* type, Slot a, Slot b) {
+  const auto is_label = [](Slot x) {
+    return vm::cell_format(x) == data::label_cell || vm::held(x).type->kind == types::TypeKind::string;
+  };
+  if (vm::is_boxed(type)) return is_label(a) != is_label(b);
+  if (type->kind != types::TypeKind::tuple && type->kind != types::TypeKind::record) return false;
+  for (std::uint32_t i = 0; i < type->args.size(); ++i)
+    if (has_label_for_number(type->args[i], vm::field_slot(a, i), vm::field_slot(b, i))) return true;
+  return false;
+}
+
+bool is_hashed_as_text(Slot box, std::string_view text) {
+  return !box || ((vm::object(box)->header & vm::flag_wide) == 0 && !data::may_be_number(text));
+}
+
 // The entries may move whenever something is allocated, so a key is copied before that.
 class CopiedWords {
  public:
@@ -83,7 +99,9 @@ template <class MakeKey>
     const Slot known = key_at(offset);
     const vm::Root kept(heap_, key_type_->is_ref ? known : 0);
     const Slot key = make_key();
-    if (vm::is_same_key(key_type_, key_type_->is_ref ? kept.get() : known, key)) return number;
+    if (!vm::is_same_key(key_type_, key_type_->is_ref ? kept.get() : known, key)) continue;
+    is_match_loose_ = fields().is_partial && has_label_for_number(key_type_, kept.get(), key);
+    return number;
   }
 }
 
@@ -100,7 +118,8 @@ void KeyTable::make_room(std::size_t key_count) {
   const std::size_t before = vm::list_count(fields().slots);
   const std::size_t wanted = key_count + (key_count < sparse_keys_max ? 2 * key_count : key_count / 2) + 1;
   if (wanted <= before) return;
-  const std::size_t slot_count = std::bit_ceil(std::max(key_slots_min, wanted));
+  const std::size_t slot_count =
+      std::bit_ceil(std::max({key_slots_min, wanted, before < sparse_keys_max ? 4 * before : 0}));
   vm::note_work(slot_count * sizeof(Slot));
   const Slot grown = vm::make_list(heap_, false, slot_count);
   vm::as<vm::List>(grown)->count = slot_count;
@@ -157,8 +176,9 @@ inline std::size_t KeyTable::look_up(const Slot& key) {
   PackedKey packed;
   packed.pack(key_type_, key);
   const auto make_key = [&] { return key; };
-  if (const auto number = find(packed.hash(), packed.words(), make_key)) [[likely]]
+  if (const auto number = find(packed.hash(), packed.words(), make_key); number && !is_match_loose_) [[likely]]
     return *number;
+  if (std::exchange(is_match_loose_, false)) note_facts(false, false, true);
   if (key_type_->kind == types::TypeKind::any) note_form(key);
   if (const auto number = fields().needs_order ? find_in_other_form(make_key) : std::nullopt) return *number;
   add(packed.hash(), packed.words(), make_key);
@@ -173,24 +193,16 @@ std::size_t KeyTable::number_of(const Slot& key) {
     return look_up(key);
   if (const Slot known = recall(table_, x, 0)) return known - 1;
   const std::size_t number = look_up(key);
+  if (is_listing()) return number;
   own_with_fields(heap_, table_, 4, 5);
   if (x.value >= vm::list_count(fields().by_int)) lengthen(heap_, fields().by_int, x.value + 1);
   vm::items_of(fields().by_int)[x.value] = number + 1;
   return number;
 }
 
-std::optional<std::size_t> KeyTable::find_cell(Slot cell) {
-  if (const Slot known = recall(table_, vm::held(cell), cell)) return known - 1;
-  PackedKey packed;
-  return packed.pack_scalar(cell) ? find(packed.hash(), packed.words(), [&] { return cell; }) : std::nullopt;
-}
-
-Slot KeyTable::find_string(Slot table, Slot string, Slot box) {
-  const Fields& fields = *vm::as<Fields>(table);
+[[gnu::always_inline]] inline Slot KeyTable::find_text(const Fields& fields, vm::ShortText text, Slot box) {
   const std::size_t slot_count = vm::list_count(fields.slots);
-  if (slot_count == 0 || !vm::ShortText::is_one(string)) return 0;
-  if (box && ((vm::object(box)->header & vm::flag_wide) != 0 || data::may_be_number(vm::text_of(string)))) return 0;
-  const vm::ShortText text = vm::ShortText::of(string);
+  if (slot_count == 0) return 0;
   const std::uint64_t hash = text.hash();
   for (std::size_t at = first_slot_of(hash, slot_count);; at = (at + 1) & (slot_count - 1)) {
     const Slot slot = vm::list_at(fields.slots, at);
@@ -199,6 +211,24 @@ Slot KeyTable::find_string(Slot table, Slot string, Slot box) {
     const Slot* const entry = vm::items_of(fields.entries) + (slot & lower_half) - 1;
     return is_packed_string(key_words_of(entry), text, vm::cell_format(box)) ? (entry[1] >> 32) + 1 : 0;
   }
+}
+
+std::optional<std::size_t> KeyTable::find_cell(Slot cell) {
+  if (const Slot known = recall(table_, vm::held(cell), cell)) return known - 1;
+  if (const vm::Held x = vm::held(cell); x.type->kind == types::TypeKind::string) {
+    const std::string_view text = vm::text_of(x.value);
+    if (vm::ShortText::fits(text.size()) && is_hashed_as_text(cell, text))
+      if (const Slot known = find_text(fields(), vm::ShortText::of(text), cell)) return known - 1;
+  }
+  PackedKey packed;
+  const auto number =
+      packed.pack_scalar(cell) ? find(packed.hash(), packed.words(), [&] { return cell; }) : std::nullopt;
+  return is_match_loose_ ? std::nullopt : number;
+}
+
+Slot KeyTable::find_string(Slot table, Slot string, Slot box) {
+  if (!vm::ShortText::is_one(string) || !is_hashed_as_text(box, vm::text_of(string))) return 0;
+  return find_text(*vm::as<Fields>(table), vm::ShortText::of(string), box);
 }
 
 // It must be inlined, because GCC removes calls of a function that does nothing but prefetch.

@@ -69,6 +69,7 @@ class KeyTable {
   static bool is_plain_int(vm::Held key, Slot box) {
     return key.type->kind == types::TypeKind::int_ && vm::cell_format(box) <= data::plain_cell;
   }
+  static Slot find_text(const Fields& fields, vm::ShortText text, Slot box);
   std::size_t look_up(const Slot& key);
   void make_room(std::size_t key_count);
   void prefetch(std::uint64_t hash, bool also_entry) const;
@@ -76,6 +77,7 @@ class KeyTable {
   vm::Heap& heap_;
   Slot& table_;
   const types::Type* key_type_;
+  bool is_match_loose_ = false;  // An earlier table might have had another key for the one that was found last.
 };
 
 }  // namespace m31::words

@@ -35,9 +35,10 @@ PartitionTask::PartitionTask(std::shared_ptr<const PartitionSet> set, std::span<
     heavy_hash_ = partitions[0]->leading_hash;
 }
 
-void PartitionTask::give_to_owner(Counted<StreamSorter> sorter, std::uint64_t delivered_count) {
+void PartitionTask::give_to_owner(Counted<StreamSorter> sorter, Progress before) {
   owners_sorter_ = std::move(sorter);
-  repeated_count_ = delivered_count;
+  repeated_count_ = before.delivered_count;
+  heavy_key_ = std::move(before.heavy_key);
 }
 
 // Afterwards `unread_` is only empty at the end.
@@ -70,7 +71,7 @@ NativeStatus PartitionTask::next_records(NativeCall& call, std::uint64_t end) {
   KeyedRecord record;
   for (std::string_view rest = unread_; count < records.size() && record.take_from(rest) && record.position < end;
        unread_ = rest) {
-    if (record.hash == heavy_hash_ && heavy_key_.empty()) heavy_key_ = record.bytes.substr(0, usual_flat_bytes_max);
+    if (record.hash == heavy_hash_ && heavy_key_.empty()) heavy_key_ = record.bytes;
     vm::items_of(positions)[count] = record.position;
     records[count++] = record.bytes;
     spent(call, 4 * record.bytes.size());

@@ -14,15 +14,20 @@ namespace m31::words {
 
 class PartitionTask final : public NativeObject {
  public:
+  struct Progress {
+    std::uint64_t delivered_count = 0;
+    std::string heavy_key;  // This is one of its records.
+  };
+
   PartitionTask(std::shared_ptr<const PartitionSet> set, std::span<const Partition* const> partitions,
                 std::shared_ptr<Findings> findings);
   // The owner must not wait for the disk, and passes the items to `sorter` itself. A reducer that has failed on the
   // same partition may have delivered the first ones.
-  void give_to_owner(Counted<StreamSorter> sorter, std::uint64_t delivered_count);
+  void give_to_owner(Counted<StreamSorter> sorter, Progress before);
 
   // Its result has the positions, the keys and the columns of the next records before the position `end`.
   NativeStatus next_records(NativeCall& call, std::uint64_t end);
-  // Its result is a list of the key that makes this partition large, if there is one and it has been read.
+  // Its result is a list of the key that makes this partition large, if there is one and a reducer has read it.
   NativeStatus heavy_key(NativeCall& call);
   // A stage that takes its items backwards is passed as a negative number.
   void reach(std::int64_t stage, vm::Held mark);
@@ -36,7 +41,7 @@ class PartitionTask final : public NativeObject {
 
   Findings& findings() const { return *findings_; }
   StagePlace place() const;
-  std::uint64_t delivered_count() const { return delivered_count_; }
+  Progress progress() const { return {delivered_count_, heavy_key_}; }
 
  private:
   struct Fetcher;

@@ -1,6 +1,9 @@
 #include "kernel/words/partitions/partitioner.h"
 
+#include <charconv>
+
 #include "kernel/vm/layout.h"
+#include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
 #include "kernel/words/keyed/key_table.h"
 #include "kernel/words/streams/bytes_result.h"
@@ -12,6 +15,20 @@ namespace {
 // Moving a smaller table frees nothing, and it takes time to find out how much memory there is.
 constexpr std::uint64_t moved_weight_min = 512;
 constexpr std::size_t moved_bytes_min = std::size_t{256} << 10;
+
+// The code 007 has to meet the number 7, so that a join can warn that they do not match.
+std::uint64_t hash_of_join_key(Slot key) {
+  if (const vm::Held x = vm::held(key); x.type->kind == types::TypeKind::string) {
+    const std::string_view text = vm::text_of(x.value);
+    std::int64_t number = 0;
+    if (const auto read = std::from_chars(text.begin(), text.end(), number);
+        text.starts_with('0') && read.ptr == text.end())
+      return vm::hash_scalar(number);
+  }
+  PackedKey packed;
+  packed.pack_any(key);
+  return packed.hash();
+}
 
 }  // namespace
 
@@ -68,11 +85,8 @@ bool Partitioner::write_records(NativeCall& call) {
     return is_flat;
   };
   if (call.types[1]->kind == types::TypeKind::list) {
-    PackedKey packed;
-    for (std::size_t i = 0; i < vm::list_count(call.args[1]); ++i) {
-      packed.pack_any(vm::list_at(call.args[1], i));
-      if (!write(packed.hash(), vm::list_at(call.args[1], i), i)) return false;
-    }
+    for (std::size_t i = 0; i < vm::list_count(call.args[1]); ++i)
+      if (const Slot key = vm::list_at(call.args[1], i); !write(hash_of_join_key(key), key, i)) return false;
     return true;
   }
   KeyTable keys(call.heap, call.args[1], call.types[1]);
@@ -109,10 +123,11 @@ NativeStatus Partitioner::add_part(NativeCall& call, const data::Text& part) {
 }
 
 NativeStatus Partitioner::owners_task(NativeCall& call, StreamSorter& sorter,
-                                      std::span<const Partition* const> partitions, std::uint64_t delivered_count) {
+                                      std::span<const Partition* const> partitions,
+                                      const PartitionTask::Progress& before) {
   vm::Root tasks(call.heap, vm::make_list(call.heap, true, 1));
   Counted<PartitionTask> task(new PartitionTask(set_, partitions, findings_));
-  task->give_to_owner(retained(sorter), delivered_count);
+  task->give_to_owner(retained(sorter), before);
   vm::list_append(call.heap, tasks, vm::make_handle(call.heap, task.release()));
   return done(call, tasks.get());
 }
@@ -127,12 +142,12 @@ NativeStatus Partitioner::next_leftover(NativeCall& call, StreamSorter& sorter, 
     findings_->report_warnings(call.fibril, leftovers.empty() ? StagePlace{UINT64_MAX} : leftovers.begin()->first);
   if (findings_->needs_one_table() || leftovers.empty()) return done(call, vm::make_list(call.heap, true, 0));
   const ReducerPool::Leftover next = leftovers.extract(leftovers.begin()).mapped();
-  return owners_task(call, sorter, {&next.partition, 1}, next.delivered_count);
+  return owners_task(call, sorter, {&next.partition, 1}, next.progress);
 }
 
 NativeStatus Partitioner::all_as_one(NativeCall& call, StreamSorter& sorter) {
   const NativeStatus status = set(call.fibril).finish(call);
-  return status == NativeStatus::done ? owners_task(call, sorter, set_->partitions(), 0) : status;
+  return status == NativeStatus::done ? owners_task(call, sorter, set_->partitions(), {}) : status;
 }
 
 }  // namespace m31::words

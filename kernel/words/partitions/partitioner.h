@@ -45,7 +45,7 @@ class Partitioner final : public NativeObject {
   bool write_records(NativeCall& call);
   PartitionSet& set(vm::Fibril& fibril);
   NativeStatus owners_task(NativeCall& call, StreamSorter& sorter, std::span<const Partition* const> partitions,
-                           std::uint64_t delivered_count);
+                           const PartitionTask::Progress& before);
 
   std::shared_ptr<vm::Scratch> scratch_;
   const std::string function_;

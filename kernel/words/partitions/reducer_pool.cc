@@ -36,7 +36,7 @@ void ReducerPool::recruit(vm::Fibril& owner, vm::Held function) {
   }
   for (Worker& worker : workers_) {
     if (worker.reducer || findings_->needs_one_table()) continue;
-    worker.reducer = std::make_unique<Reducer>(owner, function, memory_bytes, *this);
+    worker.reducer = std::make_unique<Reducer>(owner, function, scratch->free_bytes() / 4 * 3, *this);
     if (worker.reducer->holds_handles()) findings_->ask_for_one_table();
   }
 }
@@ -119,7 +119,7 @@ Reducer::Progress ReducerPool::advance(Worker& worker) {
 void ReducerPool::end_task(Worker& worker, Reducer::Progress progress) {
   const PartitionTask& task = worker.reducer->task();
   if (progress == Reducer::Progress::failed)
-    leftovers_.emplace(task.place(), Leftover{worker.partition, task.delivered_count()});
+    leftovers_.emplace(task.place(), Leftover{worker.partition, task.progress()});
   ended_bytes_ += std::exchange(worker.partition, nullptr)->bytes;
   worker.has_begun = false;
   if (worker.reducer->is_broken()) worker.reducer.reset();

@@ -24,7 +24,7 @@ class ReducerPool final : public ScratchJobs {
 
   struct Leftover {
     const Partition* partition;
-    std::uint64_t delivered_count = 0;
+    PartitionTask::Progress progress;
   };
   // They are ordered by the places at which they have failed. REQUIRES: `run` is done.
   std::multimap<StagePlace, Leftover>& leftovers() { return leftovers_; }

@@ -17,9 +17,9 @@ class TableLimits {
     std::uint64_t rows = 0;     // This includes the rows of earlier tables.
     std::uint64_t entries = 0;  // These are keys. The distinct values of groups count for a fraction.
     std::uint64_t values = 0;   // These are kept whether or not they repeat.
-    std::uint64_t weight() const { return entries + 2 * values; }
+    std::uint64_t weight() const { return entries + 4 * values; }
   };
-  static constexpr std::uint64_t large_weight = 100'000, small_weight = 4096, rows_per_weight = 8;
+  static constexpr std::uint64_t large_weight = 200'000, small_weight = 5000, rows_per_weight = 8;
 
   bool keeps_tables_small(std::uint64_t rows) const { return rows < small_until_rows_; }
   void keep_tables_small() { small_until_rows_ = UINT64_MAX; }

@@ -29,9 +29,22 @@ class RecordBytes {
   [[gnu::always_inline]] void add_varint(std::uint64_t number) {
     size_ = data::write_varint(number, room(data::varint_bytes_max)) - bytes_.data();
   }
-  void add_text(std::string_view text) { size_ += text.copy(room(text.size()), text.size()); }
+  [[gnu::always_inline]] void add_text(std::string_view text) {
+    char* const to = room(text.size());
+    size_ += text.size();
+    if (!copies_in_halves<8>(text, to) && !copies_in_halves<16>(text, to) && !copies_in_halves<4>(text, to))
+      text.copy(to, text.size());
+  }
 
  private:
+  // Two copies of a fixed size, which may overlap, are quicker than a call.
+  template <std::size_t half>
+  [[gnu::always_inline]] static bool copies_in_halves(std::string_view text, char* to) {
+    if (text.size() - half > half) return false;
+    std::memcpy(to, text.begin(), half);
+    std::memcpy(to + text.size() - half, text.end() - half, half);
+    return true;
+  }
   [[gnu::always_inline]] char* room(std::size_t size) {
     if (bytes_.size() - size_ < size) [[unlikely]]
       grow(size);
