@@ -45,6 +45,14 @@ foreach(area kernel store runtime shell jupyter)
   endforeach()
 endforeach()
 
+# It replaces `new`, which ThreadSanitizer does too.
+if(NOT SANITIZE MATCHES thread)
+  m31_sources(sources IN tests/allocations)
+  m31_executable(m31_tests_allocations SOURCES ${sources} LINK m31_kernel m31_catch_main)
+  target_link_options(m31_tests_allocations PRIVATE LINKER:--wrap=_ZN3m3111take_memoryEm)
+  m31_test(allocations/partitions_test COMMAND $<TARGET_FILE:m31_tests_allocations> ${M31_CATCH_OPTIONS})
+endif()
+
 # The fuzzers; each has a test that runs it for a moment.
 m31_sources(fuzz_programs_sources IN tests/fuzz)
 list(FILTER fuzz_programs_sources EXCLUDE REGEX "planted\\.cc$")
