@@ -35,7 +35,7 @@ FLOWS = [
      "from 'orders.csv' order by amount desc, id limit 3", 1.5),
     ('files("orders.csv") | csv | countBy(.user) | top(3)',
      "select user, count(*) from 'orders.csv' group by 1 "
-     "order by 2 desc, 1 limit 3", 2.0)]
+     "order by 2 desc, 1 limit 3", 1.3)]
 NAMES = ["csv | sumBy", "csv | filter | sumBy", "json | filter | sumBy",
          "8 .gz | filter | map | freq", "csv | topBy", "csv | countBy"]
 

@@ -23,6 +23,10 @@ LINES = """copy (select
   || '"a client that is being tested/1.0"', hash(i) % 250,
   1700000000 + i // 50, hash(i + 1), hash(i + 2) % 90000) from range({}) t(i))
   to 'lines.txt' (header false, quote '', delimiter '\t')"""
+EVENTS = """copy (select 'u' || hash(i) % ({0} // 2) as user,
+  hash(i + 7) % 10000 / 4 as amount from range({0}) t(i)) to 'events.csv'"""
+USERS = ('files("events.csv") | csv | summarizeBy(.user, g => '
+         '{n: len(g), total: g.sumBy(.amount)}) | host.save("ours.csv")')
 
 
 def compare(bench, name, commands, goal):
@@ -53,6 +57,33 @@ def measure_parquet(bench, duck, name):
                           "CSV": in_shell(bench, SUM.format("csv"))}, 1)
 
 
+def measure_large_summary(bench, duck):
+    """DuckDB has no limit on its memory, and writes groups in any order."""
+    def run(command):
+        return subprocess.run(command, cwd=bench.folder, check=True,
+                              stdout=subprocess.PIPE).stdout
+
+    commands = {
+        "M31": in_shell(bench, USERS, "--memory", "200MB"),
+        "DuckDB": [duck, "copy (select user, count(*) n, sum(amount) total "
+                   "from 'events.csv' group by 1) to 'theirs.csv'"]}
+    run([duck, EVENTS.format(3 * summaries.ROWS)])
+    for command in commands.values():
+        run(command)
+    if len({run(["sh", "-c", f"LC_ALL=C sort {name}.csv | cksum"])
+            for name in ("ours", "theirs")}) > 1:
+        raise SystemExit("users: the answers differ")
+    runs = processes.in_turns(bench, commands)
+    run([duck, EVENTS.format(30 * summaries.ROWS)])
+    runs["M31 x10"] = processes.once(bench, commands["M31"])
+    print("  users   " + "".join(
+        f"   {who} {each.seconds:5.2f} s {each.megabytes:4.0f} MB"
+        for who, each in runs.items()), flush=True)
+    ours, theirs, larger = (each.processor_seconds for each in runs.values())
+    bench.goal("users, processor time, times DuckDB", ours / theirs, 2)
+    bench.goal("users, growth with ten times the rows", larger / ours, 12)
+
+
 def measure(bench):
     duck = bench.tool("m31-duck")
     if subprocess.run([duck], capture_output=True).returncode != 0:
@@ -65,6 +96,7 @@ def measure(bench):
         compare(bench, name, {
             "M31": in_shell(bench, code),
             "DuckDB": [duck, f"copy ({query}) to 'theirs.csv'"]}, 1.5)
+    measure_large_summary(bench, duck)
     measure_parquet(bench, duck, "sum")
     summaries.repeat_rows(os.path.join(bench.folder, "groups.csv"), 1, 10)
     measure_parquet(bench, duck, "sum x10")
