@@ -134,6 +134,7 @@ Expr* Inference::infer_unary(const Node& node) {
   args[0].node = &node[0];
   Callable callable = functions_named("-", context, nullptr, args);
   if (!callable.empty()) return call_overloads(callable, args, node, node.span);
+  if (type->kind == TypeKind::string) return error(node.span, "`-` is not defined on String", "for a descending sort key, write `desc(..)`");
   return error(node.span, "`-` is not defined on " + show(type), "define it: `fn -(a: " + show(type) + "): ..`");
 }
 

@@ -14,7 +14,9 @@ using core::FnInstance;
 
 // The functions for keys and times are passed to both halves, so their expressions are evaluated twice.
 bool is_join(const Expr& call) {
-  return is_library_call(call) && call.callee->name == "joinBy" && called_in(call, "_probed") != nullptr &&
+  if (!is_library_call(call) || call.callee->name != "joinBy") return false;
+  const Expr& how = *call.kids[call.kids.size() - 2];
+  return (how.op != core::Op::string || how.text != "full") && called_in(call, "_probed") != nullptr &&
          std::all_of(call.kids.begin() + 2, call.kids.end() - 3, [](const Expr* key) { return is_pure(*key); }) &&
          is_pure(*call.kids.back());
 }

@@ -418,7 +418,7 @@ const std::map<std::string_view, std::string_view> long_words = {
     {"freq.add", "spread([show(i) for i in 0..50000]) | freq | len"},
     {"freq.finish", "spread([show(i) for i in 0..50000]) | freq | len"},
     {"freq.merge", "a, b = _textCounts(), _textCounts()\n_addTexts(spread(map(0..50000, show)), b)\n_mergeTexts(a, b)"},
-    {"counts.sort", "spread([_cell(\"k\\(i)\") for i in 0..50000]) | freq | len"},
+    {"counts.sort", "counts = spread([_cell(\"k\\(i)\") for i in 0..50000]) | freq"},
     {"counts.merge", "a = [0: 1]\n_mergeCounts(a, [i: 1 for i in 0..50000])"},
     {"map.merge", "a = [0: 1]\n_mergeMaps(a, [i: 1 for i in 0..50000])"},
     {"sum.values", "_totals([i: 0 for i in 0..50000], [_noCellSum()])"},
