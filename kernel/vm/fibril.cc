@@ -47,7 +47,9 @@ Fibril* make_fibril(const code::FnCode* code, const Limits& limits) {
     fibril->heap.begin = reinterpret_cast<char*>(fibril->stack_end);
   } else {
     slots += 16;
+    std::unique_ptr<void, void (*)(void*)> unless_made(block, give_fibril_block);
     fibril->stack = static_cast<Slot*>(take_memory(slots * 8));
+    (void)unless_made.release();
     fibril->stack_end = fibril->stack + slots;
     fibril->stack_in_block = false;
     fibril->heap.begin = bytes + header_bytes;

@@ -73,6 +73,10 @@ NativeStatus end_reading_ahead(NativeCall& call) {
   vm::set_global(call.fibril, vm::WarningHold::symbol, types::basic(types::TypeKind::none), 0);
   if (vm::HostObject* const outer = read_ahead_of(call).outer.release())
     vm::set_global(call.fibril, vm::WarningHold::symbol, call.types[0], vm::make_handle(call.heap, outer));
+  return done(call, 0);
+}
+
+NativeStatus reader_behind(NativeCall& call) {
   RowStream* const rows = read_ahead_of(call).reader(call.heap);
   return done(call, rows ? vm::make_handle(call.heap, retained(*rows).release()) : call.args[0]);
 }
@@ -86,6 +90,7 @@ NativeStatus replay_row(NativeCall& call) {
 
 constexpr vm::NativeEntry read_ahead_entries[] = {{"ahead.begin", begin_reading_ahead},
                                                   {"ahead.end", end_reading_ahead},
+                                                  {"ahead.reader", reader_behind},
                                                   {"ahead.ticket", ticket_of_row},
                                                   {"ahead.replay", replay_row}};
 

@@ -74,6 +74,7 @@ const std::set<std::string_view> short_words = {
     "partitioner.put",
     "ahead.begin",
     "ahead.end",
+    "ahead.reader",
     "ahead.ticket",
     "ahead.replay",
     "partitioner.take",
