@@ -222,8 +222,9 @@ vm::NativeStatus column_of_sums(vm::NativeCall& call) {
   vm::as<vm::List>(column)->count = count;
   for (std::size_t i = 0; i < count; ++i) {
     const FlatSum& sum = sums_in(call, 0).flat(i);
-    const Slot tag = sum.is_spilled ? Slot{is_spilled_tag}
-                                    : sum.count * count_unit_tag + sum.has_floats * has_floats_tag + sum.has_items;
+    const Slot tag = sum.is_spilled
+                         ? Slot{is_spilled_tag}
+                         : sum.count * count_unit_tag + sum.has_floats * Slot{has_floats_tag} + sum.has_items;
     vm::items_of(column)[i] =
         call.args[1] == 0 ? tag : std::byteswap(vm::slot_of_float(call.args[1] == 1 ? sum.pair.high : sum.pair.low));
   }

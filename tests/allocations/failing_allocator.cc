@@ -10,7 +10,8 @@ thread_local std::size_t countdown = 0;
 thread_local bool fails_again = false;
 
 void count_allocation() {
-  if (countdown > 0 && --countdown == 0) throw std::bad_alloc();
+  if (countdown == 0) return;
+  if (--countdown == 0) throw std::bad_alloc();
 }
 
 }  // namespace
