@@ -52,7 +52,9 @@ vm::NativeStatus PartitionSet::finish(vm::NativeCall& call) {
   if (has_failed()) return raise(call);
   has_input_ended_ = true;
   start_due_jobs();
-  return job_count() > 0 ? wait(call) : vm::NativeStatus::done;
+  if (job_count() == 0) return vm::NativeStatus::done;
+  scratch->show_progress(call.fibril, activity(), 0, store_.held_bytes() + scratch->written_bytes() + 1);
+  return wait(call);
 }
 
 std::vector<const Partition*> PartitionSet::partitions() const {

@@ -23,6 +23,7 @@ class PartitionSet final : public ScratchJobs {
 
   // ---- on any thread, once `finish` is done
   std::vector<const Partition*> partitions() const;
+  std::string_view activity() const { return function() == "joinBy" ? "joining" : "grouping"; }
   const BlockStore& store() const { return store_; }
   const FlatTypes& types() const { return types_; }
   std::size_t memory_bytes() const { return memory_bytes_; }

@@ -135,7 +135,7 @@ NativeStatus Partitioner::owners_task(NativeCall& call, StreamSorter& sorter,
 NativeStatus Partitioner::next_leftover(NativeCall& call, StreamSorter& sorter, vm::Held function) {
   if (const NativeStatus status = set(call.fibril).finish(call); status != NativeStatus::done) return status;
   if (!reducers_) reducers_ = std::make_shared<ReducerPool>(set_, findings_);
-  const NativeStatus status = reducers_->run(call, function, sorter, function_ == "joinBy" ? "joining" : "grouping");
+  const NativeStatus status = reducers_->run(call, function, sorter);
   if (status != NativeStatus::done) return status;
   auto& leftovers = reducers_->leftovers();
   if (!findings_->needs_one_table())

@@ -41,7 +41,7 @@ void ReducerPool::recruit(vm::Fibril& owner, vm::Held function) {
   }
 }
 
-NativeStatus ReducerPool::run(NativeCall& call, vm::Held function, StreamSorter& sorter, std::string_view activity) {
+NativeStatus ReducerPool::run(NativeCall& call, vm::Held function, StreamSorter& sorter) {
   if (const NativeStatus status = findings_->pass_items_to(sorter, call); status != NativeStatus::done) return status;
   std::unique_lock lock(mutex);
   if (has_failed()) return raise(call);
@@ -52,7 +52,7 @@ NativeStatus ReducerPool::run(NativeCall& call, vm::Held function, StreamSorter&
   std::size_t held_bytes = set_->store().held_bytes();
   for (const Worker& worker : workers_) held_bytes += has_ended ? 0 : worker.heap_bytes;
   scratch->charge_memory(held_bytes);
-  scratch->show_progress(call.fibril, activity, has_ended ? total_bytes_ : ended_bytes_, total_bytes_);
+  scratch->show_progress(call.fibril, set_->activity(), has_ended ? total_bytes_ : ended_bytes_, total_bytes_);
   if (!has_ended) return wait(call);
   for (; !waiting_.empty(); waiting_.pop_back()) leftovers_.emplace(StagePlace(), waiting_.back());
   lock.unlock();

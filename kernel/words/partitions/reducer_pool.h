@@ -18,7 +18,7 @@ class ReducerPool final : public ScratchJobs {
  public:
   ReducerPool(std::shared_ptr<const PartitionSet> set, std::shared_ptr<Findings> findings);
   // Reducers call `function`. It is done when the reducers have ended, and their items are in the sorter.
-  NativeStatus run(NativeCall& call, vm::Held function, StreamSorter& sorter, std::string_view activity);
+  NativeStatus run(NativeCall& call, vm::Held function, StreamSorter& sorter);
   // Returns when no reducer runs any more, which takes about a millisecond.
   void close();
 

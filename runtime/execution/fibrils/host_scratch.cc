@@ -1,10 +1,13 @@
 // What a sort, a grouping or a join may use if its items do not fit in the heap (kernel/vm/scratch.h).
 #include <fcntl.h>
+#include <sys/statvfs.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstdlib>
+#include <map>
 #include <mutex>
+#include <vector>
 
 #include "kernel/vm/scratch.h"
 #include "runtime/drivers/host_files.h"
@@ -68,7 +71,8 @@ class LentScratch final : public vm::Scratch {
 
   void show_progress(vm::Fibril& fibril, std::string_view activity, std::uint64_t done_bytes,
                      std::uint64_t total_bytes) override {
-    if (!progress_) {
+    if (!progress_ || progress_->total != total_bytes) {
+      if (progress_) progress_->has_ended = true;
       progress_ = std::make_shared<Flow>();
       progress_->paths = {activity == "sorting" ? "the sorted items" : "the partitions"};
       progress_->activity = activity;
@@ -101,7 +105,7 @@ class LentScratch final : public vm::Scratch {
   std::expected<std::uint64_t, std::string> write(std::string_view bytes) override {
     std::call_once(is_opened_, [this] { file_ = open_scratch_file(); });
     if (!file_) return std::unexpected(file_.error().message);
-    const std::uint64_t offset = end_.fetch_add(in_whole_pages(bytes.size()));
+    const std::uint64_t offset = room_for(in_whole_pages(bytes.size()));
     for (std::size_t done = 0; done < bytes.size();) {
       const ssize_t put =
           ::pwrite(file_->get(), bytes.data() + done, bytes.size() - done, static_cast<off_t>(offset + done));
@@ -120,13 +124,24 @@ class LentScratch final : public vm::Scratch {
     return {};
   }
 
-  // A file system that cannot do this keeps the space until the file is closed.
+  // Giving space back to the file system takes much longer than writing it, so that is only done if it is scarce.
   void discard(std::uint64_t offset, std::uint64_t size) override {
-    (void)::fallocate(file_->get(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, static_cast<off_t>(offset),
-                      static_cast<off_t>(in_whole_pages(size)));
+    if (struct statvfs disk{}; ::fstatvfs(file_->get(), &disk) != 0 || disk.f_bavail * disk.f_frsize < 2 * end_)
+      (void)::fallocate(file_->get(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, static_cast<off_t>(offset),
+                        static_cast<off_t>(in_whole_pages(size)));
+    const std::lock_guard lock(free_mutex_);
+    free_offsets_[in_whole_pages(size)].push_back(offset);
   }
 
  private:
+  std::uint64_t room_for(std::uint64_t size) {
+    const std::lock_guard lock(free_mutex_);
+    const auto found = free_offsets_.find(size);
+    if (found == free_offsets_.end() || found->second.empty()) return end_.fetch_add(size);
+    const std::uint64_t offset = found->second.back();
+    found->second.pop_back();
+    return offset;
+  }
   static std::uint64_t in_whole_pages(std::uint64_t bytes) {
     return (bytes + scratch_page_bytes - 1) / scratch_page_bytes * scratch_page_bytes;
   }
@@ -139,6 +154,8 @@ class LentScratch final : public vm::Scratch {
   std::once_flag is_opened_;
   std::expected<Fd, Failure> file_;
   std::atomic<std::uint64_t> end_{0};
+  std::mutex free_mutex_;
+  std::map<std::uint64_t, std::vector<std::uint64_t>> free_offsets_;  // The key is their size.
 };
 
 }  // namespace
