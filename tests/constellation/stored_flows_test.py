@@ -146,7 +146,8 @@ class StoredFlows(HolderTest):
 
     def test_a_slice_counts_stored_files_on_its_own_members(self):
         a = self.start_members("abcd")
-        for number in range(12):
+        # Four files share a block, and every member has to get some blocks.
+        for number in range(48):
             (self.corpus / f"{number}.txt").write_text("a rose\n" * 600_000)
         a.store_files()
         for limits in "", ", time: 60s, memory: 500mb":
@@ -158,7 +159,7 @@ class StoredFlows(HolderTest):
             readers = set(re.findall(r"splits? on (\w+)", output))
             self.assertEqual(len(members), 2, output)
             self.assertEqual(readers, members, output)
-            self.assertIn('["a": 7200000, "rose": 7200000]', output)
+            self.assertIn('["a": 28800000, "rose": 28800000]', output)
 
     def test_records_that_cross_the_borders_of_blocks_are_read_once(self):
         a = self.start_members("abcd")
