@@ -194,9 +194,9 @@ m31_library(m31_kernel SOURCES ${kernel_sources} ${jit_sources} ${library_cc} ${
 target_compile_definitions(m31_kernel PUBLIC UTF8PROC_STATIC)
 
 # LMDB's locks are taken through store/lmdb/lmdb.cc, which makes them last as long as LMDB keeps the file open. As they come, a process
-# loses them when any part of it reads lock.mdb.
+# loses them when any part of it reads lock.mdb. Its mutexes go the same way, because LMDB cannot try its write lock without waiting.
 set(LMDB_WITH_OWN_LOCKS ${CMAKE_BINARY_DIR}/generated/liblmdb.a)
-execute_process(COMMAND ${CMAKE_OBJCOPY} --redefine-sym fcntl=m31_lmdb_fcntl
+execute_process(COMMAND ${CMAKE_OBJCOPY} --redefine-sym fcntl=m31_lmdb_fcntl --redefine-sym pthread_mutex_lock=m31_lmdb_mutex_lock
                         ${LMDB_ARCHIVE} ${LMDB_WITH_OWN_LOCKS}.new COMMAND_ERROR_IS_FATAL ANY)
 file(COPY_FILE ${LMDB_WITH_OWN_LOCKS}.new ${LMDB_WITH_OWN_LOCKS} ONLY_IF_DIFFERENT) # A newer file would relink every program.
 m31_sources(store_sources RECURSE IN store)

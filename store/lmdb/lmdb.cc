@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <lmdb.h>
+#include <pthread.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -31,6 +32,14 @@ extern "C" int m31_lmdb_fcntl(int fd, int command, void* lock) {
     default: return fcntl(fd, command, lock);
   }
 }
+
+namespace {
+thread_local bool lmdb_may_wait = true;
+}
+
+// LMDB calls this instead of pthread_mutex_lock (CMakeLists.txt), and passes an EBUSY on to its caller.
+extern "C" int m31_lmdb_mutex_lock(pthread_mutex_t* mutex);
+extern "C" int m31_lmdb_mutex_lock(pthread_mutex_t* mutex) { return lmdb_may_wait ? pthread_mutex_lock(mutex) : pthread_mutex_trylock(mutex); }
 
 namespace m31::store::lmdb {
 namespace {
@@ -75,6 +84,27 @@ int compare_keys(const MDB_val* a, const MDB_val* b) {
   const std::uint64_t x = word_of(a, at), y = word_of(b, at);
   if (x == y) return compare_rest(a, b, 16);
   return x < y ? -1 : 1;
+}
+
+// Returns the number of the newest commit in the data file, which readers may not have been told of yet.
+std::size_t last_commit(MDB_env* env) {
+  MDB_envinfo info{};
+  mdb_env_info(env, &info);
+  return info.me_last_txnid;
+}
+
+// A writer that is killed during the last sync of a commit leaves it in data.mdb without announcing it in lock.mdb. LMDB repairs that
+// only when the write lock is next taken, so a program could find the write missing, repeat it, and end up with both. A reader that is
+// behind the file therefore takes the lock, unless a live writer holds it and will announce the commit itself.
+int begin_reading(MDB_env* env, MDB_txn** txn) {
+  const std::size_t written = last_commit(env);
+  const int code = mdb_txn_begin(env, nullptr, MDB_RDONLY, txn);
+  if (code != 0 || mdb_txn_id(*txn) >= written) return code;
+  mdb_txn_abort(*txn);
+  lmdb_may_wait = false;
+  if (mdb_txn_begin(env, nullptr, 0, txn) == 0) mdb_txn_abort(*txn);
+  lmdb_may_wait = true;
+  return mdb_txn_begin(env, nullptr, MDB_RDONLY, txn);
 }
 
 // The environments of this process, by the directory's identity.
@@ -254,11 +284,6 @@ int Environment::open_library(const std::string& path, unsigned flags) {
 int Environment::open_copy() {
   constexpr int attempts_max = 20;
   copied_ = std::exchange(env_, nullptr);
-  const auto transactions = [](MDB_env* env) {
-    MDB_envinfo info{};
-    mdb_env_info(env, &info);
-    return info.me_last_txnid;
-  };
   for (int attempt = 0; attempt < attempts_max; ++attempt) {
     const auto begun = std::chrono::steady_clock::now();
     std::string path;
@@ -268,7 +293,7 @@ int Environment::open_copy() {
     if (code) return code;
     const auto now = std::chrono::steady_clock::now();
     copy_serves_until_ = now + copy_reuse_max * (now - begun);
-    if (transactions(copied_) <= transactions(env_) + 1) return 0;
+    if (last_commit(copied_) <= last_commit(env_) + 1) return 0;
     has_map_ = false;
     mdb_env_close(std::exchange(env_, nullptr));
   }
@@ -280,10 +305,7 @@ bool Environment::is_outdated() const {
   if (is_registered_ || !has_map_) return false;
   if (!copied_) return process_locks_.may_be_in_use();
   if (std::chrono::steady_clock::now() < copy_serves_until_) return false;
-  MDB_envinfo copy{}, original{};
-  mdb_env_info(env_, &copy);
-  mdb_env_info(copied_, &original);
-  return copy.me_last_txnid != original.me_last_txnid;
+  return last_commit(env_) != last_commit(copied_);
 }
 
 void Environment::close_files() {
@@ -403,7 +425,8 @@ Result<Transaction> Environment::begin(bool is_write) {
       if (auto again = reopen(is_write); !again) return std::unexpected(again.error());
       continue;
     }
-    int code = has_map_ ? mdb_txn_begin(env_, nullptr, is_write ? 0 : MDB_RDONLY, &transaction.txn_) : ENOMEM;
+    int code = ENOMEM;
+    if (has_map_) code = is_write ? mdb_txn_begin(env_, nullptr, 0, &transaction.txn_) : begin_reading(env_, &transaction.txn_);
     if (code == 0) break;
     transaction.txn_ = nullptr;
     transaction.open_.unlock();
