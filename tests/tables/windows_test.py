@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """The kinds of join, the window functions and `desc` agree with SQLite, for
-lists, for streams and from partitions."""
+lists, for streams and from partitions, also in functions and sandboxes."""
+import itertools
 import json
 import os
 import sqlite3
@@ -13,6 +14,11 @@ import shell  # noqa: E402
 
 LATEST = ("b.id = (select id from b where k = a.k and t <= a.t "
           "order by t desc, id desc limit 1)")
+PLACES = ("%s\n%s",
+          "fn query():\n  %s\n  %s\nquery()",
+          "fn query():\n  %s\n  %s | list\nsandbox({host}).run(query)")
+WAYS = (("| list", {}), ("", {"M31_SPLIT_BYTES": "100"}),
+        ("", {"M31_TABLE_KEYS": "2"}))
 
 
 class Agreement(shell.ShellTest):
@@ -33,10 +39,9 @@ class Agreement(shell.ShellTest):
     def check(self, stages, query):
         expected = [list(row) for row in self.peer.execute(query)]
         self.assertTrue(expected)
-        for middle, way in (("| list", {}), ("", {"M31_SPLIT_BYTES": "100"}),
-                            ("", {"M31_TABLE_KEYS": "2"})):
-            code = (f'b = files("b") | json {middle}\n'
-                    f'files("a") | json {middle} | {stages}')
+        for place, (middle, way) in itertools.product(PLACES, WAYS):
+            code = place % (f'b = files("b") | json {middle}',
+                            f'files("a") | json {middle} | {stages}')
             with self.subTest(code, **way):
                 done = self.run_shell("--json", "-c", code, **way)
                 self.assertEqual(json.loads(self.assert_ok(done).out),
