@@ -10,6 +10,7 @@ namespace {
 
 constexpr std::uint64_t silent_after_ns = 2'000'000'000, first_backoff_ns = 50'000'000;
 constexpr std::uint64_t first_probe_ns = 2'000'000'000, probe_pause_ns_max = 30'000'000'000;
+constexpr std::uint64_t urgent_probe_ns = 250'000'000;
 constexpr unsigned resubmissions_max = 3;
 
 struct Timeouts {
@@ -110,7 +111,7 @@ void Coordinator::tick() {
     }
     check_timeouts(peer, now_ns);
     if (!peer.connection && now_ns >= peer.dial_at_ns) dial(peer);
-    if (peer.offer && peer.status.address.kind == Address::Kind::relay) seek_direct_route(peer, now_ns);
+    if (peer.connection && peer.status.address.kind == Address::Kind::relay) seek_direct_route(peer, now_ns);
     ask_for_report(peer, now_ns);
     flush(peer);
   }
@@ -149,7 +150,7 @@ void Coordinator::seek_direct_route(Peer& peer, std::uint64_t now_ns) {
   RouteProbe& probe = peer.probe;
   if (probe.has_succeeded && (!peer.multiplexer || peer.multiplexer->empty())) {
     if (dispatcher_.load(peer.id).turns > 0) return;
-    transport_.send(peer.connection, Link::bye("the direct route works again"));
+    if (peer.is_opened) transport_.send(peer.connection, Link::bye("the direct route works again"));
     close_connection(peer);
     end_link(peer);
     set_state(peer, WorkerStatus::State::connecting);
@@ -157,10 +158,20 @@ void Coordinator::seek_direct_route(Peer& peer, std::uint64_t now_ns) {
   }
   if (std::exchange(probe.has_succeeded, false)) offer_slots(peer);
   if (now_ns < probe.due_ns || peer.routes.empty() || peer.routes[0].kind != Address::Kind::curve) return;
+  if (!peer.offer) return probe_while_unreachable(peer, now_ns);
   end_probe(peer);
   if (probe.pause_ns > 0) connections_[probe.connection = transport_.dial(peer.routes[0])] = peer.id;
   probe.pause_ns = std::clamp(2 * probe.pause_ns, first_probe_ns, probe_pause_ns_max);
   probe.due_ns = now_ns + probe.pause_ns;
+}
+
+// A relay that has not noticed the loss of a member stays silent until the timeout, and a restart takes much less.
+// A worker that is connecting is left alone, so that a port which only rejects the link cannot starve the relays.
+void Coordinator::probe_while_unreachable(Peer& peer, std::uint64_t now_ns) {
+  if (peer.status.state != WorkerStatus::State::unreachable) return;
+  if (peer.probe.connection || now_ns < peer.since_ns + urgent_probe_ns) return;
+  connections_[peer.probe.connection = transport_.dial(peer.routes[0])] = peer.id;
+  peer.probe.due_ns = now_ns + urgent_probe_ns;
 }
 
 void Coordinator::end_probe(Peer& peer) {

@@ -66,8 +66,8 @@ class Coordinator final : public Transport::Events {
   void closed(ConnectionId id, std::string_view why) override;
 
  private:
-  // While a link goes through a relay, a connection that carries nothing finds out whether the direct route works
-  // again.
+  // While a link goes through a relay or waits for one, a connection that carries nothing finds out whether the direct
+  // route works again.
   struct RouteProbe {
     ConnectionId connection = 0;
     std::uint64_t due_ns = 0, pause_ns = 0;
@@ -105,6 +105,7 @@ class Coordinator final : public Transport::Events {
   void end_link(Peer& peer);
   void resubmit(Peer& peer, bool was_running);
   void seek_direct_route(Peer& peer, std::uint64_t now_ns);
+  void probe_while_unreachable(Peer& peer, std::uint64_t now_ns);
   void end_probe(Peer& peer);
   void offer_slots(const Peer& peer);
 
