@@ -82,6 +82,8 @@ NativeStatus source_is_at_cut(NativeCall& call) {
 
 // args: a reader's stream. Returns the file of the row that was read last, or "".
 NativeStatus source_file(NativeCall& call) {
+  if (const auto* const lines = native_object<TextStream>(call.args[0]))
+    return done(call, vm::make_string(call.heap, lines->file_name()));
   const auto* const rows = native_object<RowStream>(call.args[0]);
   return done(call, vm::make_string(call.heap, rows ? rows->file_name() : std::string_view()));
 }

@@ -38,6 +38,10 @@ bool has_table_rows(const Expr& stream) {
   return is_table_reader(rows);
 }
 
+bool has_lines(const Expr& stream) {
+  return is_stream(stream) && stream.type->args[0]->kind == types::TypeKind::string;
+}
+
 bool leads_to_end(const FnInstance& function, unsigned calls_left);
 
 // It must be evaluated once at most, so the bodies of loops are not looked into.
@@ -135,7 +139,7 @@ bool is_carrying(const Expr& call) {
 bool is_lazy_stage(const Expr& stage) {
   if (stage.op != Op::call) return false;
   if (has_role(stage_name(stage), Role::asks_reader))
-    return stage.integer == known_stage || has_table_rows(*stage.kids[0]);
+    return stage.integer == known_stage || has_table_rows(*stage.kids[0]) || has_lines(*stage.kids[0]);
   return has_role(stage_name(stage), Role::lazy_stage) || is_join(stage) || is_probe(stage);
 }
 

@@ -6,9 +6,9 @@
 namespace m31::words {
 namespace {
 
-class UpToCut final : public CutSource {
+class UpToCut final : public CutSource, public FileOfChunk {
  public:
-  explicit UpToCut(CutSource& source) : source_(retained(source)) {}
+  explicit UpToCut(PieceSource& source) : source_(retained(source)) {}
 
   State poll(vm::Fibril& fibril) override {
     const State state = source_->poll(fibril);
@@ -18,9 +18,10 @@ class UpToCut final : public CutSource {
   vm::SourceFailure failure() const override { return source_->failure(); }
   Cut cut() const override { return Cut::none; }
   void pass() override {}
+  std::string_view file_name() const override { return source_->text_name(source_->text_taken()); }
 
  private:
-  Counted<CutSource> source_;
+  Counted<PieceSource> source_;
 };
 
 }  // namespace
@@ -81,6 +82,6 @@ vm::SourceFailure SplitSource::failure() const {
   return could_not_read_ ? files_->failure() : vm::SourceFailure{"a record goes on beyond its split"};
 }
 
-vm::ChunkSource* text_up_to_cut(CutSource& source) { return new UpToCut(source); }
+vm::ChunkSource* text_up_to_cut(PieceSource& source) { return new UpToCut(source); }
 
 }  // namespace m31::words

@@ -33,6 +33,7 @@ class PieceSource : public CutSource {
   const data::FolderKinds* folder_kinds() const final { return origin_->folder_kinds(); }
   bool is_of_several() const final { return origin_->is_of_several(); }
   std::function<void()> wake_of(vm::Fibril& fibril) final { return origin_->wake_of(fibril); }
+  std::size_t text_taken() const { return begin_.text; }  // The last piece has come from this text.
   std::size_t bytes_taken() const { return bytes_taken_; }
 
  protected:
@@ -85,6 +86,6 @@ class SplitSource final : public PieceSource {
 };
 
 // Returns a source with one count, which ends at the next cut.
-vm::ChunkSource* text_up_to_cut(CutSource& source);
+vm::ChunkSource* text_up_to_cut(PieceSource& source);
 
 }  // namespace m31::words

@@ -54,11 +54,7 @@ auto SplitQueue::next_piece(vm::Fibril& fibril) -> State {
 
 auto SplitQueue::poll_split(vm::Fibril& fibril) -> State {
   const State state = reading_->poll(fibril);
-  if (state == State::ready) {
-    Piece piece{reading_->take()};
-    for (const TextBegin& begin : reading_->text_begins()) piece.text = begin.text, piece.is_its_start = true;
-    return offer(std::move(piece));
-  }
+  if (state == State::ready) return offer({reading_->take(), reading_->text_taken(), !reading_->text_begins().empty()});
   if (reading_->cut() == Cut::none) return state;
   cut_ = reading_->cut();
   finish_range(reading_->range(), reading_->ends());

@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "kernel/words/streams/marked_source.h"
+#include "kernel/words/text/byte_masks.h"
 #include "kernel/words/text/text_source.h"
 
 namespace m31::words {
@@ -16,6 +17,7 @@ ChunkReader::Step ChunkReader::next(vm::Fibril& fibril) {
         chunk_ = source_->take();
         left_ = chunk_.view();
         in_item_ = gives_items();
+        next_begin_ = 0;
         break;
       case vm::ChunkSource::State::wait: return Step::wait;
       case vm::ChunkSource::State::again: return Step::again;
@@ -24,6 +26,18 @@ ChunkReader::Step ChunkReader::next(vm::Fibril& fibril) {
     }
   }
   return Step::some;
+}
+
+std::string_view ChunkReader::left_of_file() {
+  const std::size_t at = chunk_.view().size() - left_.size();
+  const auto begins = source_->text_begins();
+  while (next_begin_ < begins.size() && begins[next_begin_].offset <= at) file_ = begins[next_begin_++].text;
+  return next_begin_ < begins.size() ? left_.substr(0, begins[next_begin_].offset - at) : left_;
+}
+
+std::string_view ChunkReader::file_name() const {
+  const auto* const named = dynamic_cast<const FileOfChunk*>(source_);
+  return named ? named->file_name() : source_->text_name(file_);
 }
 
 void ChunkReader::read_text() {
@@ -93,8 +107,31 @@ inline void TextStream::skip_pieces() {
   for (; to_skip_ > 0 && next_piece_ < sizes_.size(); --to_skip_) next_byte_ += sizes_[next_piece_++];
 }
 
-TextStream::Pull TextStream::pull(vm::Fibril& fibril, std::int64_t& fuel) {
-  for (; next_piece_ == sizes_.size(); skip_pieces()) {
+void TextStream::skip_items_within(std::size_t bytes) {
+  const std::string_view skipped = lines_.substr(0, lines_.substr(0, bytes).rfind('\n') + 1);
+  earlier_pieces_ += count_newlines(skipped);
+  lines_.remove_prefix(skipped.size());
+  for (bytes += next_byte_; next_piece_ < sizes_.size() && next_byte_ + sizes_[next_piece_] <= bytes;) next_byte_ += sizes_[next_piece_++];
+}
+
+// Returns how many bytes it has used.
+std::size_t TextStream::feed(std::string_view text) {
+  if (stages_.empty() && reader_.gives_items()) {
+    queue(text);
+    reader_.end_text();
+    return text.size();
+  }
+  if (stages_.size() != 1 || stages_[0] != Stage::lines) return each_->feed(text, Stripe::bytes_max);
+  text = text.substr(0, 4 * Stripe::bytes_max);
+  if (!is_in_line_ && to_skip_ == 0) lines_ = text.substr(0, text.rfind('\n') + 1);
+  if (!lines_.empty()) return lines_.size();
+  text = text.substr(0, std::min(text.find('\n'), text.size()) + 1);
+  is_in_line_ = !text.ends_with('\n');
+  return each_->feed(text, text.size());
+}
+
+TextStream::Pull TextStream::pull_more(vm::Fibril& fibril, std::int64_t& fuel) {
+  for (; !has_more_at_hand(); skip_pieces()) {
     earlier_pieces_ += sizes_.size();
     queued_.clear();
     sizes_.clear();
@@ -115,18 +152,22 @@ TextStream::Pull TextStream::pull(vm::Fibril& fibril, std::int64_t& fuel) {
       ended_ = step == ChunkReader::Step::end;
       continue;
     }
-    const std::size_t used = each_->feed(reader_.left(), Stripe::bytes_max);
+    const std::size_t used = feed(reader_.left_of_file());
     reader_.advance(used);
     fuel -= static_cast<std::int64_t>(used / 16 + 1);
   }
-  item_ = queued_.view().substr(next_byte_, sizes_[next_piece_]);
-  next_byte_ += sizes_[next_piece_++];
   return Pull::item;
 }
 
 TextStream::Pull TextStream::pull_lines(vm::Fibril& fibril, data::Text& part) {
   constexpr std::size_t part_bytes = std::size_t{64} << 10;
   std::int64_t fuel = part_bytes / 16;
+  if (const Pull pulled = pull_more(fibril, fuel); pulled != Pull::item) return pulled;
+  if (!lines_.empty() && !lines_.contains('\r')) {
+    part = data::Text(lines_);
+    skip_items_within(lines_.size());
+    return Pull::item;
+  }
   std::string lines;
   do {
     if (const Pull pulled = pull(fibril, fuel); pulled != Pull::item) return pulled;

@@ -42,6 +42,15 @@ Counted<T> retained(T& object) {
   return Counted<T>(&object);
 }
 
+// A source implements this if each of its chunks comes from one file, but it does not report where files begin.
+class FileOfChunk {
+ public:
+  virtual std::string_view file_name() const = 0;   // It is about the chunk that was taken last.
+
+ protected:
+  ~FileOfChunk() = default;
+};
+
 // A source with the chunk that is being worked on. Owns a count of the source.
 class ChunkReader {
  public:
@@ -57,6 +66,8 @@ class ChunkReader {
   Step next(vm::Fibril& fibril);
   void end_text() { in_item_ = false; }
   std::string_view left() const { return left_; }
+  std::string_view left_of_file();                            // Returns left() up to the beginning of the next file.
+  std::string_view file_name() const;                         // It is about the last result of left_of_file().
   void advance(std::size_t bytes) { left_.remove_prefix(bytes); }
   vm::SourceFailure failure() const { return source_->failure(); }
   // What comes is wanted as text, and not as the bytes of files. REQUIRES: nothing was read.
@@ -75,6 +86,7 @@ class ChunkReader {
   data::Text chunk_;
   std::string_view left_;
   bool in_item_ = false;
+  std::size_t file_ = 0, next_begin_ = 0;
 };
 
 // An object of ours behind a handle: a stream, or the state of a word that is interrupted.
@@ -135,12 +147,28 @@ class TextStream final : public NativeObject {
   // Pulling items one by one, for a loop over the stream.
   enum class Pull : std::uint8_t { item, wait, again, end, failed };
   // Item: item() holds it until the next pull. `fuel` is taken off.
-  Pull pull(vm::Fibril& fibril, std::int64_t& fuel);
+  Pull pull(vm::Fibril& fibril, std::int64_t& fuel) {
+    if (const Pull pulled = has_more_at_hand() ? Pull::item : pull_more(fibril, fuel); pulled != Pull::item) return pulled;
+    if (lines_.empty()) {
+      item_ = {queued_.view().data() + next_byte_, sizes_[next_piece_]};
+      next_byte_ += sizes_[next_piece_++];
+      return Pull::item;
+    }
+    item_ = {lines_.data(), lines_.find('\n')};
+    lines_.remove_prefix(item_.size() + 1);
+    if (item_.ends_with('\r')) item_.remove_suffix(1);
+    ++earlier_pieces_;
+    return Pull::item;
+  }
   // Or its bytes in parts, none of which is empty. Plain text is returned as it comes from its source, unless a loop has
   // begun to read it. Otherwise a part has the items that are at hand, each followed by a newline.
   Pull pull_text(vm::Fibril& fibril, data::Text& part);
+  Pull pull_lines(vm::Fibril& fibril, data::Text& part);   // It always does the latter.
   std::string_view item() const { return item_; }
-  bool has_more_at_hand() const { return next_piece_ != sizes_.size(); }   // the next pull gives an item
+  bool has_more_at_hand() const { return next_piece_ != sizes_.size() || !lines_.empty(); }   // the next pull gives an item
+  std::string_view bytes_at_hand() const { return lines_.empty() ? queued_.view().substr(next_byte_) : lines_; }
+  void skip_items_within(std::size_t bytes);   // Drops the items that end within so many of those bytes.
+  std::string_view file_name() const { return source() ? reader_.file_name() : std::string_view(); }   // It is about item().
   vm::SourceFailure failure() const { return reader_.failure(); }
   vm::StreamUse& loop_use() { return loop_use_; }
 
@@ -154,7 +182,8 @@ class TextStream final : public NativeObject {
 
  private:
   void begin_pulling();
-  Pull pull_lines(vm::Fibril& fibril, data::Text& part);
+  Pull pull_more(vm::Fibril& fibril, std::int64_t& fuel);
+  std::size_t feed(std::string_view text);
   bool marks_cut();
   void skip_pieces();
   void queue(std::string_view piece);
@@ -168,6 +197,8 @@ class TextStream final : public NativeObject {
   vm::StreamUse loop_use_;
   bool ended_ = false;
   std::string_view item_;
+  std::string_view lines_;          // Without other stages, whole lines are taken straight from the reader's chunk.
+  bool is_in_line_ = false;         // The stages hold the beginning of a line.
   GrowingBytes queued_;             // pieces of the last stripe one after the other
   std::vector<std::size_t> sizes_;
   std::size_t next_piece_ = 0, next_byte_ = 0;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 
 #if defined(__SSE2__)
 #include <emmintrin.h>
@@ -42,6 +43,18 @@ inline uint8x16_t load_16_bytes(const char* bytes) { return vld1q_u8(reinterpret
   for (unsigned i = 0; i < 16; ++i) mask |= unsigned{bytes[i] == wanted} << i;
   return mask;
 #endif
+}
+
+inline std::size_t count_newlines(std::string_view text) {
+  constexpr std::size_t step = 128;  // The count of one step fits in a byte, so the compiler vectorises it well.
+  std::size_t count = 0;
+  for (; text.size() >= step; text.remove_prefix(step)) {
+    std::uint8_t some = 0;
+    for (std::size_t i = 0; i < step; ++i) some += text[i] == '\n' ? 1 : 0;
+    count += some;
+  }
+  for (const char byte : text) count += byte == '\n' ? 1 : 0;
+  return count;
 }
 
 }  // namespace m31::words
