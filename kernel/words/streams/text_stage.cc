@@ -14,8 +14,12 @@ TextStage::TextStage(const vm::NativeCall& call, vm::NativeFunction function, Te
       is_plain_text_(input.is_plain_text()),
       made_by_(input.made_by) {
   for (std::uint32_t i = 1; i < call.arg_count; ++i)
-    arguments_.push_back(call.types[i]->is_ref ? Argument{std::string(vm::text_of(call.args[i]))}
-                                               : Argument{std::nullopt, call.args[i]});
+    if (!call.types[i]->is_ref)
+      arguments_.emplace_back(call.args[i]);
+    else if (call.types[i]->kind == types::TypeKind::string)
+      arguments_.emplace_back(std::string(vm::text_of(call.args[i])));
+    else
+      arguments_.emplace_back(std::vector(items_in(call.args[i]).begin(), items_in(call.args[i]).end()));
 }
 
 bool TextStage::is_made_by(std::string_view native) const {
@@ -34,7 +38,15 @@ vm::Slot TextStage::input(vm::Heap& heap, vm::Slot result) const {
 
 vm::Slot TextStage::argument(vm::Heap& heap, std::size_t index) const {
   const Argument& given = arguments_[index];
-  return given.string ? vm::make_string(heap, *given.string) : given.number;
+  if (const auto* const number = std::get_if<vm::Slot>(&given)) return *number;
+  if (const auto* const string = std::get_if<std::string>(&given)) return vm::make_string(heap, *string);
+  vm::Root list(heap, vm::make_list(heap, false, 0));
+  for (const vm::Slot number : std::get<std::vector<vm::Slot>>(given)) vm::list_append(heap, list, number);
+  return list.get();
+}
+
+std::span<const vm::Slot> items_in(vm::Slot list) {
+  return {vm::list_count(list) == 0 ? nullptr : vm::items_of(list), vm::list_count(list)};
 }
 
 vm::NativeStatus apply_recorded(vm::NativeCall& call, vm::NativeFunction stage, vm::NativeFunction entry) {

@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <string>
+#include <variant>
 #include <vector>
 
 #include "kernel/words/streams/text_stream.h"
@@ -12,7 +13,7 @@ namespace m31::words {
 
 class TextStage {
  public:
-  // The first argument of the call is a stream of text, and the others are Ints or strings.
+  // The first argument of the call is a stream of text, and the others are Ints, lists of Ints or strings.
   TextStage(const vm::NativeCall& call, vm::NativeFunction function, TextStream& input);
 
   bool is_made_by(std::string_view native) const;
@@ -22,10 +23,7 @@ class TextStage {
   vm::Slot argument(vm::Heap& heap, std::size_t index) const;  // The input does not count. May collect.
 
  private:
-  struct Argument {
-    std::optional<std::string> string;
-    vm::Slot number = 0;
-  };
+  using Argument = std::variant<vm::Slot, std::string, std::vector<vm::Slot>>;
   const vm::NativeFunction function_;
   std::vector<Argument> arguments_;
   // These describe the input.
@@ -34,6 +32,8 @@ class TextStage {
   const bool is_plain_text_;
   const std::shared_ptr<const TextStage> made_by_;
 };
+
+std::span<const vm::Slot> items_in(vm::Slot list);  // It is valid until the next allocation.
 
 vm::NativeStatus apply_recorded(vm::NativeCall& call, vm::NativeFunction stage, vm::NativeFunction entry);
 
