@@ -2,13 +2,13 @@
 #include <re2/re2.h>
 
 #include <algorithm>
-#include <atomic>
 #include <vector>
 
 #include "kernel/base/utf8.h"
 #include "kernel/vm/fibril.h"
 #include "kernel/words/regex/regex_cache.h"
 #include "kernel/words/regex/regex_search.h"
+#include "kernel/words/streams/line_stage.h"
 #include "kernel/words/streams/native_state.h"
 #include "kernel/words/streams/text_job.h"
 #include "kernel/words/streams/text_stage.h"
@@ -25,7 +25,7 @@ constexpr std::size_t groups_max = 100;
 StringPiece piece_of(std::string_view text) { return {text.data(), text.size()}; }
 
 // The pattern of args[at], or null with the error raised.
-std::shared_ptr<const RE2> pattern_of(NativeCall& call, std::uint32_t at) {
+std::shared_ptr<const Regex> pattern_of(NativeCall& call, std::uint32_t at) {
   auto regex = compiled(vm::text_of(call.args[at]));
   if (regex) return std::move(*regex);
   std::string_view pattern = vm::text_of(call.args[at]);
@@ -96,7 +96,7 @@ NativeStatus find(NativeCall& call) {
 
 // The next match at or behind `at`, but no empty one at `ended`, where the match before ended. A search looks at the text from `at` on; `^`
 // and `\b` see what is before.
-Found next_match(RegexSearch& search, const RE2& regex, std::string_view text, std::size_t& at, std::size_t ended, std::span<StringPiece> groups) {
+Found next_match(RegexSearch& search, const Regex& regex, std::string_view text, std::size_t& at, std::size_t ended, std::span<StringPiece> groups) {
   for (;;) {
     const Found found = search.next(regex, text, at, groups);
     if (found != Found::yes || !groups[0].empty() || static_cast<std::size_t>(groups[0].data() - text.data()) != ended) return found;
@@ -255,33 +255,22 @@ NativeStatus replace(NativeCall& call) {
 // ---- on a stream: a source of the lines that come of it, a few at a time ----
 enum class Change : std::uint8_t { keep, find_all, replace };
 
-class ChangedLines final : public vm::ChunkSource {
+class ChangedLines final : public LineStage {
  public:
-  ChangedLines(TextStream& stream, Change change, std::shared_ptr<const RE2> regex, std::string with)
-      : stream_(stream.use(), stream.stages()), change_(change), regex_(std::move(regex)), with_(std::move(with)),
+  ChangedLines(TextStream& stream, Change change, std::shared_ptr<const Regex> regex, std::string with)
+      : LineStage(stream), change_(change), regex_(std::move(regex)), with_(std::move(with)),
         groups_(change == Change::replace ? static_cast<std::size_t>(std::min(regex_->NumberOfCapturingGroups() + 1, 10)) : 1) {}
-  void retain() override { count_.fetch_add(1, std::memory_order_relaxed); }
-  void drop() override {
-    if (count_.fetch_sub(1, std::memory_order_acq_rel) == 1) delete this;
-  }
-  std::uint8_t role() const override { return static_cast<std::uint8_t>(vm::HandleRole::stream); }
 
   State poll(vm::Fibril& fibril) override {
-    std::int64_t fuel = static_cast<std::int64_t>(quantum_bytes / 16);
-    // Whoever waits for more gets what there is first: the stream below is asked only when nothing is left at hand.
-    while (out_.empty() || is_in_line_ || (stream_.has_more_at_hand() && out_.size() < quantum_bytes)) {
+    std::int64_t fuel = fuel_per_poll;
+    while (is_in_line_ || may_pull(input())) {
       if (!is_in_line_) {
-        switch (stream_.pull(fibril, fuel)) {
-          case TextStream::Pull::item: break;
-          case TextStream::Pull::wait: return State::wait;
-          case TextStream::Pull::again: return out_.empty() ? State::again : State::ready;
-          case TextStream::Pull::end: return out_.empty() ? State::end : State::ready;
-          case TextStream::Pull::failed: return State::failed;
-        }
+        if (change_ == Change::keep && regex_->simple && !skips_to_match() && !output().empty()) break;
+        if (const Pull pulled = input().pull(fibril, fuel); pulled != Pull::item) return state_after(pulled);
         at_ = end_before_ = 0;
         changed_.clear();
       }
-      const std::string_view line = stream_.item();
+      const std::string_view line = input().item();
       const Found found = line.size() > regex_text_bytes_max ? Found::too_hard : change(line);
       is_in_line_ = found == Found::again;
       if (is_in_line_) return State::again;
@@ -290,21 +279,19 @@ class ChangedLines final : public vm::ChunkSource {
         return State::failed;
       }
       fuel -= static_cast<std::int64_t>(line.size() / 16 + 8);
-      if (fuel < 0 && out_.empty()) return State::again;
+      if (fuel < 0 && output().empty()) return State::again;
     }
     return State::ready;
   }
-  data::Text take() override {
-    data::Text text(out_.view());
-    out_.clear();
-    return text;
-  }
-  vm::SourceFailure failure() const override { return failure_.empty() ? stream_.failure() : vm::SourceFailure{failure_}; }
+  vm::SourceFailure failure() const override { return failure_.empty() ? LineStage::failure() : vm::SourceFailure{failure_}; }
 
  private:
-  void put(std::string_view line) {
-    out_.append(line);
-    out_.append(line.ends_with('\r') ? "\r\n" : "\n");    // of two, one goes with the line end
+  // One search through all lines at hand is quicker than one for each. Returns whether a line is left.
+  bool skips_to_match() {
+    const std::string_view lines = input().bytes_at_hand().substr(0, quantum_bytes);
+    const std::string_view found = regex_->simple->begin_in(lines);
+    input().skip_items_within(found.empty() ? lines.size() : static_cast<std::size_t>(found.data() - lines.data()));
+    return input().has_more_at_hand();
   }
   // Again: there is more to do in this line. Too hard: it is too long, or would become so.
   Found change(std::string_view line) {
@@ -339,17 +326,14 @@ class ChangedLines final : public vm::ChunkSource {
     return Found::again;
   }
 
-  std::atomic<std::uint32_t> count_{1};
-  TextStream stream_;
   const Change change_;
-  const std::shared_ptr<const RE2> regex_;
+  const std::shared_ptr<const Regex> regex_;
   const std::string with_;
   std::vector<StringPiece> groups_;
   RegexSearch search_;
   bool is_in_line_ = false;                               // a line that takes long
   std::size_t at_ = 0, end_before_ = 0;                   // in it: where the search goes on; where the match before ended, plus 1
   std::string changed_, failure_;
-  GrowingBytes out_;
 };
 
 // args: the stream, the pattern, and for replace what comes in place of a match.
@@ -362,9 +346,8 @@ NativeStatus changed_lines(NativeCall& call) {
     if (!rewrite_fits(call, *regex)) return NativeStatus::raised;
     with = vm::text_of(call.args[2]);
   }
-  TextStream* const stream = TextStream::behind(call.args[0]);
-  if (!stream) return call.raise(ErrorKind::type_error, "this is not a stream of text");
-  if (!stream->can_use()) return call.raise(ErrorKind::value_error, "this stream was used before: a stream can be used only once");
+  TextStream* const stream = unused_stream(call);
+  if (!stream) return NativeStatus::raised;
   return done(call, vm::make_stream_over(call.heap, call.args[0], new ChangedLines(*stream, change, std::move(regex), std::move(with))));
 }
 

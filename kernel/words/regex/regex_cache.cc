@@ -12,12 +12,12 @@ namespace {
 
 struct Kept {
   std::string pattern;
-  std::shared_ptr<const re2::RE2> regex;
+  std::shared_ptr<const Regex> regex;
 };
 
 }  // namespace
 
-std::expected<std::shared_ptr<const re2::RE2>, std::string> compiled(std::string_view pattern) {
+std::expected<std::shared_ptr<const Regex>, std::string> compiled(std::string_view pattern) {
   thread_local std::list<Kept> kept;                 // the last used first
   for (auto at = kept.begin(); at != kept.end(); ++at) {
     if (at->pattern != pattern) continue;
@@ -30,9 +30,9 @@ std::expected<std::shared_ptr<const re2::RE2>, std::string> compiled(std::string
   re2::RE2::Options options;
   options.set_log_errors(false);
   options.set_max_mem(pattern_memory_bytes_max);
-  auto regex = std::make_shared<const re2::RE2>(separate_alternatives(pattern), options);
+  auto regex = std::make_shared<const Regex>(separate_alternatives(pattern), options);
   // An error message must quote the pattern as the user wrote it.
-  if (!regex->ok()) regex = std::make_shared<const re2::RE2>(std::string(pattern), options);
+  if (!regex->ok()) regex = std::make_shared<const Regex>(std::string(pattern), options);
   if (!regex->ok()) return std::unexpected(regex->error());
   kept.push_front({std::string(pattern), regex});
   if (kept.size() > patterns_kept_max) kept.pop_back();

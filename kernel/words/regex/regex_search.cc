@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "kernel/words/regex/regex_cache.h"
 #include "kernel/words/streams/native_state.h"
 
 namespace m31::words {
@@ -43,11 +44,17 @@ RegexSearch::Found match(const RE2& regex, std::string_view text, std::size_t fr
 
 }  // namespace
 
-RegexSearch::Found RegexSearch::next(const RE2& regex, std::string_view text, std::size_t at, std::span<StringPiece> groups) {
+RegexSearch::Found RegexSearch::next(const Regex& regex, std::string_view text, std::size_t at, std::span<StringPiece> groups) {
   looked_bytes_ = 0;
   if (is_running_ || at < hard_until_) return run_machine(regex, text, at, groups);
   const std::size_t size = static_cast<std::size_t>(regex.ProgramSize());
-  if ((text.size() - at) * size <= easy_work_max) return match(regex, text, at, text.size(), RE2::UNANCHORED, groups);
+  const bool is_easy = (text.size() - at) * size <= easy_work_max;
+  if (is_easy && regex.simple) {
+    const std::string_view found = regex.simple->find_in(text.substr(at));
+    if (!groups.empty()) groups[0] = {found.data(), found.size()};
+    return found.empty() ? Found::no : Found::yes;
+  }
+  if (is_easy) return match(regex, text, at, text.size(), RE2::UNANCHORED, groups);
   unclear_bytes_ += text.size() - at;
   if (unclear_bytes_ > unclear_bytes_max) read_clock();
   // The automata tell where the match is; for its groups it is looked through once more.

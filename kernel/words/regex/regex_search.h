@@ -24,13 +24,15 @@ class RE2;
 
 namespace m31::words {
 
+struct Regex;
+
 class RegexSearch {
  public:
   enum class Found : std::uint8_t { yes, no, again, too_hard };
 
   // The next match at or behind `at`, and its groups (as many as there is room for; for none: whether there is one). `^` and `\b` see
   // what is before. Again: call again with the same arguments, but that the text may have moved.
-  Found next(const re2::RE2& regex, std::string_view text, std::size_t at, std::span<re2::StringPiece> groups);
+  Found next(const Regex& regex, std::string_view text, std::size_t at, std::span<re2::StringPiece> groups);
   // Before the first call for this text, and the first after an interruption.
   void begin_turn(std::string_view text) {
     clock_read_ = Clock::time_point();

@@ -131,7 +131,7 @@ TEST_CASE("a search that is hard for automata stops often, and finds what is the
   std::string text;
   for (int i = 0; i < 300'000; ++i) text += "ab"[random() % 2];
   text += "\na" + std::string(20, 'b') + "c";
-  const re2::RE2 regex("(a).{20}(c)");
+  const words::Regex regex("(a).{20}(c)");
   words::RegexSearch search;
   re2::StringPiece groups[3];
   int stops = 0;
