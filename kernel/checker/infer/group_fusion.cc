@@ -128,7 +128,7 @@ Expr* fuse_groups(Inference& in, const Node& node) {
   const std::optional<Grouping> grouping = grouping_in(in, node);
   if (!grouping || in.context.module->is_library) return nullptr;
   if (groupings_in(*grouping->grouper.input) > earlier_groupings_max) return nullptr;
-  Fusion fusion{in, *grouping};
+  Fusion fusion{in, *grouping, {}, GroupPlan(grouping->consumer.name == "summarize")};
   const Type* const stream = in.try_inferring([&] { return fusion.input(); }).type;
   if (stream->kind != TypeKind::stream) return nullptr;
   const Type* const group = list_of(stream->args[0]);

@@ -65,6 +65,9 @@ constexpr StepCode step_codes[] = {
      "for i in 0..len(more.{s}.lists): for x in more.{s}.lists[i]: _keepDistinct({s}, places[i], x)",
      "{{states.{s}.lists}}"},
     {"all values", start_lists, "_keepValue({s}, at, {x}); valueCount += 1", "", "_mergeValues({s}, more.{s}, places)"},
+    {"counts by key", "_noKeyCounts({like})", "_countOne({s}, {x})", "", "_mergeCounts({s}, more.{s})"},
+    {"sums by key", "_noKeySums({like})", "_addKeySum({s}, {x})", "_canMergeKeySums(_thisFlow(), {s}, more.{s})",
+     "_mergeKeySums({s}, more.{s})"},
 };
 
 const StepCode& code_of(const GroupPlan::Step& step) { return step_codes[std::to_underlying(step.kind)]; }

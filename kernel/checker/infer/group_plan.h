@@ -29,6 +29,8 @@ class GroupPlan {
     last,
     distinct,
     values,
+    counts_by_key,  // These two keep one table, so they are only for `summarize`.
+    sums_by_key,
   };
   struct Step {
     Kind kind = Kind::row;
@@ -36,6 +38,9 @@ class GroupPlan {
     const syntax::Node* argument = nullptr;  // This is the function of a stage, or the count of `top`.
     bool keeps_source = false;               // The parent has computed a mark, and its own input is what is kept.
   };
+
+  explicit GroupPlan(bool has_one_group = false) : has_one_group_(has_one_group) {}
+  bool has_one_group() const { return has_one_group_; }
 
   // Returns the number of the step. An equal one is used again.
   std::size_t add(const Step& step);
@@ -55,6 +60,7 @@ class GroupPlan {
   std::string statements_below(std::size_t parent, const std::string& indent) const;
 
   std::vector<Step> steps_{Step()};
+  bool has_one_group_;
 };
 
 }  // namespace m31::types

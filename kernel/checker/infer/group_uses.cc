@@ -42,6 +42,8 @@ constexpr Reduction reductions[] = {
     {"toSet", StepKind::distinct, {}, "_distinctOf", true},
     {"uniq", StepKind::distinct, {}, "_distinctOf", true},
     {"distinct", StepKind::distinct, {}, "_distinctOf", true},
+    {"freq", StepKind::counts_by_key, {}, "_keyCountsOf"},
+    {"countBy", StepKind::counts_by_key, StepKind::map, "_keyCountsOf"},
 };
 constexpr std::int64_t usual_top_count = 10;
 
@@ -87,9 +89,9 @@ class GroupRewriter {
     if (const std::optional<CallStep> call = library_call(node)) {
       if (const Reduction* const reduction = reduction_of(*call); reduction && is_chain(*call->input))
         return reduced(*call, *reduction);
-      if (call->name == "correlation" && call->arguments.size() == 2 && can_lift_arguments(*call) &&
-          is_chain(*call->input))
-        return correlated(*call);
+      const bool has_two_functions = call->arguments.size() == 2 && can_lift_arguments(*call) && is_chain(*call->input);
+      if (has_two_functions && call->name == "correlation") return correlated(*call);
+      if (has_two_functions && call->name == "sumBy" && plan_.has_one_group()) return summed_by_key(*call);
       if (call->name == "map" && is_chain(node)) return read("_valuesOf", chain_of(node), {StepKind::values}, node);
     }
     // A nested function is known by its place in the tree, so it cannot be replaced.
@@ -128,7 +130,8 @@ class GroupRewriter {
       return each.name == call.name &&
              (call.arguments.size() == count || (each.kind == StepKind::top && call.arguments.size() == count + 1));
     });
-    if (found == std::end(reductions)) return nullptr;
+    if (found == std::end(reductions) || (found->kind == StepKind::counts_by_key && !plan_.has_one_group()))
+      return nullptr;
     // If no row passes a filter, its result still has the columns of the table, and these reductions would keep them.
     const std::optional<CallStep> before = CallStep::of(*call.input);
     const bool returns_list = found->kind == StepKind::top || found->kind == StepKind::distinct;
@@ -165,6 +168,13 @@ class GroupRewriter {
       return read("_valuesOf", with_stage(chain, StepKind::map, call, argument), {StepKind::values}, *call.node);
     };
     return group_call(arena_, "_groupCorrelation", call.node->span, {values_of(0), values_of(1)});
+  }
+
+  const Node* summed_by_key(CallStep call) {
+    const Node* const both = group_call(arena_, "_bothOf", call.node->span, {call.arguments[0], call.arguments[1]});
+    call.arguments = {&both, 1};
+    return read("_keySumsOf", with_stage(chain_of(*call.input), StepKind::map, call), {StepKind::sums_by_key},
+                *call.node);
   }
 
   const Node* read(std::string_view reader, const Chain& chain, GroupPlan::Step step, const Node& use) {
