@@ -218,7 +218,24 @@ NativeStatus repeat_string(NativeCall& call) {
 }
 
 // args: the list, the separator. `part`: the bytes of the item that are done.
+// Returns 0 if the result is too long for the stack.
+Slot join_short(NativeCall& call) {
+  char joined[512];
+  std::size_t size = 0;
+  const std::size_t count = vm::list_count(call.args[0]);
+  if (count > sizeof joined) return 0;
+  for (std::size_t i = 0; i < count; ++i) {
+    const std::string_view separator = i == 0 ? "" : text_at(call, 1), item = vm::text_of(vm::list_at(call.args[0], i));
+    if (size + separator.size() + item.size() > sizeof joined) return 0;
+    size += separator.copy(joined + size, separator.size());
+    size += item.copy(joined + size, item.size());
+  }
+  spent(call, size + count);
+  return vm::make_string(call.heap, std::string_view(joined, size));
+}
+
 NativeStatus join_list(NativeCall& call) {
+  if (const Slot joined = resumed(call) ? 0 : join_short(call)) return done(call, joined);
   return run_text_job(call, [&](TextJob& job) {
     const Slot list = first_argument(call);
     const std::string_view separator = text_at(call, 1);

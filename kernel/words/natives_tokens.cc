@@ -1,5 +1,6 @@
 // words, split and lines of a String or of a List of them: a List of slices.
 #include "kernel/words/streams/native_state.h"
+#include "kernel/words/streams/slice_list.h"
 #include "kernel/words/text/line_spans.h"
 #include "kernel/words/text/text_source.h"
 #include "kernel/words/text/token_spans.h"
@@ -91,8 +92,21 @@ NativeStatus split_all(NativeCall& call, Split split) {
   return done(call, list.get());
 }
 
-NativeStatus words_native(NativeCall& call) { return split_all(call, SplitTokens{Tokens::words}); }
-NativeStatus split_native(NativeCall& call) { return split_all(call, SplitTokens{Tokens::split}); }
+// The tokens of a short line are made in one step.
+NativeStatus split_tokens(NativeCall& call, Tokens tokens) {
+  constexpr std::size_t short_line_bytes = 500;
+  if (resumed(call) || call.types[0]->kind != types::TypeKind::string || vm::text_of(call.args[0]).size() > short_line_bytes)
+    return split_all(call, SplitTokens{tokens});
+  warn_if_encoded(call.fibril, vm::text_of(call.args[0]));
+  Stripe stripe;
+  stripe.cut(byte_scan(), tokens, false, false, vm::text_of(call.args[0]));
+  stripe.find_edges(byte_scan());
+  spent(call, stripe.size + 64);
+  return done(call, make_slice_list(call.heap, call.args[0], stripe.text, {stripe.edges, stripe.edges_count}));
+}
+
+NativeStatus words_native(NativeCall& call) { return split_tokens(call, Tokens::words); }
+NativeStatus split_native(NativeCall& call) { return split_tokens(call, Tokens::split); }
 NativeStatus lines_native(NativeCall& call) { return split_all(call, SplitLines{}); }
 
 constexpr vm::NativeEntry token_entries[] = {

@@ -156,7 +156,7 @@ class Bench:
             valid = times_faster >= 10
             print(f"  the yardstick is {times_faster:.1f}x faster than tr | mawk: "
                   + ("a valid yardstick" if valid else "NOT A VALID YARDSTICK (10x is asked)"))
-            self.goal("m31sh, in yardsticks", medians["m31sh"] / base, 6)
+            self.goal("m31sh, in yardsticks", medians["m31sh"] / base, 1.3)
 
     # ---------------------------------------------------------------------------------------------- fibrils
     def measured(self, command):

@@ -13,6 +13,8 @@ namespace {
 constexpr unsigned sort_jobs_max = 8;
 // A larger run would take a job too long, and would not be sorted within the processor's caches.
 constexpr std::size_t run_bytes_max = std::size_t{16} << 20;
+// The first runs are smaller, so that a short sort keeps all cores busy and needs little memory beside its items.
+constexpr std::size_t first_run_bytes = std::size_t{4} << 20;
 constexpr std::size_t run_block_bytes_min = 256, run_block_bytes_max = std::size_t{256} << 10, blocks_in_memory = 1024;
 constexpr std::size_t merged_blocks_ahead = 8, merge_steps_per_job = 8;
 
@@ -68,7 +70,8 @@ vm::NativeStatus ExternalSort::make_room(vm::NativeCall& call) {
   const std::lock_guard lock(work_->mutex);
   if (work_->has_failed()) return work_->raise(call);
   work_->scratch->charge_memory(held_bytes_ + open_weight() + work_->job_count() * run_bytes_);
-  if (open_weight() < run_bytes_) return vm::NativeStatus::done;
+  if (open_weight() < std::min(run_bytes_, std::max<std::size_t>(first_run_bytes, added_bytes_ / 8)))
+    return vm::NativeStatus::done;
   if (work_->job_count() >= jobs_max_) return work_->wait(call);
   start_run();
   return vm::NativeStatus::done;

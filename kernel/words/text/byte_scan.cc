@@ -1,5 +1,6 @@
 #include "kernel/words/text/byte_scan.h"
 
+#include <array>
 #include <bit>
 #include <cstring>
 
@@ -128,21 +129,29 @@ __attribute__((target("avx2,bmi"))) bool classify_avx2(const char* in, size_t bl
 
 // Eight positions are written at a time, needed or not: the number of edges in a block is hard to predict, and a wrong guess costs
 // more than the superfluous stores.
-__attribute__((target("bmi,popcnt"))) size_t edges_bmi(const uint64_t* token, size_t blocks, uint16_t* edges) {
+// This has the positions of the set bits of each byte. A loop over the bits would end at an unpredictable branch.
+alignas(16) constexpr auto bit_positions = [] {
+  std::array<std::array<uint16_t, 8>, 256> table{};
+  for (unsigned byte = 0; byte < table.size(); ++byte)
+    for (uint16_t bit = 0, count = 0; bit < 8; ++bit)
+      if (byte >> bit & 1) table[byte][count++] = bit;
+  return table;
+}();
+
+__attribute__((target("avx2,popcnt"))) size_t edges_avx2(const uint64_t* token, size_t blocks, uint16_t* edges) {
+  __m128i base = _mm_setzero_si128();
   uint16_t* out = edges;
   uint64_t carry = 0;
   for (size_t b = 0; b < blocks; ++b) {
     uint64_t e = token[b] ^ ((token[b] << 1) | carry);
     carry = token[b] >> 63;
-    const auto count = static_cast<unsigned>(__builtin_popcountll(e));
-    const auto base = static_cast<uint16_t>(b * 64);
-    for (unsigned i = 0; i < count; i += 8) {
-      for (unsigned k = 0; k < 8; ++k) {
-        out[i + k] = static_cast<uint16_t>(base + _tzcnt_u64(e));
-        e = _blsr_u64(e);
-      }
+#pragma GCC unroll 8
+    for (unsigned i = 0; i < 8; ++i, e >>= 8) {
+      const __m128i positions = _mm_load_si128(reinterpret_cast<const __m128i*>(bit_positions[e & 0xFF].data()));
+      _mm_storeu_si128(reinterpret_cast<__m128i*>(out), _mm_add_epi16(base, positions));
+      out += __builtin_popcountll(e & 0xFF);
+      base = _mm_add_epi16(base, _mm_set1_epi16(8));
     }
-    out += count;
   }
   return static_cast<size_t>(out - edges);
 }
@@ -152,7 +161,7 @@ constexpr ByteScan avx2 = {"avx2",
                            classify_avx2<Tokens::words, true>,
                            classify_avx2<Tokens::split, false>,
                            classify_avx2<Tokens::split, true>,
-                           edges_bmi};
+                           edges_avx2};
 
 // --------------------------------------------------------------------------------------------- AVX-512
 template <Tokens tokens, bool lower>
