@@ -26,7 +26,7 @@ TOPICS = {
     "Strings": "text string regex coding path",
     "Collections and streams":
         "collections streams live_words flow_ends set_words heap_words "
-        "range_words",
+        "range_words line_words",
     "Numbers": "numbers int float statistics sums random chance",
     "Tables": "table_words cell_words summary_words window_words rows",
     "Data formats": "interchange format_words duck jam",
