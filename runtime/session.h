@@ -139,6 +139,8 @@ struct SessionOptions {
   EventSink lost_errors;
   // A session at an agent tells all of that to `lost_errors`, too, and waits while this says that some of it is not shown yet.
   std::function<bool()> has_backlog;
+  // This may take a printed line without its newline, in place of an `output` event for eval's sink. That is several times as fast.
+  std::function<bool(std::string_view)> takes_line;
   std::function<int()> open_stdin;      // in place of stdin_fd, when `stdin` is first used; the descriptor is duplicated
 };
 

@@ -119,18 +119,22 @@ void Face::preview(const runtime::Event& event) {
   out_.flush();
 }
 
+void Face::print(std::string_view text, bool adds_newline) {
+  clear_progress();
+  out_.write(text);
+  if (adds_newline) out_.put('\n');
+  if (const std::uint64_t now = out_is_terminal_ ? 0 : now_ms();
+      out_is_terminal_ || now - flushed_at_ms_ >= flush_interval_ms) {
+    out_.flush();
+    flushed_at_ms_ = now;
+  }
+  if (out_.error() != 0 && stop_) std::exchange(stop_, nullptr)();
+}
+
 void Face::on(const runtime::Event& event) {
   using Kind = runtime::Event::Kind;
   switch (event.kind) {
-    case Kind::output:
-      clear_progress();
-      out_.write(event.text);
-      if (const std::uint64_t now = out_is_terminal_ ? 0 : now_ms();
-          out_is_terminal_ || now - flushed_at_ms_ >= flush_interval_ms) {
-        out_.flush();
-        flushed_at_ms_ = now;
-      }
-      break;
+    case Kind::output: return print(event.text, false);
     case Kind::value:                            // of a stream that is written as rows, one for each
       clear_progress();
       if (held_) {

@@ -184,6 +184,12 @@ int run(Options options) {
   if (session_options.interactive && ::isatty(0) == 1) session_options.between_cells = session_options.lost_errors;
   session_options.abridges = session_options.stream_value == StreamValue::texts && !(program && options.interactive);
   session_options.has_backlog = [&late] { return !late.empty(); };
+  m31::shell::Face* script_face = nullptr;
+  if (!session_options.interactive)
+    session_options.takes_line = [&script_face](std::string_view line) {
+      if (script_face) script_face->print(line, true);
+      return script_face != nullptr;
+    };
   // Once there is a prompt, it shows these above the line that is being typed.
   std::atomic<bool> has_prompt{false};
   node_options.tell = [&](const std::string& line) {
@@ -212,8 +218,10 @@ int run(Options options) {
   if (program) {
     m31::shell::Face face(options, false);
     face.on_write_error([&] { session->interrupt(); });
+    script_face = &face;
     code = exit_code(session->eval(program->name, std::move(program->text),
                                    [&](const m31::runtime::Event& event) { face.on(event); }));
+    script_face = nullptr;
     const bool is_written = face.finish();
     if (!is_written || (code == 0 && face.has_lost_errors())) code = 1;
     if (const auto status = session->exit_status()) return end_with(*status == 0 && !is_written ? 1 : *status);

@@ -110,6 +110,10 @@ NativeStatus flow_owner_only(NativeCall& call) {
   return host ? host->give_up() : done(call, call.args[0]);
 }
 
+NativeStatus flow_is_in_mapper(NativeCall& call) {
+  return done(call, dynamic_cast<Mapper*>(call.fibril.host) != nullptr);
+}
+
 class NoItems final : public ItemStream {
  public:
   NativeStatus next(NativeCall& call) override {
@@ -145,6 +149,7 @@ constexpr vm::NativeEntry flow_entries[] = {{"flow.itself", flow_itself, 1},
                                             {"flow.end", flow_end},
                                             {"flow.ownerOnly", flow_owner_only, 1},
                                             {"flow.parts", flow_parts},
+                                            {"flow.isInMapper", flow_is_in_mapper},
                                             {"flow.collectsItem", flow_collects_item},
                                             {"flow.takesItem", flow_takes_item}};
 

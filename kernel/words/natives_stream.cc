@@ -121,12 +121,13 @@ NativeStatus stream_of_bytes(NativeCall& call) { return done(call, vm::make_hand
 NativeStatus is_binary_string(NativeCall& call) { return done(call, is_binary_data(vm::text_of(call.args[0]))); }
 
 // The next bytes of its source; none at the end.
+template <TextStream::Pull (TextStream::*pull)(vm::Fibril&, data::Text&)>
 NativeStatus next_bytes(NativeCall& call) {
   TextStream* const stream = TextStream::behind(call.args[0]);
   if (!stream) return not_text(call);
   if (!stream->can_pull()) return used_twice(call);
   data::Text part;
-  switch (stream->pull_text(call.fibril, part)) {
+  switch ((stream->*pull)(call.fibril, part)) {
     case TextStream::Pull::wait: return NativeStatus::blocked;
     case TextStream::Pull::again: return NativeStatus::again;
     case TextStream::Pull::failed: return call.raise(stream->failure());
@@ -178,14 +179,14 @@ NativeStatus plan_of_stream(NativeCall& call) {
 }
 
 constexpr vm::NativeEntry stream_entries[] = {
-    {"explain.stream", plan_of_stream},     {"stream.isPlain", is_plain},           {"stream.bytes", next_bytes},
+    {"explain.stream", plan_of_stream},     {"stream.isPlain", is_plain},           {"stream.bytes", next_bytes<&TextStream::pull_text>},
     {"stream.isOutput", is_output_of_program}, {"text.isBinary", is_binary_string}, {"stream.isLazy", has_lazy_stage},
     {"stream.asOutput", output_of_parts},   {"stream.ofBytes", stream_of_bytes},
     {"words.stream", recorded<staged<Stage::words>>}, {"split.stream", recorded<staged<Stage::split>>}, {"lines.stream", recorded<staged<Stage::lines>>},
     {"lower.stream", recorded<staged<Stage::lower>>}, {"upper.stream", recorded<staged<Stage::upper>>}, {"trim.stream", recorded<staged<Stage::trim>>},
     {"words.text", of_text<Stage::words>},  {"split.text", of_text<Stage::split>},  {"lines.text", of_text<Stage::lines>},
     {"stream.next", next},                  {"count.stream", count_stream},
-    {"stream.begin", begin_loop},           {"stream.readOn", read_on},
+    {"stream.begin", begin_loop},           {"stream.readOn", read_on},           {"stream.lines", next_bytes<&TextStream::pull_lines>},
 };
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include "kernel/data/text_table.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/held.h"
+#include "kernel/vm/layout.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/words/streams/row_columns.h"
 #include "kernel/words/streams/text_job.h"
@@ -130,7 +131,27 @@ NativeStatus table_as_grid(NativeCall& call) {
   return done(call, vm::make_string(call.heap, data::grid_text(data::make_grid({call.types[0], &value}, {.settings = settings}))));
 }
 
-constexpr vm::NativeEntry table_entries[] = {{"table.grid", table_as_grid}, {"table", table}};
+// args: an item of a stream that is printed with tabs between its parts.
+vm::NativeStatus plain_row(vm::NativeCall& call) {
+  constexpr std::size_t cell_bytes_max = 4096;
+  std::string line;
+  const auto add = [&](const types::Type* type, vm::Slot cell) {
+    if (type->kind == types::TypeKind::int_) return line += std::to_string(static_cast<std::int64_t>(cell)), true;
+    if (type->kind != types::TypeKind::string || vm::text_of(cell).size() > cell_bytes_max) return false;
+    line += vm::text_of(cell);
+    return std::ranges::all_of(vm::text_of(cell), [](unsigned char c) { return c >= ' ' && c != '\\'; });
+  };
+  const types::Type* const type = call.types[0];
+  const bool is_tuple = type->kind == types::TypeKind::tuple;
+  bool is_plain = is_tuple || add(type, call.args[0]);
+  for (std::uint32_t i = 0; is_tuple && is_plain && i < type->args.size(); ++i) {
+    if (i > 0) line += '\t';
+    is_plain = add(type->args[i], vm::field_slot(call.args[0], i));
+  }
+  return vm::done(call, vm::make_string(call.heap, is_plain ? line : std::string_view()));
+}
+
+constexpr vm::NativeEntry table_entries[] = {{"table.plainRow", plain_row}, {"table.grid", table_as_grid}, {"table", table}};
 
 }  // namespace
 }  // namespace m31::words

@@ -492,6 +492,8 @@ void Inference::run_cell(const Node& root) {
     body = as_written_rows(*this, body, how);
   } else if (how == StreamValue::rows && may_be_program_output(*this, *body)) {
     body = call_word("_printOutput", {body}, body->span);
+  } else if (const std::string_view printer = how == StreamValue::rows ? printer_of_lines(*this, *body) : ""; !printer.empty()) {
+    body = call_word(printer, {body}, body->span);
   } else if (type->kind == TypeKind::stream) {
     // What can be shown as it comes is, for it may be larger than any memory; the columns of a table need all of them.
     const bool is_text = vars.resolve(type->args[0])->kind == TypeKind::string;

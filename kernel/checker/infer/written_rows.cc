@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "kernel/code/flows/flow_roles.h"
+#include "kernel/code/flows/flow_shape.h"
 
 namespace m31::types {
 
@@ -75,6 +76,20 @@ bool may_be_program_output(Inference& in, const Expr& value) {
   const bool is_other =
       value.op == Op::native || value.op == Op::host || (!callee.empty() && callee != "sh" && callee != "sh.lines");
   return type->kind == TypeKind::stream && in.vars.resolve(type->args[0])->kind == TypeKind::string && !is_other;
+}
+
+std::string_view printer_of_lines(Inference& in, const Expr& value) {
+  const auto has_strings = [&](const Expr& stream) {
+    const Type* const type = in.vars.resolve(stream.type);
+    return type->kind == TypeKind::stream && in.vars.resolve(type->args[0])->kind == TypeKind::string;
+  };
+  if (in.checker.environment.at_prompt || !in.checker.environment.sandbox.empty() || !has_strings(value)) return {};
+  const code::FlowChain chain = code::FlowChain::of(code::value_of(value));
+  const bool is_cheap = std::ranges::all_of(chain.middle, [](const Expr* stage) {
+    return stage->op == Op::native && !code::has_role(code::stage_name(*stage), code::Role::matches_regex);
+  });
+  if (code::is_fresh_source(*chain.head) && has_strings(*chain.head)) return is_cheap ? "_printText" : "_printFlow";
+  return is_cheap && library_callee(*chain.head).ends_with("Sorted") ? "_printText" : "";
 }
 
 Expr* as_written_rows(Inference& in, Expr* value, StreamValue form) {

@@ -29,5 +29,7 @@ Expr* as_written_rows(Inference& in, Expr* value, StreamValue form);
 
 // Returns whether the value of a script may be the unprocessed output of an external program.
 bool may_be_program_output(Inference& in, const Expr& value);
+// Returns the function that prints many lines of this value at a time, or nothing if each needs a call of its own.
+std::string_view printer_of_lines(Inference& in, const core::Expr& value);
 
 }  // namespace m31::types

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "kernel/code/flows/flow_joins.h"
+#include "kernel/code/flows/flow_roles.h"
 
 namespace m31::code {
 namespace {
@@ -188,8 +189,9 @@ class EndRewriter {
         flow.loop(carrying_.then(build, read), function_, build.block({take, merge, build.none()}), joins);
     const Expr* const rest =
         build.make(Op::finally_, no_type(), {build.block({loop, hand_over}), flow.call("flow.end", no_type())});
-    at[-1] = joins.unless_late(build.block({flow.begin(parameter(build, 0), false), rest}),
-                               [&] { return with_stream(reading, [](const Expr* head) { return head; }); });
+    at[-1] = joins.unless_late(
+        build.block({flow.begin(parameter(build, 0), has_role(function_.name, Role::shows_items)), rest}),
+        [&] { return with_stream(reading, [](const Expr* head) { return head; }); });
     statements.erase(at);
     return build.make(Op::block, function_.body->type, statements);
   }

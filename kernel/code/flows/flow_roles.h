@@ -84,6 +84,7 @@ inline constexpr FlowRoles flow_roles[] = {
 
     with_roles("_previewed", Role::shows_items),
     with_roles("_printAnyTable", Role::shows_items),
+    with_roles("_printFlow", Role::shows_items, Role::writes_parts),
     with_roles("_printInParts", Role::shows_items),
     with_roles("_printOutput", Role::shows_items),
     with_roles("_printRows", Role::shows_items),

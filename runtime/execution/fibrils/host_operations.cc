@@ -57,6 +57,12 @@ std::int64_t clock_ns(clockid_t clock) {
   return std::int64_t{t.tv_sec} * 1'000'000'000 + t.tv_nsec;
 }
 
+bool prints_directly(SessionState& session, const Processor& processor, std::string_view line) {
+  if (session.home != &processor || !session.sink || !session.takes_line || !session.takes_line(line)) return false;
+  session.has_spoken = true;
+  return true;
+}
+
 }  // namespace
 
 std::function<void()> make_wake(vm::Fibril& vm) {
@@ -94,6 +100,10 @@ data::MakeJsonParser FibrilHost::json_parser_maker() { return make_json_parser; 
 
 HostStatus FibrilHost::operation(HostCall& call, std::string_view name) {
   const AttachedSection attached;
+  if (const FibrilRecord& fibril = record_of(call.fibril); name == "print" && !fibril.sandbox) {
+    if (flush_first(call)) return HostStatus::blocked;
+    if (prints_directly(*fibril.part->session, processor_, vm::text_of(call.args[0]))) return call.answer(0);
+  }
   const code::HostOperation* const declared = code::find_operation(name);
   if (!declared) return call.raise(ErrorKind::unknown, std::string(name) + ": this operation is not declared");
   if (record_of(call.fibril).part->session->lacks_store && declared->capability == "fs") [[unlikely]]

@@ -144,6 +144,7 @@ struct SessionState {
   const EventSink* sink = nullptr;               // while eval runs
   EventSink between_cells;                       // else
   EventSink lost_errors;                         // of these, in its stead
+  std::function<bool(std::string_view)> takes_line;   // See SessionOptions.
   std::deque<Event> unheard;                     // what fibrils said while nobody was in eval
   std::vector<std::unique_ptr<Cell>> cells;
   std::uint32_t stops = 0;                       // numbers the requests to end fibrils

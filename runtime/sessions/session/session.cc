@@ -117,6 +117,7 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
     state_.arguments = options_.arguments;
     state_.between_cells = options_.between_cells;
     state_.lost_errors = options_.lost_errors;
+    state_.takes_line = options_.takes_line;
     if (state_.home) state_.errors = std::make_shared<UnreceivedErrors>(*state_.home);
     std::uint64_t random[2] = {};
     if (getrandom(random, sizeof random, 0) != sizeof random) random[0] = monotonic_ns();
