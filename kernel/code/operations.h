@@ -12,9 +12,9 @@ namespace m31::code {
 enum class OperationHandler : std::uint8_t {
   driver, instruction, args, begin, bytecode, cd, clock_now, clock_ticks, clone, duck, existed, exit, fibril, files,
   flush, follow, info, inspect, move, net, objects, observe, pause, policy, print, progress, random_float, random_int,
-  records, remote, resident, sandbox, save, script, seal, secret, sh_close, sh_flow, sh_keep, sh_lines, sh_output,
-  sh_start, sh_status, sh_stop, sh_write, show, sleep, snapshot, stdin_, stop, stored_files, stored_import, trace,
-  write, write_part
+  records, remote, resident, sandbox, save, script, seal, secret, sh_close, sh_flow, sh_keep, sh_lines, sh_map,
+  sh_output, sh_start, sh_status, sh_stop, sh_write, show, sleep, snapshot, stdin_, stop, stored_files, stored_import,
+  task, trace, write, write_part
 };
 // clang-format on
 

@@ -18,11 +18,16 @@ struct ProgramOptions {
   bool may_clean_up = false;     // Otherwise it is killed at once when it is stopped, as it is in a sandbox.
   bool is_stream = false;        // It sees a closed pipe when its output is no longer read.
   bool has_live_errors = false;  // Its standard error is shown as it is written, and not at its end.
+  bool has_secrets = false;      // Some of its variables must not leave this machine.
 
   std::map<std::string, std::optional<std::string>, std::less<>> variables;  // A variable without a value is removed.
   std::string folder;                                                        // It is empty for the working folder.
   std::optional<std::vector<std::int64_t>> ok_statuses;
   std::chrono::nanoseconds time_limit{0};  // 0 means that there is none.
+
+  // A task may write in this folder, and has the memory that it has declared (0: any) in place of the jail's limits.
+  std::string task_folder;
+  std::uint64_t task_memory_bytes = 0;
 
   bool is_ok(int status) const { return ok_statuses ? std::ranges::count(*ok_statuses, status) > 0 : status == 0; }
 };

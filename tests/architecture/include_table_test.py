@@ -36,7 +36,7 @@ RUNTIME_LAYERS = {
 # The folders of each part, as its README lists them: a file includes only its own folder and those before it. "" is the part's top.
 ORDER = {
     "kernel": ["base", "syntax", "types", "calendar", "data", "code", "code/flows", "vm", "jit", "words/text", "words/streams", "words/regex",
-               "words/csv", "words/json", "words/saving", "words/parquet", "words/flows", "words/keyed", "words/sorting", "words/partitions", "words",
+               "words/csv", "words/json", "words/saving", "words/parquet", "words/programs", "words/flows", "words/keyed", "words/sorting", "words/partitions", "words",
                "checker", "checker/infer", "assist"],
     "runtime": ["", *(f"{layer}/{folder}".rstrip("/") for layer, folders in RUNTIME_LAYERS.items() for folder in folders)],
     "shell": ["editor", "", "prompt", "top", "tools", "lsp"],
@@ -73,7 +73,7 @@ HOMES = [
     (r"utf8proc\.h", r"(kernel|shell|runtime/sidecars/parse)/.*\.cc"),
     (r"xxhash\.h", r"(kernel|store|runtime)/.*\.cc"),
     (r"sodium/.*", r"(kernel/(data|words)|store/sessions|runtime/(cluster/(wire|constellation)|drivers/(objects|publish)|sidecars/serve|sessions/durable))/.*\.cc"),
-    (r"re2/re2\.h", r"(kernel/words/.*|runtime/sessions/session/typed_lines)\.cc"),
+    (r"re2/re2\.h", r"kernel/words/regex/regex_cache\.h|(kernel/words/.*|runtime/sessions/session/typed_lines)\.cc"),
     (r"re2/stringpiece\.h", r"kernel/words/regex/regex_search\.h"),
     (r"CLI/.*", r"(shell|agent)/.*\.cc"),
     (r"nlohmann/.*", r"(shell/.*\.cc|jupyter/.*)"),

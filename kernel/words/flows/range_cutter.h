@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "kernel/words/flows/file_ranges.h"
-#include "kernel/words/flows/piece.h"
+#include "kernel/words/streams/piece.h"
 #include "kernel/words/streams/reader_state.h"
 
 namespace m31::words {

@@ -131,6 +131,7 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, Built
       if (record_of(call.fibril).sandbox)
         return call.raise(ErrorKind::denied, "only the owner of the session can start or control a server, not code in a sandbox");
       [[fallthrough]];
+    case Builtin::task:
     case Builtin::instruction:
     case Builtin::driver: return call_driver(call, name, may_be_stale);
     case Builtin::sandbox: return sandbox_operation(call, name);
@@ -243,6 +244,7 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, Built
     case Builtin::stored_import: return import_files(call);
     case Builtin::sh_start: return open_program(call);
     case Builtin::sh_flow: return flow_through_program(call);
+    case Builtin::sh_map: return flush_first(call) ? HostStatus::blocked : map_through_program(call, sandbox_for_program(call));
     case Builtin::sh_stop: return stop_program(call);
     case Builtin::sh_lines: return lines_of_program(call);
     case Builtin::sh_output: return output_of_program(call);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -11,6 +12,7 @@
 namespace m31::runtime {
 
 class Processor;
+class Sandbox;
 struct FibrilRecord;
 
 // How a stream's reader wakes the fibril that waits for a chunk: called on the processor, in poll, when it is about to wait; what it gives
@@ -27,6 +29,8 @@ void show_errors(vm::Fibril& vm, std::string_view text);
 void show_errors(Processor& processor, const FibrilRecord& fibril, std::string text);
 // args: the handle of a program. Returns the stream of its output, while another fibril writes its input.
 vm::HostStatus output_of_program(vm::HostCall& call);
+// Returns the stream of `sh.map`, whose programs are charged to `sandbox` unless that is null.
+vm::HostStatus map_through_program(vm::HostCall& call, std::shared_ptr<Sandbox> sandbox);
 // args: the paths or patterns, and how many of the present lines to read, or -1 for all.
 vm::HostStatus follow_files(Processor& here, vm::HostCall& call);
 

@@ -1,11 +1,11 @@
-#include "kernel/words/flows/piece.h"
+#include "kernel/words/streams/piece.h"
 
 #include <utility>
 
 namespace m31::words {
 
 Piece Piece::take_front(std::size_t count) {
-  Piece front{bytes.slice(0, count), text, std::exchange(is_its_start, false)};
+  Piece front{bytes.slice(0, count), text, std::exchange(is_its_start, false), place};
   bytes = bytes.slice(count, std::string_view::npos);
   return front;
 }

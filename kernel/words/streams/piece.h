@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <tuple>
 #include <vector>
 
 #include "kernel/data/text.h"
@@ -9,10 +10,19 @@
 
 namespace m31::words {
 
+// Where a block of `sh.map` lies in its text. `first_line` is 0 if the lines before it have not been counted.
+struct BlockPlace {
+  std::uint64_t offset = 0, bytes = 0, first_line = 0, lines = 0;
+  auto fields() { return std::tie(offset, bytes, first_line, lines); }
+};
+
 struct Piece {
+  static constexpr std::size_t no_text = SIZE_MAX;
+
   data::Text bytes;
   std::size_t text = 0;  // This is the number of that text.
   bool is_its_start = false;
+  BlockPlace place;  // It is only set if the piece is such a block.
 
   std::size_t size() const { return bytes.view().size(); }
   // Removes the first bytes and returns them.

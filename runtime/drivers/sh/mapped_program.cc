@@ -1,0 +1,118 @@
+#include "runtime/drivers/sh/mapped_program.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include "kernel/data/codec.h"
+#include "runtime/drivers/host_files.h"
+
+namespace m31::runtime {
+namespace {
+
+constexpr std::size_t sent_files_bytes_max = std::size_t{64} << 20;
+
+struct SentProgram {
+  struct File {
+    std::string path, bytes;
+    bool is_executable = false;
+    auto fields() { return std::tie(path, bytes, is_executable); }
+  };
+  struct Variable {
+    std::string name;
+    std::optional<std::string> value;
+    auto fields() { return std::tie(name, value); }
+  };
+  std::string command, folder;
+  bool needs_folder = false;  // Otherwise it is the shell's working folder, which an agent only uses if it has it.
+  words::BlockShape shape;
+  std::optional<std::vector<std::int64_t>> ok_statuses;
+  std::vector<Variable> variables;
+  std::vector<File> files;
+  auto fields() { return std::tie(command, folder, needs_folder, shape, ok_statuses, variables, files); }
+};
+
+std::expected<std::unique_ptr<PrivateFolder>, Failure> write_sent_files(const std::vector<SentProgram::File>& files) {
+  const auto parent = folder_for_sent_files();
+  if (!parent) return std::unexpected(parent.error());
+  auto folder = PrivateFolder::make_in(*parent);
+  if (!folder) return folder;
+  for (const SentProgram::File& file : files) {
+    const std::filesystem::path path = (*folder)->path() / file.path;
+    std::error_code ignored;
+    std::filesystem::create_directories(path.parent_path(), ignored);
+    const Fd written(::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, file.is_executable ? 0700 : 0600));
+    if (!written.is_open() || !write_all(written.get(), file.bytes))
+      return std::unexpected(file_failure("write", path.native(), errno));
+  }
+  return folder;
+}
+
+}  // namespace
+
+std::expected<void, Failure> MappedProgram::pack(const std::vector<std::string>& reads) {
+  const ProgramOptions& options = command_.options;
+  const std::filesystem::path folder = std::filesystem::path(working_folder().value_or("")) / options.folder;
+  SentProgram sent{command_.text, folder, !options.folder.empty(), settings.shape, options.ok_statuses};
+  for (const auto& [name, value] : options.variables) sent.variables.push_back({name, value});
+  std::size_t total_bytes = 0;
+  for (const std::string& path : reads) {
+    const auto refuse = [&](const char* why) {
+      return std::unexpected(Failure{ErrorKind::value_error, "sh.map: cannot send " + path + ", because " + why});
+    };
+    if (!stays_inside(path)) return refuse("`reads` only takes relative paths inside the working folder");
+    const Fd file(::open((folder / path).c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+    struct stat status {};
+    if (!file.is_open() || ::fstat(file.get(), &status) != 0) return std::unexpected(file_failure("read", path, errno));
+    if (!S_ISREG(status.st_mode)) return refuse("it is not a regular file: list a folder with `host.list`");
+    total_bytes += status.st_size;
+    if (total_bytes > sent_files_bytes_max) return refuse("`reads` may have 64 MiB in all: use `host.copy` first");
+    if (!settings.may_run_twice) continue;
+    const auto bytes = read_whole({file.get(), static_cast<std::size_t>(status.st_size)}, path);
+    if (!bytes) return std::unexpected(bytes.error());
+    sent.files.push_back({path, std::string(bytes->view()), (status.st_mode & S_IXUSR) != 0});
+  }
+  if (settings.may_run_twice) encoded_ = codec::encode(sent);
+  return {};
+}
+
+std::shared_ptr<MappedProgram> MappedProgram::unpack(std::string_view bytes, Driver& driver, std::string node,
+                                                     std::unique_ptr<PrivateFolder>& folder) {
+  const auto sent = codec::decode<SentProgram>(bytes);
+  if (!sent || !std::ranges::all_of(sent->files, stays_inside, &SentProgram::File::path)) return nullptr;
+  ShCommand command{.text = sent->command, .options = {.ok_statuses = sent->ok_statuses}};
+  for (const auto& [name, value] : sent->variables) command.options.variables[name] = value;
+  if (sent->needs_folder || ::access(sent->folder.c_str(), X_OK) == 0) command.options.folder = sent->folder;
+  auto written = sent->files.empty() ? nullptr : write_sent_files(sent->files);
+  if (written) folder = std::move(*written);
+  if (folder) command.options.folder = folder->path();
+  auto program = std::make_shared<MappedProgram>(driver, std::move(command),
+                                                 Settings{.shape = sent->shape, .node = std::move(node)}, Reader());
+  if (!written) program->unusable_ = Fault{written.error().message};
+  program->awaits_header = false;  // The shell runs the blocks itself until it has the header.
+  return program;
+}
+
+// The driver cancels calls by the number of their fibril, and no fibril has one of these.
+std::uint64_t MappedProgram::new_group() {
+  static std::atomic<std::uint64_t> next{UINT64_MAX};
+  return next--;
+}
+
+void MappedProgram::start(std::uint64_t group, data::Text input, std::function<void(Result)> done) {
+  using data::Datum;
+  if (unusable_) return done({.failure = unusable_});
+  const auto errors = std::make_shared<std::string>();
+  Call call{.operation = "sh.text",
+            .args = {Datum::of_text(std::move(input)), Datum::of_text(std::string_view(command_.text)),
+                     Datum::of_bool(command_.in_jail)},
+            .sandbox = reader_.sandbox,
+            .fibril = group,
+            .show_errors = [errors](std::string text) { *errors = std::move(text); },
+            .program = command_.options};
+  driver_.call(std::move(call), [errors, done = std::move(done)](Reply reply) {
+    if (reply) return done({std::move(reply->text), std::move(*errors)});
+    done({.failure = Fault{reply.error().message, reply.error().kind, reply.error().code}});
+  });
+}
+
+}  // namespace m31::runtime
