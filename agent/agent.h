@@ -79,7 +79,7 @@ class Agent {
   Served accept_relayed(const runtime::Key& relay, const std::string& from);  // any thread
   Served log_in(const Identity& peer, runtime::Service service, const std::string& argument);
   runtime::LoginOptions login_options() const { return {options_.name, options_.memory_bytes_max, is_member()}; }
-  Served start_mapper(Client& client, bool reads_stored_files);
+  Served start_mapper(Client& client, const std::string& argument);
   void reap_mappers();
 
   // ---- agent_membership.cc

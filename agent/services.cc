@@ -64,8 +64,7 @@ std::shared_ptr<Multiplexer> Agent::accept(std::string_view peer, const Link& li
     if (!link.other_build().empty() && needs_same_build(service))
       return std::unexpected("logins and flows need the same build, but " +
                              build_mismatch(options_.name, build_id(), link.peer_name(), link.other_build()));
-    return service == Service::map ? start_mapper(client, argument == for_held_texts)
-                                   : serve(client.identity, service, argument);
+    return service == Service::map ? start_mapper(client, argument) : serve(client.identity, service, argument);
   };
   Tunnels::Handlers handlers{serve_client,
                              [this, &client](std::string_view notice) { return on_announcement(client, notice); }};
@@ -157,16 +156,21 @@ Agent::Served Agent::log_in(const Identity& peer, Service service, const std::st
                        : service == Service::top    ? " watches a session"
                                                     : " ends a session"));
   if (service == Service::call) return logins_.start_for_calls(options);
-  if (service == Service::map) return logins_.start_for_splits(options);
+  if (service == Service::map) {
+    const auto lender = argument == for_programs_on_held_texts ? lend_blocks(peer) : Fd();
+    return lender ? logins_.start_for_splits(options, *lender) : std::unexpected(lender.error());
+  }
   if (service == Service::attach) return logins_.open_session(argument, options);
   if (service == Service::top) return top::connect_to_named_session(argument);
   return end_session(argument);
 }
 
-Agent::Served Agent::start_mapper(Client& client, bool reads_stored_files) {
+Agent::Served Agent::start_mapper(Client& client, const std::string& argument) {
+  const bool reads_stored_files = argument == for_held_texts;
   const Roles roles = access_.roles_of(client.identity).value_or(0);
   if (!(roles & run_role)) return std::unexpected("the key of this machine does not have the run role");
-  if ((roles & login_role) && !reads_stored_files) return log_in(client.identity, Service::map, {});
+  if (((roles & login_role) && !reads_stored_files) || argument == for_programs_on_held_texts)
+    return log_in(client.identity, Service::map, argument);
   reap_mappers();
   if (client.confined_mappers.size() >= slot_count())
     return std::unexpected("the agent has no free slot for another mapper");

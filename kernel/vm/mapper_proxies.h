@@ -54,6 +54,8 @@ class MapperProxies {
   };
   virtual const Holding& holding() const = 0;
 
+  // The flow runs a program, so only agents that allow logins can help. Call it before `begin` or `describe`.
+  virtual void require_logins() = 0;
   virtual void begin(std::string job, std::weak_ptr<Events> events) = 0;
   // Starts mappers until there are so many, or one for each core. The flow repeats this call for as long as it runs.
   // Without `sends_blocks`, only agents that share the files are of use.

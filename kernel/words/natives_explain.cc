@@ -27,9 +27,10 @@ struct AgentSurvey final : NativeObject {
     std::function<void()> wake;
   };
 
-  explicit AgentSurvey(std::shared_ptr<vm::MapperProxies> asked) : agents(std::move(asked)) {
+  AgentSurvey(std::shared_ptr<vm::MapperProxies> asked, bool runs_program) : agents(std::move(asked)) {
     if (!agents) answer->text.emplace();
     if (!agents) return;
+    if (runs_program) agents->require_logins();
     agents->describe([answer = answer](std::string text) {
       std::unique_lock lock(answer->mutex);
       answer->text = std::move(text);
@@ -75,7 +76,10 @@ enum SplitsArgument : std::uint8_t {
 NativeStatus explain_splits(NativeCall& call) {
   const StreamRoot root = root_of(call.heap, first_argument(call));
   vm::ChunkSource* const source = root.source.get();
-  if (!source || file_bytes_of(*source) < explained_bytes_min) return done(call, vm::make_string(call.heap, ""));
+  const bool runs_program = vm::text_of(call.args[stages_argument]).starts_with("sh.map") ||
+                            vm::text_of(call.args[why_argument]).starts_with("sh.map");
+  if (!source || (!runs_program && file_bytes_of(*source) < explained_bytes_min))
+    return done(call, vm::make_string(call.heap, ""));
   const bool is_followed = call.args[followed_argument] != 0;
   const std::string stages(vm::text_of(call.args[stages_argument]));
   // See RowStream::begin_narrowing.
@@ -101,8 +105,8 @@ NativeStatus explain_splits(NativeCall& call) {
   if (is_parquet)
     return say(stages, where_it_runs(threads->count(), nullptr),
                host.mapper_proxies(call.fibril, *source) ? "none: Parquet is fetched and decoded by this machine" : "");
-  const auto& survey =
-      job_of<AgentSurvey>(call, [&] { return new AgentSurvey(host.mapper_proxies(call.fibril, *source)); });
+  const auto& survey = job_of<AgentSurvey>(
+      call, [&] { return new AgentSurvey(host.mapper_proxies(call.fibril, *source), runs_program); });
   const std::optional<std::string> agents = survey.await(call.fibril, *source);
   return agents ? say(stages, where_it_runs(threads->count(), survey.agents.get()), *agents) : NativeStatus::blocked;
 }

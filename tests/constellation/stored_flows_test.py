@@ -64,10 +64,11 @@ def mappers_of(member):
 
 @shared_store.needs_release
 class StoredFlows(HolderTest):
-    def start_members(self, names, options=""):
+    def start_members(self, names, options="", *invitation):
         """The shell runs on a further machine, which holds nothing."""
         first, *_ = self.create(LONG_GRACE_S, **dict.fromkeys(names, options))
-        self.laptop = machines.Machine(self, "laptop").join_as_shell(first)
+        self.laptop = machines.Machine(self, "laptop")
+        self.laptop.join_as_shell(first, *invitation)
         self.corpus = first.home / "corpus"
         self.corpus.mkdir()
         return first
@@ -103,6 +104,24 @@ class StoredFlows(HolderTest):
             if is_in_time:
                 return output.strip()
         return self.fail(f"{victim.name} never had a mapper")
+
+    def test_a_program_runs_at_the_holders(self):
+        a = self.start_members("abc", "--allow-login", "--login")
+        prose, rng = lines_of_prose(), seeds.generator("logs")
+        lines = rng.choices(prose, k=700_000)
+        (self.corpus / "1.txt").write_text("".join(lines[:600_000]))
+        (self.corpus / "2.txt").write_text("".join(lines[600_000:]))
+        a.store_files()
+        (self.laptop.home / "tag.py").write_text(
+            "import sys\nfor line in sys.stdin: print(line[:2] * 9)")
+        counts = collections.Counter(line[:2] * 9 for line in lines)
+        expected = "\n".join(f"{tag}\t{n}" for tag, n in counts.most_common(3))
+        code = ('fs.files("/corpus/*") | sh.map("python3 tag.py", '
+                'reads: ["tag.py"]) | freq | top(3)')
+        self.assertEqual(self.output_within(sum(map(len, lines)) / 50, code),
+                         expected)
+        victim = self.members[a.holders()[0][-1]]
+        self.assertEqual(self.harm_during(victim, code), expected)
 
     def test_a_corpus_that_fits_on_no_member_is_counted_where_it_lies(self):
         a = self.start_members("abcde", "--disk 64MB")

@@ -85,9 +85,10 @@ std::string_view printer_of_lines(Inference& in, const Expr& value) {
   };
   if (in.checker.environment.at_prompt || !in.checker.environment.sandbox.empty() || !has_strings(value)) return {};
   const code::FlowChain chain = code::FlowChain::of(code::value_of(value));
-  const bool is_cheap = std::ranges::all_of(chain.middle, [](const Expr* stage) {
-    return stage->op == Op::native && !code::has_role(code::stage_name(*stage), code::Role::matches_regex);
-  });
+  const bool is_cheap =
+      !code::is_mapped_program(code::value_of(*chain.head)) && std::ranges::all_of(chain.middle, [](const Expr* stage) {
+        return stage->op == Op::native && !code::has_role(code::stage_name(*stage), code::Role::matches_regex);
+      });
   if (code::is_fresh_source(*chain.head) && has_strings(*chain.head)) return is_cheap ? "_printText" : "_printFlow";
   return is_cheap && library_callee(*chain.head).ends_with("Sorted") ? "_printText" : "";
 }

@@ -143,9 +143,12 @@ bool is_lazy_stage(const Expr& stage) {
   return has_role(stage_name(stage), Role::lazy_stage) || is_join(stage) || is_probe(stage);
 }
 
+bool is_mapped_program(const Expr& expr) { return is_library_call(expr) && expr.callee->name == "sh.map"; }
+
 bool may_be_source(const Expr& head) {
   const Expr& value = value_of(head);
   if (!is_stream(value)) return false;
+  if (is_mapped_program(value)) return true;
   if (value.op == Op::native && (value.text == "share.text" || is_opened(value))) return true;
   if (value.op == Op::native) return (is_reader(value) || is_narrowing(value)) && may_be_source(*value.kids[0]);
   return value.op != Op::call || !(value.callee->gives_items || is_library_call(value));
@@ -153,7 +156,7 @@ bool may_be_source(const Expr& head) {
 
 bool is_fresh_source(const Expr& head) {
   const Expr& value = value_of(head);
-  if (is_opened(value)) return true;
+  if (is_opened(value) || is_mapped_program(value)) return true;
   if (value.op == Op::native) return (is_reader(value) || is_narrowing(value)) && is_fresh_source(*value.kids[0]);
   return value.op == Op::host && (value.text == "host.files" || value.text == "host.filesOf" ||
                                   value.text == "http.files" || value.text == "stored.files" || value.text == "stdin");

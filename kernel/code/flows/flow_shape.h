@@ -51,6 +51,8 @@ bool is_carrying(const core::Expr& call);  // A middle may have one such stage.
 // Returns whether the VM runs this stage, as opposed to a native word on text.
 bool is_lazy_stage(const core::Expr& stage);
 
+// Returns whether this is a call of `sh.map`, which is the source of the flow that follows it.
+bool is_mapped_program(const core::Expr& expr);
 // Returns whether this may be files or a pipe, perhaps under a reader. That is only known for sure when it runs.
 bool may_be_source(const core::Expr& head);
 // Returns whether it opens such a source right here, so that nothing else can read from it.

@@ -81,7 +81,11 @@ class PassWriter {
 
  private:
   void add(const Expr& step, const std::string& written, const Expr& made) {
-    if (std::exchange(is_streaming_, is_stream(made))) {
+    if (is_mapped_program(made)) {
+      if (!native_.empty() || !in_vm_.empty()) end_pass("nothing is kept");
+      lines_ += "\nprogram  " + written + ": one copy for each block, several at a time";
+      is_streaming_ = true;
+    } else if (std::exchange(is_streaming_, is_stream(made))) {
       add_step(is_native_word(made) && in_vm_.empty() ? native_ : in_vm_, written);
       if (!is_streaming_ || is_call_of(made, "_sortFlow") || is_on_groups(made))
         end_pass("kept: " + kept_by(step, made));

@@ -46,7 +46,7 @@ Reading reading_by(const Expr& expr, const Reading& of_result) {
 
 // Handing over an item costs more than a native stage does, unless that matches a regular expression.
 bool is_worth_handing_over(const FlowChain& chain, const Reading& reading) {
-  if (reading.sieve) return true;
+  if (reading.sieve || (reading.is_by_item && is_mapped_program(value_of(*chain.head)))) return true;
   const auto is_slow = [](const Expr* stage) {
     return is_lazy_stage(*stage) || has_role(stage_name(*stage), Role::matches_regex);
   };

@@ -81,6 +81,10 @@ std::string fields_read_by(Steps steps) {
 }
 
 std::string why_not_split(Steps steps) {
+  if (std::ranges::any_of(steps, [](const Expr* step) { return is_mapped_program(*step); }))
+    return "sh.map runs on the cores here; to use agents, it has to follow its source directly, keep the jail, and "
+           "have "
+           "neither `jobs` nor a reader such as csv after it";
   for (const Expr* step : steps.subspan(1)) {
     if (has_blank_runs(*step)) return "a table that is separated by blanks cannot be cut";
     if (is_hidden(*step) || (is_reader(*step) && may_be_source(*step))) continue;
@@ -98,11 +102,23 @@ std::string why_not_split(Steps steps) {
   return "no function is applied to the items, and handing them over would take longer than reading them";
 }
 
+// Other arguments than constants are only known when the program runs.
+bool may_run_in_splits(const Expr& step) {
+  if (!is_mapped_program(step)) return false;
+  const auto argument = [&](std::string_view name) -> const Expr& {
+    const auto& locals = step.callee->locals;
+    return *step.kids[std::ranges::find_if(locals, [&](const auto& each) { return each.name == name; }) -
+                      locals.begin()];
+  };
+  return argument("jail").integer == 1 && argument("jobs").op == Op::integer && argument("jobs").integer == 0;
+}
+
 // Returns what the mappers run, or nothing if the plan begins at a stream that turns out to be no source.
 std::string split_steps(const Plan& plan) {
   std::vector<const Expr*> steps = steps_of(*plan.chain.head);
   steps.erase(steps.begin());
-  if (!std::ranges::all_of(steps, is_part_of_source)) return {};
+  const bool is_program = steps.size() == 1 && may_run_in_splits(*steps[0]);
+  if (!is_program && !std::ranges::all_of(steps, is_part_of_source)) return {};
   steps.insert(steps.end(), plan.chain.middle.begin(), plan.chain.middle.end());
   if (plan.consumer) steps.push_back(plan.consumer);
   std::string text;

@@ -160,6 +160,7 @@ class OriginFinder {
     if (expr.op == Op::host) return is_fresh_source(expr) ? source_origin(expr) : nullptr;
     std::vector<OriginPtr> kids;
     for (const Expr* kid : expr.kids) kids.push_back(known(*kid));
+    if (is_mapped_program(expr)) return source_origin(expr);
     if (expr.op == Op::call) return after_call(expr, std::move(kids));
     if (expr.op == Op::block && !kids.empty()) return kids.back();
     if (expr.op != Op::native || kids.empty() || !kids[0]) return nullptr;

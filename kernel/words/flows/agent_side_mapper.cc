@@ -43,7 +43,8 @@ class SentOrigin final : public CutSource, private vm::InputSet {
 }  // namespace
 
 std::unique_ptr<AgentSideMapper> AgentSideMapper::make(std::string_view job, vm::FindCode find, void* context,
-                                                       data::MakeJsonParser make_json_parser) {
+                                                       data::MakeJsonParser make_json_parser,
+                                                       const MakeProgram& make_program) {
   auto sent = codec::decode<SentJob>(job);
   if (!sent) return nullptr;
   const code::FnCode* const code = find(context, sent->identity, 0);
@@ -51,6 +52,8 @@ std::unique_ptr<AgentSideMapper> AgentSideMapper::make(std::string_view job, vm:
   std::unique_ptr<AgentSideMapper> made(new AgentSideMapper);
   made->job_ = {code, nullptr, std::move(sent->stages), sent->gives_items, true, make_json_parser, sent->packs_parts};
   made->job_.limits = sent->limits;
+  if (!sent->program.empty() && make_program) made->job_.program = make_program(sent->program);
+  if (!sent->program.empty() && !made->job_.program) return nullptr;
   made->mapper_ = Mapper::decode(made->job_, sent->mapper, find, context);
   return made->mapper_ ? std::move(made) : nullptr;
 }

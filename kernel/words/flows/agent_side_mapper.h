@@ -14,9 +14,11 @@ namespace m31::words {
 
 class AgentSideMapper {
  public:
+  using MakeProgram = std::function<std::shared_ptr<BlockProgram>(std::string_view encoded)>;
   // Returns null if the job is malformed or its code is not found.
   static std::unique_ptr<AgentSideMapper> make(std::string_view job, vm::FindCode find, void* context,
-                                               data::MakeJsonParser make_json_parser);
+                                               data::MakeJsonParser make_json_parser,
+                                               const MakeProgram& make_program = nullptr);
 
   // `files` can open the bytes of the split's texts, and is null if the split holds its text. Returns false if the
   // split is malformed. The rest is as for a Mapper.

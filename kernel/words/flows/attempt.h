@@ -12,6 +12,7 @@
 #include "kernel/vm/flow_threads.h"
 #include "kernel/words/flows/flow_plan.h"
 #include "kernel/words/flows/split.h"
+#include "kernel/words/programs/block_program.h"
 #include "kernel/words/streams/item_places.h"
 
 namespace m31::words {
@@ -32,6 +33,7 @@ struct FlowJob {
   std::shared_ptr<vm::SplitLog> log;       // It is null on an agent.
   std::shared_ptr<vm::FlowBudget> budget;  // It is null there too, and outside of sandboxes.
   vm::FlowBudget::Limits limits;
+  std::shared_ptr<BlockProgram> program;  // If there is one, the flow reads what it writes for the blocks of a split.
 };
 
 struct DestroyFibril {
@@ -63,7 +65,8 @@ struct Outcome {
   std::vector<std::string> warnings;
   FlowPlan::Work work;
   ItemPlaces places;
-  std::vector<std::uint64_t> item_counts;  // So many items have passed the stages that are counted.
+  std::vector<std::uint64_t> item_counts;                     // So many items have passed the stages that are counted.
+  std::string program_errors, program_failure, program_node;  // These are about FlowJob::program.
 };
 
 // A split, and the state in which its reader is guessed to be. Several mappers may try it at once.

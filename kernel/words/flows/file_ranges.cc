@@ -50,7 +50,12 @@ std::uint64_t FileRanges::finish_text() {
 
 std::uint64_t FileRanges::end_of_run() const {
   if (!holders_ || holders_->runs(next_, offset_).empty()) return inputs_.bytes_of(next_);
-  return holders_->runs(next_, offset_).front().end;
+  const std::uint64_t end = holders_->runs(next_, offset_).front().end;
+  return std::max(end, std::min(next_border(end), inputs_.bytes_of(next_)));
+}
+
+std::uint64_t FileRanges::next_border(std::uint64_t offset) const {
+  return block_bytes_ == 0 ? offset : (offset + block_bytes_ - 1) / block_bytes_ * block_bytes_;
 }
 
 // A text only joins a range if that takes no holder away from either of them.
@@ -61,9 +66,10 @@ bool FileRanges::is_next_held_by(const vm::HolderSet& holders) const {
 }
 
 FileRange FileRanges::take(std::uint64_t bytes) {
-  FileRange range{.first = next_, .end = next_ + 1, .from = offset_, .is_packed = is_next_packed()};
+  FileRange range{
+      .first = next_, .end = next_ + 1, .from = offset_, .is_packed = is_next_packed(), .block_bytes = block_bytes_};
   range.is_from_exact = std::exchange(is_offset_exact_, false) || offset_ == 0;
-  range.bytes = offset_ == 0 ? std::max(bytes, first_bytes_min_) : bytes;
+  range.bytes = next_border(offset_ + (offset_ == 0 ? std::max(bytes, first_bytes_min_) : bytes)) - offset_;
   const bool is_divisible = offset_ > 0 || (!range.is_packed && inputs_.can_seek(next_));
   const std::uint64_t run_end = end_of_run();
   const bool ends_in_run = offset_ + range.bytes + range.bytes / 2 < run_end;

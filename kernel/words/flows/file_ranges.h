@@ -21,10 +21,11 @@ struct FileRange {
   bool is_from_exact = false;      // `from` is not to be moved.
   bool is_packed = false;
   std::uint64_t bytes = 0;
+  std::uint64_t block_bytes = 0;  // Unless it is 0, the text is cut into the blocks of `sh.map`.
 
   bool empty() const { return first == end; }
   vm::TextRange with_margin() const;  // Returns what has to be read for it.
-  auto fields() { return std::tie(first, end, from, to, is_from_exact); }
+  auto fields() { return std::tie(first, end, from, to, is_from_exact, block_bytes); }
 };
 
 // This is only a guess by the name, since files are unpacked by their contents.
@@ -37,6 +38,7 @@ class FileRanges {
       : inputs_(inputs), first_bytes_min_(first_bytes_min) {}
 
   void follow(std::shared_ptr<const vm::TextHolders> holders) { holders_ = std::move(holders); }
+  void keep_blocks_whole(std::uint64_t block_bytes) { block_bytes_ = block_bytes; }
   // From now on it has the texts [first, end), of which the first is only wanted from `offset` on.
   void assign(std::size_t first, std::size_t end, std::uint64_t offset);
   void extend_to_all() { extend_to(inputs_.count()); }
@@ -53,13 +55,14 @@ class FileRanges {
   void extend_to(std::size_t end);
   std::uint64_t finish_text();
   std::uint64_t end_of_run() const;
+  std::uint64_t next_border(std::uint64_t offset) const;
   bool is_next_held_by(const vm::HolderSet& holders) const;
 
   const vm::InputSet& inputs_;
   const std::uint64_t first_bytes_min_;
   std::shared_ptr<const vm::TextHolders> holders_;  // It is null unless the texts are held.
   std::size_t next_ = 0, end_ = 0;
-  std::uint64_t offset_ = 0, bytes_of_texts_ = 0;
+  std::uint64_t offset_ = 0, bytes_of_texts_ = 0, block_bytes_ = 0;
   bool is_offset_exact_ = false;
 };
 

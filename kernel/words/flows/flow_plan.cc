@@ -34,12 +34,15 @@ constexpr double held_split_ns_max = 1e9, held_bytes_per_result_byte = 120;
 // A holder's time includes waiting for its disk, which the owner's first measurement does not.
 constexpr double disk_ns_per_byte = 2, slow_disk_ns_per_byte = 10;
 constexpr std::uint64_t negligible_answer_bytes = std::uint64_t{1} << 20;
+// The jail allows a program an hour. Its time for a block also varies more than that of a function does.
+constexpr std::uint64_t unmeasured_program_ns = 3'600'000'000'000, program_ns_min = 2'000'000'000;
 
 double moving_mean(double mean, double value) { return mean == 0 ? value : (3 * mean + value) / 4; }
 
 }  // namespace
 
 void FlowPlan::owner_read(std::size_t bytes, std::uint64_t ns) {
+  if (runs_programs()) return;
   bytes_ += bytes;
   work_ns_ += ns;
   own_bytes_ += bytes;
@@ -74,7 +77,7 @@ void FlowPlan::committed(const Work& work) {
     ns_per_packed_byte_ = moving_mean(ns_per_packed_byte_, read_ns / static_cast<double>(work.packed_bytes));
   else if (work.bytes > 0)
     ns_per_byte_ = moving_mean(ns_per_byte_, read_ns / static_cast<double>(work.bytes));
-  if (saves_traffic()) {
+  if (saves_traffic() || runs_programs()) {
     ++commits_;
     return;
   }
@@ -133,7 +136,7 @@ bool FlowPlan::is_quicker_with_splits() const {
 
 // An attempt at a holder costs the owner next to nothing, and each one that succeeds keeps a split off the network.
 void FlowPlan::guess_failed() {
-  if (is_held_) return;
+  if (is_held_ || runs_programs()) return;
   ++failures_;
   if (failures_ >= failures_max) go_alone();
 }
@@ -171,7 +174,7 @@ bool FlowPlan::is_bound_by_reading() const {
 }
 
 bool FlowPlan::wants_splits() const {
-  if (forced_bytes_ > 0) return true;
+  if (forced_bytes_ > 0 || runs_programs()) return true;
   if (bytes_ < alone_until_bytes_) return false;
   return is_held_ ? work_ns_ >= alone_ns || bytes_ >= held_sample_bytes
                   : work_ns_ >= alone_ns && !is_bound_by_reading();
@@ -183,7 +186,9 @@ bool FlowPlan::is_worth_splitting(std::size_t bytes) const {
 }
 
 // All copies together stay below a tenth of the work so far, in case the input ends soon after.
-bool FlowPlan::affords_mapper(std::uint64_t ns) const { return forced_bytes_ > 0 || mappers_ns_ + ns <= work_ns_ / 10; }
+bool FlowPlan::affords_mapper(std::uint64_t ns) const {
+  return forced_bytes_ > 0 || runs_programs() || mappers_ns_ + ns <= work_ns_ / 10;
+}
 
 std::size_t FlowPlan::forced_size() const {
   return forced_bytes_ << std::min<std::uint64_t>(steps_ / forced_steps_per_size, 20);
@@ -200,6 +205,7 @@ std::size_t FlowPlan::portion_bytes() const {
 
 // Forced splits begin after a few bytes, and a rate that was measured on so few is mostly the cost of starting.
 FlowPlan::Patience FlowPlan::patience() const {
+  if (runs_programs()) return {static_cast<double>(unmeasured_program_ns)};
   const double rate = forced_bytes_ > 0 ? std::min(ns_per_byte_, forced_ns_per_byte_max) : ns_per_byte_;
   return {rate + (is_held_ ? slow_disk_ns_per_byte : 0)};
 }
@@ -226,6 +232,11 @@ double FlowPlan::ns_per_byte(bool is_packed) const {
 std::uint64_t FlowPlan::expected_ns(Input input) const {
   const double rate = std::max(ns_per_byte(input.is_packed), is_held_ ? disk_ns_per_byte : 0);
   return static_cast<std::uint64_t>(static_cast<double>(input.bytes) * rate);
+}
+
+std::uint64_t FlowPlan::allowed_ns(Input split) const {
+  if (is_unmeasured_program()) return unmeasured_program_ns;
+  return std::max(expected_ns(split), runs_programs() ? program_ns_min : 0);
 }
 
 // With agents, splits start short, so that a trial costs little. They get shorter again towards the end, so that even
@@ -265,6 +276,7 @@ double FlowPlan::held_range_bytes(Input left) const {
 }
 
 std::uint64_t FlowPlan::range_bytes(Input left) const {
+  if (is_unmeasured_program()) return 1;
   if (forced_bytes_ > 0) return forced_size() * (1 + steps_ % 2 * (left.is_packed ? first_portion_bytes : 0));
   const double most = gives_items_ || holds_items_ ? split_bytes_max : range_bytes_max,
                rate = ns_per_byte(left.is_packed);
@@ -277,12 +289,13 @@ std::uint64_t FlowPlan::range_bytes(Input left) const {
 // A flow that has lasted is taken to last as long again, even if the size of its input says otherwise or is unknown.
 std::size_t FlowPlan::mappers_worth_starting(Input left, std::size_t job_bytes) const {
   if (forced_bytes_ > 0) return SIZE_MAX;
+  if (runs_programs()) return program_blocks_;
   const double cost_ns = mapper_start_ns + sending_ns_per_byte * static_cast<double>(job_bytes);
   return static_cast<std::size_t>(static_cast<double>(std::max(expected_ns(left), work_ns_)) / (4 * cost_ns));
 }
 
 bool FlowPlan::is_worth_sending(bool is_packed) const {
-  return forced_bytes_ > 0 || ns_per_byte(is_packed) >= 4 * sending_ns_per_byte;
+  return forced_bytes_ > 0 || is_unmeasured_program() || ns_per_byte(is_packed) >= 4 * sending_ns_per_byte;
 }
 
 }  // namespace m31::words

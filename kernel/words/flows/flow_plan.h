@@ -47,6 +47,9 @@ class FlowPlan {
   void mappers_hold_items() {
     holds_items_ = true;
   }  // Their splits then have to be small, as if they handed them over.
+  // Each split waits for an external program, whose cost the owner cannot sample. So the flow is split from its first
+  // byte to its last. It has about so many blocks.
+  void splits_run_programs(std::uint64_t blocks) { program_blocks_ = blocks; }
   void set_mappers(std::size_t here, std::size_t on_agents);
   // The window is for so many mappers at most, and the splits of each have at most so much text together.
   void restrict_to(std::size_t mappers, std::size_t text_bytes) {
@@ -66,6 +69,7 @@ class FlowPlan {
   std::size_t split_bytes() const;
   std::uint64_t range_bytes(Input left) const;
   std::uint64_t expected_ns(Input input) const;
+  std::uint64_t allowed_ns(Input split) const;  // The schedule goes by this when it decides that a split is late.
   // Returns how many mappers the rest of the flow is worth, if each has to be started and sent `job_bytes` first.
   std::size_t mappers_worth_starting(Input left, std::size_t job_bytes) const;
   // Returns whether reading such text takes so much longer than sending it that agents should be sent blocks of it.
@@ -85,6 +89,8 @@ class FlowPlan {
 
  private:
   static constexpr double first_split_ns = 2e6;
+  bool runs_programs() const { return program_blocks_ > 0; }
+  bool is_unmeasured_program() const { return runs_programs() && commits_ == 0; }
   std::size_t forced_size() const;
   double ns_per_byte(bool is_packed) const;
   double wanted_split_ns(Input left) const;
@@ -100,7 +106,7 @@ class FlowPlan {
   const bool gives_items_;
   const std::size_t forced_bytes_;
   std::uint64_t bytes_ = 0, work_ns_ = 0, mappers_ns_ = 0, steps_ = 0;
-  std::uint64_t alone_until_bytes_ = 0;
+  std::uint64_t alone_until_bytes_ = 0, program_blocks_ = 0;
   std::size_t pause_bytes_ = 0;
   std::size_t mappers_max_ = SIZE_MAX, text_bytes_max_ = SIZE_MAX;
   double ns_per_byte_ = 0, ns_per_packed_byte_ = 0, split_ns_ = first_split_ns;

@@ -49,7 +49,8 @@ FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items) {
   } else {
     run->lines_ = retained(*lines);
     run->job_.stages = lines->stages();
-    run->queue_.reset(new SplitQueue(retained(*lines->use().source()), 0, false, plan));
+    if (!run->takes_over_program(fibril, plan))
+      run->queue_.reset(new SplitQueue(retained(*lines->use().source()), 0, false, plan));
   }
   run->job_.origin = retained(run->queue_->origin());
   run->job_.gives_items = gives_items;
@@ -63,16 +64,48 @@ FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items) {
 
 // Other flows only ask for agents once they have lasted. By then, much of a held text would have crossed the network.
 void FlowRun::look_for_holders(vm::Fibril& fibril) {
-  if (job_.origin->size_bytes() < vm::held_bytes_min) return;
+  if (job_.program || job_.origin->size_bytes() < vm::held_bytes_min) return;
   std::shared_ptr<vm::MapperProxies> agents = fibril.host->mapper_proxies(fibril, *job_.origin);
   if (!agents || !agents->holding().holders) return;
   queue_->follow(agents->holding().holders);
-  holders_ = std::move(agents);
+  agents_ = std::move(agents);
+}
+
+// With agents, the input of `sh.map` is split instead of its output, so that the program runs where the split is read.
+bool FlowRun::takes_over_program(vm::Fibril& fibril, const FlowPlan& plan) {
+  const auto* const output = dynamic_cast<const MappedOutput*>(lines_->source());
+  vm::ChunkSource* const input = output ? output->input_for_splits() : nullptr;
+  std::shared_ptr<vm::MapperProxies> agents = input ? fibril.host->mapper_proxies(fibril, *input) : nullptr;
+  if (!agents) return false;
+  const std::shared_ptr<const vm::TextHolders> holders = agents->holding().holders;
+  const BlockShape shape = output->program()->settings.shape;
+  // One mapper would get the whole of a file that cannot be opened in its middle.
+  bool uses_ranges = shape.can_begin_anywhere() && input->inputs().count() > 0;
+  for (std::size_t text = 0; uses_ranges && !holders && text < input->inputs().count(); ++text)
+    uses_ranges = input->inputs().can_seek(text) && !seems_packed(input->inputs(), text);
+  if (holders && !uses_ranges) return false;
+  job_.program = output->program();
+  queue_.reset(new SplitQueue(retained(*input), 0, false, plan));
+  if (holders) queue_->follow(holders);
+  queue_->cut_into_blocks(shape, uses_ranges);
+  agents->require_logins();
+  agents_ = std::move(agents);
+  lines_->hand_on();
+  return true;
+}
+
+vm::ChunkSource* FlowRun::text_of_segment() {
+  return job_.program ? new MappedOutput(job_.program, blocks_up_to_cut(*queue_)) : text_up_to_cut(*queue_);
+}
+
+void FlowRun::warn_of_failed_programs(vm::Fibril& fibril) {
+  for (const std::string& failure : recruiter_->mappers().take_program_failures())
+    vm::warn(fibril, failure + "; such blocks are run elsewhere, and `reads:` can send a missing script");
 }
 
 vm::HostObject* FlowRun::open_segment() {
   if (lines_) {
-    lines_->restart(text_up_to_cut(*queue_));
+    lines_->restart(text_of_segment());
     lines_->loop_use().is_continued = true;
     return retained(*lines_).release();
   }
@@ -91,7 +124,7 @@ bool FlowRun::goes_on() {
 void FlowRun::end() {
   if (!queue_ || std::exchange(has_ended_, true)) return;
   dismiss_mappers();
-  if (lines_ && lines_->has_ended() && queue_->cut() != CutSource::Cut::none) lines_->restart(text_up_to_cut(*queue_));
+  if (lines_ && lines_->has_ended() && queue_->cut() != CutSource::Cut::none) lines_->restart(text_of_segment());
   if (rows_) rows_->use.is_continued = false;
 }
 
@@ -99,7 +132,7 @@ void FlowRun::dismiss_mappers() {
   queue_->stop_cutting();
   attempts_.clear();
   recruiter_.reset();
-  holders_.reset();
+  agents_.reset();
   if (job_.budget) job_.budget->release();
 }
 
@@ -138,6 +171,7 @@ void FlowRun::commit(vm::Fibril& fibril) {
   // The owner would wait for the disk without mappers too, and the last tables among the parts say nothing about
   // records.
   if (wants_records_) outcome.work.merge_ns = outcome.work.copy_ns = 0;
+  if (job_.program && !outcome.program_errors.empty()) job_.program->show_errors(fibril, outcome.program_errors);
   for (const std::string& warning : outcome.warnings) vm::warn(fibril, warning);
   queue_->skip(outcome.ends);
   carry_ = std::exchange(taken_carry_, std::nullopt);
@@ -278,7 +312,7 @@ NativeStatus FlowRun::next_part(NativeCall& call, const code::FnCode* code, std:
     add_item_counts(taken_->outcome.item_counts, *code->instance, arguments);
     commit(call.fibril);
   }
-  if (queue_->cut() == CutSource::Cut::none) return done(call, 0);
+  if (queue_->cut() == CutSource::Cut::none || (job_.program && job_.program->awaits_header)) return done(call, 0);
   if (job_.budget && !is_within_budget()) {
     dismiss_mappers();
     // The text that was read ahead, and the ranges of mappers, do not pass the source's own check.
@@ -290,9 +324,12 @@ NativeStatus FlowRun::next_part(NativeCall& call, const code::FnCode* code, std:
   if (!job_.code) job_.code = code;  // Mappers read it from now on.
   if (!recruiter_)
     recruiter_ =
-        std::make_unique<Recruiter>(threads_, job_, *queue_, call.fibril, arguments, std::exchange(holders_, nullptr));
+        std::make_unique<Recruiter>(threads_, job_, *queue_, call.fibril, arguments, std::exchange(agents_, nullptr));
   recruiter_->recruit(call.fibril, arguments);
   const Next next = find_next(call);
+  if (job_.program) warn_of_failed_programs(call.fibril);
+  // Between two cuts, the owner could only run one copy of the program.
+  if (job_.program && next == Next::owner && !recruiter_->has_mappers() && threads_.count() > 1) dismiss_mappers();
   if (next == Next::blocked) return NativeStatus::blocked;
   return next == Next::again ? NativeStatus::again : done(call, next == Next::part);
 }

@@ -49,6 +49,9 @@ class FlowRun final : public NativeObject {
  private:
   explicit FlowRun(vm::FlowThreads& threads) : threads_(threads) {}
   void look_for_holders(vm::Fibril& fibril);
+  bool takes_over_program(vm::Fibril& fibril, const FlowPlan& plan);
+  vm::ChunkSource* text_of_segment();
+  void warn_of_failed_programs(vm::Fibril& fibril);
   bool is_within_budget();
   void commit(vm::Fibril& fibril);
   void note_state(SharedState state);
@@ -68,9 +71,10 @@ class FlowRun final : public NativeObject {
   Counted<TextStream> lines_;
   SharedState state_;  // The owner's reader is in this state. It is null once that has read on.
   SharedState state_in_text_;
-  std::shared_ptr<vm::MapperProxies> holders_;  // These agents have the texts. The recruiter takes them over.
-  std::optional<Carry> carry_, taken_carry_;    // These are at the place where the owner stands, and after `taken_`.
-  CarrySlot carry_slot_;                        // This has the bytes of `carry_`, or is null.
+  std::shared_ptr<vm::MapperProxies>
+      agents_;  // They are known early for held texts and programs. The recruiter takes them over.
+  std::optional<Carry> carry_, taken_carry_;  // These are at the place where the owner stands, and after `taken_`.
+  CarrySlot carry_slot_;                      // This has the bytes of `carry_`, or is null.
   std::unique_ptr<Recruiter> recruiter_;
   std::deque<std::shared_ptr<Attempt>> attempts_;
   std::uint64_t next_attempt_ = 0;  // This is the number of the first split that was not considered yet.

@@ -102,6 +102,18 @@ void Mapper::begin(std::shared_ptr<Attempt> attempt, const std::function<void()>
   Counted<vm::ChunkSource> files(split.range.empty() ? nullptr
                                                      : job_.origin->inputs().open(split.range.with_margin(), wake));
   source_.reset(new SplitSource(split, std::move(files), *job_.origin, attempt_->entry));
+  if (!job_.program) return;
+  output_.reset(new MappedOutput(job_.program, blocks_up_to_cut(*source_), wake));
+  program_began_ = std::chrono::steady_clock::now();
+}
+
+void Mapper::end_program() {
+  const Counted<MappedOutput> output = std::move(output_);
+  output->stop();
+  outcome_.program_errors = output->take_errors();
+  outcome_.program_failure = output->program_failure();
+  outcome_.program_node = job_.program->settings.node;
+  outcome_.work.read_ns = ns_since(program_began_);
 }
 
 Mapper::Progress Mapper::run() {
@@ -122,6 +134,7 @@ Mapper::Progress Mapper::run() {
     return Progress::going;
   if (outcome_.is_paused) return Progress::finished;
   if (status == vm::RunStatus::blocked && !outcome_.has_succeeded && !has_just_given_up()) return Progress::waiting;
+  if (output_) end_program();
   outcome_.work.read_ns -= std::min(outcome_.work.read_ns, outcome_.work.copy_ns);
   outcome_.work.bytes = source_->bytes_taken();
   outcome_.could_not_read = source_->could_not_read();
@@ -157,7 +170,8 @@ NativeStatus Mapper::publish_carry(const types::Type* type, Slot state) {
 
 NativeStatus Mapper::open_split(NativeCall& call) {
   if (!attempt_->entry) {
-    lines_.reset(new TextStream(ChunkReader(text_up_to_cut(*source_)), job_.stages));
+    lines_.reset(
+        new TextStream(ChunkReader(output_ ? retained(*output_).release() : text_up_to_cut(*source_)), job_.stages));
     return done(call, vm::make_handle(call.heap, retained(*lines_).release()));
   }
   rows_.reset(attempt_->entry->open(ChunkReader(retained(*source_).release())));

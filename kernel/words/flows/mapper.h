@@ -14,6 +14,7 @@
 #include "kernel/words/flows/attempt.h"
 #include "kernel/words/flows/carry.h"
 #include "kernel/words/flows/effectless_host.h"
+#include "kernel/words/programs/mapped_output.h"
 #include "kernel/words/streams/record_stream.h"
 
 namespace m31::words {
@@ -67,6 +68,7 @@ class Mapper final : public vm::HostObject, public EffectlessHost {
  private:
   explicit Mapper(const FlowJob& job) : job_(job), fibril_(vm::make_fibril(job.code, {})) {}
   void limit_memory();
+  void end_program();
   bool is_within_budget();  // It spends the time since the last call.
   void copy_arguments(std::span<const vm::Slot> arguments);
   vm::Slot copy_with_own_source(const types::Type* type, vm::Slot value, const vm::Root& source);
@@ -90,6 +92,8 @@ class Mapper final : public vm::HostObject, public EffectlessHost {
   } relay_;
   std::uint64_t metered_ns_ = 0;
   Counted<SplitSource> source_;
+  Counted<MappedOutput> output_;  // It is null unless the job has a program.
+  std::chrono::steady_clock::time_point program_began_;
   Counted<RowStream> rows_;
   Counted<TextStream> lines_;
   std::vector<Counted<NativeObject>> kept_;

@@ -78,6 +78,11 @@ void MapperPool::wake_after(const Attempt* attempt, std::function<void()> wake) 
   settle(lock);
 }
 
+std::vector<std::string> MapperPool::take_program_failures() {
+  const Lock lock(mutex_);
+  return std::exchange(program_failures_, {});
+}
+
 void MapperPool::close() {
   {
     const Lock lock(mutex_);
@@ -228,6 +233,10 @@ bool MapperPool::answered(MapperId mapper, std::optional<std::string> outcome) {
     return false;
   }
   tasks_.erase(mapper);
+  if (is_valid && job_.program && !decoded.program_failure.empty()) {
+    if (failing_nodes_.insert(decoded.program_node).second) program_failures_.push_back(decoded.program_failure);
+    outcome.reset();
+  }
   if (!outcome) schedule_.declined(mapper, steady_ns());
   const auto ticket = outcome ? schedule_.finished(mapper, steady_ns()) : std::nullopt;
   const bool is_of_use = ticket && is_valid && decoded.has_succeeded;

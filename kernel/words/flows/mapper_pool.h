@@ -40,6 +40,8 @@ class MapperPool final : public vm::MapperProxies::Events, public std::enable_sh
   // null in place of an attempt, it waits until no mapper is starting on an agent.
   void wake_after(const Attempt* attempt, std::function<void()> wake);
   // Cancels everything, and returns when no mapper here runs any more, which takes about a millisecond.
+  // Returns the first failure of the program on each agent, once.
+  std::vector<std::string> take_program_failures();
   void close();
 
  private:
@@ -95,6 +97,8 @@ class MapperPool final : public vm::MapperProxies::Events, public std::enable_sh
   std::optional<SplitSchedule::Ticket> awaited_;
   std::function<void()> wake_owner_;
   bool is_closed_ = false;
+  std::set<std::string> failing_nodes_;
+  std::vector<std::string> program_failures_;
 };
 
 }  // namespace m31::words

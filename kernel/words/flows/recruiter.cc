@@ -39,7 +39,7 @@ void Recruiter::recruit(vm::Fibril& owner, std::span<const Slot> arguments) {
   const bool are_agents_at_work = has_mappers_on_agents();
   // A single mapper only gains if it is not the only one.
   const bool is_wanted_here = is_exclusive() ? !are_agents_at_work && !is_starting_ && threads_.count() > 1
-                                             : are_agents_at_work || threads_.count() > 1;
+                                             : are_agents_at_work || threads_.count() > 1 || job_.program;
   // With held texts, the mappers here take the splits that no holder can read.
   if ((is_wanted_here || (is_held() && are_agents_at_work)) && queue_.plan().wants_splits())
     recruit_here(owner, arguments, std::min<std::size_t>(threads_.count(), job_.limits.mappers));
@@ -66,7 +66,7 @@ bool Recruiter::awaits_agents() const {
 void Recruiter::submit(std::shared_ptr<Attempt> attempt) {
   const Split& split = attempt->split;
   const FileRange& range = split.range;
-  const std::uint64_t expected_ns = queue_.plan().expected_ns({split.bytes(), range.is_packed});
+  const std::uint64_t expected_ns = queue_.plan().allowed_ns({split.bytes(), range.is_packed});
   if (is_held()) {
     vm::HolderSet holders = agents_->holding().holders->holders_of(range.first, range.end, range.from, range.to);
     return mappers_->submit_held(std::move(attempt), std::move(holders), expected_ns);
@@ -132,8 +132,9 @@ void Recruiter::recruit_agents(vm::Fibril& owner, std::span<const Slot> argument
     const std::unique_ptr<Mapper> mapper = make_mapper(owner, arguments);
     if (!mapper) return;
     try {
-      mappers_->add_agents(agents_, codec::encode(SentJob{job_.code->identity, mapper->encode(), job_.stages,
-                                                          job_.gives_items, is_held(), job_.limits}));
+      mappers_->add_agents(agents_,
+                           codec::encode(SentJob{job_.code->identity, mapper->encode(), job_.stages, job_.gives_items,
+                                                 is_held(), job_.limits, job_.program ? job_.program->encoded() : ""}));
     } catch (const std::bad_alloc&) {
       return queue_.plan().go_alone();
     }

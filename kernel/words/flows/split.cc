@@ -6,14 +6,16 @@
 namespace m31::words {
 namespace {
 
+CutSource::State poll_up_to_cut(CutSource& source, vm::Fibril& fibril) {
+  const CutSource::State state = source.poll(fibril);
+  return state == CutSource::State::again && source.cut() != CutSource::Cut::none ? CutSource::State::end : state;
+}
+
 class UpToCut final : public CutSource, public FileOfChunk {
  public:
   explicit UpToCut(PieceSource& source) : source_(retained(source)) {}
 
-  State poll(vm::Fibril& fibril) override {
-    const State state = source_->poll(fibril);
-    return state == State::again && source_->cut() != Cut::none ? State::end : state;
-  }
+  State poll(vm::Fibril& fibril) override { return poll_up_to_cut(*source_, fibril); }
   data::Text take() override { return source_->take(); }
   vm::SourceFailure failure() const override { return source_->failure(); }
   Cut cut() const override { return Cut::none; }
@@ -24,13 +26,28 @@ class UpToCut final : public CutSource, public FileOfChunk {
   Counted<PieceSource> source_;
 };
 
+class BlocksUpToCut final : public BlockSource {
+ public:
+  explicit BlocksUpToCut(PieceSource& source) : source_(retained(source)) {}
+
+  CutSource::State next(vm::Fibril& fibril, bool, Piece& block) override {
+    const CutSource::State state = poll_up_to_cut(*source_, fibril);
+    if (state == CutSource::State::ready) block = source_->take_piece();
+    return state;
+  }
+  vm::ChunkSource& text() const override { return *source_; }
+
+ private:
+  Counted<PieceSource> source_;
+};
+
 }  // namespace
 
-data::Text PieceSource::take() {
+Piece PieceSource::take_piece() {
   begin_ = {0, piece_.text};
   begins_ = {&begin_, piece_.is_its_start ? 1U : 0U};
   bytes_taken_ += piece_.size();
-  return std::exchange(piece_.bytes, {});
+  return std::exchange(piece_, {});
 }
 
 std::uint64_t Split::bytes() const {
@@ -75,6 +92,9 @@ auto SplitSource::read_files(vm::Fibril& fibril) -> State {
   cutter_.trim(split_.pieces, files_->next_offset(), is_last);
   is_overrun_ = cutter_.is_void();
   if (is_last || cutter_.is_done()) files_.reset();
+  if (split_.range.block_bytes > 0 && !blocks_ && !split_.pieces.empty())
+    blocks_.emplace(BlockShape{split_.range.block_bytes}, cutter_.ends().begin);
+  if (blocks_) blocks_->cut(split_.pieces, !files_);
   return is_overrun_ ? State::failed : State::ready;
 }
 
@@ -83,5 +103,7 @@ vm::SourceFailure SplitSource::failure() const {
 }
 
 vm::ChunkSource* text_up_to_cut(PieceSource& source) { return new UpToCut(source); }
+
+std::unique_ptr<BlockSource> blocks_up_to_cut(PieceSource& source) { return std::make_unique<BlocksUpToCut>(source); }
 
 }  // namespace m31::words

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "kernel/words/flows/range_cutter.h"
+#include "kernel/words/programs/block_source.h"
 #include "kernel/words/streams/cut_source.h"
 #include "kernel/words/streams/text_stream.h"
 
@@ -27,7 +28,8 @@ struct Split {
 // What a source has in common with the one that it takes its pieces from.
 class PieceSource : public CutSource {
  public:
-  data::Text take() final;
+  data::Text take() final { return take_piece().bytes; }
+  Piece take_piece();
   std::span<const TextBegin> text_begins() const final { return begins_; }
   std::string_view text_name(std::size_t text) const final { return origin_->text_name(text); }
   const data::FolderKinds* folder_kinds() const final { return origin_->folder_kinds(); }
@@ -81,11 +83,14 @@ class SplitSource final : public PieceSource {
   std::size_t next_ = 0, text_ = 0;
   Counted<vm::ChunkSource> files_;
   RangeCutter cutter_;
+  std::optional<BlockCutter> blocks_;
   Cut cut_ = Cut::none;
   bool ends_line_ = true, is_overrun_ = false, could_not_read_ = false;
 };
 
 // Returns a source with one count, which ends at the next cut.
 vm::ChunkSource* text_up_to_cut(PieceSource& source);
+// This is the same for a source whose pieces are blocks.
+std::unique_ptr<BlockSource> blocks_up_to_cut(PieceSource& source);
 
 }  // namespace m31::words

@@ -23,7 +23,8 @@ struct SentPiece {
   std::string_view bytes;
   std::size_t text = 0;
   bool is_its_start = false;
-  auto fields() { return std::tie(bytes, text, is_its_start); }
+  BlockPlace place;
+  auto fields() { return std::tie(bytes, text, is_its_start, place); }
 };
 
 struct SentAttempt {
@@ -41,7 +42,7 @@ template <class AnyOutcome>
 auto plain_fields(AnyOutcome& outcome) {
   return std::tie(outcome.has_succeeded, outcome.scalar_part, outcome.encoded_part, outcome.counts, outcome.last_text,
                   outcome.ends, outcome.warnings, outcome.work, outcome.places, outcome.item_counts, outcome.is_paused,
-                  outcome.carry);
+                  outcome.carry, outcome.program_errors, outcome.program_failure, outcome.program_node);
 }
 
 std::string marked_part(const FlowJob& job, char mark, const std::string& bytes) {
@@ -86,7 +87,7 @@ vm::MapperProxies::Order encode_attempt(const Attempt& attempt, const vm::ChunkS
   for (std::size_t text = first; text < end; ++text) sent.texts.names.emplace_back(origin.text_name(text));
   if (const data::FolderKinds* const kinds = origin.folder_kinds()) sent.texts.folder_kinds = *kinds;
   for (const Piece& piece : split.pieces)
-    sent.pieces.push_back({piece.bytes.view(), piece.text - first, piece.is_its_start});
+    sent.pieces.push_back({piece.bytes.view(), piece.text - first, piece.is_its_start, piece.place});
   sent.range.end -= std::exchange(sent.range.first, 0);
   return {codec::encode(sent), split.range.with_margin(), split.bytes()};
 }
@@ -105,7 +106,7 @@ bool decode_attempt(std::string_view bytes, Attempt& attempt, SentTexts& texts) 
   texts = std::move(sent->texts);
   attempt.split = {{}, sent->range, sent->ends_text};
   for (const SentPiece& piece : sent->pieces)
-    attempt.split.pieces.push_back({data::Text(piece.bytes), piece.text, piece.is_its_start});
+    attempt.split.pieces.push_back({data::Text(piece.bytes), piece.text, piece.is_its_start, piece.place});
   attempt.patience.ns_per_byte = static_cast<double>(sent->picoseconds_per_byte) / 1000;
   attempt.wants_records = sent->wants_records;
   attempt.entry = decode_state(sent->entry);

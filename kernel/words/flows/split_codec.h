@@ -20,7 +20,8 @@ struct SentJob {
   std::vector<Stage> stages;
   bool gives_items = false, packs_parts = false;
   vm::FlowBudget::Limits limits;
-  auto fields() { return std::tie(identity, mapper, stages, gives_items, packs_parts, limits); }
+  std::string program;  // See BlockProgram::encoded.
+  auto fields() { return std::tie(identity, mapper, stages, gives_items, packs_parts, limits, program); }
 };
 
 // What a reader may ask about the source of a split.

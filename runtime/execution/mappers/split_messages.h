@@ -18,6 +18,8 @@ inline constexpr std::size_t split_message_bytes_max = std::size_t{640} << 20;
 inline constexpr std::size_t sample_bytes = std::size_t{64} << 10;
 // With this argument, Service::map starts a process that reads the stored files that its member holds.
 inline constexpr std::string_view for_held_texts = "stored";
+// With this one, that process can also run the program of `sh.map`, so it needs the role `login`.
+inline constexpr std::string_view for_programs_on_held_texts = "stored programs";
 
 struct StartMapper {
   // The agent shares the flow's files if it finds this one, and its first `sample_bytes` have this hash.

@@ -12,6 +12,7 @@
 #include "runtime/base/processes/spawn_process.h"
 #include "runtime/cluster/constellation/state_files.h"
 #include "runtime/cluster/launchers/build_id.h"
+#include "runtime/cluster/offload/turn_process.h"
 #include "runtime/execution/mappers/agent/split_server.h"
 #include "runtime/execution/node/free_memory.h"
 #include "runtime/execution/node/node.h"
@@ -25,8 +26,8 @@ struct LoginStart {  // its standard input
   LoginOptions options;
   bool is_session = false, has_died_before = false;
   SessionRequest request;
-  bool is_mapper = false;
-  auto fields() { return std::tie(options, is_session, has_died_before, request, is_mapper); }
+  bool is_mapper = false, has_lender = false;
+  auto fields() { return std::tie(options, is_session, has_died_before, request, is_mapper, has_lender); }
 };
 
 namespace {
@@ -109,8 +110,9 @@ std::expected<Fd, std::string> LoginProcesses::start_for_calls(const LoginOption
   return spawn({options}, {});
 }
 
-std::expected<Fd, std::string> LoginProcesses::start_for_splits(const LoginOptions& options) {
-  return spawn({.options = options, .is_mapper = true}, {});
+std::expected<Fd, std::string> LoginProcesses::start_for_splits(const LoginOptions& options, const Fd& lender) {
+  static_assert(lender_fd == login_listener_fd);
+  return spawn({.options = options, .is_mapper = true, .has_lender = lender.is_open()}, lender);
 }
 
 std::expected<Fd, std::string> LoginProcesses::open_session(std::string_view bytes, const LoginOptions& options) {
@@ -170,7 +172,7 @@ void login_process_main() {
   if (start->is_mapper) {
     limit_memory(start->options.memory_bytes_max, true);
     ask_before_memory(has_free_memory);
-    serve_splits_with_files(login_client_fd);
+    serve_splits_with_files(login_client_fd, start->options.agent_name, start->has_lender);
   }
   if (start->is_session)
     serve_session(*start);

@@ -27,7 +27,8 @@ class LoginProcesses {
  public:
   // Each of these returns a socket to it.
   std::expected<Fd, std::string> start_for_calls(const LoginOptions& options);
-  std::expected<Fd, std::string> start_for_splits(const LoginOptions& options);
+  std::expected<Fd, std::string> start_for_splits(const LoginOptions& options,
+                                                  const Fd& lender);  // That may be closed.
   // `request`: a SessionRequest. The session is started unless it runs.
   std::expected<Fd, std::string> open_session(std::string_view request, const LoginOptions& options);
   void reap(const Log& log);

@@ -19,6 +19,7 @@ class SharedTexts {
   ~SharedTexts() { io_.stop(); }
   SharedTexts(const SharedTexts&) = delete;
 
+  IoThread& io() { return io_; }
   // Reading fails unless each text is exactly the one that the shell has listed. REQUIRES: there is an address.
   words::Counted<FlowSource> open(std::span<const TextAddress> addresses);
   // Returns whether the text is there and begins with bytes that have this hash. It waits for them.

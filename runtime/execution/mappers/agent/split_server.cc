@@ -11,9 +11,12 @@
 #include "kernel/words/flows/agent_side_mapper.h"
 #include "runtime/base/concurrency/event_count.h"
 #include "runtime/base/io/frame_stream.h"
+#include "runtime/base/processes/beside.h"
 #include "runtime/cluster/offload/code_cache.h"
 #include "runtime/cluster/offload/turn_process.h"
+#include "runtime/drivers/drivers.h"
 #include "runtime/drivers/json_loader.h"
+#include "runtime/drivers/sh/mapped_program.h"
 #include "runtime/execution/mappers/agent/shared_texts.h"
 #include "runtime/execution/mappers/split_messages.h"
 #include "runtime/shared_store/client/held_files.h"
@@ -45,8 +48,8 @@ void load_json_plugin() {
 class SplitServer {
  public:
   // `texts` is null in a confined process, and `held` in any but that of a holder.
-  SplitServer(int socket, SharedTexts* texts, replication::HeldFiles* held = nullptr)
-      : socket_(socket), texts_(texts), held_(held) {}
+  SplitServer(int socket, SharedTexts* texts, replication::HeldFiles* held = nullptr, std::string name = {})
+      : socket_(socket), texts_(texts), held_(held), name_(std::move(name)) {}
 
   // The shell takes the end of this process for any kind of failure, and has the split read elsewhere.
   [[noreturn]] void serve() {
@@ -57,29 +60,41 @@ class SplitServer {
         if (ToMapper message = await<ToMapper>(); auto* const order = std::get_if<ReadSplit>(&message))
           write_frame(socket_, codec::encode(read(std::move(*order))));
     } catch (const std::bad_alloc&) {
-      ::_exit(1);
+      leave(1);
     }
-    ::_exit(0);
+    leave(0);
   }
 
  private:
+  [[noreturn]] void leave(int status) {
+    sent_files_.reset();
+    ::_exit(status);
+  }
+
+  std::shared_ptr<words::BlockProgram> make_program(std::string_view encoded) {
+    if (!texts_) return nullptr;
+    programs_ = make_sh_driver(texts_->io(), beside_executable("m31-jail"));
+    return MappedProgram::unpack(encoded, *programs_, name_, sent_files_);
+  }
+
   template <class Message>
   Message await() {
     const auto frame = await_frame(socket_, reader_);
     auto message = frame ? codec::decode<Message>(*frame) : std::nullopt;
-    if (!message) ::_exit(0);
+    if (!message) leave(0);
     if (reader_.empty()) reader_.drop_used();
     return std::move(*message);
   }
 
   void start(const StartMapper& request) {
     for (const std::string& cell : request.cells) code_.add(cell);
-    mapper_ = words::AgentSideMapper::make(request.job, CodeCache::find_in, &code_, make_json_parser);
-    if (!mapper_ && !request.job.empty()) ::_exit(1);
+    mapper_ = words::AgentSideMapper::make(request.job, CodeCache::find_in, &code_, make_json_parser,
+                                           std::bind_front(&SplitServer::make_program, this));
+    if (!mapper_ && !request.job.empty()) leave(1);
     const bool shares_files =
         held_ || (texts_ && request.sample && texts_->has_sample(*request.sample, request.sample_hash));
     write_frame(socket_, codec::encode(MapperReady{shares_files}));
-    if (!mapper_) ::_exit(0);
+    if (!mapper_) leave(0);
   }
 
   SplitAnswer read(ReadSplit order) {
@@ -109,6 +124,9 @@ class SplitServer {
   const int socket_;
   SharedTexts* const texts_;
   replication::HeldFiles* const held_;
+  const std::string name_;
+  std::unique_ptr<Driver> programs_;
+  std::unique_ptr<PrivateFolder> sent_files_;
   FrameReader reader_{split_message_bytes_max};
   CodeCache code_;
   std::unique_ptr<words::AgentSideMapper> mapper_;
@@ -131,10 +149,11 @@ void holding_mapper_main(int parent_pid, std::size_t memory_bytes_max) {
   SplitServer(confine_as_turn_process(parent_pid, memory_bytes_max, lender_fd), nullptr, &held).serve();
 }
 
-void serve_splits_with_files(int socket) {
-  ::prctl(PR_SET_NAME, "m31d-splits");
+void serve_splits_with_files(int socket, const std::string& agent_name, bool has_lender) {
+  ::prctl(PR_SET_NAME, has_lender ? "m31d-stored" : "m31d-splits");
   SharedTexts texts;
-  SplitServer(socket, &texts).serve();
+  replication::HeldFiles held{Fd(has_lender ? lender_fd : -1)};
+  SplitServer(socket, &texts, has_lender ? &held : nullptr, agent_name).serve();
 }
 
 }  // namespace m31::runtime

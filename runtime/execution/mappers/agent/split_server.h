@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <string>
 
 namespace m31::runtime {
 
@@ -14,7 +15,7 @@ inline constexpr const char *confined_mapper_flag = "--splits", *holding_mapper_
 // This one is confined too, but m31-store lends it the blocks that its member holds
 // (runtime/shared_store/client/held_files.h).
 [[noreturn]] void holding_mapper_main(int parent_pid, std::size_t memory_bytes_max);
-// This one also reads files and URLs. It is for a key with the role `login`.
-[[noreturn]] void serve_splits_with_files(int socket);
+// This one also reads files and URLs, and runs programs. It is for a key with the role `login`.
+[[noreturn]] void serve_splits_with_files(int socket, const std::string& agent_name, bool has_lender);
 
 }  // namespace m31::runtime

@@ -39,6 +39,8 @@ std::string predicate(Kind kind, bool is_one, unsigned cores, const FlowSize& fl
       return fmt::format("cannot be given an address of the input, {}", blocks);
     case Kind::shares_cores:
       return fmt::format("{} not used, because the shell uses all cores of this machine", is);
+    case Kind::runs_no_program:
+      return fmt::format("{} not used, because running a program needs the role `login`", is);
     case Kind::is_silent:
       break;
   }

@@ -8,7 +8,15 @@
 namespace m31::runtime {
 
 struct AgentReport {
-  enum class Kind : std::uint8_t { shares, lacks_files, gives_no_login, is_not_told, shares_cores, is_silent };
+  enum class Kind : std::uint8_t {
+    shares,
+    lacks_files,
+    gives_no_login,
+    is_not_told,
+    shares_cores,
+    runs_no_program,
+    is_silent
+  };
   std::string name;
   Kind kind = Kind::is_silent;
   unsigned cores = 0;

@@ -41,6 +41,8 @@ class AgentSurvey : public std::enable_shared_from_this<AgentSurvey> {
       const StartMapper request = sharing_->request_for(agents_[i]);
       if (agents_[i].is_on_this_machine && !options_.uses_this_machine)
         reports_[i].kind = Kind::shares_cores;
+      else if (sharing_->needs_logins() && !agents_[i].gives_login)
+        reports_[i].kind = Kind::runs_no_program;
       else if (!request.sample)
         reports_[i].kind = agents_[i].gives_login ? Kind::is_not_told : Kind::gives_no_login;
       else

@@ -2,6 +2,7 @@
 
 #include <thread>
 
+#include "runtime/execution/mappers/coordinator/agent_report.h"
 #include "runtime/execution/mappers/coordinator/agent_survey.h"
 
 namespace m31::runtime {
@@ -69,7 +70,13 @@ void ConstellationProxies::dismiss(MapperId mapper) {
 }
 
 void ConstellationProxies::describe(std::function<void(std::string)> done) {
-  if (const FlowHolders* const holders = sharing_->holders()) return done(holders->describe());
+  if (const FlowHolders* const holders = sharing_->holders()) {
+    std::vector<AgentReport> unused;
+    for (const Constellation::Working& agent : constellation_.working(sharing_->slice()))
+      if (sharing_->needs_logins() && !agent.gives_login)
+        unused.push_back({agent.name, AgentReport::Kind::runs_no_program});
+    return done(holders->describe() + (unused.empty() ? "" : "; but " + describe_agents(unused, {})));
+  }
   const SurveyOptions survey{uses_this_machine(), options_.is_exclusive ? 0 : options_.cores_here};
   io_.post([&io = io_, &constellation = constellation_, sharing = sharing_, survey, done = std::move(done)] {
     survey_agents(io, constellation, sharing, survey, done);

@@ -28,6 +28,8 @@ class FlowSharing : public std::enable_shared_from_this<FlowSharing> {
         holders_(std::move(holders)),
         bounds_(std::move(bounds)) {}
 
+  void require_logins() { needs_logins_ = true; }  // REQUIRES: the I/O thread has not used it yet.
+  bool needs_logins() const { return needs_logins_; }
   Flow& flow() const { return *flow_; }
   const std::shared_ptr<Slice>& slice() const { return bounds_.slice; }
   const FlowHolders* holders() const {
@@ -46,6 +48,7 @@ class FlowSharing : public std::enable_shared_from_this<FlowSharing> {
   const std::shared_ptr<ChunkProducer> files_;
   const std::shared_ptr<const FlowHolders> holders_;
   const Bounds bounds_;
+  bool needs_logins_ = false;
   std::size_t sample_text_ = 0;
   std::string sample_hash_;  // It is empty if there is no sample.
 };

@@ -63,6 +63,7 @@ void MapperConnections::recruit() {
 
 // Returns false if this agent is not to get another process now.
 bool MapperConnections::start_process(const Constellation::Working& agent) {
+  if (sharing_->needs_logins() && !agent.gives_login) return false;
   Agent& known = agents_[agent.worker];
   const SteadyTime now = std::chrono::steady_clock::now();
   if (known.processes >= agent.cores || now < known.retry_at || (agent.is_on_this_machine && !uses_this_machine_))
@@ -92,7 +93,10 @@ bool MapperConnections::launch(const Constellation::Working& agent, StartMapper 
       processes_[id] = {.agent = agent, .holder = holder, .slot = *slot, .since = std::chrono::steady_clock::now()};
   ++agents_[agent.worker].processes;
   ++pending_;
-  TunnelEnd end = constellation_.open(agent.worker, Service::map, holder ? for_held_texts : "");
+  TunnelEnd end = constellation_.open(agent.worker, Service::map,
+                                      !holder                    ? ""
+                                      : sharing_->needs_logins() ? for_programs_on_held_texts
+                                                                 : for_held_texts);
   if (!end.socket.is_open()) return remove(id), false;
   FrameStream::Handlers handlers{[this, id](std::string_view frame) { on_frame(id, frame); },
                                  [this, id](const std::string&) { remove(id); }};
