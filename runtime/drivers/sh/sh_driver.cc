@@ -41,6 +41,7 @@ struct ShDriver::Run {
   words::GrowingBytes taken;
   std::string said;                // all of its standard error, if that is part of the result
   ErrorOutput errors;              // and otherwise
+  std::optional<ErrorOutput> log;  // If there is one, it has the end of the output in place of `taken`.
   std::optional<Failure> too_much;
   bool wants_rest = true;          // Otherwise what is left in its pipes is not read for the result.
   unsigned pumps = 0;              // that have not ended
@@ -128,9 +129,24 @@ Reply ShDriver::run_for(NativeFibril& self, const Call& call) {
                           Datum::of_bool(run->program->is_late())});
 }
 
+Reply ShDriver::run_with_log(NativeFibril& self, ShCommand command, std::shared_ptr<Sandbox> sandbox) {
+  constexpr std::size_t log_bytes_max = std::size_t{64} << 10;
+  command.charges = std::make_shared<ProgramCharges>(std::move(sandbox), end_sandbox_);
+  auto run = std::make_shared<Run>();
+  const ErrorOutput& output = run->log.emplace();
+  ++logged_;
+  const auto status = run_to_its_end(self, command, run, false);
+  --logged_;
+  if (!status) return std::unexpected(status.error());
+  if (run->program->is_late()) return std::unexpected(Failure{ErrorKind::timeout, "`" + shown_command(command.text) + "` did not end within its timeout, and was stopped"});
+  if (!command.options.is_ok(exit_status_of(*status)))
+    return std::unexpected(shell_failure(command, *status, (run->errors.unshown_bytes() > 0 ? run->errors : output).last(tail_bytes_max)));
+  return Datum::of_items({Datum::of_text(data::Text(output.last(log_bytes_max))), Datum::of_text(data::Text(run->errors.last(log_bytes_max)))});
+}
+
 // Its wait status.
 std::expected<int, Failure> ShDriver::run_to_its_end(NativeFibril& self, const ShCommand& command, const std::shared_ptr<Run>& run, bool keeps_errors) {
-  raise_descriptor_limit(std::size_t{descriptors_per_program} * (queue_.at_once() + open_));
+  raise_descriptor_limit(std::size_t{descriptors_per_program} * (queue_.at_once() + open_ + logged_));
   auto started = ShProgram::start(command, jail_path_, terminal_, io_.jobs());
   if (!started) return std::unexpected(started.error());
   run->program = std::move(*started);
@@ -147,6 +163,7 @@ std::expected<int, Failure> ShDriver::run_to_its_end(NativeFibril& self, const S
       start_pump(run, [](NativeFibril& pump, Run& it) { pump_in(pump, it.program->input, it.given.view()); }),
       start_pump(run, [has_room](NativeFibril& pump, Run& it) {
         pump_out(pump, it.program->output, it.wants_rest, [&](std::string_view more) {
+          if (it.log) return it.log->append(more), true;
           if (!has_room(it, it.taken.size(), more.size())) return false;
           it.taken.append(more);
           return true;

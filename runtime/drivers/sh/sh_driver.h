@@ -26,6 +26,8 @@ class ShDriver final : public Driver {
   // `box`: of who starts it, or null.
   void open(ShCommand command, std::shared_ptr<Sandbox> sandbox, Opened opened);
   bool has_many_open() const;                            // Any thread.
+  // I/O thread. Runs a command without input, and returns the ends of its standard output and standard error.
+  Reply run_with_log(NativeFibril& self, ShCommand command, std::shared_ptr<Sandbox> sandbox);
 
  private:
   struct Run;
@@ -40,6 +42,7 @@ class ShDriver final : public Driver {
   const EndSandbox end_sandbox_;
   TerminalLoan terminal_;
   std::atomic<unsigned> open_{0};                        // programs that run on
+  unsigned logged_ = 0;                                  // So many calls of run_with_log are under way.
   CallQueue queue_;
 };
 

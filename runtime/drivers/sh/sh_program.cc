@@ -68,6 +68,8 @@ std::expected<std::unique_ptr<ShProgram>, Failure> ShProgram::start(const ShComm
     process.path = jail_path;
     process.arguments = {jail_path, std::to_string(getpid()), std::to_string(command.charges->memory_bytes_max()), command.text, folder};
     process.arguments.insert(process.arguments.end(), command.words.begin(), command.words.end());
+    if (const ProgramOptions& task = command.options; !task.task_folder.empty())
+      process.arguments.insert(process.arguments.begin() + 1, {jail_task_flag, task.task_folder, std::to_string(task.task_memory_bytes)});
   }
   const auto started = spawn_process(process);
   program->pid_ = started.value_or(-1);
@@ -271,6 +273,9 @@ std::string advice_for(const ShCommand& command, std::string_view said) {
     if (command.in_jail) return " (it ran in a jail, where there is no terminal; `jail: False` runs it without a jail)";
     return TerminalLoan::is_possible() ? "" : " (this process has no terminal that a program could use)";
   }
+  if (!command.options.task_folder.empty() && says_any(said, {"No such file"})) return " (a task only sees the files in its `reads`)";
+  if (!command.options.task_folder.empty() && command.in_jail && says_any(said, {"Read-only file system", "resource busy"}))
+    return " (a task cannot change its inputs, or any file outside its own folder)";
   if (command.in_jail && says_any(said, {"Read-only file system", "Operation not permitted", "resolve", "Network is unreachable"}))
     return " (it ran in a jail: it can write only in $TMPDIR and has no network; `jail: False` runs it without a jail)";
   return {};

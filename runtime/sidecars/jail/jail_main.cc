@@ -107,14 +107,14 @@ void set_program_variables() {
 }
 
 // Process 1. `lifeline` ends with the process outside, should that be gone already. `memory_bytes`: that the programs may take; 0: not measured.
-[[noreturn]] void keep_jail(const char* command, char** words, const char* folder, std::uint64_t memory_bytes, int lifeline) {
+[[noreturn]] void keep_jail(const char* command, char** words, const char* folder, std::uint64_t memory_bytes, JailTask task, int lifeline) {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   pollfd parent{lifeline, 0, 0};
   if (poll(&parent, 1, 0) != 0) _exit(1);
   close(lifeline);
   setsid();
   setenv("TMPDIR", jail_scratch, 1);
-  if (auto trouble = confine_jail(memory_bytes)) give_up(*trouble);
+  if (auto trouble = confine_jail(memory_bytes, task)) give_up(*trouble);
   // Who could trace this process could say what it liked to whoever waits outside.
   prctl(PR_SET_DUMPABLE, 0);
   // Before the confinement, a folder in /proc or /dev would be the one of the machine.
@@ -153,6 +153,11 @@ int print_apparmor_profile(const char* path) {
 int main(int argc, char** argv) {
   using namespace m31::runtime;
   if ((argc == 2 || argc == 3) && std::string_view(argv[1]) == "--apparmor-profile") return print_apparmor_profile(argv[2]);
+  JailTask task;
+  if (argc > 3 && std::string_view(argv[1]) == jail_task_flag) {
+    task = {argv[2], m31::whole_number(argv[3]).value_or(0)};
+    argc -= 3, argv += 3;
+  }
   const auto parent_pid = m31::whole_number<int>(argc < 5 ? "" : argv[1]);
   const auto memory_bytes = m31::whole_number(argc < 5 ? "" : argv[2]);
   if (!parent_pid || !memory_bytes || fcntl(jail_report_fd, F_SETFD, FD_CLOEXEC) != 0) {
@@ -170,7 +175,7 @@ int main(int argc, char** argv) {
   if (jail < 0) give_up({"start a process", errno});
   if (jail == 0) {
     close(lifeline[1]);
-    keep_jail(argv[3], argv + 5, argv[4], *memory_bytes, lifeline[0]);
+    keep_jail(argv[3], argv + 5, argv[4], *memory_bytes, task, lifeline[0]);
   }
   for (int fd : {0, 1, 2, jail_report_fd}) close(fd);
   while (waitpid(jail, nullptr, WNOHANG) == 0) pass_signal_on(jail, nullptr);

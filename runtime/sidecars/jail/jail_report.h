@@ -9,7 +9,7 @@
 // No `ended`: the jail was killed from outside.
 //
 // It is started as `m31-jail PARENT MEMORY COMMAND FOLDER`: the process that starts it, how many bytes the programs may take together (0: nobody asks,
-// and nothing is measured), what /bin/sh is to run, and in which folder (empty: the present one).
+// and nothing is measured), what /bin/sh is to run, and in which folder (empty: the present one). For a task, `--task FOLDER MEMORY` comes first.
 #pragma once
 
 #include <cstddef>
@@ -22,6 +22,9 @@ inline constexpr std::size_t jail_report_bytes_max = 512;
 inline constexpr std::uint64_t jail_memory_unlimited = std::uint64_t{1} << 40;   // only the processor time matters
 // Where programs in a jail may write; TMPDIR says so.
 inline constexpr const char* jail_scratch = "/dev/shm";
+inline constexpr const char* jail_task_flag = "--task";
+// These lie in the folder of a task.
+inline constexpr const char *task_work_folder = "work", *task_scratch_folder = "tmp";
 // The text of no_jail for the steps whose failures have causes of their own.
 inline constexpr const char* jail_step_namespaces = "create namespaces";
 inline constexpr const char* jail_step_proc = "mount /proc";

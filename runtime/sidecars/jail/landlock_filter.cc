@@ -23,7 +23,7 @@ bool allow(int ruleset, const char* below, std::uint64_t rights) {
 
 }  // namespace
 
-int refuse_writes_elsewhere() {
+int refuse_writes_elsewhere(const char* task_folder) {
   const long version = syscall(SYS_landlock_create_ruleset, nullptr, 0, LANDLOCK_CREATE_RULESET_VERSION);
   if (version < 0) return 0;                              // no Landlock here: the mounts remain
   // What moves files from folder to folder is refused by any ruleset that does not allow it.
@@ -33,6 +33,7 @@ int refuse_writes_elsewhere() {
   const int ruleset = static_cast<int>(syscall(SYS_landlock_create_ruleset, &attributes, sizeof attributes.handled_access_fs, 0));
   if (ruleset < 0) return errno;
   const bool done = allow(ruleset, "/dev", LANDLOCK_ACCESS_FS_WRITE_FILE) && allow(ruleset, jail_scratch, LANDLOCK_ACCESS_FS_WRITE_FILE | moves) &&
+                    (!task_folder || allow(ruleset, task_folder, LANDLOCK_ACCESS_FS_WRITE_FILE | moves)) &&
                     syscall(SYS_landlock_restrict_self, ruleset, 0) == 0;
   const int error = done ? 0 : errno;
   close(ruleset);

@@ -46,11 +46,12 @@ bool set_recursively(const char* path, std::uint64_t attributes) {
 }
 
 // A read-only mount does not keep anybody from writing to a device, or from opening one that should not be seen: so /dev is made anew.
-std::optional<JailTrouble> make_files_read_only(std::uint64_t scratch_bytes) {
+std::optional<JailTrouble> make_files_read_only(std::uint64_t scratch_bytes, const char* task_folder) {
   if (mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0) return trouble("make its mounts private");
   int kept[std::size(devices)];
   for (std::size_t i = 0; i < std::size(devices); ++i)
     kept[i] = open_tree(AT_FDCWD, (std::string("/dev/") + devices[i]).c_str(), OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC);
+  const int writable = task_folder ? open_tree(AT_FDCWD, task_folder, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC) : -1;
   if (!set_recursively("/", MOUNT_ATTR_RDONLY | MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV)) return trouble("make files read-only");
   if (mount("dev", "/dev", "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC, "size=64k,nr_inodes=64,mode=755") != 0) return trouble("mount /dev");
   for (std::size_t i = 0; i < std::size(devices); ++i) {
@@ -73,7 +74,8 @@ std::optional<JailTrouble> make_files_read_only(std::uint64_t scratch_bytes) {
   // Of root RLIMIT_NPROC says nothing; newer kernels (6.14) have this for each jail.
   write_file("/proc/sys/kernel/pid_max", std::to_string(processes_max));
   if (mount_setattr(AT_FDCWD, "/proc", 0, &read_only, sizeof read_only) != 0) return trouble("make /proc read-only");
-  return {};
+  // Before this point, an input in /proc or /dev would be that of the machine.
+  return task_folder ? mount_task_folder(writable, task_folder) : std::nullopt;
 }
 
 void limit(int resource, rlim_t value) {
@@ -84,11 +86,15 @@ void limit(int resource, rlim_t value) {
   setrlimit(static_cast<__rlimit_resource>(resource), &bound);
 }
 
-void set_limits(std::uint64_t memory_bytes) {
+void set_limits(std::uint64_t memory_bytes, JailTask task) {
   limit(RLIMIT_CORE, 0);
-  limit(RLIMIT_DATA, memory_bytes == 0 ? data_bytes_max : std::min<rlim_t>(data_bytes_max, memory_bytes));
-  limit(RLIMIT_FSIZE, file_bytes_max);
-  limit(RLIMIT_CPU, processor_time_s_max);
+  if (memory_bytes > 0) limit(RLIMIT_DATA, memory_bytes);
+  if (task.memory_bytes > 0) limit(RLIMIT_DATA, task.memory_bytes);
+  if (!task.folder) {
+    limit(RLIMIT_DATA, data_bytes_max);
+    limit(RLIMIT_FSIZE, file_bytes_max);
+    limit(RLIMIT_CPU, processor_time_s_max);
+  }
   limit(RLIMIT_NOFILE, descriptors_max);
   limit(RLIMIT_NPROC, processes_max);
   limit(RLIMIT_MEMLOCK, 0);
@@ -120,12 +126,12 @@ std::optional<JailTrouble> leave_namespaces() {
   return {};
 }
 
-std::optional<JailTrouble> confine_jail(std::uint64_t memory_bytes) {
-  if (auto failed = make_files_read_only(memory_bytes == 0 ? scratch_bytes_max : std::min(scratch_bytes_max, memory_bytes))) return failed;
-  set_limits(memory_bytes);
+std::optional<JailTrouble> confine_jail(std::uint64_t memory_bytes, JailTask task) {
+  if (auto failed = make_files_read_only(memory_bytes == 0 ? scratch_bytes_max : std::min(scratch_bytes_max, memory_bytes), task.folder)) return failed;
+  set_limits(memory_bytes, task);
   if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) return trouble("refuse new privileges");
   if (!give_up_rights(geteuid() == 0 && !is_in_own_user_namespace)) return trouble("drop its privileges");
-  if (const int error = refuse_writes_elsewhere()) return JailTrouble{"refuse writes", error};
+  if (const int error = refuse_writes_elsewhere(task.folder)) return JailTrouble{"refuse writes", error};
   if (const int error = refuse_calls_that_reach_out(memory_bytes != 0 && memory_bytes < jail_memory_unlimited)) return JailTrouble{"filter system calls", error};
   return {};
 }

@@ -23,12 +23,20 @@ struct JailTrouble {
   int error;
 };
 
+// A task may also write in its folder. It has no limit on its time or on the size of its files.
+struct JailTask {
+  const char* folder = nullptr;        // It is null for any other program.
+  std::uint64_t memory_bytes = 0;      // 0 means that there is no limit.
+};
+
 std::optional<JailTrouble> leave_namespaces();
 // `memory_bytes`: what the programs in it may take together, as far as the kernel holds a process to that; 0: as much as in any jail.
-std::optional<JailTrouble> confine_jail(std::uint64_t memory_bytes);
+std::optional<JailTrouble> confine_jail(std::uint64_t memory_bytes, JailTask task);
 
 // Of confine_jail: every system call that reaches out of a jail fails; so does opening anything for writing outside of /dev. errno, or 0.
 int refuse_calls_that_reach_out(bool counts_memory);      // counts_memory: also those that take memory which no process is seen to have
-int refuse_writes_elsewhere();
+int refuse_writes_elsewhere(const char* task_folder);
+// `writable_mount` is a copy of the folder from before all mounts became read-only.
+std::optional<JailTrouble> mount_task_folder(int writable_mount, const char* folder);
 
 }  // namespace m31::runtime
