@@ -26,7 +26,7 @@ RUNTIME_LAYERS = {
     "base": ["concurrency", "addresses", "io", "processes", "machine"],
     "isolation": ["sandbox", "recording", "secrets"],
     "sidecars": ["parse", "jail", "plugins/duck", "plugins/http", "plugins/json", "serve"],
-    "drivers": ["", "sources", "http", "objects", "sh", "store", "parquet", "saving", "publish"],
+    "drivers": ["", "sources", "http", "objects", "sh", "tasks", "store", "parquet", "saving", "publish"],
     "cluster": ["launchers", "wire", "offload", "constellation"],
     "shared_store": ["protocol", "placement", "queries", "client", "replica/raft", "replica/disk", "replica", "replica/process"],
     "execution": ["mappers", "mappers/agent", "mappers/coordinator", "channels", "fibrils", "fault_injection", "liveness",

@@ -1,0 +1,197 @@
+#include "runtime/drivers/tasks/task_driver.h"
+
+#include <algorithm>
+
+#include "runtime/drivers/sh/sh_driver.h"
+#include "runtime/drivers/tasks/content_cache.h"
+#include "runtime/drivers/tasks/node_ledger.h"
+#include "runtime/drivers/tasks/task_files.h"
+#include "runtime/sidecars/jail/jail_report.h"
+
+namespace m31::runtime {
+namespace {
+
+using data::Datum;
+
+// Waiting calls return after a while, so that they cannot take all places, and so that new nodes are noticed.
+constexpr unsigned task_calls_at_once_max = 4096;
+constexpr std::chrono::milliseconds task_wait_max{1000};
+
+std::string string_in(const Datum& record, std::size_t field) {
+  return std::string(record.items.at(field).text.view());
+}
+
+std::vector<std::string> names_in(const Datum& list) {
+  std::vector<std::string> names(list.items.size());
+  for (std::size_t i = 0; i < names.size(); ++i) names[i] = string_in(list, i);
+  return names;
+}
+
+std::vector<TaskFile> files_in(const Datum& list) {
+  std::vector<TaskFile> files;
+  files.reserve(list.items.size());
+  for (const Datum& file : list.items)
+    files.push_back({string_in(file, 0), string_in(file, 1), string_in(file, 2), string_in(file, 3)});
+  return files;
+}
+
+Datum strings_as_datum(const std::vector<std::string>& strings) {
+  Datum all = Datum::of_items({});
+  for (const std::string_view each : strings) all.items.push_back(Datum::of_text(each));
+  return all;
+}
+
+Reply files_as_reply(const TaskFiles::Files& files) {
+  if (!files) return std::unexpected(files.error());
+  Datum all = Datum::of_items({});
+  for (const TaskFile& file : *files)
+    all.items.push_back(strings_as_datum({file.name, file.place, file.stamp, file.hash}));
+  return all;
+}
+
+class TaskDriver final : public Driver {
+ public:
+  TaskDriver(IoThread& io, std::string jail_path, EndSandbox end_sandbox)
+      : io_(io),
+        programs_(io, std::move(jail_path), std::move(end_sandbox)),
+        files_(io),
+        queue_(io, task_calls_at_once_max, std::bind_front(&TaskDriver::perform, this)) {}
+  ~TaskDriver() override { io_.stop(); }
+
+  std::string_view name() const override { return "task"; }
+  void call(Call call, Answer answer) override { queue_.call(std::move(call), std::move(answer)); }
+  void cancel(std::uint64_t fibril) override { queue_.cancel(fibril); }
+
+ private:
+  struct Task {
+    std::string token;
+    std::unique_ptr<PrivateFolder> folder;
+    std::vector<std::string> claims;
+    NativeFibril* caller = nullptr;  // A task has one call at a time.
+    bool is_on_agent = false, may_be_running = false, awaits_claim = false;
+  };
+
+  Reply perform(NativeFibril& self, const Call& call) {
+    const std::string_view operation = call.operation;
+    if (operation == "task.look")
+      return files_as_reply(files_.look_at(self, names_in(call.args.at(0)), files_in(call.args.at(1))));
+    if (operation == "task.find") return files_as_reply(files_.find(self, files_in(call.args.at(0))));
+    if (operation == "task.makeRoom" || operation == "task.admit") return use_cache(self, call);
+    const std::string token(call.args.at(operation == "task.begin" || operation == "task.end" ? 0 : 1).text.view());
+    if (operation == "task.begin") return tasks_[token].token = token, Datum();
+    if (operation == "task.end") return end(self, token);
+    if (!tasks_.contains(token) || tasks_[token].caller || tasks_[token].may_be_running)
+      return std::unexpected(Failure{ErrorKind::unknown, "sh.task: the task was interrupted"});
+    Task& task = tasks_[token];
+    task.caller = &self;
+    const std::unique_ptr<Task, decltype([](Task* it) { it->caller = nullptr; })> until_return(&task);
+    if (operation == "task.claim") return claim(self, task, names_in(call.args[0]));
+    if (operation == "task.reserve") return reserve(self, task, call);
+    if (operation.starts_with("task.prepare")) return prepare(self, task, call);
+    if (!task.folder) return std::unexpected(Failure{ErrorKind::value_error, "sh.task: the task has no folder"});
+    if (operation == "sh.task") return run(self, task, call);
+    return files_as_reply(files_.collect(self, *task.folder, names_in(call.args[0]), task.is_on_agent));
+  }
+
+  // Returns the absolute paths once no other task holds any of them, or else an empty list.
+  Reply claim(NativeFibril& self, Task& task, std::vector<std::string> names) {
+    std::ranges::transform(names, names.begin(), absolute_place_of);
+    task.awaits_claim = true;
+    while (std::ranges::any_of(names, [&](const std::string& name) { return claimed_.contains(name); }))
+      if (self.park(deadline_after(task_wait_max)) != Wake::ready) return strings_as_datum({});
+    task.awaits_claim = false;
+    claimed_.insert(names.begin(), names.end());
+    task.claims.insert(task.claims.end(), names.begin(), names.end());
+    return strings_as_datum(names);
+  }
+
+  // args: the nodes, the token, the cores and the memory. Returns the name of a node, or an empty string.
+  Reply reserve(NativeFibril& self, const Task& task, const Call& call) {
+    const auto amount = [](const Datum& number) { return std::clamp<std::int64_t>(number.integer, 0, INT64_MAX / 4); };
+    NodeLedger::Request request{task.token, amount(call.args.at(2)), amount(call.args.at(3))};
+    for (const Datum& node : call.args[0].items)
+      request.nodes.push_back({string_in(node, 0), amount(node.items.at(1)), amount(node.items.at(2))});
+    wake(ledger_.ask(std::move(request)), self);
+    if (ledger_.node_of(task.token).empty()) self.park(deadline_after(task_wait_max));
+    return Datum::of_text(std::string_view(ledger_.node_of(task.token)));
+  }
+
+  void wake(const std::vector<std::string>& tokens, const NativeFibril& self) {
+    for (const std::string& token : tokens)
+      if (NativeFibril* const caller = tasks_.at(token).caller; caller && caller != &self) caller->wake();
+  }
+
+  // args: the outputs, the token and the inputs. Returns the folder in which the command runs.
+  Reply prepare(NativeFibril& self, Task& task, const Call& call) {
+    task.is_on_agent = call.operation == "task.prepareOnAgent";
+    std::vector<TaskInput> inputs;
+    for (const TaskFile& file : files_in(call.args.at(2))) inputs.push_back({file.name, file.place});
+    return files_.on_pool(self, [&]() -> Reply {
+      const auto parent = task.is_on_agent ? folder_for_sent_files() : std::filesystem::path(".");
+      auto folder = parent ? PrivateFolder::make_in(*parent) : std::unexpected(parent.error());
+      if (!folder) return std::unexpected(folder.error());
+      if (const auto made = prepare_task(**folder, inputs, names_in(call.args[0])); !made)
+        return std::unexpected(made.error());
+      task.folder = std::move(*folder);
+      return Datum::of_text(std::string_view(work_folder_of(*task.folder).native()));
+    });
+  }
+
+  // args: the command, the token, the cores, the memory and the jail. Returns the log, the start and the duration.
+  Reply run(NativeFibril& self, Task& task, const Call& call) {
+    ShCommand command{std::string(call.args[0].text.view()), call.args.at(4).integer != 0, call.program};
+    command.options.task_folder = task.folder->path();
+    command.options.task_memory_bytes = call.args[3].integer;
+    command.options.folder = work_folder_of(*task.folder);
+    command.options.variables.try_emplace("M31_CORES", std::to_string(call.args[2].integer));
+    command.options.variables.try_emplace("TMPDIR", task.folder->path() / task_scratch_folder);
+    const auto started = std::chrono::system_clock::now().time_since_epoch();
+    const SteadyTime began = std::chrono::steady_clock::now();
+    Reply log = programs_.run_with_log(self, std::move(command), call.sandbox);
+    task.may_be_running = !log;
+    if (!log) return log;
+    log->items.push_back(Datum::of_int(std::chrono::nanoseconds(started).count()));
+    log->items.push_back(Datum::of_int(std::chrono::nanoseconds(std::chrono::steady_clock::now() - began).count()));
+    return log;
+  }
+
+  Reply use_cache(NativeFibril& self, const Call& call) {
+    return files_.on_pool(self, [&]() -> Reply {
+      const auto cache = ContentCache::open();
+      if (!cache) return std::unexpected(cache.error());
+      const auto place = call.args.empty()
+                             ? cache->make_room()
+                             : cache->admit(call.args[0].text.view(), std::string(call.args.at(1).text.view()));
+      return place ? Reply(Datum::of_text(std::string_view(*place))) : std::unexpected(place.error());
+    });
+  }
+
+  // The last call of a killed fibril may still be under way.
+  Reply end(NativeFibril& self, const std::string& token) {
+    while (tasks_.contains(token) && tasks_[token].caller) self.pause(cleanup_look_every);
+    auto task = tasks_.extract(token);
+    if (!task) return Datum();
+    for (const std::string& name : task.mapped().claims) claimed_.erase(name);
+    for (const auto& [_, other] : tasks_)
+      if (other.awaits_claim && other.caller) other.caller->wake();
+    wake(ledger_.release(token), self);
+    if (task.mapped().folder) self.run_blocking(io_.pool(), [&] { task.mapped().folder.reset(); });
+    return Datum();
+  }
+
+  IoThread& io_;
+  ShDriver programs_;
+  TaskFiles files_;
+  NodeLedger ledger_;
+  std::map<std::string, Task> tasks_;
+  std::set<std::string> claimed_;
+  CallQueue queue_;
+};
+
+}  // namespace
+
+std::unique_ptr<Driver> make_task_driver(IoThread& io, std::string jail_path, EndSandbox end_sandbox) {
+  return std::make_unique<TaskDriver>(io, std::move(jail_path), std::move(end_sandbox));
+}
+
+}  // namespace m31::runtime

@@ -1,0 +1,102 @@
+#include "runtime/drivers/tasks/task_files.h"
+
+#include "runtime/drivers/host_files.h"
+#include "runtime/drivers/tasks/content_cache.h"
+
+namespace m31::runtime {
+namespace {
+
+constexpr std::size_t remembered_hashes_max = 100'000;
+constexpr std::chrono::milliseconds look_for_hash_every{20};
+
+std::expected<std::string, Failure> move_to_cache(const std::filesystem::path& output, const std::string& hash) {
+  const auto cache = ContentCache::open();
+  if (!cache) return std::unexpected(cache.error());
+  auto room = cache->make_room();
+  if (!room) return room;
+  if (::rename(output.c_str(), room->c_str()) != 0) return std::unexpected(file_failure("write", *room, errno));
+  return cache->admit(*room, hash);
+}
+
+}  // namespace
+
+std::string absolute_place_of(const std::string& name) {
+  return std::filesystem::path(working_folder().value_or("")) / name;
+}
+
+void TaskFiles::remember(const std::string& stamp, const std::string& hash) {
+  if (hashes_.size() == remembered_hashes_max) hashes_.clear();
+  hashes_[stamp] = hash;
+}
+
+// Many tasks may begin at once with the same large input, which only one of them reads.
+std::expected<std::string, Failure> TaskFiles::hash_of(NativeFibril& self, const FileTree& tree) {
+  if (tree.is_large()) {
+    while (being_hashed_.contains(tree.stamp) && !self.cancelled()) self.pause(look_for_hash_every);
+    if (hashes_.contains(tree.stamp)) return hashes_[tree.stamp];
+    being_hashed_.insert(tree.stamp);
+    self.pause(tree.time_until_settled());
+  }
+  TreeHasher hasher(tree);
+  std::expected<std::string, Failure> hash;
+  while (hash && hash->empty())
+    hash = self.cancelled() ? std::unexpected(call_was_cancelled()) : on_pool(self, [&] { return hasher.step(); });
+  being_hashed_.erase(tree.stamp);
+  if (hash && tree.is_large()) remember(tree.stamp, *hash);
+  return hash;
+}
+
+auto TaskFiles::look_at(NativeFibril& self, std::span<const std::string> names, std::span<const TaskFile> known)
+    -> Files {
+  std::map<std::string_view, std::string> earlier;
+  for (const TaskFile& file : known) earlier[file.stamp] = file.hash;
+  std::vector<TaskFile> files;
+  for (const std::string& name : names) {
+    TaskFile& file = files.emplace_back(TaskFile{name, absolute_place_of(name)});
+    const auto tree = on_pool(self, [&] { return FileTree::at(file.place); });
+    if (!tree && tree.error().kind == ErrorKind::not_found) continue;
+    if (!tree) return std::unexpected(tree.error());
+    const auto hash = tree->is_large() && earlier.contains(tree->stamp) ? earlier[tree->stamp] : hash_of(self, *tree);
+    if (!hash) return std::unexpected(hash.error());
+    file.stamp = tree->stamp;
+    file.hash = *hash;
+  }
+  return files;
+}
+
+auto TaskFiles::collect(NativeFibril& self, const PrivateFolder& folder, std::span<const std::string> names,
+                        bool is_on_agent) -> Files {
+  std::vector<TaskFile> files;
+  for (const std::string& name : names) {
+    const auto tree = on_pool(self, [&] { return finished_output(folder, name); });
+    const auto hash = tree ? hash_of(self, *tree) : std::unexpected(tree.error());
+    if (!hash) return std::unexpected(hash.error());
+    files.push_back({.name = name, .hash = *hash});
+  }
+  for (TaskFile& file : files) {
+    const auto tree = on_pool(self, [&] {
+      const auto place = is_on_agent ? move_to_cache(work_folder_of(folder) / file.name, file.hash)
+                                     : publish_output(folder, file.name);
+      return place ? FileTree::at(*place) : std::unexpected(place.error());
+    });
+    if (!tree) return std::unexpected(tree.error());
+    file.place = tree->entries[0].path;
+    file.stamp = tree->stamp;
+    // Its modification time is at least a tick old, since it has been hashed. So any later write changes the stamp.
+    if (tree->is_large()) remember(file.stamp, file.hash);
+  }
+  return files;
+}
+
+auto TaskFiles::find(NativeFibril& self, std::vector<TaskFile> files) -> Files {
+  return on_pool(self, [&]() -> Files {
+    const auto cache = ContentCache::open();
+    if (!cache) return std::unexpected(cache.error());
+    for (TaskFile& file : files)
+      if (const auto same = FileTree::at(file.place); !same || same->stamp != file.stamp)
+        file.place = cache->find(file.hash);
+    return std::move(files);
+  });
+}
+
+}  // namespace m31::runtime

@@ -1,0 +1,51 @@
+// TaskFiles: the steps of a task that work on files. Each waits in its native fibril while the pool does the work.
+//
+// Thread: the I/O thread.
+#pragma once
+
+#include <map>
+#include <set>
+
+#include "runtime/drivers/call_queue.h"
+#include "runtime/drivers/tasks/task_folder.h"
+
+namespace m31::runtime {
+
+// This is `sh_tasks.File` of the library.
+struct TaskFile {
+  std::string name, place;  // The task calls it `name`, and it lies at the absolute path `place`.
+  std::string stamp, hash;  // These are empty if it does not exist.
+};
+
+class TaskFiles {
+ public:
+  using Files = std::expected<std::vector<TaskFile>, Failure>;
+  explicit TaskFiles(IoThread& io) : io_(io) {}
+
+  // `known` has what an earlier run has found, so a large file with the same stamp is not read again.
+  Files look_at(NativeFibril& self, std::span<const std::string> names, std::span<const TaskFile> known);
+  // Moves all outputs out of the folder, or none if one is missing: into place, or into the ContentCache of an agent.
+  Files collect(NativeFibril& self, const PrivateFolder& folder, std::span<const std::string> names, bool is_on_agent);
+  // Returns the files with their places on this machine. A place is empty if the file has to be sent.
+  Files find(NativeFibril& self, std::vector<TaskFile> files);
+
+  // `job` returns a std::expected with a Failure.
+  template <class Job>
+  auto on_pool(NativeFibril& self, Job job) {
+    decltype(job()) result = std::unexpected(node_is_stopping());
+    self.run_blocking(io_.pool(), [&] { result = job(); });
+    return result;
+  }
+
+ private:
+  std::expected<std::string, Failure> hash_of(NativeFibril& self, const FileTree& tree);
+  void remember(const std::string& stamp, const std::string& hash);
+
+  IoThread& io_;
+  std::map<std::string, std::string> hashes_;  // The keys are the stamps of large trees.
+  std::set<std::string> being_hashed_;
+};
+
+std::string absolute_place_of(const std::string& name);
+
+}  // namespace m31::runtime
