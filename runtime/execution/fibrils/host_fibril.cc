@@ -17,7 +17,7 @@ vm::HostStatus FibrilHost::own_operation(vm::HostCall& call, std::string_view na
   FibrilRecord& fibril = record_of(call.fibril);
   if (name == "fibril.fingerprint")
     return call.answer(vm::make_string(vm::heap_of(call.fibril), fingerprint_of_call(call.fibril, call.args[0])));
-  if (name == "fibril.onlyComputes") return call.answer(only_computes(call.args[0]));
+  if (name == "fibril.mayUseAgents") return call.answer(can_use_agents(call.args[0]));
   if (name == "fibril.failedItem") {
     fibril.cell->failed_item.set(
         {headline(vm::read(call.types[0], call.args[0])), std::string(vm::text_of(call.args[1]))});

@@ -33,6 +33,7 @@
 #include "runtime/execution/fibrils/host_secrets.h"
 #include "runtime/execution/fibrils/host_steering.h"
 #include "runtime/execution/fibrils/host_streams.h"
+#include "runtime/execution/fibrils/host_tasks.h"
 #include "runtime/execution/fibrils/program_arguments.h"
 #include "runtime/cluster/launchers/build_id.h"
 #include "runtime/execution/node/node.h"
@@ -131,7 +132,6 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, Built
       if (record_of(call.fibril).sandbox)
         return call.raise(ErrorKind::denied, "only the owner of the session can start or control a server, not code in a sandbox");
       [[fallthrough]];
-    case Builtin::task:
     case Builtin::instruction:
     case Builtin::driver: return call_driver(call, name, may_be_stale);
     case Builtin::sandbox: return sandbox_operation(call, name);
@@ -203,6 +203,7 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, Built
     case Builtin::snapshot: return take_snapshot(call);
     case Builtin::clone: return start_clone(call);
     case Builtin::observe: return flush_first(call) ? HostStatus::blocked : observe(processor_, call, name);
+    case Builtin::task: return task_operation(call, name);
     case Builtin::trace: return trace(call, name);
     case Builtin::sleep:
       if (flush_first(call)) return HostStatus::blocked;
@@ -350,7 +351,7 @@ void FibrilHost::ask_driver(Driver& driver, FibrilRecord& fibril, Call question)
 
 HostStatus FibrilHost::call_driver(HostCall& call, std::string_view name, bool may_be_stale) {
   if (flush_first(call)) return HostStatus::blocked;
-  Driver* driver = node_of(record_of(call.fibril)).driver(name == "host.sql" ? "jam" : name.substr(0, name.find('.')));
+  Driver* driver = node_of(record_of(call.fibril)).driver(name == "host.sql" ? "jam" : name == "sh.task" ? "task" : name.substr(0, name.find('.')));
   if (!driver) return call.raise(ErrorKind::unknown, std::string(name) + ": this operation is not available here");
   if (code::changes_stored_data(name))
     if (const std::string why = refusal_to_write(record_of(call.fibril)); !why.empty()) return call.raise(ErrorKind::store_error, why);

@@ -83,8 +83,10 @@ class CallFingerprint {
 
 }  // namespace
 
-bool only_computes(vm::Slot closure) {
+bool can_use_agents(vm::Slot closure) {
   const core::FnInstance& function = *code_of(closure)->instance;
+  const auto is_task = [](const core::FnInstance* each) { return each->is_of_library && each->name == "sh.task"; };
+  if (std::ranges::any_of(functions_reached_by(function), is_task)) return true;
   return std::ranges::all_of(function.effects,
                              [](std::string_view effect) { return effect == "clock" || effect == "random"; }) &&
          std::ranges::none_of(functions_reached_by(function), calls_unknown_function, &core::FnInstance::body);

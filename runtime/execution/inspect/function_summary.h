@@ -9,8 +9,8 @@
 
 namespace m31::runtime {
 
-// Returns whether the closure is known to do nothing that an agent would have to ask the shell for.
-bool only_computes(vm::Slot closure);
+// Returns whether the closure runs tasks, or is known to do nothing that an agent would have to ask the shell for.
+bool can_use_agents(vm::Slot closure);
 
 // Returns a hash of what the closure's results depend on: its code and that of the functions that it calls, the
 // variables that they read, and the working folder if they use files or programs. Comments, layout and the rest of the

@@ -5,6 +5,7 @@
 #include "runtime/drivers/objects/object_driver.h"
 #include "runtime/drivers/store/fs.h"
 #include "runtime/drivers/store/stored_driver.h"
+#include "runtime/drivers/tasks/task_driver.h"
 #include "runtime/execution/node/node.h"
 #include "runtime/drivers/publish/net_driver.h"
 #include "runtime/isolation/sandbox/sandbox.h"
@@ -20,9 +21,11 @@ std::unique_ptr<Driver> make_driver(std::string_view name, Node& node) {
   if (name == "host") return make_host_driver(node.io());
   if (name == "copy") return make_copy_driver(node.io());
   if (name == "stdin") return make_ask_driver(node.io());
-  if (name == "sh") return make_sh_driver(node.io(), beside_executable("m31-jail"), [&node](Sandbox& sandbox) {
+  const auto end_for_time = [&node](Sandbox& sandbox) {
     node.scheduler().end_sandbox(sandbox, ErrorKind::limit_exceeded, sandbox.describe(Resource::time));
-  });
+  };
+  if (name == "sh") return make_sh_driver(node.io(), beside_executable("m31-jail"), end_for_time);
+  if (name == "task") return make_task_driver(node.io(), beside_executable("m31-jail"), end_for_time);
   if (name == "net") return std::make_unique<publish::NetDriver>(node.io(), [&node](Sandbox& sandbox) {
     node.scheduler().end_sandbox(sandbox, ErrorKind::killed, "the client has left");
   });

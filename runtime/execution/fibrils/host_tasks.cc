@@ -1,0 +1,77 @@
+#include "runtime/execution/fibrils/host_tasks.h"
+
+#include <fmt/format.h>
+
+#include <thread>
+
+#include "kernel/data/rows.h"
+#include "kernel/words/streams/text_stream.h"
+#include "runtime/base/concurrency/random.h"
+#include "runtime/execution/fibrils/fibril_host.h"
+#include "runtime/execution/fibrils/host_streams.h"
+#include "runtime/execution/inspect/machines.h"
+#include "runtime/execution/node/node.h"
+
+namespace m31::runtime {
+namespace {
+
+// A fibril that is killed runs no `finally`. Its task ends when this handle is dropped.
+class TaskHold final : public words::NativeObject {
+ public:
+  explicit TaskHold(Driver& driver) : driver_(driver) { tell("task.begin"); }
+  ~TaskHold() override { tell("task.end"); }
+  const std::string token = fmt::format("{:016x}{:016x}", random_word(), random_word());
+
+ private:
+  void tell(const char* operation) {
+    driver_.call({.operation = operation, .args = {data::Datum::of_text(std::string_view(token))}},
+                 [](const Reply&) {});
+  }
+  Driver& driver_;
+};
+
+// Each row has a name, cores, memory, whether the node is ready or only on its way, and whether tasks use it by
+// default.
+data::Datum nodes_for_tasks(Node& node, bool is_in_sandbox) {
+  using data::Datum;
+  const std::vector<AgentInfo> all = nodes_with_facts(node);
+  const auto working =
+      node.constellation() ? node.constellation()->working(nullptr) : std::vector<Constellation::Working>();
+  const bool prefers_agents = node.options().place != Place::automatic && !is_in_sandbox;
+  const bool has_spare_cores = all[0].load.cores < std::thread::hardware_concurrency();
+  Datum rows = Datum::of_items({});
+  const auto add = [&](const AgentInfo& info, unsigned cores, bool is_ready, bool is_usual) {
+    const auto memory_bytes = static_cast<std::int64_t>(info.figures.facts ? info.figures.facts->memory_bytes : 0);
+    rows.items.push_back(
+        Datum::of_items({Datum::of_text(std::string_view(info.status.name)), Datum::of_int(std::max(cores, 1U)),
+                         Datum::of_int(memory_bytes), Datum::of_bool(is_ready), Datum::of_bool(is_usual)}));
+  };
+  for (const AgentInfo& info : std::span(all).subspan(is_in_sandbox ? all.size() : 1)) {
+    const auto agent = std::ranges::find(working, info.status.name, &Constellation::Working::name);
+    if (agent != working.end() && agent->gives_login)
+      add(info, agent->cores, info.figures.facts.has_value(),
+          !agent->is_on_this_machine || prefers_agents || has_spare_cores);
+    else if (info.state_text().starts_with("connecting") || info.state_text() == "silent")
+      add(info, 1, false, true);
+  }
+  add(all[0], all[0].load.cores, true, !prefers_agents);
+  return rows;
+}
+
+}  // namespace
+
+vm::HostStatus task_operation(vm::HostCall& call, std::string_view name) {
+  const FibrilRecord& fibril = record_of(call.fibril);
+  vm::Heap& heap = vm::heap_of(call.fibril);
+  if (name == "task.hold") return call.answer(vm::make_handle(heap, new TaskHold(*node_of(fibril).driver("task"))));
+  if (name == "task.nodes")
+    return call.answer(vm::build(heap, call.result_type, nodes_for_tasks(node_of(fibril), fibril.sandbox != nullptr)));
+  if (name == "task.token") {
+    const auto* const hold = words::native_object<TaskHold>(call.args[0]);
+    return call.answer(vm::make_string(heap, hold ? hold->token : ""));
+  }
+  show_errors(call.fibril, data::without_controls(vm::text_of(call.args[0])) + "\n");
+  return call.answer(0);
+}
+
+}  // namespace m31::runtime
