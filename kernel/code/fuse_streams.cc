@@ -2,7 +2,7 @@
 // read, and each `give` becomes the body of that loop: the same steps in the same order as when the two take turns, without frames that
 // come and go. So it is with a word of the library that goes through a stream it is given, `.. | sum`, and with count.
 //
-// Not where the body leaves its loop, nor where a function gives in several places, ends early or catches errors: those take turns.
+// Not where the body leaves its loop, nor where a function gives in more than two places, ends early or catches errors: those take turns.
 #include <algorithm>
 
 #include "kernel/code/flows/plan_text.h"
@@ -19,7 +19,7 @@ using types::TypeKind;
 
 namespace {
 
-constexpr std::uint32_t joined_nodes_max = 80;
+constexpr std::uint32_t joined_nodes_max = 80, duplicated_nodes_max = 240;
 constexpr std::size_t joined_depth_max = 16;
 
 struct Joined {
@@ -41,6 +41,12 @@ bool gives(const Expr& expr) {
   return gives_item(expr) || std::any_of(expr.kids.begin(), expr.kids.end(), [](const Expr* kid) { return gives(*kid); });
 }
 
+// A function such as `chunk` gives once in its loop and once after it, so the code that takes an item is needed twice.
+bool can_duplicate(const Expr& taker, std::uint32_t& nodes) {
+  if (++nodes > duplicated_nodes_max || taker.place || (taker.op != Op::host && stays_in_its_function(taker.op))) return false;
+  return std::ranges::all_of(taker.kids, [&](const Expr* kid) { return can_duplicate(*kid, nodes); });
+}
+
 bool makes_stream(const Expr& expr) {
   return expr.op == Op::call && expr.type->kind == TypeKind::stream && expr.callee->body && gives(*expr.callee->body);
 }
@@ -60,7 +66,8 @@ const Expr* Inliner::joined(const Expr& call, const Expr* taker, std::uint32_t i
   if (stack_.size() > joined_depth_max || std::find(stack_.begin(), stack_.end(), &callee) != stack_.end()) return nullptr;
   if (std::find(callee.is_var.begin(), callee.is_var.end(), true) != callee.is_var.end()) return nullptr;
   Joined found;
-  if (!can_join(*callee.body, found) || found.gives != (taker ? 1u : 0u)) return nullptr;
+  if (!can_join(*callee.body, found)) return nullptr;
+  if (found.gives != (taker ? 1u : 0u) && !(taker && found.gives == 2 && can_duplicate(*taker, found.nodes))) return nullptr;
   if (!loops_over_first_parameter(*callee.body) || uses_of(*callee.body, 0) != 1) return nullptr;
   if (!std::all_of(call.kids.begin() + 1, call.kids.end(), [](const Expr* kid) { return is_pure(*kid); })) return nullptr;
   if (added_ + found.nodes > added_nodes_max || to_.function.locals.size() + callee.locals.size() > original_.locals.size() + locals_max)
@@ -71,6 +78,7 @@ const Expr* Inliner::joined(const Expr& call, const Expr* taker, std::uint32_t i
   frame.site = static_cast<std::uint32_t>(to_.sites.size());
   to_.sites.push_back({&callee, call.site, call.span.begin});
   frame.taker = taker;
+  frame.copies_taker = found.gives == 2;
   frame.item = item;
   frame.arguments.resize(callee.locals.size());
   frame.locals.resize(callee.locals.size());

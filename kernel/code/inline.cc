@@ -1,4 +1,5 @@
 // Small functions; what loops are made one of is fuse_loops.cc's.
+#include "kernel/code/expr_builder.h"
 #include "kernel/code/inliner.h"
 
 #include <algorithm>
@@ -169,7 +170,8 @@ const Expr* Inliner::rewrite(const Expr& expr, const Frame* frame) {
   }
   if (copies_) return result;
   if (frame && frame->taker && gives_item(expr))
-    return make(Op::block, expr.type, *result, {set_local(frame->item, result->kids[0]), frame->taker});
+    return make(Op::block, expr.type, *result, {set_local(frame->item, result->kids[0]),
+                                                frame->copies_taker ? ExprBuilder(to_.arena, to_.function, expr).copy_of(*frame->taker) : frame->taker});
   if (const Expr* loop = reads_joined(*result)) return loop;
   if (expr.op == Op::call)
     if (const Expr* body = inlined(*result, site)) return body;

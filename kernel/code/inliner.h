@@ -32,6 +32,7 @@ class Inliner {
     Chain* chain = nullptr;                  // of a stage: where what it appends goes
     std::size_t stage = 0;
     const Expr* taker = nullptr;             // of a function that gives items: what is done with each
+    bool copies_taker = false;
     std::uint32_t item = 0;                  // the variable that it finds them in
   };
 

@@ -43,11 +43,6 @@ auto SplitQueue::next_piece(vm::Fibril& fibril) -> State {
   if (reading_) return poll_split(fibril);
   while (uncut_.empty())
     if (const State state = fetch(fibril, true); state != State::ready) return state;
-  if (blocks_ && is_cutting_) {
-    cut_off(uncut_.front().size());
-    cut_ = Cut::in_text;
-    return State::again;
-  }
   // A reader of tables looks ahead through the whole of a small file, so between two is the only place where it stops.
   if (uncut_.front().is_its_start && std::exchange(taken_at_last_start_, bytes_taken()) < bytes_taken() &&
       is_good_place_to_cut(fibril)) {
@@ -59,7 +54,11 @@ auto SplitQueue::next_piece(vm::Fibril& fibril) -> State {
 
 auto SplitQueue::poll_split(vm::Fibril& fibril) -> State {
   const State state = reading_->poll(fibril);
-  if (state == State::ready) return offer(reading_->take_piece());
+  if (state == State::ready) {
+    Piece piece{reading_->take()};
+    for (const TextBegin& begin : reading_->text_begins()) piece.text = begin.text, piece.is_its_start = true;
+    return offer(std::move(piece));
+  }
   if (reading_->cut() == Cut::none) return state;
   cut_ = reading_->cut();
   finish_range(reading_->range(), reading_->ends());
@@ -116,16 +115,6 @@ void SplitQueue::follow(std::shared_ptr<const vm::TextHolders> holders) {
   prefer_ranges();
 }
 
-void SplitQueue::cut_into_blocks(BlockShape shape, bool uses_ranges) {
-  blocks_.emplace(shape);
-  plan_.splits_run_programs(uses_ranges ? texts().count() + origin().size_bytes() / shape.bytes : UINT32_MAX);
-  if (!uses_ranges) return;
-  ranges_.keep_blocks_whole(shape.bytes);
-  ranges_.assign(0, texts().count(), 0);
-  source_.reset();
-  cut_ = Cut::after_text;
-}
-
 FlowPlan::Input SplitQueue::input_left() const {
   if (!source_) return {ranges_.bytes_left(), ranges_.is_next_packed()};
   const std::uint64_t size = origin().size_bytes();
@@ -143,9 +132,8 @@ auto SplitQueue::fetch(vm::Fibril& fibril, bool may_wait) -> State {
   const State state = may_wait ? source_->poll(fibril) : source_->look(fibril);
   has_source_ended_ = state == State::end;
   has_source_failed_ = state == State::failed;
-  if (state == State::ready) take_pieces(*source_, text_, fetched_);
-  if (blocks_) blocks_->cut(fetched_, has_source_ended_);
-  if (state != State::ready && fetched_.empty()) return state;
+  if (state != State::ready) return state;
+  take_pieces(*source_, text_, fetched_);
   for (Piece& piece : fetched_) {
     measure_packing(piece);
     uncut_bytes_ += piece.size();
@@ -153,7 +141,7 @@ auto SplitQueue::fetch(vm::Fibril& fibril, bool may_wait) -> State {
   }
   fetched_.clear();
   count_begun_texts();
-  return State::ready;
+  return state;
 }
 
 // A shell with one processor has no mapper whose result could tell the plan what a packed byte costs.
@@ -196,12 +184,8 @@ Piece SplitQueue::take_portion(vm::Fibril& fibril) {
 auto SplitQueue::feed(vm::Fibril& fibril, const SharedState& state, std::int64_t& fuel) -> Fed {
   guide_ = state;
   if (splits_.size() >= plan_.window()) return Fed::full;
-  if (!source_ || (!blocks_ && (begin_packed_files() || begin_ranges()))) {
+  if (!source_ || begin_packed_files() || begin_ranges()) {
     cut_off_range(plan_.range_bytes(input_left()));
-    return Fed::some;
-  }
-  if (blocks_ && !uncut_.empty()) {
-    cut_off(uncut_.front().size());
     return Fed::some;
   }
   const std::size_t wanted = plan_.split_bytes();
