@@ -45,6 +45,8 @@ class MappedPrograms(flow_agents.FlowAgentTest):
                 f"stdin {summed})", f'files("data/*") {summed}, lines: 7)',
                 f'x = files("t") {summed}) | column(1)\nx | freq',
                 f'files("t") {summed}) | take(9)',
+                f'files("t") | map(upper) {summed}, jail: False) | stdout',
+                'files("t") | sh.map("wc -l", block: 3000) | json | sum',
                 f'for l in files("t") {summed}): print(l)',
                 f'files("t") {summed}) | enumerate | last',
                 f'files("t") {summed}) | host.save("o"); host.read("o")',
@@ -53,13 +55,15 @@ class MappedPrograms(flow_agents.FlowAgentTest):
                 alone = self.assert_ok(self.code(code, stdin=TEXT.encode()))
                 done = self.run_on_agents(code, stdin=TEXT.encode())
                 self.assertEqual(self.assert_ok(done).text, alone.text)
-                self.assertEqual(set().union(*traffic(done.complaint)),
-                                 {"a", "b"})
+                self.assertTrue(any(traffic(done.complaint)), done.complaint)
+        done = self.run_on_agents(f'files("data/*") {summed}) | count')
+        self.assertEqual(traffic(done.complaint), ({"a"}, {"b"}))
 
-    def test_only_agents_with_logins_run_jailed_programs(self):
+    def test_only_agents_with_logins_run_programs(self):
         self.local("a", WHO="a")
         self.assertEqual(self.runners(WHO % ""), ["a"])
-        for code in (WHO % ", jail: False", WHO % ", jobs: 2",
+        self.assertEqual(self.runners(WHO % ", jail: False"), ["a"])
+        for code in (WHO % ", jobs: 2",
                      "sandbox({sh, host}).run(() => %s)" % (WHO % "")):
             self.assertEqual(self.runners(code), ["shell"], code)
         guest = self.without_login("guest")
@@ -72,14 +76,17 @@ class MappedPrograms(flow_agents.FlowAgentTest):
         agent = self.without_files("far")
         os.chmod(self.write("data/up", "#!/bin/sh\ncat; echo hi >&2"), 0o700)
         code = 'files("t") | sh.map("data/up", block: 9000%s) | count'
-        done = self.assert_ok(self.run_on_agents(code % ""))
-        self.assertEqual(done.text, "2000\n")
-        self.assertEqual(done.complaint.count("sh.map failed on far"), 1)
-        self.assertRegex(done.complaint, "lines 1 to .* of t: .*not found")
-        done = self.run_on_agents(code % ', reads: ["data/up"]')
-        self.assertEqual(done.text, "2000\n")
-        self.assertNotIn("warning", done.complaint)
-        self.assertEqual(done.complaint.count("hi\n"), len(TEXT) // 9000 + 1)
+        for way in "", ", lines: 2":
+            done = self.assert_ok(self.run_on_agents(code % way))
+            self.assertEqual(done.text, "2000\n")
+            self.assertEqual(done.complaint.count("sh.map failed on far"), 1)
+            self.assertRegex(done.complaint, "lines 1 to .* of t: .*not found")
+            done = self.run_on_agents(code % (way + ', reads: ["data/up"]'))
+            self.assertEqual(done.text, "2000\n")
+            self.assertNotIn("warning", done.complaint)
+            self.assertEqual(done.complaint.count("hi\n"), 5)
+        self.assert_fails(self.run_on_agents(code % ", jail: False"),
+                          "ShellError: sh.map failed on far")
         agents.eventually(lambda: not mappers_of(agent))
         self.assertEqual(os.listdir(self.path("sent/m31-tasks")), [])
 
@@ -90,15 +97,25 @@ class MappedPrograms(flow_agents.FlowAgentTest):
                                "block: 9000) | count"),
             "ShellError", "lines after byte", "status 1: line 1999")
 
-    def test_the_blocks_of_a_killed_agent_are_run_elsewhere(self):
+    def kill_agent_during(self, options):
         victim = self.local("a", PAUSE="1000")
         run = self.start("--connect", "--place=agents", "-c", 'files("t") | '
-                         'sh.map("sleep ${PAUSE:-0}; cat", block: 9000)')
-        agents.eventually(lambda: any(map(agents.children_of,
-                                          mappers_of(victim))))
+                         'sh.map("sleep ${PAUSE:-0}; cat", block: 9000%s)'
+                         % options)
+        (program,) = agents.eventually(lambda: [
+            pid for mapper in mappers_of(victim)
+            for pid in agents.children_of(mapper)])
         victim.kill()
-        output, _ = run.communicate(timeout=60 * shell.PATIENCE)
-        self.assertEqual(output.decode(), TEXT)
+        agents.eventually(lambda: not os.path.exists(f"/proc/{program}/exe"))
+        return run.communicate(timeout=60 * shell.PATIENCE)
+
+    def test_the_blocks_of_a_killed_agent_are_run_elsewhere(self):
+        for way in "", ", lines: 2":
+            self.assertEqual(self.kill_agent_during(way)[0].decode(), TEXT)
+
+    def test_without_the_jail_a_block_runs_at_most_once(self):
+        self.assertRegex(self.kill_agent_during(", jail: False")[1],
+                         b"Unknown: .*lines 1 to .*its agent was lost")
 
 
 if __name__ == "__main__":

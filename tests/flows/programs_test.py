@@ -122,7 +122,7 @@ class MappedProgramsTest(shell.ShellTest):
             'explain(files("t") | sh.map("cat") | freq)'))
         for stages in ('sh.map("cat", jail: False)', 'lower | sh.map("cat")',
                        'sh.map("cat") | json'):
-            self.assertIn("sh.map runs on the cores here", self.printed(
+            self.assertIn("output comes to the shell", self.printed(
                 f'explain(files("t") | {stages} | count)'))
 
 

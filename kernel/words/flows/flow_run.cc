@@ -78,16 +78,14 @@ bool FlowRun::takes_over_program(vm::Fibril& fibril, const FlowPlan& plan) {
   std::shared_ptr<vm::MapperProxies> agents = input ? fibril.host->mapper_proxies(fibril, *input) : nullptr;
   if (!agents) return false;
   const std::shared_ptr<const vm::TextHolders> holders = agents->holding().holders;
-  const BlockShape shape = output->program()->settings.shape;
+  if (input->inputs().count() == 0) return false;
   // One mapper would get the whole of a file that cannot be opened in its middle.
-  bool uses_ranges = shape.can_begin_anywhere() && input->inputs().count() > 0;
-  for (std::size_t text = 0; uses_ranges && !holders && text < input->inputs().count(); ++text)
-    uses_ranges = input->inputs().can_seek(text) && !seems_packed(input->inputs(), text);
-  if (holders && !uses_ranges) return false;
+  for (std::size_t text = 0; !holders && text < input->inputs().count(); ++text)
+    if (!input->inputs().can_seek(text) || seems_packed(input->inputs(), text)) return false;
   job_.program = output->program();
   queue_.reset(new SplitQueue(retained(*input), 0, false, plan));
   if (holders) queue_->follow(holders);
-  queue_->cut_into_blocks(shape, uses_ranges);
+  queue_->cut_into_blocks(job_.program->settings.shape.bytes);
   agents->require_logins();
   agents_ = std::move(agents);
   lines_->hand_on();
@@ -96,11 +94,6 @@ bool FlowRun::takes_over_program(vm::Fibril& fibril, const FlowPlan& plan) {
 
 vm::ChunkSource* FlowRun::text_of_segment() {
   return job_.program ? new MappedOutput(job_.program, blocks_up_to_cut(*queue_)) : text_up_to_cut(*queue_);
-}
-
-void FlowRun::warn_of_failed_programs(vm::Fibril& fibril) {
-  for (const std::string& failure : recruiter_->mappers().take_program_failures())
-    vm::warn(fibril, failure + "; such blocks are run elsewhere, and `reads:` can send a missing script");
 }
 
 vm::HostObject* FlowRun::open_segment() {
@@ -312,7 +305,7 @@ NativeStatus FlowRun::next_part(NativeCall& call, const code::FnCode* code, std:
     add_item_counts(taken_->outcome.item_counts, *code->instance, arguments);
     commit(call.fibril);
   }
-  if (queue_->cut() == CutSource::Cut::none || (job_.program && job_.program->awaits_header)) return done(call, 0);
+  if (queue_->cut() == CutSource::Cut::none) return done(call, 0);
   if (job_.budget && !is_within_budget()) {
     dismiss_mappers();
     // The text that was read ahead, and the ranges of mappers, do not pass the source's own check.
@@ -327,7 +320,9 @@ NativeStatus FlowRun::next_part(NativeCall& call, const code::FnCode* code, std:
         std::make_unique<Recruiter>(threads_, job_, *queue_, call.fibril, arguments, std::exchange(agents_, nullptr));
   recruiter_->recruit(call.fibril, arguments);
   const Next next = find_next(call);
-  if (job_.program) warn_of_failed_programs(call.fibril);
+  if (job_.program)
+    for (const std::string& failure : recruiter_->mappers().take_program_failures())
+      warn_of_fault_on_agent(call.fibril, failure);
   // Between two cuts, the owner could only run one copy of the program.
   if (job_.program && next == Next::owner && !recruiter_->has_mappers() && threads_.count() > 1) dismiss_mappers();
   if (next == Next::blocked) return NativeStatus::blocked;

@@ -51,7 +51,6 @@ class FlowRun final : public NativeObject {
   void look_for_holders(vm::Fibril& fibril);
   bool takes_over_program(vm::Fibril& fibril, const FlowPlan& plan);
   vm::ChunkSource* text_of_segment();
-  void warn_of_failed_programs(vm::Fibril& fibril);
   bool is_within_budget();
   void commit(vm::Fibril& fibril);
   void note_state(SharedState state);

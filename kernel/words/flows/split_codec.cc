@@ -23,8 +23,7 @@ struct SentPiece {
   std::string_view bytes;
   std::size_t text = 0;
   bool is_its_start = false;
-  BlockPlace place;
-  auto fields() { return std::tie(bytes, text, is_its_start, place); }
+  auto fields() { return std::tie(bytes, text, is_its_start); }
 };
 
 struct SentAttempt {
@@ -87,7 +86,7 @@ vm::MapperProxies::Order encode_attempt(const Attempt& attempt, const vm::ChunkS
   for (std::size_t text = first; text < end; ++text) sent.texts.names.emplace_back(origin.text_name(text));
   if (const data::FolderKinds* const kinds = origin.folder_kinds()) sent.texts.folder_kinds = *kinds;
   for (const Piece& piece : split.pieces)
-    sent.pieces.push_back({piece.bytes.view(), piece.text - first, piece.is_its_start, piece.place});
+    sent.pieces.push_back({piece.bytes.view(), piece.text - first, piece.is_its_start});
   sent.range.end -= std::exchange(sent.range.first, 0);
   return {codec::encode(sent), split.range.with_margin(), split.bytes()};
 }
@@ -106,7 +105,7 @@ bool decode_attempt(std::string_view bytes, Attempt& attempt, SentTexts& texts) 
   texts = std::move(sent->texts);
   attempt.split = {{}, sent->range, sent->ends_text};
   for (const SentPiece& piece : sent->pieces)
-    attempt.split.pieces.push_back({data::Text(piece.bytes), piece.text, piece.is_its_start, piece.place});
+    attempt.split.pieces.push_back({data::Text(piece.bytes), piece.text, piece.is_its_start});
   attempt.patience.ns_per_byte = static_cast<double>(sent->picoseconds_per_byte) / 1000;
   attempt.wants_records = sent->wants_records;
   attempt.entry = decode_state(sent->entry);

@@ -20,7 +20,7 @@ struct SentJob {
   std::vector<Stage> stages;
   bool gives_items = false, packs_parts = false;
   vm::FlowBudget::Limits limits;
-  std::string program;  // See BlockProgram::encoded.
+  std::string program;  // See BlockProgram::encoded. If nothing else is set, the orders are plain blocks.
   auto fields() { return std::tie(identity, mapper, stages, gives_items, packs_parts, limits, program); }
 };
 

@@ -54,11 +54,7 @@ auto SplitQueue::next_piece(vm::Fibril& fibril) -> State {
 
 auto SplitQueue::poll_split(vm::Fibril& fibril) -> State {
   const State state = reading_->poll(fibril);
-  if (state == State::ready) {
-    Piece piece{reading_->take()};
-    for (const TextBegin& begin : reading_->text_begins()) piece.text = begin.text, piece.is_its_start = true;
-    return offer(std::move(piece));
-  }
+  if (state == State::ready) return offer(reading_->take_piece());
   if (reading_->cut() == Cut::none) return state;
   cut_ = reading_->cut();
   finish_range(reading_->range(), reading_->ends());
@@ -113,6 +109,14 @@ void SplitQueue::follow(std::shared_ptr<const vm::TextHolders> holders) {
   ranges_.follow(std::move(holders));
   plan_.texts_are_held();
   prefer_ranges();
+}
+
+void SplitQueue::cut_into_blocks(std::uint64_t block_bytes) {
+  plan_.splits_run_programs(texts().count() + origin().size_bytes() / block_bytes);
+  ranges_.keep_blocks_whole(block_bytes);
+  ranges_.assign(0, texts().count(), 0);
+  source_.reset();
+  cut_ = Cut::after_text;
 }
 
 FlowPlan::Input SplitQueue::input_left() const {

@@ -51,8 +51,8 @@ class SplitQueue final : public PieceSource {
   void skip(RangeEnds ends);  // A mapper has read the first split.
   void prefer_ranges();
   void follow(std::shared_ptr<const vm::TextHolders> holders);  // Agents have the texts on their disks.
-  // Each piece is a block of `sh.map`, and the reader stands at a cut before each split. REQUIRES: nothing was read.
-  void cut_into_blocks(BlockShape shape, bool uses_ranges);
+  // All splits are ranges, whose pieces are the blocks of `sh.map`. REQUIRES: nothing was read.
+  void cut_into_blocks(std::uint64_t block_bytes);
   FlowPlan::Input input_left() const;
   void stop_cutting() { is_cutting_ = false; }
 
@@ -88,7 +88,6 @@ class SplitQueue final : public PieceSource {
   std::optional<std::size_t> packed_text_;
   std::uint64_t unpacked_bytes_ = 0;
   FileRanges ranges_;
-  std::optional<BlockCutter> blocks_;
   bool prefers_ranges_ = false;
   std::uint64_t offset_ = 0;  // The last range that was read has really ended here in its text.
   SharedState guide_;         // It guesses where records begin.

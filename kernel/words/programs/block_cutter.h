@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <string>
-#include <tuple>
 #include <vector>
 
 #include "kernel/base/growing_bytes.h"
@@ -18,7 +17,6 @@ struct BlockShape {
   bool has_header = false;  // Each block begins with the first line of its file.
 
   bool can_begin_anywhere() const { return lines_per_record == 1 && !has_header; }
-  auto fields() { return std::tie(bytes, lines_per_record, has_header); }
 };
 
 class BlockCutter {

@@ -2,7 +2,6 @@
 // when it made this object, so mappers can use it although they have none.
 #pragma once
 
-#include <atomic>
 #include <functional>
 #include <optional>
 #include <string>
@@ -16,6 +15,7 @@ class BlockProgram {
   struct Settings {
     BlockShape shape;
     unsigned copies = 1;         // So many may run at a time for one reader.
+    bool may_leave = false;      // Agents may run it.
     bool may_run_twice = false;  // Only then can mappers run it, whose work is speculative.
     std::string node;            // This is the name of the agent, and is empty in the shell.
   };
@@ -23,11 +23,15 @@ class BlockProgram {
     std::string message;
     ErrorKind kind = ErrorKind::shell_error;
     std::int64_t code = 0;
+    std::string node;
   };
   struct Result {
     data::Text output;
     std::string errors;
     std::optional<Fault> failure;
+
+    std::string encode() const;
+    static std::optional<Result> decode(std::string_view bytes);
   };
 
   explicit BlockProgram(Settings settings) : settings(std::move(settings)) {}
@@ -45,7 +49,6 @@ class BlockProgram {
   virtual void show_errors(vm::Fibril& reader, std::string_view errors) = 0;
 
   const Settings settings;
-  std::atomic<bool> awaits_header{settings.shape.has_header};  // No block has had any output yet.
 };
 
 }  // namespace m31::words

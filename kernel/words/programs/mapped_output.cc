@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "kernel/vm/fibril.h"
 #include "kernel/words/text/text_decoder.h"
 
 namespace m31::words {
@@ -18,7 +19,9 @@ vm::SourceFailure MappedOutput::failure() const {
 }
 
 vm::ChunkSource* MappedOutput::input_for_splits() const {
-  return !has_begun_ && program_->settings.may_run_twice && blocks_->can_look() ? &blocks_->text() : nullptr;
+  const BlockProgram::Settings& settings = program_->settings;
+  const bool fits = settings.may_leave && settings.may_run_twice && settings.shape.can_begin_anywhere();
+  return fits && !has_begun_ && blocks_->can_look() ? &blocks_->text() : nullptr;
 }
 
 void MappedOutput::feed(vm::Fibril& fibril, bool may_wait) {
@@ -43,6 +46,7 @@ auto MappedOutput::advance(vm::Fibril& fibril, bool may_wait) -> State {
     return State::ready;
   }
   feed(fibril, may_wait);
+  if (input_ == State::end && runs_->empty()) stop();
   if (input_ == State::again || runs_->empty()) return input_;
   if (may_wait) runs_->on_change(wake_of(fibril));
   return State::wait;
@@ -50,27 +54,32 @@ auto MappedOutput::advance(vm::Fibril& fibril, bool may_wait) -> State {
 
 void MappedOutput::accept(vm::Fibril& fibril, BlockRuns::Run run) {
   auto& [output, errors, failure] = run.result;
-  if (failure) return fail(run.block, std::move(*failure));
+  if (run.fault_on_agent) warn_of_fault_on_agent(fibril, with_place(run.block, *run.fault_on_agent).message);
   if (is_encoded(output.view()))
-    return fail(run.block, {"the program wrote compressed data or UTF-16, and not lines: use `sh` for binary output",
-                            ErrorKind::value_error});
+    failure = {"the program wrote compressed data or UTF-16, and not lines: use `sh` for binary output",
+               ErrorKind::value_error};
+  if (failure) return void(failure_ = with_place(run.block, std::move(*failure)));
   if (!errors.empty()) wake_ ? void(errors_ += errors) : program_->show_errors(fibril, errors);
   if (output.view().empty()) return;
   output_ = output.view().ends_with('\n') ? std::move(output) : data::Text(std::string(output.view()) + '\n');
-  if (program_->settings.shape.has_header && !program_->awaits_header.exchange(false))
+  if (program_->settings.shape.has_header && std::exchange(has_had_output_, true))
     output_ = output_.slice(output_.view().find('\n') + 1);
 }
 
-void MappedOutput::fail(const Piece& block, BlockProgram::Fault failure) {
+BlockProgram::Fault MappedOutput::with_place(const Piece& block, BlockProgram::Fault failure) const {
   const BlockPlace& place = block.place;
   const std::string_view file = block.text == Piece::no_text ? "" : blocks_->text().text_name(block.text);
   const std::string lines = place.first_line > 0
                                 ? fmt::format("lines {} to {}", place.first_line, place.first_line + place.lines - 1)
                                 : fmt::format("the {} lines after byte {}", place.lines, place.offset);
-  const std::string& node = program_->settings.node;
+  const std::string& node = failure.node;
   failure.message = fmt::format("sh.map failed{}{} for {} of {}: {}", node.empty() ? "" : " on ", node, lines,
                                 file.empty() ? "its input" : file, failure.message);
-  failure_ = std::move(failure);
+  return failure;
+}
+
+void warn_of_fault_on_agent(vm::Fibril& fibril, const std::string& message) {
+  vm::warn(fibril, message + "; such blocks are run elsewhere, and `reads:` can send a missing script");
 }
 
 }  // namespace m31::words

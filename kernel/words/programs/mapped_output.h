@@ -14,6 +14,9 @@ class MappedOutput final : public CountedSource<> {
   // A mapper passes `wake`. It runs one copy at a time, and keeps standard error for the owner of its flow.
   MappedOutput(std::shared_ptr<BlockProgram> program, std::unique_ptr<BlockSource> blocks,
                std::function<void()> wake = nullptr);
+  void use_agents(std::shared_ptr<vm::MapperProxies> agents, std::string job) {
+    runs_->use_agents(std::move(agents), std::move(job));
+  }
 
   State poll(vm::Fibril& fibril) override { return advance(fibril, true); }
   data::Text take() override { return std::exchange(output_, {}); }
@@ -35,17 +38,19 @@ class MappedOutput final : public CountedSource<> {
   State advance(vm::Fibril& fibril, bool may_wait);
   void feed(vm::Fibril& fibril, bool may_wait);
   void accept(vm::Fibril& fibril, BlockRuns::Run run);
-  void fail(const Piece& block, BlockProgram::Fault failure);
+  BlockProgram::Fault with_place(const Piece& block, BlockProgram::Fault failure) const;
 
   const std::shared_ptr<BlockProgram> program_;
   const std::unique_ptr<BlockSource> blocks_;
   const std::function<void()> wake_;
   const std::shared_ptr<BlockRuns> runs_;
   State input_ = State::ready;  // This is what the blocks have answered last.
-  bool has_begun_ = false;
+  bool has_begun_ = false, has_had_output_ = false;
   data::Text output_;
   std::string errors_;
   std::optional<BlockProgram::Fault> failure_;
 };
+
+void warn_of_fault_on_agent(vm::Fibril& fibril, const std::string& message);
 
 }  // namespace m31::words

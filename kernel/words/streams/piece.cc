@@ -5,7 +5,7 @@
 namespace m31::words {
 
 Piece Piece::take_front(std::size_t count) {
-  Piece front{bytes.slice(0, count), text, std::exchange(is_its_start, false), place};
+  Piece front{bytes.slice(0, count), text, std::exchange(is_its_start, false)};
   bytes = bytes.slice(count, std::string_view::npos);
   return front;
 }

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstddef>
-#include <tuple>
 #include <vector>
 
 #include "kernel/data/text.h"
@@ -13,7 +12,6 @@ namespace m31::words {
 // Where a block of `sh.map` lies in its text. `first_line` is 0 if the lines before it have not been counted.
 struct BlockPlace {
   std::uint64_t offset = 0, bytes = 0, first_line = 0, lines = 0;
-  auto fields() { return std::tie(offset, bytes, first_line, lines); }
 };
 
 struct Piece {

@@ -24,11 +24,11 @@ struct SentProgram {
   };
   std::string command, folder;
   bool needs_folder = false;  // Otherwise it is the shell's working folder, which an agent only uses if it has it.
-  words::BlockShape shape;
+  bool in_jail = true;
   std::optional<std::vector<std::int64_t>> ok_statuses;
   std::vector<Variable> variables;
   std::vector<File> files;
-  auto fields() { return std::tie(command, folder, needs_folder, shape, ok_statuses, variables, files); }
+  auto fields() { return std::tie(command, folder, needs_folder, in_jail, ok_statuses, variables, files); }
 };
 
 std::expected<std::unique_ptr<PrivateFolder>, Failure> write_sent_files(const std::vector<SentProgram::File>& files) {
@@ -52,7 +52,7 @@ std::expected<std::unique_ptr<PrivateFolder>, Failure> write_sent_files(const st
 std::expected<void, Failure> MappedProgram::pack(const std::vector<std::string>& reads) {
   const ProgramOptions& options = command_.options;
   const std::filesystem::path folder = std::filesystem::path(working_folder().value_or("")) / options.folder;
-  SentProgram sent{command_.text, folder, !options.folder.empty(), settings.shape, options.ok_statuses};
+  SentProgram sent{command_.text, folder, !options.folder.empty(), command_.in_jail, options.ok_statuses};
   for (const auto& [name, value] : options.variables) sent.variables.push_back({name, value});
   std::size_t total_bytes = 0;
   for (const std::string& path : reads) {
@@ -66,12 +66,12 @@ std::expected<void, Failure> MappedProgram::pack(const std::vector<std::string>&
     if (!S_ISREG(status.st_mode)) return refuse("it is not a regular file: list a folder with `host.list`");
     total_bytes += status.st_size;
     if (total_bytes > sent_files_bytes_max) return refuse("`reads` may have 64 MiB in all: use `host.copy` first");
-    if (!settings.may_run_twice) continue;
+    if (!settings.may_leave) continue;
     const auto bytes = read_whole({file.get(), static_cast<std::size_t>(status.st_size)}, path);
     if (!bytes) return std::unexpected(bytes.error());
     sent.files.push_back({path, std::string(bytes->view()), (status.st_mode & S_IXUSR) != 0});
   }
-  if (settings.may_run_twice) encoded_ = codec::encode(sent);
+  if (settings.may_leave) encoded_ = codec::encode(sent);
   return {};
 }
 
@@ -79,16 +79,15 @@ std::shared_ptr<MappedProgram> MappedProgram::unpack(std::string_view bytes, Dri
                                                      std::unique_ptr<PrivateFolder>& folder) {
   const auto sent = codec::decode<SentProgram>(bytes);
   if (!sent || !std::ranges::all_of(sent->files, stays_inside, &SentProgram::File::path)) return nullptr;
-  ShCommand command{.text = sent->command, .options = {.ok_statuses = sent->ok_statuses}};
+  ShCommand command{.text = sent->command, .in_jail = sent->in_jail, .options = {.ok_statuses = sent->ok_statuses}};
   for (const auto& [name, value] : sent->variables) command.options.variables[name] = value;
   if (sent->needs_folder || ::access(sent->folder.c_str(), X_OK) == 0) command.options.folder = sent->folder;
   auto written = sent->files.empty() ? nullptr : write_sent_files(sent->files);
   if (written) folder = std::move(*written);
   if (folder) command.options.folder = folder->path();
-  auto program = std::make_shared<MappedProgram>(driver, std::move(command),
-                                                 Settings{.shape = sent->shape, .node = std::move(node)}, Reader());
-  if (!written) program->unusable_ = Fault{written.error().message};
-  program->awaits_header = false;  // The shell runs the blocks itself until it has the header.
+  auto program =
+      std::make_shared<MappedProgram>(driver, std::move(command), Settings{.node = std::move(node)}, Reader());
+  if (!written) program->unusable_ = Fault{written.error().message, ErrorKind::io_error, 0, program->settings.node};
   return program;
 }
 
@@ -109,9 +108,9 @@ void MappedProgram::start(std::uint64_t group, data::Text input, std::function<v
             .fibril = group,
             .show_errors = [errors](std::string text) { *errors = std::move(text); },
             .program = command_.options};
-  driver_.call(std::move(call), [errors, done = std::move(done)](Reply reply) {
+  driver_.call(std::move(call), [errors, node = settings.node, done = std::move(done)](Reply reply) {
     if (reply) return done({std::move(reply->text), std::move(*errors)});
-    done({.failure = Fault{reply.error().message, reply.error().kind, reply.error().code}});
+    done({.failure = Fault{reply.error().message, reply.error().kind, reply.error().code, node}});
   });
 }
 

@@ -1,5 +1,8 @@
 // The operation behind `sh.map` (kernel/words/programs).
+#include "kernel/data/codec.h"
+#include "kernel/vm/layout.h"
 #include "kernel/vm/lazy_stream.h"
+#include "kernel/words/flows/split_codec.h"
 #include "kernel/words/programs/mapped_output.h"
 #include "runtime/drivers/sh/mapped_program.h"
 #include "runtime/execution/fibrils/fibril_host.h"
@@ -35,8 +38,8 @@ vm::HostStatus map_through_program(vm::HostCall& call, std::shared_ptr<Sandbox> 
 
   Node& node = node_of(record_of(call.fibril));
   words::BlockProgram::Settings settings{shape, static_cast<unsigned>(call.args[jobs])};
-  settings.may_run_twice =
-      node.constellation() && call.args[jail] && settings.copies == 0 && !sandbox && !given->has_secrets;
+  settings.may_leave = node.constellation() && settings.copies == 0 && !sandbox && !given->has_secrets;
+  settings.may_run_twice = call.args[jail] != 0;
   if (settings.copies == 0) settings.copies = node.mapper_threads().count();
   // Each copy may take all the memory that its sandbox has left, and waiting blocks are not charged to that.
   if (sandbox && sandbox->least(Resource::memory) != INT64_MAX) {
@@ -51,7 +54,13 @@ vm::HostStatus map_through_program(vm::HostCall& call, std::shared_ptr<Sandbox> 
   std::vector<std::string> paths(vm::list_count(call.args[reads]));
   for (std::size_t i = 0; i < paths.size(); ++i) paths[i] = vm::text_of(vm::list_at(call.args[reads], i));
   if (const auto packed = program->pack(paths); !packed) return call.raise(packed.error().kind, packed.error().message);
-  auto* const output = new words::MappedOutput(std::move(program), words::BlockSource::of(*stream, shape));
+  auto* const output = new words::MappedOutput(program, words::BlockSource::of(*stream, shape));
+  if (settings.may_leave) {
+    // These agents are only sent blocks, so they need not know about any file.
+    const words::Counted<FlowSource> no_files(make_files_source(node.io(), {}, nullptr));
+    if (auto agents = call.fibril.host->mapper_proxies(call.fibril, *no_files))
+      output->use_agents(std::move(agents), codec::encode(words::SentJob{.program = program->encoded()}));
+  }
   return call.answer(vm::make_stream_over(vm::heap_of(call.fibril), call.args[input], output));
 }
 

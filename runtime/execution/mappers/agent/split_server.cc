@@ -9,6 +9,7 @@
 #include "kernel/base/memory.h"
 #include "kernel/data/codec.h"
 #include "kernel/words/flows/agent_side_mapper.h"
+#include "kernel/words/flows/split_codec.h"
 #include "runtime/base/concurrency/event_count.h"
 #include "runtime/base/io/frame_stream.h"
 #include "runtime/base/processes/beside.h"
@@ -67,6 +68,7 @@ class SplitServer {
 
  private:
   [[noreturn]] void leave(int status) {
+    programs_.reset();
     sent_files_.reset();
     ::_exit(status);
   }
@@ -86,7 +88,21 @@ class SplitServer {
     return std::move(*message);
   }
 
+  // The shell only stops a block by closing the tunnel.
+  [[noreturn]] void serve_blocks(const std::shared_ptr<words::BlockProgram>& program) {
+    if (!program) leave(1);
+    write_frame(socket_, codec::encode(MapperReady()));
+    for (;;)
+      if (const ToMapper message = await<ToMapper>(); const auto* const order = std::get_if<ReadSplit>(&message))
+        program->start(program->new_group(), data::Text(order->split),
+                       [this](const words::BlockProgram::Result& result) {
+                         write_frame(socket_, codec::encode(SplitAnswer{result.encode()}));
+                       });
+  }
+
   void start(const StartMapper& request) {
+    if (const auto job = codec::decode<words::SentJob>(request.job); job && job->identity.empty())
+      serve_blocks(make_program(job->program));
     for (const std::string& cell : request.cells) code_.add(cell);
     mapper_ = words::AgentSideMapper::make(request.job, CodeCache::find_in, &code_, make_json_parser,
                                            std::bind_front(&SplitServer::make_program, this));
