@@ -186,11 +186,13 @@ class TasksTest(shell.ShellTest):
             self.assert_fails(self.code(
                 f"sandbox({{sh, fs, host: {host}}}).run(() => {COPY})"),
                 "Denied")
-        inside = ("sandbox({sh, fs, host: host.only(host.folder())})"
-                  ".run(() => %s).ran")
+        inside = (f'h = host.only("{self.folder}/*")\n'
+                  "sandbox({sh, fs, host: h}).run(() => %s).ran")
         self.assert_fails(
             self.code(inside % COPY.replace("])", "], jail: False)")),
             "Denied")
+        self.assert_fails(
+            self.code(inside % COPY.replace("cat in >", "mkdir")), "Denied")
         self.assertFalse(os.path.exists(self.path("out")))
         self.assert_prints(inside % COPY, "True")
 

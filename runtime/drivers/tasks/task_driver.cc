@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "runtime/drivers/host_files.h"
 #include "runtime/drivers/sh/sh_driver.h"
 #include "runtime/drivers/tasks/content_cache.h"
 #include "runtime/drivers/tasks/node_ledger.h"
@@ -24,6 +25,14 @@ std::string string_in(const Datum& record, std::size_t field) {
 std::vector<std::string> names_in(const Datum& list) {
   std::vector<std::string> names(list.items.size());
   for (std::size_t i = 0; i < names.size(); ++i) names[i] = string_in(list, i);
+  return names;
+}
+
+// A sandbox can only check absolute paths, so the outputs are passed in that form.
+std::vector<std::string> outputs_in(const Datum& list) {
+  std::vector<std::string> names = names_in(list);
+  const std::string folder = working_folder().value_or("/");
+  for (std::string& name : names) name = std::filesystem::path(name).lexically_relative(folder);
   return names;
 }
 
@@ -89,20 +98,20 @@ class TaskDriver final : public Driver {
     if (operation == "task.reserve") return reserve(self, task, call);
     if (operation.starts_with("task.prepare")) return prepare(self, task, call);
     if (!task.folder) return std::unexpected(Failure{ErrorKind::value_error, "sh.task: the task has no folder"});
+    if (operation == "task.folders") return folders_among(self, task, call.args[0]);
     if (operation == "sh.task") return run(self, task, call);
-    return files_as_reply(files_.collect(self, *task.folder, names_in(call.args[0]), task.is_on_agent));
+    return files_as_reply(files_.collect(self, *task.folder, outputs_in(call.args[0]), task.is_on_agent));
   }
 
-  // Returns the absolute paths once no other task holds any of them, or else an empty list.
-  Reply claim(NativeFibril& self, Task& task, std::vector<std::string> names) {
-    std::ranges::transform(names, names.begin(), absolute_place_of);
+  // Returns false if another task still holds one of the paths.
+  Reply claim(NativeFibril& self, Task& task, const std::vector<std::string>& names) {
     task.awaits_claim = true;
     while (std::ranges::any_of(names, [&](const std::string& name) { return claimed_.contains(name); }))
-      if (self.park(deadline_after(task_wait_max)) != Wake::ready) return strings_as_datum({});
+      if (self.park(deadline_after(task_wait_max)) != Wake::ready) return Datum::of_bool(false);
     task.awaits_claim = false;
     claimed_.insert(names.begin(), names.end());
     task.claims.insert(task.claims.end(), names.begin(), names.end());
-    return strings_as_datum(names);
+    return Datum::of_bool(true);
   }
 
   // args: the nodes, the token, the cores and the memory. Returns the name of a node, or an empty string.
@@ -130,7 +139,7 @@ class TaskDriver final : public Driver {
       const auto parent = task.is_on_agent ? folder_for_sent_files() : std::filesystem::path(".");
       auto folder = parent ? PrivateFolder::make_in(*parent) : std::unexpected(parent.error());
       if (!folder) return std::unexpected(folder.error());
-      if (const auto made = prepare_task(**folder, inputs, names_in(call.args[0])); !made)
+      if (const auto made = prepare_task(**folder, inputs, outputs_in(call.args[0])); !made)
         return std::unexpected(made.error());
       task.folder = std::move(*folder);
       return Datum::of_text(std::string_view(work_folder_of(*task.folder).native()));
@@ -153,6 +162,18 @@ class TaskDriver final : public Driver {
     log->items.push_back(Datum::of_int(std::chrono::nanoseconds(started).count()));
     log->items.push_back(Datum::of_int(std::chrono::nanoseconds(std::chrono::steady_clock::now() - began).count()));
     return log;
+  }
+
+  // Returns the absolute paths of the outputs that have turned out to be folders.
+  Reply folders_among(NativeFibril& self, const Task& task, const Datum& places) {
+    return files_.on_pool(self, [&]() -> Reply {
+      Datum folders = Datum::of_items({});
+      const std::vector<std::string> names = outputs_in(places);
+      for (std::size_t i = 0; i < names.size(); ++i)
+        if (std::error_code ignored; is_directory(work_folder_of(*task.folder) / names[i], ignored))
+          folders.items.push_back(places.items[i]);
+      return folders;
+    });
   }
 
   Reply use_cache(NativeFibril& self, const Call& call) {

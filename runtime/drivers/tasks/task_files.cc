@@ -20,10 +20,6 @@ std::expected<std::string, Failure> move_to_cache(const std::filesystem::path& o
 
 }  // namespace
 
-std::string absolute_place_of(const std::string& name) {
-  return std::filesystem::path(working_folder().value_or("")) / name;
-}
-
 void TaskFiles::remember(const std::string& stamp, const std::string& hash) {
   if (hashes_.size() == remembered_hashes_max) hashes_.clear();
   hashes_[stamp] = hash;
@@ -46,13 +42,13 @@ std::expected<std::string, Failure> TaskFiles::hash_of(NativeFibril& self, const
   return hash;
 }
 
-auto TaskFiles::look_at(NativeFibril& self, std::span<const std::string> names, std::span<const TaskFile> known)
+auto TaskFiles::look_at(NativeFibril& self, std::span<const std::string> places, std::span<const TaskFile> known)
     -> Files {
   std::map<std::string_view, std::string> earlier;
   for (const TaskFile& file : known) earlier[file.stamp] = file.hash;
   std::vector<TaskFile> files;
-  for (const std::string& name : names) {
-    TaskFile& file = files.emplace_back(TaskFile{name, absolute_place_of(name)});
+  for (const std::string& place : places) {
+    TaskFile& file = files.emplace_back(TaskFile{.place = place});
     const auto tree = on_pool(self, [&] { return FileTree::at(file.place); });
     if (!tree && tree.error().kind == ErrorKind::not_found) continue;
     if (!tree) return std::unexpected(tree.error());

@@ -23,7 +23,7 @@ class TaskFiles {
   explicit TaskFiles(IoThread& io) : io_(io) {}
 
   // `known` has what an earlier run has found, so a large file with the same stamp is not read again.
-  Files look_at(NativeFibril& self, std::span<const std::string> names, std::span<const TaskFile> known);
+  Files look_at(NativeFibril& self, std::span<const std::string> places, std::span<const TaskFile> known);
   // Moves all outputs out of the folder, or none if one is missing: into place, or into the ContentCache of an agent.
   Files collect(NativeFibril& self, const PrivateFolder& folder, std::span<const std::string> names, bool is_on_agent);
   // Returns the files with their places on this machine. A place is empty if the file has to be sent.
@@ -45,7 +45,5 @@ class TaskFiles {
   std::map<std::string, std::string> hashes_;  // The keys are the stamps of large trees.
   std::set<std::string> being_hashed_;
 };
-
-std::string absolute_place_of(const std::string& name);
 
 }  // namespace m31::runtime

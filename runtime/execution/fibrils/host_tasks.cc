@@ -5,8 +5,10 @@
 #include <thread>
 
 #include "kernel/data/rows.h"
+#include "kernel/words/streams/counted_source.h"
 #include "kernel/words/streams/text_stream.h"
 #include "runtime/base/concurrency/random.h"
+#include "runtime/drivers/host_files.h"
 #include "runtime/execution/fibrils/fibril_host.h"
 #include "runtime/execution/fibrils/host_streams.h"
 #include "runtime/execution/inspect/machines.h"
@@ -15,11 +17,16 @@
 namespace m31::runtime {
 namespace {
 
-// A fibril that is killed runs no `finally`. Its task ends when this handle is dropped.
-class TaskHold final : public words::NativeObject {
+// A fibril that is killed runs no `finally`. Its task ends when this handle is dropped. It is an empty stream so that a
+// checkpoint can save its fibril: it comes back as a lost stream, which has no token.
+class TaskHold final : public words::CountedSource<> {
  public:
   explicit TaskHold(Driver& driver) : driver_(driver) { tell("task.begin"); }
   ~TaskHold() override { tell("task.end"); }
+  State poll(vm::Fibril&) override { return State::end; }
+  data::Text take() override { return {}; }
+  vm::SourceFailure failure() const override { return {}; }
+
   const std::string token = fmt::format("{:016x}{:016x}", random_word(), random_word());
 
  private:
@@ -64,6 +71,7 @@ vm::HostStatus task_operation(vm::HostCall& call, std::string_view name) {
   const FibrilRecord& fibril = record_of(call.fibril);
   vm::Heap& heap = vm::heap_of(call.fibril);
   if (name == "task.hold") return call.answer(vm::make_handle(heap, new TaskHold(*node_of(fibril).driver("task"))));
+  if (name == "task.cwd") return call.answer(vm::make_string(heap, working_folder().value_or("/")));
   if (name == "task.nodes")
     return call.answer(vm::build(heap, call.result_type, nodes_for_tasks(node_of(fibril), fibril.sandbox != nullptr)));
   if (name == "task.token") {

@@ -31,7 +31,8 @@ AfterRestart kind_of_operation(std::string_view name, const vm::HostCall& call) 
 // Returns whether it uses the files or the programs of the machine on which the session runs.
 bool uses_own_machine(std::string_view name) {
   if (name == "sh.keep") return false;
-  return (name.starts_with("host.") && name != "host.zone") || name.starts_with("sh.") || name.starts_with("copy.");
+  return (name.starts_with("host.") && name != "host.zone") || name.starts_with("sh.") || name.starts_with("copy.") ||
+         name.starts_with("task.");
 }
 
 // Returns the name under which a program knows it.

@@ -1,0 +1,38 @@
+#!/usr/bin/python3
+"""`sh.task` and `sh.map` in a durable session."""
+import os
+import pathlib
+import unittest
+
+import agents
+import durable
+
+JOB = r"""
+first = sh.task("echo a > one", writes: ["one"])
+second = sh.task("cp one two; until test -e ../../go; do sleep 0.01; done",
+                 reads: ["one"], writes: ["two"])
+"""
+
+
+class DurableTasks(durable.DurableTest):
+    def running(self):
+        return set(pathlib.Path(self.folder).glob(".m31-task-*/work/two"))
+
+    def test_a_task_is_run_again_after_each_restart(self):
+        self.start_agent()
+        run = self.start(*self.arguments(JOB))
+        seen = agents.eventually(self.running)
+        for _ in range(2):
+            self.kill_session()
+            seen |= agents.eventually(lambda: self.running() - seen)
+        self.assertFalse(os.path.exists(self.path("two")))
+        self.write("go", "")
+        self.finish(run)
+        self.assertEqual(self.running(), set())
+        self.output('upper = files("two") | sh.map("tr a A")')
+        self.assertEqual(self.output("print(upper | list, second.ran)"),
+                         '["A"] True')
+
+
+if __name__ == "__main__":
+    unittest.main()
