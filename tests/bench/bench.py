@@ -3,7 +3,7 @@
 
     bench.py --build DIR [--rounds N] [start] [words] [fibrils] [calls] [interpreter] [compile] [oneliners]
              [sandbox] [notebook] [bombs] [scaling] [constellation] [compiled] [prompt] [tables] [flows] [strings] [store] [versions]
-             [interrupts] [instructions] [machines] [replicas] [serve] [observe] [summaries] [suite] [steering] [durable] [secrets] [join] [blocks] [saving]
+             [interrupts] [instructions] [machines] [workflows] [replicas] [serve] [observe] [summaries] [suite] [steering] [durable] [secrets] [join] [blocks] [saving]
 
 Without names, all but `join`, `blocks` and `saving` run; those write several gigabytes.
 
@@ -49,6 +49,7 @@ import suite  # noqa: E402
 import summaries  # noqa: E402
 import tables  # noqa: E402
 import texts_and_maps  # noqa: E402
+import workflows  # noqa: E402
 import versions  # noqa: E402
 
 WORDS_BYTES_MIN = 100 << 20
@@ -326,6 +327,7 @@ def main():
              "saving": lambda: saving.measure(bench),
              "suite": lambda: suite.measure(bench),
              "summaries": lambda: summaries.measure(bench),
+             "workflows": lambda: workflows.measure(bench),
              "machines": lambda: many_machines.measure(bench),
              "tables": lambda: tables.measure(bench),
              "strings": lambda: texts_and_maps.measure(bench),

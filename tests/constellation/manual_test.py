@@ -24,6 +24,9 @@ class Manual(agents.AgentTest):
     def test_machines(self):
         self.type_page("docs/machines.md")
 
+    def test_workflows(self):
+        self.type_page("docs/workflows.md")
+
     def test_shared_store(self):
         self.type_page("docs/shared-store.md", "nas", "new", "guest")
 
