@@ -17,8 +17,9 @@ fn step(command, from, to):
           writes: [to], on: sys.agents())
 tasks = host.list("*.txt") | parallel(f => [
   step("sort", [f], "sorted/\(f)"),
-  step("cksum", ["sorted/\(f)", "reference"], "sums/\(f)")]) | flatten
-tasks.append(step("cat", host.list("sums/*"), "all"))
+  step("cksum", ["sorted/\(f)", "reference"], "sums/\(f)"),
+  step("tac", ["sums/\(f)"], "reversed/\(f)")]) | flatten
+tasks.append(step("cat", host.list("reversed/*"), "all"))
 print(toJson([t.writes[0]: t.node for t in tasks if t.ran]))
 """
 # It only ends on machines that lack the file `stuck`.
@@ -50,11 +51,11 @@ class Tasks(agents.AgentTest):
         laptop.output(*self.shell, "1")
         before = laptop.network_bytes()
         ran = json.loads(laptop.output(*self.shell, JOB))
-        self.assertEqual(len(ran), 2 * FILES + 1)
+        self.assertEqual(len(ran), 3 * FILES + 1)
         self.assertEqual(set(ran.values()), set("abc"))
         self.assertLess(laptop.network_bytes() - before, 5 * 5_000_000)
         self.assertEqual(laptop.output("cat", "all"), laptop.output(
-            "sh", "-c", 'for f in sorted/*; do cksum "$f" reference; done'))
+            "sh", "-c", 'for f in sorted/*; do cksum reference "$f"; done'))
         self.assertEqual(laptop.run(*self.shell, JOB), (0, "{}\n", ""))
 
         name = "-it's 3.txt"
@@ -63,7 +64,8 @@ class Tasks(agents.AgentTest):
                          ["sorted/" + name])
         (laptop.home / name).write_text("new\n")
         _, output, errors = laptop.run(*self.shell, JOB)
-        chain = [name, "sorted/" + name, "sums/" + name, "all"]
+        chain = [folder + name for folder in
+                 ("", "sorted/", "sums/", "reversed/")] + ["all"]
         self.assertEqual(list(json.loads(output)), chain[1:])
         self.assertEqual(errors.splitlines(), [
             f"sh.task: making {made} again, because {read} has changed"

@@ -89,7 +89,7 @@ class MappedProgramsTest(shell.ShellTest):
         self.assertEqual(os.path.getsize(self.path("ran")), 15)
         shell.eventually(lambda: not is_running(marker))
 
-    def test_take_stops_all_copies(self):
+    def test_a_script_does_not_wait_for_the_blocks_after_take(self):
         marker = f"8{os.getpid()}"
         self.write("s", "echo a\n" + f"sleep {marker}\n" * 9)
         self.assertEqual(self.printed(
