@@ -56,7 +56,7 @@ struct Entry {
     const Terms in_name = terms_of(name), in_summary = terms_of(summary), in_doc = terms_of(doc);
     for (const std::string& term : topic) {
       const auto has = [&](const Terms& terms) { return std::ranges::count(terms, term) > 0; };
-      const std::size_t more = (has(in_name) ? 4 + 4 / in_name.size() : 0) + (has(in_summary) ? 2 : 0) + has(in_doc);
+      const std::size_t more = (has(in_name) ? 4 + 6 / in_name.size() : 0) + (has(in_summary) ? 2 : 0) + has(in_doc);
       matched += more > 0;
       weight += more;
     }
