@@ -29,6 +29,8 @@ class DurableTasks(durable.DurableTest):
         self.write("go", "")
         self.finish(run)
         self.assertEqual(self.running(), set())
+        done = self.cell('sh.task("touch three", writes: ["three"])')
+        self.assertNotIn("warning", self.assert_ok(done).complaint)
         self.output('upper = files("two") | sh.map("tr a A")')
         self.assertEqual(self.output("print(upper | list, second.ran)"),
                          '["A"] True')

@@ -72,6 +72,16 @@ class MappedPrograms(flow_agents.FlowAgentTest):
         self.assertRegex(self.assert_ok(done).text,
                          r'guest is not used.*`login`.*\["shell": True\]')
 
+    def test_a_secret_keeps_blocks_and_tasks_on_this_machine(self):
+        self.local("a", WHO="a", XDG_CACHE_HOME=self.path("sent"))
+        task = 'sh.task("echo ${WHO:-shell} | tee o", writes: ["o"]%s).output'
+        for value, node in {'sys.secret("s").allow(env: "K")': "shell",
+                            "1": "a"}.items():
+            env = f", env: {{K: {value}}}"
+            self.assertEqual(self.runners(WHO % env), [node])
+            self.assertEqual(self.assert_ok(self.on_agents(task % env)).text,
+                             node + "\n")
+
     def test_a_missing_script_is_sent_or_run_elsewhere(self):
         agent = self.without_files("far")
         os.chmod(self.write("data/up", "#!/bin/sh\ncat; echo hi >&2"), 0o700)

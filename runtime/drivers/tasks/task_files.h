@@ -11,7 +11,7 @@
 
 namespace m31::runtime {
 
-// This is `sh_tasks.File` of the library.
+// This is `sh_tasks._File` of the library.
 struct TaskFile {
   std::string name, place;  // The task calls it `name`, and it lies at the absolute path `place`.
   std::string stamp, hash;  // These are empty if it does not exist.

@@ -6,6 +6,7 @@
 
 #include "kernel/data/rows.h"
 #include "kernel/words/streams/counted_source.h"
+#include "kernel/words/streams/one_text.h"
 #include "kernel/words/streams/text_stream.h"
 #include "runtime/base/concurrency/random.h"
 #include "runtime/drivers/host_files.h"
@@ -17,8 +18,8 @@
 namespace m31::runtime {
 namespace {
 
-// A fibril that is killed runs no `finally`. Its task ends when this handle is dropped. It is an empty stream so that a
-// checkpoint can save its fibril: it comes back as a lost stream, which has no token.
+// A fibril that is killed runs no `finally`, so its task ends when this handle is dropped. A checkpoint saves it as a
+// stream over an empty string, which has no token after a restart.
 class TaskHold final : public words::CountedSource<> {
  public:
   explicit TaskHold(Driver& driver) : driver_(driver) { tell("task.begin"); }
@@ -26,6 +27,7 @@ class TaskHold final : public words::CountedSource<> {
   State poll(vm::Fibril&) override { return State::end; }
   data::Text take() override { return {}; }
   vm::SourceFailure failure() const override { return {}; }
+  const ChunkSource& host_source() const override { return *saved_form_; }
 
   const std::string token = fmt::format("{:016x}{:016x}", random_word(), random_word());
 
@@ -35,6 +37,7 @@ class TaskHold final : public words::CountedSource<> {
                  [](const Reply&) {});
   }
   Driver& driver_;
+  const words::Counted<words::OneText> saved_form_{new words::OneText(data::Text())};
 };
 
 // Each row has a name, cores, memory, whether the node is ready or only on its way, and whether tasks use it by
