@@ -138,7 +138,7 @@ class TasksTest(shell.ShellTest):
         for number in signal.SIGKILL, signal.SIGTERM, signal.SIGINT:
             self.environment["PAUSE"] = "1000"
             run = self.start("-c", task)
-            shell.eventually(lambda: self.private_folders("/work/out"))
+            shell.eventually(lambda: self.private_folders("/*/out"))
             run.send_signal(number)
             run.wait()
             self.assertFalse(os.path.exists(self.path("out")))
@@ -151,7 +151,7 @@ class TasksTest(shell.ShellTest):
         self.assert_prints(
             'fn slow(): sh.task("touch out; sleep 999", writes: ["out"], '
             "cores: 999)\n_, r = spawn slow()\n"
-            'while sh.run("ls .m31-task-*/work/out").status != 0: None\n'
+            'while sh.run("ls .m31-task-*/*/out").status != 0: None\n'
             f"sys.kill(r)\n{COPY}.ran", "True")
 
     def test_an_input_that_changes_during_the_run_prevents_reuse(self):

@@ -16,7 +16,7 @@ second = sh.task("cp one two; until test -e ../../go; do sleep 0.01; done",
 
 class DurableTasks(durable.DurableTest):
     def running(self):
-        return set(pathlib.Path(self.folder).glob(".m31-task-*/work/two"))
+        return set(pathlib.Path(self.folder).glob(".m31-task-*/*/two"))
 
     def test_a_task_is_run_again_after_each_restart(self):
         self.start_agent()

@@ -77,7 +77,7 @@ class Tasks(agents.AgentTest):
         (victim.home / "stuck").touch()
         run = self.laptop.start(*self.shell, code)
         agents.eventually(lambda: list(
-            victim.home.glob(".cache/m31-tasks/.m31-task-*/work/out")))
+            victim.home.glob(".cache/m31-tasks/.m31-task-*/*/out")))
         self.assertFalse((self.laptop.home / "out").exists())
         shared_store.kill_with_descendants(victim.sshd)
         return run.communicate(timeout=60 * shell.PATIENCE)

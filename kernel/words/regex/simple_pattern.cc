@@ -17,8 +17,10 @@ std::string literal_in(std::string_view pattern) {
   std::string literal;
   for (std::size_t i = 0; i < pattern.size(); ++i) {
     if (std::string_view("^$.|?*+()[]{}").contains(pattern[i])) return {};
-    if (pattern[i] == '\\' && (++i == pattern.size() || !is_ascii_byte(pattern[i]) || std::isalnum(pattern[i])))
-      return {};
+    if (pattern[i] == '\\') {
+      ++i;
+      if (i == pattern.size() || !is_ascii_byte(pattern[i]) || std::isalnum(pattern[i])) return {};
+    }
     literal += pattern[i];
   }
   return literal;

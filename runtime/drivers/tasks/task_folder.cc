@@ -102,7 +102,7 @@ std::expected<std::string, Failure> publish_output(const PrivateFolder& folder, 
   const int error = move_into_place(folder, from, to);
   if (error == EXDEV) return copy_to_other_disk(from, to);
   if (error != 0) return std::unexpected(file_failure("write", name, error));
-  return to;
+  return to.native();
 }
 
 }  // namespace m31::runtime

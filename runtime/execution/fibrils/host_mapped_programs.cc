@@ -10,6 +10,7 @@
 #include "runtime/execution/fibrils/program_arguments.h"
 #include "runtime/execution/node/node.h"
 #include "runtime/execution/scheduler/processor.h"
+#include "runtime/execution/scheduler/session_state.h"
 #include "runtime/isolation/sandbox/sandbox.h"
 
 namespace m31::runtime {

@@ -14,6 +14,7 @@
 #include "runtime/execution/fibrils/host_streams.h"
 #include "runtime/execution/inspect/machines.h"
 #include "runtime/execution/node/node.h"
+#include "runtime/execution/scheduler/session_state.h"
 
 namespace m31::runtime {
 namespace {
