@@ -1,4 +1,5 @@
-// ColumnSource: the rows of Parquet files, which the host has decoded into lines of kernel/data/column_batch.h.
+// ColumnSource: the rows of Parquet files, which the host has decoded. Each chunk is one batch
+// (kernel/data/column_batch.h).
 #pragma once
 
 #include <string>

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "kernel/vm/column_source.h"
+
 namespace m31::words {
 namespace {
 
@@ -17,6 +19,7 @@ constexpr int looks_before_cut_max = 8;
 SplitQueue::SplitQueue(Counted<vm::ChunkSource> source, std::size_t text, bool has_rows, FlowPlan plan)
     : PieceSource(*source),
       plan_(plan),
+      has_batches_(dynamic_cast<const vm::ColumnSource*>(source.get()) != nullptr),
       source_(std::move(source)),
       text_(text),
       ranges_(texts(), has_rows ? start_of_text_bytes : 0) {}
@@ -174,9 +177,9 @@ bool SplitQueue::is_good_place_to_cut(vm::Fibril& fibril) {
 Piece SplitQueue::take_portion(vm::Fibril& fibril) {
   const bool wants_cut = is_good_place_to_cut(fibril);
   Piece& front = uncut_.front();
-  std::size_t size = is_cutting_ ? std::min(front.size(), plan_.portion_bytes()) : front.size();
-  if (const std::size_t line = wants_cut ? front.bytes.view().find('\n') + 1 : 0; line > 0) {
-    size = line;
+  std::size_t size = is_cutting_ && !has_batches_ ? std::min(front.size(), plan_.portion_bytes()) : front.size();
+  if (const std::size_t record = !wants_cut ? 0 : has_batches_ ? size : front.bytes.view().find('\n') + 1; record > 0) {
+    size = record;
     cut_ = Cut::in_text;
   }
   uncut_bytes_ -= size;
@@ -216,6 +219,7 @@ std::optional<std::size_t> SplitQueue::find_cut() const {
     if (piece.is_its_start && begin >= wanted) return begin;
     if (piece.is_its_start) last_start = begin;
     if (at <= wanted) continue;
+    if (has_batches_) return at;
     if (last_start > 0 && wanted - last_start < start_of_text_bytes) return last_start;
     const std::string_view bytes = piece.bytes.view();
     const std::size_t line = bytes.find('\n', wanted - std::min(wanted, begin)) + 1;

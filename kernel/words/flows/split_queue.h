@@ -78,6 +78,7 @@ class SplitQueue final : public PieceSource {
   void resume_source();
 
   FlowPlan plan_;
+  const bool has_batches_;           // Each piece is a batch of columns, which cannot be divided.
   Counted<vm::ChunkSource> source_;  // It is null while there are ranges to cut off.
   bool has_source_ended_ = false, has_source_failed_ = false;
   std::size_t text_;  // The source is reading this text.

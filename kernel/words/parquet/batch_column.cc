@@ -4,8 +4,9 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <charconv>
-#include <cstring>
+#include <utility>
 
 #include "kernel/base/cancel.h"
 #include "kernel/data/column_names.h"
@@ -54,36 +55,46 @@ std::string distant_time(std::int64_t seconds, std::int64_t ns) {
 
 }  // namespace
 
-template <class Number>
-Number BatchColumn::number_at(std::size_t row) const {
-  Number number{};
-  std::memcpy(&number, numbers_.data() + row * sizeof number, sizeof number);
-  return number;
+// Of a number that is 16 bytes wide, this returns the lower half.
+std::int64_t BatchColumn::integer_at(std::size_t row) const {
+  if (width_ >= 8) return number_at<std::int64_t>(row * (width_ / 8));
+  if (width_ == 4) return number_at<std::int32_t>(row);
+  return width_ == 2 ? number_at<std::int16_t>(row) : std::int64_t{number_at<std::int8_t>(row)};
 }
 
-std::size_t BatchColumn::begin_of(std::size_t row) const { return row == 0 ? 0 : number_at<std::uint32_t>(row - 1); }
+__int128 BatchColumn::digits_at(std::size_t row) const {
+  return width_ == 16 ? number_at<__int128>(row) : integer_at(row);
+}
 
-bool BatchColumn::read_ends(std::string_view& bytes, std::size_t& last) {
-  if (!take_bytes(bytes, rows_ * sizeof(std::uint32_t), numbers_)) return false;
-  bool are_in_order = true;
-  for (std::size_t row = 0; row < rows_; ++row) are_in_order &= begin_of(row) <= end_of(row);
+bool BatchColumn::read_offsets(std::string_view& bytes, std::size_t& last) {
+  if (!take_bytes(bytes, (rows_ + 1) * sizeof(std::uint32_t), numbers_)) return false;
+  unsigned descents = 0;
+  for (std::size_t row = 0; row < rows_; ++row) descents += begin_of(row) > end_of(row) ? 1 : 0;
   last = begin_of(rows_);
-  return are_in_order;
+  return descents == 0;
+}
+
+bool BatchColumn::read_integers(std::string_view& bytes, std::size_t width_max) {
+  return data::read_varint(bytes, width_) && std::has_single_bit(width_) && width_ <= width_max &&
+         take_bytes(bytes, rows_ * width_, numbers_);
 }
 
 // Batches of one file have the same fields, so the type of the last one is kept if it fits.
 bool BatchColumn::read_fields(std::string_view& bytes, unsigned level) {
   std::uint64_t count = 0;
   if (!data::read_varint(bytes, count) || count > std::min(bytes.size(), record_fields_max)) return false;
-  std::vector<std::string> names(count);
+  bool is_same = type_ && type_->kind == TypeKind::record && count == names_.size();
+  const types::Type* const known = std::exchange(type_, nullptr);
+  names_.resize(count);
   parts_.resize(count);
   for (std::size_t i = 0; i < count; ++i) {
     std::string_view name;
     if (!data::read_sized(bytes, name) || !parts_[i].read(bytes, rows_, level + 1)) return false;
-    names[i] = name;
+    is_same = is_same && names_[i] == name;
+    if (!is_same) names_[i] = name;
   }
-  if (type_ && type_->kind == TypeKind::record && names == names_) return true;
-  names_ = std::move(names);
+  type_ = known;
+  if (is_same) return true;
   data::make_names_distinct(names_);
   type_ = RowShape::of_cells(names_).type();
   return true;
@@ -99,33 +110,36 @@ bool BatchColumn::read(std::string_view& bytes, std::size_t rows, unsigned level
   switch (kind_) {
     case ColumnKind::none:
       return true;
+    case ColumnKind::boolean:
+      return take_bytes(bytes, (rows + 7) / 8, numbers_);
+    case ColumnKind::real:
+      return take_bytes(bytes, rows * sizeof(double), numbers_);
     case ColumnKind::time:
-      return data::read_varint(bytes, scale_) && scale_ > 0 && ns_per_second % scale_ == 0 &&
-             take_bytes(bytes, rows * 8, numbers_);
-    case ColumnKind::wide_integer:
+      return data::read_varint(bytes, scale_) && scale_ > 0 && ns_per_second % scale_ == 0 && read_integers(bytes, 8);
+    case ColumnKind::integer:
       scale_ = 0;
-      return take_bytes(bytes, rows * 16, numbers_);
+      return read_integers(bytes, 16);
     case ColumnKind::decimal:
-      return data::read_varint(bytes, scale_) && scale_ <= decimal_scale_max && take_bytes(bytes, rows * 16, numbers_);
+      return data::read_varint(bytes, scale_) && scale_ <= decimal_scale_max && read_integers(bytes, 16);
     case ColumnKind::text:
     case ColumnKind::bytes:
-      return read_ends(bytes, last) && take_bytes(bytes, last, text_);
+      return read_offsets(bytes, last) && take_bytes(bytes, last, text_);
     case ColumnKind::list:
     case ColumnKind::map:
       type_ =
           kind_ == ColumnKind::list ? types::list_of(any_cell_type()) : types::map_of(any_cell_type(), any_cell_type());
       parts_.resize(1);
-      return read_ends(bytes, last) && parts_[0].read(bytes, last, level + 1) &&
+      return read_offsets(bytes, last) && parts_[0].read(bytes, last, level + 1) &&
              (kind_ == ColumnKind::list || (parts_[0].is_record() && parts_[0].parts_.size() == 2));
     case ColumnKind::record:
       return read_fields(bytes, level);
     default:
-      return take_bytes(bytes, rows * 8, numbers_);
+      return read_integers(bytes, 8);
   }
 }
 
 bool BatchColumn::read_exact_number(std::size_t row, Cell& cell) const {
-  const auto digits = number_at<__int128>(row);
+  const auto digits = digits_at(row);
   cell.integer = static_cast<std::int64_t>(digits);
   if (kind_ == ColumnKind::decimal) cell.format = data::with_decimals(scale_) | data::decimal_mark;
   cell.state = scale_ == 0 ? Cell::State::integer : Cell::State::real;
@@ -144,11 +158,7 @@ bool BatchColumn::read_cell(std::size_t row, Cell& cell) const {
   switch (kind_) {
     case ColumnKind::boolean:
       cell.state = Cell::State::boolean;
-      cell.integer = number_at<std::int64_t>(row) != 0 ? 1 : 0;
-      return true;
-    case ColumnKind::integer:
-      cell.state = Cell::State::integer;
-      cell.integer = number_at<std::int64_t>(row);
+      cell.integer = has_bit(numbers_, row) ? 1 : 0;
       return true;
     case ColumnKind::real:
       cell.state = Cell::State::real;
@@ -158,7 +168,7 @@ bool BatchColumn::read_cell(std::size_t row, Cell& cell) const {
       cell.state = Cell::State::text;
       cell.text = {text_.data() + begin_of(row), text_.data() + end_of(row)};
       return true;
-    case ColumnKind::wide_integer:
+    case ColumnKind::integer:
     case ColumnKind::decimal:
       return read_exact_number(row, cell);
     default:
@@ -168,8 +178,8 @@ bool BatchColumn::read_cell(std::size_t row, Cell& cell) const {
 
 bool BatchColumn::has_long_decimals() const {
   if (kind_ >= ColumnKind::list) return std::ranges::any_of(parts_, &BatchColumn::has_long_decimals);
-  for (std::size_t row = 0; kind_ == ColumnKind::decimal && scale_ > 0 && row < rows_; ++row) {
-    auto digits = is_null(row) ? 0 : number_at<__int128>(row);
+  for (std::size_t row = 0; kind_ == ColumnKind::decimal && scale_ > 0 && width_ >= 8 && row < rows_; ++row) {
+    auto digits = is_null(row) ? 0 : digits_at(row);
     const auto is_long = [&] { return digits <= -exact_digits_limit || digits >= exact_digits_limit; };
     while (is_long() && digits % 10 == 0) digits /= 10;
     if (is_long()) return true;
@@ -188,7 +198,6 @@ const types::Type* BatchColumn::declared_type(const MomentTypes& moments) const 
     case ColumnKind::boolean:
       return types::basic(TypeKind::boolean);
     case ColumnKind::integer:
-    case ColumnKind::wide_integer:
       return types::basic(TypeKind::int_);
     case ColumnKind::real:
     case ColumnKind::decimal:
@@ -215,7 +224,7 @@ const types::Type* BatchColumn::declared_type(const MomentTypes& moments) const 
 // An integer that is too large for an Int becomes a String. A fraction is rounded, but keeps its digits as its
 // spelling.
 Slot BatchColumn::make_long_number(vm::Heap& heap, std::size_t row) const {
-  const auto digits = number_at<__int128>(row);
+  const auto digits = digits_at(row);
   std::string text = fmt::format("{:0{}}", digits, scale_ + (digits < 0 ? 2 : 1));
   if (scale_ == 0) return make_outlier(heap, text);
   text.insert(text.size() - scale_, 1, '.');
@@ -226,7 +235,7 @@ Slot BatchColumn::make_long_number(vm::Heap& heap, std::size_t row) const {
 }
 
 Slot BatchColumn::make_moment(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const {
-  const auto number = number_at<std::int64_t>(row);
+  const auto number = integer_at(row);
   const std::int64_t finite_max = kind_ == ColumnKind::date ? INT32_MAX - 1 : INT64_MAX - 1;
   if (number < -finite_max || number > finite_max) return make_outlier(heap, number < 0 ? "-infinity" : "infinity");
   if (kind_ == ColumnKind::date) {
@@ -280,10 +289,12 @@ Slot BatchColumn::make_record(vm::Heap& heap, std::size_t row, const MomentTypes
 
 Slot BatchColumn::make(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const {
   if (is_null(row)) return 0;
-  if (kind_ == ColumnKind::integer || kind_ == ColumnKind::real) {
+  if ((kind_ == ColumnKind::integer && width_ <= 8) || kind_ == ColumnKind::real) {
     const types::Type* const type = types::basic(kind_ == ColumnKind::real ? TypeKind::float_ : TypeKind::int_);
     auto* const box = static_cast<vm::Box*>(vm::allocate(heap, sizeof(vm::Box)));
-    *box = {{vm::header_of(vm::ObjectKind::box, 0)}, type->id, number_at<Slot>(row)};
+    *box = {{vm::header_of(vm::ObjectKind::box, 0)},
+            type->id,
+            kind_ == ColumnKind::real ? number_at<Slot>(row) : static_cast<Slot>(integer_at(row))};
     return vm::slot_of(box);
   }
   if (kind_ == ColumnKind::text && vm::ShortText::fits(end_of(row) - begin_of(row)))
@@ -296,7 +307,7 @@ Slot BatchColumn::make_unusual(vm::Heap& heap, std::size_t row, const MomentType
   if (Cell cell; read_cell(row, cell)) return boxed_cell(heap, cell);
   switch (kind_) {
     case ColumnKind::duration:
-      return vm::make_box(heap, types::basic(TypeKind::duration)->id, number_at<Slot>(row), false);
+      return vm::make_box(heap, types::basic(TypeKind::duration)->id, static_cast<Slot>(integer_at(row)), false);
     case ColumnKind::date:
     case ColumnKind::time:
       return make_moment(heap, row, moments);

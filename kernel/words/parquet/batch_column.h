@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <string>
 #include <string_view>
 #include <tuple>
@@ -40,13 +41,21 @@ class BatchColumn {
       const MomentTypes& moments) const;  // Returns the type of its values other than None.
 
  private:
-  bool read_ends(std::string_view& bytes, std::size_t& last);
+  bool read_offsets(std::string_view& bytes, std::size_t& last);
+  bool read_integers(std::string_view& bytes, std::size_t width_max);
   bool read_fields(std::string_view& bytes, unsigned level);
   template <class Number>
-  Number number_at(std::size_t row) const;
-  bool is_null(std::size_t row) const { return !valid_.empty() && (valid_[row / 8] >> row % 8 & 1) == 0; }
-  std::size_t begin_of(std::size_t row) const;
-  std::size_t end_of(std::size_t row) const { return begin_of(row + 1); }
+  Number number_at(std::size_t row) const {
+    Number number{};
+    std::memcpy(&number, numbers_.data() + row * sizeof number, sizeof number);
+    return number;
+  }
+  std::int64_t integer_at(std::size_t row) const;
+  __int128 digits_at(std::size_t row) const;
+  static bool has_bit(std::string_view bits, std::size_t row) { return (bits[row / 8] >> row % 8 & 1) != 0; }
+  bool is_null(std::size_t row) const { return !valid_.empty() && !has_bit(valid_, row); }
+  std::uint32_t begin_of(std::size_t row) const { return number_at<std::uint32_t>(row); }
+  std::uint32_t end_of(std::size_t row) const { return begin_of(row + 1); }
   bool read_exact_number(std::size_t row, Cell& cell) const;
   vm::Slot make_unusual(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;
   vm::Slot make_long_number(vm::Heap& heap, std::size_t row) const;
@@ -58,6 +67,7 @@ class BatchColumn {
   data::ColumnKind kind_ = data::ColumnKind::record;
   std::size_t rows_ = 0;
   std::uint64_t scale_ = 0;  // For a time, these are the units in a second.
+  std::uint64_t width_ = 0;  // Each of its integers has so many bytes.
   std::string_view valid_, numbers_, text_;
   std::vector<std::string> names_;
   std::vector<BatchColumn> parts_;

@@ -46,14 +46,12 @@ SharedState ParquetStream::decode_state(std::string_view bytes) {
 SharedState ParquetStream::state() const {
   auto state = std::make_shared<State>();
   state->moments = moments_;
-  state->is_in_text = lines_ != nullptr;
+  state->is_in_text = is_in_text_;
   return state;
 }
 
 void ParquetStream::take_over(const ReaderState& state, const ReadCounts&) {
-  lines_.reset();
-  if (static_cast<const State&>(state).is_in_text)
-    lines_ = std::make_unique<RecordSource>(ChunkReader(retained(*texts_).release()), false);
+  is_in_text_ = static_cast<const State&>(state).is_in_text;
 }
 
 void ParquetStream::read_only(std::vector<std::string> names) {
@@ -70,7 +68,7 @@ void ParquetStream::read_all() {
   sparse_.reset();
   const Counted<vm::ColumnSource> columns = std::move(sparse_columns_);
   if (!columns || texts_->has_ended()) return;
-  lines_.reset();
+  is_in_text_ = false;
   texts_.reset(new EachText(ChunkReader(columns->reopen())));
   row_count_ = next_row_ = 0;
   repeated_rows_ = use.taken;
@@ -102,13 +100,14 @@ void ParquetStream::find_columns() {
 bool ParquetStream::read_rows(std::string_view bytes) {
   std::string_view file;
   std::uint64_t count = 0;
-  if (!data::read_sized(bytes, file) || !data::read_varint(bytes, earlier_rows_) || !data::read_varint(bytes, count) ||
+  if (!data::read_sized(bytes, file)) return false;
+  if (file != file_) row_type_ = nullptr;
+  file_ = file;
+  if (!data::read_varint(bytes, earlier_rows_) || !data::read_varint(bytes, count) || count > data::batch_rows_max ||
       !rows_.read(bytes, count) || !rows_.is_record())
     return false;
-  const bool has_same_columns = row_type_ && file == file_ &&
-                                row_type_->names.size() == rows_.names().size() + keys_.size() &&
+  const bool has_same_columns = row_type_ && row_type_->names.size() == rows_.names().size() + keys_.size() &&
                                 std::ranges::equal(row_type_->names.first(rows_.names().size()), rows_.names());
-  file_ = file;
   if (!has_same_columns) find_columns();
   filled_.clear();
   for (std::uint32_t i = 0; i < rows_.names().size(); ++i)
@@ -119,21 +118,20 @@ bool ParquetStream::read_rows(std::string_view bytes) {
   return true;
 }
 
-NativeStatus ParquetStream::read_batch(NativeCall& call, std::string_view line) {
-  spent(call, line.size());
+NativeStatus ParquetStream::read_batch(NativeCall& call) {
+  batch_ = texts_->take();
+  spent(call, batch_.view().size());
   row_count_ = next_row_ = 0;
-  const bool is_whole = !line.empty() && data::read_batch_line(line.substr(1), batch_);
-  if (is_whole && line[0] == data::batch_failure_tag && !batch_.empty()) {
-    const bool is_missing = batch_[0] == static_cast<char>(ErrorKind::not_found);
-    return call.raise(is_missing ? ErrorKind::not_found : ErrorKind::bad_data, batch_.substr(1));
-  }
-  if (is_whole && line[0] == data::batch_warning_tag) {
-    vm::warn(call.fibril, batch_);
+  const auto tag = static_cast<data::BatchTag>(batch_.view()[0]);
+  if (tag == data::BatchTag::warning) {
+    vm::warn(call.fibril, batch_.view().substr(1));
     return NativeStatus::done;
   }
-  if (!is_whole || line[0] != data::batch_rows_tag || !read_rows(batch_)) {
+  if (tag != data::BatchTag::rows || !read_rows(batch_.view().substr(1))) {
     row_type_ = nullptr;
-    return call.raise(ErrorKind::bad_data, "parquet: DuckDB has sent rows that cannot be decoded, or has ended early");
+    return call.raise(ErrorKind::bad_data,
+                      fmt::format("parquet: cannot read {}: DuckDB has sent rows that cannot be decoded",
+                                  file_.empty() ? "the input" : file_));
   }
   for (std::size_t i = 0; i < rows_.names().size(); ++i)
     if (rows_.field(i).has_long_decimals())
@@ -145,10 +143,10 @@ NativeStatus ParquetStream::read_batch(NativeCall& call, std::string_view line) 
 }
 
 // Returns `done` if the stream ends here, for good or at a cut.
-NativeStatus ParquetStream::answer_to(NativeCall& call, vm::ChunkSource::State state, bool can_stop) {
+NativeStatus ParquetStream::answer_to(NativeCall& call, vm::ChunkSource::State state) {
   using enum vm::ChunkSource::State;
   if (state == failed) return call.raise(texts_->failure());
-  if (state == again && !texts_->stops_at_cut(can_stop && repeated_rows_ == 0)) return NativeStatus::again;
+  if (state == again && !texts_->stops_at_cut(repeated_rows_ == 0)) return NativeStatus::again;
   return state == wait ? NativeStatus::blocked : NativeStatus::done;
 }
 
@@ -157,26 +155,11 @@ NativeStatus ParquetStream::find_row(NativeCall& call, bool& found) {
   columns_.reset();
   while (next_row_ == row_count_) {
     if (call.fuel < 0) return NativeStatus::again;
-    if (!lines_) {
-      if (const Source state = texts_->begin(call.fibril); state != Source::ready) return answer_to(call, state, true);
-      lines_ = std::make_unique<RecordSource>(ChunkReader(retained(*texts_).release()), false);
-    }
-    switch (lines_->next(call.fibril, line_ends_)) {
-      case RecordSource::Step::some:
-        if (const NativeStatus status = read_batch(call, lines_->record()); status != NativeStatus::done) return status;
-        break;
-      case RecordSource::Step::end:
-        lines_.reset();
-        break;
-      case RecordSource::Step::wait:
-        return NativeStatus::blocked;
-      case RecordSource::Step::again:
-        return answer_to(call, Source::again, lines_->is_between_records());
-      case RecordSource::Step::failed:
-        return call.raise(lines_->failure());
-      case RecordSource::Step::too_long:
-        return call.raise(ErrorKind::limit_exceeded, "parquet: a row is larger than 64 MiB");
-    }
+    const Source state = is_in_text_ ? texts_->poll(call.fibril) : texts_->begin(call.fibril);
+    if (state == Source::end && std::exchange(is_in_text_, false)) continue;
+    if (state != Source::ready) return answer_to(call, state);
+    is_in_text_ = true;
+    if (const NativeStatus status = read_batch(call); status != NativeStatus::done) return status;
   }
   --call.fuel;
   ++next_row_;

@@ -45,8 +45,8 @@ class ParquetStream final : public RowStream {
   bool can_read_all_later() const override { return columns_ && columns_->can_reopen(); }
   void read_all() override;
   NativeStatus find_row(NativeCall& call, bool& found);
-  NativeStatus answer_to(NativeCall& call, vm::ChunkSource::State state, bool can_stop);
-  NativeStatus read_batch(NativeCall& call, std::string_view line);
+  NativeStatus answer_to(NativeCall& call, vm::ChunkSource::State state);
+  NativeStatus read_batch(NativeCall& call);
   bool read_rows(std::string_view bytes);
   void find_columns();
   Slot make_row(vm::Heap& heap) const;
@@ -58,10 +58,10 @@ class ParquetStream final : public RowStream {
   std::optional<std::vector<std::string>> sparse_;
   const MomentTypes moments_;
   const bool has_several_files_;
-  std::unique_ptr<RecordSource> lines_;
-  LineEnds line_ends_;
+  bool is_in_text_ = false;
 
-  std::string batch_, file_;
+  data::Text batch_;
+  std::string file_;
   BatchColumn rows_;
   std::vector<std::uint32_t> filled_;  // These fields of `rows_` have cells.
   std::uint64_t earlier_rows_ = 0, row_count_ = 0, next_row_ = 0;

@@ -1,5 +1,6 @@
 // BlockCutter: cuts text into the blocks of `sh.map`. A block ends with the record that has the next multiple of the
-// block size, counted from the start of its file. So the blocks do not depend on timing, or on who reads the file.
+// block size, counted from the start of its file. So the blocks do not depend on timing, or on which node reads the
+// file.
 #pragma once
 
 #include <cstdint>

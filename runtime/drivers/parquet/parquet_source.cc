@@ -2,12 +2,10 @@
 
 #include <algorithm>
 #include <deque>
-#include <mutex>
 #include <optional>
 #include <utility>
 
 #include "kernel/words/streams/counted_source.h"
-#include "runtime/base/processes/beside.h"
 #include "runtime/drivers/sources/table_folder.h"
 #include "runtime/sidecars/plugins/duck/duck_frames.h"
 
@@ -37,7 +35,7 @@ std::deque<std::size_t> files_with_rows(const Flow& flow) {
   return files;
 }
 
-// This is the standard input of the program. Files that it cannot open are sent to it one after another.
+// Files that the decoder cannot open are sent to it one after another.
 class ParquetRequest final : public CountedSource<vm::ChunkSource> {
  public:
   ParquetRequest(FlowSource& files, std::string frames, bool reads_again)
@@ -72,7 +70,11 @@ class ParquetRequest final : public CountedSource<vm::ChunkSource> {
   }
 
   State begin_file() {
-    if (waiting_.empty()) return State::end;
+    if (waiting_.empty()) {
+      if (std::exchange(has_ended_, true)) return State::end;
+      frames_ = duck_frame(DuckFrame::end_of_request);
+      return State::ready;
+    }
     const std::size_t file = add_frames_of_next(DuckFrame::name);
     file_.reset(files_->is_of_several() || reads_again_ ? files_->inputs().open({file, file + 1}, nullptr)
                                                         : retained(*files_).release());
@@ -83,6 +85,7 @@ class ParquetRequest final : public CountedSource<vm::ChunkSource> {
   std::string frames_;
   std::deque<std::size_t> waiting_;
   const bool reads_again_;
+  bool has_ended_ = false;
   Counted<vm::ChunkSource> file_;
 };
 
@@ -96,10 +99,7 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
     for (const std::string& name : names) selection_ += duck_frame(DuckFrame::column, name);
   }
 
-  State poll(vm::Fibril& fibril) override {
-    if (is_refused(fibril)) return State::failed;
-    return output_ ? output_->poll(fibril) : start(fibril);
-  }
+  State poll(vm::Fibril& fibril) override { return find_batch(fibril, true); }
   bool has_several_files() const override { return files_->is_of_several(); }
   bool can_reopen() const override { return !files_->flow()->sizes.empty(); }
   ColumnSource* reopen() const override {
@@ -109,27 +109,17 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
   }
   std::uint64_t file_bytes() const override { return files_->size_bytes(); }
   bool can_look() const override { return true; }
-  State look(vm::Fibril& fibril) override {
-    return is_refused(fibril) ? State::failed : output_ ? output_->look(fibril) : State::wait;
-  }
-  data::Text take() override { return output_->take(); }
+  State look(vm::Fibril& fibril) override { return find_batch(fibril, false); }
+  data::Text take() override { return std::exchange(batch_, {}); }
   vm::SourceFailure failure() const override {
-    return failure_ ? vm::SourceFailure{failure_->message, failure_->kind} : output_->failure();
+    return failure_ ? vm::SourceFailure{failure_->message, failure_->kind, failure_->code} : vm::SourceFailure();
   }
   bool is_all_there() const override { return opens_paths_; }
-  std::function<void()> wake_of(vm::Fibril& fibril) override { return reader_.make_wake(fibril); }
+  std::function<void()> wake_of(vm::Fibril& fibril) override { return reader_.decoder.make_wake(fibril); }
   const data::FolderKinds* folder_kinds() const override { return files_->folder_kinds(); }
   std::string plan() const override { return files_->plan(); }
 
  private:
-  struct Start {
-    std::mutex mutex;
-    std::shared_ptr<OpenProgram> program;
-    Counted<ProgramHold> hold;  // The program ends with its last hold.
-    std::optional<Failure> failure;
-    std::function<void()> wake;
-  };
-
   // A source whose bytes are sent asks for its capability by itself.
   bool is_refused(vm::Fibril& fibril) {
     if (std::string why = opens_paths_ ? reader_.refusal(fibril, "host") : ""; !why.empty())
@@ -137,54 +127,74 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
     return failure_.has_value();
   }
 
-  void open_program() {
-    start_ = std::make_shared<Start>();
-    reader_.programs.open(duck_command("--read"), reader_.sandbox, [start = start_](auto opened) {
-      std::unique_lock lock(start->mutex);
-      if (opened) {
-        start->program = *opened;
-        start->program->collect_errors();
-        start->hold.reset(new ProgramHold(*opened));
-      } else {
-        start->failure = opened.error();
-      }
-      const std::function<void()> wake = std::move(start->wake);
-      lock.unlock();
-      if (wake) wake();
-    });
+  void begin_request(vm::Fibril& fibril) {
+    if (const auto idle = reader_.idle.lock()) decoder_ = idle->take();
+    if (!decoder_ || !decoder_->can_serve_again(fibril)) decoder_ = std::make_shared<Decoder>(reader_.decoder);
+    decoder_->begin(Counted<vm::ChunkSource>(new ParquetRequest(*files_, std::move(selection_), reads_again_)));
   }
 
-  State start(vm::Fibril& fibril) {
-    if (!start_) open_program();
-    std::unique_lock lock(start_->mutex);
-    if (!start_->program && !start_->failure) {
-      start_->wake = reader_.make_wake(fibril);
-      return State::wait;
+  void end_request(vm::Fibril& fibril) {
+    has_ended_ = true;
+    decoder_->finish(fibril);
+    if (const auto idle = reader_.idle.lock()) idle->keep(decoder_, reader_.io);
+    decoder_.reset();
+  }
+
+  void fail_in_file(ErrorKind kind, std::string_view why) {
+    failure_ = {kind, "parquet: cannot read " + (file_.empty() ? "the input" : file_) + ": " + std::string(why)};
+  }
+
+  void follow(vm::Fibril& fibril, Decoder::Frame frame) {
+    switch (frame.tag) {
+      case DuckFrame::data:
+        batch_ = std::move(frame.contents);
+        return;
+      case DuckFrame::name:
+        file_ = frame.contents.view();
+        return;
+      case DuckFrame::end_of_request:
+        return end_request(fibril);
+      case DuckFrame::no_library:
+        failure_ = {ErrorKind::not_found, "parquet: " + std::string(frame.contents.view())};
+        return;
+      case DuckFrame::failure:
+        return fail_in_file(ErrorKind::bad_data, frame.contents.view());
+      case DuckFrame::too_large:
+        return fail_in_file(ErrorKind::limit_exceeded, "a row is larger than 64 MiB");
+      default:
+        return fail_in_file(ErrorKind::bad_data, "DuckDB has sent an answer that cannot be decoded");
     }
-    lock.unlock();
-    failure_ = start_->failure;
-    if (failure_) return State::failed;
-    ProgramFlow::Input input{
-        {}, true, words::ChunkReader(new ParquetRequest(*files_, std::move(selection_), reads_again_))};
-    output_.reset(new ProgramFlow(start_->program, std::move(input), reader_.make_wake, nullptr, reader_.show_errors));
-    return output_->poll(fibril);
+  }
+
+  State find_batch(vm::Fibril& fibril, bool may_wait) {
+    if (is_refused(fibril)) return State::failed;
+    if (!decoder_ && !has_ended_) begin_request(fibril);
+    while (batch_.view().empty() && !has_ended_ && !failure_) {
+      Decoder::Frame frame;
+      const State state = decoder_->next(fibril, may_wait, frame);
+      if (state == State::ready)
+        follow(fibril, std::move(frame));
+      else if (state != State::failed)
+        return state;
+      else if (decoder_->failure().kind == ErrorKind::shell_error)
+        fail_in_file(ErrorKind::shell_error, decoder_->failure().message);
+      else
+        failure_ = decoder_->failure();
+    }
+    return failure_ ? State::failed : has_ended_ ? State::end : State::ready;
   }
 
   const Counted<FlowSource> files_;
   const ParquetReader reader_;
   const bool opens_paths_;
-  bool reads_again_ = false;
-  std::string selection_;
-  std::shared_ptr<Start> start_;
-  Counted<ProgramFlow> output_;
+  bool reads_again_ = false, has_ended_ = false;
+  std::string selection_, file_;
+  std::shared_ptr<Decoder> decoder_;
+  data::Text batch_;
   std::optional<Failure> failure_;
 };
 
 }  // namespace
-
-ShCommand duck_command(std::string_view option) {
-  return {.text = "m31-duck " + std::string(option), .words = {beside_executable("m31-duck"), std::string(option)}};
-}
 
 vm::ColumnSource* make_parquet_source(FlowSource& files, ParquetReader reader) {
   const Flow& flow = *files.flow();

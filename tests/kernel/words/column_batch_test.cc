@@ -27,28 +27,15 @@ std::string column_head(ColumnKind kind, bool has_nulls = false) {
 
 // It has the rows {n: 7, s: "a", d: 12.50, xs: [1.5]} and {n: None, s: "bc", d: -0.05, xs: []}.
 std::string two_rows() {
-  return column_head(ColumnKind::record) + "\4" +                                                   //
-         "\1n" + column_head(ColumnKind::integer, true) + "\1" + raw_bytes<std::int64_t>({7, 0}) +  //
-         "\1s" + column_head(ColumnKind::text) + raw_bytes<std::uint32_t>({1, 3}) + "abc" +         //
-         "\1d" + column_head(ColumnKind::decimal) + "\2" + raw_bytes<__int128>({1250, -5}) +        //
-         "\2xs" + column_head(ColumnKind::list) + raw_bytes<std::uint32_t>({1, 1}) + column_head(ColumnKind::real) +
+  return column_head(ColumnKind::record) + "\4" +                                                     //
+         "\1n" + column_head(ColumnKind::integer, true) + "\1\2" + raw_bytes<std::int16_t>({7, 0}) +  //
+         "\1s" + column_head(ColumnKind::text) + raw_bytes<std::uint32_t>({0, 1, 3}) + "abc" +        //
+         "\1d" + column_head(ColumnKind::decimal) + "\2\20" + raw_bytes<__int128>({1250, -5}) +       //
+         "\2xs" + column_head(ColumnKind::list) + raw_bytes<std::uint32_t>({0, 1, 1}) + column_head(ColumnKind::real) +
          raw_bytes({1.5});
 }
 
 }  // namespace
-
-TEST_CASE("any bytes become one line, and come back") {
-  std::mt19937_64 random(m31::tests::seed());
-  for (std::size_t size = 0; size < 5000; size += 1 + size / 8) {
-    std::string bytes(size, 'x'), line, back;
-    for (char& byte : bytes)
-      if (random() % (size / 4 + 1) == 0) byte = "\n\r.\x80"[random() % 4];
-    m31::data::append_batch_line('R', bytes, line);
-    REQUIRE(line.find('\n') == line.size() - 1);
-    REQUIRE(m31::data::read_batch_line(std::string_view(line).substr(1, line.size() - 2), back));
-    CHECK(back == bytes);
-  }
-}
 
 TEST_CASE("the cells of a batch are read where they lie") {
   const std::string whole = two_rows();
@@ -74,10 +61,9 @@ TEST_CASE("a damaged batch is refused, or its strings lie within it") {
   std::mt19937_64 random(m31::tests::seed());
   bool are_all_within = true;
   for (std::uint64_t round = 0; round < m31::tests::rounds(5000); ++round) {
-    std::string damaged = whole, unused;
+    std::string damaged = whole;
     for (int i = 0; i < 2; ++i)
       damaged[random() % damaged.size()] = static_cast<char>(random() >> (random() % 2 == 0 ? 56 : 60));
-    m31::data::read_batch_line(damaged, unused);
     std::string_view bytes = damaged;
     if (!rows.read(bytes, 2) || !rows.is_record()) continue;
     rows.has_long_decimals();

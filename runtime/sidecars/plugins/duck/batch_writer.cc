@@ -1,8 +1,10 @@
 #include "runtime/sidecars/plugins/duck/batch_writer.h"
 
+#include <algorithm>
 #include <charconv>
 #include <cmath>
 #include <cstring>
+#include <type_traits>
 
 #include "kernel/data/varint.h"
 
@@ -34,7 +36,7 @@ std::string uuid_text(DuckHuge id) {
 
 class ColumnWriter {
  public:
-  ColumnWriter(void* vector, const SchemaNode& schema, SentColumn& column, Rows rows, std::string& to)
+  ColumnWriter(void* vector, const SchemaNode& schema, SentColumn& column, Rows rows, bool is_run, std::string& to)
       : vector_(vector),
         type_(owned_type(call<void*>("duckdb_vector_get_column_type", vector))),
         values_(call<void*>("duckdb_vector_get_data", vector)),
@@ -42,40 +44,41 @@ class ColumnWriter {
         schema_(schema),
         column_(column),
         rows_(rows),
+        is_run_(is_run),
         to_(to) {}
 
   void write() {
     using enum TypeId;
     switch (id_of(type_.get())) {
       case boolean:
-        return begin(ColumnKind::boolean).numbers<std::uint8_t>();
+        return begin(ColumnKind::boolean).bits([&](std::uint64_t row) { return at<std::uint8_t>(row) != 0; });
       case null:
         return void(begin(ColumnKind::none));
       case int8:
-        return begin(ColumnKind::integer).numbers<std::int8_t>();
+        return begin(ColumnKind::integer).integers<std::int8_t>();
       case int16:
-        return begin(ColumnKind::integer).numbers<std::int16_t>();
+        return begin(ColumnKind::integer).integers<std::int16_t>();
       case int32:
-        return begin(ColumnKind::integer).numbers<std::int32_t>();
+        return begin(ColumnKind::integer).integers<std::int32_t>();
       case int64:
-        return begin(ColumnKind::integer).numbers<std::int64_t>();
+        return begin(ColumnKind::integer).integers<std::int64_t>();
       case uint8:
-        return begin(ColumnKind::integer).numbers<std::uint8_t>();
+        return begin(ColumnKind::integer).integers<std::uint8_t>();
       case uint16:
-        return begin(ColumnKind::integer).numbers<std::uint16_t>();
+        return begin(ColumnKind::integer).integers<std::uint16_t>();
       case uint32:
-        return begin(ColumnKind::integer).numbers<std::uint32_t>();
+        return begin(ColumnKind::integer).integers<std::uint32_t>();
       case uint64:
-        return begin(ColumnKind::wide_integer).numbers<std::uint64_t, __int128>();
+        return begin(ColumnKind::integer).integers<std::uint64_t>();
       case int128:
-        return begin(ColumnKind::wide_integer).numbers<DuckHuge, DuckHuge>();
+        return begin(ColumnKind::integer).huge_integers();
       case float32:
         return begin(ColumnKind::real).numbers<float, double>();
       case float64:
         begin(ColumnKind::real);
         return schema_.is_wide_decimal ? wide_decimals() : numbers<double, double>();
       case date:
-        return begin(ColumnKind::date).numbers<std::int32_t>();
+        return begin(ColumnKind::date).integers<std::int32_t>();
       case timestamp_s:
         return times(1);
       case timestamp_ms:
@@ -87,15 +90,15 @@ class ColumnWriter {
       case timestamp_tz_ns:
         return times(1'000'000'000);
       case time:
-        return begin(ColumnKind::duration).fill<std::int64_t>([&](std::uint64_t row) {
+        return begin(ColumnKind::duration).width(8).fill<std::int64_t>([&](std::uint64_t row) {
           return 1000 * at<std::uint64_t>(row);
         });
       case time_ns:
-        return begin(ColumnKind::duration).numbers<std::int64_t>();
+        return begin(ColumnKind::duration).integers<std::int64_t>();
       case decimal:
         return decimals();
       case uuid:
-        return begin(ColumnKind::text).texts([&](std::uint64_t row) { return uuid_text(at<DuckHuge>(row)); });
+        return begin(ColumnKind::text).uuids();
       case varchar:
         return begin(ColumnKind::text).strings();
       case blob:
@@ -118,35 +121,84 @@ class ColumnWriter {
     return static_cast<const Value*>(values_)[row];
   }
 
-  ColumnWriter& begin(ColumnKind kind) {
-    (to_ += static_cast<char>(kind)) += static_cast<char>(valid_ != nullptr);
-    if (!valid_) return *this;
-    std::string bits((rows_.size() + 7) / 8, '\0');
+  // Returns room for so many bytes.
+  char* extend(std::size_t size) {
+    const std::size_t end = to_.size() + size;
+    to_.resize_and_overwrite(end, [end](char*, std::size_t) { return end; });
+    return to_.data() + end - size;
+  }
+
+  template <class Test>
+  void bits(Test test) {
+    char* const bytes = extend((rows_.size() + 7) / 8);
+    std::fill_n(bytes, (rows_.size() + 7) / 8, 0);
     for (std::size_t i = 0; i < rows_.size(); ++i)
-      if (is_valid(rows_[i])) bits[i / 8] = static_cast<char>(bits[i / 8] | 1 << i % 8);
-    to_ += bits;
+      bytes[i / 8] = static_cast<char>(bytes[i / 8] | (test(rows_[i]) ? 1 : 0) << i % 8);
+  }
+
+  ColumnWriter& begin(ColumnKind kind) {
+    const bool has_same_bits = valid_ && is_run_ && !rows_.empty() && rows_[0] == 0;
+    if (has_same_bits && std::all_of(valid_, valid_ + (rows_.size() + 63) / 64, [](auto word) { return ~word == 0; }))
+      valid_ = nullptr;
+    (to_ += static_cast<char>(kind)) += static_cast<char>(valid_ != nullptr);
+    if (valid_ && has_same_bits)
+      to_.append(reinterpret_cast<const char*>(valid_), (rows_.size() + 7) / 8);
+    else if (valid_)
+      bits([&](std::uint64_t row) { return is_valid(row); });
     return *this;
+  }
+
+  ColumnWriter& width(std::size_t bytes) {
+    to_ += static_cast<char>(bytes);
+    return *this;
+  }
+
+  // The compiler turns the loop over consecutive rows into vector instructions.
+  template <class Visit>
+  void for_each_row(Visit visit) const {
+    if (!is_run_ || rows_.empty()) return void(std::ranges::for_each(rows_, visit));
+    for (std::uint64_t row = rows_[0], end = row + rows_.size(); row < end; ++row) visit(row);
   }
 
   template <class Sent, class Make>
   void fill(Make make) {
-    to_.resize(to_.size() + rows_.size() * sizeof(Sent));
-    char* next = to_.data() + to_.size() - rows_.size() * sizeof(Sent);
-    for (const std::uint64_t row : rows_) {
+    for_each_row([next = extend(rows_.size() * sizeof(Sent)), make](std::uint64_t row) mutable {
       const auto value = static_cast<Sent>(make(row));  // NOLINT(bugprone-signed-char-misuse): a TINYINT has a sign
       std::memcpy(next, &value, sizeof value);
       next += sizeof value;
-    }
+    });
   }
-  template <class Stored, class Sent = std::int64_t>
+  template <class Stored, class Sent>
   void numbers() {
-    fill<Sent>([&](std::uint64_t row) { return at<Stored>(row); });
+    fill<Sent>([values = static_cast<const Stored*>(values_)](std::uint64_t row) { return values[row]; });
+  }
+
+  // Each byte has to pass through a pipe, so they get the least width that holds them all.
+  template <class Stored>
+  void integers() {
+    using Bits = std::make_unsigned_t<Stored>;
+    Bits all = 0;
+    for_each_row([&all, values = static_cast<const Stored*>(values_)](std::uint64_t row) {
+      all |= static_cast<Bits>(values[row] ^ (std::is_signed_v<Stored> ? values[row] >> (8 * sizeof(Stored) - 1) : 0));
+    });
+    const std::uint64_t magnitude = all;
+    if (magnitude <= INT8_MAX) return width(1).numbers<Stored, std::int8_t>();
+    if (magnitude <= INT16_MAX) return width(2).numbers<Stored, std::int16_t>();
+    if (magnitude <= INT32_MAX) return width(4).numbers<Stored, std::int32_t>();
+    magnitude <= INT64_MAX ? width(8).numbers<Stored, std::int64_t>() : width(16).numbers<Stored, __int128>();
+  }
+  void huge_integers() {
+    const auto fits = [&](std::uint64_t row) {
+      return !is_valid(row) || at<DuckHuge>(row).high == static_cast<std::int64_t>(at<DuckHuge>(row).low) >> 63;
+    };
+    if (!std::ranges::all_of(rows_, fits)) return width(16).numbers<DuckHuge, DuckHuge>();
+    width(8).fill<std::uint64_t>([&](std::uint64_t row) { return at<DuckHuge>(row).low; });
   }
 
   void times(std::uint64_t units_per_second) {
     begin(ColumnKind::time);
     data::write_varint(units_per_second, to_);
-    numbers<std::int64_t>();
+    integers<std::int64_t>();
   }
 
   void decimals() {
@@ -154,13 +206,13 @@ class ColumnWriter {
     data::write_varint(call<std::uint8_t>("duckdb_decimal_scale", type_.get()), to_);
     switch (call<TypeId>("duckdb_decimal_internal_type", type_.get())) {
       case TypeId::int16:
-        return numbers<std::int16_t, __int128>();
+        return integers<std::int16_t>();
       case TypeId::int32:
-        return numbers<std::int32_t, __int128>();
+        return integers<std::int32_t>();
       case TypeId::int64:
-        return numbers<std::int64_t, __int128>();
+        return integers<std::int64_t>();
       default:
-        return numbers<DuckHuge, DuckHuge>();
+        return huge_integers();
     }
   }
 
@@ -181,28 +233,43 @@ class ColumnWriter {
     });
   }
 
-  // A batch whose ends overflow is far too large to be sent, and is written again in parts.
-  template <class Text>
-  void texts(Text text) {
+  // Writes the offsets, and returns the number of bytes. A batch whose offsets overflow is far too large to be sent,
+  // and is written again in parts.
+  template <class Size>
+  std::uint64_t offsets(Size size_of) {
     std::uint64_t end = 0;
-    fill<std::uint32_t>([&](std::uint64_t row) { return end += is_valid(row) ? text(row).size() : 0; });
-    std::size_t next = to_.size();
-    to_.resize(next + end);
+    to_.append(sizeof(std::uint32_t), '\0');
+    fill<std::uint32_t>([&](std::uint64_t row) { return end += is_valid(row) ? size_of(row) : 0; });
+    return end;
+  }
+  void uuids() {
+    char* next = extend(offsets([size = uuid_text({}).size()](std::uint64_t) { return size; }));
     for (const std::uint64_t row : rows_)
-      if (is_valid(row)) next += text(row).copy(to_.data() + next, end);
+      if (is_valid(row)) next = std::ranges::copy(uuid_text(at<DuckHuge>(row)), next).out;
   }
   void strings() {
-    texts([&](std::uint64_t row) { return at<DuckString>(row).view(); });
+    const auto* const values = static_cast<const DuckString*>(values_);
+    char* next = extend(offsets([values](std::uint64_t row) { return values[row].size; }) + sizeof(DuckString));
+    for (const std::uint64_t row : rows_) {
+      if (!is_valid(row)) continue;
+      const DuckString& text = values[row];
+      // A copy of a fixed size needs no call.
+      text.size <= sizeof text.bytes ? std::memcpy(next, text.bytes, sizeof text.bytes)
+                                     : std::memcpy(next, text.view().data(), text.view().size());
+      next += text.size;
+    }
+    to_.resize(to_.size() - sizeof(DuckString));
   }
 
   void items() {
     std::vector<std::uint64_t> items;
+    to_.append(sizeof(std::uint32_t), '\0');
     fill<std::uint32_t>([&](std::uint64_t row) {
       for (std::uint64_t i = 0; is_valid(row) && i < at<DuckList>(row).size; ++i)
         items.push_back(at<DuckList>(row).offset + i);
       return items.size();
     });
-    ColumnWriter(call<void*>("duckdb_list_vector_get_child", vector_), schema_, column_, items, to_).write();
+    ColumnWriter(call<void*>("duckdb_list_vector_get_child", vector_), schema_, column_, items, false, to_).write();
   }
 
   void fields() {
@@ -213,7 +280,7 @@ class ColumnWriter {
       data::write_sized(schema_.name_of_field(i, count, name), to_);
       call("duckdb_free", name);
       ColumnWriter(call<void*>("duckdb_struct_vector_get_child", vector_, i), schema_.field(i, count), column_, rows_,
-                   to_)
+                   is_run_, to_)
           .write();
     }
   }
@@ -221,10 +288,11 @@ class ColumnWriter {
   void* const vector_;
   const Owned type_;
   const void* const values_;
-  const std::uint64_t* const valid_;  // It is null if no row is.
+  const std::uint64_t* valid_;  // It is null if no row is.
   const SchemaNode& schema_;
   SentColumn& column_;  // The vector is this column, or a part of it.
   const Rows rows_;
+  const bool is_run_;  // The rows are consecutive.
   std::string& to_;
 };
 
@@ -253,7 +321,7 @@ void write_chunk(void* chunk, std::vector<SentColumn>& columns, Rows rows, std::
   for (SentColumn& column : columns) {
     data::write_sized(column.name, to);
     if (column.schema)
-      ColumnWriter(call<void*>("duckdb_data_chunk_get_vector", chunk, next++), *column.schema, column, rows, to)
+      ColumnWriter(call<void*>("duckdb_data_chunk_get_vector", chunk, next++), *column.schema, column, rows, true, to)
           .write();
     else
       (to += static_cast<char>(ColumnKind::none)) += '\0';

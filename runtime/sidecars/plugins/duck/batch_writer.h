@@ -20,7 +20,7 @@ struct SentColumn {
 
 // Returns whether a column of this type can be written as it is. Any other has to be cast to a string.
 bool can_write_column(void* type);
-// Appends these rows of the first columns of the chunk, as one record column.
+// Appends these consecutive rows of the first columns of the chunk, as one record column.
 void write_chunk(void* chunk, std::vector<SentColumn>& columns, std::span<const std::uint64_t> rows, std::string& to);
 
 }  // namespace m31::duck

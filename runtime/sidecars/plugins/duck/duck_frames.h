@@ -1,4 +1,4 @@
-// What `m31-duck --read` and `m31-duck --write` get on their standard input, and what the latter answers. A frame is a
+// What `m31-duck --read` and `m31-duck --write` get on their standard input, and what they answer. A frame is a
 // tag, the size of its contents in four bytes, and the contents.
 #pragma once
 
@@ -10,31 +10,38 @@
 namespace m31::runtime {
 
 enum class DuckFrame : std::uint8_t {
-  // These are for reading. The answer is in the lines of kernel/data/column_batch.h.
-  only_columns,  // Only the columns that follow are wanted, which may be none.
+  // These are for reading. For each file, the answer has a `name`, and then `data` for each batch
+  // (kernel/data/column_batch.h).
+  only_columns,    // Only the columns that follow are wanted, which may be none.
+  sparse_columns,  // This is the same, but the other columns keep their names and places, and are null.
   column,
-  last_file,  // The next file is the last one.
-  path,       // It reads this file.
-  name,       // It reads the file whose data follows.
+  last_file,       // The next file is the last one.
+  path,            // It reads this file.
+  name,            // It reads the file whose data follows.
+  end_of_request,  // The answer ends with the same frame, and then another request may come.
+  no_library,      // DuckDB cannot be loaded. The contents are the message.
+  too_large,       // A row does not fit in a batch.
   // These are for writing.
-  ready,    // DuckDB has been loaded.
-  query,    // It writes what this query selects from the data that follows, which is at duck_input_path.
-  failure,  // The contents are the message.
+  ready,  // DuckDB has been loaded.
+  query,  // It writes what this query selects from the data that follows, which is at duck_input_path.
   // These are for both.
   data,
   end_of_data,
-  // This is like only_columns, but the other columns keep their names and places, and are null.
-  sparse_columns,
+  failure,  // The contents are the message, and the program ends.
 };
 
 inline constexpr std::string_view duck_input_path = "/dev/fd/100";
 inline constexpr std::size_t duck_frame_head_bytes = 5;
 
-inline std::string duck_frame(DuckFrame tag, std::string_view contents = {}) {
+inline void append_duck_frame(DuckFrame tag, std::string_view contents, std::string& to) {
   const auto size = static_cast<std::uint32_t>(contents.size());
-  std::string frame(1, static_cast<char>(tag));
-  frame.append(reinterpret_cast<const char*>(&size), sizeof size);
-  return frame += contents;
+  (to += static_cast<char>(tag)).append(reinterpret_cast<const char*>(&size), sizeof size) += contents;
+}
+
+inline std::string duck_frame(DuckFrame tag, std::string_view contents = {}) {
+  std::string frame;
+  append_duck_frame(tag, contents, frame);
+  return frame;
 }
 
 inline std::uint32_t duck_frame_size(const char* head) {

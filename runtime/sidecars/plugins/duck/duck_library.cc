@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <sstream>
+#include <unordered_map>
 #include <vector>
 
 namespace m31::duck {
@@ -46,6 +47,12 @@ Version read_version() {
 }
 
 }  // namespace
+
+void* find_function(const char* name) {
+  static std::unordered_map<const char*, void*> found;
+  void*& function = found[name];
+  return function ? function : function = ::dlsym(library, name);
+}
 
 std::string advice_to_upgrade() {
   return variable("M31_DUCKDB").empty() ? "set M31_DUCKDB to the libduckdb.so of DuckDB 2.0"

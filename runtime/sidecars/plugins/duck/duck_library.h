@@ -73,9 +73,11 @@ std::string advice_to_upgrade();
 // Adds to a message that the library is too old, if it is.
 std::string with_version_advice(const std::string& message);
 
+void* find_function(const char* name);  // The name must be a literal. Returns null if the library lacks it.
+
 template <class Result = void, class... Args>
 Result call(const char* name, Args... args) {
-  void* const function = ::dlsym(library, name);
+  void* const function = find_function(name);
   if (!function) throw Error(std::string("this version of DuckDB has no ") + name);
   return reinterpret_cast<Result (*)(Args...)>(function)(args...);
 }
@@ -85,7 +87,7 @@ class Owned {
  public:
   Owned(void* pointer, const char* destroy) : pointer_(pointer), destroy_(destroy) {}
   Owned(const Owned&) = delete;
-  ~Owned() { reinterpret_cast<void (*)(void**)>(::dlsym(library, destroy_))(&pointer_); }
+  ~Owned() { reinterpret_cast<void (*)(void**)>(find_function(destroy_))(&pointer_); }
   void* get() const { return pointer_; }
 
  private:

@@ -1,65 +1,27 @@
-#include "runtime/sidecars/plugins/duck/parquet_files.h"
-
 #include <fcntl.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <csignal>
-#include <cstdio>
 #include <cstdlib>
-#include <numeric>
 #include <optional>
 #include <set>
 #include <thread>
 #include <vector>
 
-#include "kernel/base/error_kind.h"
 #include "kernel/data/column_names.h"
 #include "kernel/data/folder_names.h"
 #include "kernel/data/varint.h"
 #include "runtime/base/io/fd.h"
 #include "runtime/sidecars/plugins/duck/batch_writer.h"
-#include "runtime/sidecars/plugins/duck/duck_frames.h"
+#include "runtime/sidecars/plugins/duck/frame_io.h"
+#include "runtime/sidecars/plugins/duck/parquet_files.h"
 
 namespace m31::duck {
 namespace {
 
-using runtime::DuckFrame;
-using runtime::Fd;
-
-constexpr std::size_t batch_bytes_max = std::size_t{1} << 20;
-constexpr int input_fd = 100, output_fd = 101;
-static_assert(runtime::duck_input_path.ends_with("/100"));
-
-struct Frame {
-  DuckFrame tag;
-  std::string contents;
-};
-
-std::optional<Frame> next_frame() {
-  char head[runtime::duck_frame_head_bytes];
-  if (std::fread(head, sizeof head, 1, stdin) != 1) return std::nullopt;
-  Frame frame{static_cast<DuckFrame>(head[0]), std::string(runtime::duck_frame_size(head), '\0')};
-  if (std::fread(frame.contents.data(), 1, frame.contents.size(), stdin) != frame.contents.size()) return std::nullopt;
-  return frame;
-}
-
-void send(std::string_view bytes) {
-  if (!runtime::write_all(STDOUT_FILENO, bytes)) ::_exit(1);
-}
-
-// Writes the frames of one file. Returns 0 or an errno.
-int copy_data_to(const Fd& file) {
-  for (std::optional<Frame> frame; (frame = next_frame()) && frame->tag == DuckFrame::data;)
-    if (!runtime::write_all(file.get(), frame->contents)) return errno;
-  return 0;
-}
-
-void send_failure_line(ErrorKind kind, const std::string& message) {
-  std::string line;
-  data::append_batch_line(data::batch_failure_tag, static_cast<char>(kind) + with_version_advice(message), line);
-  send(line);
-}
+constexpr std::size_t usual_batch_bytes_max = std::size_t{1} << 20;
+constexpr std::size_t sent_bytes_min = std::size_t{256} << 10;  // Each write wakes two threads of the shell.
 
 // DuckDB's message names its own path for the file, and may go on with the query.
 std::string cause_in(std::string message, const std::string& path) {
@@ -72,10 +34,32 @@ std::string cause_in(std::string message, const std::string& path) {
 
 class FileReader {
  public:
-  explicit FileReader(void* connection) : connection_(connection), folder_(std::getenv("HOME")) {
-    // The cache would keep what has been read, and more threads would only hold more row groups.
-    const Result settings(connection_, "set enable_external_file_cache = false; set threads = " +
-                                           std::to_string(std::clamp(std::thread::hardware_concurrency() / 2, 1U, 4U)));
+  explicit FileReader(void* connection) : connection_(connection), folder_(std::getenv("HOME")) {}
+
+  // Returns false at the end of the input.
+  bool serve_request() {
+    while (const std::optional<Frame> frame = next_frame()) {
+      if (frame->tag == DuckFrame::end_of_request) return true;
+      follow(*frame);
+    }
+    return false;
+  }
+
+  void fail(const std::string& message) {
+    flush();
+    send(runtime::duck_frame(DuckFrame::failure, with_version_advice(cause_in(message, path_))));
+  }
+
+ private:
+  void flush() {
+    send(unsent_);
+    unsent_.clear();
+  }
+
+  void add_batch(std::string_view batch) {
+    if (batch.size() > data::batch_bytes_max) return runtime::append_duck_frame(DuckFrame::too_large, {}, unsent_);
+    runtime::append_duck_frame(DuckFrame::data, batch, unsent_);
+    if (unsent_.size() >= sent_bytes_min) flush();
   }
 
   void follow(const Frame& frame) {
@@ -90,19 +74,16 @@ class FileReader {
       is_last_file_ = true;
       return;
     }
-    // DuckDB would take a path with brackets or a star for a pattern, and its folders for keys.
     name_ = frame.contents;
+    send(runtime::duck_frame(DuckFrame::name, name_));
+    // DuckDB would take a path with brackets or a star for a pattern, and its folders for keys.
     path_ = folder_ + "/" + std::to_string(++files_) + ".parquet";
     frame.tag == DuckFrame::path ? link_file() : receive_file();
     send_rows();
+    flush();
     ::unlink(path_.c_str());
   }
 
-  std::string failure(const std::string& message) const {
-    return "parquet: cannot read " + (name_.empty() ? "the input" : name_) + ": " + cause_in(message, path_);
-  }
-
- private:
   void link_file() {
     file_.reset(::open(name_.c_str(), O_RDONLY | O_CLOEXEC));
     if (!file_.is_open() || ::symlink(("/dev/fd/" + std::to_string(file_.get())).c_str(), path_.c_str()) != 0)
@@ -135,11 +116,9 @@ class FileReader {
   }
 
   void warn_once(const std::string& message) {
-    if (!warnings_.insert(message).second) return;
-    line_.clear();
-    data::append_batch_line(data::batch_warning_tag, "parquet: " + (name_.empty() ? "" : name_ + ": ") + message,
-                            line_);
-    send(line_);
+    if (warnings_.insert(message).second)
+      add_batch(static_cast<char>(data::BatchTag::warning) + ("parquet: " + (name_.empty() ? "" : name_ + ": ")) +
+                message);
   }
 
   // Sets `columns_`, and returns the expressions that select them.
@@ -178,17 +157,19 @@ class FileReader {
     schema_ = read_schema(connection_, path_);
     Result rows(connection_, "select " + select_columns(all) + from, Result::Rows::streamed);
     earlier_rows_ = 0;
+    std::vector<std::uint64_t> numbers;
     while (void* const next = rows.next_chunk()) {
       const Owned chunk(next, "duckdb_destroy_data_chunk");
-      std::vector<std::uint64_t> numbers(call<std::uint64_t>("duckdb_data_chunk_get_size", next));
-      std::iota(numbers.begin(), numbers.end(), 0);
-      send_batch(next, numbers);
+      const auto count = call<std::uint64_t>("duckdb_data_chunk_get_size", next);
+      while (numbers.size() < count) numbers.push_back(numbers.size());
+      for (std::uint64_t at = 0; at < count; at += data::batch_rows_max)
+        send_batch(next, std::span(numbers).subspan(at, std::min(count - at, data::batch_rows_max)));
     }
     if (earlier_rows_ == 0) send_batch(rows.empty_chunk().get(), {});  // It still says the columns.
   }
 
   void send_batch(void* chunk, std::span<const std::uint64_t> rows) {
-    batch_.clear();
+    batch_ = static_cast<char>(data::BatchTag::rows);
     data::write_sized(name_, batch_);
     data::write_varint(earlier_rows_, batch_);
     data::write_varint(rows.size(), batch_);
@@ -196,15 +177,13 @@ class FileReader {
     for (const SentColumn& column : columns_)
       if (column.has_lost_digits)
         warn_once("the column `" + column.name + "` has a DECIMAL of more than 38 digits, which is rounded to a Float");
-    if (batch_.size() > batch_bytes_max && rows.size() > 1) {
-      const std::size_t step = std::max<std::size_t>(rows.size() * (batch_bytes_max / 2) / batch_.size(), 1);
+    if (batch_.size() > usual_batch_bytes_max && rows.size() > 1) {
+      const std::size_t step = std::max<std::size_t>(rows.size() * (usual_batch_bytes_max / 2) / batch_.size(), 1);
       for (std::size_t at = 0; at < rows.size(); at += step)
         send_batch(chunk, rows.subspan(at, std::min(step, rows.size() - at)));
       return;
     }
-    line_.clear();
-    data::append_batch_line(data::batch_rows_tag, batch_, line_);
-    send(line_);
+    add_batch(batch_);
     earlier_rows_ += rows.size();
   }
 
@@ -214,48 +193,13 @@ class FileReader {
   std::set<std::string> found_;  // These wanted columns were in one of the files so far.
   std::set<std::string> warnings_;
   bool is_sparse_ = false, is_last_file_ = false;
-  std::uint64_t files_ = 0, earlier_rows_ = 0;
+  static inline std::uint64_t files_ = 0;
+  std::uint64_t earlier_rows_ = 0;
   Fd file_;
-  std::string name_, path_, batch_, line_;
+  std::string name_, path_, batch_, unsent_;
   SchemaNode schema_;
   std::vector<SentColumn> columns_;
 };
-
-// Puts one end of a new pipe at `number`, where DuckDB opens it by its name, and returns the other end.
-Fd pipe_at(int number, bool does_duckdb_read) {
-  int ends[2];
-  if (::pipe(ends) != 0) throw Error(runtime::system_message(errno));
-  const Fd theirs(ends[does_duckdb_read ? 0 : 1]);
-  ::dup2(theirs.get(), number);
-  return Fd(ends[does_duckdb_read ? 1 : 0]);
-}
-
-void send_data_from(const Fd& pipe) {
-  std::string part(batch_bytes_max, '\0');
-  for (ssize_t got = 0; (got = ::read(pipe.get(), part.data(), part.size())) > 0;)
-    send(runtime::duck_frame(DuckFrame::data, {part.data(), static_cast<std::size_t>(got)}));
-}
-
-// The data pass through pipes, because $TMPDIR is small. Returns the error, or an empty string.
-std::string write_file(void* connection, const std::string& query) {
-  std::thread input([pipe = pipe_at(input_fd, true)]() mutable {
-    copy_data_to(pipe);
-    pipe.reset();
-  });
-  std::thread output([pipe = pipe_at(output_fd, false)] { send_data_from(pipe); });
-  std::string error;
-  try {
-    const Result copied(connection, "copy (" + query + ") to '/dev/fd/" + std::to_string(output_fd) +
-                                        "' (format parquet, use_tmp_file false)");
-  } catch (const Error& failure) {
-    error = failure.what();
-  }
-  ::close(input_fd);
-  ::close(output_fd);
-  output.join();
-  error.empty() ? input.join() : input.detach();
-  return error;
-}
 
 }  // namespace
 
@@ -263,26 +207,14 @@ void read_parquet_files() {
   std::optional<FileReader> reader;
   std::signal(SIGXFSZ, SIG_IGN);
   try {
-    reader.emplace(connect());
-    while (const std::optional<Frame> frame = next_frame()) reader->follow(*frame);
-  } catch (const Error& error) {
-    reader ? send_failure_line(ErrorKind::bad_data, reader->failure(error.what()))
-           : send_failure_line(ErrorKind::not_found, std::string("parquet: ") + error.what());
-  }
-}
-
-void write_parquet_files() {
-  std::signal(SIGPIPE, SIG_IGN);
-  ::setenv("TZ", "UTC", 1);  // A date among times means its midnight in UTC.
-  try {
     void* const connection = connect();
-    send(runtime::duck_frame(DuckFrame::ready));
-    while (const std::optional<Frame> query = next_frame()) {
-      if (const std::string error = write_file(connection, query->contents); !error.empty()) throw Error(error);
-      send(runtime::duck_frame(DuckFrame::end_of_data));
-    }
+    // The cache would keep what has been read, and more threads would only hold more row groups.
+    const Result settings(connection, "set enable_external_file_cache = false; set threads = " +
+                                          std::to_string(std::clamp(std::thread::hardware_concurrency() / 2, 1U, 4U)));
+    while (reader.emplace(connection).serve_request()) send(runtime::duck_frame(DuckFrame::end_of_request));
   } catch (const Error& error) {
-    send(runtime::duck_frame(DuckFrame::failure, with_version_advice(error.what())));
+    if (reader) return reader->fail(error.what());
+    send(runtime::duck_frame(DuckFrame::no_library, with_version_advice(error.what())));
   }
 }
 

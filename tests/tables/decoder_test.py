@@ -1,0 +1,95 @@
+#!/usr/bin/python3
+"""The process that decodes Parquet files for a session."""
+import os
+import pathlib
+import signal
+import subprocess
+import sys
+import unittest
+
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import parquet_test  # noqa: E402
+import shell  # noqa: E402
+
+
+def decoders_below(pid):
+    found = []
+    for children in pathlib.Path(f"/proc/{pid}/task").glob("*/children"):
+        try:
+            for child in children.read_text().split():
+                name = pathlib.Path(f"/proc/{child}/comm").read_text()
+                found += [int(child)] if name == "m31-duck\n" else []
+                found += decoders_below(child)
+        except (FileNotFoundError, ProcessLookupError):
+            pass
+    return found
+
+
+class Decoder(parquet_test.WithDuckDB):
+    def setUp(self):
+        super().setUp()
+        self.assert_ok(self.code(
+            '[{a: 1, b: 2}] | host.save("t.parquet")\n'
+            '[{a: 3}, {a: 4}] | host.save("u.parquet")'))
+
+    def serve(self, code):
+        self.process = self.start(
+            "-c", code, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+            stderr=subprocess.PIPE)
+
+    def ask(self, line):
+        self.process.stdin.write(line.encode() + b"\n")
+        self.process.stdin.flush()
+        return self.process.stdout.readline().decode().strip()
+
+    def serve_sums(self):
+        self.serve("for name in stdin: print(try: files(name) | parquet | "
+                   "sumBy(.a) catch e: e.message)")
+
+    def test_one_confined_process_reads_all_files(self):
+        self.serve_sums()
+        self.assertEqual(self.ask("t.parquet"), "1")
+        decoder, = decoders_below(self.process.pid)
+        self.assertEqual(self.ask("u.parquet"), "7")
+        self.assertEqual(decoders_below(self.process.pid), [decoder])
+        status = pathlib.Path(f"/proc/{decoder}/status").read_text()
+        self.assertIn("Seccomp:\t2", status)
+        self.assertNotEqual(os.readlink(f"/proc/{decoder}/ns/net"),
+                            os.readlink("/proc/self/ns/net"))
+        self.process.communicate()
+        self.assertFalse(os.path.exists(f"/proc/{decoder}"))
+
+    def test_it_is_replaced_after_an_error_or_its_death(self):
+        self.write("bad.parquet", b"PAR1")
+        self.serve_sums()
+        self.assertIn("cannot read bad.parquet", self.ask("bad.parquet"))
+        self.assertEqual(self.ask("t.parquet"), "1")
+        os.kill(decoders_below(self.process.pid)[-1], signal.SIGKILL)
+        shell.eventually(lambda: not decoders_below(self.process.pid))
+        self.assertEqual(self.ask("u.parquet"), "7")
+
+    def test_a_crash_names_the_file(self):
+        self.assert_ok(self.code(
+            '0..600 | spread | map(i => {s: repeat("ab", 50000)}) | '
+            'host.save("long.parquet")'))
+        self.serve('for i, row in enumerate(files("long.parquet") | parquet):'
+                   '\n  if i == 0: (print(len(row.s)); print(count(stdin)))')
+        self.assertEqual(self.ask(""), "100000")
+        os.kill(decoders_below(self.process.pid)[0], signal.SIGSEGV)
+        self.assertIn(b"cannot read long.parquet",
+                      self.process.communicate()[1])
+
+    def test_a_request_leaves_nothing_behind(self):
+        os.mkdir(self.path("below"))
+        os.rename(self.path("u.parquet"), self.path("below/t.parquet"))
+        self.assert_prints(
+            'print(files("t.parquet") | parquet | sumBy(.a))\n'
+            'print(files("t.parquet") | parquet | list)\n'
+            '[{a: 5}] | host.save("t.parquet")\n'
+            'print(files("t.parquet") | parquet | sumBy(.a))\n'
+            'shell.cd("below")\nfiles("t.parquet") | parquet | sumBy(.a)',
+            "1\n[{a: 1, b: 2}]\n5\n7")
+
+
+if __name__ == "__main__":
+    unittest.main()
