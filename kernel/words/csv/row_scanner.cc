@@ -55,6 +55,8 @@ void RowScanner::bind_used_columns() {
   const auto exists = [&](const std::string& name) { return shape.find(name) >= 0; };
   narrow_type_ = nullptr;
   narrow_cells_.clear();
+  block_cells_.clear();
+  block_fields_.clear();
   if (options_.only && std::ranges::all_of(*options_.only, exists)) {
     narrow_type_ = RowShape::of_cells(*options_.only).type();
     for (const std::string& name : *options_.only)
@@ -102,12 +104,16 @@ template <class Read>
   return true;
 }
 
-bool RowScanner::read_usual(std::string_view record) {
+[[gnu::always_inline]] inline bool RowScanner::has_usual_form(std::string_view record) const {
   if (!cutter_.cuts() || cutter_.cuts()->size() + 1 != header_.width() || record.empty()) return false;
   if (record[0] == form().separator || record[0] == ' ' || header_.is_repeated_by(record)) return false;
-  if (!cutter_.is_ascii() && !is_utf8(record)) return false;
+  return (cutter_.is_ascii() || is_utf8(record)) && !has_new_code(record);
+}
+
+bool RowScanner::read_usual(std::string_view record) {
+  if (!has_usual_form(record)) return false;
   cutter_.begin_row();
-  if (has_new_code(record) || !read_cut_row(record, used_, read_cell)) return false;
+  if (!read_cut_row(record, used_, read_cell)) return false;
   // report_odd_cells looks at all cells, and those that were not read still point into an earlier row.
   if (has_odd_cell_) [[unlikely]]
     for (const Target& target : unused_) target.cell->state = Cell::State::absent;
@@ -259,6 +265,44 @@ bool RowScanner::refuse_count(std::string_view record, std::size_t count, bool& 
   const std::string width = std::to_string(header_.width());
   if (count > header_.width()) return report_.fail("it has more cells than there are columns (" + width + ")");
   return report_.fail("it has " + std::to_string(count) + " cells, and there are " + width + " columns");
+}
+
+void RowScanner::begin_block(CellBlock& block) {
+  const types::Type* const type = narrow_type_ ? narrow_type_ : header_.shape().type();
+  if (block_cells_.empty()) {
+    const std::span<const Column> columns = header_.shape().columns();
+    std::vector<bool> is_added(columns.size());
+    const auto add = [&](std::size_t place) {
+      is_added[place] = true;
+      block_cells_.push_back(&cells_[place]);
+      block_fields_.push_back(narrow_type_ ? types::field_index(type, columns[place].name) : place);
+    };
+    for (const Target& target : used_) add(static_cast<std::size_t>(target.cell - cells_.data()));
+    for (std::size_t place = 0; place < columns.size(); ++place)
+      if (!is_added[place] && is_used(columns[place])) add(place);
+  }
+  block.begin(type, block_fields_);
+}
+
+void RowScanner::copy_cells_to(CellBlock& block) const {
+  std::ranges::transform(block_cells_, block.next_cells(), [](const Cell* cell) { return *cell; });
+  block.keep_strings();
+}
+
+bool RowScanner::read_usual_to(std::string_view record, CellBlock& block) {
+  if (has_odd_cell_ || !has_usual_form(record)) return false;
+  cutter_.begin_row();
+  Cell* next = block.next_cells();
+  bool is_in_record = true;
+  const bool is_read = read_cut_row(record, used_, [&](const Column& column, std::string_view text, Cell&) {
+    is_in_record &= std::less_equal()(record.begin(), text.begin()) && std::less_equal()(text.end(), record.end());
+    return read_cell(column, text, *next++);
+  });
+  if (std::exchange(has_odd_cell_, false) || !is_read) return false;
+  // The text lacks these columns.
+  for (std::size_t i = used_.size(); i < block_cells_.size(); ++i) *next++ = *block_cells_[i];
+  if (!is_in_record || used_.size() < block_cells_.size()) block.keep_strings();
+  return true;
 }
 
 vm::Slot RowScanner::make_row(vm::Heap& heap) const {

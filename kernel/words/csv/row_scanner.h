@@ -12,6 +12,7 @@
 
 #include "kernel/base/utf8.h"
 #include "kernel/words/csv/table_header.h"
+#include "kernel/words/streams/cell_block.h"
 
 namespace m31::words {
 
@@ -55,6 +56,11 @@ class RowScanner {
 
   std::span<const Cell> cells() const { return cells_; }  // There is one for each column of the shape.
   vm::Slot make_row(vm::Heap& heap) const;
+  // These three are for the rows of a block. REQUIRES: the header is dynamic.
+  void begin_block(CellBlock& block);
+  void copy_cells_to(CellBlock& block) const;  // They are those of the row that was just read.
+  // This is like read_usual, but writes to the block. It also returns false if there is anything to report.
+  bool read_usual_to(std::string_view record, CellBlock& block);
 
   // This is what it knows about the text at hand.
   enum class Encoding : std::uint8_t { utf8, windows_1252, unknown, last = unknown };
@@ -78,6 +84,7 @@ class RowScanner {
   bool has_plain_numbers() const { return form().decimal == '.' && !form().has_groups; }
   void bind_used_columns();
   bool is_used(const Column& column) const;
+  bool has_usual_form(std::string_view record) const;
   bool has_new_code(std::string_view record) const;
   void begin_row(std::string_view record);
   template <class Read>
@@ -109,7 +116,9 @@ class RowScanner {
   std::vector<Target> used_, unused_;
   const types::Type* narrow_type_ = nullptr;
   std::vector<const Cell*> narrow_cells_;
-  std::vector<std::uint32_t> filled_;  // These are the columns of the shape that `options_.filled` refers to.
+  std::vector<std::uint32_t> filled_;     // These are the columns of the shape that `options_.filled` refers to.
+  std::vector<const Cell*> block_cells_;  // A block gets these. Those of `used_` come first.
+  std::vector<std::uint32_t> block_fields_;
   std::vector<Cell> cells_;
   bool is_cut_ = false, has_odd_cell_ = false;
   std::vector<std::string> origins_;

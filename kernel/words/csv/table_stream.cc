@@ -113,6 +113,35 @@ inline void TableStream::finish_row(vm::Fibril& fibril, std::string_view record)
   scanner_.finish_row(fibril);
 }
 
+// The first row may be of any kind. The others are the usual rows that follow it in the same chunk.
+NativeStatus TableStream::next_block(NativeCall& call, ColumnBlock*& block) {
+  bool found = false;
+  if (const NativeStatus status = read_next(call, found); status != NativeStatus::done) return status;
+  block = found ? &block_ : nullptr;
+  if (!found) return NativeStatus::done;
+  scanner_.begin_block(block_);
+  scanner_.copy_cells_to(block_);
+  block_.add_row(report_.line());
+  if (!is_regular_ || !source_ || !held_record_.empty()) return NativeStatus::done;
+  while (!block_.is_full() && source_->next_in_chunk(scanner_.cutter())) {
+    const std::string_view record = source_->record();
+    call.fuel -= static_cast<std::int64_t>(record.size() / 16 + 1);
+    const bool is_in_block = scanner_.read_usual_to(record, block_);
+    const bool is_usual = is_in_block || scanner_.read_usual(record);
+    report_.begin_record(scanner_.cutter().inner_line_ends(record));
+    if (!is_usual) {
+      report_.forget_place();
+      unusual_ = record;
+      break;
+    }
+    report_.count_row();
+    finish_row(call.fibril, record);
+    if (!is_in_block) scanner_.copy_cells_to(block_);
+    block_.add_row(report_.line());
+  }
+  return NativeStatus::done;
+}
+
 NativeStatus TableStream::read_unusual(NativeCall& call, bool& found) {
   if (is_first_row_ || scanner_.looks_ahead(unusual_))
     if (const NativeStatus status = look_ahead(call); status != NativeStatus::done) return status;

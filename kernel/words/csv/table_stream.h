@@ -45,6 +45,8 @@ class TableStream final : public RowStream {
     return counts;
   }
   void take_over(const ReaderState& state, const ReadCounts& counts) override;
+  bool has_blocks() const override { return header_.is_dynamic() && scanner_.has_plain_cells(); }
+  NativeStatus next_block(NativeCall& call, ColumnBlock*& block) override;
   void start_in(const ReaderState& state);  // It is new, and reads a split for another reader.
 
   // Reads the cells of the next row. `found` stays false if there is none, or if read_type is asking.
@@ -105,6 +107,7 @@ class TableStream final : public RowStream {
 
   std::vector<Cell> given_;  // These are the cells that next_row was asked for.
   std::vector<std::size_t> given_from_;
+  CellBlock block_;
   RowPlaces places_;
   std::string_view file_;  // This is the file of the last row in places_.
 };

@@ -26,8 +26,7 @@ using vm::Slot;
 
 constexpr unsigned column_levels_max = 100;
 constexpr std::size_t record_fields_max = 10'000, batch_items_max = std::size_t{64} << 20;
-constexpr std::uint64_t decimal_scale_max = 38, exact_scale_max = 15;
-constexpr std::int64_t exact_digits_limit = 1'000'000'000'000'000, ns_per_second = 1'000'000'000;
+constexpr std::uint64_t decimal_scale_max = 38;
 
 const types::Type* any_cell_type() { return types::basic(TypeKind::any); }
 
@@ -138,16 +137,20 @@ bool BatchColumn::read(std::string_view& bytes, std::size_t rows, unsigned level
   }
 }
 
+double BatchColumn::power_of_ten() const {
+  static constexpr double tens[] = {1e0, 1e1, 1e2,  1e3,  1e4,  1e5,  1e6,  1e7,
+                                    1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15};
+  return tens[scale_];
+}
+
 bool BatchColumn::read_exact_number(std::size_t row, Cell& cell) const {
   const auto digits = digits_at(row);
   cell.integer = static_cast<std::int64_t>(digits);
-  if (kind_ == ColumnKind::decimal) cell.format = data::with_decimals(scale_) | data::decimal_mark;
+  if (kind_ == ColumnKind::decimal) cell.format = decimal_format();
   cell.state = scale_ == 0 ? Cell::State::integer : Cell::State::real;
   if (scale_ == 0) return cell.integer == digits;
   if (scale_ > exact_scale_max || digits <= -exact_digits_limit || digits >= exact_digits_limit) return false;
-  static constexpr double tens[] = {1e0, 1e1, 1e2,  1e3,  1e4,  1e5,  1e6,  1e7,
-                                    1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15};
-  cell.real = static_cast<double>(cell.integer) / tens[scale_];
+  cell.real = static_cast<double>(cell.integer) / power_of_ten();
   return true;
 }
 

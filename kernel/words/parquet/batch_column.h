@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "kernel/data/column_batch.h"
-#include "kernel/words/streams/row_shape.h"
+#include "kernel/words/streams/column_block.h"
 
 namespace m31::words {
 
@@ -40,7 +40,20 @@ class BatchColumn {
   const types::Type* declared_type(
       const MomentTypes& moments) const;  // Returns the type of its values other than None.
 
+  // These are as in ColumnBlock.
+  ColumnGuess guess() const;
+  void write_words(ColumnGuess wanted, vm::Slot* to) const;
+  bool is_small(std::size_t row) const;
+
  private:
+  static constexpr std::uint64_t exact_scale_max = 15;
+  static constexpr std::int64_t exact_digits_limit = 1'000'000'000'000'000, ns_per_second = 1'000'000'000;
+
+  data::CellFormat decimal_format() const { return data::with_decimals(scale_) | data::decimal_mark; }
+  double power_of_ten() const;  // REQUIRES: the scale is at most exact_scale_max.
+  template <class Convert>
+  void convert_integers(vm::Slot* to, Convert convert) const;
+  bool write_usual_words(ColumnGuess wanted, vm::Slot* to) const;
   bool read_offsets(std::string_view& bytes, std::size_t& last);
   bool read_integers(std::string_view& bytes, std::size_t width_max);
   bool read_fields(std::string_view& bytes, unsigned level);

@@ -167,25 +167,50 @@ NativeStatus ParquetStream::find_row(NativeCall& call, bool& found) {
   return NativeStatus::done;
 }
 
-Slot ParquetStream::make_row(vm::Heap& heap) const {
-  const vm::Root row(heap, vm::make_row_record(heap, row_type_));
+NativeStatus ParquetStream::next_block(NativeCall& call, ColumnBlock*& block) {
+  bool found = false;
+  if (const NativeStatus status = find_row(call, found); status != NativeStatus::done) return status;
+  next_row_ = row_count_;
+  block = found ? this : nullptr;
+  return NativeStatus::done;
+}
+
+ColumnGuess ParquetStream::guess(std::size_t field) const {
+  return key_at(field) ? guess_for(*key_at(field)) : rows_.field(field).guess();
+}
+
+void ParquetStream::write_words(std::size_t field, ColumnGuess wanted, Slot* to) const {
+  if (!key_at(field)) return rows_.field(field).write_words(wanted, to);
+  std::fill_n(to, row_count_, word_of(*key_at(field), wanted));
+}
+
+Slot ParquetStream::make_cell(vm::Heap& heap, std::size_t field, std::size_t row) const {
+  return key_at(field) ? boxed_cell(heap, *key_at(field)) : rows_.field(field).make(heap, row, moments_);
+}
+
+bool ParquetStream::is_small(std::size_t field, std::size_t row) const {
+  return key_at(field) ? key_at(field)->text.size() <= small_text_bytes : rows_.field(field).is_small(row);
+}
+
+Slot ParquetStream::make_row(vm::Heap& heap, std::size_t row) const {
+  const vm::Root record(heap, vm::make_row_record(heap, row_type_));
   const std::size_t own = rows_.names().size();
   for (const std::uint32_t i : filled_) {
-    const Slot cell = rows_.field(i).make(heap, next_row_ - 1, moments_);
-    vm::field_slot(row.get(), i) = cell;
+    const Slot cell = rows_.field(i).make(heap, row, moments_);
+    vm::field_slot(record.get(), i) = cell;
   }
   for (std::uint32_t i = 0; i < key_cells_.size(); ++i) {
     const Slot cell = boxed_cell(heap, key_cells_[i]);
-    vm::field_slot(row.get(), static_cast<std::uint32_t>(own) + i) = cell;
+    vm::field_slot(record.get(), static_cast<std::uint32_t>(own) + i) = cell;
   }
-  return vm::make_box(heap, row_type_->id, row.get(), true);
+  return vm::make_box(heap, row_type_->id, record.get(), true);
 }
 
 NativeStatus ParquetStream::next(NativeCall& call) {
   bool found = false;
   if (const NativeStatus status = find_row(call, found); status != NativeStatus::done) return status;
   call.args[1] = found;
-  return done(call, found ? make_row(call.heap) : 0);
+  return done(call, found ? make_row(call.heap, next_row_ - 1) : 0);
 }
 
 NativeStatus ParquetStream::next_row(NativeCall& call, std::span<const std::string> wanted, Row& row) {
@@ -203,7 +228,7 @@ NativeStatus ParquetStream::next_row(NativeCall& call, std::span<const std::stri
       cells_[i] = key_cells_[wanted_[i] - own];
     } else if (wanted_[i] < 0 || !rows_.field(wanted_[i]).read_cell(next_row_ - 1, cells_[i])) {
       row = Row::whole;
-      return done(call, make_row(call.heap));
+      return done(call, make_row(call.heap, next_row_ - 1));
     }
   }
   return NativeStatus::done;

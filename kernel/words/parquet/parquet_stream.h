@@ -17,7 +17,7 @@
 
 namespace m31::words {
 
-class ParquetStream final : public RowStream {
+class ParquetStream final : public RowStream, private ColumnBlock {
  public:
   // `columns` is the source of `reader`, or null if the batches have been asked for already.
   ParquetStream(ChunkReader reader, vm::ColumnSource* columns, MomentTypes moments);
@@ -37,6 +37,8 @@ class ParquetStream final : public RowStream {
   SharedState state() const override;
   ReadCounts counts() const override { return {}; }
   void take_over(const ReaderState& state, const ReadCounts& counts) override;
+  bool has_blocks() const override { return true; }
+  NativeStatus next_block(NativeCall& call, ColumnBlock*& block) override;
   static constexpr char state_tag = 'p';
   static SharedState decode_state(std::string_view bytes);  // Returns null if they are malformed.
 
@@ -49,7 +51,20 @@ class ParquetStream final : public RowStream {
   NativeStatus read_batch(NativeCall& call);
   bool read_rows(std::string_view bytes);
   void find_columns();
-  Slot make_row(vm::Heap& heap) const;
+
+  // The batch at hand is a block.
+  const types::Type* row_type() const override { return row_type_; }
+  std::size_t row_count() const override { return row_count_; }
+  std::int64_t line_of(std::size_t row) const override { return static_cast<std::int64_t>(earlier_rows_ + row + 1); }
+  ColumnGuess guess(std::size_t field) const override;
+  void write_words(std::size_t field, ColumnGuess wanted, Slot* to) const override;
+  Slot make_row(vm::Heap& heap, std::size_t row) const override;
+  Slot make_cell(vm::Heap& heap, std::size_t field, std::size_t row) const override;
+  bool is_small(std::size_t field, std::size_t row) const override;
+  // Returns null unless the field is a key in the file's folders.
+  const Cell* key_at(std::size_t field) const {
+    return field < rows_.names().size() ? nullptr : &key_cells_[field - rows_.names().size()];
+  }
 
   Counted<EachText> texts_;
   Counted<vm::ColumnSource> columns_;         // It is null once it has been read from.

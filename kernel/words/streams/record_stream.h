@@ -21,6 +21,8 @@
 
 namespace m31::words {
 
+class ColumnBlock;
+
 inline constexpr std::size_t record_bytes_max = std::size_t{64} << 20;
 
 class ItemStream : public NativeObject, public vm::ItemSource {
@@ -60,6 +62,7 @@ class RowStream : public ItemStream {
   bool begin_narrowing();
   // Others may read on after the next consumer, and they need all fields. The loan also ends with the fibril's cell, as after Ctrl-C.
   void lend(vm::Fibril& fibril);
+  bool is_lent() const { return lent_in_cell_.has_value(); }
   void end_loan() { is_loan_over_ = true; }
   void restore_fields(vm::Fibril& fibril);   // Each reader calls this first.
   virtual std::string_view file_name() const = 0;   // Returns the file of the row that was read last, or an empty string.
@@ -74,6 +77,9 @@ class RowStream : public ItemStream {
   virtual ReadCounts counts() const = 0;
   // Goes on where another reader of the same stream has stopped.
   virtual void take_over(const ReaderState& state, const ReadCounts& counts) = 0;
+  // A mapper with a typed loop reads blocks instead of rows. After `done`, `block` is null at the end.
+  virtual bool has_blocks() const { return false; }
+  virtual NativeStatus next_block(NativeCall&, ColumnBlock*& block) { return block = nullptr, NativeStatus::done; }
   // While the program takes the items of a mapper, these are their places, and the number of those that it has taken.
   ItemPlaces mapped_places;
   std::uint64_t mapped_taken = 0;
@@ -120,6 +126,17 @@ class RecordSource {
   enum class Step : std::uint8_t { some, wait, again, end, failed, too_long };
   // Some: record() is the next one, without its LF or CR LF, until the next call.
   Step next(vm::Fibril& fibril, RecordEnds& ends);
+  // After `some`, this does the same if the next record lies in the same chunk. Earlier records then stay valid.
+  template <class Ends>
+  bool next_in_chunk(Ends& ends) {
+    const std::string_view left = behind();
+    ends.begin();
+    const std::size_t size = left.empty() ? std::string_view::npos : ends.find(left, 0);
+    if (size == std::string_view::npos) return false;
+    taken_ += size;
+    record_ = {left.data(), size - (size > 1 && left[size - 2] == '\r' ? 2 : 1)};
+    return true;
+  }
   std::string_view record() const { return record_; }
   std::string_view behind() const { return ended_ ? std::string_view() : reader_.left().substr(taken_); }   // what has come already
   bool is_between_records() const { return carried_.empty(); }   // after `again`
