@@ -208,6 +208,7 @@ void Emitter::try_fast_path(const Label& done) {
   if (is_native) {
     for (std::uint32_t i = 0; i < code_.call_sites[node_->b].arg_count && i < operands.size(); ++i)
       a_.mov(operands[i], memory(node_->a + i));
+    if (code_.call_sites[node_->b].arg_count > operands.size()) a_.lea(operands[2], memory(node_->a + 2));
   } else {
     a_.mov(operands[0], memory(node_->b));
     a_.mov(operands[1], memory(node_->c));

@@ -45,13 +45,7 @@ std::int64_t fast_map(Stepper& stepper, Slot& a, Slot b, Slot c, Slot) noexcept 
   return use_entry<op>(remember(stepper, map, key, entry), a, map, c);
 }
 
-bool has_room_for_short_text([[maybe_unused]] const Heap& heap) {
-#ifdef M31_TORMENT
-  return false;  // each allocation collects
-#else
-  return static_cast<std::size_t>(heap.limit - heap.bump) >= sizeof(Str) + ShortText::bytes_max;
-#endif
-}
+bool has_room_for_short_text(const Heap& heap) { return has_room(heap, sizeof(Str) + ShortText::bytes_max); }
 
 std::int64_t fast_slice(Stepper& stepper, Slot& result, Slot string, Slot from, Slot to) noexcept {
   Heap& heap = stepper.fibril->heap;

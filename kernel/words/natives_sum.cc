@@ -229,7 +229,7 @@ constexpr vm::NativeEntry sum_entries[] = {{"sum.tuple", tuple_of_totals},
                                            {"sum.forMean", sum_for_mean},
                                            {"sum.value", sum_value},
                                            {"sum.values", sum_values},
-                                           {"sum.addCell", sum_add_cell, 0, 1},
+                                           {"sum.addCell", sum_add_cell, 0, 1, fast_path_of_sum_add},
                                            {"sum.addCells", sum_add_cells, 0, 1},
                                            {"sum.ofCells", sum_of_cells}};
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "kernel/vm/cell_equality.h"
+#include "kernel/vm/fast_paths.h"
 #include "kernel/vm/short_text.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
@@ -220,9 +221,16 @@ std::optional<JoinIndex::Cursor> JoinIndex::find_quickly(Slot table, Slot boxed_
   if (!boxed_key || !sample || vm::as<vm::Box>(boxed_key)->type_id != vm::as<vm::Box>(sample)->type_id)
     return std::nullopt;
   PackedKey packed;
-  if (!packed.pack_scalar(boxed_key)) return std::nullopt;
+  return packed.pack_scalar(boxed_key) ? find_words(table, packed) : std::nullopt;
+}
+
+bool JoinIndex::has_string_keys(Slot table) {
+  return vm::held(vm::as<Fields>(table)->sample).type->kind == types::TypeKind::string;
+}
+
+std::optional<JoinIndex::Cursor> JoinIndex::find_words(Slot table, const PackedKey& key) {
   bool is_in_doubt = false;
-  const Cursor found = find_hashed(table, packed.hash(), packed.words(), [&](Slot) { return is_in_doubt = true; });
+  const Cursor found = find_hashed(table, key.hash(), key.words(), [&](Slot) { return is_in_doubt = true; });
   return is_in_doubt ? std::nullopt : std::optional(found);
 }
 
@@ -279,13 +287,31 @@ Slot JoinIndex::all_rows() {
   return rows.get();
 }
 
-// Returns None if the row has no time.
-Slot JoinIndex::time_of(Slot row) {
-  RowReader reader(*this, row);
-  const Slot columns = vm::list_at(fields().columns, reader.head.batch);
-  if (vm::list_count(columns) == 0 || vm::list_at(columns, 0) != 0) return 0;
-  reader.cells.skip(reader.head.key_size);
-  return reader.cells.next_any();
+Slot JoinIndex::cell_at(Cursor cursor, std::size_t column) {
+  if (cursor < 0) return 0;
+  RowReader row(*this, row_at(table_, cursor));
+  row.cells.skip(row.head.key_size);
+  const Slot columns = vm::list_at(fields().columns, row.head.batch);
+  for (std::size_t i = 0; i < vm::list_count(columns); ++i, row.cells.skip_cell())
+    if (vm::list_at(columns, i) == column) return row.cells.next_any();
+  return 0;
+}
+
+// Nothing moves without a collection, so the row is read where it lies.
+std::optional<Slot> JoinIndex::cell_at_once(vm::Heap& heap, Slot table, Cursor cursor, std::size_t column) {
+  if (cursor < 0) return 0;
+  const Fields& fields = *vm::as<Fields>(table);
+  const char* const row = address_in(fields.rows, row_at(table, cursor));
+  if (std::bit_cast<Slot>(row) % sizeof(Slot) != 0 || !vm::has_room(heap, 2 * packed_words_max * sizeof(Slot)))
+    return std::nullopt;
+  const RowHead head = head_at(row);
+  if (head.size > packed_words_max) return std::nullopt;
+  const Slot* words = reinterpret_cast<const Slot*>(row) + 1 + head.key_size;
+  const Slot columns = vm::list_at(fields.columns, head.batch);
+  for (std::size_t i = 0; i < vm::list_count(columns); ++i, words += packed_cell_size(words))
+    if (vm::list_at(columns, i) == column)
+      return ValueUnpacker(heap, words, vm::list_at(fields.unpacked, head.batch)).next_any();
+  return 0;
 }
 
 void JoinIndex::order_by_time() {
@@ -303,7 +329,8 @@ void JoinIndex::order_by_time() {
     for (auto cursor = static_cast<Cursor>(slot & cursor_mask); cursor != no_row; cursor = after(table_, cursor)) {
       vm::note_cancellable_work(joined_row_bytes);
       row = row_at(table_, cursor);
-      if (const Slot time = time_of(row)) entries[end++] = {ExactNumber::of(vm::held(time)), row};
+      if (const Slot time = cell_at(static_cast<Cursor>(row), 0))
+        entries[end++] = {ExactNumber::of(vm::held(time)), row};
     }
     if (!std::is_sorted(entries + begin, entries + end))
       std::sort(entries + begin, entries + end,

@@ -25,10 +25,15 @@ class JoinIndex {
   Cursor find(const Slot& boxed_key);  // The key must be a root. May collect.
   // This neither allocates nor throws. It returns nothing unless the words of the key decide.
   static std::optional<Cursor> find_quickly(Slot table, Slot boxed_key);
+  static std::optional<Cursor> find_words(Slot table, const PackedKey& key);  // This ignores other forms of the key.
+  static bool has_string_keys(Slot table);
   static bool has_other_form(Slot table, Slot boxed_key);  // `find` would also look under another hash.
   static Cursor after(Slot table, Cursor cursor);
   // Puts the cells of the row into a record. `places` has the field for each column, or -1. May collect.
   void fill(Cursor cursor, const vm::Root& record, const vm::Root& places);
+  Slot cell_at(Cursor cursor, std::size_t column);  // May collect.
+  // This is the same, but returns nothing if it would have to collect.
+  static std::optional<Slot> cell_at_once(vm::Heap& heap, Slot table, Cursor cursor, std::size_t column);
   static Cursor row_at(Slot table, Cursor cursor);  // Returns a cursor of the same row that leads to no other.
   // These return lists, and may collect.
   Slot cells_at(Cursor cursor);  // It has an Any for each column.
@@ -53,7 +58,6 @@ class JoinIndex {
   class SlotFiller;
   Fields& fields() const { return *vm::as<Fields>(table_); }
   void gather_rows(const Slot& batches);
-  Slot time_of(Slot row);
   bool has_key(Slot row, const Slot& boxed_key);
   // has_key(row) is called where the words differ. It may collect.
   template <class HasKey>

@@ -231,6 +231,33 @@ Slot KeyTable::find_string(Slot table, Slot string, Slot box) {
   return find_text(*vm::as<Fields>(table), vm::ShortText::of(string), box);
 }
 
+[[gnu::always_inline]] inline const Slot* KeyTable::first_entry_with(const Fields& fields, std::uint64_t hash) {
+  const std::size_t slot_count = vm::list_count(fields.slots);
+  if (slot_count == 0) return nullptr;
+  for (std::size_t at = first_slot_of(hash, slot_count);; at = (at + 1) & (slot_count - 1)) {
+    const Slot slot = vm::list_at(fields.slots, at);
+    if (slot == 0) return nullptr;
+    const Slot* const entry = vm::items_of(fields.entries) + (slot & lower_half) - 1;
+    if ((slot ^ hash) <= lower_half && entry[0] == hash) return entry;
+  }
+}
+
+Slot KeyTable::find_words(Slot table, const PackedKey& key) {
+  const Slot* const entry = first_entry_with(*vm::as<Fields>(table), key.hash());
+  return entry && have_same_words(key_words_of(entry), key.words()) ? (entry[1] >> 32) + 1 : 0;
+}
+
+std::optional<std::size_t> KeyTable::number_of_words(const PackedKey& key, bool is_text) {
+  if (const Slot* const entry = first_entry_with(fields(), key.hash()))
+    return have_same_words(key_words_of(entry), key.words()) ? std::optional(entry[1] >> 32) : std::nullopt;
+  // The first keys and the first string leave notes in the table.
+  const bool is_any = key_type_->kind == types::TypeKind::any;
+  if (fields().needs_order || (is_any && (count() < sampled_keys || (is_text && !fields().has_strings))))
+    return std::nullopt;
+  add(key.hash(), key.words(), [] { return Slot{0}; });
+  return count() - 1;
+}
+
 // It must be inlined, because GCC removes calls of a function that does nothing but prefetch.
 [[gnu::always_inline]] inline void KeyTable::prefetch(std::uint64_t hash, bool also_entry) const {
   const std::size_t slot_count = vm::list_count(fields().slots);

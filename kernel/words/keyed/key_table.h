@@ -29,6 +29,10 @@ class KeyTable {
   }
   // Returns the number plus one of a short string if the table has it with the same spelling, and otherwise 0.
   static Slot find_string(Slot table, Slot string, Slot box);
+  // These two are for a key that has not been made. The first returns its number plus one if the table has the same
+  // words, and otherwise 0. The second adds it, unless only number_of can decide about it. It may collect.
+  static Slot find_words(Slot table, const PackedKey& key);
+  std::optional<std::size_t> number_of_words(const PackedKey& key, bool is_text);
   // Returns the numbers that the keys of `part` have here, or would get if they were added in order. May collect.
   std::vector<Slot> numbers_of(KeyTable& part);
   // Adds the keys of `part` that are new according to `numbers`, a root that holds the result of numbers_of.
@@ -69,6 +73,7 @@ class KeyTable {
   static bool is_plain_int(vm::Held key, Slot box) {
     return key.type->kind == types::TypeKind::int_ && vm::cell_format(box) <= data::plain_cell;
   }
+  static const Slot* first_entry_with(const Fields& fields, std::uint64_t hash);
   static Slot find_text(const Fields& fields, vm::ShortText text, Slot box);
   std::size_t look_up(const Slot& key);
   void make_room(std::size_t key_count);

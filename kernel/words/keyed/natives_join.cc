@@ -2,8 +2,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <bit>
+#include <utility>
 
+#include "kernel/code/typed/cell_words.h"
 #include "kernel/vm/cell_box.h"
+#include "kernel/vm/fast_paths.h"
 #include "kernel/vm/ops.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/words/keyed/instant.h"
@@ -11,6 +15,8 @@
 
 namespace m31::words {
 namespace {
+
+constexpr JoinIndex::Cursor needs_look = -2;
 
 // These are the first fields of the records in share/m31/rows.m31. The state is replaced in place, since all segments
 // of a flow continue the same join.
@@ -165,7 +171,6 @@ Slot join_knows_row(Slot join, Slot row) {
 
 // args: a join, a key, its row. Returns the first cursor, or -2 if the library has to look at the row or at the key.
 vm::NativeStatus probe_join(vm::NativeCall& call) {
-  constexpr JoinIndex::Cursor needs_look = -2;
   JoinIndex::Cursor cursor = needs_look;
   if (is_join_steady(call.args[0], 0) && join_knows_row(call.args[0], call.args[2]))
     cursor = TableOfJoin(call)->find(call.args[1]);
@@ -180,7 +185,6 @@ std::int64_t fast_probe_join(vm::Stepper&, Slot& result, Slot join, Slot key, Sl
   result = static_cast<Slot>(*cursor);
   return 1;
 }
-vm::FastPath fast_path_of_probe(std::span<const types::Type* const>) { return fast_probe_join; }
 
 // Copies the fields of argument 1 to the start of a record of Anys. May collect.
 void copy_row(vm::NativeCall& call, const vm::Root& record) {
@@ -226,20 +230,53 @@ vm::NativeStatus is_record_row(vm::NativeCall& call) {
   return done(call, type->kind == types::TypeKind::record || !types::field_names(type).empty());
 }
 
-// These calls neither allocate nor fail, so they are their own fast paths.
-template <Slot (*compute)(Slot join, Slot argument)>
-constexpr vm::NativeEntry quick_entry(std::string_view name) {
-  constexpr vm::NativeFunction native = [](vm::NativeCall& call) {
-    return done(call, compute(call.args[0], call.arg_count > 1 ? call.args[1] : 0));
-  };
-  return {.name = name, .function = native, .fast_path = [](std::span<const types::Type* const>) -> vm::FastPath {
-            return [](vm::Stepper&, Slot& result, Slot join, Slot argument, Slot) noexcept -> std::int64_t {
-              result = compute(join, argument);
-              return 1;
-            };
-          }};
+// The next three functions are for typed loops. This one is `join.probe` for the shape and the parts of a key.
+// REQUIRES: the join knows the row.
+[[gnu::always_inline]] inline JoinIndex::Cursor cursor_of_words(Slot of_join, Slot shape, const Slot* parts) {
+  const Join& join = *vm::as<Join>(of_join);
+  PackedKey key;
+  if (!is_join_steady(of_join, 0) || !key.pack_words(shape, parts, true)) return needs_look;
+  const JoinIndex::Cursor cursor = JoinIndex::find_words(join.table, key).value_or(needs_look);
+  if (cursor != JoinIndex::no_row || shape >> code::key_part_bits != 0) return cursor;
+  const JoinFacts& facts = *vm::as<JoinFacts>(join.facts);
+  if (shape != std::to_underlying(code::KeyPart::text)) return facts.has_codes ? needs_look : cursor;
+  const bool may_be_int = facts.has_ints && data::is_code_cell(code::TextWord::format(*parts));
+  return may_be_int || !JoinIndex::has_string_keys(join.table) ? needs_look : cursor;
+}
+vm::NativeStatus probe_words(vm::NativeCall& call) {
+  return done(call, cursor_of_words(call.args[0], call.args[1], call.args + 2));
+}
+template <bool has_one_part>
+[[gnu::flatten]] std::int64_t fast_probe_words(vm::Stepper&, Slot& result, Slot join, Slot shape, Slot parts) noexcept {
+  result = cursor_of_words(join, shape, has_one_part ? &parts : std::bit_cast<const Slot*>(parts));
+  return 1;
+}
+vm::FastPath fast_path_of_probe_words(std::span<const types::Type* const> types) {
+  return types.size() == 3 ? fast_probe_words<true> : fast_probe_words<false>;
 }
 
+// args: a join, a name. Returns the column of the index that joined rows have under this name, or -1. A column that is
+// not filled in gets a number that no row has.
+vm::NativeStatus column_of_join(vm::NativeCall& call) {
+  const JoinState& state = state_of_join(call);
+  const std::int64_t place = types::field_index(vm::held(state.added).type, vm::text_of(call.args[1]));
+  if (place < 0) return done(call, place);
+  const std::span places(vm::items_of(state.places_in_added), vm::list_count(state.places_in_added));
+  return done(call, std::ranges::find(places, static_cast<Slot>(place)) - places.begin());
+}
+
+// args: a join, a cursor, such a column.
+vm::NativeStatus cell_of_join(vm::NativeCall& call) {
+  return done(call, TableOfJoin(call)->cell_at(static_cast<JoinIndex::Cursor>(call.args[1]), call.args[2]));
+}
+std::int64_t fast_cell_of_join(vm::Stepper& stepper, Slot& result, Slot join, Slot cursor, Slot column) noexcept {
+  const std::optional<Slot> cell = JoinIndex::cell_at_once(stepper.fibril->heap, vm::as<Join>(join)->table,
+                                                           static_cast<JoinIndex::Cursor>(cursor), column);
+  if (cell) result = *cell;
+  return cell.has_value();
+}
+
+using vm::quick_entry;
 constexpr vm::NativeEntry join_entries[] = {{"join.pack", pack_join_rows, 0, 1},
                                             {"join.build", build_join_table, 1},
                                             {"join.make", make_join, 0b111},
@@ -262,7 +299,10 @@ constexpr vm::NativeEntry join_entries[] = {{"join.pack", pack_join_rows, 0, 1},
                                             quick_entry<join_knows_row>("join.knows"),
                                             {"join.row", joined_row},
                                             {"join.isRecord", is_record_row},
-                                            {"join.probe", probe_join, 0, 0, fast_path_of_probe},
+                                            {"join.probe", probe_join, 0, 0, vm::for_all_types<fast_probe_join>},
+                                            {"join.probeWords", probe_words, 0, 0, fast_path_of_probe_words},
+                                            {"join.columnOf", column_of_join},
+                                            {"join.cell", cell_of_join, 0, 0, vm::for_all_types<fast_cell_of_join>},
                                             quick_entry<may_miss_code>("join.mayMissCode")};
 
 }  // namespace

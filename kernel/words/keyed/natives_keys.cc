@@ -1,4 +1,8 @@
 // The native parts of share/m31/key_tables.m31.
+#include <bit>
+#include <utility>
+
+#include "kernel/code/typed/cell_words.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
@@ -31,6 +35,29 @@ vm::FastPath fast_path_of_number(std::span<const types::Type* const> types) {
   if (vm::is_boxed(types[1])) return fast_number_of_key<TypeKind::any>;
   if (types[1]->kind == TypeKind::string) return fast_number_of_key<TypeKind::string>;
   return types[1]->kind == TypeKind::int_ ? fast_number_of_key<TypeKind::int_> : nullptr;
+}
+
+// args: a table (var), the shape of a key from a typed loop, and its parts. Returns -1 if the key has to be made.
+vm::NativeStatus number_of_words(vm::NativeCall& call) {
+  PackedKey key;
+  const bool is_text = call.args[1] == std::to_underlying(code::KeyPart::text);
+  if (!key.pack_words(call.args[1], call.args + 2, false)) return done(call, SIZE_MAX);
+  return done(call, table_in(call, 0).number_of_words(key, is_text).value_or(SIZE_MAX));
+}
+
+template <bool has_one_part>
+[[gnu::flatten]] std::int64_t fast_number_of_words(vm::Stepper&, Slot& result, Slot table, Slot shape,
+                                                   Slot parts) noexcept {
+  PackedKey key;
+  if (!key.pack_words(shape, has_one_part ? &parts : std::bit_cast<const Slot*>(parts), false))
+    return result = SIZE_MAX, 1;
+  const Slot known = KeyTable::find_words(table, key);
+  if (known != 0) result = known - 1;
+  return known != 0;
+}
+
+vm::FastPath fast_path_of_words(std::span<const types::Type* const> types) {
+  return types.size() == 3 ? fast_number_of_words<true> : fast_number_of_words<false>;
 }
 
 // args: a table (var), a list of keys. Returns their numbers.
@@ -92,6 +119,7 @@ vm::NativeStatus keys_to_list(vm::NativeCall& call) {
 }
 
 constexpr vm::NativeEntry keys_entries[] = {{"keys.numberEach", number_each_key, 0, 1},
+                                            {"keys.numberOfWords", number_of_words, 0, 1, fast_path_of_words},
                                             {"keys.toList", keys_to_list},
                                             {"keys.numberOf", number_of_key, 0b10, 1, fast_path_of_number},
                                             {"keys.numbersOf", numbers_of_keys},

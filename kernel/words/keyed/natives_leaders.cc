@@ -1,4 +1,5 @@
 // The best few items of each group (rows._Leaders in share/m31/group_words.m31).
+#include <bit>
 #include <cmath>
 #include <limits>
 
@@ -118,7 +119,8 @@ vm::NativeStatus offer_leader(vm::NativeCall& call) {
 }
 
 template <TypeKind kind>
-std::int64_t fast_drop_mark(vm::Stepper&, Slot& result, Slot leaders, Slot group, Slot mark) noexcept {
+std::int64_t fast_drop_mark(vm::Stepper&, Slot& result, Slot leaders, Slot group, Slot rest) noexcept {
+  const Slot mark = *std::bit_cast<const Slot*>(rest);
   const vm::Held x = kind == TypeKind::any ? vm::held(mark) : vm::Held{types::basic(kind), mark};
   if (!is_below_bar(*vm::as<Leaders>(leaders), group, x)) return 0;
   result = 1;

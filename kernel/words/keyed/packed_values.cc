@@ -1,9 +1,11 @@
 #include "kernel/words/keyed/packed_values.h"
 
 #include <algorithm>
+#include <bit>
 #include <cmath>
 #include <vector>
 
+#include "kernel/code/typed/cell_words.h"
 #include "kernel/data/moment.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/ops.h"
@@ -142,6 +144,57 @@ bool PackedKey::pack_any(Slot boxed_key) {
   return false;
 }
 
+[[gnu::always_inline]] inline bool PackedKey::add_int_word(Slot word, data::CellFormat format) {
+  if (word == code::odd_word || size_ + 2 > words_.size()) return false;
+  const bool is_small = number_in_first_word(word << packed_number_shift) == word;
+  words_[size_] = is_small ? first_word(PackedTag::small_int, word, format) : first_word(PackedTag::integer, 0, format);
+  words_[size_ + 1] = word;
+  size_ += is_small ? 1 : 2;
+  mix(vm::hash_scalar(word));
+  return true;
+}
+
+// A string that spells a number has the hash of that number, and is left to the ordinary way.
+[[gnu::always_inline]] inline bool PackedKey::add_text_word(Slot word) {
+  const std::string_view text = code::TextWord::text(word);
+  if (word == code::odd_word || size_ + text.size() / sizeof(Slot) + 4 > words_.size()) return false;
+  if (data::CellNumber number; data::may_be_number(text) && data::read_number(text, number)) return false;
+  Slot* const to = words_.data() + size_;
+  size_ += 1 + words_of_text(text.size());
+  to[0] = first_word(PackedTag::string, text.size(), code::TextWord::format(word));
+  if (vm::ShortText::fits(text.size())) {
+    const vm::ShortText short_text = vm::ShortText::of(text);
+    to[1] = short_text.low;
+    to[2] = short_text.high;
+    mix(short_text.hash());
+  } else {
+    to[1 + text.size() / sizeof(Slot)] = 0;
+    std::ranges::copy(text, reinterpret_cast<char*>(to + 1));
+    mix(vm::hash_text(text));
+  }
+  return true;
+}
+
+[[gnu::noinline]] bool PackedKey::add_string_or_box(Slot value, bool is_string) {
+  return is_string ? add_cell({types::basic(TypeKind::string), value}, 0, false) : add_cell(vm::held(value), value);
+}
+
+bool PackedKey::pack_words(Slot shape, const Slot* parts, bool is_any) {
+  using code::KeyPart;
+  size_ = hash_ = 0;
+  if (is_any && shape >> code::key_part_bits != 0)
+    words_[size_++] = first_word(PackedTag::tuple, (std::bit_width(shape) - 1) / code::key_part_bits + 1);
+  for (; shape != 0; shape >>= code::key_part_bits, ++parts) {
+    const auto way = static_cast<KeyPart>(shape % (1U << code::key_part_bits));
+    const bool is_packed = way == KeyPart::integer         ? add_int_word(*parts, 0)
+                           : way == KeyPart::plain_integer ? add_int_word(*parts, data::plain_cell)
+                           : way == KeyPart::text          ? add_text_word(*parts)
+                                                           : add_string_or_box(*parts, way == KeyPart::string);
+    if (!is_packed) return false;
+  }
+  return true;
+}
+
 std::size_t pack_cell(Slot boxed, std::span<Slot> to) {
   const Slot* const end = put_cell(vm::held(boxed), boxed, to.data(), to.data() + to.size());
   return end ? static_cast<std::size_t>(end - to.data()) : 0;
@@ -229,12 +282,12 @@ Slot ValueUnpacker::next_any() {
                                   : vm::make_cell_with_origin(heap_, x.value, format, side_text);
 }
 
-void ValueUnpacker::skip_cell() {
-  const Slot first = *words_++;
-  const PackedTag tag = tag_in_first_word(first);
-  if (tag == PackedTag::string) words_ += words_of_text(number_in_first_word(first));
-  if (tag == PackedTag::integer || tag == PackedTag::real || tag == PackedTag::moment) ++words_;
-  if ((first & has_side_text) != 0) words_ += 1 + words_of_text(*words_);
+std::size_t packed_cell_size(const Slot* words) {
+  const PackedTag tag = tag_in_first_word(words[0]);
+  std::size_t size = 1;
+  if (tag == PackedTag::string) size += words_of_text(number_in_first_word(words[0]));
+  if (tag == PackedTag::integer || tag == PackedTag::real || tag == PackedTag::moment) ++size;
+  return (words[0] & has_side_text) != 0 ? size + 1 + words_of_text(words[size]) : size;
 }
 
 Slot ValueUnpacker::next(const Type* type) {

@@ -29,6 +29,9 @@ class PackedKey {
   bool pack_any(Slot boxed_key);
   // This is the same for a number or a string. For other keys it returns false at once, without a hash.
   bool pack_scalar(Slot boxed_key);
+  // This takes the parts of a key from a typed loop (code::KeyPart). With `is_any`, it packs them as pack_any would. It
+  // returns false without a hash if one is odd.
+  bool pack_words(Slot shape, const Slot* parts, bool is_any);
 
   std::span<const Slot> words() const { return {words_.data(), size_}; }
   std::uint64_t hash() const { return hash_; }
@@ -37,6 +40,9 @@ class PackedKey {
   bool add(const types::Type* type, Slot value);
   bool add_any(const types::Type* type, Slot value);
   bool add_cell(vm::Held x, Slot box, bool is_any = true);
+  bool add_int_word(Slot word, data::CellFormat format);
+  bool add_text_word(Slot word);
+  bool add_string_or_box(Slot value, bool is_string);
   void mix(std::uint64_t hash);
 
   std::array<Slot, packed_words_max> words_;
@@ -64,6 +70,7 @@ Slot pack_reference(std::size_t index);
 // Returns nothing unless `example` is such a one.
 std::optional<std::array<Slot, 2>> pack_moment(Slot boxed, Slot example, std::size_t index);
 bool is_reference(Slot word);
+std::size_t packed_cell_size(const Slot* words);  // It counts words.
 
 class ValueUnpacker {
  public:
@@ -72,7 +79,7 @@ class ValueUnpacker {
       : heap_(heap), words_(words), unpacked_(heap, unpacked) {}
   Slot next(const types::Type* type);  // May collect.
   Slot next_any();                     // May collect.
-  void skip_cell();
+  void skip_cell() { words_ += packed_cell_size(words_); }
   void skip(std::size_t word_count) { words_ += word_count; }
 
  private:
