@@ -1,0 +1,176 @@
+#include "kernel/code/typed/loop_builder.h"
+
+#include <bit>
+
+#include "kernel/code/purity.h"
+#include "kernel/data/moment.h"
+
+namespace m31::code {
+
+using core::Expr;
+using core::Op;
+using core::Prim;
+using types::TypeKind;
+
+LoopBuilder::Piece LoopBuilder::apart(const std::function<LoopValue()>& generate) {
+  Kids outer = std::exchange(statements_, {});
+  LoopValue value = generate();
+  return {std::exchange(statements_, std::move(outer)), std::move(value)};
+}
+
+const Expr* LoopBuilder::code_of(Piece piece) const {
+  piece.statements.push_back(code_of(piece.value));
+  return piece.statements.size() == 1 ? piece.statements[0] : block(piece.statements);
+}
+
+void LoopBuilder::add_row_loop(const std::function<void(const LoopValue&)>& body) {
+  if (std::exchange(has_row_loop_, true)) throw NoTypedLoop();
+  block_ = add_local(int_type());
+  row_ = add_local(int_type());
+  is_in_row_loop_ = true;
+  const Expr* const for_row = code_of(apart([&] {
+    body({.form = LoopValue::Form::row, .type = any_type()});
+    return LoopValue::of(none());
+  }));
+  is_in_row_loop_ = false;
+  for (const Expr* statement : before_loop_) add(statement);
+  Kids for_block;
+  for (const auto& [column, list] : columns_) {
+    const auto [field, kind] = column;
+    add(set(list, make(Op::make_list, read(list)->type)));
+    for_block.push_back(native("block.words", none_type(),
+                               {read(list), read(block_), integer(field), integer(std::to_underlying(kind)),
+                                integer(layout_.columns[field].int_format)}));
+  }
+  const Expr* const count = native("block.count", int_type(), {read(block_)});
+  const Expr* const rows = make(Op::make_range, types::basic(TypeKind::range), {integer(0), count});
+  for_block.push_back(make(Op::for_range, none_type(), {rows, for_row}, row_));
+  const Expr* const has_block = block(
+      {set(block_, native("block.next", int_type(), {})), prim(Prim::int_ne, bool_type(), {read(block_), integer(0)})});
+  add(make(Op::while_, none_type(), {has_block, block(for_block)}));
+}
+
+const Expr* LoopBuilder::at_row(std::string_view name, const types::Type* type, Kids more) const {
+  if (!is_in_row_loop_) throw NoTypedLoop();
+  more.insert(more.begin(), {read(block_), read(row_)});
+  return native(name, type, more);
+}
+
+Expr* LoopBuilder::like(const Expr& original, const Kids& kids) const {
+  Expr* const made = make(original.op, original.type, kids);
+  const Expr own = std::exchange(*made, original);
+  made->kids = own.kids;
+  made->span = own.span;
+  return made;
+}
+
+const Expr* LoopBuilder::ordinary(const Expr& original, std::span<const LoopValue> operands) const {
+  Kids kids;
+  for (const LoopValue& operand : operands) kids.push_back(code_of(operand));
+  return like(original, kids);
+}
+
+const Expr* LoopBuilder::code_of(const LoopValue& value) const {
+  switch (value.form) {
+    case LoopValue::Form::plain:
+      return value.expr->kids.empty() ? copy_of(*value.expr) : value.expr;
+    case LoopValue::Form::row:
+      return at_row("block.row", any_type());
+    case LoopValue::Form::cell:
+      return at_row("block.cell", any_type(), {integer(value.index)});
+    case LoopValue::Form::computed:
+      return if_else(are_usual({{value.expr}}), make(Op::box, any_type(), {copy_of(*value.expr)}), read(value.index));
+    case LoopValue::Form::delayed:
+      return ordinary(*value.expr, value.parts);
+    default:
+      throw NoTypedLoop();
+  }
+}
+
+LoopValue LoopBuilder::fixed(LoopValue value) {
+  if (!value.is_fixed && !is_constant(*value.expr)) {
+    const std::uint32_t local = add_local(value.type);
+    add(set(local, code_of(value)));
+    value.expr = read(local);
+  }
+  value.is_fixed = true;
+  value.is_invariant |= !is_in_row_loop_;
+  return value;
+}
+
+LoopValue LoopBuilder::once(const Expr* expr) {
+  const std::uint32_t is_due = add_local(bool_type()), value = add_local(expr->type);
+  before_loop_.insert(before_loop_.end(), {set(is_due, boolean(true)), set(value, make(Op::none, expr->type))});
+  add_if(read(is_due), block({set(value, expr), set(is_due, boolean(false))}));
+  return {.type = expr->type, .expr = read(value), .is_invariant = true};
+}
+
+const Expr* LoopBuilder::odd(CellKind kind) const {
+  if (!is_float_word(kind)) return integer(static_cast<std::int64_t>(odd_word));
+  Expr* const nan = make(Op::real, float_type());
+  nan->real = std::bit_cast<double>(odd_float_word);
+  return nan;
+}
+
+const Expr* LoopBuilder::are_usual(std::initializer_list<Word> words) const {
+  const Expr* all = nullptr;
+  for (const Word& word : words) {
+    if (!word.may_be_odd) continue;
+    const Expr* const test = word.atom->type == float_type()
+                                 ? prim(Prim::float_eq, bool_type(), {use(word), use(word)})
+                                 : prim(Prim::int_ne, bool_type(), {use(word), odd(CellKind::integer)});
+    all = all ? both(all, test) : test;
+  }
+  return all ? all : boolean(true);
+}
+
+CellKind LoopBuilder::kind_of(const LoopValue& value) {
+  if (!value.is_delayed(Op::box)) return value.kind;
+  const types::Type* const type = value.unboxed().type;
+  if (data::is_moment(type)) return data::is_time(type) ? CellKind::time : CellKind::date;
+  switch (type->kind) {
+    case TypeKind::boolean:
+      return CellKind::boolean;
+    case TypeKind::int_:
+      return CellKind::integer;
+    case TypeKind::float_:
+      return CellKind::real;
+    case TypeKind::string:
+      return CellKind::text;
+    default:
+      return CellKind::other;
+  }
+}
+
+// The odd word lies outside of the exact range too.
+LoopBuilder::Word LoopBuilder::as_number(const Word& whole) {
+  if (const Expr& constant = *whole.atom;
+      constant.op == Op::integer && constant.integer >= -exact_int_max && constant.integer <= exact_int_max) {
+    Expr* const real = make(Op::real, float_type());
+    real->real = static_cast<double>(constant.integer);
+    return {real, false};
+  }
+  const Expr* const is_exact = both(prim(Prim::int_le, bool_type(), {integer(-exact_int_max), use(whole)}),
+                                    prim(Prim::int_le, bool_type(), {use(whole), integer(exact_int_max)}));
+  return kept(if_else(is_exact, prim(Prim::int_to_float, float_type(), {use(whole)}), odd(CellKind::number)));
+}
+
+LoopBuilder::Word LoopBuilder::word_of(const LoopValue& any, CellKind kind) {
+  const types::Type* const type = is_float_word(kind) ? float_type() : int_type();
+  if (any.form == LoopValue::Form::cell) {
+    const auto [column, is_new] = columns_.try_emplace({any.index, kind});
+    if (is_new) column->second = add_local(types::list_of(type));
+    return kept(make(Op::list_get, type, {read(column->second), read(row_)}));
+  }
+  if (const CellKind own = kind_of(any); own == CellKind::integer || own == CellKind::real) {
+    const Expr& atom = *any.unboxed().expr;
+    const bool is_known =
+        own == CellKind::integer ? any.is_delayed(Op::box) : atom.op == Op::real && atom.real == atom.real;
+    if (own == CellKind::integer && kind == CellKind::number) return as_number({&atom});
+    if (own == kind || kind == CellKind::number) return {&atom, !is_known};
+  }
+  const Expr* const word = native("word.of", type, {code_of(any), integer(std::to_underlying(kind))});
+  return any.is_invariant ? Word{once(word).expr} : kept(word);
+}
+
+}  // namespace m31::code

@@ -1,0 +1,79 @@
+// LoopBuilder: collects the statements of a function with a typed loop, and converts between LoopValues, words and
+// ordinary values. The native functions that it calls are in kernel/words/typed.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <span>
+#include <utility>
+
+#include "kernel/code/expr_builder.h"
+#include "kernel/code/typed/loop_value.h"
+
+namespace m31::code {
+
+class LoopBuilder : public ExprBuilder {
+ public:
+  LoopBuilder(Arena& arena, core::FnInstance& function, const RowLayout& layout)
+      : ExprBuilder(arena, function, {.span = function.span}), layout_(layout) {}
+
+  static const types::Type* int_type() { return types::basic(types::TypeKind::int_); }
+  static const types::Type* float_type() { return types::basic(types::TypeKind::float_); }
+  static const types::Type* bool_type() { return types::basic(types::TypeKind::boolean); }
+  static const types::Type* any_type() { return types::basic(types::TypeKind::any); }
+  const RowLayout& layout() const { return layout_; }
+
+  // ---- statements
+  void add(const Expr* statement) { statements_.push_back(statement); }
+  void add_if(const Expr* condition, const Expr* then) {
+    add(make(core::Op::if_, none_type(), {condition, then, none()}));
+  }
+  // A value, and the statements that have to run before it.
+  struct Piece {
+    Kids statements;
+    LoopValue value;
+  };
+  Piece apart(const std::function<LoopValue()>& generate);
+  const Expr* code_of(Piece piece) const;
+  // Adds the loop over the reader's rows, with the statements that `body` adds.
+  void add_row_loop(const std::function<void(const LoopValue& row)>& body);
+  bool has_row_loop() const { return has_row_loop_; }
+  bool is_in_row_loop() const { return is_in_row_loop_; }
+  // Calls a native function with the block, the number of the row in it, and these arguments.
+  const Expr* at_row(std::string_view name, const types::Type* type, Kids more = {}) const;
+
+  // ---- values
+  const Expr* code_of(const LoopValue& value) const;
+  Expr* like(const Expr& original, const Kids& kids) const;
+  const Expr* ordinary(const Expr& original, std::span<const LoopValue> operands) const;
+  LoopValue fixed(LoopValue value);
+  // The expression is only evaluated for the first row that gets here.
+  LoopValue once(const Expr* expr);
+  // Returns a value that is equal to the odd word of this kind.
+  const Expr* odd(CellKind kind) const;
+
+  // ---- words
+  struct Word {
+    const Expr* atom;  // This is a local or a constant.
+    bool may_be_odd = true;
+  };
+  // Returns the kind that an Any is expected to have.
+  static CellKind kind_of(const LoopValue& value);
+  Word word_of(const LoopValue& any, CellKind kind);
+  const Expr* use(const Word& word) const { return copy_of(*word.atom); }
+  const Expr* are_usual(std::initializer_list<Word> words) const;
+  const Expr* both(const Expr* first, const Expr* second) const { return if_else(first, second, boolean(false)); }
+
+ private:
+  Word kept(const Expr* word) { return {fixed(LoopValue::of(word)).expr}; }
+  Word as_number(const Word& whole);
+
+  const RowLayout& layout_;
+  Kids statements_, before_loop_;
+  bool has_row_loop_ = false, is_in_row_loop_ = false;
+  std::uint32_t block_ = 0, row_ = 0;                                    // These are locals.
+  std::map<std::pair<std::uint32_t, CellKind>, std::uint32_t> columns_;  // Each has a local for the list of its words.
+};
+
+}  // namespace m31::code

@@ -1,0 +1,32 @@
+// The operations that a typed loop replaces. Each replacement works on the words of usual cells, and leaves odd ones to
+// the original operation. tests/flows/typed_operators_test.py compares the two.
+#pragma once
+
+#include <optional>
+#include <span>
+
+#include "kernel/code/typed/loop_builder.h"
+
+namespace m31::code {
+
+struct LoopOperation {
+  LoopBuilder& build;
+  const core::Expr& original;
+  std::span<const LoopValue> operands;  // Each may be used several times.
+  bool is_in_try = false;               // The program may then see the message of an error.
+
+  const core::Expr* ordinary() const { return build.ordinary(original, operands); }
+  // Returns `typed` if the words are usual, and otherwise the result of the original operation.
+  LoopValue unless_odd(std::initializer_list<LoopBuilder::Word> words, const core::Expr* typed) const {
+    return LoopValue::of(build.if_else(build.are_usual(words), typed, ordinary()));
+  }
+};
+
+// It returns nothing if the operation stays as it is.
+using Replacement = std::optional<LoopValue> (*)(const LoopOperation& operation);
+
+// Each of these returns null if it has no replacement for such an expression.
+Replacement cell_replacement(const core::Expr& expr);  // arithmetic, comparisons and conversions
+Replacement row_replacement(const core::Expr& expr);   // fields, keys, sums and joins
+
+}  // namespace m31::code

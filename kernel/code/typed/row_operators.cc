@@ -1,0 +1,220 @@
+// The replacements for what takes rows apart, and for the native functions behind groups, sums and joins.
+#include <algorithm>
+#include <utility>
+
+#include "kernel/code/typed/operators.h"
+
+namespace m31::code {
+namespace {
+
+using core::Expr;
+using core::Op;
+using core::Prim;
+using types::TypeKind;
+
+bool is_joined_row(const Expr& expr) {
+  return expr.op == Op::call && expr.callee->is_of_library && expr.callee->name == "_joinedRow";
+}
+
+// Such a value is a record of the same type for all rows.
+bool is_unmade_row(const LoopValue& value) {
+  if (value.form != LoopValue::Form::delayed) return value.form == LoopValue::Form::row;
+  if (value.is_delayed(Op::box)) return value.unboxed().type->kind == TypeKind::record;
+  return is_joined_row(*value.expr) || value.is_delayed(Op::native);
+}
+
+LoopValue delayed_operation(const LoopOperation& operation) {
+  LoopValue value{.form = LoopValue::Form::delayed, .type = operation.original.type, .expr = &operation.original};
+  value.is_invariant = std::ranges::all_of(operation.operands, &LoopValue::is_invariant);
+  for (const LoopValue& operand : operation.operands) value.parts.push_back(operation.build.fixed(operand));
+  return value;
+}
+
+std::optional<LoopValue> delay(const LoopOperation& operation) { return delayed_operation(operation); }
+
+LoopValue as_any(LoopBuilder& build, const LoopValue& value) {
+  if (value.type == LoopBuilder::any_type()) return value;
+  return delayed_operation({build, *build.make(Op::box, LoopBuilder::any_type()), {&value, 1}});
+}
+
+std::optional<LoopValue> replace_box(const LoopOperation& operation) {
+  return as_any(operation.build, operation.operands[0]);
+}
+
+LoopValue part_of(LoopBuilder& build, const LoopValue& whole, std::uint32_t index) {
+  if (whole.has_fields()) return whole.parts[index];
+  return LoopValue::of(build.make(Op::field, whole.type->args[index], {build.code_of(whole)}, index));
+}
+
+std::optional<LoopValue> replace_part(const LoopOperation& operation) {
+  const LoopValue& whole = operation.operands[0];
+  return whole.has_fields() ? std::optional(whole.parts[operation.original.index]) : std::nullopt;
+}
+
+// Returns whether the row has this field, as far as that is known without asking a join.
+bool surely_has(const LoopBuilder& build, const LoopValue& row, std::string_view name) {
+  if (row.form == LoopValue::Form::row) return types::field_index(build.layout().row, name) >= 0;
+  if (row.is_delayed(Op::box)) return types::field_index(row.unboxed().type, name) >= 0;
+  if (row.is_delayed(Op::call)) return surely_has(build, row.parts[1], name);
+  return std::ranges::any_of(row.parts[0].parts, [&](const LoopValue& part) { return surely_has(build, part, name); });
+}
+
+LoopValue field_of(LoopBuilder& build, const LoopValue& row, std::string_view name);
+
+// A join gives its own columns names that the row does not have.
+LoopValue field_of_joined(LoopBuilder& build, const LoopValue& joined, std::string_view name) {
+  const LoopValue &join = joined.parts[0], &row = joined.parts[1], &cursor = joined.parts[2];
+  if (surely_has(build, row, name)) return field_of(build, row, name);
+  const LoopValue column =
+      build.once(build.native("join.columnOf", LoopBuilder::int_type(), {build.code_of(join), build.string(name)}));
+  return LoopValue::of(
+      build.if_else(build.prim(Prim::int_ge, LoopBuilder::bool_type(), {build.code_of(column), build.integer(0)}),
+                    build.native("join.cell", LoopBuilder::any_type(),
+                                 {build.code_of(join), build.code_of(cursor), build.code_of(column)}),
+                    build.code_of(build.apart([&] { return field_of(build, row, name); }))));
+}
+
+LoopValue field_of(LoopBuilder& build, const LoopValue& row, std::string_view name) {
+  if (row.is_delayed(Op::call)) return field_of_joined(build, row, name);
+  if (row.is_delayed(Op::native)) {
+    const std::vector<LoopValue>& merged = row.parts[0].parts;
+    std::size_t last = merged.size() - 1;
+    while (last > 0 && !surely_has(build, merged[last], name)) --last;
+    return field_of(build, merged[last], name);
+  }
+  // The error lists the fields of the whole row, so it is left to the ordinary function.
+  if (!surely_has(build, row, name)) return LoopValue::of(build.native("block.giveUp", LoopBuilder::any_type(), {}));
+  if (row.is_delayed(Op::box))
+    return as_any(build, part_of(build, row.unboxed(), types::field_index(row.unboxed().type, name)));
+  const auto index = static_cast<std::uint32_t>(types::field_index(build.layout().row, name));
+  return {.form = LoopValue::Form::cell, .type = row.type, .index = index, .kind = build.layout().columns[index].kind};
+}
+
+std::optional<LoopValue> replace_field(const LoopOperation& operation) {
+  const LoopValue &row = operation.operands[0], &name = operation.operands[1].unboxed();
+  if (!is_unmade_row(row) || !name.is_plain() || name.expr->op != Op::string) return std::nullopt;
+  return field_of(operation.build, row, name.expr->text);
+}
+
+std::optional<LoopValue> delay_list_of_rows(const LoopOperation& operation) {
+  return std::ranges::all_of(operation.operands, is_unmade_row) ? delay(operation) : std::nullopt;
+}
+
+// This is `{...row, more: 1}`. A later part wins, so the names of those have to be known.
+std::optional<LoopValue> delay_merge(const LoopOperation& operation) {
+  const LoopValue& list = operation.operands[0];
+  const auto has_known_names = [](const LoopValue& part) {
+    return part.form == LoopValue::Form::row || part.is_delayed(Op::box);
+  };
+  if (!list.is_delayed(Op::make_list)) return std::nullopt;
+  return std::all_of(list.parts.begin() + 1, list.parts.end(), has_known_names) ? delay(operation) : std::nullopt;
+}
+
+std::optional<LoopValue> delay_joined_row(const LoopOperation& operation) {
+  return is_unmade_row(operation.operands[1]) ? delay(operation) : std::nullopt;
+}
+
+// Returns `end` if the part cannot be packed into words.
+KeyPart way_to_pass(const LoopBuilder& build, const LoopValue& part) {
+  const CellKind kind = LoopBuilder::kind_of(part);
+  if (part.type->kind == TypeKind::int_) return KeyPart::integer;
+  if (part.type->kind == TypeKind::string) return KeyPart::string;
+  if (part.type->kind != TypeKind::any || kind == CellKind::date || kind == CellKind::time) return KeyPart::end;
+  if (part.has_word() && is_text(kind)) return KeyPart::text;
+  if (kind != CellKind::integer) return KeyPart::boxed;
+  const auto format = part.form == LoopValue::Form::cell ? build.layout().columns[part.index].int_format : 0;
+  return format == 0 ? KeyPart::integer : format == data::plain_cell ? KeyPart::plain_integer : KeyPart::boxed;
+}
+
+// Returns a call of the native function with the table, the shape of the key, and its parts, or else null.
+const Expr* look_up_words(LoopBuilder& build, std::string_view native, const LoopValue& table,
+                          std::span<const LoopValue> parts) {
+  std::int64_t shape = 0;
+  for (std::size_t i = 0; i < parts.size(); ++i) {
+    const KeyPart way = way_to_pass(build, parts[i]);
+    if (way == KeyPart::end || i == key_parts_max) return nullptr;
+    shape |= std::int64_t{std::to_underlying(way)} << key_part_bits * i;
+  }
+  if (shape <= std::to_underlying(KeyPart::boxed)) return nullptr;
+  ExprBuilder::Kids arguments{build.code_of(table), build.integer(shape)};
+  for (const LoopValue& part : parts) {
+    const KeyPart way = way_to_pass(build, part);
+    arguments.push_back(
+        way == KeyPart::boxed || part.type->kind != TypeKind::any
+            ? build.code_of(part)
+            : build.use(build.word_of(part, way == KeyPart::text ? CellKind::text : CellKind::integer)));
+  }
+  return build.native(native, LoopBuilder::int_type(), arguments);
+}
+
+// Returns the result of `typed` unless that is `undecided`.
+LoopValue or_else(LoopBuilder& build, const Expr* typed, std::int64_t undecided, const Expr* ordinary) {
+  const std::uint32_t result = build.add_local(LoopBuilder::int_type());
+  build.add(build.set(result, typed));
+  build.add_if(build.prim(Prim::int_eq, LoopBuilder::bool_type(), {build.read(result), build.integer(undecided)}),
+               build.set(result, ordinary));
+  return {.type = LoopBuilder::int_type(), .expr = build.read(result)};
+}
+
+std::optional<LoopValue> replace_number_of_key(const LoopOperation& operation) {
+  const LoopValue& key = operation.operands[1];
+  if (key.type->kind == TypeKind::named) return std::nullopt;
+  const Expr* const typed = look_up_words(operation.build, "keys.numberOfWords", operation.operands[0],
+                                          key.has_fields() ? std::span(key.parts) : std::span(&key, 1));
+  return typed ? std::optional(or_else(operation.build, typed, -1, operation.ordinary())) : std::nullopt;
+}
+
+// A probe only looks at the type of its row, so the first row stands for all.
+std::optional<LoopValue> replace_probe(const LoopOperation& operation) {
+  constexpr std::int64_t needs_look = -2;
+  LoopBuilder& build = operation.build;
+  const LoopValue &join = operation.operands[0], &key = operation.operands[1];
+  if (!is_unmade_row(operation.operands[2])) return std::nullopt;
+  const LoopValue first = build.once(build.code_of(operation.operands[2]));
+  const Expr* const ordinary = build.ordinary(operation.original, std::vector{join, key, first});
+  std::vector<LoopValue> parts{key};
+  if (key.unboxed().is_delayed(Op::make_tuple) && key.unboxed().parts.size() > 1) parts = key.unboxed().parts;
+  for (LoopValue& part : parts) part = as_any(build, part);
+  const Expr* const typed = look_up_words(build, "join.probeWords", join, parts);
+  if (!typed) return LoopValue::of(ordinary);
+  const LoopValue is_known =
+      build.once(build.native("join.knows", LoopBuilder::bool_type(), {build.code_of(join), build.code_of(first)}));
+  return or_else(build, build.if_else(build.code_of(is_known), typed, build.integer(needs_look)), needs_look, ordinary);
+}
+
+// A sum does not care how a number was spelt. `position` is that of the summand among the arguments.
+template <std::size_t position, bool needs_box>
+std::optional<LoopValue> replace_addition(const LoopOperation& operation) {
+  LoopBuilder& build = operation.build;
+  const CellKind kind = LoopBuilder::kind_of(operation.operands[position]);
+  if (kind != CellKind::integer && kind != CellKind::real) return std::nullopt;
+  const LoopBuilder::Word word = build.word_of(operation.operands[position], kind);
+  std::vector<LoopValue> operands(operation.operands.begin(), operation.operands.end());
+  operands[position] =
+      LoopValue::of(needs_box ? build.make(Op::box, LoopBuilder::any_type(), {build.use(word)}) : word.atom);
+  return operation.unless_odd({word}, build.ordinary(operation.original, operands));
+}
+
+constexpr std::pair<std::string_view, Replacement> replaced_natives[] = {{"any.field", replace_field},
+                                                                         {"any.fieldUnlessNone", replace_field},
+                                                                         {"any.index", replace_field},
+                                                                         {"any.merge", delay_merge},
+                                                                         {"join.probe", replace_probe},
+                                                                         {"keys.numberOf", replace_number_of_key},
+                                                                         {"sum.add", replace_addition<1, false>},
+                                                                         {"sum.addCell", replace_addition<1, true>},
+                                                                         {"sums.add", replace_addition<2, false>}};
+
+}  // namespace
+
+Replacement row_replacement(const Expr& expr) {
+  if (expr.op == Op::box) return expr.type == LoopBuilder::any_type() ? replace_box : nullptr;
+  if (expr.op == Op::make_tuple || expr.op == Op::make_record) return delay;
+  if (expr.op == Op::make_list) return delay_list_of_rows;
+  if (expr.op == Op::field) return replace_part;
+  for (const auto& [name, replacement] : replaced_natives)
+    if (expr.op == Op::native && expr.text == name) return replacement;
+  return is_joined_row(expr) ? delay_joined_row : nullptr;
+}
+
+}  // namespace m31::code
