@@ -13,6 +13,7 @@
 #include "kernel/code/flows/flow_rules.h"
 #include "kernel/code/symbols.h"
 #include "kernel/code/traced.h"
+#include "kernel/code/typed/variants.h"
 #include "kernel/vm/object_walk.h"
 
 namespace m31::code {
@@ -91,6 +92,7 @@ void* static_string(std::string_view constant) {
 FnCode::FnCode() = default;
 FnCode::~FnCode() {
   delete compiled.load();
+  delete variants.load();
   for (void* string : string_objects) std::free(string);
 }
 
@@ -98,9 +100,11 @@ struct Code::Implementation {
   FlowRules flows;
   std::unordered_map<std::string, std::unique_ptr<FnCode>> by_identity;
   std::vector<FnCode*> pending;
+  std::unordered_map<std::string_view, FnCode*> borrowed;
 
   FnCode* entry(const core::FnInstance* instance, bool is_traced) {
     std::string identity = (is_traced ? std::string(traced_prefix) : std::string()) + instance->identity;
+    if (const auto known = borrowed.find(identity); known != borrowed.end()) return known->second;
     auto& code = by_identity[identity];
     if (!code) {
       code = std::make_unique<FnCode>();
@@ -126,12 +130,21 @@ struct Code::Implementation {
 };
 
 Code::Code() : implementation_(std::make_unique<Implementation>()) {}
+Code::Code(const FnCode& base) : Code() {
+  for (std::vector<const FnCode*> reached{&base}; !reached.empty();) {
+    const FnCode* const caller = reached.back();
+    reached.pop_back();
+    for (FnCode* callee : caller->callees)
+      if (implementation_->borrowed.emplace(callee->identity, callee).second) reached.push_back(callee);
+  }
+}
 Code::~Code() = default;
 
 void Code::drop_machine_code() {
   for (const auto& [identity, code] : implementation_->by_identity) {
     code->entry.store(nullptr);
     delete code->compiled.exchange(nullptr);
+    if (Variants* const typed = code->variants.load()) typed->drop_machine_code();
   }
 }
 

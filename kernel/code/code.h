@@ -53,6 +53,8 @@ struct Compiled {                // kernel/jit
   virtual ~Compiled() = default;
 };
 
+class Variants;                  // kernel/code/typed/variants.h
+
 struct FnCode {
   const core::FnInstance* instance = nullptr;
   std::string identity;
@@ -60,6 +62,7 @@ struct FnCode {
   std::uint32_t parameter_count = 0, capture_count = 0, register_count = 0;
   mutable std::atomic<const void*> entry{nullptr};   // of its machine code; this and the next are set by the compiler, and are not hashed
   mutable std::atomic<Compiled*> compiled{nullptr};  // owned
+  mutable std::atomic<Variants*> variants{nullptr};  // It is owned, and is set by the first mapper that needs it.
   std::vector<Instruction> instructions;
   std::vector<std::uint16_t> var_parameters;
   std::vector<Safepoint> safepoints;            // sorted by pc
@@ -102,6 +105,7 @@ struct FnCode {
 class Code {
  public:
   Code();
+  explicit Code(const FnCode& base);            // It uses the code that `base` reaches, which has to outlive it.
   ~Code();
   const FnCode* generate(const core::FnInstance* instance, bool is_traced = false);   // traced.h
   const FnCode* find(std::string_view identity) const;

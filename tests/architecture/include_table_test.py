@@ -35,8 +35,8 @@ RUNTIME_LAYERS = {
 }
 # The folders of each part, as its README lists them: a file includes only its own folder and those before it. "" is the part's top.
 ORDER = {
-    "kernel": ["base", "syntax", "types", "calendar", "data", "code", "code/flows", "vm", "jit", "words/text", "words/streams", "words/regex",
-               "words/csv", "words/json", "words/saving", "words/parquet", "words/programs", "words/flows", "words/keyed", "words/sorting", "words/partitions", "words",
+    "kernel": ["base", "syntax", "types", "calendar", "data", "code", "code/flows", "code/typed", "vm", "jit", "words/text", "words/streams", "words/regex",
+               "words/csv", "words/json", "words/saving", "words/parquet", "words/programs", "words/flows", "words/keyed", "words/typed", "words/sorting", "words/partitions", "words",
                "checker", "checker/infer", "assist"],
     "runtime": ["", *(f"{layer}/{folder}".rstrip("/") for layer, folders in RUNTIME_LAYERS.items() for folder in folders)],
     "shell": ["editor", "", "prompt", "top", "tools", "lsp"],
@@ -45,7 +45,8 @@ ORDER = {
 SOURCES_MAY_ALSO_INCLUDE = {
     "kernel/types": {"data"},
     "kernel/calendar": {"vm"},
-    "kernel/code": {"code/flows", "vm", "checker"},
+    "kernel/code": {"code/flows", "code/typed", "vm", "checker"},
+    "kernel/code/typed": {"vm"},
     "kernel/vm": {"jit"},
     "kernel/checker": {"checker/infer"},
     "runtime/drivers": {"drivers/sources"},
