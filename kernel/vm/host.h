@@ -69,7 +69,9 @@ class Host {
   virtual data::MakeJsonParser json_parser_maker() { return nullptr; }
   // Returns the threads on which this fibril's flows may be split, or null if they have to run in sequence.
   virtual FlowThreads* flow_threads(const Fibril&) { return nullptr; }
-  // Returns the agents that can read splits of this source, or null. REQUIRES: flow_threads is not null.
+  // This is the same, but also lends a single thread. That only pays for a typed loop (kernel/code/typed).
+  virtual FlowThreads* any_flow_threads(const Fibril&) { return nullptr; }
+  // Returns the agents that can read splits of this source, or null. REQUIRES: any_flow_threads is not null.
   virtual std::shared_ptr<MapperProxies> mapper_proxies(const Fibril&, const ChunkSource&) { return nullptr; }
   virtual Insight insight(const Fibril&) { return {}; }
   // Returns null if this fibril has to sort in its heap.

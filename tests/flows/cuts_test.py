@@ -23,6 +23,8 @@ PLANTED = os.path.join(shell.BUILD_DIR, "m31sh_planted")
 
 
 def run(folder, case, processors, program=shell.SHELL, **environment):
+    if processors == 1:
+        environment["M31_TYPED"] = "off"
     name = os.path.join(folder, case.stdin) if case.stdin else os.devnull
     with open(name, "rb") as stdin:
         done = subprocess.run(

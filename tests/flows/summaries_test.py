@@ -21,6 +21,8 @@ ROUNDS = int(os.environ.get("M31_TEST_ROUNDS")
 def run(folder, code, processors, **environment):
     inherited = {name: value for name, value in os.environ.items()
                  if name != "M31_SPLIT_BYTES"}
+    if processors == 1:
+        environment["M31_TYPED"] = "off"
     done = subprocess.run(
         [shell.SHELL, "--processors", str(processors), "-c", code],
         stdin=subprocess.DEVNULL, capture_output=True, cwd=folder, check=False,

@@ -33,6 +33,7 @@ struct FlowJob {
   std::shared_ptr<vm::SplitLog> log;       // It is null on an agent.
   std::shared_ptr<vm::FlowBudget> budget;  // It is null there too, and outside of sandboxes.
   vm::FlowBudget::Limits limits;
+  bool is_typed = false;                  // Its mappers are expected to run a typed loop.
   std::shared_ptr<BlockProgram> program;  // If there is one, the flow reads what it writes for the blocks of a split.
 };
 

@@ -93,7 +93,8 @@ void FlowPlan::committed(const Work& work) {
   split_work_.merge_ns += work.merge_ns;
   split_work_.elapsed_ns += work.elapsed_ns;
   if (++commits_ < commits_before_judging) return;
-  if (are_parts_too_large()) return go_alone(2);
+  if (work.is_typed && is_cheaper_with_splits()) return;
+  if (are_parts_too_large() || (threads_ == 1 && on_agents_ == 0)) return go_alone(2);
   if (is_quicker_with_splits()) return;
   if (holds_items_) return go_alone(3);
   if (gives_items_ || on_agents_ > 0 || split_ns_ == usual_split_ns) return go_alone(gives_items_ ? 2 : 1);
@@ -111,6 +112,12 @@ bool FlowPlan::awaits_longer_splits(const Work& work) const {
   const bool is_hopeless = work.copy_ns > work.read_ns / 2 && work.merge_ns > work.read_ns * 3 / 2;
   return !gives_items_ && work.result_bytes > 0 && !is_hopeless &&
          3 * static_cast<double>(work.read_ns) < std::min(handovers_per_split * handover_ns_, agent_split_ns_max);
+}
+
+bool FlowPlan::is_cheaper_with_splits() const {
+  const auto all_ns = static_cast<double>(split_work_.read_ns + split_work_.copy_ns + split_work_.merge_ns);
+  return all_ns * static_cast<double>(own_bytes_) <
+         static_cast<double>(own_ns_) * static_cast<double>(split_work_.bytes);
 }
 
 // Merging a part and collecting its garbage take the owner about three times as long as copying it took the mapper.

@@ -24,7 +24,8 @@ class FlowPlan {
     std::uint64_t copy_ns = 0;       // It needed this to copy its result.
     std::uint64_t merge_ns = 0;      // The owner needed this to take and merge that.
     std::uint64_t elapsed_ns = 0;    // The owner got over the split in this time, including what it waited.
-    auto fields() { return std::tie(bytes, read_ns, copy_ns); }
+    bool is_typed = false;           // The mapper has run a typed loop, which the owner cannot.
+    auto fields() { return std::tie(bytes, read_ns, copy_ns, is_typed); }
   };
   struct Input {
     std::uint64_t bytes = 0;
@@ -97,6 +98,7 @@ class FlowPlan {
   double held_range_bytes(Input left) const;
   bool saves_traffic() const;
   bool awaits_longer_splits(const Work& work) const;
+  bool is_cheaper_with_splits() const;
   bool are_parts_too_large() const;
   bool is_quicker_with_splits() const;
   bool is_bound_by_reading() const;

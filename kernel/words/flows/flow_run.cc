@@ -28,9 +28,13 @@ void add_item_counts(std::span<const std::uint64_t> counts, const core::FnInstan
 }  // namespace
 
 FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items) {
-  vm::FlowThreads* const threads = fibril.host ? fibril.host->flow_threads(fibril) : nullptr;
-  if (!threads) return nullptr;
+  if (!fibril.host) return nullptr;
   auto* const rows = native_object<RowStream>(head);
+  const bool may_be_typed =
+      rows && rows->has_blocks() && code::are_typed_loops_on() && !is_saved(rows->texts().source());
+  vm::FlowThreads* const threads =
+      may_be_typed ? fibril.host->any_flow_threads(fibril) : fibril.host->flow_threads(fibril);
+  if (!threads) return nullptr;
   if (rows) rows->restore_fields(fibril);
   TextStream* const lines = rows || vm::as<vm::Handle>(head)->object->items() ? nullptr : TextStream::behind(head);
   const bool has_whole_lines =
@@ -175,6 +179,8 @@ void FlowRun::commit(vm::Fibril& fibril) {
   queue_->plan().committed(outcome.work);
   if (lines_) lines_->loop_use().taken += outcome.counts.taken;
   if (!rows_) return;
+  if (RunReport* const report = outcome.work.is_typed ? RunReport::of(fibril) : nullptr)
+    report->add_typed_rows(outcome.counts.taken);
   rows_->mapped_taken = 0;
   rows_->use.taken += outcome.counts.taken;
   rows_->take_over(*outcome.exit, outcome.counts);
@@ -314,7 +320,11 @@ NativeStatus FlowRun::next_part(NativeCall& call, const code::FnCode* code, std:
   }
   if (!std::exchange(is_at_cut_, true)) at_cut_since_ = std::chrono::steady_clock::now();
   if (rows_ && !state_) note_state(rows_->state());
-  if (!job_.code) job_.code = code;  // Mappers read it from now on.
+  if (!job_.code) {
+    job_.code = code;  // Mappers read it from now on.
+    job_.is_typed = rows_ && rows_->has_blocks() && code::Variants::of(*code);
+    if (!job_.is_typed && !call.fibril.host->flow_threads(call.fibril)) return dismiss_mappers(), done(call, 0);
+  }
   if (!recruiter_)
     recruiter_ =
         std::make_unique<Recruiter>(threads_, job_, *queue_, call.fibril, arguments, std::exchange(agents_, nullptr));

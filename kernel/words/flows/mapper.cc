@@ -92,18 +92,47 @@ void Mapper::copy_arguments(std::span<const Slot> arguments) {
 
 void Mapper::begin(std::shared_ptr<Attempt> attempt, const std::function<void()>& wake) {
   attempt_ = std::move(attempt);
+  wake_ = wake;
+  typed_.begin_split();
+  start_split();
+}
+
+// Returns false if the limit of the stack does not allow it.
+bool Mapper::start_function() {
+  const code::FnCode* const code = typed_.code();
+  vm::restart(*fibril_, job_.code);
+  if (fibril_->stack_end - fibril_->base < code->register_count &&
+      !vm::grow_stack(*fibril_, fibril_->base, code->register_count))
+    return false;
+  vm::restart(*fibril_, code);
+  const Slot arguments = vm::get_global(*fibril_, arguments_symbol);
+  for (std::uint32_t i = 0; i < code->parameter_count; ++i)
+    vm::argument_slots(*fibril_)[i] = vm::field_slot(arguments, i);
+  return true;
+}
+
+// Whatever a typed loop cannot do, the ordinary function may still be able to.
+bool Mapper::starts_again(vm::RunStatus status) {
+  if (typed_.needs_other_code() && typed_.find_other_code() && start_function()) return true;
+  const bool has_failed =
+      status == vm::RunStatus::trapped || (status == vm::RunStatus::blocked && !outcome_.has_succeeded);
+  if (!typed_.is_on() || !has_failed || is_broken() || is_to_end(*fibril_) || source_->could_not_read()) return false;
+  typed_.fall_back();
+  start_split();
+  return true;
+}
+
+void Mapper::start_split() {
   outcome_ = {};
   relay_ = {};
-  vm::restart(*fibril_, job_.code);
-  const Slot arguments = vm::get_global(*fibril_, arguments_symbol);
-  for (std::uint32_t i = 0; i < job_.code->parameter_count; ++i)
-    vm::argument_slots(*fibril_)[i] = vm::field_slot(arguments, i);
+  rows_.reset();
+  while (!start_function()) typed_.fall_back();
   const Split& split = attempt_->split;
   Counted<vm::ChunkSource> files(split.range.empty() ? nullptr
-                                                     : job_.origin->inputs().open(split.range.with_margin(), wake));
+                                                     : job_.origin->inputs().open(split.range.with_margin(), wake_));
   source_.reset(new SplitSource(split, std::move(files), *job_.origin, attempt_->entry));
   if (!job_.program) return;
-  output_.reset(new MappedOutput(job_.program, blocks_up_to_cut(*source_), wake));
+  output_.reset(new MappedOutput(job_.program, blocks_up_to_cut(*source_), wake_));
   program_began_ = std::chrono::steady_clock::now();
 }
 
@@ -134,12 +163,14 @@ Mapper::Progress Mapper::run() {
     return Progress::going;
   if (outcome_.is_paused) return Progress::finished;
   if (status == vm::RunStatus::blocked && !outcome_.has_succeeded && !has_just_given_up()) return Progress::waiting;
+  if (starts_again(status)) return Progress::going;
   if (output_) end_program();
   outcome_.work.read_ns -= std::min(outcome_.work.read_ns, outcome_.work.copy_ns);
   outcome_.work.bytes = source_->bytes_taken();
   outcome_.could_not_read = source_->could_not_read();
   outcome_.ends = source_->ends();
   attempt_.reset();
+  wake_ = nullptr;
   source_.reset();
   rows_.reset();
   lines_.reset();
@@ -174,10 +205,19 @@ NativeStatus Mapper::open_split(NativeCall& call) {
         new TextStream(ChunkReader(output_ ? retained(*output_).release() : text_up_to_cut(*source_)), job_.stages));
     return done(call, vm::make_handle(call.heap, retained(*lines_).release()));
   }
-  rows_.reset(attempt_->entry->open(ChunkReader(retained(*source_).release())));
-  rows_->texts().stop_at_cuts_of(*source_);
-  if (!attempt_->split.begins_text()) rows_->texts().stand_in(attempt_->split.first_text(), true);
-  return done(call, vm::make_handle(call.heap, retained(*rows_).release()));
+  if (!rows_) {
+    rows_.reset(attempt_->entry->open(ChunkReader(retained(*source_).release())));
+    rows_->texts().stop_at_cuts_of(*source_);
+    if (!attempt_->split.begins_text()) rows_->texts().stand_in(attempt_->split.first_text(), true);
+  }
+  if (const NativeStatus status = typed_.open(call, *rows_); status != NativeStatus::done) return status;
+  return typed_.needs_other_code() ? give_up() : done(call, vm::make_handle(call.heap, retained(*rows_).release()));
+}
+
+NativeStatus Mapper::next_block(NativeCall& call) {
+  ColumnBlock* block = nullptr;
+  if (const NativeStatus status = typed_.next_block(call, *rows_, block); status != NativeStatus::done) return status;
+  return block && !typed_.fits(*block) ? give_up() : done(call, std::bit_cast<Slot>(block));
 }
 
 NativeStatus Mapper::hand_over(NativeCall& call, const types::Type* type, Slot part) {
@@ -189,8 +229,10 @@ NativeStatus Mapper::hand_over(NativeCall& call, const types::Type* type, Slot p
   } else if (lines_) {
     outcome_.counts.taken = lines_->loop_use().taken;
   }
-  // The warnings from both sides of a carry are not in the order of their items.
-  const bool has_mixed_warnings = relay_.earlier_warnings > 0 && outcome_.warnings.size() > relay_.earlier_warnings;
+  // The warnings from both sides of a carry are not in the order of their items. Nor are those of a reader that is
+  // a block ahead of the stages.
+  const bool has_mixed_warnings = (relay_.earlier_warnings > 0 && outcome_.warnings.size() > relay_.earlier_warnings) ||
+                                  (typed_.is_on() && outcome_.warnings.size() > 1);
   if (has_mixed_warnings || source_->cut() == CutSource::Cut::none || outcome_.counts.were_reported ||
       outcome_.counts.kinds_have_changed || (job_.gives_items && !outcome_.warnings.empty()))
     return give_up();
@@ -203,6 +245,8 @@ NativeStatus Mapper::hand_over(NativeCall& call, const types::Type* type, Slot p
     outcome_.part.reset(vm::detach(call.heap, part, true));
   outcome_.work.copy_ns += ns_since(began);
   outcome_.has_succeeded = true;
+  outcome_.work.is_typed = typed_.is_on();
+  typed_.note_success();
   return NativeStatus::blocked;  // The function does not go on to make the flow's result.
 }
 

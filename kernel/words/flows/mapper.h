@@ -14,6 +14,7 @@
 #include "kernel/words/flows/attempt.h"
 #include "kernel/words/flows/carry.h"
 #include "kernel/words/flows/effectless_host.h"
+#include "kernel/words/flows/typed_reading.h"
 #include "kernel/words/programs/mapped_output.h"
 #include "kernel/words/streams/record_stream.h"
 
@@ -47,8 +48,11 @@ class Mapper final : public vm::HostObject, public EffectlessHost {
   NativeStatus hand_over(NativeCall& call, const types::Type* type, vm::Slot part);
   bool is_asked_for_records() const { return attempt_->wants_records; }
   void note_item() {
-    if (rows_) relay_.given > 0 ? outcome_.places.add_derived(relay_.given - 1) : outcome_.places.add(*rows_);
+    if (rows_)
+      relay_.given > 0 ? outcome_.places.add_derived(relay_.given - 1) : outcome_.places.add(*rows_, rows_->line());
   }
+  NativeStatus next_block(NativeCall& call);
+  void note_item_in(std::int64_t line) { outcome_.places.add(*rows_, line); }
   void note_held_item() { ++relay_.given; }
   const Carry* carry() const { return relay_.before ? &*relay_.before : nullptr; }
   bool has_published_carry() const { return !outcome_.carry.empty(); }
@@ -67,6 +71,9 @@ class Mapper final : public vm::HostObject, public EffectlessHost {
 
  private:
   explicit Mapper(const FlowJob& job) : job_(job), fibril_(vm::make_fibril(job.code, {})) {}
+  void start_split();
+  bool start_function();
+  bool starts_again(vm::RunStatus status);
   void limit_memory();
   void end_program();
   bool is_within_budget();  // It spends the time since the last call.
@@ -82,6 +89,8 @@ class Mapper final : public vm::HostObject, public EffectlessHost {
   const FlowJob& job_;
   OwnedFibril fibril_;
   std::shared_ptr<Attempt> attempt_;
+  std::function<void()> wake_;
+  TypedReading typed_{*job_.code};
   Outcome outcome_;
   // This is how far the attempt has come with its carry.
   struct Relay {

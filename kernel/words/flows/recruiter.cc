@@ -37,9 +37,10 @@ void Recruiter::recruit(vm::Fibril& owner, std::span<const Slot> arguments) {
   is_starting_ = has_sent_job_ && agents_->is_starting();
   counts_ = mappers_->counts();
   const bool are_agents_at_work = has_mappers_on_agents();
-  // A single mapper only gains if it is not the only one.
-  const bool is_wanted_here = is_exclusive() ? !are_agents_at_work && !is_starting_ && threads_.count() > 1
-                                             : are_agents_at_work || threads_.count() > 1 || job_.program;
+  // A single mapper only gains if it is not the only one, or if it runs a typed loop.
+  const bool is_wanted_here = is_exclusive()
+                                  ? !are_agents_at_work && !is_starting_ && threads_.count() > 1
+                                  : are_agents_at_work || threads_.count() > 1 || job_.program || job_.is_typed;
   // With held texts, the mappers here take the splits that no holder can read.
   if ((is_wanted_here || (is_held() && are_agents_at_work)) && queue_.plan().wants_splits())
     recruit_here(owner, arguments, std::min<std::size_t>(threads_.count(), job_.limits.mappers));

@@ -7,14 +7,13 @@
 
 namespace m31::words {
 
-void ItemPlaces::add(RowStream& rows) {
+void ItemPlaces::add(RowStream& rows, std::int64_t line) {
   // One text holds the batches of many Parquet files, so the name counts too.
   const std::size_t text = rows.texts().number();
   if (std::exchange(last_text_, text) != text || files_.empty() || files_.back().name != rows.file_name()) {
     files_.push_back({std::string(rows.file_name()), rows.counts().are_absolute});
     last_line_ = 0;
   }
-  const std::int64_t line = rows.line();
   data::write_varint(static_cast<std::uint64_t>(line - std::exchange(last_line_, line)), files_.back().steps);
 }
 

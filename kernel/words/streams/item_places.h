@@ -19,7 +19,7 @@ class ItemPlaces {
     std::string file;
     std::int64_t line = 0;
   };
-  void add(RowStream& rows);  // The next item comes from the row that was read last.
+  void add(RowStream& rows, std::int64_t line);  // The next item comes from this line of the file at hand.
   // A mapper has read all rows first. Its next item comes from the one with this number among those that were added.
   void add_derived(std::uint64_t added) { derived_.push_back(added); }
   // `lines_before` precede the split in its first file. Returns nothing if an agent has sent too few places.

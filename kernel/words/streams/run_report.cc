@@ -68,8 +68,10 @@ std::string RunReport::text(const vm::Insight& insight) const {
   text +=
       disk_bytes == 0 ? "\ndisk     none" : fmt::format("\ndisk     {:.1f} MB of scratch data", megabytes(disk_bytes));
   // The number of splits depends on the speed of the flow, so it would serve as a clock.
-  if (insight.has_clock || insight.has_nodes) text += "\nnodes    " + splits_text(insight.has_nodes);
-  return text;
+  if (!insight.has_clock && !insight.has_nodes) return text;
+  if (typed_rows_ > 0)
+    text += fmt::format("\ntyped    {} rows ran in a loop for the kinds of their columns", typed_rows_);
+  return text + "\nnodes    " + splits_text(insight.has_nodes);
 }
 
 }  // namespace m31::words

@@ -22,6 +22,7 @@ class RunReport final : public NativeObject {
   void add(RowStream& reader);
   void add(std::shared_ptr<vm::SplitLog> flow) { flows_.push_back(std::move(flow)); }
   void add(std::shared_ptr<vm::Scratch> sort) { sorts_.push_back(std::move(sort)); }
+  void add_typed_rows(std::uint64_t count) { typed_rows_ += count; }
   std::string text(const vm::Insight& insight) const;  // Each line comes after a line break.
 
  private:
@@ -33,6 +34,7 @@ class RunReport final : public NativeObject {
   };
   const std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
   std::vector<Reader> readers_;
+  std::uint64_t typed_rows_ = 0;
   std::vector<std::shared_ptr<vm::SplitLog>> flows_;
   std::vector<std::shared_ptr<vm::Scratch>> sorts_;
 };

@@ -51,6 +51,7 @@ class FibrilHost final : public vm::Host {
   void warn(const vm::Fibril& fibril, std::string_view message) override;
   data::MakeJsonParser json_parser_maker() override;
   vm::FlowThreads* flow_threads(const vm::Fibril& fibril) override;
+  vm::FlowThreads* any_flow_threads(const vm::Fibril& fibril) override;
   std::shared_ptr<vm::MapperProxies> mapper_proxies(const vm::Fibril& fibril, const vm::ChunkSource& source) override;
   std::shared_ptr<vm::Scratch> scratch(vm::Fibril& fibril) override;
   vm::Insight insight(const vm::Fibril& fibril) override;

@@ -27,13 +27,16 @@ bool sees_freely(const FibrilRecord& fibril, std::string_view capability) {
 }  // namespace
 
 // Whoever observes or records a fibril wants to see all of its work.
-vm::FlowThreads* FibrilHost::flow_threads(const vm::Fibril& vm) {
+vm::FlowThreads* FibrilHost::any_flow_threads(const vm::Fibril& vm) {
   const FibrilRecord& fibril = record_of(vm);
   const bool is_observed =
       fibril.extra_ && (fibril.extra_->trace || fibril.extra_->profile || !fibril.extra_->followed.empty());
-  Node& node = node_of(fibril);
-  const bool has_help = node.mapper_threads().count() > 1 || has_working_agents(node);
-  return has_help && !is_on_tape(fibril.sandbox) && !is_observed ? &node.mapper_threads() : nullptr;
+  return !is_on_tape(fibril.sandbox) && !is_observed ? &node_of(fibril).mapper_threads() : nullptr;
+}
+
+vm::FlowThreads* FibrilHost::flow_threads(const vm::Fibril& vm) {
+  Node& node = node_of(record_of(vm));
+  return node.mapper_threads().count() > 1 || has_working_agents(node) ? any_flow_threads(vm) : nullptr;
 }
 
 std::shared_ptr<vm::MapperProxies> FibrilHost::mapper_proxies(const vm::Fibril& vm, const vm::ChunkSource& source) {

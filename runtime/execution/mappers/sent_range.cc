@@ -73,7 +73,7 @@ class SentRangeSource final : public words::CutSource, private vm::InputSet {
       : text_count_(sent.text_count), can_seek_(sent.can_seek), is_complete_(sent.is_complete) {
     for (const SentRange::Begin& begin : sent.begins) begins_.push_back({begin.offset, begin.text, begin.is_separated});
     data::Buffer* const buffer = data::Buffer::adopt(std::move(sent.bytes));
-    bytes_ = {buffer, {buffer->bytes, buffer->size_bytes}};
+    bytes_ = all_bytes_ = {buffer, {buffer->bytes, buffer->size_bytes}};
   }
 
   State poll(vm::Fibril&) override {
@@ -96,11 +96,12 @@ class SentRangeSource final : public words::CutSource, private vm::InputSet {
   bool can_seek(std::size_t) const override { return can_seek_; }
   ChunkSource* open(const vm::TextRange&, const std::function<void()>&) const override {
     auto* const self = const_cast<SentRangeSource*>(this);
+    self->bytes_ = all_bytes_;  // A mapper may start its split again.
     self->retain();
     return self;
   }
 
-  data::Text bytes_;
+  data::Text all_bytes_, bytes_;
   std::vector<TextBegin> begins_;
   const std::size_t text_count_;
   const bool can_seek_, is_complete_;

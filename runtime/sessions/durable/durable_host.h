@@ -31,6 +31,7 @@ class DurableHost final : public vm::Host {
   void warn(const vm::Fibril& fibril, std::string_view message) override { host_.warn(fibril, message); }
   data::MakeJsonParser json_parser_maker() override { return host_.json_parser_maker(); }
   vm::FlowThreads* flow_threads(const vm::Fibril& fibril) override { return host_.flow_threads(fibril); }
+  vm::FlowThreads* any_flow_threads(const vm::Fibril& fibril) override { return host_.any_flow_threads(fibril); }
   std::shared_ptr<vm::MapperProxies> mapper_proxies(const vm::Fibril& fibril, const vm::ChunkSource& source) override {
     return host_.mapper_proxies(fibril, source);
   }
