@@ -140,9 +140,10 @@ bool read_number(std::string_view text, CellNumber& number) {
 bool is_code(std::string_view text) {
   text = without_blanks(text);
   if (text.starts_with('-')) text.remove_prefix(1);
-  if (text.size() < 2 || digits_at(text, 0) != text.size()) return false;
-  std::int64_t value = 0;
-  return text[0] == '0' || std::from_chars(text.data(), text.data() + text.size(), value).ec != std::errc();
+  constexpr std::string_view largest = "9223372036854775807";
+  const bool is_large =
+      text.size() > largest.size() || (text.size() == largest.size() && text[0] == '9' && text > largest);
+  return text.size() > 1 && (text[0] == '0' || is_large) && digits_at(text, 0) == text.size();
 }
 
 bool code_equals(std::string_view text, double number) {

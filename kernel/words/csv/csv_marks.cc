@@ -43,11 +43,19 @@ constexpr std::size_t row_bytes_max = std::size_t{1} << 20;
 }  // namespace
 
 std::size_t CsvMarks::find(std::string_view text) {
-  cuts_.clear();
+  text = text.substr(0, row_bytes_max);
   inner_line_ends_ = 0;
+  std::size_t size = looks_widely_ ? find_widely(text) : 0;
+  if (size == 0) size = find_by_marks(text);
+  borders_[1 + cut_count_] = UINT32_MAX;
+  return size;
+}
+
+[[gnu::noinline]] std::size_t CsvMarks::find_by_marks(std::string_view text) {
+  cut_count_ = 0;
+  possible_codes_ = UINT64_MAX;
   has_quoted_cells_ = false;
   std::uint32_t high = 0;
-  text = text.substr(0, row_bytes_max);
   std::size_t cell = 0;            // where the cell under way begins
   std::size_t closed = 0;          // behind the quote that closed it, or 0
   std::size_t passed = 0;          // the second quote of two stands before this
@@ -90,7 +98,7 @@ std::size_t CsvMarks::find(std::string_view text) {
         high_ = high;
         return at + 1;
       }
-      cuts_.push_back(static_cast<std::uint32_t>(at));
+      *room_for_cuts(cut_count_++, 1) = static_cast<std::uint32_t>(at);
       cell = at + 1;
       closed = 0;
     }

@@ -4,6 +4,7 @@
 
 #include "kernel/data/column_names.h"
 #include "kernel/vm/ops.h"
+#include "kernel/words/csv/usual_cells.h"
 #include "kernel/words/text/windows_1252.h"
 
 namespace m31::words {
@@ -68,6 +69,11 @@ void RowScanner::bind_used_columns() {
   used_.clear();
   unused_.clear();
   for (const Target& target : targets_) (is_used(*target.column) ? used_ : unused_).push_back(target);
+  unused_bits_ = 0;
+  for (std::size_t i = 0; i < unused_.size() && unused_[i].number < unused_places_.size(); ++i) {
+    unused_bits_ |= std::uint64_t{1} << unused_[i].number;
+    unused_places_[unused_[i].number] = static_cast<std::uint8_t>(i);
+  }
 }
 
 bool RowScanner::is_used(const Column& column) const {
@@ -77,15 +83,18 @@ bool RowScanner::is_used(const Column& column) const {
 
 // The first code of a column is reported, whether or not the program looks at it.
 inline bool RowScanner::has_new_code(std::string_view record) const {
-  const std::vector<std::uint32_t>& cuts = *cutter_.cuts();
-  for (const Target& target : unused_) {
-    const std::size_t at = target.number == 0 ? 0 : cuts[target.number - 1] + 1;
-    const std::size_t end = target.number == cuts.size() ? record.size() : cuts[target.number];
+  const CsvMarks& marks = *cutter_.marks();
+  const auto is_new_code = [&](const Target& target) {
+    const std::string_view text = marks.cell(record, target.number);
     // A code starts with a zero, or has too many digits for an Int. A sign, a blank or a quote may come before that.
-    if (end - at < 2 || record[at] > '9' || (record[at] > '0' && end - at < 19) || target.column->is_code) continue;
-    const std::size_t quote = record[at] == '"' ? 1 : 0;
-    if (data::is_code(record.substr(at + quote, end - at - 2 * quote))) return true;
-  }
+    if (text.size() < 2 || text[0] > '9' || (text[0] > '0' && text.size() + (text[0] == '9' ? 1 : 0) < 20) ||
+        target.column->is_code)
+      return false;
+    return data::is_code(text[0] == '"' ? text.substr(1, text.size() - 2) : text);
+  };
+  if (marks.possible_codes() == UINT64_MAX) return std::ranges::any_of(unused_, is_new_code);
+  for (std::uint64_t left = marks.possible_codes() & unused_bits_; left != 0; left &= left - 1)
+    if (is_new_code(unused_[unused_places_[std::countr_zero(left)]])) return true;
   return false;
 }
 
@@ -93,11 +102,9 @@ inline bool RowScanner::has_new_code(std::string_view record) const {
 template <class Read>
 [[gnu::always_inline]] inline bool RowScanner::read_cut_row(std::string_view record, std::span<const Target> targets,
                                                             Read read) {
-  const std::vector<std::uint32_t>& cuts = *cutter_.cuts();
   for (const Target& target : targets) {
-    std::size_t at = target.number == 0 ? 0 : cuts[target.number - 1] + 1;
-    const std::size_t end = target.number == cuts.size() ? record.size() : cuts[target.number];
-    std::string_view text(record.data() + at, end - at);
+    std::string_view text = cutter_.marks()->cell(record, target.number);
+    auto at = static_cast<std::size_t>(text.data() - record.data());
     if (!text.empty() && text[0] == '"' && !cutter_.take_quoted(record, at, text)) return false;
     if (!read(*target.column, text, *target.cell)) return false;
   }
@@ -105,7 +112,7 @@ template <class Read>
 }
 
 [[gnu::always_inline]] inline bool RowScanner::has_usual_form(std::string_view record) const {
-  if (!cutter_.cuts() || cutter_.cuts()->size() + 1 != header_.width() || record.empty()) return false;
+  if (!cutter_.marks() || cutter_.marks()->cuts().size() + 1 != header_.width() || record.empty()) return false;
   if (record[0] == form().separator || record[0] == ' ' || header_.is_repeated_by(record)) return false;
   return (cutter_.is_ascii() || is_utf8(record)) && !has_new_code(record);
 }
@@ -126,7 +133,7 @@ bool RowScanner::looks_ahead(std::string_view record) const {
 }
 
 std::string_view RowScanner::as_utf8(vm::Fibril& fibril, std::string_view record, std::string_view ahead) {
-  is_cut_ = cutter_.cuts() != nullptr;
+  is_cut_ = cutter_.marks() != nullptr;
   if (cutter_.is_ascii() || encoding_ == Encoding::unknown || is_utf8(record)) return record;
   if (encoding_ == Encoding::utf8) {
     if (!is_windows_1252(record) || !is_windows_1252(ahead)) {
@@ -195,10 +202,10 @@ bool RowScanner::read(vm::Fibril& fibril, std::string_view record, std::string_v
   if (!is_row) return true;
   begin_row(record);
   const std::size_t spare = header_.first_spare();
-  const bool is_even = is_cut_ && cutter_.cuts()->size() + 1 == header_.width();
+  const bool is_even = is_cut_ && cutter_.marks()->cuts().size() + 1 == header_.width();
   const bool has_spare =
       is_even && spare > 0 &&
-      record.find_first_not_of(form().separator, (*cutter_.cuts())[spare - 1]) != std::string_view::npos;
+      record.find_first_not_of(form().separator, cutter_.marks()->cuts()[spare - 1]) != std::string_view::npos;
   const auto put_cell = [this](const Column& column, std::string_view text, Cell& cell) {
     return put(column, text, cell);
   };
@@ -294,9 +301,17 @@ bool RowScanner::read_usual_to(std::string_view record, CellBlock& block) {
   cutter_.begin_row();
   Cell* next = block.next_cells();
   bool is_in_record = true;
-  const bool is_read = read_cut_row(record, used_, [&](const Column& column, std::string_view text, Cell&) {
-    is_in_record &= std::less_equal()(record.begin(), text.begin()) && std::less_equal()(text.end(), record.end());
-    return read_cell(column, text, *next++);
+  const CsvMarks& marks = *cutter_.marks();
+  const bool is_read = std::ranges::all_of(used_, [&](const Target& target) {
+    Cell& cell = *next++;
+    std::string_view text = marks.cell(record, target.number);
+    if (!text.starts_with('"'))
+      return read_usual_cell(*target.column, record, text, cell) || read_cell(*target.column, text, cell);
+    const char* const inside = text.data() + 1;
+    auto at = static_cast<std::size_t>(text.data() - record.data());
+    if (!cutter_.take_quoted(record, at, text)) return false;
+    is_in_record &= text.data() == inside;
+    return read_cell(*target.column, text, cell);
   });
   if (std::exchange(has_odd_cell_, false) || !is_read) return false;
   // The text lacks these columns.

@@ -3,6 +3,7 @@
 // row_scanner.cc has the reading of rows, and table_kinds.cc what the columns hold.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -114,6 +115,8 @@ class RowScanner {
   std::vector<Target> targets_;  // These are the columns of the text that are columns of the shape.
   // If the program looks at some columns only, a row is a narrow record of them. The others are searched for codes.
   std::vector<Target> used_, unused_;
+  std::uint64_t unused_bits_ = 0;  // These two find the first of `unused_` by their numbers.
+  std::array<std::uint8_t, 64> unused_places_{};
   const types::Type* narrow_type_ = nullptr;
   std::vector<const Cell*> narrow_cells_;
   std::vector<std::uint32_t> filled_;     // These are the columns of the shape that `options_.filled` refers to.

@@ -32,7 +32,7 @@ class TableCells final : public RecordEnds {
   void begin() override { at_ = At::begin; }
   std::size_t find(std::string_view text, std::size_t from) override;
   // The separators between the cells of the row that was found last; null: they are not known.
-  const std::vector<std::uint32_t>* cuts() const { return cut_ ? &marks_.cuts() : nullptr; }
+  const CsvMarks* marks() const { return cut_ ? &marks_ : nullptr; }
   std::size_t inner_line_ends(std::string_view row) const {
     return cut_ ? marks_.inner_line_ends() : static_cast<std::size_t>(std::ranges::count(row, '\n'));
   }

@@ -58,12 +58,14 @@ TEST_CASE("a row of CSV is looked through as letter by letter") {
     for (char& c : text)
       if (random() % 3 == 0) c = letters[random() % letters.size()];
     if (random() % 2) text += '\n';
+    // Rows that are followed by more text are looked at in blocks of 64 bytes, whose borders may fall anywhere.
+    if (round % 2) text = std::string(random() % 130, "x,"[random() % 2]) + text + std::string(70, "x\n"[random() % 2]);
     words::CsvMarks marks(separator);
     const Row row = row_of(text, separator);
     CAPTURE(text);
     REQUIRE(marks.find(text) == row.size);
     if (row.size == 0) continue;
-    REQUIRE(marks.cuts() == row.cuts);
+    REQUIRE(std::ranges::equal(marks.cuts(), row.cuts));
     ++found;
   }
   CHECK(found > 1000);

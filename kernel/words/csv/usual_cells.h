@@ -1,0 +1,58 @@
+// Reads the most frequent cells of a column of Anys with few branches. The result is that of read_cell.
+#pragma once
+
+#include <bit>
+#include <cstdint>
+#include <cstring>
+#include <string_view>
+
+#include "kernel/words/streams/row_shape.h"
+
+namespace m31::words {
+
+// Reads digits with at most one point between them. REQUIRES: `text` has 1 to 8 bytes, and lies in `record`, which has
+// at least 8.
+[[gnu::always_inline]] inline bool read_eight_digits(std::string_view record, std::string_view text, Cell& cell) {
+  constexpr std::uint64_t each_byte = 0x0101'0101'0101'0101;
+  static constexpr double tens[] = {1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7};
+  const auto end = static_cast<std::size_t>(text.end() - record.begin()), loaded_end = end < 8 ? 8 : end;
+  std::uint64_t bytes = 0;
+  std::memcpy(&bytes, record.data() + loaded_end - 8, 8);
+  // The last digit is in the highest byte, and zeros come before the first one.
+  std::uint64_t digits = (bytes ^ '0' * each_byte) << 8 * (loaded_end - end) & ~std::uint64_t{0}
+                                                                                   << 8 * (8 - text.size());
+  const std::uint64_t others = ((digits + 0x76 * each_byte) | digits) & 0x80 * each_byte;
+  std::size_t decimals = 0, whole_digits = text.size();
+  if (others != 0) {
+    decimals = static_cast<std::size_t>(std::countl_zero(others)) / 8;
+    whole_digits -= decimals + 1;
+    if ((others & (others - 1)) != 0 || decimals == 0 || whole_digits == 0 || text[whole_digits] != '.') return false;
+    digits = (digits & ~(2 * others - 1)) | (digits & ((others >> 7) - 1)) << 8;
+  }
+  if (static_cast<int>(text[0] == '0') + static_cast<int>(whole_digits > 1) == 2) return false;
+  digits = (digits * 10 + (digits >> 8)) & 0x00ff'00ff'00ff'00ff;
+  digits = (digits * 100 + (digits >> 16)) & 0x0000'ffff'0000'ffff;
+  cell.integer = static_cast<std::uint32_t>(digits * 10'000 + (digits >> 32));
+  cell.state = others != 0 ? Cell::State::real : Cell::State::integer;
+  cell.format = data::with_decimals(decimals);
+  if (others != 0) cell.real = static_cast<double>(cell.integer) / tens[decimals];
+  return true;
+}
+
+// Returns false if read_cell has to decide. REQUIRES: `text` lies in `record`.
+[[gnu::always_inline]] inline bool read_usual_cell(const Column& column, std::string_view record, std::string_view text,
+                                                   Cell& cell) {
+  if (column.kind != Column::Kind::any || column.optional || column.holds == Column::Holds::nothing || text.empty())
+    return false;
+  cell.text = text;
+  if (column.holds == Column::Holds::numbers)
+    return !column.is_code && !column.is_mixed && text.size() <= 8 && record.size() >= 8 &&
+           read_eight_digits(record, text, cell);
+  cell.state = Cell::State::text;
+  cell.format = data::plain_cell;
+  if (column.watched_strings != 0) return false;
+  if (text[0] > '9') return text.size() - 2 > 2 || (text[0] | 0x20) != 'n';  // It may be NA or null.
+  return text.size() > 4 && text[4] == '-' && text[3] >= '0' && text[3] <= '9';
+}
+
+}  // namespace m31::words
