@@ -15,7 +15,8 @@ struct FloatPair {
   // Returns false and changes nothing if the pair cannot hold the result, or if that is not finite.
   [[gnu::always_inline]] bool try_add(double x) {
     const double new_high = high + x, error = error_of(high, x, new_high), new_low = low + error;
-    if (error_of(low, error, new_low) != 0) return false;
+    // Subtracting the larger of two terms from their rounded sum is exact, so one of these tests notices any loss.
+    if (new_low - low != error || new_low - error != low) return false;
     high = new_high;
     low = new_low;
     return true;

@@ -457,14 +457,6 @@ std::uint64_t hash_text(std::string_view text) {
   return XXH3_64bits(text.data(), text.size()) | 3;
 }
 
-std::uint64_t hash_scalar(std::uint64_t word) {
-  word ^= word >> 32;
-  word *= 0x9e3779b97f4a7c15u;
-  word ^= word >> 29;
-  word *= 0xbf58476d1ce4e5b9u;
-  return (word ^ word >> 32) | 1;
-}
-
 std::uint64_t hash_value(const Type* boxed_type, Slot boxed) {
   // A value has the same hash in a box and out of it, as it may be equal to one that is in another.
   const auto [type, plain] = held(boxed_type, boxed);

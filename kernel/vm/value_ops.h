@@ -22,7 +22,13 @@ bool equal(const types::Type* type_a, Slot a, const types::Type* type_b, Slot b)
 bool is_same_key(const types::Type* type, Slot a, Slot b);
 int compare(const types::Type* type, Slot a, Slot b);       // negative, zero, positive
 std::uint64_t hash_text(std::string_view text);             // never 0: the hashes that maps store
-std::uint64_t hash_scalar(std::uint64_t word);
+inline std::uint64_t hash_scalar(std::uint64_t word) {
+  word ^= word >> 32;
+  word *= 0x9e3779b97f4a7c15u;
+  word ^= word >> 29;
+  word *= 0xbf58476d1ce4e5b9u;
+  return (word ^ word >> 32) | 1;
+}
 std::uint64_t hash_value(const types::Type* type, Slot value);
 
 // `compare` orders values of different types by this text. It is the same for types whose values are compared with each other.

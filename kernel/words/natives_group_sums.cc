@@ -1,7 +1,9 @@
 // A sum for each group (rows._Sums in share/m31/group_words.m31). Sums of plain numbers lie side by side in one list of
 // words. A sum that needs more is spilled: it becomes a RunningSum, and the library adds to it.
+#include <array>
 #include <bit>
 #include <cmath>
+#include <cstring>
 
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/work.h"
@@ -22,6 +24,7 @@ struct FlatSum {
   std::uint64_t count : 60;  // For a spilled sum, this is its index in their list.
   std::uint64_t has_floats : 1, is_spilled : 1;
   std::uint64_t has_items : 1;  // Missing cells count here.
+  std::uint64_t unused : 1;
 
   // Each returns false and changes nothing if the sum has to be spilled first.
   [[gnu::always_inline]] bool add(double high, double low, bool is_of_floats, std::uint64_t more) {
@@ -31,6 +34,18 @@ struct FlatSum {
     pair = sum;
     count += more;
     has_floats |= is_of_floats;
+    return true;
+  }
+  // Changing one bit field after another would make each wait for the store before it.
+  [[gnu::always_inline]] bool add_item(TypeKind kind, Slot x) {
+    constexpr auto bits_of = [](const FlatSum& sum) { return std::bit_cast<std::array<Slot, 3>>(sum)[2]; };
+    const bool is_float = kind == TypeKind::float_;
+    const double number = is_float ? vm::float_of(x) : static_cast<double>(static_cast<std::int64_t>(x));
+    if ((!is_float && kind != TypeKind::int_) || is_spilled) return false;
+    if (!is_float && !has_floats && std::abs(pair.high) + std::abs(number) >= flat_ints_max) return false;
+    if (!pair.try_add(number)) return false;
+    const Slot bits = (bits_of(*this) + bits_of({.count = 1})) | bits_of({.has_floats = is_float, .has_items = 1});
+    std::memcpy(reinterpret_cast<char*>(this) + sizeof pair, &bits, sizeof bits);
     return true;
   }
   [[gnu::always_inline]] bool add(TypeKind kind, Slot x) {
@@ -133,6 +148,8 @@ std::int64_t fast_add_to_group(vm::Stepper&, Slot& result, Slot record, Slot gro
   if (sums.shared() || vm::object(sums.words)->shared() || group * flat_sum_words >= vm::list_count(sums.words))
     return 0;
   FlatSum& sum = sums.flat(group);
+  result = 1;
+  if (kind == TypeKind::any ? sum.add_item(vm::held(x).type->kind, vm::held(x).value) : sum.add_item(kind, x)) return 1;
   sum.has_items = 1;
   result = kind == TypeKind::any ? sum.add_cell(x) : sum.add(kind, x);
   return 1;

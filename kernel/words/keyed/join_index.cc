@@ -40,6 +40,8 @@ std::size_t first_join_slot(std::uint64_t hash, std::size_t count) {
   return hash >> (RowSummary::hash_bits - std::countr_zero(count));
 }
 
+Slot filter_bits_of(std::uint64_t hash) { return Slot{1} << hash % 64 | Slot{1} << hash / 64 % 64; }
+
 const JoinBatch& batch_at(Slot batches, std::size_t number) { return *vm::as<JoinBatch>(vm::list_at(batches, number)); }
 std::size_t row_words_of(const JoinBatch& batch) { return word_count_of(batch.bytes) - batch.count; }
 RowSummary summary_of(const JoinBatch& batch, std::size_t row) {
@@ -90,8 +92,9 @@ class JoinIndex::SlotFiller {
  public:
   SlotFiller(JoinIndex& index, std::size_t row_count)
       : index_(index),
-        memory_(room_for_words(std::bit_ceil(row_count + row_count / 2 + 2))),
-        slots_(reinterpret_cast<Slot*>(memory_.buffer()->bytes), memory_.view().size() / sizeof(Slot)) {
+        memory_(room_for_words(std::bit_ceil(row_count + row_count / 2 + sizeof(Slot)))),
+        slots_(reinterpret_cast<Slot*>(memory_.buffer()->bytes), memory_.view().size() / sizeof(Slot)),
+        filter_(slots_.size() / sizeof(Slot)) {
     std::ranges::fill(slots_, 0);
   }
 
@@ -102,6 +105,7 @@ class JoinIndex::SlotFiller {
   // The row comes before those that were added already.
   void add(std::uint64_t hash, Slot row) {
     std::size_t at = first_join_slot(hash, slots_.size());
+    filter_[at / sizeof(Slot)] |= filter_bits_of(hash);
     while (slots_[at] != 0 && ((slots_[at] ^ slot_tag_of(hash)) > cursor_mask || !is_same_key(last_row_at(at), row)))
       at = (at + 1) & (slots_.size() - 1);
     Slot cursor = row;
@@ -117,6 +121,8 @@ class JoinIndex::SlotFiller {
     index_.fields().slots = slots;
     const Slot links = bytes_of_words(index_.heap_, links_);
     index_.fields().links = links;
+    const Slot filter = bytes_of_words(index_.heap_, filter_);
+    index_.fields().filter = filter;
   }
 
  private:
@@ -140,7 +146,7 @@ class JoinIndex::SlotFiller {
   JoinIndex& index_;
   const data::Text memory_;
   const std::span<Slot> slots_;
-  std::vector<Slot> links_;
+  std::vector<Slot> links_, filter_;
 };
 
 void JoinIndex::gather_rows(const Slot& batches) {
@@ -222,6 +228,12 @@ std::optional<JoinIndex::Cursor> JoinIndex::find_quickly(Slot table, Slot boxed_
     return std::nullopt;
   PackedKey packed;
   return packed.pack_scalar(boxed_key) ? find_words(table, packed) : std::nullopt;
+}
+
+bool JoinIndex::may_have(Slot table, std::uint64_t hash) {
+  hash >>= 64 - RowSummary::hash_bits;
+  const Slot filter = vm::as<Fields>(table)->filter;
+  return (~word_in(filter, first_join_slot(hash, word_count_of(filter))) & filter_bits_of(hash)) == 0;
 }
 
 bool JoinIndex::has_string_keys(Slot table) {

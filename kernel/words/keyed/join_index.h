@@ -26,6 +26,7 @@ class JoinIndex {
   // This neither allocates nor throws. It returns nothing unless the words of the key decide.
   static std::optional<Cursor> find_quickly(Slot table, Slot boxed_key);
   static std::optional<Cursor> find_words(Slot table, const PackedKey& key);  // This ignores other forms of the key.
+  static bool may_have(Slot table, std::uint64_t hash);
   static bool has_string_keys(Slot table);
   static bool has_other_form(Slot table, Slot boxed_key);  // `find` would also look under another hash.
   static Cursor after(Slot table, Cursor cursor);
@@ -53,6 +54,7 @@ class JoinIndex {
     Slot sample;
     std::uint64_t width;
     Slot timeline;  // It is empty unless the rows are ordered by time.
+    Slot filter;    // This Bloom filter has a byte for each slot. It answers most misses from a cache, with one branch.
   };
   class RowReader;
   class SlotFiller;

@@ -266,6 +266,17 @@ std::optional<std::size_t> KeyTable::number_of_words(const PackedKey& key, bool 
   __builtin_prefetch(also_entry && (*slot ^ hash) <= lower_half ? entry_at(*slot & lower_half) : slot);
 }
 
+void KeyTable::expect(const Slot& keys, std::size_t first) {
+  if (count() < 2 * sparse_keys_max) return;
+  std::array<std::uint64_t, keys_ahead> hashes{};
+  for (std::size_t i = 0; i < keys_ahead && first + i < vm::list_count(keys); ++i) {
+    PackedKey packed;
+    if (!packed.pack(key_type_, vm::list_at(keys, first + i))) return;
+    prefetch(hashes[i] = packed.hash(), false);
+  }
+  for (const std::uint64_t hash : hashes) prefetch(hash, true);
+}
+
 std::vector<Slot> KeyTable::numbers_of(KeyTable& part) {
   constexpr std::size_t distance = 8;
   // Each offset is replaced by the number of its key.

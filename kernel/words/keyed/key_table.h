@@ -33,6 +33,9 @@ class KeyTable {
   // words, and otherwise 0. The second adds it, unless only number_of can decide about it. It may collect.
   static Slot find_words(Slot table, const PackedKey& key);
   std::optional<std::size_t> number_of_words(const PackedKey& key, bool is_text);
+  // Loads the places of the next `keys_ahead` keys of a list into the cache, all at once, if the table is large.
+  static constexpr std::size_t keys_ahead = 32;
+  void expect(const Slot& keys, std::size_t first);
   // Returns the numbers that the keys of `part` have here, or would get if they were added in order. May collect.
   std::vector<Slot> numbers_of(KeyTable& part);
   // Adds the keys of `part` that are new according to `numbers`, a root that holds the result of numbers_of.

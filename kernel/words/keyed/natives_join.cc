@@ -247,12 +247,22 @@ vm::NativeStatus probe_words(vm::NativeCall& call) {
   return done(call, cursor_of_words(call.args[0], call.args[1], call.args + 2));
 }
 template <bool has_one_part>
-[[gnu::flatten]] std::int64_t fast_probe_words(vm::Stepper&, Slot& result, Slot join, Slot shape, Slot parts) noexcept {
+[[gnu::flatten, gnu::noinline]] std::int64_t fast_probe_words(vm::Stepper&, Slot& result, Slot join, Slot shape,
+                                                              Slot parts) noexcept {
   result = cursor_of_words(join, shape, has_one_part ? &parts : std::bit_cast<const Slot*>(parts));
   return 1;
 }
+// The join of a large table with a filtered one mostly misses, and its key is mostly an Int.
+std::int64_t fast_probe_word(vm::Stepper& stepper, Slot& result, Slot of_join, Slot shape, Slot word) noexcept {
+  const Join& join = *vm::as<Join>(of_join);
+  if (shape == std::to_underlying(code::KeyPart::text) || word == code::odd_word || !is_join_steady(of_join, 0) ||
+      vm::as<JoinFacts>(join.facts)->has_codes || JoinIndex::may_have(join.table, vm::hash_scalar(word)))
+    return fast_probe_words<true>(stepper, result, of_join, shape, word);
+  result = JoinIndex::no_row;
+  return 1;
+}
 vm::FastPath fast_path_of_probe_words(std::span<const types::Type* const> types) {
-  return types.size() == 3 ? fast_probe_words<true> : fast_probe_words<false>;
+  return types.size() == 3 ? fast_probe_word : fast_probe_words<false>;
 }
 
 // args: a join, a name. Returns the column of the index that joined rows have under this name, or -1. A column that is

@@ -69,6 +69,7 @@ vm::NativeStatus number_each_key(vm::NativeCall& call) {
   Slot& key = call.types[1]->args[0]->is_ref ? vm::Heap::slot(&reference) : scalar;
   for (std::size_t i = 0; i < count; ++i) {
     vm::note_cancellable_work(entry_work_bytes);
+    if (i % KeyTable::keys_ahead == 0) table_in(call, 0).expect(call.args[1], i);
     key = vm::list_at(call.args[1], i);
     const std::size_t number = table_in(call, 0).number_of(key);
     vm::items_of(numbers.get())[numbers.as<vm::List>()->count++] = number;
