@@ -20,6 +20,22 @@ bool cast_items(Heap& heap, Held list, const types::Type* item, Slot& made, unsi
   return true;
 }
 
+// The keys keep their type, and so their hashes.
+bool cast_values(Heap& heap, Held map, const types::Type* value, Slot& made, unsigned levels_left) {
+  const Root from(heap, map.value);
+  Root to(heap, make_map(heap, map.type->args[0]->is_ref, value->is_ref, from.as<Map>()->live));
+  for (std::size_t i = 0; i < from.as<Map>()->used; ++i) {
+    if (entries_of(from.get())[i].hash == 0) continue;
+    if (!cast_directly(heap, {map.type->args[1], entries_of(from.get())[i].value}, value, made, levels_left))
+      return false;
+    const MapEntry entry = entries_of(from.get())[i];
+    if (map.type->args[0]->is_ref) share(entry.key);
+    map_append(heap, to, {entry.hash, entry.key, made});
+  }
+  made = to.get();
+  return true;
+}
+
 bool cast_entries(Heap& heap, Held map, const types::Type* record, Slot& made, unsigned levels_left) {
   const auto names = types::field_names(record);
   const Root from(heap, map.value), to(heap, make_record(heap, record, 0));
@@ -54,6 +70,8 @@ bool cast_directly(Heap& heap, Held from, const types::Type* to, Slot& made, uns
   if (levels_left == 0) return false;
   if (x.type->kind == TypeKind::list && to->kind == TypeKind::list)
     return cast_items(heap, x, to->args[0], made, levels_left - 1);
+  if (x.type->kind == TypeKind::map && to->kind == TypeKind::map && x.type->args[0] == to->args[0])
+    return cast_values(heap, x, to->args[1], made, levels_left - 1);
   const bool is_own_record =
       to->kind == TypeKind::record || (to->kind == TypeKind::named && !to->decl->is_sum && to->decl->module.empty());
   return is_own_record && x.type->kind == TypeKind::map && x.type->args[0]->kind == TypeKind::string &&

@@ -2,6 +2,7 @@
 
 #include "kernel/code/call_site.h"
 #include "kernel/code/opcodes.h"
+#include "kernel/vm/cell_box.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/map_probe.h"
 #include "kernel/vm/outlier.h"
@@ -197,6 +198,70 @@ std::int64_t fast_binary(Stepper& stepper, Slot& result, Slot name, Slot left, S
   return 1;
 }
 
+template <types::TypeKind kind>
+std::int64_t fast_cast(Stepper&, Slot& result, Slot boxed, Slot, Slot) noexcept {
+  if (!boxed || as<Box>(boxed)->type_id != types::basic(kind)->id) return 0;
+  result = as<Box>(boxed)->value;
+  return 1;
+}
+
+bool is_same_short_text(Slot a, Slot b) {
+  return object(a)->high() == object(b)->high() && ShortText::of(a) == ShortText::of(b);
+}
+
+// This compares two Anys that both hold an Int or a short string. A number that keeps its text may be a label.
+template <bool if_equal>
+std::int64_t fast_equal_cells(Stepper&, Slot& result, Slot left, Slot right, Slot) noexcept {
+  const Held a = held(left), b = held(right);
+  if (a.type != b.type || data::keeps_text(cell_format(left)) || data::keeps_text(cell_format(right))) return 0;
+  const bool are_texts =
+      a.type->kind == types::TypeKind::string && ShortText::is_one(a.value) && ShortText::is_one(b.value);
+  if (!are_texts && a.type->kind != types::TypeKind::int_) return 0;
+  result = (are_texts ? is_same_short_text(a.value, b.value) : a.value == b.value) == if_equal;
+  return 2;
+}
+
+// This is `x in ["a", "b"]`, or the same with Ints.
+template <bool has_strings>
+std::int64_t fast_contains(Stepper&, Slot& result, Slot list, Slot wanted, Slot) noexcept {
+  constexpr std::size_t items_max = 32;
+  if (list_count(list) > items_max || (has_strings && !ShortText::is_one(wanted))) return 0;
+  const ShortText text = has_strings ? ShortText::of(wanted) : ShortText();
+  bool is_found = false;
+  for (std::size_t i = 0; i < list_count(list); ++i) {
+    const Slot item = list_at(list, i);
+    is_found |= !has_strings              ? item == wanted
+                : ShortText::is_one(item) ? ShortText::of(item) == text
+                                          : text_of(item) == text_of(wanted);
+  }
+  result = is_found;
+  return 1;
+}
+
+std::int64_t fast_is_none(Stepper&, Slot& result, Slot boxed, Slot, Slot) noexcept {
+  if (is_missing_cell(boxed)) return 0;
+  result = boxed == 0;
+  return 1;
+}
+
+FastPath fast_path_by_type(const code::FnCode& code, const code::Instruction* at) {
+  using types::TypeKind;
+  const auto op = static_cast<code::Op>(at->op);
+  if ((op == code::Op::equal || op == code::Op::not_equal) &&
+      is_boxed(code.types[at[1].b | std::uint32_t{at[1].c} << 16]))
+    return op == code::Op::equal ? fast_equal_cells<true> : fast_equal_cells<false>;
+  // Machine code reads the third operand of a cast as if it were a register.
+  if (op == code::Op::cast && at->c < code.register_count) {
+    const TypeKind kind = code.types[at->c]->kind;
+    if (kind == TypeKind::boolean) return fast_cast<TypeKind::boolean>;
+    if (kind == TypeKind::int_) return fast_cast<TypeKind::int_>;
+    return kind == TypeKind::string ? fast_cast<TypeKind::string> : nullptr;
+  }
+  if (op != code::Op::native || code.call_sites[at->b].name != "contains.list") return nullptr;
+  const TypeKind kind = code.call_sites[at->b].types[0]->args[0]->kind;
+  return kind == TypeKind::string ? fast_contains<true> : kind == TypeKind::int_ ? fast_contains<false> : nullptr;
+}
+
 }  // namespace
 
 FastPath fast_path_for(const code::FnCode& code, std::uint32_t pc) {
@@ -208,6 +273,7 @@ FastPath fast_path_for(const code::FnCode& code, std::uint32_t pc) {
                                                                   {"words.some", fast_no_more_pieces},
                                                                   {"split.some", fast_no_more_pieces},
                                                                   {"any.field", fast_field},
+                                                                  {"any.isNone", fast_is_none},
                                                                   {"any.binary", fast_binary}};
   constexpr std::pair<code::Op, FastPath> of_maps[] = {{map_find, fast_map<map_find>},
                                                        {map_get, fast_map<map_get>},
@@ -216,6 +282,7 @@ FastPath fast_path_for(const code::FnCode& code, std::uint32_t pc) {
                                                        {map_set, fast_map<map_set>}};
   const code::Instruction* const at = &code.instructions[pc];
   const auto op = static_cast<code::Op>(at->op);
+  if (const FastPath path = fast_path_by_type(code, at)) return path;
   for (const auto& [name, path] : of_natives)
     if (op == native && code.call_sites[at->b].name == name) return path;
   if (const NativeEntry* const entry = op == native ? find_native_entry(code.call_sites[at->b].name) : nullptr)
