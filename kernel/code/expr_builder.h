@@ -64,6 +64,14 @@ class ExprBuilder {
     made->text = text;
     return made;
   }
+  // Returns a copy of an expression of another function, with these kids.
+  Expr* like(const Expr& original, const Kids& kids) const {
+    Expr* const made = arena_.make<Expr>(original);
+    made->kids = arena_.copy(kids);
+    made->span = span_;
+    made->site = site_;
+    return made;
+  }
   // Returns a copy of `expr` with change(kid) in place of each kid.
   template <class Change>
   Expr* with_kids(const Expr& expr, Change change) const {

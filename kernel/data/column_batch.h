@@ -2,7 +2,8 @@
 // between any two of them.
 //
 //   batch     a BatchTag, and then rows or the message of a warning
-//   rows      the file's name, the number of its rows before these, the number of rows, and a record column
+//   rows      the file's name, the number of its rows before these, the number of rows, and a record column;
+//             if rows were left out, a column with the number of each row in the file follows, counted from 0
 //   column    a ColumnKind, whether it has nulls, then a bit for each row that is not null, and then the data
 //   integers  their width in bytes, which is 1, 2, 4, 8 or 16, and then a signed number for each row
 //   offsets   4 bytes for the start of each row, and 4 more for the end of the last one

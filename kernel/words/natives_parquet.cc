@@ -1,4 +1,13 @@
 // `parquet`: the files of a source as a stream of rows (kernel/words/parquet/parquet_stream.h).
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "kernel/base/utf8.h"
+#include "kernel/code/typed/variants.h"
+#include "kernel/data/moment.h"
+#include "kernel/vm/cell_box.h"
+#include "kernel/vm/held.h"
 #include "kernel/vm/layout.h"
 #include "kernel/words/parquet/parquet_stream.h"
 
@@ -22,7 +31,51 @@ NativeStatus parquet_stream(NativeCall& call) {
               vm::make_handle(call.heap, new ParquetStream(ChunkReader(columns), columns, {moments[0], moments[1]})));
 }
 
-constexpr vm::NativeEntry parquet_entries[] = {{"parquet.stream", parquet_stream}};
+// Returns false if the decoder cannot be told such a value.
+bool add_value(data::RowCondition& condition, vm::Held x) {
+  using Kind = data::RowCondition::Kind;
+  using types::TypeKind;
+  constexpr std::size_t items_max = 1000, text_bytes_max = 1000;
+  const auto add = [&](Kind kind, const auto& value) {
+    condition.kind = kind;
+    condition.values.push_back(fmt::to_string(value));
+    return true;
+  };
+  const auto part = [&](std::uint32_t i) { return static_cast<std::int64_t>(vm::field_slot(x.value, i)); };
+  if (x.type->kind == TypeKind::int_) return add(Kind::integer, static_cast<std::int64_t>(x.value));
+  if (x.type->kind == TypeKind::string)
+    return vm::text_of(x.value).size() <= text_bytes_max && is_valid(vm::text_of(x.value)) &&
+           add(Kind::text, vm::text_of(x.value));
+  if (condition.test == data::RowCondition::Test::among) {
+    if (x.type->kind != TypeKind::list || x.type->args[0]->kind == TypeKind::list ||
+        vm::list_count(x.value) - 1 >= items_max)
+      return false;
+    return std::ranges::all_of(std::span(vm::items_of(x.value), vm::list_count(x.value)), [&](Slot item) {
+      return add_value(condition, {x.type->args[0], item});
+    });
+  }
+  if (x.type->kind == TypeKind::float_) return add(Kind::real, vm::float_of(x.value));
+  if (!data::is_moment(x.type)) return false;
+  if (data::is_time(x.type)) return add(Kind::time, part(0));
+  const data::CivilDay day{part(0), part(1), part(2)};
+  return day.exists() && add(Kind::date, day.number());
+}
+
+// args: a reader, and then a name, a test and an Any for each condition (kernel/code/flows/row_conditions.h).
+NativeStatus parquet_where(NativeCall& call) {
+  using Test = data::RowCondition::Test;
+  auto* const rows = code::are_typed_loops_on() ? native_object<ParquetStream>(call.args[0]) : nullptr;
+  for (std::uint32_t i = 1; rows && i < call.arg_count; i += 3) {
+    data::RowCondition condition{std::string(vm::text_of(call.args[i])), static_cast<Test>(call.args[i + 1])};
+    const Slot value = call.args[i + 2];
+    const bool is_plain = !data::keeps_text(vm::cell_format(value)) && vm::cell_format(value) != data::outlier_cell;
+    if (condition.test < Test::not_none && !(is_plain && add_value(condition, vm::held(value)))) break;
+    rows->add_condition(condition);
+  }
+  return done(call, 0);
+}
+
+constexpr vm::NativeEntry parquet_entries[] = {{"parquet.where", parquet_where}, {"parquet.stream", parquet_stream}};
 
 }  // namespace
 }  // namespace m31::words

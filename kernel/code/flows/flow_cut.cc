@@ -5,6 +5,7 @@
 #include "kernel/code/flows/flow_joins.h"
 #include "kernel/code/flows/followed_streams.h"
 #include "kernel/code/flows/plan_text.h"
+#include "kernel/code/flows/row_conditions.h"
 #include "kernel/code/flows/used_fields.h"
 
 namespace m31::code {
@@ -41,7 +42,7 @@ class Cutter {
 
  private:
   ExprBuilder::Kids head_and_arguments(const FlowChain& chain) {
-    ExprBuilder::Kids values{visit(*chain.head, {})};
+    ExprBuilder::Kids values{with_row_conditions({arena_, function_, *chain.head}, visit(*chain.head, {}), chain)};
     for (const Expr* argument : FlowFunctions::arguments_of(chain)) values.push_back(visit(*argument, {}));
     return values;
   }

@@ -10,6 +10,14 @@ namespace m31::code {
 using core::Expr;
 using core::Op;
 
+const Expr* part_for_mapper(const Expr& expr) {
+  if (expr.op != Op::if_ && expr.op != Op::while_) return &expr;
+  const Expr* test = expr.kids[0];
+  while (test->op == Op::if_) test = test->kids[expr.op == Op::while_ ? 1 : 0];
+  if (test->op != Op::native) return &expr;
+  return test->text == "flow.nextPart" ? nullptr : test->text == "join.isLate" ? expr.kids[2] : &expr;
+}
+
 bool is_var_argument(const Expr& call, std::size_t number) {
   if (call.kids[number]->op != Op::local) return false;
   if (call.op == Op::call) return number < call.callee->is_var.size() && call.callee->is_var[number];
@@ -38,6 +46,7 @@ void BodyFacts::note_changes_by(const Expr& expr) {
 
 // In a copy, `return` becomes the `break` of a loop around the body.
 void BodyFacts::visit(const Expr& expr, bool is_in_loop) {
+  if (const Expr* const own = part_for_mapper(expr); own != &expr) return own ? visit(*own, is_in_loop) : void();
   ++nodes;
   note_changes_by(expr);
   gives_items |= gives_item(expr);

@@ -56,14 +56,6 @@ const Expr* LoopBuilder::at_row(std::string_view name, const types::Type* type, 
   return native(name, type, more);
 }
 
-Expr* LoopBuilder::like(const Expr& original, const Kids& kids) const {
-  Expr* const made = make(original.op, original.type, kids);
-  const Expr own = std::exchange(*made, original);
-  made->kids = own.kids;
-  made->span = own.span;
-  return made;
-}
-
 const Expr* LoopBuilder::ordinary(const Expr& original, std::span<const LoopValue> operands) const {
   Kids kids;
   for (const LoopValue& operand : operands) kids.push_back(code_of(operand));

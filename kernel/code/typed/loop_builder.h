@@ -45,7 +45,6 @@ class LoopBuilder : public ExprBuilder {
 
   // ---- values
   const Expr* code_of(const LoopValue& value) const;
-  Expr* like(const Expr& original, const Kids& kids) const;
   const Expr* ordinary(const Expr& original, std::span<const LoopValue> operands) const;
   LoopValue fixed(LoopValue value);
   // The expression is only evaluated for the first row that gets here.

@@ -20,7 +20,7 @@ using types::TypeKind;
 // Functions stay calls once so many expressions have been copied. Beyond the other two limits, there is no typed loop.
 constexpr std::size_t copied_nodes_max = 2000, visited_nodes_max = 6000, visit_depth_max = 400;
 // Larger functions of the library that are passed a cell only deal with rare cases.
-constexpr std::size_t library_nodes_max = 30;
+constexpr std::size_t library_nodes_max = 32;
 
 // Such a value has no state, so all rows can share it.
 bool is_inert(const types::Type* type) {
@@ -103,14 +103,14 @@ class Specializer {
 
   LoopValue visit(const Expr& expr, Frame& frame) {
     if (++visited_ > visited_nodes_max || ++depth_ > visit_depth_max) throw NoTypedLoop();
-    LoopValue value = evaluate(expr, frame);
+    const Expr* const own = part_for_mapper(expr);
+    LoopValue value = own ? evaluate(*own, frame) : nothing();
     --depth_;
     return value;
   }
 
   LoopValue evaluate(const Expr& expr, Frame& frame) {
-    if (is_constant(expr) || expr.op == Op::type_const)
-      return {.type = expr.type, .expr = build_.like(expr, {}), .is_invariant = true};
+    if (is_constant(expr)) return {.type = expr.type, .expr = build_.like(expr, {}), .is_invariant = true};
     switch (expr.op) {
       case Op::local:
         if (!frame.variables.contains(expr.index) && frame.facts.is_set_once(expr.index)) throw NoTypedLoop();
@@ -134,7 +134,6 @@ class Specializer {
         return frame.function.name.starts_with("_accumulate") ? as_result(visit(*expr.kids[0], frame), expr.type)
                                                               : control(expr, frame);
       case Op::while_:
-        return is_merging(*expr.kids[0]) ? nothing() : control(expr, frame);
       case Op::for_range:
       case Op::for_list:
       case Op::for_map:
@@ -155,11 +154,6 @@ class Specializer {
     value.type = read->type = type;
     value.expr = read;
     return value;
-  }
-
-  static bool is_merging(const Expr& condition) {
-    return condition.op == Op::if_ ? is_merging(*condition.kids[1])
-                                   : condition.op == Op::native && condition.text == "flow.nextPart";
   }
 
   LoopValue branch(const Expr& expr, Frame& frame) {
@@ -211,7 +205,6 @@ class Specializer {
 
   // These are the native functions of kernel/words/natives_flow.cc as a mapper sees them, and those about streams.
   LoopValue native(const Expr& expr, Frame& frame) {
-    if (expr.text == "join.isLate") return LoopValue::of(build_.boolean(false));
     if (expr.text == "flow.collectsItem") return LoopValue::of(build_.at_row("block.collects", expr.type));
     if (expr.text.starts_with("carry.") || (gives_item(expr) && !frame.taker)) throw NoTypedLoop();
     if (gives_item(expr)) return (*frame.taker)(visit(*expr.kids[0], frame)), nothing();

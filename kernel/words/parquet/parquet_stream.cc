@@ -63,6 +63,18 @@ void ParquetStream::read_sparse(std::vector<std::string> names) {
   if (sparse_columns_) sparse_columns_->select(sparse_.emplace(std::move(names)), true);
 }
 
+// Whoever reads on in a stream that is lent expects all rows, or is told how many are gone.
+void ParquetStream::add_condition(const data::RowCondition& condition) {
+  if (const auto& columns = columns_ ? columns_ : sparse_columns_; columns && !is_lent())
+    columns->add_condition(condition);
+}
+
+std::int64_t ParquetStream::line_of(std::size_t row) const {
+  Cell number;
+  const bool is_listed = has_numbers_ && row < row_count_ && numbers_.read_cell(row, number);
+  return static_cast<std::int64_t>((is_listed ? number.integer : earlier_rows_ + row) + 1);
+}
+
 // The decoder is ahead of the reader, so another one has to start over.
 void ParquetStream::read_all() {
   sparse_.reset();
@@ -106,6 +118,8 @@ bool ParquetStream::read_rows(std::string_view bytes) {
   if (!data::read_varint(bytes, earlier_rows_) || !data::read_varint(bytes, count) || count > data::batch_rows_max ||
       !rows_.read(bytes, count) || !rows_.is_record())
     return false;
+  has_numbers_ = !bytes.empty();
+  if (has_numbers_ && !numbers_.read(bytes, count)) return false;
   const bool has_same_columns = row_type_ && row_type_->names.size() == rows_.names().size() + keys_.size() &&
                                 std::ranges::equal(row_type_->names.first(rows_.names().size()), rows_.names());
   if (!has_same_columns) find_columns();

@@ -31,7 +31,8 @@ class ParquetStream final : public RowStream, private ColumnBlock {
   void read_sparse(std::vector<std::string> names) override;
   const std::vector<std::string>* sparse_fields() const override { return sparse_ ? &*sparse_ : nullptr; }
   std::string_view file_name() const override { return file_; }
-  std::int64_t line() const override { return static_cast<std::int64_t>(earlier_rows_ + next_row_); }  // It is the row.
+  std::int64_t line() const override { return line_of(next_row_ - 1); }  // It is the row.
+  void add_condition(const data::RowCondition& condition);
   bool has_several_files() const { return has_several_files_; }
   EachText& texts() override { return *texts_; }
   SharedState state() const override;
@@ -55,7 +56,7 @@ class ParquetStream final : public RowStream, private ColumnBlock {
   // The batch at hand is a block.
   const types::Type* row_type() const override { return row_type_; }
   std::size_t row_count() const override { return row_count_; }
-  std::int64_t line_of(std::size_t row) const override { return static_cast<std::int64_t>(earlier_rows_ + row + 1); }
+  std::int64_t line_of(std::size_t row) const override;
   ColumnGuess guess(std::size_t field) const override;
   void write_words(std::size_t field, ColumnGuess wanted, Slot* to) const override;
   Slot make_row(vm::Heap& heap, std::size_t row) const override;
@@ -77,7 +78,8 @@ class ParquetStream final : public RowStream, private ColumnBlock {
 
   data::Text batch_;
   std::string file_;
-  BatchColumn rows_;
+  BatchColumn rows_, numbers_;
+  bool has_numbers_ = false;
   std::vector<std::uint32_t> filled_;  // These fields of `rows_` have cells.
   std::uint64_t earlier_rows_ = 0, row_count_ = 0, next_row_ = 0;
   std::vector<data::FolderKey> keys_;

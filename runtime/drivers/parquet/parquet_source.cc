@@ -95,8 +95,11 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
       : files_(retained(files)), reader_(std::move(reader)), opens_paths_(has_plain_paths(*files.flow())) {}
 
   void select(const std::vector<std::string>& names, bool is_sparse) override {
-    selection_ = duck_frame(is_sparse ? DuckFrame::sparse_columns : DuckFrame::only_columns);
+    selection_ += duck_frame(is_sparse ? DuckFrame::sparse_columns : DuckFrame::only_columns);
     for (const std::string& name : names) selection_ += duck_frame(DuckFrame::column, name);
+  }
+  void add_condition(const data::RowCondition& condition) override {
+    selection_ += duck_frame(DuckFrame::condition, condition.encode());
   }
 
   State poll(vm::Fibril& fibril) override { return find_batch(fibril, true); }
@@ -130,7 +133,7 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
   void begin_request(vm::Fibril& fibril) {
     if (const auto idle = reader_.idle.lock()) decoder_ = idle->take();
     if (!decoder_ || !decoder_->can_serve_again(fibril)) decoder_ = std::make_shared<Decoder>(reader_.decoder);
-    decoder_->begin(Counted<vm::ChunkSource>(new ParquetRequest(*files_, std::move(selection_), reads_again_)));
+    decoder_->begin(Counted<vm::ChunkSource>(new ParquetRequest(*files_, std::exchange(selection_, {}), reads_again_)));
   }
 
   void end_request(vm::Fibril& fibril) {

@@ -154,6 +154,7 @@ const std::set<std::string_view> short_words = {
     "join.mayMissCode",
     "join.next",
     "join.probe",
+    "parquet.where",
     "join.probeWords",
     "join.columnOf",
     "join.cell",

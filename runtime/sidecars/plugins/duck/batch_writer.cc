@@ -219,13 +219,13 @@ class ColumnWriter {
   // DuckDB rounds up to four times on its way to a DOUBLE, so that 1.5 arrives as 1.4999999999999998. That error is
   // smaller than half a unit of the 15th digit.
   void wide_decimals() {
-    constexpr int exact_digits = 15;
     constexpr double relative_error_max = 5e-16;
     fill<double>([&](std::uint64_t row) {
       const double given = is_valid(row) ? at<double>(row) : 0;
       char text[32];
       double rounded = given;
-      std::from_chars(text, std::to_chars(text, std::end(text), given, std::chars_format::general, exact_digits).ptr,
+      std::from_chars(text,
+                      std::to_chars(text, std::end(text), given, std::chars_format::general, exact_decimal_digits).ptr,
                       rounded);
       const bool is_short = std::fabs(rounded - given) <= std::fabs(given) * relative_error_max;
       column_.has_lost_digits |= !is_short;
@@ -312,6 +312,12 @@ bool can_write_column(void* type) {
   }
   return (id >= TypeId::boolean && id <= TypeId::timestamp_ns && id != TypeId::interval) || id == TypeId::uuid ||
          id == TypeId::timestamp_tz || id == TypeId::time_ns || id == TypeId::timestamp_tz_ns || id == TypeId::null;
+}
+
+void write_row_numbers(void* chunk, Rows rows, std::string& to) {
+  const std::uint64_t last = call<std::uint64_t>("duckdb_data_chunk_get_column_count", chunk) - 1;
+  SentColumn column;
+  ColumnWriter(call<void*>("duckdb_data_chunk_get_vector", chunk, last), SchemaNode(), column, rows, true, to).write();
 }
 
 void write_chunk(void* chunk, std::vector<SentColumn>& columns, Rows rows, std::string& to) {

@@ -22,5 +22,7 @@ struct SentColumn {
 bool can_write_column(void* type);
 // Appends these consecutive rows of the first columns of the chunk, as one record column.
 void write_chunk(void* chunk, std::vector<SentColumn>& columns, std::span<const std::uint64_t> rows, std::string& to);
+// Appends them from its last column.
+void write_row_numbers(void* chunk, std::span<const std::uint64_t> rows, std::string& to);
 
 }  // namespace m31::duck

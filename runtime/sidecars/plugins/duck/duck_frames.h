@@ -15,6 +15,7 @@ enum class DuckFrame : std::uint8_t {
   only_columns,    // Only the columns that follow are wanted, which may be none.
   sparse_columns,  // This is the same, but the other columns keep their names and places, and are null.
   column,
+  condition,       // See kernel/data/row_condition.h.
   last_file,       // The next file is the last one.
   path,            // It reads this file.
   name,            // It reads the file whose data follows.

@@ -16,6 +16,7 @@
 #include "runtime/sidecars/plugins/duck/batch_writer.h"
 #include "runtime/sidecars/plugins/duck/frame_io.h"
 #include "runtime/sidecars/plugins/duck/parquet_files.h"
+#include "runtime/sidecars/plugins/duck/row_filter.h"
 
 namespace m31::duck {
 namespace {
@@ -63,6 +64,7 @@ class FileReader {
   }
 
   void follow(const Frame& frame) {
+    if (frame.tag == DuckFrame::condition) return conditions_.push_back(data::RowCondition::decode(frame.contents));
     is_sparse_ |= frame.tag == DuckFrame::sparse_columns;
     if (frame.tag == DuckFrame::only_columns || frame.tag == DuckFrame::sparse_columns ||
         frame.tag == DuckFrame::column) {
@@ -122,7 +124,7 @@ class FileReader {
   }
 
   // Sets `columns_`, and returns the expressions that select them.
-  std::string select_columns(Result& all) {
+  std::string select_columns(Result& all, RowFilter& filter) {
     std::vector<std::string> names(all.column_count());
     for (std::uint64_t i = 0; i < names.size(); ++i) names[i] = schema_.name_of_field(i, names.size(), all.name(i));
     const auto missing = find_missing(names);
@@ -141,6 +143,7 @@ class FileReader {
       if (columns_.back().schema->loses_nanoseconds)
         warn_once("the column `" + names[i] + "` has nanoseconds, which DuckDB drops before version 2.0; " +
                   advice_to_upgrade());
+      filter.add_column(names[i], i, *columns_.back().schema);
       selected += "#" + std::to_string(i + 1) + (can_write_column(all.type(i).get()) ? ", " : "::varchar, ");
     }
     for (const std::string& name : missing.value_or(std::vector<std::string>())) {
@@ -155,7 +158,11 @@ class FileReader {
     const std::string from = " from read_parquet('" + path_ + "', hive_partitioning = false)";
     Result all(connection_, "select *" + from + " limit 0");
     schema_ = read_schema(connection_, path_);
-    Result rows(connection_, "select " + select_columns(all) + from, Result::Rows::streamed);
+    RowFilter filter(connection_, from, all);
+    const std::string selected = select_columns(all, filter), where = filter.where(conditions_);
+    is_filtered_ = !where.empty();
+    Result rows(connection_, "select " + selected + (is_filtered_ ? "file_row_number" : "") + from + where,
+                Result::Rows::streamed);
     earlier_rows_ = 0;
     std::vector<std::uint64_t> numbers;
     while (void* const next = rows.next_chunk()) {
@@ -174,6 +181,7 @@ class FileReader {
     data::write_varint(earlier_rows_, batch_);
     data::write_varint(rows.size(), batch_);
     write_chunk(chunk, columns_, rows, batch_);
+    if (is_filtered_) write_row_numbers(chunk, rows, batch_);
     for (const SentColumn& column : columns_)
       if (column.has_lost_digits)
         warn_once("the column `" + column.name + "` has a DECIMAL of more than 38 digits, which is rounded to a Float");
@@ -192,7 +200,8 @@ class FileReader {
   std::optional<std::vector<std::string>> wanted_;
   std::set<std::string> found_;  // These wanted columns were in one of the files so far.
   std::set<std::string> warnings_;
-  bool is_sparse_ = false, is_last_file_ = false;
+  std::vector<data::RowCondition> conditions_;
+  bool is_sparse_ = false, is_last_file_ = false, is_filtered_ = false;
   static inline std::uint64_t files_ = 0;
   std::uint64_t earlier_rows_ = 0;
   Fd file_;

@@ -61,6 +61,7 @@ SchemaNode take_node(std::deque<SchemaElement>& elements, unsigned level) {
     for (std::int64_t i = 0; i < element.children; ++i) {
       const SchemaNode& field = node.fields.emplace_back(take_node(elements, level + 1));
       node.has_misread_decimal |= field.has_misread_decimal;
+      node.has_long_decimal |= field.has_long_decimal;
       node.loses_nanoseconds |= field.loses_nanoseconds;
     }
   } else if (element.has_utc_nanoseconds) {
@@ -70,6 +71,7 @@ SchemaNode take_node(std::deque<SchemaElement>& elements, unsigned level) {
     // Before 2.0, DuckDB assumes that such a number consists of whole words.
     node.has_misread_decimal = version < Version{2, 0} && (element.size_bytes == 0 || element.size_bytes % 8 != 0);
   }
+  node.has_long_decimal |= element.precision > exact_decimal_digits;
   node.name = element.name;
   return node;
 }

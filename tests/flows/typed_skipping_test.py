@@ -1,0 +1,111 @@
+#!/usr/bin/python3
+"""The decoder leaves out the rows and row groups of a Parquet file that a
+filter would drop, and nothing else changes."""
+import os
+import pathlib
+import subprocess
+import sys
+import unittest
+
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "tables"))
+import decoder_test  # noqa: E402
+import parquet_test  # noqa: E402
+import seeds  # noqa: E402
+import shell  # noqa: E402
+import typed_tables as tables  # noqa: E402
+
+ROUNDS = int(os.environ.get("M31_TEST_ROUNDS")
+             or (100 if shell.RELEASE else 10))
+NUMBERS = ["0", "-1", "3", "2.5", "0.07", "-7.25", "1e308", "Float.nan",
+           "9007199254740993", "9999999999999.99", "-9223372036854775807"]
+TEXTS = ['""', '"ab"', '"é"', '"3.1"', '"2024-02-29"', "\"') or ('\""]
+MOMENTS = ["time.date(2024, 2, 29)", "time.date(1, 1, 1)",
+           "time.at(2024, 2, 29, 12, 30, 59)", "time.date(2024, 2, 30)",
+           'time.at(2024, 2, 29, 1, 0, zone: "Europe/Berlin")']
+SORTED = """copy (select i n, i / 8 x, (i / 100)::decimal(18, 2) price,
+  printf('k%07d', i) k, date '2020-01-01' + (i // 500)::int d,
+  timestamp '2020-01-01' + to_seconds(i) t, to_timestamp(i) z, md5(i::text) pad
+  from range(400000) t(i)) to 's.parquet' (row_group_size 10240)"""
+
+
+def condition(chance):
+    column = chance.choice(sorted(tables.COLUMNS))
+    fitting = (MOMENTS if column in "dt" else TEXTS if column in "slc"
+               else NUMBERS)
+    value = chance.choice(chance.choice([fitting] * 9 + [TEXTS + NUMBERS]))
+    operator = chance.choice(["<", "<=", ">", ">=", "==", "!="])
+    return chance.choice([
+        f"r.{column} in [{value}]", f"r.{column} != None",
+        *[f"r.{column} {operator} {value}",
+          f"{value} {operator} r.{column}"] * 4])
+
+
+class Skipping(parquet_test.WithDuckDB):
+    def duck(self, statement):
+        subprocess.run([os.path.join(shell.BUILD_DIR, "m31-duck"), statement],
+                       cwd=self.folder, check=True,
+                       env={**self.environment, "TMPDIR": self.folder})
+
+    def test_under_a_tenth_of_a_sorted_file_is_read(self):
+        self.duck(SORTED)
+        counts = {
+            "r.n < 0": 0, "r.n >= limit": 1000, "1000 <= r.n < 1500": 500,
+            "r.x < 2.5": 20, "r.price > 3999.5": 49, "is_late(r)": 1000,
+            'r.k == "k0000007"': 1, '"k02" <= r.k < "k02001"': 100,
+            "r.n in [5, 300000]": 2, "r.z < time.at(1970, 1, 1, 1)": 3600,
+            "r.d != None and r.d == time.date(2021, 1, 1)": 500,
+            "r.t < time.at(2020, 1, 1, 0, 1) and r.n % 2 == 0": 30}
+        process = self.start(
+            "-c", "limit = 399000\nfn is_late(r): r.n >= limit\n"
+            "for line in stdin:\n" + "".join(
+                f'  if line == "{i}": print(files("s.parquet") | parquet | '
+                f"filter(r => {test}) | map(show) | list | len)\n"
+                for i, test in enumerate(counts)),
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        read_before = {}
+        for i, (test, count) in enumerate(counts.items()):
+            process.stdin.write(b"%d\n" % i)
+            process.stdin.flush()
+            self.assertEqual(int(process.stdout.readline()), count, test)
+            decoder = decoder_test.decoders_below(process.pid)[-1]
+            read = int(
+                pathlib.Path(f"/proc/{decoder}/io").read_text().split()[1])
+            self.assertLess(read - read_before.get(decoder, 0),
+                            os.path.getsize(self.path("s.parquet")) / 10, test)
+            read_before[decoder] = read
+        process.communicate()
+
+    def test_an_error_names_its_row_in_the_file(self):
+        self.duck("copy (from range(9000) t(n)) to 't.parquet'")
+        self.assert_fails(self.code(
+            'files("t.parquet") | parquet | filter(r => r.n > 5000) | '
+            "sumBy(r => 1 // (r.n - 7000))"), "t.parquet, row 7001")
+
+    def test_a_dropped_row_still_warns_of_its_digits(self):
+        self.duck("copy (from (values (1, 1.5), (2, 1234567890123456.7)) "
+                  "t(n, m)) to 't.parquet'")
+        done = self.code('files("t.parquet") | parquet | '
+                         "filter(r => r.n == 1) | sumBy(.m)")
+        self.assertIn("more digits than a Float holds", done.complaint)
+
+    def test_generated_conditions_change_nothing(self):
+        chance = seeds.generator("conditions")
+        for _ in range(0, ROUNDS, 10):
+            tables.write_tables(self.folder, "parquet", chance,
+                                {"t": (tables.COLUMNS, 60)},
+                                chance.choice([0, 0.03, 0.2]))
+            tests = [" and ".join(condition(chance) for _ in range(1 + i % 2))
+                     for i in range(10)]
+            code = "".join(
+                f'try: print({i}, files("t.parquet") | parquet | filter(r => '
+                f"{test}) | map(.id) | list) catch e: print({i}, e)\n"
+                for i, test in enumerate(tests))
+            expected = tables.run_rows(self.folder, code)
+            self.assertEqual(expected[0], 0, expected[2])
+            self.assertIsNone(tables.first_difference(
+                tables.run(self.folder, code), expected), tests)
+
+
+if __name__ == "__main__":
+    unittest.main()
