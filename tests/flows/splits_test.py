@@ -47,6 +47,16 @@ class Splits(shell.ShellTest):
         self.assertTrue(process.stdout.readline())
         return mapper_count(process)
 
+    def test_a_large_file_is_read_to_its_end_after_it_is_replaced(self):
+        for name in "a.log", "b.log":
+            self.write(name, "\n".join(f"{i:<999}" for i in range(14_000)))
+        done = self.flow(
+            'total = 0\nfor n in files("?.log") | map(l => Int.parse(trim(l)))'
+            ':\n  if n == 1500 and total < 2_000_000: '
+            'host.save(["1"], "a.log")\n  total += n\ntotal',
+            M31_SPLIT_BYTES="200000")
+        self.assertEqual(int(self.assert_ok(done).text), 14_000 * 13_999)
+
     def test_the_first_of_two_errors_is_raised(self):
         done = self.same_as_in_sequence(
             f"{NUMBERS} | map(n => [1][n // 1500] // (n - 700)) | sum", **TINY)

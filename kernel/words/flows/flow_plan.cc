@@ -192,6 +192,12 @@ bool FlowPlan::is_worth_splitting(std::size_t bytes) const {
          static_cast<double>(bytes) * ns_per_byte_ >= static_cast<double>(alone_ns);
 }
 
+// A range has a margin, and buffers of its own. That does not suit small splits, or a sandbox with a limit.
+bool FlowPlan::gains_from_own_copies() const {
+  constexpr double ns_per_byte_max = 12;
+  return !holds_items_ && text_bytes_max_ == SIZE_MAX && (forced_bytes_ > 0 || ns_per_byte_ < ns_per_byte_max);
+}
+
 // All copies together stay below a tenth of the work so far, in case the input ends soon after.
 bool FlowPlan::affords_mapper(std::uint64_t ns) const {
   return forced_bytes_ > 0 || runs_programs() || mappers_ns_ + ns <= work_ns_ / 10;

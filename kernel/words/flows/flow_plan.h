@@ -63,6 +63,8 @@ class FlowPlan {
   bool abandons_splits() const { return is_merging_too_slow_ && !wants_splits(); }
   // Returns whether so much unread text justifies waking other threads.
   bool is_worth_splitting(std::size_t bytes) const;
+  // Returns whether mappers should read a cached file by themselves (kernel/words/streams/cached_files.h).
+  bool gains_from_own_copies() const;
   // Returns whether a mapper may be made now, if its copy of the program's values takes about so long.
   bool affords_mapper(std::uint64_t ns) const;
   // The owner takes its text in portions, so that a slow function is noticed in a small input.

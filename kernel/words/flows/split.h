@@ -17,7 +17,8 @@ namespace m31::words {
 struct Split {
   std::vector<Piece> pieces;
   FileRange range;
-  bool ends_text = false;  // For a range, this only turns out when it is read.
+  bool ends_text = false;                 // For a range, this only turns out when it is read.
+  std::shared_ptr<const void> open_file;  // See CachedFiles.
 
   bool begins_text() const { return pieces.empty() ? range.from == 0 : pieces.front().is_its_start; }
   std::size_t first_text() const { return pieces.empty() ? range.first : pieces.front().text; }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "kernel/vm/column_source.h"
+#include "kernel/words/streams/cached_files.h"
 
 namespace m31::words {
 namespace {
@@ -258,9 +259,19 @@ bool SplitQueue::begin_packed_files() {
   return true;
 }
 
+bool SplitQueue::holds_file_open() {
+  if (asked_text_ == text_ || !plan_.gains_from_own_copies() || !source_->next_offset() ||
+      std::ranges::any_of(uncut_, &Piece::is_its_start))
+    return false;
+  asked_text_ = text_;
+  if (const auto* const files = dynamic_cast<const CachedFiles*>(&origin().host_source()))
+    open_file_ = files->hold_open(text_);
+  return open_file_ != nullptr;
+}
+
 // The ranges begin where the place in a file is known. What was read beyond that is dropped, and will be read again.
 bool SplitQueue::begin_ranges() {
-  if (!prefers_ranges_ || text_ >= texts().count()) return false;
+  if (text_ >= texts().count() || !(prefers_ranges_ || holds_file_open())) return false;
   std::size_t text = text_, bytes_before = 0;
   std::uint64_t from = 0;
   if (const auto start = std::ranges::find(uncut_, true, &Piece::is_its_start); start != uncut_.end()) {
@@ -272,7 +283,7 @@ bool SplitQueue::begin_ranges() {
   } else {
     return false;
   }
-  ranges_.assign(text, texts().count(), from);
+  ranges_.assign(text, prefers_ranges_ ? texts().count() : text + 1, from);
   uncut_.clear();
   uncut_bytes_ = 0;
   source_.reset();
@@ -280,7 +291,7 @@ bool SplitQueue::begin_ranges() {
 }
 
 void SplitQueue::cut_off_range(std::uint64_t bytes) {
-  splits_.push_back({{.range = ranges_.take(bytes)}, nullptr});
+  splits_.push_back({{.range = ranges_.take(bytes), .open_file = open_file_}, nullptr});
   if (ranges_.empty()) resume_source();
 }
 
@@ -289,6 +300,7 @@ void SplitQueue::resume_source() {
   source_.reset(texts().open({text_, texts().count()}, nullptr));
   has_source_ended_ = has_source_failed_ = false;
   packed_text_.reset();
+  open_file_.reset();
   count_begun_texts();
 }
 

@@ -4,7 +4,8 @@
 //   reader <- [ split it is reading ] cut [ split ][ split ] .. [ text that is not cut yet ] <- source
 //
 // A split can also be a range of files that the owner has not read. That is so for several compressed files in a row,
-// so that unpacking is shared too, and for all files once agents can read them by themselves.
+// so that unpacking is shared too, for a large file in the page cache, and for all files once agents can read them by
+// themselves.
 //
 // It is used by the processor on which the owner runs.
 #pragma once
@@ -72,6 +73,7 @@ class SplitQueue final : public PieceSource {
   std::optional<std::size_t> find_cut() const;
   void cut_off(std::size_t bytes);
   bool begin_packed_files();
+  bool holds_file_open();
   bool begin_ranges();
   void cut_off_range(std::uint64_t bytes);
   void finish_range(const FileRange& range, RangeEnds ends);
@@ -90,6 +92,8 @@ class SplitQueue final : public PieceSource {
   std::uint64_t unpacked_bytes_ = 0;
   FileRanges ranges_;
   bool prefers_ranges_ = false;
+  std::shared_ptr<const void> open_file_;  // The ranges are those of one cached file.
+  std::optional<std::size_t> asked_text_;
   std::uint64_t offset_ = 0;  // The last range that was read has really ended here in its text.
   SharedState guide_;         // It guesses where records begin.
   std::deque<Piece> uncut_;

@@ -41,6 +41,8 @@ class ChunkIntake {
   ChunkIntake(const ChunkIntake&) = delete;
   ChunkIntake& operator=(const ChunkIntake&) = delete;
 
+  void share_buffers_of(const ChunkIntake& other) { pool_ = other.pool_; }   // REQUIRES: nothing was read.
+
   // ---- reader. REQUIRES: it holds the claim.
   std::span<char> room();                    // where to read to: chunk_room_bytes_min bytes at least
   void begin_text(std::size_t offset, std::size_t text);   // one of several begins so many bytes, a line end between two, behind what was committed

@@ -1,5 +1,6 @@
 #include "runtime/drivers/sources/file_list.h"
 
+#include <fcntl.h>
 #include <unistd.h>
 
 namespace m31::runtime {
@@ -30,6 +31,21 @@ std::string_view FileList::admit(std::size_t file, const struct stat& status, st
   if (offset > 0) return "it was replaced while the flow was running; run the flow again";
   is_replaced_[file] = true;
   return {};
+}
+
+std::shared_ptr<const Fd> FileList::share(std::size_t file, int fd) {
+  constexpr std::uint64_t shared_bytes_min = std::uint64_t{12} << 20;
+  if (check_ != Check::same_file || !can_seek(file) || stamps_[file].size_bytes < shared_bytes_min) return nullptr;
+  auto copy = std::make_shared<const Fd>(::fcntl(fd, F_DUPFD_CLOEXEC, 3));
+  const std::lock_guard lock(mutex_);
+  if (copy->is_open() && shared_[file].expired()) shared_[file] = copy;
+  return shared_[file].lock();
+}
+
+std::shared_ptr<const Fd> FileList::shared(std::size_t file) {
+  const std::lock_guard lock(mutex_);
+  const auto found = shared_.find(file);
+  return found == shared_.end() ? nullptr : found->second.lock();
 }
 
 }  // namespace m31::runtime

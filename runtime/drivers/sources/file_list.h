@@ -8,10 +8,15 @@
 
 #include <atomic>
 #include <cstdint>
+#include <map>
+#include <memory>
+#include <mutex>
 #include <string>
 #include <string_view>
 #include <tuple>
 #include <vector>
+
+#include "runtime/base/io/fd.h"
 
 namespace m31::runtime {
 
@@ -42,12 +47,17 @@ class FileList {
   // has been replaced may still be read, but only as a whole.
   std::string_view admit(std::size_t file, const struct stat& status, std::uint64_t offset);
   bool can_seek(std::size_t file) const { return file < stamps_.size() && !is_replaced_[file]; }
+  // The result is another descriptor of a large file that was just opened, or null. `shared` finds it while it lives.
+  std::shared_ptr<const Fd> share(std::size_t file, int fd);
+  std::shared_ptr<const Fd> shared(std::size_t file);
 
  private:
   const std::vector<std::string> paths_;
   const std::vector<FileStamp> stamps_;
   const Check check_;
   std::vector<std::atomic<bool>> is_replaced_;
+  std::mutex mutex_;
+  std::map<std::size_t, std::weak_ptr<const Fd>> shared_;
 };
 
 }  // namespace m31::runtime

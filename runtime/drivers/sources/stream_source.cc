@@ -17,6 +17,8 @@
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/terminal_loan.h"
 #include "runtime/base/io/fd.h"
+#include "kernel/words/streams/cached_files.h"
+#include "runtime/drivers/sources/cached_range.h"
 
 namespace m31::runtime {
 namespace {
@@ -66,7 +68,18 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
 
   bool is_all_there() const override { return !has_met_pipe_.load(std::memory_order_relaxed); }
 
-  std::shared_ptr<ChunkProducer> reopen(const vm::TextRange& range) const override { return std::make_shared<Reader>(io_, files_, range); }
+  std::shared_ptr<ChunkProducer> reopen(const vm::TextRange& range) const override {
+    if (auto file = range.offset > 0 && range.end == range.first + 1 ? files_->shared(range.first) : nullptr) {
+      auto part = make_cached_range(io_, std::move(file), files_->paths()[range.first], range);
+      part->intake.share_buffers_of(intake);
+      return part;
+    }
+    return std::make_shared<Reader>(io_, files_, range);
+  }
+  std::shared_ptr<const void> hold_open(std::size_t text) const override {
+    const std::shared_ptr<const Fd> file = files_ ? files_->shared(text) : nullptr;
+    return file && seems_cached(*file, files_->stamps()[text].size_bytes) ? file : nullptr;
+  }
   bool can_seek(std::size_t text) const override { return files_ && files_->can_seek(text); }
   std::optional<TextAddress> address_of(std::size_t text, bool) const override {
     const std::string& path = files_->paths()[text];
@@ -182,6 +195,8 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
     if (range_.expected_end > range_.offset && can_seek(range_.first)) last_bytes_ = range_.expected_end - range_.offset;
     if (is_standard_output(status))
       stop_at(files_->stamps().empty() ? static_cast<std::uint64_t>(status.st_size) : files_->stamps()[next_ - 1].size_bytes, range_.offset);
+    else
+      shared_ = files_->share(next_ - 1, fd_);
     return true;
   }
 
@@ -222,6 +237,7 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
     // The last file is closed too. A named pipe that stayed open would accept the data of its next writer, which nobody would read.
     if (files_) {
       if (io_.is_current()) disarm();
+      shared_.reset();
       close(std::exchange(fd_, -1));
     }
     if (next_ == range_.end) {
@@ -239,6 +255,7 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
   std::size_t next_ = 0;                 // the file to open next
   std::string shown_;                    // the one being read
   int fd_ = -1;
+  std::shared_ptr<const Fd> shared_;     // Readers of ranges may use the same file.
   int error_ = 0;                        // why there is no fd
   bool waits_for_events_ = false;
   bool is_terminal_ = false;
@@ -250,7 +267,7 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
   bool is_new_file_ = false;             // of which nothing was read yet
 };
 
-class StreamSource final : public FlowSource, private vm::InputSet {
+class StreamSource final : public FlowSource, public words::CachedFiles, private vm::InputSet {
  public:
   StreamSource(std::shared_ptr<ChunkProducer> producer, std::shared_ptr<Flow> flow, MakeWake make_wake)
       : producer_(std::move(producer)), flow_(std::move(flow)), make_wake_(std::move(make_wake)), identity_(++identities_) {}
@@ -275,6 +292,7 @@ class StreamSource final : public FlowSource, private vm::InputSet {
   std::string_view name_of(std::size_t text) const override { return text_name(text); }
   std::uint64_t bytes_of(std::size_t text) const override { return flow_->sizes[text]; }
   bool can_seek(std::size_t text) const override { return text < count() && producer_->can_seek(text); }
+  std::shared_ptr<const void> hold_open(std::size_t text) const override { return producer_->hold_open(text); }
   ChunkSource* open(const vm::TextRange& range, const std::function<void()>& wake) const override {
     auto* const part = new StreamSource(producer_->reopen(range), flow_, wake ? [wake](vm::Fibril&) { return wake; } : make_wake_);
     part->range_ = range;
@@ -288,6 +306,7 @@ class StreamSource final : public FlowSource, private vm::InputSet {
     if (has_chunk_) return State::ready;
     if (first_ && !std::exchange(has_asked_, true)) warn_if_read_before(fibril);
     flow_->has_begun.store(true, std::memory_order_relaxed);
+    producer_->read_at_once();
     auto next = producer_->intake.next(chunk_, [&] { return may_wait ? make_wake_(fibril) : nullptr; });
     if (next == ChunkIntake::Next::ended && reads_on()) return next_chunk(fibril, may_wait);
     if ((next == ChunkIntake::Next::ended || next == ChunkIntake::Next::failed) && !is_part_) flow_->has_ended.store(true, std::memory_order_relaxed);
