@@ -110,8 +110,10 @@ constexpr std::string_view state_of_table = "; {s} = table[1].{s}";
 }  // namespace
 
 std::size_t GroupPlan::add(const Step& step) {
+  const auto accumulator = [](Kind kind) { return kind == Kind::mean ? Kind::sum : kind; };
   const auto found = std::ranges::find_if(steps_, [&](const Step& each) {
-    return each.kind == step.kind && each.parent == step.parent && each.keeps_source == step.keeps_source &&
+    return accumulator(each.kind) == accumulator(step.kind) && each.parent == step.parent &&
+           each.keeps_source == step.keeps_source &&
            (!step.argument || syntax::print(*each.argument) == syntax::print(*step.argument));
   });
   if (found != steps_.end()) return static_cast<std::size_t>(found - steps_.begin());

@@ -185,12 +185,14 @@ inline std::size_t KeyTable::look_up(const Slot& key) {
   return count() - 1;
 }
 
+bool KeyTable::would_recall(Slot table, Slot whole) {
+  return whole < recalled_ints_min + recalled_ints_per_key * vm::as<Fields>(table)->count;
+}
+
 std::size_t KeyTable::number_of(const Slot& key) {
   const bool is_boxed = vm::is_boxed(key_type_);
   const vm::Held x = is_boxed ? vm::held(key) : vm::Held{key_type_, key};
-  if (!is_plain_int(x, is_boxed ? key : 0) || x.value >= recalled_ints_min + recalled_ints_per_key * count() ||
-      is_listing())
-    return look_up(key);
+  if (!is_plain_int(x, is_boxed ? key : 0) || !would_recall(table_, x.value) || is_listing()) return look_up(key);
   if (const Slot known = recall(table_, x, 0)) return known - 1;
   const std::size_t number = look_up(key);
   if (is_listing()) return number;

@@ -27,6 +27,7 @@ class KeyTable {
     const Slot by_int = vm::as<Fields>(table)->by_int;
     return is_plain_int(key, box) && key.value < vm::list_count(by_int) ? vm::list_at(by_int, key.value) : 0;
   }
+  static bool would_recall(Slot table, Slot whole);  // Returns whether number_of prepares that for this Int.
   // Returns the number plus one of a short string if the table has it with the same spelling, and otherwise 0.
   static Slot find_string(Slot table, Slot string, Slot box);
   // These two are for a key that has not been made. The first returns its number plus one if the table has the same

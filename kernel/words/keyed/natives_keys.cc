@@ -56,7 +56,15 @@ template <bool has_one_part>
   return known != 0;
 }
 
+std::int64_t fast_number_of_word(vm::Stepper& stepper, Slot& result, Slot table, Slot shape, Slot word) noexcept {
+  if (shape == std::to_underlying(code::KeyPart::text) || !KeyTable::would_recall(table, word))
+    return fast_number_of_words<true>(stepper, result, table, shape, word);
+  result = KeyTable::recall(table, {types::basic(types::TypeKind::int_), word}, 0) - 1;
+  return 1;
+}
+
 vm::FastPath fast_path_of_words(std::span<const types::Type* const> types) {
+  if (vm::is_boxed(types[0]->args[0])) return fast_number_of_word;
   return types.size() == 3 ? fast_number_of_words<true> : fast_number_of_words<false>;
 }
 
