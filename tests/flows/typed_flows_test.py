@@ -149,13 +149,20 @@ class Csv(shell.ShellTest):
                 "filter(r => r.i > 1) | sumBy(r => (r.m ?? 0) * 2)",
                 "summarizeBy(r => (r.s, r.d), g => g.meanBy(.m))",
                 f"joinBy({source('other')}, .i) | countBy(.s2)",
-                "filter(r => grade(r, limit) > 0) | list"], 1):
+                "filter(r => grade(r, limit) > 0) | map(.m) | list"], 1):
+            # A join needs whole objects of JSON, which are not typed.
+            if self.FORM == "json" and "join" in rest:
+                continue
             with self.subTest(rest):
                 flow = f"{source('t?')} | {rest}"
                 self.assertGreater(tables.typed_rows(
                     self.folder, flow, PRELUDE, processors=processors), 0)
                 self.assertEqual(tables.typed_rows(
                     self.folder, flow, PRELUDE, M31_TYPED="off"), 0)
+
+
+class Json(Csv):
+    FORM = "json"
 
 
 class Parquet(Csv):

@@ -123,6 +123,10 @@ class Csv(shell.ShellTest):
             "{...r, x: r.m}", "{...r, x: 1}.absent", "{...r, ...r.i}"])
 
 
+class Json(Csv):
+    FORM = "json"
+
+
 class Parquet(Csv):
     FORM = "parquet"
 

@@ -1,6 +1,7 @@
-"""Tables with every kind of cell, as CSV and as Parquet, for the tests of
+"""Tables with every kind of cell, as CSV, JSON and Parquet, for the tests of
 typed loops. Usual values are more frequent than the others."""
 import csv
+import json
 import os
 import re
 import subprocess
@@ -51,6 +52,15 @@ def rows_of(chance, columns, count, form, rarity):
             for _ in range(count)]
 
 
+def json_line(names, row):
+    def value(x):
+        is_bare = re.fullmatch(r"-?(0|[1-9]\d{0,18})([.e]\d+)?|true|false",
+                               x or "")
+        return x if is_bare else json.dumps(x)
+    return "{%s}\n" % ", ".join(f'"{name}": {value(x)}'
+                                for name, x in zip(names, row))
+
+
 def write_tables(folder, form, chance, files, rarity=0.15):
     """`files` maps names to columns and a number of rows. Each row also gets
     a number `id`."""
@@ -59,6 +69,9 @@ def write_tables(folder, form, chance, files, rarity=0.15):
         rows = [[str(first + number), *row] for number, row in enumerate(
             rows_of(chance, columns, count, form, rarity))]
         first += count
+        with open(os.path.join(folder, name + ".json"), "w",
+                  encoding="utf-8") as file:
+            file.writelines(json_line(["id", *columns], row) for row in rows)
         with open(os.path.join(folder, name + ".csv"), "w", newline="",
                   encoding="utf-8") as file:
             missing = "" if form == "csv" else "?"
@@ -77,7 +90,7 @@ def write_tables(folder, form, chance, files, rarity=0.15):
 
 def run(folder, code, processors=2, **environment):
     # A split has to hold all of a small CSV file.
-    split_bytes = "8000" if ".csv" in code else "200"
+    split_bytes = "200" if ".parquet" in code else "8000"
     done = subprocess.run(
         [shell.SHELL, f"--processors={processors}", "-c", code], cwd=folder,
         stdin=subprocess.DEVNULL, capture_output=True, check=False, text=True,

@@ -316,7 +316,7 @@ bool RowScanner::read_usual_to(std::string_view record, CellBlock& block) {
   if (std::exchange(has_odd_cell_, false) || !is_read) return false;
   // The text lacks these columns.
   for (std::size_t i = used_.size(); i < block_cells_.size(); ++i) *next++ = *block_cells_[i];
-  if (!is_in_record || used_.size() < block_cells_.size()) block.keep_strings();
+  if (!is_in_record || used_.size() < block_cells_.size()) block.keep_strings(record);
   return true;
 }
 

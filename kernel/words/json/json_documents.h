@@ -33,6 +33,10 @@ class JsonDocuments {
   // For a text() that is no JSON: whether next() will give another one that begins at the same place.
   bool look_again();
   bool is_in_list() const { return is_in_list_; }
+  // Returns what has come after the line of text(), if that was all of its line.
+  std::string_view lines_behind() const {
+    return source_ && state_ == State::line && !is_in_list_ && rest_.empty() ? source_->behind() : std::string_view();
+  }
 
   std::string_view text() const { return text_; }
   // Where it begins, from 1, and how many bytes of that line stand before it.

@@ -1,6 +1,7 @@
 #include "kernel/words/json/json_lines.h"
 
 #include <algorithm>
+#include <numeric>
 #include <utility>
 
 #include "kernel/data/codec.h"
@@ -159,6 +160,29 @@ NativeStatus JsonLines::next_row(NativeCall& call, std::span<const std::string> 
                                 ": a list is read as one value; use `json | flatten` to get its items");
     if (const Answer answer = give_whole(call, shape_.type())) return *answer;
   }
+}
+
+// A block ends with its chunk, into which its strings point. An error only has the mapper read its split row by row.
+NativeStatus JsonLines::next_block(NativeCall& call, ColumnBlock*& block) {
+  bool found = false;
+  if (const NativeStatus status = read_next(call, found); status != NativeStatus::done) return status;
+  block = found ? &block_ : nullptr;
+  std::vector<std::uint32_t> fields(names_.size());
+  std::iota(fields.begin(), fields.end(), 0);
+  block_.begin(shape_.type(), fields);
+  const std::string_view chunk = documents_.lines_behind();
+  const std::size_t unfinished_bytes = chunk.size() - (chunk.rfind('\n') + 1);
+  while (found) {
+    if (!(match_pattern() || take_scalars(quick_fields(call))) || !has_all_cells())
+      return call.raise(ErrorKind::bad_data, where() + "a field is absent, or is not a scalar");
+    std::ranges::copy(row_->cells(), block_.next_cells());
+    block_.keep_strings(chunk);
+    block_.add_row(line());
+    const std::string_view left = documents_.lines_behind();
+    found = !block_.is_full() && left.size() > unfinished_bytes && left[0] == '{' &&
+            documents_.next(call.fibril, call.fuel) == RecordSource::Step::some;
+  }
+  return NativeStatus::done;
 }
 
 NativeStatus JsonLines::read_next(NativeCall& call, bool& found) {

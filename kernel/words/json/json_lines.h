@@ -16,6 +16,7 @@
 #include "kernel/words/json/json_documents.h"
 #include "kernel/words/json/json_pattern.h"
 #include "kernel/words/json/row_json.h"
+#include "kernel/words/streams/cell_block.h"
 
 namespace m31::words {
 
@@ -33,6 +34,8 @@ class JsonLines final : public RowStream {
   SharedState state() const override;
   ReadCounts counts() const override { return documents_.counts(); }
   void take_over(const ReaderState& state, const ReadCounts& counts) override;
+  bool has_blocks() const override { return is_narrow_; }
+  NativeStatus next_block(NativeCall& call, ColumnBlock*& block) override;
   static constexpr char state_tag = 'j';
   static SharedState decode_state(std::string_view bytes);  // Returns null if they are malformed.
 
@@ -79,6 +82,7 @@ class JsonLines final : public RowStream {
   std::unique_ptr<data::JsonParser, Destroy> quick_parser_;
   std::size_t bytes_before_quick_ = std::size_t{256} << 10;  // Loading it takes as long as reading that much slowly.
   bool has_asked_for_quick_ = false;
+  CellBlock block_;
   std::string text_;
   std::vector<std::size_t> begins_;
   data::JsonError error_;  // This is about the text that was parsed last.

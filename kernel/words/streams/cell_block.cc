@@ -1,6 +1,7 @@
 #include "kernel/words/streams/cell_block.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "kernel/vm/ops.h"
 
@@ -24,11 +25,13 @@ void CellBlock::begin(const types::Type* row_type, std::span<const std::uint32_t
   kept_.clear();
 }
 
-void CellBlock::keep_strings() {
+void CellBlock::keep_strings(std::string_view lasting) {
   for (Cell& cell : std::span(next_cells(), width_)) {
     const bool has_value = cell.state > Cell::State::none;
     const bool has_text = cell.state == Cell::State::text || (has_value && data::keeps_text(cell.format));
-    cell.text = has_text ? kept_.emplace_back(cell.text) : std::string_view();
+    const bool lasts =
+        std::less_equal()(lasting.begin(), cell.text.begin()) && std::less_equal()(cell.text.end(), lasting.end());
+    if (!lasts) cell.text = has_text ? kept_.emplace_back(cell.text) : std::string_view();
     if (has_value && (cell.format & cell_with_origin) != 0) cell.origin = &kept_.emplace_back(*cell.origin);
   }
 }

@@ -16,8 +16,8 @@ class CellBlock final : public ColumnBlock {
   void begin(const types::Type* row_type, std::span<const std::uint32_t> fields);
   bool is_full() const { return lines_.size() == capacity_; }
   Cell* next_cells() { return cells_.data() + lines_.size() * width_; }
-  // The strings of the next cells would not last as long as the block, so they are copied.
-  void keep_strings();
+  // Copies the strings of the next cells, unless they lie in text that lasts as long as the block.
+  void keep_strings(std::string_view lasting = {});
   void add_row(std::int64_t line) { lines_.push_back(line); }
 
   const types::Type* row_type() const override { return row_type_; }
