@@ -20,8 +20,8 @@ PRELUDE = """fn grade(r, least: Int):
   total = 0
   for n in 0..3: if r.i > n + least: total += 1
   total
-fn grown(var xs: List[Any], x): (xs.append(x); len(xs))
-fn width(r): (xs: List[Any] = [1]; grown(xs, r.i) + grown(xs, r.s))
+fn grown(var xs: List[Int], x): (xs.append(len(show(x))); sum(xs))
+fn width(r): (xs = [1]; ys = xs; grown(xs, r.i) + grown(xs, r.s) + len(ys))
 limit, known = 2, toSet([1, 7, 2.5, "ab"] | map(x => (y: Any = x; y)))
 """
 TESTS = ["r.i > 0", "r.m <= 2.5", "r.f >= r.m", 'r.s != "a"', "r.m != None",

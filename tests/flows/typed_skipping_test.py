@@ -59,8 +59,9 @@ class Skipping(parquet_test.WithDuckDB):
         process = self.start(
             "-c", "limit = 399000\nfn is_late(r): r.n >= limit\n"
             "for line in stdin:\n" + "".join(
-                f'  if line == "{i}": print(files("s.parquet") | parquet | '
-                f"filter(r => {test}) | map(show) | list | len)\n"
+                f'  if line == "{i}": '
+                f'(rows{i} = files("s.parquet") | parquet; print(rows{i} | '
+                f"filter(r => {test}) | map(show) | list | len))\n"
                 for i, test in enumerate(counts)),
             stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         read_before = {}
@@ -75,6 +76,18 @@ class Skipping(parquet_test.WithDuckDB):
                             os.path.getsize(self.path("s.parquet")) / 10, test)
             read_before[decoder] = read
         process.communicate()
+
+    def test_each_spelling_skips_rows(self):
+        self.duck("copy (from range(9000) t(n)) to 't.parquet'")
+        source = 'files("t.parquet") | parquet'
+        for flow in [f"{source} | filter(r => r.n < 7) | map(.n) | list",
+                     f"{source} | below(9) | below(7) | count",
+                     f"{source} | below(7) | joinBy([{{n: 1}}], .n) | count",
+                     f"{source} | below(7) | summarizeBy(.n, len)"]:
+            done = self.assert_ok(self.code(
+                "fn below(xs, n: Int): xs | filter(r => r.n < n)\n"
+                f"explain({flow}, run: True)"))
+            self.assertRegex(done.text, r"rows +7 read")
 
     def test_an_error_names_its_row_in_the_file(self):
         self.duck("copy (from range(9000) t(n)) to 't.parquet'")

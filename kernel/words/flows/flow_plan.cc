@@ -87,6 +87,7 @@ void FlowPlan::committed(const Work& work) {
   if (is_merging_too_slow_ && wants_splits()) return go_alone(8);
   if (!wants_splits()) return;  // The split was under way when the owner went alone.
   split_ns_ = std::min(usual_split_ns, split_ns_ * (commits_ < commits_before_judging ? 1 : 1.5));
+  split_work_.is_typed = work.is_typed;
   split_work_.bytes += work.bytes;
   split_work_.read_ns += work.read_ns;
   split_work_.copy_ns += work.copy_ns;

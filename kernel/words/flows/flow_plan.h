@@ -59,6 +59,7 @@ class FlowPlan {
 
   std::uint64_t bytes_read() const { return bytes_; }
   bool wants_splits() const;
+  bool has_quicker_mappers() const { return split_work_.is_typed; }
   // Returns whether the owner is quicker without the results that are under way.
   bool abandons_splits() const { return is_merging_too_slow_ && !wants_splits(); }
   // Returns whether so much unread text justifies waking other threads.

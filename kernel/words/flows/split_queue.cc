@@ -201,7 +201,7 @@ auto SplitQueue::feed(vm::Fibril& fibril, const SharedState& state, std::int64_t
     cut_off(*place);
     return Fed::some;
   }
-  if (has_source_ended_ && !uncut_.empty() && !splits_.empty()) {
+  if (has_source_ended_ && !uncut_.empty() && (!splits_.empty() || plan_.has_quicker_mappers())) {
     cut_off(uncut_bytes_);
     return Fed::some;
   }

@@ -55,18 +55,18 @@ void ParquetStream::take_over(const ReaderState& state, const ReadCounts&) {
 }
 
 void ParquetStream::read_only(std::vector<std::string> names) {
-  if (const Counted<vm::ColumnSource> columns = std::move(columns_)) columns->select(names, false);
+  if (columns_ && !std::exchange(has_selected_, true)) columns_->select(names, false);
 }
 
 void ParquetStream::read_sparse(std::vector<std::string> names) {
-  sparse_columns_ = std::move(columns_);
-  if (sparse_columns_) sparse_columns_->select(sparse_.emplace(std::move(names)), true);
+  if (!columns_ || std::exchange(has_selected_, true)) return;
+  sparse_columns_ = retained(*columns_);
+  sparse_columns_->select(sparse_.emplace(std::move(names)), true);
 }
 
 // Whoever reads on in a stream that is lent expects all rows, or is told how many are gone.
 void ParquetStream::add_condition(const data::RowCondition& condition) {
-  if (const auto& columns = columns_ ? columns_ : sparse_columns_; columns && !is_lent())
-    columns->add_condition(condition);
+  if (columns_ && !is_lent()) columns_->add_condition(condition);
 }
 
 std::int64_t ParquetStream::line_of(std::size_t row) const {
@@ -78,6 +78,7 @@ std::int64_t ParquetStream::line_of(std::size_t row) const {
 // The decoder is ahead of the reader, so another one has to start over.
 void ParquetStream::read_all() {
   sparse_.reset();
+  if (has_selected_) columns_.reset();
   const Counted<vm::ColumnSource> columns = std::move(sparse_columns_);
   if (!columns || texts_->has_ended()) return;
   is_in_text_ = false;

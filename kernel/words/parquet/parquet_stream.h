@@ -45,7 +45,7 @@ class ParquetStream final : public RowStream, private ColumnBlock {
 
  private:
   struct State;
-  bool can_read_all_later() const override { return columns_ && columns_->can_reopen(); }
+  bool can_read_all_later() const override { return columns_ && !has_selected_ && columns_->can_reopen(); }
   void read_all() override;
   NativeStatus find_row(NativeCall& call, bool& found);
   NativeStatus answer_to(NativeCall& call, vm::ChunkSource::State state);
@@ -74,7 +74,7 @@ class ParquetStream final : public RowStream, private ColumnBlock {
   std::optional<std::vector<std::string>> sparse_;
   const MomentTypes moments_;
   const bool has_several_files_;
-  bool is_in_text_ = false;
+  bool is_in_text_ = false, has_selected_ = false;
 
   data::Text batch_;
   std::string file_;
