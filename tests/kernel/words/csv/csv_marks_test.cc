@@ -59,7 +59,7 @@ TEST_CASE("a row of CSV is looked through as letter by letter") {
       if (random() % 3 == 0) c = letters[random() % letters.size()];
     if (random() % 2) text += '\n';
     // Rows that are followed by more text are looked at in blocks of 64 bytes, whose borders may fall anywhere.
-    if (round % 2) text = std::string(random() % 130, "x,"[random() % 2]) + text + std::string(70, "x\n"[random() % 2]);
+    if (round % 2) text = std::string(random() % 130, "x,"[random() % 2]) + text + std::string(100, "x\n"[random() % 2]);
     words::CsvMarks marks(separator);
     const Row row = row_of(text, separator);
     CAPTURE(text);
