@@ -22,7 +22,7 @@ inline constexpr std::size_t batch_bytes_max = std::size_t{64} << 20, batch_rows
 enum class BatchTag : std::uint8_t { rows, warning };
 
 enum class ColumnKind : std::uint8_t {
-  none,      // Every row is null, and there is no data.
+  none,      // Every row is null, and there is no data. Inside of a cell, it has to have its bits.
   boolean,   // Each row has a bit.
   real,      // Each row has 8 bytes.
   integer,   // This kind and the next four have integers. Only this one and a decimal may be 16 bytes wide.

@@ -105,10 +105,12 @@ bool BatchColumn::read(std::string_view& bytes, std::size_t rows, unsigned level
   kind_ = static_cast<ColumnKind>(head[0]);
   rows_ = rows;
   if (kind_ > ColumnKind::last || !take_bytes(bytes, head[1] != 0 ? (rows + 7) / 8 : 0, valid_)) return false;
+  // Otherwise a few bytes could stand for a list of millions of items.
+  const bool may_lack_data = level <= 1 || rows == 0 || !valid_.empty();
   std::size_t last = 0;
   switch (kind_) {
     case ColumnKind::none:
-      return true;
+      return may_lack_data;
     case ColumnKind::boolean:
       return take_bytes(bytes, (rows + 7) / 8, numbers_);
     case ColumnKind::real:
@@ -131,7 +133,7 @@ bool BatchColumn::read(std::string_view& bytes, std::size_t rows, unsigned level
       return read_offsets(bytes, last) && parts_[0].read(bytes, last, level + 1) &&
              (kind_ == ColumnKind::list || (parts_[0].is_record() && parts_[0].parts_.size() == 2));
     case ColumnKind::record:
-      return read_fields(bytes, level);
+      return read_fields(bytes, level) && (may_lack_data || !parts_.empty());
     default:
       return read_integers(bytes, 8);
   }

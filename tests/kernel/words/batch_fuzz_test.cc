@@ -60,7 +60,7 @@ class BatchMaker {
   }
 
   void add_column(ColumnKind kind, std::size_t rows, unsigned level) {
-    const bool has_nulls = below(3) == 0;
+    const bool has_nulls = below(3) == 0 || (kind == ColumnKind::none && level > 1);
     bytes_ += {static_cast<char>(kind), static_cast<char>(has_nulls)};
     add_values(((has_nulls ? 1 : 0) + (kind == ColumnKind::boolean ? 1 : 0)) * ((rows + 7) / 8), 1);
     if (kind == ColumnKind::real) add_values(rows, 8);

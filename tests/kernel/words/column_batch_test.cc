@@ -51,6 +51,15 @@ TEST_CASE("the cells of a batch are read where they lie") {
   CHECK(!rows.field(3).read_cell(0, cell));
 }
 
+TEST_CASE("a few bytes cannot stand for millions of items") {
+  for (const std::string& items : {column_head(ColumnKind::none), column_head(ColumnKind::record) + '\0'}) {
+    const std::string whole = column_head(ColumnKind::record) + "\1\2xs" + column_head(ColumnKind::list) +
+                              raw_bytes<std::uint32_t>({0, 50'000'000}) + items;
+    std::string_view bytes = whole;
+    CHECK(!BatchColumn().read(bytes, 1));
+  }
+}
+
 TEST_CASE("a damaged batch is refused, or its strings lie within it") {
   const std::string whole = two_rows();
   BatchColumn rows;

@@ -53,7 +53,8 @@ class ColumnWriter {
       case boolean:
         return begin(ColumnKind::boolean).bits([&](std::uint64_t row) { return at<std::uint8_t>(row) != 0; });
       case null:
-        return void(begin(ColumnKind::none));
+        (to_ += static_cast<char>(ColumnKind::none)) += '\1';
+        return bits([](std::uint64_t) { return false; });
       case int8:
         return begin(ColumnKind::integer).integers<std::int8_t>();
       case int16:
