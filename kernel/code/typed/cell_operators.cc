@@ -130,11 +130,11 @@ std::optional<LoopValue> computed(const LoopOperation& operation, std::string_vi
   const Expr* word = apply_to_words(build, name, x.atom->type, build.use(x), build.use(y));
   // Otherwise, NaN passes from an operand to the result by itself.
   if (kind == CellKind::integer || divides) word = build.if_else(build.are_usual({x, y}), word, build.odd(kind));
-  const LoopValue result{.form = LoopValue::Form::computed,
-                         .type = LoopBuilder::any_type(),
-                         .expr = build.fixed(LoopValue::of(word)).expr,
-                         .index = build.add_local(LoopBuilder::any_type()),
-                         .kind = kind};
+  LoopValue result{.form = LoopValue::Form::computed,
+                   .type = LoopBuilder::any_type(),
+                   .expr = build.fixed(LoopValue::of(word)).expr,
+                   .index = build.add_local(LoopBuilder::any_type()),
+                   .kind = kind};
   build.add(
       build.if_else(build.are_usual({{result.expr}}), build.none(), build.set(result.index, operation.ordinary())));
   return result;

@@ -91,7 +91,7 @@ auto Decoder::fail(Failure failure) -> State {
 
 auto Decoder::await_start(vm::Fibril& fibril) -> State {
   const std::lock_guard lock(start_->mutex);
-  if (start_->failure) return fail(*start_->failure);
+  if (const std::optional<Failure>& failure = start_->failure) return fail(*failure);
   if (!start_->program) {
     start_->wake = setting_.make_wake(fibril);
     return State::wait;
