@@ -5,7 +5,7 @@ import subprocess
 
 import summaries
 
-GOALS = {"csv": 1.5, "parquet": 5.0}
+GOALS = {"csv": 1.0, "parquet": 2.5}
 
 
 def write_parquet(bench, duck):
@@ -25,7 +25,8 @@ def ratio_of(bench, duck, name, kind):
     ours, theirs = summaries.compared_runs(bench, duck, name, kind)
     ratio = ours.processor_seconds / theirs.processor_seconds
     print(f"  {name:9} {kind:7} M31 {ours.processor_seconds:5.2f} s"
-          f"   DuckDB {theirs.processor_seconds:5.2f} s   {ratio:5.2f}x",
+          f"   DuckDB {theirs.processor_seconds:5.2f} s   {ratio:5.2f}x"
+          f"   (wall {ours.seconds:5.2f} s and {theirs.seconds:5.2f} s)",
           flush=True)
     return ratio
 
