@@ -31,6 +31,7 @@ class RangeReader : public std::enable_shared_from_this<RangeReader> {
       return [self = shared_from_this()] { self->resume(); };
     };
     for (data::Text chunk; sent_.bytes.size() < bytes_max_;) {
+      producer_->read_at_once();
       const ChunkIntake::Next next = producer_->intake.next(chunk, make_wake);
       if (next == ChunkIntake::Next::failed) return finish(false);
       if (next == ChunkIntake::Next::ended) {
