@@ -255,7 +255,7 @@ if(M31_HAS_PARSE)
   m31_executable(m31-parse SOURCES ${parse_sources} LINK m31_kernel PkgConfig::ZIP PkgConfig::GUMBO PkgConfig::TABLES ${XLSXWRITER} ZLIB::ZLIB)
 endif()
 m31_sources(duck_sources IN runtime/sidecars/plugins/duck)
-m31_executable(m31-duck SOURCES ${duck_sources} LINK ${CMAKE_DL_LIBS} Threads::Threads)
+m31_executable(m31-duck SOURCES ${duck_sources} runtime/base/processes/confine.cc LINK ${CMAKE_DL_LIBS} Threads::Threads)
 # Its loops over columns need vector instructions.
 set_source_files_properties(runtime/sidecars/plugins/duck/batch_writer.cc PROPERTIES COMPILE_OPTIONS -O3)
 include(cmake/duckdb.cmake)

@@ -1,7 +1,8 @@
 // The form in which m31-duck sends the rows of Parquet files. Each batch describes itself, so a flow can be split
 // between any two of them.
 //
-//   batch     a BatchTag, and then rows or the message of a warning
+//   batch     a BatchTag, and then rows, a warning, or the name of a wanted column that a file was found to have
+//   warning   the file's name, and then the message
 //   rows      the file's name, the number of its rows before these, the number of rows, and a record column;
 //             if rows were left out, a column with the number of each row in the file follows, counted from 0
 //   column    a ColumnKind, whether it has nulls, then a bit for each row that is not null, and then the data
@@ -19,7 +20,7 @@ namespace m31::data {
 
 inline constexpr std::size_t batch_bytes_max = std::size_t{64} << 20, batch_rows_max = 2048;
 
-enum class BatchTag : std::uint8_t { rows, warning };
+enum class BatchTag : std::uint8_t { rows, warning, found_column };
 
 enum class ColumnKind : std::uint8_t {
   none,      // Every row is null, and there is no data. Inside of a cell, it has to have its bits.

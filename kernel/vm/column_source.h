@@ -10,20 +10,47 @@
 
 namespace m31::vm {
 
+// The rows of the whole files [first, end), or of a single file between two offsets. Only its reader sees the footer,
+// and turns the offsets into rows: a range ends with the last row group that ends inside of it. If there is none, it
+// ends inside of a group, in proportion. The reader of the next range finds the same row from `earlier_from`.
+struct RowRange {
+  std::size_t first = 0, end = 0;
+  std::uint64_t earlier_from = 0, from = 0, to = 0;  // A `to` of 0 is the end of the file.
+};
+
 class ColumnSource : public ChunkSource {
  public:
   // Only these columns are needed. They are None in a file that lacks them. With `is_sparse`, the rows have the columns
   // of their file instead, and the other cells are None. REQUIRES: nothing was polled.
   virtual void select(const std::vector<std::string>& names, bool is_sparse) = 0;
   virtual void add_condition(const data::RowCondition& condition) = 0;  // It is ignored once something was polled.
-  virtual bool has_several_files() const = 0;
-  virtual std::uint64_t file_bytes() const = 0;
-  // `reopen` returns a source with one count that has all columns of the same files, from their first row on.
-  virtual bool can_reopen() const = 0;
+  virtual ChunkSource& files() const = 0;
+  // Returns a source with one count that has all columns of the same files, from their first row on.
+  // REQUIRES: the files have inputs.
   virtual ColumnSource* reopen() const = 0;
+
+  // From now on the source itself is empty, its inputs are the files, and their rows are read in ranges. Returns false
+  // if something was polled, or the files cannot be read in parts.
+  virtual bool divide() = 0;
+  // The rest is for a source that was divided, and may be called on any thread.
+  virtual ChunkSource* open_rows(const RowRange& range, const std::function<void()>& wake) const = 0;  // See InputSet.
+  virtual std::string request_for(const RowRange& range) const = 0;           // A decoder on an agent is sent this.
+  virtual void set_found_columns(const std::vector<std::string>& names) = 0;  // See BatchTag::found_column.
+  // The ranges that were opened here have shown this.
+  struct Decoding {
+    std::string version;            // Another version of the decoder might return other cells.
+    std::uint64_t group_bytes = 0;  // This is the size of the largest row group.
+  };
+  virtual Decoding decoding() const = 0;
 
  protected:
   ~ColumnSource() = default;
 };
+
+// Returns the host's source from which a source gets its bytes, even if it decodes them.
+inline const ChunkSource& files_behind(const ChunkSource& source) {
+  const auto* const columns = dynamic_cast<const ColumnSource*>(&source);
+  return columns ? columns->files() : source.host_source();
+}
 
 }  // namespace m31::vm

@@ -57,11 +57,6 @@ std::string where_it_runs(unsigned threads, const vm::MapperProxies* agents) {
   return fmt::format("on {} {} here", threads, threads == 1 ? "core" : "cores");
 }
 
-std::uint64_t file_bytes_of(const vm::ChunkSource& source) {
-  const auto* const columns = dynamic_cast<const vm::ColumnSource*>(&source);
-  return columns ? columns->file_bytes() : source.host_source().size_bytes();
-}
-
 enum SplitsArgument : std::uint8_t {
   source_argument,
   stages_argument,
@@ -78,7 +73,7 @@ NativeStatus explain_splits(NativeCall& call) {
   vm::ChunkSource* const source = root.source.get();
   const bool runs_program = vm::text_of(call.args[stages_argument]).starts_with("sh.map") ||
                             vm::text_of(call.args[why_argument]).starts_with("sh.map");
-  if (!source || (!runs_program && file_bytes_of(*source) < explained_bytes_min))
+  if (!source || (!runs_program && vm::files_behind(*source).size_bytes() < explained_bytes_min))
     return done(call, vm::make_string(call.heap, ""));
   const bool is_followed = call.args[followed_argument] != 0;
   const std::string stages(vm::text_of(call.args[stages_argument]));

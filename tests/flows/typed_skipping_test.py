@@ -42,11 +42,6 @@ def condition(chance):
 
 
 class Skipping(parquet_test.WithDuckDB):
-    def duck(self, statement):
-        subprocess.run([os.path.join(shell.BUILD_DIR, "m31-duck"), statement],
-                       cwd=self.folder, check=True,
-                       env={**self.environment, "TMPDIR": self.folder})
-
     def test_under_a_tenth_of_a_sorted_file_is_read(self):
         self.duck(SORTED)
         counts = {

@@ -5,6 +5,7 @@ import subprocess
 import unittest
 
 import duckdb_test
+import fetched_parquet_test
 import outliers_test
 import parquet_test
 import parquet_types_test
@@ -24,6 +25,10 @@ def setUpModule():
 class SameResults(duckdb_test.Queries, outliers_test.Outliers,
                   parquet_test.Flows, parquet_types_test.DeclaredTypes,
                   round_trips_test.Parquet):
+    pass
+
+
+class Fetching(fetched_parquet_test.Fetching):
     pass
 
 

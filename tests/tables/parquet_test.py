@@ -2,6 +2,7 @@
 """`parquet` and `host.save` with the real DuckDB."""
 import os
 import pathlib
+import subprocess
 import sys
 import unittest
 
@@ -22,6 +23,11 @@ class WithDuckDB(shell.ShellTest):
             self.skipTest("needs duckdb")
         if not jail.is_here(shell.SHELL):
             self.skipTest("this machine has no jail")
+
+    def duck(self, statement):
+        subprocess.run([os.path.join(shell.BUILD_DIR, "m31-duck"), statement],
+                       cwd=self.folder, check=True,
+                       env={**self.environment, "TMPDIR": self.folder})
 
 
 class DateBounds(WithDuckDB):

@@ -12,7 +12,8 @@ namespace m31::words {
 
 struct ParquetStream::State final : ReaderState {
   bool equals(const ReaderState& other, bool before_text) const override {
-    return before_text || is_in_text == static_cast<const State&>(other).is_in_text;
+    const auto& state = static_cast<const State&>(other);
+    return warnings == state.warnings && (before_text || is_in_text == state.is_in_text);
   }
   ParquetStream* open_at_start(ChunkReader input) const override {
     return new ParquetStream(std::move(input), nullptr, moments);
@@ -28,14 +29,15 @@ struct ParquetStream::State final : ReaderState {
 
   MomentTypes moments;
   bool is_in_text = false;
-  auto fields() { return std::tie(moments, is_in_text); }
+  std::vector<std::string> warnings, found_columns;
+  auto fields() { return std::tie(moments, is_in_text, warnings, found_columns); }
 };
 
 ParquetStream::ParquetStream(ChunkReader reader, vm::ColumnSource* columns, MomentTypes moments)
     : texts_(new EachText(std::move(reader))),
       columns_(columns ? retained(*columns) : nullptr),
       moments_(moments),
-      has_several_files_(columns && columns->has_several_files()) {}
+      is_unread_(columns != nullptr) {}
 
 SharedState ParquetStream::decode_state(std::string_view bytes) {
   auto state = std::make_shared<State>();
@@ -47,26 +49,35 @@ SharedState ParquetStream::state() const {
   auto state = std::make_shared<State>();
   state->moments = moments_;
   state->is_in_text = is_in_text_;
+  state->warnings = warnings_;
+  state->found_columns = found_columns_;
   return state;
 }
 
 void ParquetStream::take_over(const ReaderState& state, const ReadCounts&) {
-  is_in_text_ = static_cast<const State&>(state).is_in_text;
+  const auto& taken = static_cast<const State&>(state);
+  is_in_text_ = taken.is_in_text;
+  warnings_ = taken.warnings;
+  for (const std::string& column : taken.found_columns) note_found(column);
+}
+
+void ParquetStream::note_found(std::string_view column) {
+  if (std::ranges::count(found_columns_, column) > 0) return;
+  found_columns_.emplace_back(column);
+  if (columns_) columns_->set_found_columns(found_columns_);
 }
 
 void ParquetStream::read_only(std::vector<std::string> names) {
-  if (columns_ && !std::exchange(has_selected_, true)) columns_->select(names, false);
+  if (is_unread_ && !std::exchange(has_selected_, true)) columns_->select(names, false);
 }
 
 void ParquetStream::read_sparse(std::vector<std::string> names) {
-  if (!columns_ || std::exchange(has_selected_, true)) return;
-  sparse_columns_ = retained(*columns_);
-  sparse_columns_->select(sparse_.emplace(std::move(names)), true);
+  if (is_unread_ && !std::exchange(has_selected_, true)) columns_->select(sparse_.emplace(std::move(names)), true);
 }
 
 // Whoever reads on in a stream that is lent expects all rows, or is told how many are gone.
 void ParquetStream::add_condition(const data::RowCondition& condition) {
-  if (columns_ && !is_lent()) columns_->add_condition(condition);
+  if (is_unread_ && !is_lent()) columns_->add_condition(condition);
 }
 
 std::int64_t ParquetStream::line_of(std::size_t row) const {
@@ -77,12 +88,11 @@ std::int64_t ParquetStream::line_of(std::size_t row) const {
 
 // The decoder is ahead of the reader, so another one has to start over.
 void ParquetStream::read_all() {
-  sparse_.reset();
-  if (has_selected_) columns_.reset();
-  const Counted<vm::ColumnSource> columns = std::move(sparse_columns_);
-  if (!columns || texts_->has_ended()) return;
+  is_unread_ = is_unread_ && !has_selected_;
+  if (!std::exchange(sparse_, std::nullopt) || texts_->has_ended()) return;
+  columns_.reset(columns_->reopen());
   is_in_text_ = false;
-  texts_.reset(new EachText(ChunkReader(columns->reopen())));
+  texts_.reset(new EachText(ChunkReader(retained(*columns_).release())));
   row_count_ = next_row_ = 0;
   repeated_rows_ = use.taken;
 }
@@ -133,15 +143,25 @@ bool ParquetStream::read_rows(std::string_view bytes) {
   return true;
 }
 
+// Returns false if the batch is of another kind, or malformed.
+bool ParquetStream::read_notice(NativeCall& call, data::BatchTag tag, std::string_view bytes) {
+  constexpr std::size_t notices_max = 100'000;
+  if (warnings_.size() + found_columns_.size() > notices_max) return false;
+  if (tag == data::BatchTag::found_column) return note_found(bytes), true;
+  std::string_view file;
+  if (tag != data::BatchTag::warning || !data::read_sized(bytes, file)) return false;
+  if (std::ranges::count(warnings_, bytes) == 0)
+    vm::warn(call.fibril,
+             fmt::format("parquet: {}{}{}", file, file.empty() ? "" : ": ", warnings_.emplace_back(bytes)));
+  return true;
+}
+
 NativeStatus ParquetStream::read_batch(NativeCall& call) {
   batch_ = texts_->take();
   spent(call, batch_.view().size());
   row_count_ = next_row_ = 0;
   const auto tag = static_cast<data::BatchTag>(batch_.view()[0]);
-  if (tag == data::BatchTag::warning) {
-    vm::warn(call.fibril, batch_.view().substr(1));
-    return NativeStatus::done;
-  }
+  if (read_notice(call, tag, batch_.view().substr(1))) return NativeStatus::done;
   if (tag != data::BatchTag::rows || !read_rows(batch_.view().substr(1))) {
     row_type_ = nullptr;
     return call.raise(ErrorKind::bad_data,
@@ -167,7 +187,7 @@ NativeStatus ParquetStream::answer_to(NativeCall& call, vm::ChunkSource::State s
 
 NativeStatus ParquetStream::find_row(NativeCall& call, bool& found) {
   using Source = vm::ChunkSource::State;
-  columns_.reset();
+  is_unread_ = false;
   while (next_row_ == row_count_) {
     if (call.fuel < 0) return NativeStatus::again;
     const Source state = is_in_text_ ? texts_->poll(call.fibril) : texts_->begin(call.fibril);
@@ -229,7 +249,7 @@ NativeStatus ParquetStream::next(NativeCall& call) {
 }
 
 NativeStatus ParquetStream::next_row(NativeCall& call, std::span<const std::string> wanted, Row& row) {
-  if (columns_) read_only({wanted.begin(), wanted.end()});
+  if (is_unread_) read_only({wanted.begin(), wanted.end()});
   bool found = false;
   if (const NativeStatus status = find_row(call, found); status != NativeStatus::done) return status;
   row = found ? Row::cells : Row::end;

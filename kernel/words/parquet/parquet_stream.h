@@ -33,7 +33,7 @@ class ParquetStream final : public RowStream, private ColumnBlock {
   std::string_view file_name() const override { return file_; }
   std::int64_t line() const override { return line_of(next_row_ - 1); }  // It is the row.
   void add_condition(const data::RowCondition& condition);
-  bool has_several_files() const { return has_several_files_; }
+  bool has_several_files() const { return columns_ && columns_->files().is_of_several(); }
   EachText& texts() override { return *texts_; }
   SharedState state() const override;
   ReadCounts counts() const override { return {}; }
@@ -45,12 +45,16 @@ class ParquetStream final : public RowStream, private ColumnBlock {
 
  private:
   struct State;
-  bool can_read_all_later() const override { return columns_ && !has_selected_ && columns_->can_reopen(); }
+  bool can_read_all_later() const override {
+    return is_unread_ && !has_selected_ && columns_->files().inputs().count() > 0;
+  }
   void read_all() override;
   NativeStatus find_row(NativeCall& call, bool& found);
   NativeStatus answer_to(NativeCall& call, vm::ChunkSource::State state);
   NativeStatus read_batch(NativeCall& call);
   bool read_rows(std::string_view bytes);
+  bool read_notice(NativeCall& call, data::BatchTag tag, std::string_view bytes);
+  void note_found(std::string_view column);
   void find_columns();
 
   // The batch at hand is a block.
@@ -68,13 +72,13 @@ class ParquetStream final : public RowStream, private ColumnBlock {
   }
 
   Counted<EachText> texts_;
-  Counted<vm::ColumnSource> columns_;         // It is null once it has been read from.
-  Counted<vm::ColumnSource> sparse_columns_;  // This is the same source after read_sparse.
-  std::uint64_t repeated_rows_ = 0;           // After read_all, so many rows come that have been read already.
+  Counted<vm::ColumnSource> columns_;  // It is null in a mapper.
+  std::uint64_t repeated_rows_ = 0;    // After read_all, so many rows come that have been read already.
   std::optional<std::vector<std::string>> sparse_;
   const MomentTypes moments_;
-  const bool has_several_files_;
-  bool is_in_text_ = false, has_selected_ = false;
+  bool is_unread_, is_in_text_ = false, has_selected_ = false;
+  // The decoder of a range does not know what those of the earlier ranges have said.
+  std::vector<std::string> warnings_, found_columns_;
 
   data::Text batch_;
   std::string file_;

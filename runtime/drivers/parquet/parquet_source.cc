@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <deque>
-#include <optional>
+#include <mutex>
 #include <utility>
 
-#include "kernel/words/streams/counted_source.h"
+#include "kernel/data/codec.h"
+#include "runtime/drivers/parquet/batch_source.h"
 #include "runtime/drivers/sources/table_folder.h"
-#include "runtime/sidecars/plugins/duck/duck_frames.h"
 
 namespace m31::runtime {
 namespace {
@@ -35,166 +35,164 @@ std::deque<std::size_t> files_with_rows(const Flow& flow) {
   return files;
 }
 
-// Files that the decoder cannot open are sent to it one after another.
-class ParquetRequest final : public CountedSource<vm::ChunkSource> {
- public:
-  ParquetRequest(FlowSource& files, std::string frames, bool reads_again)
-      : files_(retained(files)),
-        frames_(std::move(frames)),
-        waiting_(files_with_rows(*files.flow())),
-        reads_again_(reads_again) {
-    const bool has_paths = has_plain_paths(*files.flow());
-    while (has_paths && !waiting_.empty()) add_frames_of_next(DuckFrame::path);
-  }
+FileOrder::Way way_of(const FlowSource& files) {
+  if (has_plain_paths(*files.flow())) return FileOrder::Way::opened;
+  return files.inputs().can_seek(0) ? FileOrder::Way::fetched : FileOrder::Way::streamed;
+}
 
-  State poll(vm::Fibril& fibril) override {
-    if (!frames_.empty()) return State::ready;
-    if (!file_) return begin_file();
-    const State state = file_->poll(fibril);
-    if (state != State::ready && state != State::end) return state;
-    frames_ =
-        state == State::ready ? duck_frame(DuckFrame::data, file_->take().view()) : duck_frame(DuckFrame::end_of_data);
-    if (state == State::end) file_.reset();
-    return State::ready;
-  }
-  data::Text take() override { return data::Text(std::exchange(frames_, {})); }
-  vm::SourceFailure failure() const override { return file_->failure(); }
+// Ranges go by the sizes that the files had when they were listed.
+bool are_as_listed(const Flow& flow) {
+  for (std::size_t i = 0; flow.from == Flow::From::files && i < flow.stamps.size(); ++i)
+    if (struct stat status{}; ::stat(flow.paths[i].c_str(), &status) != 0 || FileStamp::of(status) != flow.stamps[i])
+      return false;
+  return true;
+}
+
+// What the readers of one source have in common.
+struct ParquetFlow {
+  const Counted<FlowSource> files;
+  const ParquetReader reader;
+  std::mutex mutex;  // It guards the next two.
+  ColumnSelection selection;
+  vm::ColumnSource::Decoding decoding;
+};
+
+class LocalBatches final : public BatchSource {
+ public:
+  // `wake` is that of a mapper, or null.
+  LocalBatches(Counted<DecoderRequest> request, std::shared_ptr<ParquetFlow> flow, std::function<void()> wake)
+      : BatchSource(std::move(request)), flow_(std::move(flow)), wake_(std::move(wake)) {}
 
  private:
-  std::size_t add_frames_of_next(DuckFrame tag) {
-    const std::size_t file = waiting_.front();
-    waiting_.pop_front();
-    if (waiting_.empty()) frames_ += duck_frame(DuckFrame::last_file);
-    frames_ += duck_frame(tag, files_->text_name(file));
-    return file;
+  Decoder& begin_request(vm::Fibril& fibril, Counted<vm::ChunkSource> request) override {
+    const ParquetReader& reader = flow_->reader;
+    if (const auto idle = reader.idle.lock()) jailed_ = idle->take();
+    if (!jailed_ || !jailed_->can_serve_again(fibril))
+      jailed_ = std::make_shared<JailedDecoder>(reader.programs, reader.sandbox);
+    jailed_->begin(std::move(request), wake_ ? [wake = wake_](vm::Fibril&) { return wake; } : reader.make_wake);
+    return *jailed_;
   }
 
-  State begin_file() {
-    if (waiting_.empty()) {
-      if (std::exchange(has_ended_, true)) return State::end;
-      frames_ = duck_frame(DuckFrame::end_of_request);
-      return State::ready;
-    }
-    const std::size_t file = add_frames_of_next(DuckFrame::name);
-    file_.reset(files_->is_of_several() || reads_again_ ? files_->inputs().open({file, file + 1}, nullptr)
-                                                        : retained(*files_).release());
-    return State::ready;
+  void end_request(vm::Fibril& fibril) override {
+    if (const std::string errors = jailed_->finish(); !errors.empty() && !wake_)
+      flow_->reader.show_errors(fibril, errors);
+    if (const auto idle = flow_->reader.idle.lock()) idle->keep(jailed_, flow_->reader.io);
+    jailed_.reset();
   }
 
-  const Counted<FlowSource> files_;
-  std::string frames_;
-  std::deque<std::size_t> waiting_;
-  const bool reads_again_;
-  bool has_ended_ = false;
-  Counted<vm::ChunkSource> file_;
+  void note(const FileLayout& layout) override {
+    const std::lock_guard lock(flow_->mutex);
+    flow_->decoding = {jailed_->version(), std::max(flow_->decoding.group_bytes, layout.group_bytes)};
+  }
+
+  // Any other source asks for its capability whenever its bytes are read.
+  std::string refusal(vm::Fibril& fibril) override {
+    return !wake_ && flow_->files->flow()->from == Flow::From::files ? flow_->reader.refusal(fibril, "host") : "";
+  }
+
+  const std::shared_ptr<ParquetFlow> flow_;
+  const std::function<void()> wake_;
+  std::shared_ptr<JailedDecoder> jailed_;
 };
 
 class ParquetSource final : public CountedSource<vm::ColumnSource> {
  public:
-  ParquetSource(FlowSource& files, ParquetReader reader)
-      : files_(retained(files)), reader_(std::move(reader)), opens_paths_(has_plain_paths(*files.flow())) {}
+  ParquetSource(FlowSource& files, ParquetReader reader, bool reads_again = false)
+      : flow_(new ParquetFlow{retained(files), std::move(reader)}),
+        texts_(files_with_rows(*files.flow())),
+        way_(way_of(files)),
+        reads_again_(reads_again) {}
 
   void select(const std::vector<std::string>& names, bool is_sparse) override {
-    selection_ += duck_frame(is_sparse ? DuckFrame::sparse_columns : DuckFrame::only_columns);
-    for (const std::string& name : names) selection_ += duck_frame(DuckFrame::column, name);
+    flow_->selection.columns = is_sparse ? ColumnSelection::Columns::sparse : ColumnSelection::Columns::named;
+    flow_->selection.names = names;
   }
-  void add_condition(const data::RowCondition& condition) override {
-    selection_ += duck_frame(DuckFrame::condition, condition.encode());
-  }
+  void add_condition(const data::RowCondition& condition) override { flow_->selection.conditions.push_back(condition); }
+  FlowSource& files() const override { return *flow_->files; }
+  ColumnSource* reopen() const override { return new ParquetSource(files(), flow_->reader, true); }
 
-  State poll(vm::Fibril& fibril) override { return find_batch(fibril, true); }
-  bool has_several_files() const override { return files_->is_of_several(); }
-  bool can_reopen() const override { return !files_->flow()->sizes.empty(); }
-  ColumnSource* reopen() const override {
-    auto* const again = new ParquetSource(*files_, reader_);
-    again->reads_again_ = true;
-    return again;
-  }
-  std::uint64_t file_bytes() const override { return files_->size_bytes(); }
+  State poll(vm::Fibril& fibril) override { return noting_end(whole().poll(fibril)); }
   bool can_look() const override { return true; }
-  State look(vm::Fibril& fibril) override { return find_batch(fibril, false); }
-  data::Text take() override { return std::exchange(batch_, {}); }
-  vm::SourceFailure failure() const override {
-    return failure_ ? vm::SourceFailure{failure_->message, failure_->kind, failure_->code} : vm::SourceFailure();
+  State look(vm::Fibril& fibril) override { return noting_end(whole().look(fibril)); }
+  data::Text take() override { return whole_->take(); }
+  vm::SourceFailure failure() const override { return whole_ ? whole_->failure() : vm::SourceFailure(); }
+  bool is_all_there() const override { return way_ != FileOrder::Way::streamed; }
+  std::function<void()> wake_of(vm::Fibril& fibril) override { return flow_->reader.make_wake(fibril); }
+  const data::FolderKinds* folder_kinds() const override { return files().folder_kinds(); }
+  std::string plan() const override { return files().plan(); }
+
+  bool divide() override {
+    if (whole_ || reads_again_ || way_ == FileOrder::Way::streamed || !are_as_listed(*files().flow())) return false;
+    way_ = FileOrder::Way::fetched;
+    whole_.reset(new LocalBatches(nullptr, flow_, nullptr));
+    return is_divided_ = true;
   }
-  bool is_all_there() const override { return opens_paths_; }
-  std::function<void()> wake_of(vm::Fibril& fibril) override { return reader_.decoder.make_wake(fibril); }
-  const data::FolderKinds* folder_kinds() const override { return files_->folder_kinds(); }
-  std::string plan() const override { return files_->plan(); }
+  const vm::InputSet& inputs() const override { return is_divided_ ? files().inputs() : vm::InputSet::empty(); }
+  ChunkSource* open_rows(const vm::RowRange& range, const std::function<void()>& wake) const override {
+    std::string frames = frames_for(range, wake ? Reader::mapper : Reader::owner);
+    return new LocalBatches(Counted<DecoderRequest>(new FetchingRequest(std::move(frames), files(), range.first, wake)),
+                            flow_, wake);
+  }
+  std::string request_for(const vm::RowRange& range) const override { return frames_for(range, Reader::mapper); }
+  Decoding decoding() const override {
+    const std::lock_guard lock(flow_->mutex);
+    return flow_->decoding;
+  }
+  void set_found_columns(const std::vector<std::string>& names) override {
+    const std::lock_guard lock(flow_->mutex);
+    flow_->selection.found = names;
+  }
 
  private:
-  // A source whose bytes are sent asks for its capability by itself.
-  bool is_refused(vm::Fibril& fibril) {
-    if (std::string why = opens_paths_ ? reader_.refusal(fibril, "host") : ""; !why.empty())
-      failure_ = {ErrorKind::denied, std::move(why)};
-    return failure_.has_value();
+  using Reader = ColumnSelection::Reader;
+
+  std::deque<FileOrder> orders_for(const vm::RowRange& range) const {
+    std::deque<FileOrder> orders;
+    for (auto text = std::ranges::lower_bound(texts_, range.first); text != texts_.end() && *text < range.end; ++text)
+      orders.push_back({way_, std::string(files().text_name(*text)), *text == texts_.back(), files().identity(),
+                        *text - range.first, way_ == FileOrder::Way::fetched ? files().inputs().bytes_of(*text) : 0,
+                        range.earlier_from, range.from, range.to});
+    return orders;
   }
 
-  void begin_request(vm::Fibril& fibril) {
-    if (const auto idle = reader_.idle.lock()) decoder_ = idle->take();
-    if (!decoder_ || !decoder_->can_serve_again(fibril)) decoder_ = std::make_shared<Decoder>(reader_.decoder);
-    decoder_->begin(Counted<vm::ChunkSource>(new ParquetRequest(*files_, std::exchange(selection_, {}), reads_again_)));
+  std::string selection_frame(Reader reader) const {
+    const std::lock_guard lock(flow_->mutex);
+    flow_->selection.reader = reader;
+    return duck_frame(DuckFrame::selection, codec::encode(flow_->selection));
   }
 
-  void end_request(vm::Fibril& fibril) {
-    has_ended_ = true;
-    decoder_->finish(fibril);
-    if (const auto idle = reader_.idle.lock()) idle->keep(decoder_, reader_.io);
-    decoder_.reset();
+  std::string frames_for(const vm::RowRange& range, Reader reader) const {
+    std::string frames = selection_frame(reader);
+    for (const FileOrder& order : orders_for(range)) append_duck_frame(DuckFrame::file, codec::encode(order), frames);
+    return frames + duck_frame(DuckFrame::end_of_request);
   }
 
-  void fail_in_file(ErrorKind kind, std::string_view why) {
-    failure_ = {kind, "parquet: cannot read " + (file_.empty() ? "the input" : file_) + ": " + std::string(why)};
+  DecoderRequest* request_for_all() const {
+    const vm::RowRange all{0, SIZE_MAX};
+    if (way_ == FileOrder::Way::opened || texts_.empty()) return new DecoderRequest(frames_for(all, Reader::only_one));
+    if (way_ == FileOrder::Way::fetched)
+      return new FetchingRequest(frames_for(all, Reader::only_one), files(), 0, nullptr);
+    return new StreamingRequest(selection_frame(Reader::only_one), files(), orders_for(all),
+                                files().is_of_several() || reads_again_);
   }
 
-  void follow(vm::Fibril& fibril, Decoder::Frame frame) {
-    switch (frame.tag) {
-      case DuckFrame::data:
-        batch_ = std::move(frame.contents);
-        return;
-      case DuckFrame::name:
-        file_ = frame.contents.view();
-        return;
-      case DuckFrame::end_of_request:
-        return end_request(fibril);
-      case DuckFrame::no_library:
-        failure_ = {ErrorKind::not_found, "parquet: " + std::string(frame.contents.view())};
-        return;
-      case DuckFrame::failure:
-        return fail_in_file(ErrorKind::bad_data, frame.contents.view());
-      case DuckFrame::too_large:
-        return fail_in_file(ErrorKind::limit_exceeded, "a row is larger than 64 MiB");
-      default:
-        return fail_in_file(ErrorKind::bad_data, "DuckDB has sent an answer that cannot be decoded");
-    }
+  BatchSource& whole() {
+    if (!whole_) whole_.reset(new LocalBatches(Counted<DecoderRequest>(request_for_all()), flow_, nullptr));
+    return *whole_;
   }
 
-  State find_batch(vm::Fibril& fibril, bool may_wait) {
-    if (is_refused(fibril)) return State::failed;
-    if (!decoder_ && !has_ended_) begin_request(fibril);
-    while (batch_.view().empty() && !has_ended_ && !failure_) {
-      Decoder::Frame frame;
-      const State state = decoder_->next(fibril, may_wait, frame);
-      if (state == State::ready)
-        follow(fibril, std::move(frame));
-      else if (state != State::failed)
-        return state;
-      else if (decoder_->failure().kind == ErrorKind::shell_error)
-        fail_in_file(ErrorKind::shell_error, decoder_->failure().message);
-      else
-        failure_ = decoder_->failure();
-    }
-    return failure_ ? State::failed : has_ended_ ? State::end : State::ready;
+  // The progress bar would otherwise wait for the bytes that are never fetched.
+  State noting_end(State state) const {
+    if (state == State::end && !is_divided_) files().flow()->has_ended = true;
+    return state;
   }
 
-  const Counted<FlowSource> files_;
-  const ParquetReader reader_;
-  const bool opens_paths_;
-  bool reads_again_ = false, has_ended_ = false;
-  std::string selection_, file_;
-  std::shared_ptr<Decoder> decoder_;
-  data::Text batch_;
-  std::optional<Failure> failure_;
+  const std::shared_ptr<ParquetFlow> flow_;
+  const std::deque<std::size_t> texts_;
+  FileOrder::Way way_;
+  const bool reads_again_;
+  bool is_divided_ = false;
+  Counted<BatchSource> whole_;
 };
 
 }  // namespace

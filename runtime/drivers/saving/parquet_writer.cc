@@ -5,7 +5,7 @@
 #include <cerrno>
 
 #include "kernel/words/streams/text_stream.h"
-#include "runtime/drivers/parquet/decoder.h"
+#include "runtime/drivers/parquet/jailed_decoder.h"
 #include "runtime/sidecars/plugins/duck/duck_frames.h"
 
 namespace m31::runtime {

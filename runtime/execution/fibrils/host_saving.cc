@@ -86,10 +86,10 @@ vm::ColumnSource* FibrilHost::open_parquet(vm::Fibril& vm, vm::ChunkSource& file
   if (!source) return nullptr;
   const FibrilRecord& fibril = record_of(vm);
   Node& node = node_of(fibril);
-  const Decoder::Setting decoder{static_cast<ShDriver&>(*node.driver("sh")),
-                                 fibril.sandbox ? hold(*fibril.sandbox) : nullptr, make_wake, show_errors};
   return make_parquet_source(
-      *source, {decoder, node.io(), fibril.sandbox ? nullptr : fibril.part->session->idle_decoder, refusal_to_read});
+      *source,
+      {static_cast<ShDriver&>(*node.driver("sh")), fibril.sandbox ? hold(*fibril.sandbox) : nullptr, make_wake,
+       show_errors, node.io(), fibril.sandbox ? nullptr : fibril.part->session->idle_decoders, refusal_to_read});
 }
 
 }  // namespace m31::runtime

@@ -6,6 +6,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "kernel/vm/column_source.h"
 #include "runtime/cluster/constellation/constellation.h"
 #include "runtime/drivers/sources/stream_source.h"
 #include "runtime/execution/fibrils/fibril_host.h"
@@ -59,7 +60,7 @@ void MapperThreads::submit(std::function<void()> job, std::uint64_t group) {
 
 std::shared_ptr<vm::SplitLog> MapperThreads::begin_flow(vm::Fibril& owner, const vm::ChunkSource& source) {
   FibrilRecord& fibril = record_of(owner);
-  const auto* const input = dynamic_cast<const FlowSource*>(&source.host_source());
+  const auto* const input = dynamic_cast<const FlowSource*>(&vm::files_behind(source));
   const std::shared_ptr<Activity>& activity = fibril.part->session->home->scheduler().activity();
   FibrilSpans* const spans = spans_of(fibril);
   auto log = std::make_shared<FlowLog>(activity, spans ? spans->recorder() : nullptr,
@@ -72,7 +73,7 @@ std::shared_ptr<vm::FlowBudget> MapperThreads::budget_of(vm::Fibril& owner, cons
   const FibrilRecord& fibril = record_of(owner);
   if (!fibril.sandbox) return nullptr;
   constexpr std::string_view capabilities[] = {"stdin", "host", "fs", "http", "fs"};  // The index is a Flow::From.
-  const auto* const input = dynamic_cast<const FlowSource*>(&source.host_source());
+  const auto* const input = dynamic_cast<const FlowSource*>(&vm::files_behind(source));
   Constellation* const agents = node_of(fibril).constellation();
   return std::make_shared<SandboxBudget>(*fibril.sandbox,
                                          input ? capabilities[std::to_underlying(input->flow()->from)] : "host",

@@ -17,7 +17,7 @@
 #include "runtime/base/concurrency/guarded.h"
 #include "runtime/drivers/store/made_up_values.h"
 #include "runtime/execution/fibrils/fibril_record.h"
-#include "runtime/drivers/parquet/idle_decoder.h"
+#include "runtime/drivers/parquet/idle_decoders.h"
 #include "runtime/execution/fibrils/told_warnings.h"
 #include "runtime/execution/fibrils/unreceived.h"
 #include "runtime/execution/liveness/deadlock.h"
@@ -113,7 +113,7 @@ struct SessionState {
   PlacementPolicy policy;                        // any thread
   ToldWarnings warnings;                         // any thread
   RevealLog reveals;                             // any thread
-  const std::shared_ptr<IdleDecoder> idle_decoder = std::make_shared<IdleDecoder>();   // any thread
+  const std::shared_ptr<IdleDecoders> idle_decoders = std::make_shared<IdleDecoders>();   // any thread
   const std::shared_ptr<MadeUpValues> made_up = std::make_shared<MadeUpValues>();   // any thread
 
   std::mutex flows_mutex;                        // guards:

@@ -147,7 +147,7 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
     state_.entering = {};
     state_.forget_sandboxes();
     state_.policy.clear();
-    state_.idle_decoder->take();
+    state_.idle_decoders->take();
     if (state_.stdin_stream) state_.stdin_stream->drop();
     if (node_->remote_calls()) node_->remote_calls()->forget(state_.id());
     if (Driver* net = node_->driver_if_made("net")) static_cast<publish::NetDriver*>(net)->retire(state_.id());

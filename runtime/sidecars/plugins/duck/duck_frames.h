@@ -10,25 +10,23 @@
 namespace m31::runtime {
 
 enum class DuckFrame : std::uint8_t {
-  // These are for reading. For each file, the answer has a `name`, and then `data` for each batch
-  // (kernel/data/column_batch.h).
-  only_columns,    // Only the columns that follow are wanted, which may be none.
-  sparse_columns,  // This is the same, but the other columns keep their names and places, and are null.
-  column,
-  condition,       // See kernel/data/row_condition.h.
-  last_file,       // The next file is the last one.
-  path,            // It reads this file.
-  name,            // It reads the file whose data follows.
-  end_of_request,  // The answer ends with the same frame, and then another request may come.
-  no_library,      // DuckDB cannot be loaded. The contents are the message.
-  too_large,       // A row does not fit in a batch.
-  // These are for writing.
-  ready,  // DuckDB has been loaded.
-  query,  // It writes what this query selects from the data that follows, which is at duck_input_path.
+  // These are for reading. decoder_messages.h has their contents and their order.
+  selection,
+  file,
+  end_of_request,
+  layout,
+  wanted_bytes,
+  bytes,
+  stop,
+  no_library,  // DuckDB cannot be loaded. The contents are the message.
+  too_large,   // A row does not fit in a batch.
+  // This is for writing. It writes what this query selects from the data that follows, which is at duck_input_path.
+  query,
   // These are for both.
+  ready,  // DuckDB has been loaded. A reader names its version.
   data,
   end_of_data,
-  failure,  // The contents are the message, and the program ends.
+  failure,  // The contents are the message.
 };
 
 inline constexpr std::string_view duck_input_path = "/dev/fd/100";

@@ -95,15 +95,25 @@ Owned Result::empty_chunk() {
   return {chunk, "duckdb_destroy_data_chunk"};
 }
 
-void* connect() {
+void Result::require_type(std::uint64_t column, TypeId id) {
+  if (id_of(type(column).get()) != id)
+    throw Error("this version of DuckDB describes it in an unknown way; " + advice_to_upgrade());
+}
+
+void* connect(Threads threads) {
   library = load_library();
   version = read_version();
   // Programs that have worked with an older library still run.
   if (const std::string warning = with_version_advice(""); !warning.empty())
     std::fprintf(stderr, "warning: %s\n", warning.c_str());
   ::setenv("HOME", variable("TMPDIR").c_str(), 1);
-  void *database = nullptr, *connection = nullptr;
-  if (call<int>("duckdb_open", ":memory:", &database) != 0 || call<int>("duckdb_connect", database, &connection) != 0)
+  void *database = nullptr, *connection = nullptr, *config = nullptr;
+  if (threads == Threads::none && call<int>("duckdb_create_config", &config) == 0) {
+    call<int>("duckdb_set_config", config, "threads", "1");
+    if (version >= Version{2, 0}) call<int>("duckdb_set_config", config, "async_threads", "0");
+  }
+  if (call<int>("duckdb_open_ext", ":memory:", &database, config, nullptr) != 0 ||
+      call<int>("duckdb_connect", database, &connection) != 0)
     throw Error("DuckDB cannot start");
   // Else it would download extensions, and take more memory than the jail gives.
   const Result settings(connection,

@@ -1,6 +1,7 @@
 // m31-duck runs DuckDB in the jail. The library may bring its own libstdc++, so this program links that statically.
 //
 //   m31-duck --read, m31-duck --write    read and write Parquet files (parquet_files.h)
+//   m31-duck --read-confined PID BYTES   reads for a mapper on an agent, and confines itself instead
 //   m31-duck STATEMENT...                runs the statements, for share/m31/duck.m31
 //
 // After the argument --shape, the next statement prints a line of JSON that says which strings in its rows stand for
@@ -80,7 +81,9 @@ void run_statements(const std::vector<std::string>& statements) {
 int run(const std::vector<std::string>& arguments) {
   try {
     if (arguments == std::vector<std::string>{"--read"})
-      read_parquet_files();
+      read_parquet_files(std::nullopt);
+    else if (arguments.size() == 3 && arguments[0] == "--read-confined")
+      read_parquet_files(DecoderConfinement{std::stoi(arguments[1]), std::stoull(arguments[2])});
     else if (arguments == std::vector<std::string>{"--write"})
       write_parquet_files();
     else

@@ -1,18 +1,16 @@
-#include <fcntl.h>
-
 #include <algorithm>
-#include <cerrno>
 #include <csignal>
-#include <cstdlib>
+#include <filesystem>
 #include <optional>
 #include <set>
 #include <thread>
 #include <vector>
 
+#include "kernel/data/codec.h"
 #include "kernel/data/column_names.h"
 #include "kernel/data/folder_names.h"
 #include "kernel/data/varint.h"
-#include "runtime/base/io/fd.h"
+#include "runtime/base/processes/confine.h"
 #include "runtime/sidecars/plugins/duck/batch_writer.h"
 #include "runtime/sidecars/plugins/duck/frame_io.h"
 #include "runtime/sidecars/plugins/duck/parquet_files.h"
@@ -20,6 +18,8 @@
 
 namespace m31::duck {
 namespace {
+
+using runtime::ColumnSelection;
 
 constexpr std::size_t usual_batch_bytes_max = std::size_t{1} << 20;
 constexpr std::size_t sent_bytes_min = std::size_t{256} << 10;  // Each write wakes two threads of the shell.
@@ -33,22 +33,27 @@ std::string cause_in(std::string message, const std::string& path) {
   return message;
 }
 
+template <class Message>
+Message contents_of(const Frame& frame) {
+  auto message = codec::decode<Message>(frame.contents);
+  if (!message) throw Error("the request is malformed");
+  return std::move(*message);
+}
+
 class FileReader {
  public:
-  explicit FileReader(void* connection) : connection_(connection), folder_(std::getenv("HOME")) {}
+  explicit FileReader(void* connection) : connection_(connection) {}
 
-  // Returns false at the end of the input.
-  bool serve_request() {
+  void serve() {
+    bool has_failed = false;
     while (const std::optional<Frame> frame = next_frame()) {
-      if (frame->tag == DuckFrame::end_of_request) return true;
-      follow(*frame);
+      if (frame->tag == DuckFrame::end_of_request) {
+        has_failed = false;
+        runtime::append_duck_frame(DuckFrame::end_of_request, {}, unsent_);
+      }
+      has_failed = has_failed || !follow(*frame);
+      flush();
     }
-    return false;
-  }
-
-  void fail(const std::string& message) {
-    flush();
-    send(runtime::duck_frame(DuckFrame::failure, with_version_advice(cause_in(message, path_))));
   }
 
  private:
@@ -63,80 +68,89 @@ class FileReader {
     if (unsent_.size() >= sent_bytes_min) flush();
   }
 
-  void follow(const Frame& frame) {
-    if (frame.tag == DuckFrame::condition) return conditions_.push_back(data::RowCondition::decode(frame.contents));
-    is_sparse_ |= frame.tag == DuckFrame::sparse_columns;
-    if (frame.tag == DuckFrame::only_columns || frame.tag == DuckFrame::sparse_columns ||
-        frame.tag == DuckFrame::column) {
-      if (!wanted_) wanted_.emplace();
-      if (frame.tag == DuckFrame::column) wanted_->push_back(frame.contents);
-      return;
+  // It ignores the replies for a request that has failed.
+  bool follow(const Frame& frame) {
+    try {
+      if (frame.tag == DuckFrame::selection) {
+        selection_ = contents_of<ColumnSelection>(frame);
+        warnings_.clear();
+      }
+      if (frame.tag == DuckFrame::file) read_file(contents_of<runtime::FileOrder>(frame));
+      return true;
+    } catch (const Error& error) {
+      const std::string cause = file_ ? cause_in(error.what(), file_->path()) : error.what();
+      runtime::append_duck_frame(DuckFrame::failure, with_version_advice(cause), unsent_);
+      file_.reset();
+      return false;
     }
-    if (frame.tag == DuckFrame::last_file) {
-      is_last_file_ = true;
-      return;
+  }
+
+  bool is_in_ranges() const { return selection_.reader != ColumnSelection::Reader::only_one; }
+
+  void read_file(runtime::FileOrder order) {
+    order_ = std::move(order);
+    send(runtime::duck_frame(DuckFrame::file, order_.name));
+    if (!file_ || !file_->is_that_of(order_)) {
+      file_ = std::make_unique<ParquetFile>(order_);
+      file_->open(connection_);
     }
-    name_ = frame.contents;
-    send(runtime::duck_frame(DuckFrame::name, name_));
-    // DuckDB would take a path with brackets or a star for a pattern, and its folders for keys.
-    path_ = folder_ + "/" + std::to_string(++files_) + ".parquet";
-    frame.tag == DuckFrame::path ? link_file() : receive_file();
+    if (is_in_ranges()) runtime::append_duck_frame(DuckFrame::layout, codec::encode(file_->layout()), unsent_);
     send_rows();
-    flush();
-    ::unlink(path_.c_str());
-  }
-
-  void link_file() {
-    file_.reset(::open(name_.c_str(), O_RDONLY | O_CLOEXEC));
-    if (!file_.is_open() || ::symlink(("/dev/fd/" + std::to_string(file_.get())).c_str(), path_.c_str()) != 0)
-      throw Error(runtime::system_message(errno));
-  }
-
-  void receive_file() {
-    file_.reset(::open(path_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
-    const int error = file_.is_open() ? copy_data_to(file_) : errno;
-    if (error == ENOSPC || error == EFBIG)
-      throw Error("a file that is not on this machine's disks can have 1 GiB at most; copy it here first");
-    if (error != 0) throw Error(runtime::system_message(error));
+    file_->end_reading();
+    if (order_.to == 0) file_.reset();
   }
 
   // Returns the wanted columns that this file lacks. If no file has one of them, it returns nothing: the rows are then
   // sent whole, so that the program's error can list the columns that there are.
   std::optional<std::vector<std::string>> find_missing(const std::vector<std::string>& names) {
-    if (!wanted_ || is_sparse_) return std::nullopt;
+    if (selection_.columns != ColumnSelection::Columns::named) return std::nullopt;
     std::vector<std::string> missing;
-    const std::vector<data::FolderKey> keys = data::folder_keys_of(name_);
-    for (const std::string& name : *wanted_) {
-      if (std::ranges::count(names, name) > 0 || std::ranges::count(keys, name, &data::FolderKey::name) > 0)
-        found_.insert(name);
-      else if (is_last_file_ && !found_.contains(name))
-        return std::nullopt;
-      else
+    const std::vector<data::FolderKey> keys = data::folder_keys_of(order_.name);
+    for (const std::string& name : selection_.names) {
+      const bool was_found = std::ranges::count(selection_.found, name) > 0;
+      if (std::ranges::count(names, name) > 0 || std::ranges::count(keys, name, &data::FolderKey::name) > 0) {
+        if (!was_found) note_found(name);
+      } else if (was_found || !order_.is_last) {
         missing.push_back(name);
+      } else if (selection_.reader == ColumnSelection::Reader::mapper) {
+        throw Error("it is not known yet whether an earlier file has the column `" + name + "`");
+      } else {
+        return std::nullopt;
+      }
     }
     return missing;
   }
 
-  void warn_once(const std::string& message) {
-    if (warnings_.insert(message).second)
-      add_batch(static_cast<char>(data::BatchTag::warning) + ("parquet: " + (name_.empty() ? "" : name_ + ": ")) +
-                message);
+  void note_found(const std::string& name) {
+    selection_.found.push_back(name);
+    if (is_in_ranges()) add_batch(static_cast<char>(data::BatchTag::found_column) + name);
   }
 
-  // Sets `columns_`, and returns the expressions that select them.
-  std::string select_columns(Result& all, RowFilter& filter) {
+  void warn_once(const std::string& message) {
+    if (!warnings_.insert(message).second) return;
+    std::string batch(1, static_cast<char>(data::BatchTag::warning));
+    data::write_sized(order_.name, batch);
+    add_batch(batch + message);
+  }
+
+  // Sets `columns_` and `wanted_leaves_`, and returns the expressions that select them.
+  std::string select_columns(RowFilter& filter) {
+    Result& all = file_->columns();
+    const SchemaNode& schema = file_->schema();
     std::vector<std::string> names(all.column_count());
-    for (std::uint64_t i = 0; i < names.size(); ++i) names[i] = schema_.name_of_field(i, names.size(), all.name(i));
+    for (std::uint64_t i = 0; i < names.size(); ++i) names[i] = schema.name_of_field(i, names.size(), all.name(i));
     const auto missing = find_missing(names);
+    const bool is_sparse = selection_.columns == ColumnSelection::Columns::sparse;
     std::string selected;
     columns_.clear();
+    wanted_leaves_.clear();
     for (std::uint64_t i = 0; i < names.size(); ++i) {
-      if (missing && wanted_ && std::ranges::count(*wanted_, names[i]) == 0) continue;
-      if (is_sparse_ && wanted_ && !data::may_be_used(names[i], *wanted_)) {
-        columns_.push_back({names[i]});
-        continue;
-      }
-      if (columns_.emplace_back(names[i], &schema_.field(i, names.size())).schema->has_misread_decimal)
+      const bool is_wanted = is_sparse ? data::may_be_used(names[i], selection_.names)
+                                       : !missing || std::ranges::count(selection_.names, names[i]) > 0;
+      wanted_leaves_.insert(wanted_leaves_.end(), schema.field(i, names.size()).leaves, is_wanted);
+      if (!is_wanted && is_sparse) columns_.push_back({names[i]});
+      if (!is_wanted) continue;
+      if (columns_.emplace_back(names[i], &schema.field(i, names.size())).schema->has_misread_decimal)
         throw Error("the column `" + names[i] +
                     "` has a DECIMAL of more than 38 digits, which DuckDB reads wrongly before version 2.0; " +
                     advice_to_upgrade());
@@ -148,22 +162,22 @@ class FileReader {
     }
     for (const std::string& name : missing.value_or(std::vector<std::string>())) {
       warn_once("there is no column `" + name + "`, so its cells are None here, and in other files without it");
-      columns_.push_back({name, &schema_});
+      columns_.push_back({name, &schema});
       selected += "null, ";
     }
     return selected.empty() ? "null" : selected;
   }
 
   void send_rows() {
-    const std::string from = " from read_parquet('" + path_ + "', hive_partitioning = false)";
-    Result all(connection_, "select *" + from + " limit 0");
-    schema_ = read_schema(connection_, path_);
-    RowFilter filter(connection_, from, all);
-    const std::string selected = select_columns(all, filter), where = filter.where(conditions_);
-    is_filtered_ = !where.empty();
-    Result rows(connection_, "select " + selected + (is_filtered_ ? "file_row_number" : "") + from + where,
+    RowFilter filter(connection_, *file_);
+    const std::string selected = select_columns(filter);
+    const RowSpan span = file_->begin_reading(order_, wanted_leaves_);
+    filter.keep_only(span);
+    is_filtered_ = filter.add(selection_.conditions);
+    Result rows(connection_,
+                "select " + selected + (is_filtered_ ? "file_row_number" : "") + file_->from_clause() + filter.where(),
                 Result::Rows::streamed);
-    earlier_rows_ = 0;
+    earlier_rows_ = span.begin;
     std::vector<std::uint64_t> numbers;
     while (void* const next = rows.next_chunk()) {
       const Owned chunk(next, "duckdb_destroy_data_chunk");
@@ -172,12 +186,12 @@ class FileReader {
       for (std::uint64_t at = 0; at < count; at += data::batch_rows_max)
         send_batch(next, std::span(numbers).subspan(at, std::min(count - at, data::batch_rows_max)));
     }
-    if (earlier_rows_ == 0) send_batch(rows.empty_chunk().get(), {});  // It still says the columns.
+    if (earlier_rows_ == span.begin) send_batch(rows.empty_chunk().get(), {});  // It still says the columns.
   }
 
   void send_batch(void* chunk, std::span<const std::uint64_t> rows) {
     batch_ = static_cast<char>(data::BatchTag::rows);
-    data::write_sized(name_, batch_);
+    data::write_sized(order_.name, batch_);
     data::write_varint(earlier_rows_, batch_);
     data::write_varint(rows.size(), batch_);
     write_chunk(chunk, columns_, rows, batch_);
@@ -196,33 +210,38 @@ class FileReader {
   }
 
   void* const connection_;
-  const std::string folder_;
-  std::optional<std::vector<std::string>> wanted_;
-  std::set<std::string> found_;  // These wanted columns were in one of the files so far.
+  ColumnSelection selection_;
   std::set<std::string> warnings_;
-  std::vector<data::RowCondition> conditions_;
-  bool is_sparse_ = false, is_last_file_ = false, is_filtered_ = false;
-  static inline std::uint64_t files_ = 0;
-  std::uint64_t earlier_rows_ = 0;
-  Fd file_;
-  std::string name_, path_, batch_, unsent_;
-  SchemaNode schema_;
+  runtime::FileOrder order_;
+  std::unique_ptr<ParquetFile> file_;  // It stays open until its last range has been read.
   std::vector<SentColumn> columns_;
+  std::vector<bool> wanted_leaves_;
+  bool is_filtered_ = false;
+  std::uint64_t earlier_rows_ = 0;
+  std::string batch_, unsent_;
 };
+
+// The filter for system calls would not apply to a thread that is already running.
+void confine_decoder(const DecoderConfinement& confinement) {
+  if (std::ranges::distance(std::filesystem::directory_iterator("/proc/self/task")) != 1 ||
+      runtime::confine_process(confinement.parent_pid, {confinement.memory_bytes_max}) != runtime::Confined::wholly)
+    throw Error("DuckDB cannot be confined");
+}
 
 }  // namespace
 
-void read_parquet_files() {
-  std::optional<FileReader> reader;
+void read_parquet_files(const std::optional<DecoderConfinement>& confinement) {
   std::signal(SIGXFSZ, SIG_IGN);
   try {
-    void* const connection = connect();
+    void* const connection = connect(confinement ? Threads::none : Threads::any);
     // The cache would keep what has been read, and more threads would only hold more row groups.
-    const Result settings(connection, "set enable_external_file_cache = false; set threads = " +
-                                          std::to_string(std::clamp(std::thread::hardware_concurrency() / 2, 1U, 4U)));
-    while (reader.emplace(connection).serve_request()) send(runtime::duck_frame(DuckFrame::end_of_request));
+    const unsigned threads = confinement ? 1 : std::clamp(std::thread::hardware_concurrency() / 2, 1U, 4U);
+    const Result settings(connection,
+                          "set enable_external_file_cache = false; set threads = " + std::to_string(threads));
+    if (confinement) confine_decoder(*confinement);
+    send(runtime::duck_frame(DuckFrame::ready, call<const char*>("duckdb_library_version")));
+    FileReader(connection).serve();
   } catch (const Error& error) {
-    if (reader) return reader->fail(error.what());
     send(runtime::duck_frame(DuckFrame::no_library, with_version_advice(error.what())));
   }
 }

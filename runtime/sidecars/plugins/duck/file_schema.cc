@@ -17,36 +17,23 @@ struct SchemaElement {
   bool has_utc_nanoseconds;
 };
 
-template <class Value>
-const Value* value_in(void* chunk, std::uint64_t column, std::uint64_t row) {
-  static const Value none{};
-  void* const vector = call<void*>("duckdb_data_chunk_get_vector", chunk, column);
-  const auto* const valid = call<const std::uint64_t*>("duckdb_vector_get_validity", vector);
-  return valid && (valid[row / 64] >> row % 64 & 1) == 0 ? &none
-                                                         : call<const Value*>("duckdb_vector_get_data", vector) + row;
-}
-
 // The query has no expressions, because planning them would take longer than reading a small file does.
 std::deque<SchemaElement> read_elements(void* connection, const std::string& path) {
   Result rows(connection,
               "select name, num_children, precision, type_length, logical_type from parquet_schema('" + path + "')");
   for (std::uint64_t i = 0; i < rows.column_count(); ++i)
-    if (id_of(rows.type(i).get()) != (i == 1 || i == 2 ? TypeId::int64 : TypeId::varchar))
-      throw Error("this version of DuckDB describes it in an unknown way; " + advice_to_upgrade());
+    rows.require_type(i, i == 1 || i == 2 ? TypeId::int64 : TypeId::varchar);
   std::deque<SchemaElement> elements;
-  while (void* const next = rows.next_chunk()) {
-    const Owned chunk(next, "duckdb_destroy_data_chunk");
-    for (std::uint64_t row = 0, count = call<std::uint64_t>("duckdb_data_chunk_get_size", next); row < count; ++row) {
-      const auto text = [&](std::uint64_t column) {
-        return std::string(value_in<DuckString>(next, column, row)->view());
-      };
-      const std::string logical_type = text(4);
-      elements.push_back(
-          {text(0), *value_in<std::int64_t>(next, 1, row), *value_in<std::int64_t>(next, 2, row),
-           std::strtoll(text(3).c_str(), nullptr, 10),
-           logical_type.starts_with("TimestampType(isAdjustedToUTC=1") && logical_type.contains("NanoSeconds")});
-    }
-  }
+  rows.each_row([&](void* chunk, std::uint64_t row) {
+    const auto text = [&](std::uint64_t column) {
+      return std::string(value_in<DuckString>(chunk, column, row)->view());
+    };
+    const std::string logical_type = text(4);
+    elements.push_back(
+        {text(0), *value_in<std::int64_t>(chunk, 1, row), *value_in<std::int64_t>(chunk, 2, row),
+         std::strtoll(text(3).c_str(), nullptr, 10),
+         logical_type.starts_with("TimestampType(isAdjustedToUTC=1") && logical_type.contains("NanoSeconds")});
+  });
   return elements;
 }
 
@@ -58,8 +45,10 @@ SchemaNode take_node(std::deque<SchemaElement>& elements, unsigned level) {
   if (element.children == 1) {
     node = take_node(elements, level + 1);
   } else if (element.children > 1) {
+    node.leaves = 0;
     for (std::int64_t i = 0; i < element.children; ++i) {
       const SchemaNode& field = node.fields.emplace_back(take_node(elements, level + 1));
+      node.leaves += field.leaves;
       node.has_misread_decimal |= field.has_misread_decimal;
       node.has_long_decimal |= field.has_long_decimal;
       node.loses_nanoseconds |= field.loses_nanoseconds;

@@ -13,6 +13,7 @@ inline constexpr int exact_decimal_digits = 15;  // A Float holds so many.
 // A group with one child is merged with that child. Lists then leave no trace, however a writer has nested them.
 struct SchemaNode {
   std::string name;
+  std::size_t leaves = 1;  // It has so many chunks in each row group.
   bool is_wide_decimal = false;
   bool has_long_decimal = false;     // It or one of its fields may have more digits than a Float.
   bool has_misread_decimal = false;  // This version of DuckDB returns wrong numbers for it, or for one of its fields.

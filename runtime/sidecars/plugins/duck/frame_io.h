@@ -19,7 +19,9 @@ struct Frame {
 };
 
 std::optional<Frame> next_frame();  // Returns nothing at the end of the input.
-void send(std::string_view bytes);  // Exits if nobody reads them.
+// Returns the contents of the next `bytes`, or nothing at `stop`. Other frames are kept for next_frame.
+std::optional<std::string> next_reply();
+void send(std::string_view bytes);  // Exits if nobody reads them. Thread: any.
 int copy_data_to(const Fd& file);   // Writes the frames of one file. Returns 0 or an errno.
 
 }  // namespace m31::duck

@@ -1,7 +1,5 @@
 #include "runtime/sidecars/plugins/duck/row_filter.h"
 
-#include <strings.h>
-
 #include <algorithm>
 #include <cmath>
 #include <cstdlib>
@@ -61,7 +59,7 @@ std::string test_of_number(const RowCondition& condition, const std::string& col
   const double scaled = id == TypeId::decimal ? value * std::pow(10, scale_of(type)) : value;
   const bool is_float = id == TypeId::float32 || id == TypeId::float64;
   if (!is_float && id != TypeId::decimal && condition.kind == Kind::integer)
-    return exact_test(condition, column, std::identity());
+    return exact_test(condition, column, [](const std::string& text) { return std::to_string(std::stoll(text)); });
   // Below this, the errors of rounding are less than one unit.
   const double limit =
       std::pow(10, std::min(id == TypeId::decimal ? digits_of(type) : exact_decimal_digits, exact_decimal_digits));
@@ -81,14 +79,14 @@ void RowFilter::add_column(std::string name, std::uint64_t number, const SchemaN
 
 // Returns whether a row that passes the tests so far also passes this one. Usually the statistics can tell.
 bool RowFilter::has_row(const std::string& test) const {
-  Result rows(connection_, "select 1" + from_ + " where " + tests_ + test + " limit 1");
+  Result rows(connection_, "select 1" + file_.from_clause() + " where " + tests_ + test + " limit 1");
   return Owned(rows.next_chunk(), "duckdb_destroy_data_chunk").get() != nullptr;
 }
 
 // The reader warns of decimals with too many digits, whether or not their rows pass a filter.
 bool RowFilter::may_warn(const Column& column) const {
   if (!column.schema->has_long_decimal) return false;
-  const Owned type = all_.type(column.number);
+  const Owned type = file_.columns().type(column.number);
   if (id_of(type.get()) != TypeId::decimal) return true;
   const auto limit = std::llround(std::pow(10, exact_decimal_digits));
   const int scale = scale_of(type.get());
@@ -101,7 +99,8 @@ std::optional<std::string> RowFilter::test_for(const RowCondition& condition, co
   using enum TypeId;
   const std::string& cell = column.sql;
   if (condition.test >= Test::not_none) return condition.test == Test::exists ? "" : cell + " is not null";
-  const Owned type = all_.type(column.number);
+  if (condition.values.empty()) return std::nullopt;
+  const Owned type = file_.columns().type(column.number);
   const TypeId id = id_of(type.get());
   const bool is_order = condition.test < Test::equal;
   // None is neither ordered against a string, nor looked up in a list.
@@ -131,18 +130,26 @@ std::optional<std::string> RowFilter::test_for(const RowCondition& condition, co
   return loose_test(condition.test, cell, literal(seconds - 1), literal(seconds + 1));
 }
 
-std::string RowFilter::where(std::span<const RowCondition> conditions) {
-  if (conditions.empty() || version < Version{1, 5}) return "";
-  for (std::uint64_t i = 0; i < all_.column_count(); ++i)
-    if (::strcasecmp(all_.name(i).c_str(), "file_row_number") == 0) return "";
-  if (std::ranges::any_of(columns_, [&](const Column& column) { return may_warn(column); })) return "";
+void RowFilter::keep_only(RowSpan rows) {
+  if (rows.begin >= rows.end) {
+    tests_ += "false and ";
+    return;
+  }
+  if (rows.begin > 0) tests_ += "file_row_number >= " + std::to_string(rows.begin) + " and ";
+  if (rows.end != RowSpan::no_end) tests_ += "file_row_number < " + std::to_string(rows.end) + " and ";
+}
+
+bool RowFilter::add(std::span<const RowCondition> conditions) {
+  if (conditions.empty() || !file_.has_row_numbers()) return false;
+  if (std::ranges::any_of(columns_, [&](const Column& column) { return may_warn(column); })) return false;
+  const std::size_t earlier_size = tests_.size();
   for (const RowCondition& condition : conditions) {
     const auto column = std::ranges::find(columns_, condition.column, &Column::name);
     const std::optional<std::string> test = column == columns_.end() ? std::nullopt : test_for(condition, *column);
     if (!test) break;
     if (!test->empty()) tests_ += *test + " and ";
   }
-  return tests_.empty() ? "" : " where " + tests_ + "true";
+  return tests_.size() > earlier_size;
 }
 
 }  // namespace m31::duck

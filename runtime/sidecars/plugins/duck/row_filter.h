@@ -8,19 +8,18 @@
 #include <vector>
 
 #include "kernel/data/row_condition.h"
-#include "runtime/sidecars/plugins/duck/duck_library.h"
-#include "runtime/sidecars/plugins/duck/file_schema.h"
+#include "runtime/sidecars/plugins/duck/parquet_file.h"
 
 namespace m31::duck {
 
 class RowFilter {
  public:
-  // `from` is the clause that reads the file, and `all` has its columns.
-  RowFilter(void* connection, std::string from, Result& all)
-      : connection_(connection), from_(std::move(from)), all_(all) {}
+  RowFilter(void* connection, ParquetFile& file) : connection_(connection), file_(file) {}
 
   void add_column(std::string name, std::uint64_t number, const SchemaNode& schema);  // This one is read.
-  std::string where(std::span<const data::RowCondition> conditions);                  // It may be empty.
+  void keep_only(RowSpan rows);
+  bool add(std::span<const data::RowCondition> conditions);  // Returns whether they may leave out some rows.
+  std::string where() const { return tests_.empty() ? "" : " where " + tests_ + "true"; }
 
  private:
   struct Column {
@@ -33,8 +32,7 @@ class RowFilter {
   std::optional<std::string> test_for(const data::RowCondition& condition, const Column& column) const;
 
   void* const connection_;
-  const std::string from_;
-  Result& all_;
+  ParquetFile& file_;
   std::vector<Column> columns_;
   std::string tests_;  // Each ends with " and ".
 };

@@ -1,0 +1,87 @@
+#include "runtime/sidecars/plugins/duck/parquet_file.h"
+
+#include <fcntl.h>
+#include <strings.h>
+
+#include <cerrno>
+#include <cstdlib>
+
+#include "runtime/sidecars/plugins/duck/frame_io.h"
+#include "runtime/sidecars/plugins/duck/virtual_path.h"
+
+namespace m31::duck {
+namespace {
+
+using Way = runtime::FileOrder::Way;
+
+// DuckDB would take a path with brackets or a star for a pattern, and its folders for keys.
+std::string new_path() {
+  static std::uint64_t count = 0;
+  return std::getenv("HOME") + ("/" + std::to_string(++count)) + ".parquet";
+}
+
+// DuckDB 2.0 would hold whole row groups, and read the gaps between their columns too.
+void let_duckdb_read_ahead(void* connection, bool is_allowed) {
+  static bool was_allowed = true;
+  if (version < Version{2, 0} || std::exchange(was_allowed, is_allowed) == is_allowed) return;
+  const Result set(connection, is_allowed ? "reset read_ahead_depth; set disable_parquet_prefetching = false"
+                                          : "set read_ahead_depth = 0; set disable_parquet_prefetching = true");
+}
+
+}  // namespace
+
+ParquetFile::ParquetFile(runtime::FileOrder order)
+    : order_(std::move(order)), path_(order_.way == Way::fetched ? virtual_path : new_path()) {}
+
+ParquetFile::~ParquetFile() {
+  put_at_virtual_path(nullptr);
+  if (file_.is_open()) ::unlink(path_.c_str());
+}
+
+void ParquetFile::link() {
+  file_.reset(::open(order_.name.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file_.is_open() || ::symlink(("/dev/fd/" + std::to_string(file_.get())).c_str(), path_.c_str()) != 0)
+    throw Error(runtime::system_message(errno));
+}
+
+void ParquetFile::receive() {
+  file_.reset(::open(path_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+  const int error = file_.is_open() ? copy_data_to(file_) : errno;
+  if (error == ENOSPC || error == EFBIG)
+    throw Error("a file from a pipe, or from a server without ranges, can have 1 GiB at most; save it to a disk first");
+  if (error != 0) throw Error(runtime::system_message(error));
+}
+
+void ParquetFile::open(void* connection) {
+  if (order_.way == Way::opened) link();
+  if (order_.way == Way::streamed) receive();
+  if (order_.way == Way::fetched) fetched_ = std::make_shared<FetchedFile>(order_.text, order_.size_bytes);
+  put_at_virtual_path(fetched_);
+  let_duckdb_read_ahead(connection, !fetched_);
+  columns_ = std::make_unique<Result>(connection, "select *" + from_clause() + " limit 0");
+  schema_ = read_schema(connection, path_);
+  has_row_numbers_ = version >= Version{1, 5};
+  for (std::uint64_t i = 0; i < columns_->column_count(); ++i)
+    has_row_numbers_ &= ::strcasecmp(columns_->name(i).c_str(), "file_row_number") != 0;
+  if (fetched_) groups_.emplace(connection, path_, order_.size_bytes);
+}
+
+bool ParquetFile::is_that_of(const runtime::FileOrder& order) const {
+  return fetched_ && order.flow == order_.flow && order.name == order_.name && order.size_bytes == order_.size_bytes;
+}
+
+// If the rows cannot be selected by their numbers, the first range of the file has all of them.
+RowSpan ParquetFile::begin_reading(const runtime::FileOrder& order, const std::vector<bool>& is_wanted) {
+  RowSpan rows;
+  if (!groups_) return rows;
+  if (order.from > 0) rows.begin = has_row_numbers_ ? groups_->row_after(order.earlier_from, order.from) : rows.end;
+  if (order.to > 0 && has_row_numbers_) rows.end = groups_->row_after(order.from, order.to);
+  fetched_->expect(order.text, groups_->reads_for(rows, is_wanted));
+  return rows;
+}
+
+void ParquetFile::end_reading() {
+  if (fetched_ && !fetched_->await_replies()) throw Error("the request was stopped");
+}
+
+}  // namespace m31::duck

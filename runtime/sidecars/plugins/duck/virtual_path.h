@@ -1,0 +1,17 @@
+// A path at which DuckDB finds a FetchedFile.
+//
+// DuckDB's C interface cannot add a file system. So this program defines the few functions of the C library with which
+// DuckDB reads a file, and they pass on every other path and descriptor. A DuckDB that called other functions would
+// report a missing file. A sparse file would instead return zeros for bytes that we had not expected to be read.
+#pragma once
+
+#include <memory>
+
+#include "runtime/sidecars/plugins/duck/fetched_file.h"
+
+namespace m31::duck {
+
+inline constexpr const char* virtual_path = "/m31-fetched.parquet";
+void put_at_virtual_path(std::shared_ptr<FetchedFile> file);  // It replaces the last one, and may be null.
+
+}  // namespace m31::duck
