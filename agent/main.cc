@@ -187,10 +187,8 @@ int run(const Arguments& arguments) {
 int main(int argc, char** argv) {
   if (argc == 4 && std::string_view(argv[1]) == turn_process_flag)
     turn_process_main(std::atoi(argv[2]), std::strtoull(argv[3], nullptr, 10));
-  if (argc == 4 && std::string_view(argv[1]) == confined_mapper_flag)
-    confined_mapper_main(std::atoi(argv[2]), std::strtoull(argv[3], nullptr, 10));
-  if (argc == 4 && std::string_view(argv[1]) == holding_mapper_flag)
-    holding_mapper_main(std::atoi(argv[2]), std::strtoull(argv[3], nullptr, 10));
+  if (argc == 5 && std::string_view(argv[1]) == confined_mapper_flag)
+    confined_mapper_main(std::atoi(argv[2]), std::strtoull(argv[3], nullptr, 10), argv[4]);
   if (argc >= 4 && std::string_view(argv[1]) == keeper_flag) keeper_main(argv + 2);
   if (argc == 2 && std::string_view(argv[1]) == login_process_flag) login_process_main();
   const auto arguments = parse_arguments(argc, argv);

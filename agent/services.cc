@@ -22,6 +22,7 @@
 #include "agent/agent.h"
 #include "kernel/data/codec.h"
 #include "runtime/cluster/launchers/build_id.h"
+#include "runtime/execution/mappers/agent/confined_decoder.h"
 #include "runtime/execution/mappers/agent/split_server.h"
 #include "runtime/execution/mappers/split_messages.h"
 #include "runtime/execution/top/sockets.h"
@@ -166,7 +167,7 @@ Agent::Served Agent::log_in(const Identity& peer, Service service, const std::st
 }
 
 Agent::Served Agent::start_mapper(Client& client, const std::string& argument) {
-  const bool reads_stored_files = argument == for_held_texts;
+  const bool reads_stored_files = argument.starts_with(for_held_texts);
   const Roles roles = access_.roles_of(client.identity).value_or(0);
   if (!(roles & run_role)) return std::unexpected("the key of this machine does not have the run role");
   if (((roles & login_role) && !reads_stored_files) || argument == for_programs_on_held_texts)
@@ -177,8 +178,9 @@ Agent::Served Agent::start_mapper(Client& client, const std::string& argument) {
   std::expected<Fd, std::string> lender;
   if (reads_stored_files) lender = lend_blocks(client.identity);
   if (!lender) return std::unexpected(lender.error());
-  HelperCommand command = turn_command("/proc/self/exe", bytes_per_slot(), true,
-                                       reads_stored_files ? holding_mapper_flag : confined_mapper_flag);
+  HelperCommand command = turn_command("/proc/self/exe", bytes_per_slot(), true, confined_mapper_flag);
+  command.process.arguments.push_back(argument);
+  if (argument.ends_with(with_decoder)) command.process.environment = environment_for_decoder();
   command.process.descriptors[lender_fd] = lender->get();
   auto socket = client.confined_mappers.emplace_back().start(std::move(command));
   if (!socket) return std::unexpected("cannot start a process: " + system_message(socket.error()));

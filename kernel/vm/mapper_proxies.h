@@ -40,8 +40,9 @@ class MapperProxies {
     // The mapper reads these texts itself if it shares them, and otherwise the host sends their bytes along. The range
     // is empty if `split` holds the text.
     TextRange texts;
-    std::uint64_t bytes = 0;     // This is the size of the split.
-    bool is_resumption = false;  // The mapper goes on with the split of its last order.
+    std::uint64_t bytes = 0;      // This is the size of the split.
+    bool is_resumption = false;   // The mapper goes on with the split of its last order.
+    std::string decoder_request;  // It is empty unless the split is a range of rows (column_source.h).
   };
 
   virtual ~MapperProxies() = default;
@@ -56,6 +57,7 @@ class MapperProxies {
 
   // The flow runs a program, so only agents that allow logins can help. Call it before `begin` or `describe`.
   virtual void require_logins() = 0;
+  virtual void require_decoders() = 0;  // Likewise, each mapper needs a decoder for Parquet.
   virtual void begin(std::string job, std::weak_ptr<Events> events) = 0;
   // Starts mappers until there are so many, or one for each core. The flow repeats this call for as long as it runs.
   // Without `sends_blocks`, only agents that share the files are of use.

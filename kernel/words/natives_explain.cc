@@ -8,6 +8,7 @@
 #include "kernel/vm/flow_budget.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/mapper_proxies.h"
+#include "kernel/words/flows/recruiter.h"
 #include "kernel/words/flows/stream_parts.h"
 #include "kernel/words/streams/marked_source.h"
 #include "kernel/words/streams/native_state.h"
@@ -27,10 +28,11 @@ struct AgentSurvey final : NativeObject {
     std::function<void()> wake;
   };
 
-  AgentSurvey(std::shared_ptr<vm::MapperProxies> asked, bool runs_program) : agents(std::move(asked)) {
+  AgentSurvey(std::shared_ptr<vm::MapperProxies> asked, bool runs_program, bool is_parquet) : agents(std::move(asked)) {
     if (!agents) answer->text.emplace();
     if (!agents) return;
     if (runs_program) agents->require_logins();
+    if (is_parquet) agents->require_decoders();
     agents->describe([answer = answer](std::string text) {
       std::unique_lock lock(answer->mutex);
       answer->text = std::move(text);
@@ -93,15 +95,16 @@ NativeStatus explain_splits(NativeCall& call) {
   const bool is_parquet = root.is_parquet || stages.starts_with("parquet |");
   if (call.args[items_argument] && is_saved(*source) && !is_parquet)
     return say("none", "a durable session only splits reductions, so that checkpoints can save the reader's position");
-  if (is_parquet && threads->count() == 1) return say("none", "there is one processor, and agents do not read Parquet");
   if (const auto budget = threads->budget_of(call.fibril, *source); budget && budget->reserve().mappers == 0)
     return say("none", "the sandbox has too little memory or time left for other cores");
   if (!host.insight(call.fibril).has_nodes) return say(stages, "on several cores");
-  if (is_parquet)
-    return say(stages, where_it_runs(threads->count(), nullptr),
-               host.mapper_proxies(call.fibril, *source) ? "none: Parquet is fetched and decoded by this machine" : "");
+  const vm::ChunkSource& files = vm::files_behind(*source);
+  if (const auto agents = is_parquet ? host.mapper_proxies(call.fibril, files) : nullptr;
+      agents && !wants_row_ranges(call.fibril, *threads, files, *agents))
+    return say(stages, where_it_runs(threads->count(), agents.get()),
+               "this machine decodes the Parquet files, and sends rows to agents if that pays");
   const auto& survey = job_of<AgentSurvey>(
-      call, [&] { return new AgentSurvey(host.mapper_proxies(call.fibril, *source), runs_program); });
+      call, [&] { return new AgentSurvey(host.mapper_proxies(call.fibril, files), runs_program, is_parquet); });
   const std::optional<std::string> agents = survey.await(call.fibril, *source);
   return agents ? say(stages, where_it_runs(threads->count(), survey.agents.get()), *agents) : NativeStatus::blocked;
 }

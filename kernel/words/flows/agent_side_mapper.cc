@@ -33,7 +33,8 @@ class SentOrigin final : public CutSource, private vm::InputSet {
   std::uint64_t bytes_of(std::size_t) const override { return 0; }
   bool can_seek(std::size_t) const override { return false; }
   ChunkSource* open(const vm::TextRange& range, const std::function<void()>& wake) const override {
-    return new TextSource(files_->inputs().open(range, wake), range.offset);
+    ChunkSource* const opened = files_->inputs().open(range, wake);
+    return opened->gives_bytes() ? new TextSource(opened, range.offset) : opened;
   }
 
   const SentTexts texts_;

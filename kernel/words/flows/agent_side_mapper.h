@@ -20,7 +20,7 @@ class AgentSideMapper {
                                                data::MakeJsonParser make_json_parser,
                                                const MakeProgram& make_program = nullptr);
 
-  // `files` can open the bytes of the split's texts, and is null if the split holds its text. Returns false if the
+  // `files` can open the split's bytes or batches, and is null if the split holds its text. Returns false if the
   // split is malformed. The rest is as for a Mapper.
   bool begin(std::string_view split, Counted<vm::ChunkSource> files, const std::function<void()>& wake);
   Mapper::Progress run() { return mapper_->run(); }

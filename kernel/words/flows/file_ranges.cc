@@ -17,6 +17,12 @@ vm::TextRange FileRange::with_margin() const {
   return {first, end, from, to > 0 ? to + 2 * RangeCutter::guess_bytes : 0};
 }
 
+// On an agent, the origin is no ColumnSource, and already knows which rows are wanted.
+vm::ChunkSource* FileRange::open(const vm::ChunkSource& origin, const std::function<void()>& wake) const {
+  const auto* const columns = dynamic_cast<const vm::ColumnSource*>(&origin);
+  return columns ? columns->open_rows(rows(), wake) : origin.inputs().open(with_margin(), wake);
+}
+
 bool seems_packed(const vm::InputSet& inputs, std::size_t text) {
   const std::string_view name = text < inputs.count() ? inputs.name_of(text) : "";
   return name.ends_with(".gz") || name.ends_with(".zst") || name.ends_with(".xz") || name.ends_with(".bz2");
@@ -49,8 +55,9 @@ std::uint64_t FileRanges::finish_text() {
 }
 
 std::uint64_t FileRanges::end_of_run() const {
-  if (!holders_ || holders_->runs(next_, offset_).empty()) return inputs_.bytes_of(next_);
-  const std::uint64_t end = holders_->runs(next_, offset_).front().end;
+  const std::uint64_t least = offset_ + group_bytes_.value_or(0);
+  if (!holders_ || holders_->runs(next_, least).empty()) return inputs_.bytes_of(next_);
+  const std::uint64_t end = holders_->runs(next_, least).front().end;
   return std::max(end, std::min(next_border(end), inputs_.bytes_of(next_)));
 }
 
@@ -68,8 +75,11 @@ bool FileRanges::is_next_held_by(const vm::HolderSet& holders) const {
 FileRange FileRanges::take(std::uint64_t bytes) {
   FileRange range{
       .first = next_, .end = next_ + 1, .from = offset_, .is_packed = is_next_packed(), .block_bytes = block_bytes_};
-  range.is_from_exact = std::exchange(is_offset_exact_, false) || offset_ == 0;
-  range.bytes = next_border(offset_ + (offset_ == 0 ? std::max(bytes, first_bytes_min_) : bytes)) - offset_;
+  range.is_from_exact = std::exchange(is_offset_exact_, false) || offset_ == 0 || group_bytes_;
+  range.has_rows = group_bytes_.has_value();
+  range.earlier_from = std::exchange(last_from_, offset_);
+  range.bytes =
+      next_border(offset_ + (offset_ == 0 && !range.has_rows ? std::max(bytes, first_bytes_min_) : bytes)) - offset_;
   const bool is_divisible = offset_ > 0 || (!range.is_packed && inputs_.can_seek(next_));
   const std::uint64_t run_end = end_of_run();
   const bool ends_in_run = offset_ + range.bytes + range.bytes / 2 < run_end;

@@ -6,9 +6,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <tuple>
 
-#include "kernel/vm/input_set.h"
+#include "kernel/vm/column_source.h"
 #include "kernel/vm/text_holders.h"
 
 namespace m31::words {
@@ -22,10 +23,15 @@ struct FileRange {
   bool is_packed = false;
   std::uint64_t bytes = 0;
   std::uint64_t block_bytes = 0;  // Unless it is 0, the text is cut into the blocks of `sh.map`.
+  bool has_rows = false;          // The files are Parquet, and the offsets are those of a vm::RowRange.
+  std::uint64_t earlier_from = 0;
 
   bool empty() const { return first == end; }
+  vm::RowRange rows() const { return {first, end, earlier_from, from, to}; }
+  // Returns a source with one count. `wake` is as for vm::InputSet::open.
+  vm::ChunkSource* open(const vm::ChunkSource& origin, const std::function<void()>& wake) const;
   vm::TextRange with_margin() const;  // Returns what has to be read for it.
-  auto fields() { return std::tie(first, end, from, to, is_from_exact, block_bytes); }
+  auto fields() { return std::tie(first, end, from, to, is_from_exact, block_bytes, has_rows); }
 };
 
 // This is only a guess by the name, since files are unpacked by their contents.
@@ -39,6 +45,8 @@ class FileRanges {
 
   void follow(std::shared_ptr<const vm::TextHolders> holders) { holders_ = std::move(holders); }
   void keep_blocks_whole(std::uint64_t block_bytes) { block_bytes_ = block_bytes; }
+  // The ranges are of rows. A change of holders does not end one that is shorter than a row group.
+  void keep_groups_whole(std::uint64_t group_bytes) { group_bytes_ = group_bytes; }
   // From now on it has the texts [first, end), of which the first is only wanted from `offset` on.
   void assign(std::size_t first, std::size_t end, std::uint64_t offset);
   void extend_to_all() { extend_to(inputs_.count()); }
@@ -48,7 +56,7 @@ class FileRanges {
 
   bool empty() const { return next_ == end_; }
   std::size_t end() const { return end_; }
-  bool is_next_packed() const { return seems_packed(inputs_, next_); }
+  bool is_next_packed() const { return !group_bytes_ && seems_packed(inputs_, next_); }
   std::uint64_t bytes_left() const { return bytes_of_texts_ - std::min(bytes_of_texts_, offset_); }
 
  private:
@@ -63,6 +71,8 @@ class FileRanges {
   std::shared_ptr<const vm::TextHolders> holders_;  // It is null unless the texts are held.
   std::size_t next_ = 0, end_ = 0;
   std::uint64_t offset_ = 0, bytes_of_texts_ = 0, block_bytes_ = 0;
+  std::optional<std::uint64_t> group_bytes_;
+  std::uint64_t last_from_ = 0;
   bool is_offset_exact_ = false;
 };
 

@@ -36,6 +36,7 @@ constexpr double disk_ns_per_byte = 2, slow_disk_ns_per_byte = 10;
 constexpr std::uint64_t negligible_answer_bytes = std::uint64_t{1} << 20;
 // The jail allows a program an hour. Its time for a block also varies more than that of a function does.
 constexpr std::uint64_t unmeasured_program_ns = 3'600'000'000'000, program_ns_min = 2'000'000'000;
+constexpr std::uint64_t opening_parquet_ns = 100'000'000, slow_decoding_ns_per_byte = 10;
 
 double moving_mean(double mean, double value) { return mean == 0 ? value : (3 * mean + value) / 4; }
 
@@ -51,6 +52,11 @@ void FlowPlan::owner_read(std::size_t bytes, std::uint64_t ns) {
   if (commits_ == 0 && own_bytes_ > 0) ns_per_byte_ = static_cast<double>(own_ns_) / static_cast<double>(own_bytes_);
 }
 
+void FlowPlan::owner_read_rows(const Work& work, std::uint64_t group_bytes) {
+  owner_read(work.bytes, work.read_ns);
+  if (row_ranges_) row_ranges_->owner_read(work, group_bytes);
+}
+
 void FlowPlan::owner_unpacked(std::uint64_t packed_bytes, std::uint64_t bytes) {
   if (packed_bytes == 0) return;  // The size of the file is not known.
   packed_bytes_ += packed_bytes;
@@ -59,6 +65,7 @@ void FlowPlan::owner_unpacked(std::uint64_t packed_bytes, std::uint64_t bytes) {
 
 void FlowPlan::committed(const Work& work) {
   const auto read_ns = static_cast<double>(work.read_ns);
+  if (row_ranges_) row_ranges_->committed(work);
   bytes_ += work.bytes;
   work_ns_ += work.read_ns;
   ++steps_;
@@ -184,6 +191,7 @@ bool FlowPlan::is_bound_by_reading() const {
 bool FlowPlan::wants_splits() const {
   if (forced_bytes_ > 0 || runs_programs()) return true;
   if (bytes_ < alone_until_bytes_) return false;
+  if (row_ranges_) return true;
   return is_held_ ? work_ns_ >= alone_ns || bytes_ >= held_sample_bytes
                   : work_ns_ >= alone_ns && !is_bound_by_reading();
 }
@@ -217,10 +225,15 @@ std::size_t FlowPlan::portion_bytes() const {
   return std::max<std::size_t>(first_portion_bytes, (bytes_ - saved_bytes_) / 2);
 }
 
+std::uint64_t FlowPlan::owners_range_bytes(Input left) const {
+  return row_ranges_ && forced_bytes_ == 0 ? row_ranges_->for_owner(left.bytes) : portion_bytes();
+}
+
 // Forced splits begin after a few bytes, and a rate that was measured on so few is mostly the cost of starting.
 FlowPlan::Patience FlowPlan::patience() const {
   if (runs_programs()) return {static_cast<double>(unmeasured_program_ns)};
-  const double rate = forced_bytes_ > 0 ? std::min(ns_per_byte_, forced_ns_per_byte_max) : ns_per_byte_;
+  const double measured = row_ranges_ ? row_ranges_->owners_ns_per_decoded_byte() : ns_per_byte_;
+  const double rate = forced_bytes_ > 0 ? std::min(measured, forced_ns_per_byte_max) : measured;
   return {rate + (is_held_ ? slow_disk_ns_per_byte : 0)};
 }
 
@@ -237,6 +250,7 @@ std::size_t FlowPlan::window() const {
 }
 
 double FlowPlan::ns_per_byte(bool is_packed) const {
+  if (row_ranges_) return row_ranges_->ns_per_byte();
   if (!is_packed) return ns_per_byte_;
   if (ns_per_packed_byte_ > 0) return ns_per_packed_byte_;
   if (packed_bytes_ == 0) return usual_packing_ratio * ns_per_byte_;
@@ -250,6 +264,8 @@ std::uint64_t FlowPlan::expected_ns(Input input) const {
 
 std::uint64_t FlowPlan::allowed_ns(Input split) const {
   if (is_unmeasured_program()) return unmeasured_program_ns;
+  // A range may have to open its file, and the statistics may have ruled out all earlier groups.
+  if (row_ranges_) return opening_parquet_ns + std::max(expected_ns(split), split.bytes * slow_decoding_ns_per_byte);
   return std::max(expected_ns(split), runs_programs() ? program_ns_min : 0);
 }
 
@@ -292,6 +308,9 @@ double FlowPlan::held_range_bytes(Input left) const {
 std::uint64_t FlowPlan::range_bytes(Input left) const {
   if (is_unmeasured_program()) return 1;
   if (forced_bytes_ > 0) return forced_size() * (1 + steps_ % 2 * (left.is_packed ? first_portion_bytes : 0));
+  using enum RowRangeSizes::Items;
+  if (row_ranges_)
+    return row_ranges_->for_mapper(left.bytes, mappers_, holds_items_ ? held : gives_items_ ? given : reduced);
   const double most = gives_items_ || holds_items_ ? split_bytes_max : range_bytes_max,
                rate = ns_per_byte(left.is_packed);
   if (is_held_ && on_agents_ > 0)
@@ -309,7 +328,8 @@ std::size_t FlowPlan::mappers_worth_starting(Input left, std::size_t job_bytes) 
 }
 
 bool FlowPlan::is_worth_sending(bool is_packed) const {
-  return forced_bytes_ > 0 || is_unmeasured_program() || ns_per_byte(is_packed) >= 4 * sending_ns_per_byte;
+  return forced_bytes_ > 0 || is_unmeasured_program() || row_ranges_ ||
+         ns_per_byte(is_packed) >= 4 * sending_ns_per_byte;
 }
 
 }  // namespace m31::words

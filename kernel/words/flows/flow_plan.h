@@ -6,7 +6,9 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <tuple>
+#include <optional>
+
+#include "kernel/words/flows/row_range_sizes.h"
 
 namespace m31::words {
 
@@ -16,17 +18,7 @@ class FlowPlan {
   FlowPlan(unsigned threads, bool gives_items, std::size_t forced_bytes)
       : threads_(threads), gives_items_(gives_items), forced_bytes_(forced_bytes) {}
 
-  struct Work {
-    std::size_t bytes = 0;
-    std::uint64_t packed_bytes = 0;  // The text was unpacked from so many bytes, if it was.
-    std::size_t result_bytes = 0;    // This is only known of a result that an agent has sent.
-    std::uint64_t read_ns = 0;       // The mapper needed this to read the split.
-    std::uint64_t copy_ns = 0;       // It needed this to copy its result.
-    std::uint64_t merge_ns = 0;      // The owner needed this to take and merge that.
-    std::uint64_t elapsed_ns = 0;    // The owner got over the split in this time, including what it waited.
-    bool is_typed = false;           // The mapper has run a typed loop, which the owner cannot.
-    auto fields() { return std::tie(bytes, read_ns, copy_ns, is_typed); }
-  };
+  using Work = SplitWork;
   struct Input {
     std::uint64_t bytes = 0;
     bool is_packed = false;
@@ -51,6 +43,10 @@ class FlowPlan {
   // Each split waits for an external program, whose cost the owner cannot sample. So the flow is split from its first
   // byte to its last. It has about so many blocks.
   void splits_run_programs(std::uint64_t blocks) { program_blocks_ = blocks; }
+  // All splits are ranges of Parquet files. The flow is split as soon as the owner has read the first one.
+  void splits_are_row_ranges() { row_ranges_.emplace(); }
+  void owner_read_rows(const Work& work, std::uint64_t group_bytes);
+  std::uint64_t group_bytes() const { return row_ranges_ ? row_ranges_->group_bytes() : 0; }
   void set_mappers(std::size_t here, std::size_t on_agents);
   // The window is for so many mappers at most, and the splits of each have at most so much text together.
   void restrict_to(std::size_t mappers, std::size_t text_bytes) {
@@ -70,6 +66,7 @@ class FlowPlan {
   bool affords_mapper(std::uint64_t ns) const;
   // The owner takes its text in portions, so that a slow function is noticed in a small input.
   std::size_t portion_bytes() const;
+  std::uint64_t owners_range_bytes(Input left) const;
   std::size_t split_bytes() const;
   std::uint64_t range_bytes(Input left) const;
   std::uint64_t expected_ns(Input input) const;
@@ -112,6 +109,7 @@ class FlowPlan {
   const std::size_t forced_bytes_;
   std::uint64_t bytes_ = 0, work_ns_ = 0, mappers_ns_ = 0, steps_ = 0;
   std::uint64_t alone_until_bytes_ = 0, program_blocks_ = 0;
+  std::optional<RowRangeSizes> row_ranges_;
   std::size_t pause_bytes_ = 0;
   std::size_t mappers_max_ = SIZE_MAX, text_bytes_max_ = SIZE_MAX;
   double ns_per_byte_ = 0, ns_per_packed_byte_ = 0, split_ns_ = first_split_ns;

@@ -47,6 +47,7 @@ FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items) {
   const FlowPlan plan(threads->count(), gives_items, threads->forced_split_bytes());
   if (rows) {
     run->rows_ = retained(*rows);
+    run->divide_rows(fibril);
     run->queue_.reset(new SplitQueue(retained(rows->texts().source()), rows->texts().last_fetched(), true, plan));
     rows->texts().read_through(*run->queue_);
     rows->begin_reading(fibril);
@@ -68,10 +69,20 @@ FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items) {
 
 // Other flows only ask for agents once they have lasted. By then, much of a held text would have crossed the network.
 void FlowRun::look_for_holders(vm::Fibril& fibril) {
-  if (job_.program || job_.origin->size_bytes() < vm::held_bytes_min) return;
+  if (queue_->divided_rows() && agents_->holding().holders) return queue_->follow(agents_->holding().holders);
+  if (agents_ || job_.origin->size_bytes() < vm::held_bytes_min) return;
   std::shared_ptr<vm::MapperProxies> agents = fibril.host->mapper_proxies(fibril, *job_.origin);
   if (!agents || !agents->holding().holders) return;
   queue_->follow(agents->holding().holders);
+  agents_ = std::move(agents);
+}
+
+// A decoder that has been given all files cannot hand over the rest, so this is decided before the first row.
+void FlowRun::divide_rows(vm::Fibril& fibril) {
+  auto* const columns = dynamic_cast<vm::ColumnSource*>(&rows_->texts().source());
+  std::shared_ptr<vm::MapperProxies> agents = columns ? fibril.host->mapper_proxies(fibril, columns->files()) : nullptr;
+  if (!agents || !wants_row_ranges(fibril, threads_, columns->files(), *agents) || !columns->divide()) return;
+  agents->require_decoders();
   agents_ = std::move(agents);
 }
 
@@ -164,6 +175,8 @@ void FlowRun::commit(vm::Fibril& fibril) {
   const std::shared_ptr<Attempt> attempt = std::move(taken_);
   Outcome& outcome = attempt->outcome;
   if (attempt->split.range.is_packed) outcome.work.packed_bytes = attempt->split.range.bytes;
+  if (attempt->split.range.has_rows)
+    outcome.work.decoded_bytes = std::exchange(outcome.work.bytes, attempt->split.range.bytes);
   if (!job_.gives_items) outcome.work.merge_ns = ns_since(taken_at_);
   // The owner would wait for the disk without mappers too, and the last tables among the parts say nothing about
   // records.

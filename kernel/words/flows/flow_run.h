@@ -49,6 +49,7 @@ class FlowRun final : public NativeObject {
  private:
   explicit FlowRun(vm::FlowThreads& threads) : threads_(threads) {}
   void look_for_holders(vm::Fibril& fibril);
+  void divide_rows(vm::Fibril& fibril);
   bool takes_over_program(vm::Fibril& fibril, const FlowPlan& plan);
   vm::ChunkSource* text_of_segment();
   bool is_within_budget();
@@ -71,7 +72,7 @@ class FlowRun final : public NativeObject {
   SharedState state_;  // The owner's reader is in this state. It is null once that has read on.
   SharedState state_in_text_;
   std::shared_ptr<vm::MapperProxies>
-      agents_;  // They are known early for held texts and programs. The recruiter takes them over.
+      agents_;  // They are known early for held texts, programs and ranges of rows. The recruiter takes them over.
   std::optional<Carry> carry_, taken_carry_;  // These are at the place where the owner stands, and after `taken_`.
   CarrySlot carry_slot_;                      // This has the bytes of `carry_`, or is null.
   std::unique_ptr<Recruiter> recruiter_;

@@ -128,12 +128,10 @@ void Mapper::start_split() {
   rows_.reset();
   while (!start_function()) typed_.fall_back();
   const Split& split = attempt_->split;
-  Counted<vm::ChunkSource> files(split.range.empty() ? nullptr
-                                                     : job_.origin->inputs().open(split.range.with_margin(), wake_));
+  Counted<vm::ChunkSource> files(split.range.empty() ? nullptr : split.range.open(*job_.origin, wake_));
   source_.reset(new SplitSource(split, std::move(files), *job_.origin, attempt_->entry));
-  if (!job_.program) return;
-  output_.reset(new MappedOutput(job_.program, blocks_up_to_cut(*source_), wake_));
-  program_began_ = std::chrono::steady_clock::now();
+  if (job_.program) output_.reset(new MappedOutput(job_.program, blocks_up_to_cut(*source_), wake_));
+  split_began_ = std::chrono::steady_clock::now();
 }
 
 void Mapper::end_program() {
@@ -142,7 +140,7 @@ void Mapper::end_program() {
   outcome_.program_errors = output->take_errors();
   outcome_.program_failure = output->program_failure();
   outcome_.program_node = job_.program->settings.node;
-  outcome_.work.read_ns = ns_since(program_began_);
+  outcome_.work.read_ns = ns_since(split_began_);
 }
 
 Mapper::Progress Mapper::run() {
@@ -165,6 +163,7 @@ Mapper::Progress Mapper::run() {
   if (status == vm::RunStatus::blocked && !outcome_.has_succeeded && !has_just_given_up()) return Progress::waiting;
   if (starts_again(status)) return Progress::going;
   if (output_) end_program();
+  if (source_->range().has_rows) outcome_.work.busy_ns = std::exchange(outcome_.work.read_ns, ns_since(split_began_));
   outcome_.work.read_ns -= std::min(outcome_.work.read_ns, outcome_.work.copy_ns);
   outcome_.work.bytes = source_->bytes_taken();
   outcome_.could_not_read = source_->could_not_read();

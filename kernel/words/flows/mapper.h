@@ -102,7 +102,7 @@ class Mapper final : public vm::HostObject, public EffectlessHost {
   std::uint64_t metered_ns_ = 0;
   Counted<SplitSource> source_;
   Counted<MappedOutput> output_;  // It is null unless the job has a program.
-  std::chrono::steady_clock::time_point program_began_;
+  std::chrono::steady_clock::time_point split_began_;
   Counted<RowStream> rows_;
   Counted<TextStream> lines_;
   std::vector<Counted<NativeObject>> kept_;

@@ -22,6 +22,14 @@ constexpr std::uint64_t block_bytes_max = std::uint64_t{64} << 20, job_bytes_max
 
 }  // namespace
 
+bool wants_row_ranges(vm::Fibril& owner, vm::FlowThreads& threads, const vm::ChunkSource& files,
+                      const vm::MapperProxies& agents) {
+  constexpr std::uint64_t bytes_min = std::uint64_t{64} << 20, bytes_for_agents_min = std::uint64_t{256} << 10;
+  const bool is_for_agents = agents.is_exclusive() || agents.holding().holders;
+  if (!files.inputs().can_seek(0) || (!is_for_agents && threads.budget_of(owner, files))) return false;
+  return threads.forced_split_bytes() > 0 || files.size_bytes() >= (is_for_agents ? bytes_for_agents_min : bytes_min);
+}
+
 Recruiter::Recruiter(vm::FlowThreads& threads, const FlowJob& job, SplitQueue& queue, vm::Fibril& owner,
                      std::span<const Slot> arguments, std::shared_ptr<vm::MapperProxies> agents)
     : threads_(threads),
@@ -69,14 +77,24 @@ void Recruiter::submit(std::shared_ptr<Attempt> attempt) {
   const FileRange& range = split.range;
   const std::uint64_t expected_ns = queue_.plan().allowed_ns({split.bytes(), range.is_packed});
   if (is_held()) {
-    vm::HolderSet holders = agents_->holding().holders->holders_of(range.first, range.end, range.from, range.to);
+    vm::HolderSet holders = holders_of(range);
     return mappers_->submit_held(std::move(attempt), std::move(holders), expected_ns);
   }
   const SplitSchedule::Reach farthest = farthest_reach(split);
   mappers_->submit(std::move(attempt), farthest, expected_ns);
 }
 
+// Row groups cross the borders of blocks, so a range of rows goes to the holders of its middle, who fetch the rest.
+vm::HolderSet Recruiter::holders_of(const FileRange& range) const {
+  const vm::TextHolders& holders = *agents_->holding().holders;
+  if (!range.has_rows || range.end > range.first + 1)
+    return holders.holders_of(range.first, range.end, range.from, range.to);
+  const std::uint64_t middle = range.from + (range.bytes - std::min(range.bytes, queue_.plan().group_bytes())) / 2;
+  return holders.holders_of(range.first, range.end, middle, middle + 1);
+}
+
 SplitSchedule::Reach Recruiter::farthest_reach(const Split& split) const {
+  if (split.range.has_rows) return SplitSchedule::Reach::blocks;
   if (split.bytes() <= block_bytes_max && sends_blocks(split.range.is_packed)) return SplitSchedule::Reach::blocks;
   return split.range.empty() ? SplitSchedule::Reach::here : SplitSchedule::Reach::shared_files;
 }
@@ -87,8 +105,8 @@ std::unique_ptr<Mapper> Recruiter::make_mapper(vm::Fibril& owner, std::span<cons
   if (!threads_.has_free_memory(spare_bytes_min)) return plan.go_alone(), nullptr;
   if (values_.copied_bytes > job_.limits.heap_bytes) return queue_.stop_cutting(), nullptr;
   // The first mapper becomes the job of the holders, without which all of the text would cross the network.
-  const bool is_affordable =
-      (is_held() && !has_sent_job_) || plan.affords_mapper(values_.copied_bytes * copy_ns_per_byte);
+  const bool is_affordable = ((is_held() || (is_exclusive() && queue_.divided_rows())) && !has_sent_job_) ||
+                             plan.affords_mapper(values_.copied_bytes * copy_ns_per_byte);
   // The copies may take a quarter of the free memory, and a heap needs twice what lives in it.
   if (values_.copied_bytes > free_copy_bytes &&
       (!is_affordable || !threads_.has_free_memory(8 * (counts_.here + 1) * values_.copied_bytes)))
@@ -108,6 +126,7 @@ std::unique_ptr<Mapper> Recruiter::make_mapper(vm::Fibril& owner, std::span<cons
 }
 
 void Recruiter::recruit_here(vm::Fibril& owner, std::span<const Slot> arguments, std::size_t wanted) {
+  if (job_.budget && queue_.divided_rows()) return;  // Their decoders would count against the memory of the sandbox.
   for (; counts_.here < wanted; ++counts_.here) {
     std::unique_ptr<Mapper> mapper = make_mapper(owner, arguments);
     if (!mapper) return;
@@ -133,9 +152,10 @@ void Recruiter::recruit_agents(vm::Fibril& owner, std::span<const Slot> argument
     const std::unique_ptr<Mapper> mapper = make_mapper(owner, arguments);
     if (!mapper) return;
     try {
-      mappers_->add_agents(agents_,
-                           codec::encode(SentJob{job_.code->identity, mapper->encode(), job_.stages, job_.gives_items,
-                                                 is_held(), job_.limits, job_.program ? job_.program->encoded() : ""}));
+      mappers_->add_agents(
+          agents_, codec::encode(SentJob{job_.code->identity, mapper->encode(), job_.stages, job_.gives_items,
+                                         is_held(), job_.limits, job_.program ? job_.program->encoded() : "",
+                                         queue_.divided_rows() ? queue_.divided_rows()->decoding().version : ""}));
     } catch (const std::bad_alloc&) {
       return queue_.plan().go_alone();
     }

@@ -12,6 +12,10 @@
 
 namespace m31::words {
 
+// Returns whether these Parquet files are worth a decoder for each mapper. Otherwise the shell decodes all of them.
+bool wants_row_ranges(vm::Fibril& owner, vm::FlowThreads& threads, const vm::ChunkSource& files,
+                      const vm::MapperProxies& agents);
+
 class Recruiter {
  public:
   // `arguments` are those of the flow's function, and are roots. `agents` is null if the host was not asked for them
@@ -31,6 +35,7 @@ class Recruiter {
 
  private:
   std::size_t sent_bytes() const { return values_.copied_bytes + values_.shared_bytes; }
+  vm::HolderSet holders_of(const FileRange& range) const;
   SplitSchedule::Reach farthest_reach(const Split& split) const;
   std::size_t wanted_on_agents(FlowPlan::Input left) const;
   void recruit_here(vm::Fibril& owner, std::span<const vm::Slot> arguments, std::size_t wanted);

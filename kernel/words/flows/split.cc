@@ -61,7 +61,7 @@ SplitSource::SplitSource(Split split, Counted<vm::ChunkSource> files, vm::ChunkS
       split_(std::move(split)),
       text_(split_.range.first),
       files_(std::move(files)),
-      cutter_(split_.range, std::move(guide)) {}
+      cutter_(split_.range.has_rows ? FileRange() : split_.range, std::move(guide)) {}
 
 auto SplitSource::poll(vm::Fibril& fibril) -> State {
   if (has_piece()) return State::ready;
@@ -74,7 +74,8 @@ auto SplitSource::poll(vm::Fibril& fibril) -> State {
   }
   const bool has_range = !split_.range.empty();
   // A source of several files puts a line end between two of them.
-  if (has_range && split_.range.end < origin().inputs().count() && !std::exchange(ends_line_, true))
+  if (has_range && !split_.range.has_rows && split_.range.end < origin().inputs().count() &&
+      !std::exchange(ends_line_, true))
     return offer({data::Text("\n"), text_});
   cut_ = (has_range ? !cutter_.is_done() : split_.ends_text) ? Cut::after_text : Cut::in_text;
   return State::again;

@@ -20,7 +20,8 @@ struct Split {
   bool ends_text = false;                 // For a range, this only turns out when it is read.
   std::shared_ptr<const void> open_file;  // See CachedFiles.
 
-  bool begins_text() const { return pieces.empty() ? range.from == 0 : pieces.front().is_its_start; }
+  // To its reader, each range of rows is a text of its own.
+  bool begins_text() const { return pieces.empty() ? range.from == 0 || range.has_rows : pieces.front().is_its_start; }
   std::size_t first_text() const { return pieces.empty() ? range.first : pieces.front().text; }
   std::size_t end_text() const { return range.empty() ? pieces.back().text + 1 : range.end; }
   std::uint64_t bytes() const;

@@ -88,7 +88,10 @@ vm::MapperProxies::Order encode_attempt(const Attempt& attempt, const vm::ChunkS
   for (const Piece& piece : split.pieces)
     sent.pieces.push_back({piece.bytes.view(), piece.text - first, piece.is_its_start});
   sent.range.end -= std::exchange(sent.range.first, 0);
-  return {codec::encode(sent), split.range.with_margin(), split.bytes()};
+  vm::MapperProxies::Order order{codec::encode(sent), split.range.with_margin(), split.bytes()};
+  if (split.range.has_rows)
+    order.decoder_request = static_cast<const vm::ColumnSource&>(origin).request_for(split.range.rows());
+  return order;
 }
 
 vm::MapperProxies::Order encode_resumption(const std::string& carry) {

@@ -20,8 +20,11 @@ struct SentJob {
   std::vector<Stage> stages;
   bool gives_items = false, packs_parts = false;
   vm::FlowBudget::Limits limits;
-  std::string program;  // See BlockProgram::encoded. If nothing else is set, the orders are plain blocks.
-  auto fields() { return std::tie(identity, mapper, stages, gives_items, packs_parts, limits, program); }
+  std::string program;          // See BlockProgram::encoded. If nothing else is set, the orders are plain blocks.
+  std::string decoder_version;  // See vm::ColumnSource::Decoding.
+  auto fields() {
+    return std::tie(identity, mapper, stages, gives_items, packs_parts, limits, program, decoder_version);
+  }
 };
 
 // What a reader may ask about the source of a split.

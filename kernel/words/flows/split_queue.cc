@@ -23,7 +23,13 @@ SplitQueue::SplitQueue(Counted<vm::ChunkSource> source, std::size_t text, bool h
       has_batches_(dynamic_cast<const vm::ColumnSource*>(source.get()) != nullptr),
       source_(std::move(source)),
       text_(text),
-      ranges_(texts(), has_rows ? start_of_text_bytes : 0) {}
+      ranges_(texts(), has_rows ? start_of_text_bytes : 0) {
+  if (!divided_rows()) return;
+  plan_.splits_are_row_ranges();
+  ranges_.keep_groups_whole(0);
+  ranges_.assign(0, texts().count(), 0);
+  source_.reset();
+}
 
 // The time from one piece to the next is the owner's work, unless it has to wait for input in between.
 auto SplitQueue::poll(vm::Fibril& fibril) -> State {
@@ -32,16 +38,26 @@ auto SplitQueue::poll(vm::Fibril& fibril) -> State {
   const auto now = std::chrono::steady_clock::now();
   const std::size_t read = std::exchange(given_bytes_, offered_bytes());
   const std::chrono::nanoseconds took = now - std::exchange(given_at_, now);
+  if (divided_rows()) return measure_rows(read, static_cast<std::uint64_t>(took.count())), state;
   if (read > 0) plan_.owner_read(read, static_cast<std::uint64_t>(took.count()));
   if (std::exchange(is_waiting_, state == State::wait)) plan_.owner_waited(static_cast<std::uint64_t>(took.count()));
   return state;
+}
+
+void SplitQueue::measure_rows(std::size_t decoded_bytes, std::uint64_t ns) {
+  own_rows_.decoded_bytes += decoded_bytes;
+  own_rows_.busy_ns += decoded_bytes > 0 ? ns : 0;
+  own_rows_.read_ns += ns;
+  if (reading_ || own_rows_.bytes == 0) return;
+  plan_.owner_read_rows(std::exchange(own_rows_, {}), divided_rows()->decoding().group_bytes);
+  ranges_.keep_groups_whole(plan_.group_bytes());
 }
 
 auto SplitQueue::next_piece(vm::Fibril& fibril) -> State {
   if (cut_ != Cut::none && !is_cutting_) pass();
   if (cut_ != Cut::none) return State::again;
   if (!reading_ && !source_) {
-    cut_off_range(plan_.portion_bytes());
+    cut_off_range(divided_rows() && !is_cutting_ ? ranges_.bytes_left() + 1 : plan_.owners_range_bytes(input_left()));
     pass();
   }
   if (reading_) return poll_split(fibril);
@@ -72,7 +88,11 @@ void SplitQueue::pass() {
   auto [split, files] = std::move(splits_.front());
   if (!split.range.empty() && !files) {
     if (!std::exchange(split.range.is_from_exact, true)) split.range.from = offset_;
-    files.reset(texts().open(split.range.with_margin(), nullptr));
+    files.reset(split.range.open(origin(), nullptr));
+  }
+  if (split.range.has_rows) {
+    own_rows_ = {.bytes = split.range.bytes};
+    given_at_ = std::chrono::steady_clock::now();
   }
   reading_.reset(new SplitSource(std::move(split), std::move(files), origin(), guide_));
   splits_.pop_front();
@@ -94,7 +114,7 @@ void SplitQueue::skip(RangeEnds ends) {
 
 // A range may have reached beyond those after it, because of a long record or a file that is not plain text.
 void SplitQueue::finish_range(const FileRange& range, RangeEnds ends) {
-  if (range.empty()) return;
+  if (range.empty() || range.has_rows) return;
   offset_ = ends.end;
   const auto is_passed = [&](const FileRange& next) {
     return !next.empty() && next.first == range.first && (offset_ == 0 || (next.to > 0 && next.to < offset_));
@@ -297,7 +317,7 @@ void SplitQueue::cut_off_range(std::uint64_t bytes) {
 
 void SplitQueue::resume_source() {
   text_ = ranges_.end();
-  source_.reset(texts().open({text_, texts().count()}, nullptr));
+  source_.reset(divided_rows() ? retained(origin()).release() : texts().open({text_, texts().count()}, nullptr));
   has_source_ended_ = has_source_failed_ = false;
   packed_text_.reset();
   open_file_.reset();

@@ -5,7 +5,7 @@
 //
 // A split can also be a range of files that the owner has not read. That is so for several compressed files in a row,
 // so that unpacking is shared too, for a large file in the page cache, and for all files once agents can read them by
-// themselves.
+// themselves. Parquet files that agents may read are ranges from their first row on.
 //
 // It is used by the processor on which the owner runs.
 #pragma once
@@ -54,6 +54,10 @@ class SplitQueue final : public PieceSource {
   void follow(std::shared_ptr<const vm::TextHolders> holders);  // Agents have the texts on their disks.
   // All splits are ranges, whose pieces are the blocks of `sh.map`. REQUIRES: nothing was read.
   void cut_into_blocks(std::uint64_t block_bytes);
+  // Returns null unless all splits are ranges of the rows of this source.
+  const vm::ColumnSource* divided_rows() const {
+    return has_batches_ && texts().count() > 0 ? &static_cast<vm::ColumnSource&>(origin()) : nullptr;
+  }
   FlowPlan::Input input_left() const;
   void stop_cutting() { is_cutting_ = false; }
 
@@ -66,6 +70,7 @@ class SplitQueue final : public PieceSource {
   State next_piece(vm::Fibril& fibril);
   State poll_split(vm::Fibril& fibril);
   State fetch(vm::Fibril& fibril, bool may_wait);
+  void measure_rows(std::size_t decoded_bytes, std::uint64_t ns);
   void measure_packing(const Piece& piece);
   void count_begun_texts();
   Piece take_portion(vm::Fibril& fibril);
@@ -107,6 +112,7 @@ class SplitQueue final : public PieceSource {
   std::size_t taken_at_last_start_ = 0;  // The owner had taken so many bytes at the last cut before a text.
   std::chrono::steady_clock::time_point given_at_;
   std::size_t given_bytes_ = 0;  // The reader has been working on so many since then.
+  FlowPlan::Work own_rows_;      // This is about the range of rows that it is reading.
   bool is_waiting_ = false;
 };
 

@@ -25,8 +25,12 @@ NativeStatus TypedReading::open(NativeCall& call, RowStream& rows) {
   }
   is_on_ = true;
   if (const NativeStatus status = rows.next_block(call, first_); status != NativeStatus::done) return status;
-  needs_other_code_ = true;
-  if (!first_) return NativeStatus::done;
+  // The statistics of a Parquet file may have ruled out the whole split, which is no reason for a pause.
+  if (!first_) {
+    needs_other_code_ = typed_ != nullptr;
+    is_wanted_ = is_on_ = false;
+    return NativeStatus::done;
+  }
   code::RowLayout layout{first_->row_type()};
   for (std::size_t field = 0; field < layout.row->args.size(); ++field) {
     const ColumnGuess guess = first_->guess(field);
@@ -42,8 +46,8 @@ NativeStatus TypedReading::open(NativeCall& call, RowStream& rows) {
 bool TypedReading::find_other_code() {
   needs_other_code_ = false;
   if (!is_on_) return true;
-  if (first_) typed_ = code::Variants::of(flow_)->code_for(layout_);
-  return first_ && typed_;
+  typed_ = code::Variants::of(flow_)->code_for(layout_);
+  return typed_ != nullptr;
 }
 
 NativeStatus TypedReading::next_block(NativeCall& call, RowStream& rows, ColumnBlock*& block) {

@@ -76,13 +76,15 @@ class LocalBatches final : public BatchSource {
   void end_request(vm::Fibril& fibril) override {
     if (const std::string errors = jailed_->finish(); !errors.empty() && !wake_)
       flow_->reader.show_errors(fibril, errors);
+    const std::lock_guard lock(flow_->mutex);
+    flow_->decoding.version = jailed_->version();
     if (const auto idle = flow_->reader.idle.lock()) idle->keep(jailed_, flow_->reader.io);
     jailed_.reset();
   }
 
   void note(const FileLayout& layout) override {
     const std::lock_guard lock(flow_->mutex);
-    flow_->decoding = {jailed_->version(), std::max(flow_->decoding.group_bytes, layout.group_bytes)};
+    flow_->decoding.group_bytes = std::max(flow_->decoding.group_bytes, layout.group_bytes);
   }
 
   // Any other source asks for its capability whenever its bytes are read.

@@ -10,7 +10,7 @@ namespace m31::runtime {
 
 void FlowTraffic::add(const std::string& node, Way way, std::uint64_t bytes) {
   const std::lock_guard lock(mutex_);
-  (way == Way::sent ? sent_ : read_there_)[node] += bytes;
+  (way == Way::sent ? sent_ : way == Way::decoded ? decoded_ : read_there_)[node] += bytes;
 }
 
 std::string FlowTraffic::text(std::size_t named_max) const {
@@ -25,6 +25,7 @@ std::string FlowTraffic::text(std::size_t named_max) const {
   };
   const std::lock_guard lock(mutex_);
   describe(read_there_, "{} read {} itself", "{} nodes read {} themselves");
+  describe(decoded_, "{} decoded {}", "{} nodes decoded {}");
   describe(sent_, "{} was sent {}", "{} nodes were sent {}");
   return fmt::format("{}", fmt::join(phrases, ", "));
 }

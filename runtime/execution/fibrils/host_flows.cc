@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "kernel/vm/column_source.h"
 #include "runtime/execution/fibrils/fibril_host.h"
 #include "runtime/execution/mappers/coordinator/constellation_proxies.h"
 #include "runtime/execution/node/node.h"
@@ -42,7 +43,7 @@ vm::FlowThreads* FibrilHost::flow_threads(const vm::Fibril& vm) {
 std::shared_ptr<vm::MapperProxies> FibrilHost::mapper_proxies(const vm::Fibril& vm, const vm::ChunkSource& source) {
   const FibrilRecord& fibril = record_of(vm);
   Node& node = node_of(fibril);
-  const auto* const files = dynamic_cast<const FlowSource*>(&source.host_source());
+  const auto* const files = dynamic_cast<const FlowSource*>(&vm::files_behind(source));
   if (!files || !has_working_agents(node)) return nullptr;
   const SessionState& session = *fibril.part->session;
   ConstellationProxies::Options options{session.id(), session.code, node.options().place != Place::automatic,
@@ -50,6 +51,8 @@ std::shared_ptr<vm::MapperProxies> FibrilHost::mapper_proxies(const vm::Fibril& 
   if (fibril.sandbox)
     options.bounds = {fibril.sandbox->slice(),
                       files->flow()->from == Flow::From::objects && !fibril.sandbox->attenuations("http").empty()};
+  options.is_decoded_here = files != &source.host_source();
+  options.bounds.hides_addresses |= options.is_decoded_here;
   return std::make_shared<ConstellationProxies>(node.io(), *node.constellation(), *files, options);
 }
 

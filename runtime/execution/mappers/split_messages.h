@@ -1,5 +1,6 @@
 // What the shell and a mapper's process on an agent say to each other, in frames on a tunnel. The shell sends a
-// StartMapper and gets a MapperReady. After that, each ReadSplit gets one SplitAnswer.
+// StartMapper and gets a MapperReady. After that, each ReadSplit gets one SplitAnswer. Before that answer, a
+// mapper that decodes Parquet may send FetchBytes, each of which gets a FetchedBytes.
 #pragma once
 
 #include <optional>
@@ -11,6 +12,7 @@
 #include "runtime/drivers/store/stored_texts.h"
 #include "runtime/execution/mappers/sent_range.h"
 #include "runtime/shared_store/protocol/store_formats.h"
+#include "runtime/sidecars/plugins/duck/decoder_messages.h"
 
 namespace m31::runtime {
 
@@ -20,6 +22,8 @@ inline constexpr std::size_t sample_bytes = std::size_t{64} << 10;
 inline constexpr std::string_view for_held_texts = "stored";
 // With this one, that process can also run the program of `sh.map`, so it needs the role `login`.
 inline constexpr std::string_view for_programs_on_held_texts = "stored programs";
+// If the argument ends in this, a confined process starts a decoder before it confines itself.
+inline constexpr std::string_view with_decoder = " parquet";
 
 struct StartMapper {
   // The agent shares the flow's files if it finds this one, and its first `sample_bytes` have this hash.
@@ -27,12 +31,14 @@ struct StartMapper {
   std::string sample_hash;
   std::vector<std::string> cells;
   std::string job;  // If it is empty, the shell only wants to know about the sample.
-  auto fields() { return std::tie(sample, sample_hash, cells, job); }
+  bool needs_decoder = false;
+  auto fields() { return std::tie(sample, sample_hash, cells, job, needs_decoder); }
 };
 
 struct MapperReady {
   bool shares_files = false;
-  auto fields() { return std::tie(shares_files); }
+  std::string obstacle;  // Unless it is empty, it says why the agent cannot decode Parquet, and the process ends.
+  auto fields() { return std::tie(shares_files, obstacle); }
 };
 
 // If the split does not hold its text, it comes with addresses, a sent, or the stored files that the agent holds.
@@ -41,18 +47,35 @@ struct ReadSplit {
   std::vector<TextAddress> addresses;
   std::optional<SentRange> sent;
   std::vector<StoredText> stored;
-  auto fields() { return std::tie(split, addresses, sent, stored); }
+  // A range of rows has these two. Its mapper fetches from the shell whatever it cannot read by itself.
+  std::string decoder_request;
+  std::vector<std::uint64_t> sizes;
+  auto fields() { return std::tie(split, addresses, sent, stored, decoder_request, sizes); }
 };
 
 struct StopSplit {  // It may cross the answer on its way, and then means nothing.
   static auto fields() { return std::tie(); }
 };
 
-using ToMapper = std::variant<ReadSplit, StopSplit>;
+struct FetchBytes {
+  std::uint64_t number = 0;
+  WantedBytes wanted;  // Its text is one of the present split.
+  auto fields() { return std::tie(number, wanted); }
+};
+
+struct FetchedBytes {
+  std::uint64_t number = 0;
+  std::string bytes;  // They are empty if they cannot be read.
+  auto fields() { return std::tie(number, bytes); }
+};
+
+using ToMapper = std::variant<ReadSplit, StopSplit, FetchedBytes>;
 
 struct SplitAnswer {
   std::optional<std::string> outcome;  // It is absent if the text could not be read.
   auto fields() { return std::tie(outcome); }
 };
+
+using FromMapper = std::variant<MapperReady, SplitAnswer, FetchBytes>;
 
 }  // namespace m31::runtime

@@ -18,6 +18,8 @@
 #include "runtime/drivers/drivers.h"
 #include "runtime/drivers/json_loader.h"
 #include "runtime/drivers/sh/mapped_program.h"
+#include "runtime/execution/mappers/agent/confined_decoder.h"
+#include "runtime/execution/mappers/agent/relayed_files.h"
 #include "runtime/execution/mappers/agent/shared_texts.h"
 #include "runtime/execution/mappers/split_messages.h"
 #include "runtime/shared_store/client/held_files.h"
@@ -26,7 +28,7 @@ namespace m31::runtime {
 namespace {
 
 constexpr std::uint64_t look_for_stop_every_ns = 1'000'000;
-constexpr std::chrono::milliseconds longest_wait_for_text{10};
+constexpr std::chrono::milliseconds longest_wait_for_text{10}, longest_wait_beside_decoder{2};
 
 words::Counted<vm::ChunkSource> open_held_texts(replication::HeldFiles& held, std::vector<StoredText> texts) {
   auto flow = std::make_shared<Flow>();
@@ -49,17 +51,18 @@ void load_json_plugin() {
 class SplitServer {
  public:
   // `texts` is null in a confined process, and `held` in any but that of a holder.
-  SplitServer(int socket, SharedTexts* texts, replication::HeldFiles* held = nullptr, std::string name = {})
-      : socket_(socket), texts_(texts), held_(held), name_(std::move(name)) {}
+  SplitServer(int socket, SharedTexts* texts, replication::HeldFiles* held, std::unique_ptr<ConfinedDecoder> decoder,
+              std::string name = {})
+      : socket_(socket), texts_(texts), held_(held), name_(std::move(name)), decoder_(std::move(decoder)) {}
 
   // The shell takes the end of this process for any kind of failure, and has the split read elsewhere.
   [[noreturn]] void serve() {
     keep_memory_reserve();
     try {
       start(await<StartMapper>());
-      while (!mapper_->is_broken() && !(held_ && held_->has_lost_store()))
+      while (!mapper_->is_broken() && !(held_ && held_->has_lost_store()) && !(decoder_ && decoder_->has_ended()))
         if (ToMapper message = await<ToMapper>(); auto* const order = std::get_if<ReadSplit>(&message))
-          write_frame(socket_, codec::encode(read(std::move(*order))));
+          send(read(std::move(*order)));
     } catch (const std::bad_alloc&) {
       leave(1);
     }
@@ -79,6 +82,8 @@ class SplitServer {
     return MappedProgram::unpack(encoded, *programs_, name_, sent_files_);
   }
 
+  void send(const FromMapper& message) const { write_frame(socket_, codec::encode(message)); }
+
   template <class Message>
   Message await() {
     const auto frame = await_frame(socket_, reader_);
@@ -91,56 +96,72 @@ class SplitServer {
   // The shell only stops a block by closing the tunnel.
   [[noreturn]] void serve_blocks(const std::shared_ptr<words::BlockProgram>& program) {
     if (!program) leave(1);
-    write_frame(socket_, codec::encode(MapperReady()));
+    send(MapperReady());
     for (;;)
       if (const ToMapper message = await<ToMapper>(); const auto* const order = std::get_if<ReadSplit>(&message))
         program->start(program->new_group(), data::Text(order->split),
-                       [this](const words::BlockProgram::Result& result) {
-                         write_frame(socket_, codec::encode(SplitAnswer{result.encode()}));
-                       });
+                       [this](const words::BlockProgram::Result& result) { send(SplitAnswer{result.encode()}); });
   }
 
   void start(const StartMapper& request) {
-    if (const auto job = codec::decode<words::SentJob>(request.job); job && job->identity.empty())
-      serve_blocks(make_program(job->program));
+    const auto job = codec::decode<words::SentJob>(request.job);
+    if (job && job->identity.empty()) serve_blocks(make_program(job->program));
+    if (texts_ && request.needs_decoder) decoder_ = std::make_unique<ConfinedDecoder>(SIZE_MAX);
     for (const std::string& cell : request.cells) code_.add(cell);
     mapper_ = words::AgentSideMapper::make(request.job, CodeCache::find_in, &code_, make_json_parser,
                                            std::bind_front(&SplitServer::make_program, this));
     if (!mapper_ && !request.job.empty()) leave(1);
     const bool shares_files =
         held_ || (texts_ && request.sample && texts_->has_sample(*request.sample, request.sample_hash));
-    write_frame(socket_, codec::encode(MapperReady{shares_files}));
-    if (!mapper_) leave(0);
+    const std::string obstacle = job && decoder_ ? obstacle_to_decoding(job->decoder_version) : "";
+    send(MapperReady{shares_files, obstacle});
+    if (!mapper_ || !obstacle.empty()) leave(0);
+  }
+
+  std::string obstacle_to_decoding(const std::string& shells_version) {
+    const auto version = decoder_->await_start();
+    if (!version) return version.error();
+    return *version == shells_version ? "" : "it has DuckDB " + *version + ", and the shell has " + shells_version;
   }
 
   SplitAnswer read(ReadSplit order) {
     words::Counted<vm::ChunkSource> files;
     if (order.sent) files.reset(make_range_source(std::move(*order.sent)));
     if (texts_ && !order.addresses.empty()) files = texts_->open(order.addresses);
-    if (held_ && !order.stored.empty()) files = open_held_texts(*held_, std::move(order.stored));
+    if (decoder_)
+      files = decoder_->rows_of(files ? std::move(files) : relayed_.open(order), std::move(order.decoder_request));
+    else if (held_ && !order.stored.empty())
+      files = open_held_texts(*held_, std::move(order.stored));
     if (!mapper_->begin(order.split, std::move(files), [this] { has_text_.release(); })) return {};
     using Progress = words::Mapper::Progress;
     for (Progress progress = mapper_->run(); progress != Progress::finished; progress = mapper_->run()) {
-      if (progress == Progress::waiting) has_text_.try_acquire_for(longest_wait_for_text);
-      if (is_told_to_stop()) mapper_->cancel();
+      if (progress == Progress::waiting) await_input();
+      if (monotonic_ns() >= looked_ns_ + look_for_stop_every_ns) hear_shell({});
     }
     return {mapper_->take_outcome()};
   }
 
-  // While a split is being read, the shell sends nothing but StopSplit.
-  bool is_told_to_stop() {
-    const std::uint64_t now_ns = monotonic_ns();
-    if (now_ns < looked_ns_ + look_for_stop_every_ns) return false;
-    looked_ns_ = now_ns;
-    pollfd readable{.fd = socket_, .events = POLLIN};
-    if (const timespec at_once{}; reader_.empty() && ::ppoll(&readable, 1, &at_once, nullptr) <= 0) return false;
-    return std::holds_alternative<StopSplit>(await<ToMapper>());
+  void await_input() {
+    if (decoder_ && !decoder_->lacks_bytes()) return decoder_->await(longest_wait_for_text);
+    if (relayed_.is_waiting()) return hear_shell(longest_wait_beside_decoder);
+    has_text_.try_acquire_for(decoder_ ? longest_wait_beside_decoder : longest_wait_for_text);
+  }
+
+  // While a split is being read, the shell sends no other one.
+  void hear_shell(std::chrono::milliseconds longest_wait) {
+    looked_ns_ = monotonic_ns();
+    if (reader_.empty() && !await_descriptor(socket_, POLLIN, longest_wait)) return;
+    const ToMapper message = await<ToMapper>();
+    if (const auto* const fetched = std::get_if<FetchedBytes>(&message)) relayed_.take(*fetched);
+    if (std::holds_alternative<StopSplit>(message)) mapper_->cancel();
   }
 
   const int socket_;
   SharedTexts* const texts_;
   replication::HeldFiles* const held_;
   const std::string name_;
+  RelayedFiles relayed_{socket_, held_};
+  std::unique_ptr<ConfinedDecoder> decoder_;
   std::unique_ptr<Driver> programs_;
   std::unique_ptr<PrivateFolder> sent_files_;
   FrameReader reader_{split_message_bytes_max};
@@ -152,24 +173,21 @@ class SplitServer {
 
 }  // namespace
 
-void confined_mapper_main(int parent_pid, std::size_t memory_bytes_max) {
-  ::prctl(PR_SET_NAME, "m31d-blocks");
+void confined_mapper_main(int parent_pid, std::size_t memory_bytes_max, std::string_view purpose) {
+  const int lender = purpose.starts_with(for_held_texts) ? lender_fd : -1;
+  ::prctl(PR_SET_NAME, lender >= 0 ? "m31d-stored" : "m31d-blocks");
   load_json_plugin();
-  SplitServer(confine_as_turn_process(parent_pid, memory_bytes_max), nullptr).serve();
-}
-
-void holding_mapper_main(int parent_pid, std::size_t memory_bytes_max) {
-  ::prctl(PR_SET_NAME, "m31d-stored");
-  load_json_plugin();
-  replication::HeldFiles held{Fd(lender_fd)};
-  SplitServer(confine_as_turn_process(parent_pid, memory_bytes_max, lender_fd), nullptr, &held).serve();
+  auto decoder = purpose.ends_with(with_decoder) ? std::make_unique<ConfinedDecoder>(memory_bytes_max) : nullptr;
+  replication::HeldFiles held{Fd(lender)};
+  const int socket = confine_as_turn_process(parent_pid, memory_bytes_max, lender);
+  SplitServer(socket, nullptr, lender >= 0 ? &held : nullptr, std::move(decoder)).serve();
 }
 
 void serve_splits_with_files(int socket, const std::string& agent_name, bool has_lender) {
   ::prctl(PR_SET_NAME, has_lender ? "m31d-stored" : "m31d-splits");
   SharedTexts texts;
   replication::HeldFiles held{Fd(has_lender ? lender_fd : -1)};
-  SplitServer(socket, &texts, has_lender ? &held : nullptr, agent_name).serve();
+  SplitServer(socket, &texts, has_lender ? &held : nullptr, nullptr, agent_name).serve();
 }
 
 }  // namespace m31::runtime

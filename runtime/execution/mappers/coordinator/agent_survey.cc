@@ -55,14 +55,15 @@ class AgentSurvey : public std::enable_shared_from_this<AgentSurvey> {
     TunnelEnd end = constellation_.open(agents_[agent].worker, Service::map);
     if (!end.socket.is_open()) return;
     FrameStream::Handlers handlers{
-        [this, agent](std::string_view frame) { note(agent, codec::decode<MapperReady>(frame)); },
+        [this, agent](std::string_view frame) { note(agent, codec::decode<FromMapper>(frame)); },
         [this, agent](const std::string&) { note(agent, std::nullopt); }};
     streams_.try_emplace(agent, io_.loop(), std::move(end.socket), Fd(), ready_bytes_max, std::move(handlers))
         .first->second.send(codec::encode(request));
   }
 
-  void note(std::size_t agent, std::optional<MapperReady> answer) {
-    if (answer) reports_[agent].kind = answer->shares_files ? Kind::shares : Kind::lacks_files;
+  void note(std::size_t agent, const std::optional<FromMapper>& message) {
+    if (const auto* const answer = message ? std::get_if<MapperReady>(&*message) : nullptr)
+      reports_[agent].kind = answer->shares_files ? Kind::shares : Kind::lacks_files;
     streams_.erase(agent);
     if (streams_.empty()) finish();
   }

@@ -18,10 +18,12 @@ ConstellationProxies::ConstellationProxies(IoThread& io, Constellation& constell
     : io_(io),
       constellation_(constellation),
       options_(options),
-      sharing_(std::make_shared<FlowSharing>(
-          io, source.flow(), source.producer(),
-          source.flow()->layout ? FlowHolders::find(source, constellation.working(options.bounds.slice)) : nullptr,
-          options.bounds)),
+      sharing_(
+          std::make_shared<FlowSharing>(io, source.flow(), source.producer(),
+                                        source.flow()->layout && !options.is_decoded_here
+                                            ? FlowHolders::find(source, constellation.working(options.bounds.slice))
+                                            : nullptr,
+                                        options.bounds)),
       connections_(
           std::make_shared<MapperConnections>(io, constellation, sharing_, options.session, uses_this_machine())) {}
 
@@ -75,7 +77,8 @@ void ConstellationProxies::describe(std::function<void(std::string)> done) {
     for (const Constellation::Working& agent : constellation_.working(sharing_->slice()))
       if (sharing_->needs_logins() && !agent.gives_login)
         unused.push_back({agent.name, AgentReport::Kind::runs_no_program});
-    return done(holders->describe() + (unused.empty() ? "" : "; but " + describe_agents(unused, {})));
+    return done(holders->describe(sharing_->needs_decoders()) +
+                (unused.empty() ? "" : "; but " + describe_agents(unused, {})));
   }
   const SurveyOptions survey{uses_this_machine(), options_.is_exclusive ? 0 : options_.cores_here};
   io_.post([&io = io_, &constellation = constellation_, sharing = sharing_, survey, done = std::move(done)] {

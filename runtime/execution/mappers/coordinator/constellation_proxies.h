@@ -18,6 +18,7 @@ class ConstellationProxies final : public vm::MapperProxies {
     bool is_exclusive = false;
     unsigned cores_here = 1;  // The shell runs its own mappers on so many.
     FlowSharing::Bounds bounds;
+    bool is_decoded_here = false;  // The files themselves are then of no use to agents.
   };
   ConstellationProxies(IoThread& io, Constellation& constellation, const FlowSource& source, const Options& options);
   ~ConstellationProxies() override;
@@ -27,6 +28,7 @@ class ConstellationProxies final : public vm::MapperProxies {
   const code::FnCode* find_code(std::string_view identity) override { return options_.code->find(identity); }
   const Holding& holding() const override;
   void require_logins() override { sharing_->require_logins(); }
+  void require_decoders() override { sharing_->require_decoders(); }
   void begin(std::string job, std::weak_ptr<Events> events) override;
   void want(std::size_t mappers, bool sends_blocks) override;
   bool is_starting() const override { return connections_->is_starting(); }

@@ -64,8 +64,9 @@ std::vector<StoredText> FlowHolders::texts(const vm::TextRange& range) const {
   return {texts.begin(), texts.end()};
 }
 
-std::string FlowHolders::describe() const {
+std::string FlowHolders::describe(bool is_parquet) const {
   HolderReport report;
+  if (is_parquet) report.has_row_groups();
   for (std::size_t text = 0; text < flow_->sizes.size(); ++text) {
     std::uint64_t begin = 0;
     for (const vm::TextHolders::Run& run : holding_.holders->runs(text)) {

@@ -23,7 +23,7 @@ class FlowHolders {
   const vm::MapperProxies::Holding& holding() const { return holding_; }
   std::optional<vm::HolderId> id_of(std::string_view name) const;
   std::vector<StoredText> texts(const vm::TextRange& range) const;
-  std::string describe() const;  // Returns what `explain` says about where each part is read.
+  std::string describe(bool is_parquet) const;  // Returns what `explain` says about where each part is read.
 
  private:
   explicit FlowHolders(std::shared_ptr<const Flow> flow);

@@ -43,4 +43,10 @@ void FlowSharing::read(const vm::TextRange& texts, std::function<void(std::optio
   read_range(io_, *files_, texts, sent_range_bytes_max, std::move(done));
 }
 
+void FlowSharing::fetch(const WantedBytes& wanted, std::function<void(std::string)> done) const {
+  if (!wanted.lies_within(flow_->sizes[wanted.text])) return done({});
+  read_range(io_, *files_, {wanted.text, wanted.text + 1, wanted.offset, wanted.offset + wanted.size}, wanted.size,
+             [done = std::move(done)](std::optional<SentRange> sent) { done(sent ? std::move(sent->bytes) : ""); });
+}
+
 }  // namespace m31::runtime

@@ -30,6 +30,8 @@ class FlowSharing : public std::enable_shared_from_this<FlowSharing> {
 
   void require_logins() { needs_logins_ = true; }  // REQUIRES: the I/O thread has not used it yet.
   bool needs_logins() const { return needs_logins_; }
+  void require_decoders() { needs_decoders_ = true; }  // It has the same condition.
+  bool needs_decoders() const { return needs_decoders_; }
   Flow& flow() const { return *flow_; }
   const std::shared_ptr<Slice>& slice() const { return bounds_.slice; }
   const FlowHolders* holders() const {
@@ -41,6 +43,8 @@ class FlowSharing : public std::enable_shared_from_this<FlowSharing> {
   StartMapper request_for(const Constellation::Working& agent) const;
   std::optional<std::vector<TextAddress>> addresses(const vm::TextRange& texts, bool is_on_this_machine) const;
   void read(const vm::TextRange& texts, std::function<void(std::optional<SentRange>)> done) const;
+  // `done` gets an empty string if the bytes cannot be read.
+  void fetch(const WantedBytes& wanted, std::function<void(std::string)> done) const;
 
  private:
   IoThread& io_;
@@ -48,7 +52,7 @@ class FlowSharing : public std::enable_shared_from_this<FlowSharing> {
   const std::shared_ptr<ChunkProducer> files_;
   const std::shared_ptr<const FlowHolders> holders_;
   const Bounds bounds_;
-  bool needs_logins_ = false;
+  bool needs_logins_ = false, needs_decoders_ = false;
   std::size_t sample_text_ = 0;
   std::string sample_hash_;  // It is empty if there is no sample.
 };

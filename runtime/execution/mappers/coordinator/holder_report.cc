@@ -42,8 +42,8 @@ std::string HolderReport::summary() const {
   for (const auto& [name, bytes] : bytes_by_reader_)
     holders.push_back(fmt::format("{} {}{}", name, holders.empty() ? "holds " : "", size_text(bytes)));
   if (holders.size() > listed_holders_max) holders = {fmt::format("{} members hold the files", holders.size())};
-  const std::string rest =
-      bytes_here_ == 0 ? "only results cross the network" : size_text(bytes_here_) + " must be fetched by the shell";
+  const std::string rest = bytes_here_ == 0 ? "only " + crossing_ + " cross the network"
+                                            : size_text(bytes_here_) + " must be fetched by the shell";
   return holders.empty() ? rest : fmt::format("{}; {}", fmt::join(holders, ", "), rest);
 }
 

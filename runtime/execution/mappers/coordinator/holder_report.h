@@ -17,6 +17,7 @@ class HolderReport {
   };
   void add(Part part);       // The parts come in the order of the flow.
   std::string text() const;  // It continues the line "agents", and adds the lines "parts".
+  void has_row_groups() { crossing_ = "results, footers and parts of row groups that span two blocks"; }
 
  private:
   // This is a part of a file, or several whole files in a row that have the same readers.
@@ -31,6 +32,7 @@ class HolderReport {
 
   std::vector<Line> lines_;
   std::map<std::string, std::uint64_t> bytes_by_reader_;
+  std::string crossing_ = "results";
   std::uint64_t bytes_here_ = 0;
 };
 

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::chrono::milliseconds mapper_tick{20}, mapper_idle_time_max{2'000}, mapper_start_time_max{10'000};
 constexpr std::chrono::milliseconds first_retry_after{250};
-constexpr std::size_t descriptors_per_mapper = 8;
+constexpr std::size_t descriptors_per_mapper = 8, unanswered_fetches_max = 64;
 
 }  // namespace
 
@@ -93,10 +93,10 @@ bool MapperConnections::launch(const Constellation::Working& agent, StartMapper 
       processes_[id] = {.agent = agent, .holder = holder, .slot = *slot, .since = std::chrono::steady_clock::now()};
   ++agents_[agent.worker].processes;
   ++pending_;
-  TunnelEnd end = constellation_.open(agent.worker, Service::map,
-                                      !holder                    ? ""
-                                      : sharing_->needs_logins() ? for_programs_on_held_texts
-                                                                 : for_held_texts);
+  std::string argument(!holder ? "" : sharing_->needs_logins() ? for_programs_on_held_texts : for_held_texts);
+  request.needs_decoder = sharing_->needs_decoders();
+  if (request.needs_decoder) argument += with_decoder;
+  TunnelEnd end = constellation_.open(agent.worker, Service::map, argument);
   if (!end.socket.is_open()) return remove(id), false;
   FrameStream::Handlers handlers{[this, id](std::string_view frame) { on_frame(id, frame); },
                                  [this, id](const std::string&) { remove(id); }};
@@ -125,15 +125,38 @@ void MapperConnections::remove(MapperId id) {
 
 void MapperConnections::on_frame(MapperId id, std::string_view frame) {
   Process& process = processes_.at(id);
-  if (process.state == Process::State::starting) {
-    if (const auto ready = codec::decode<MapperReady>(frame)) return on_ready(id, process, *ready);
-  } else if (process.state == Process::State::busy) {
-    if (auto answer = codec::decode<SplitAnswer>(frame)) return on_answer(id, std::move(answer->outcome));
+  auto message = codec::decode<FromMapper>(frame);
+  if (message && process.state == Process::State::starting) {
+    if (const auto* const ready = std::get_if<MapperReady>(&*message)) return on_ready(id, process, *ready);
+  } else if (message && process.state == Process::State::busy) {
+    if (auto* const answer = std::get_if<SplitAnswer>(&*message)) return on_answer(id, std::move(answer->outcome));
+    if (const auto* const fetch = std::get_if<FetchBytes>(&*message)) return on_fetch(id, process, *fetch);
   }
   remove(id);
 }
 
+void MapperConnections::on_fetch(MapperId id, Process& process, FetchBytes fetch) {
+  if (!sharing_->needs_decoders() || fetch.wanted.text >= process.texts.end - process.texts.first ||
+      ++process.fetches + process.stream->unsent_bytes() / WantedBytes::size_max > unanswered_fetches_max)
+    return remove(id);
+  fetch.wanted.text += process.texts.first;
+  sharing_->fetch(fetch.wanted, [self = shared_from_this(), id, number = fetch.number](std::string bytes) {
+    if (!self->processes_.contains(id)) return;
+    Process& asker = self->processes_[id];
+    --asker.fetches;
+    self->sharing_->flow().traffic.add(asker.agent.name, FlowTraffic::Way::sent, bytes.size());
+    asker.stream->send(codec::encode(ToMapper(FetchedBytes{number, std::move(bytes)})));
+  });
+}
+
 void MapperConnections::on_ready(MapperId id, Process& process, const MapperReady& ready) {
+  if (!ready.obstacle.empty()) {
+    if (std::exchange(agents_[process.agent.worker].retry_at, SteadyTime::max()) != SteadyTime::max())
+      constellation_.log("nodes", process.agent.name + " cannot decode Parquet: " + printable(ready.obstacle));
+    ++pending_;  // The flow is to wait for the agent that takes its place.
+    remove(id);
+    return want(wanted_, sends_blocks_);
+  }
   const bool is_news = !std::exchange(agents_[process.agent.worker].shares_files, ready.shares_files).has_value();
   process.shares_files = ready.shares_files;
   process.state = Process::State::idle;
@@ -158,7 +181,9 @@ void MapperConnections::on_answer(MapperId id, std::optional<std::string> outcom
     if (process.is_range) flow.done.fetch_add(process.bytes, std::memory_order_relaxed);
     if (const auto log = flow.splits.get()) log->was_read(process.agent.name, process.sent_ns, process.bytes);
     flow.traffic.add(process.agent.name,
-                     process.is_range && process.shares_files ? FlowTraffic::Way::read_there : FlowTraffic::Way::sent,
+                     process.is_range && process.shares_files ? FlowTraffic::Way::read_there
+                     : sharing_->needs_decoders()             ? FlowTraffic::Way::decoded
+                                                              : FlowTraffic::Way::sent,
                      process.bytes);
   }
   if (process.is_leaving) remove(id);
@@ -173,6 +198,7 @@ void MapperConnections::send(MapperId id, vm::MapperProxies::Order order) {
   process.bytes = order.bytes;
   process.sent_ns = monotonic_ns();
   process.is_range = order.texts.first < order.texts.end;
+  if (!order.decoder_request.empty()) return send_rows(process, std::move(order));
   if (process.holder)
     return process.stream->send(codec::encode(
         ToMapper(ReadSplit{.split = std::move(order.split), .stored = sharing_->holders()->texts(order.texts)})));
@@ -187,6 +213,18 @@ void MapperConnections::send(MapperId id, vm::MapperProxies::Order order) {
                    if (!sent) return self->on_answer(id, std::nullopt);
                    self->processes_[id].stream->send(codec::encode(ToMapper(ReadSplit{split, {}, std::move(sent)})));
                  });
+}
+
+void MapperConnections::send_rows(Process& process, vm::MapperProxies::Order order) {
+  process.texts = order.texts;
+  ReadSplit split{.split = std::move(order.split), .decoder_request = std::move(order.decoder_request)};
+  for (std::size_t text = order.texts.first; text < order.texts.end; ++text)
+    split.sizes.push_back(sharing_->flow().sizes[text]);
+  if (process.holder)
+    split.stored = sharing_->holders()->texts(order.texts);
+  else if (process.shares_files)
+    split.addresses = sharing_->addresses(order.texts, process.agent.is_on_this_machine).value_or(split.addresses);
+  process.stream->send(codec::encode(ToMapper(std::move(split))));
 }
 
 void MapperConnections::stop(MapperId id) {

@@ -59,6 +59,8 @@ class MapperConnections : public std::enable_shared_from_this<MapperConnections>
     bool shares_files = false, is_leaving = false;
     // These are about the split that it is reading.
     std::uint64_t bytes = 0, sent_ns = 0;
+    vm::TextRange texts;
+    unsigned fetches = 0;  // So many are being read for it.
     bool is_range = false;
   };
 
@@ -67,6 +69,8 @@ class MapperConnections : public std::enable_shared_from_this<MapperConnections>
   bool launch(const Constellation::Working& agent, StartMapper request, std::optional<vm::HolderId> holder);
   void on_ready(MapperId id, Process& process, const MapperReady& ready);
   void on_answer(MapperId id, std::optional<std::string> outcome);
+  void send_rows(Process& process, vm::MapperProxies::Order order);
+  void on_fetch(MapperId id, Process& process, FetchBytes fetch);
   void on_frame(MapperId id, std::string_view frame);
   void keep_ticking();
   void tell_tick();
