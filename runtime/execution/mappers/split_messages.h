@@ -32,7 +32,8 @@ struct StartMapper {
   std::vector<std::string> cells;
   std::string job;  // If it is empty, the shell only wants to know about the sample.
   bool needs_decoder = false;
-  auto fields() { return std::tie(sample, sample_hash, cells, job, needs_decoder); }
+  std::uint64_t duckdb_bytes = 0;  // The shell offers a library of this size (runtime/cluster/launchers/duckdb_copy.h).
+  auto fields() { return std::tie(sample, sample_hash, cells, job, needs_decoder, duckdb_bytes); }
 };
 
 struct MapperReady {
@@ -63,6 +64,11 @@ struct FetchBytes {
   auto fields() { return std::tie(number, wanted); }
 };
 
+struct FetchDuckdb {  // It comes before MapperReady.
+  std::uint64_t offset = 0;
+  auto fields() { return std::tie(offset); }
+};
+
 struct FetchedBytes {
   std::uint64_t number = 0;
   std::string bytes;  // They are empty if they cannot be read.
@@ -76,6 +82,6 @@ struct SplitAnswer {
   auto fields() { return std::tie(outcome); }
 };
 
-using FromMapper = std::variant<MapperReady, SplitAnswer, FetchBytes>;
+using FromMapper = std::variant<MapperReady, SplitAnswer, FetchBytes, FetchDuckdb>;
 
 }  // namespace m31::runtime

@@ -13,6 +13,7 @@
 #include "runtime/base/concurrency/event_count.h"
 #include "runtime/base/io/frame_stream.h"
 #include "runtime/base/processes/beside.h"
+#include "runtime/cluster/launchers/duckdb_copy.h"
 #include "runtime/cluster/offload/code_cache.h"
 #include "runtime/cluster/offload/turn_process.h"
 #include "runtime/drivers/drivers.h"
@@ -106,7 +107,7 @@ class SplitServer {
   void start(const StartMapper& request) {
     const auto job = codec::decode<words::SentJob>(request.job);
     if (job && job->identity.empty()) serve_blocks(make_program(job->program));
-    if (texts_ && request.needs_decoder) decoder_ = std::make_unique<ConfinedDecoder>(SIZE_MAX);
+    if (texts_ && request.needs_decoder) start_decoder(request.duckdb_bytes);
     for (const std::string& cell : request.cells) code_.add(cell);
     mapper_ = words::AgentSideMapper::make(request.job, CodeCache::find_in, &code_, make_json_parser,
                                            std::bind_front(&SplitServer::make_program, this));
@@ -116,6 +117,20 @@ class SplitServer {
     const std::string obstacle = job && decoder_ ? obstacle_to_decoding(job->decoder_version) : "";
     send(MapperReady{shares_files, obstacle});
     if (!mapper_ || !obstacle.empty()) leave(0);
+  }
+
+  void start_decoder(std::uint64_t offered_bytes) {
+    const std::string failure = complete_copy_with_duckdb(offered_bytes, [this](std::uint64_t offset) {
+      send(FetchDuckdb{offset});
+      ToMapper answer = await<ToMapper>();
+      auto* const fetched = std::get_if<FetchedBytes>(&answer);
+      return fetched ? std::move(fetched->bytes) : "";
+    });
+    if (!failure.empty()) {
+      send(MapperReady{.obstacle = failure});
+      leave(0);
+    }
+    decoder_ = std::make_unique<ConfinedDecoder>(SIZE_MAX);
   }
 
   std::string obstacle_to_decoding(const std::string& shells_version) {

@@ -6,6 +6,7 @@
 #include "kernel/data/codec.h"
 #include "runtime/base/concurrency/event_count.h"
 #include "runtime/base/io/descriptor_limit.h"
+#include "runtime/cluster/launchers/duckdb_copy.h"
 #include "runtime/isolation/recording/flow_log.h"
 
 namespace m31::runtime {
@@ -96,6 +97,7 @@ bool MapperConnections::launch(const Constellation::Working& agent, StartMapper 
   std::string argument(!holder ? "" : sharing_->needs_logins() ? for_programs_on_held_texts : for_held_texts);
   request.needs_decoder = sharing_->needs_decoders();
   if (request.needs_decoder) argument += with_decoder;
+  if (request.needs_decoder) request.duckdb_bytes = own_duckdb_bytes();
   TunnelEnd end = constellation_.open(agent.worker, Service::map, argument);
   if (!end.socket.is_open()) return remove(id), false;
   FrameStream::Handlers handlers{[this, id](std::string_view frame) { on_frame(id, frame); },
@@ -128,6 +130,7 @@ void MapperConnections::on_frame(MapperId id, std::string_view frame) {
   auto message = codec::decode<FromMapper>(frame);
   if (message && process.state == Process::State::starting) {
     if (const auto* const ready = std::get_if<MapperReady>(&*message)) return on_ready(id, process, *ready);
+    if (const auto* const fetch = std::get_if<FetchDuckdb>(&*message)) return on_fetch(id, process, *fetch);
   } else if (message && process.state == Process::State::busy) {
     if (auto* const answer = std::get_if<SplitAnswer>(&*message)) return on_answer(id, std::move(answer->outcome));
     if (const auto* const fetch = std::get_if<FetchBytes>(&*message)) return on_fetch(id, process, *fetch);
@@ -147,6 +150,15 @@ void MapperConnections::on_fetch(MapperId id, Process& process, FetchBytes fetch
     self->sharing_->flow().traffic.add(asker.agent.name, FlowTraffic::Way::sent, bytes.size());
     asker.stream->send(codec::encode(ToMapper(FetchedBytes{number, std::move(bytes)})));
   });
+}
+
+void MapperConnections::on_fetch(MapperId id, Process& process, FetchDuckdb fetch) {
+  if (!sharing_->needs_decoders() || fetch.offset < process.duckdb_offset || fetch.offset >= own_duckdb_bytes())
+    return remove(id);
+  if (std::exchange(process.duckdb_offset, fetch.offset + duckdb_piece_bytes) == 0)
+    constellation_.log("nodes", "DuckDB is being copied to " + process.agent.name);
+  process.since = std::chrono::steady_clock::now();
+  process.stream->send(codec::encode(ToMapper(FetchedBytes{.bytes = piece_of_own_duckdb(fetch.offset)})));
 }
 
 void MapperConnections::on_ready(MapperId id, Process& process, const MapperReady& ready) {

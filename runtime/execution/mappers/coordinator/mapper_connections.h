@@ -55,7 +55,8 @@ class MapperConnections : public std::enable_shared_from_this<MapperConnections>
     std::optional<vm::HolderId> holder;
     TurnId slot = 0;
     std::unique_ptr<FrameStream> stream;
-    SteadyTime since;  // It has been starting or idle since then.
+    SteadyTime since;                 // It has been starting or idle since then.
+    std::uint64_t duckdb_offset = 0;  // It has been sent the library up to here.
     bool shares_files = false, is_leaving = false;
     // These are about the split that it is reading.
     std::uint64_t bytes = 0, sent_ns = 0;
@@ -71,6 +72,7 @@ class MapperConnections : public std::enable_shared_from_this<MapperConnections>
   void on_answer(MapperId id, std::optional<std::string> outcome);
   void send_rows(Process& process, vm::MapperProxies::Order order);
   void on_fetch(MapperId id, Process& process, FetchBytes fetch);
+  void on_fetch(MapperId id, Process& process, FetchDuckdb fetch);
   void on_frame(MapperId id, std::string_view frame);
   void keep_ticking();
   void tell_tick();
