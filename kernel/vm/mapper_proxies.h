@@ -47,6 +47,7 @@ class MapperProxies {
 
   virtual ~MapperProxies() = default;
   virtual bool is_exclusive() const = 0;  // The user wants the work done by agents, whatever that costs.
+  virtual bool adds_cores() const = 0;    // Returns false if all agents would only compete with the shell.
   virtual const code::FnCode* find_code(std::string_view identity) = 0;
   // If some of the agents have the flow's texts on their disks, only those get mappers, and each gets at least one.
   struct Holding {

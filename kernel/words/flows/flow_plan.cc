@@ -112,7 +112,9 @@ void FlowPlan::committed(const Work& work) {
   commits_ = 0;
 }
 
-bool FlowPlan::saves_traffic() const { return is_held_ && answer_bytes_ < answered_bytes_ + negligible_answer_bytes; }
+bool FlowPlan::saves_traffic() const {
+  return (is_held_ || stays_on_agents_) && answer_bytes_ < answered_bytes_ + negligible_answer_bytes;
+}
 
 // A large result of a short split says little, since that of a long split may be no larger. If both sides spend more
 // time on it than on reading, though, its keys are nearly all different.

@@ -45,6 +45,7 @@ class FlowPlan {
   void splits_run_programs(std::uint64_t blocks) { program_blocks_ = blocks; }
   // All splits are ranges of Parquet files. The flow is split as soon as the owner has read the first one.
   void splits_are_row_ranges() { row_ranges_.emplace(); }
+  void keep_on_agents() { stays_on_agents_ = true; }  // It stays split for as long as one over held texts would.
   void owner_read_rows(const Work& work, std::uint64_t group_bytes);
   std::uint64_t group_bytes() const { return row_ranges_ ? row_ranges_->group_bytes() : 0; }
   void set_mappers(std::size_t here, std::size_t on_agents);
@@ -117,7 +118,7 @@ class FlowPlan {
   std::uint64_t packed_bytes_ = 0, unpacked_bytes_ = 0;
   std::size_t mappers_ = 0, on_agents_ = 0;    // The first number includes the second.
   double result_bytes_ = 0, handover_ns_ = 0;  // A result from an agent is so large, and costs the shell so long.
-  bool is_merging_too_slow_ = false, is_held_ = false, holds_items_ = false;
+  bool is_merging_too_slow_ = false, is_held_ = false, stays_on_agents_ = false, holds_items_ = false;
   std::uint64_t answered_bytes_ = 0, answer_bytes_ = 0;  // Agents have read so much, and sent so much for it.
   std::uint64_t saved_bytes_ = 0;  // Reading alone, the owner would be behind by so much. It only counts with agents.
   // These are about the splits since it last went alone.

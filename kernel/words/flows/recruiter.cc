@@ -26,7 +26,8 @@ bool wants_row_ranges(vm::Fibril& owner, vm::FlowThreads& threads, const vm::Chu
                       const vm::MapperProxies& agents) {
   constexpr std::uint64_t bytes_min = std::uint64_t{64} << 20, bytes_for_agents_min = std::uint64_t{256} << 10;
   const bool is_for_agents = agents.is_exclusive() || agents.holding().holders;
-  if (!files.inputs().can_seek(0) || (!is_for_agents && threads.budget_of(owner, files))) return false;
+  if (!files.inputs().can_seek(0) || !agents.adds_cores() || (!is_for_agents && threads.budget_of(owner, files)))
+    return false;
   return threads.forced_split_bytes() > 0 || files.size_bytes() >= (is_for_agents ? bytes_for_agents_min : bytes_min);
 }
 
@@ -57,6 +58,7 @@ void Recruiter::recruit(vm::Fibril& owner, std::span<const Slot> arguments) {
     queue_.plan().set_mappers(0, std::max(counts_.sharing, is_starting_ ? planned_at_holders_ : 0));
   else
     queue_.plan().set_mappers(counts_.here, are_agents_at_work ? counts_.sharing + counts_.others : 0);
+  if (is_exclusive() && are_agents_at_work && queue_.divided_rows()) queue_.plan().keep_on_agents();
   if (counts_.sharing > 0) queue_.prefer_ranges();
 }
 

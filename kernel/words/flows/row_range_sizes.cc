@@ -9,7 +9,7 @@ constexpr std::uint64_t row_sample_bytes_min = 1 << 10, row_sample_bytes_max = 6
 constexpr double row_range_bytes_min = 1 << 20, first_row_range_bytes = 8 << 20, row_range_bytes_max = 64 << 20;
 constexpr double row_range_busy_ns = 250e6, row_range_ns = 1e9, usual_decoding_ns_per_byte = 4;
 // The items of a range stay below Mapper::items_bytes_max if its batches, or its encoded result, stay below these.
-constexpr double items_decoded_bytes = 1 << 20, items_result_bytes = 4 << 20;
+constexpr double items_decoded_bytes = 1 << 20, items_result_bytes = 4 << 20, saved_result_bytes = 20 << 20;
 
 }  // namespace
 
@@ -56,8 +56,8 @@ std::uint64_t RowRangeSizes::for_owner(std::uint64_t bytes_left) const {
 std::uint64_t RowRangeSizes::for_mapper(std::uint64_t bytes_left, std::size_t mappers, Items items) const {
   const double share = static_cast<double>(bytes_left) / static_cast<double>(2 * mappers + 1);
   double bytes = std::min(std::max({share, group_bytes_, row_range_bytes_min}), longest());
-  if (items == Items::given && result_bytes_.bytes > 0)
-    bytes = std::min(bytes, result_bytes_.bytes_for(items_result_bytes));
+  if (items != Items::held && result_bytes_.bytes > 0)
+    bytes = std::min(bytes, result_bytes_.bytes_for(items == Items::given ? items_result_bytes : saved_result_bytes));
   else if (items != Items::reduced)
     bytes = std::min(bytes, decoded_bytes_.bytes_for(items_decoded_bytes));
   return static_cast<std::uint64_t>(bytes) + 1;

@@ -1,5 +1,6 @@
 #include "runtime/execution/mappers/coordinator/constellation_proxies.h"
 
+#include <algorithm>
 #include <thread>
 
 #include "runtime/execution/mappers/coordinator/agent_report.h"
@@ -34,6 +35,11 @@ ConstellationProxies::~ConstellationProxies() {
 // If the shell uses all cores anyway, agents on its machine would only compete with it, unless they hold the text.
 bool ConstellationProxies::uses_this_machine() const {
   return sharing_->holders() || options_.is_exclusive || options_.cores_here < std::thread::hardware_concurrency();
+}
+
+bool ConstellationProxies::adds_cores() const {
+  return uses_this_machine() ||
+         !std::ranges::all_of(constellation_.working(sharing_->slice()), &Constellation::Working::is_on_this_machine);
 }
 
 auto ConstellationProxies::holding() const -> const Holding& {

@@ -25,6 +25,7 @@ class ConstellationProxies final : public vm::MapperProxies {
   ConstellationProxies(const ConstellationProxies&) = delete;
 
   bool is_exclusive() const override { return options_.is_exclusive; }
+  bool adds_cores() const override;
   const code::FnCode* find_code(std::string_view identity) override { return options_.code->find(identity); }
   const Holding& holding() const override;
   void require_logins() override { sharing_->require_logins(); }
