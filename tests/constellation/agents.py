@@ -10,7 +10,7 @@ import tempfile
 
 TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 sys.path += [os.path.join(TESTS, each)
-             for each in ("support", "demo", "jupyter", "lang")]
+             for each in ("support", "demo", "jupyter", "lang", "tables")]
 import shell  # noqa: E402
 from shell import eventually  # noqa: E402
 

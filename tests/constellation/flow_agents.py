@@ -17,6 +17,13 @@ def traffic(trace):
             set(re.findall(r"(\S+) was sent", lines)))
 
 
+def bytes_that_agents(verbs, trace):
+    """Adds up the sizes after these verbs in the report of --trace=nodes."""
+    units = {"B": 1, "kB": 1e3, "MB": 1e6, "GB": 1e9}
+    return sum(float(number) * units[unit] for number, unit
+               in re.findall(rf" (?:{verbs}) ([\d.]+) (\w?B)", trace))
+
+
 def mappers_of(agent):
     return [pid for name in ("m31d-splits", "m31d-blocks")
             for pid in agents.children_named(agent.pid, name)]

@@ -18,7 +18,9 @@ import machines
 import seeds
 import shared_store
 import shell
+import wide_table
 from block_holders import BLOCK_BYTES, LONG_GRACE_S, HolderTest, flip_a_byte
+from flow_agents import bytes_that_agents
 
 MB = 1_000_000
 WORDS = 'fs.files("/corpus/*.txt") | words | lower | freq'
@@ -122,6 +124,21 @@ class StoredFlows(HolderTest):
                          expected)
         victim = self.members[a.holders()[0][-1]]
         self.assertEqual(self.harm_during(victim, code), expected)
+
+    @unittest.skipUnless(shell.HAS_DUCKDB, "needs duckdb")
+    def test_holders_decode_parquet_without_a_login(self):
+        a = self.start_members("abcd")
+        size = wide_table.write(str(self.corpus / "t.parquet"), 2 * MB)
+        a.store_files()
+        code = 'fs.files("/corpus/*")' + wide_table.SUMS
+        expected = str(sum(range(2 * MB)))
+        self.assertEqual(self.output_within(size / 20, code), expected)
+        self.assertEqual(
+            self.harm_during(self.members[a.holders()[0][-1]], code), expected)
+        _, output, trace = self.laptop.run(
+            "m31sh", "--trace=nodes", *self.command(code)[1:])
+        self.assertEqual(output.strip(), expected)
+        self.assertGreater(bytes_that_agents("read", trace), 0.9 * size, trace)
 
     def test_a_corpus_that_fits_on_no_member_is_counted_where_it_lies(self):
         a = self.start_members("abcde", "--disk 64MB")

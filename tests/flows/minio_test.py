@@ -21,7 +21,9 @@ from object_servers import (Answer, ObjectTest, from_memory, from_port, shell,
                             without)
 
 sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "constellation"))
-from flow_agents import FlowAgentTest, traffic  # noqa: E402
+from flow_agents import (FlowAgentTest, bytes_that_agents,  # noqa: E402
+                         traffic)
+import wide_table  # noqa: E402
 
 MINIO = pathlib.Path(__file__).parents[2] / "build/minio/bin/minio"
 KEY, SECRET = "tester", "secret-of-the-test-server"
@@ -192,6 +194,30 @@ class Minio(ObjectTest, FlowAgentTest):
                 self.assertEqual(traffic(done.complaint)[0], {"a"})
             self.assertIn(b"X-Amz-Signature=", sent)
             self.assertNotIn(secret.encode(), sent)
+
+    @unittest.skipUnless(shell.HAS_DUCKDB, "needs duckdb")
+    def test_agents_decode_parquet_while_one_is_killed(self):
+        size = wide_table.write(self.path("t"), 400_000)
+        for number in range(3):
+            self.put(f"{number}.parquet",
+                     pathlib.Path(self.path("t")).read_bytes())
+        victim = self.local("a")
+        self.local("b")
+        fetched = []
+
+        def killing(request):
+            if len(fetched) >= 10:
+                victim.process.kill()
+            answer = self.usual(request)
+            fetched.append(len(answer.body))
+            return answer
+        self.server.answer = killing
+        done = self.assert_ok(self.on_agents(
+            'http.files("s3://data/*.parquet")' + wide_table.SUMS))
+        self.assertEqual(int(done.text), 3 * sum(range(400_000)))
+        self.assertGreater(bytes_that_agents("read", done.complaint),
+                           0.9 * 3 * size, done.complaint)
+        self.assertLess(sum(fetched), 0.15 * 3 * size)
 
     def test_an_agent_is_not_told_an_address_that_a_sandbox_restricts(self):
         self.local("a")

@@ -1,0 +1,166 @@
+#!/usr/bin/python3
+"""Agents decode the row groups of Parquet files."""
+import os
+import pathlib
+import re
+import signal
+import unittest
+
+import agents
+import parquet_test
+import seeds
+import shell
+import wide_table
+from flow_agents import FlowAgentTest, bytes_that_agents, mappers_of, traffic
+
+ROWS = 300_000 // shell.SLOW
+TABLE = 'files("t.parquet") | parquet'
+SUMS = 'files("t.parquet")' + wide_table.SUMS
+SLOW_SUM = f"""fn work(n: Int) -> Int:
+  total = 0
+  for i in 0..1500: total = (total + i) % 1000003
+  n + total // 1000003
+{TABLE} | map(r => work(r.n)) | sum"""
+
+
+def decoders_of(agent):
+    return [decoder for mapper in mappers_of(agent)
+            for decoder in agents.children_named(mapper, "m31-duck")]
+
+
+class ParquetFlows(parquet_test.WithDuckDB, FlowAgentTest):
+    def setUp(self):
+        super().setUp()
+        self.size = wide_table.write(self.path("t.parquet"), ROWS, 4096)
+
+    def same_as_alone(self, code, place="agents", cores="2", connect="local",
+                      **options):
+        """Returns the trace. Output, warnings and errors must be equal."""
+        alone = self.run_shell("--processors=1", "-c", code, M31_TYPED="off")
+        done = self.run_shell("--connect", connect, "--place", place,
+                              "--processors", cores, "--trace=nodes", "-c",
+                              code, **options)
+        self.assertEqual(
+            (done.status, re.sub(r"(?m)^nodes: .*\n", "", done.complaint)),
+            (alone.status, alone.complaint), code)
+        self.assertTrue(done.text == alone.text, code)
+        return done.complaint
+
+    def assert_done_by_agents(self, trace):
+        self.assertGreater(bytes_that_agents("read|decoded", trace),
+                           0.9 * self.size, trace)
+
+    def test_agents_read_nearly_all_of_shared_files(self):
+        self.local("a")
+        self.local("b")
+        for code in [SUMS, TABLE + " | count",
+                     TABLE + " | filter(r => r.n == 7777) | map(show)",
+                     f"fn rows(): {TABLE}\nrows() | countBy(.m)",
+                     f"sandbox({{host}}).run(() => {SUMS})",
+                     TABLE + " | joinBy([{m, z: m * m} for m in 0..7], .m)"
+                     " | sumBy(.z)"]:
+            trace = self.same_as_alone(code)
+            self.assert_done_by_agents(trace)
+            self.assertEqual(traffic(trace)[1], set())
+
+    def test_each_row_is_read_once_wherever_the_ranges_end(self):
+        self.local("a", cores=2)
+        chance = seeds.generator("row ranges")
+        for number, rows in enumerate([9000, 0, 1, 20_000, 300, 2048]):
+            wide_table.write(self.path(f"p{number}.parquet"), rows,
+                             chance.choice([2048, 6144, 100_000]))
+        self.write("_SUCCESS", "")
+        self.duck("copy (select i n, 'k' k, 1 m, -i file_row_number "
+                  "from range(30000) t(i)) to 'p33.parquet'")
+        for end in ["map(.n)", "sumBy(.k, .n)", "map(.n) | enumerate | last",
+                    "filter(r => r.m == 3) | withFile | map(show)",
+                    "map(.n) | take(12345) | sum", "map(.n) | chunk(999)",
+                    "map(r => 1 // (r.n - 15000)) | sum",
+                    "filter(r => r.n > 100) | sumBy(r => 1 // (r.n - 15000))"]:
+            for place, cores in ("agents", "2"), ("auto", "1"):
+                self.same_as_alone(
+                    'files("[p_]*") | parquet | ' + end, place, cores,
+                    M31_SPLIT_BYTES=str(chance.randrange(20_000, 400_000)))
+
+    def test_files_with_other_columns_warn_as_on_one_core(self):
+        self.local("a")
+        for number, names in enumerate(["x", "x", "xy", "xy", "z", "z"]):
+            self.duck(f"copy (select {', '.join('i ' + n for n in names)} "
+                      f"from range(9000) t(i)) to 'p{number}.parquet'")
+        for name in "xyzw":
+            self.same_as_alone(
+                f'files("p*") | parquet | count(r => r.{name} != None)',
+                M31_SPLIT_BYTES="20000")
+
+    def test_damage_is_reported_by_the_shell(self):
+        self.local("a")
+        with open(self.path("t.parquet"), "r+b") as file:
+            file.seek(self.size // 2)
+            file.write(bytes(self.size // 4))
+        self.assertIn("cannot read t.parquet", self.same_as_alone(SUMS))
+
+    def test_a_file_that_was_saved_again_since_it_was_listed(self):
+        self.local("a")
+        done = self.on_agents(f'rows = {TABLE}\n[{{n: 5}}] | '
+                              'host.save("t.parquet")\nrows | sumBy(.n)')
+        self.assertEqual(self.assert_ok(done).text, "5\n")
+
+    def test_an_agent_without_a_login_is_sent_only_the_used_columns(self):
+        far = self.without_login("far")
+        trace = self.same_as_alone(SUMS, connect=far.address)
+        self.assert_done_by_agents(trace)
+        self.assertLess(bytes_that_agents("was sent", trace), self.size / 8)
+
+    def test_rows_from_a_pipe_are_sent_to_agents(self):
+        self.local("a")
+        done = self.on_agents(
+            "stdin" + wide_table.SUMS, M31_SPLIT_BYTES="5000",
+            stdin=pathlib.Path(self.path("t.parquet")).read_bytes())
+        self.assertEqual(int(self.assert_ok(done).text), sum(range(ROWS)))
+        self.assertEqual(traffic(done.complaint), (set(), {"a"}))
+
+    def test_a_confined_decoder_or_its_agent_may_be_killed(self):
+        victim = self.local("a")
+        self.local("b")
+        for kills_agent in False, True:
+            run = self.start("--connect", "--trace=nodes", "--place=agents",
+                             "-c", SLOW_SUM)
+            decoder, = agents.eventually(lambda: [
+                pid for pid in decoders_of(victim)
+                if agents.status_of(pid, "Seccomp") == "2"
+                and agents.status_of(pid, "NoNewPrivs") == "1"])
+            self.assertEqual(agents.status_of(decoder, "Threads"), "1")
+            os.kill(victim.pid if kills_agent else decoder, signal.SIGKILL)
+            output, trace = run.communicate(timeout=60 * shell.PATIENCE)
+            self.assertEqual(int(output), sum(range(ROWS)))
+            self.assert_done_by_agents(trace.decode())
+            agents.eventually(lambda: not decoders_of(victim) and
+                              agents.status_of(decoder, "State") in ("", "Z"))
+
+    def test_an_agent_without_duckdb_is_left_out(self):
+        self.local("a", M31_DUCKDB="/none.so")
+        self.assertIn("a cannot decode Parquet: /none.so cannot be loaded",
+                      self.same_as_alone(SUMS))
+        self.local("b")
+        self.assert_done_by_agents(self.same_as_alone(SUMS))
+
+    def test_a_launched_agent_gets_duckdb_when_it_first_needs_it(self):
+        far = {"connect": "exec:far=env"}
+        self.assert_ok(self.on_agents("sys.agents()", **far))
+        copy, = pathlib.Path(self.path("cache/m31")).glob("m31d-*")
+        library = copy / "libduckdb.so"
+        self.assertFalse(library.exists())
+        for is_copied in True, False:
+            trace = self.same_as_alone(SUMS, **far)
+            self.assert_done_by_agents(trace)
+            self.assertEqual("DuckDB is being copied" in trace, is_copied)
+        # A copy that was interrupted is continued.
+        whole = library.read_bytes()
+        draft = library.rename(f"{library}.{len(whole)}")
+        os.truncate(draft, len(whole) - 3_000_001)
+        self.assert_done_by_agents(self.same_as_alone(SUMS, **far))
+        self.assertTrue(library.read_bytes() == whole)
+
+
+if __name__ == "__main__":
+    unittest.main()
