@@ -97,7 +97,8 @@ Result<void> FileWriter::end() {
   if (auto done = close_chunk(); !done) return done;
   if (auto done = is_in_blocks_ ? sink_->end_file() : Result<void>(); !done) return done;
   file_.hash = hash_.end();
-  ended_.push_back(std::move(file_));
+  if (holds_back_ && next_chunk_ > 0 && !is_noted_) to_note_.push_back({file_.upload, part_});
+  (holds_back_ ? held_ : ended_).push_back(std::move(file_));
   file_ = FileRecord{};
   return ended_.size() >= transaction_files ? flush() : Result<void>();
 }
@@ -106,13 +107,23 @@ void FileWriter::label(const std::string& path) {
   if (!labels_.empty()) to_label_.push_back(path);
 }
 
+Result<void> FileWriter::release(std::vector<std::string> removed_paths) {
+  std::ranges::move(held_, std::back_inserter(ended_));
+  held_.clear();
+  to_note_.clear();
+  to_remove_ = std::move(removed_paths);
+  return flush();
+}
+
 Result<void> FileWriter::flush() {
-  if (chunks_.empty() && ended_.empty() && to_label_.empty()) return {};
+  if (chunks_.empty() && ended_.empty() && to_label_.empty() && to_remove_.empty()) return {};
   if (auto placed = sink_ ? sink_->await_ended() : Result<void>(); !placed) return placed;
   // A file that is not ended yet, with chunks among these, is noted.
   const bool notes = next_chunk_ > 0 && !is_noted_ && !file_.labels.empty();
   std::vector<Change> changes{PutChunks{chunks_}};
   if (notes) changes.emplace_back(BeginUpload{file_.upload, part_});
+  changes.insert(changes.end(), to_note_.begin(), to_note_.end());
+  if (!to_remove_.empty()) changes.emplace_back(RemoveFiles{to_remove_});
   for (const FileRecord& record : ended_) changes.emplace_back(PutFile{record, labels_});
   for (const std::string& path : to_label_) changes.emplace_back(SetLabels{{.path = path}, labels_});
   if (const auto written = files_.commit(std::move(changes)); !written) return std::unexpected(written.error());
@@ -125,6 +136,8 @@ Result<void> FileWriter::flush() {
   chunk_bytes_ = 0;
   ended_.clear();
   to_label_.clear();
+  to_remove_.clear();
+  to_note_.clear();
   return {};
 }
 

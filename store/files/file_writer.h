@@ -34,6 +34,11 @@ class FileWriter {
   void label(const std::string& path);
   Result<void> flush();
 
+  // From now on, the files that end stay invisible until `release`, which also removes other files in the same transaction.
+  void hold_back() { holds_back_ = true; }
+  Result<void> release(std::vector<std::string> removed_paths);   // REQUIRES: no file is open.
+  FileStore& files() const { return files_; }
+
  private:
   Result<void> close_chunk();
   Result<void> pass_chunk_on();
@@ -52,7 +57,10 @@ class FileWriter {
   std::vector<Chunk> chunks_;                    // to be written
   std::size_t chunk_bytes_ = 0;
   std::vector<FileRecord> ended_;                // to be made visible
-  std::vector<std::string> to_label_;
+  std::vector<std::string> to_label_, to_remove_;
+  bool holds_back_ = false;
+  std::vector<FileRecord> held_;
+  std::vector<BeginUpload> to_note_;             // These are held, so a sweep has to find their chunks after a kill.
   std::vector<std::string> spare_;               // buffers of chunks
 };
 
