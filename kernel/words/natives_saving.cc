@@ -16,7 +16,14 @@ namespace m31::words {
 namespace {
 
 // The fields of rows._Saving.
-enum SavingField : std::uint8_t { function_field, path_field, format_field, spreadsheet_field, keys_field };
+enum SavingField : std::uint8_t {
+  function_field,
+  path_field,
+  format_field,
+  spreadsheet_field,
+  keys_field,
+  parts_field
+};
 
 SaveFormat format_for(std::string_view path, std::string_view named, bool is_for_spreadsheet, const types::Type* row) {
   const FileKind kind = FileKind::of(named.empty() ? path : "." + std::string(named));
@@ -130,8 +137,8 @@ NativeStatus saves_lines(NativeCall& call) {
   const auto field = [&](SavingField which) { return vm::field_slot(call.args[0], which); };
   const std::string_view named = vm::text_of(field(format_field));
   const bool is_parquet = FileKind::of(vm::text_of(field(path_field))).format == SaveFormat::parquet;
-  return done(call,
-              named.empty() && !is_parquet && !field(spreadsheet_field) && vm::list_count(field(keys_field)) == 0);
+  return done(call, named.empty() && !is_parquet && !field(spreadsheet_field) && !field(parts_field) &&
+                        vm::list_count(field(keys_field)) == 0);
 }
 
 // args: a string. Returns a part that has exactly these bytes.

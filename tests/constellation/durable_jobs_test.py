@@ -38,16 +38,18 @@ class Jobs(durable.DurableTest):
         for name, options, reader in (
                 ("a.csv", "", "lines"), ("a.json.gz", "", "lines"),
                 ("a.parquet", "", "parquet"),
+                ("b.csv", ", parts: True", "lines"),
                 ("a.tsv", ', by: "odd"', "lines")):
             with self.subTest(name):
                 saved = []
+                pattern = name + "/*" * ("parts" in options)
                 for folder, command in (("calm", "true"),
                                         ("killed", "kill -9 $PPID")):
                     self.output(f'host.mkdir("{folder}")\n' + SAVE.replace(
                         "COMMAND", command).replace(
                             "TARGET", f'"{folder}/{name}"{options}'))
                     saved.append(self.stored(
-                        f'files("{folder}/**/{name}") | {reader}'))
+                        f'files("{folder}/**/{pattern}") | {reader}'))
                 self.assertIn("-39", saved[0])
                 self.assertEqual(saved[1], saved[0])
 

@@ -140,6 +140,20 @@ class StoredFlows(HolderTest):
         self.assertEqual(output.strip(), expected)
         self.assertGreater(bytes_that_agents("read", trace), 0.9 * size, trace)
 
+    def test_parts_in_blocks_replace_a_folder_at_once(self):
+        self.start_members("abc")
+        self.laptop.prefix.append("M31_PART_BYTES=1")
+        output = self.laptop.output(*self.command("""
+fn save(count: Int):
+  rows = 0..count | spread | map(n => {n, s: repeat("x", 200000)})
+  fs.save(rows, "/o.csv", parts: True)
+save(121)
+_ = spawn save(61)
+seen = 21
+while seen == 21: seen = len(fs.list("/o.csv/*"))
+print(seen, fs.files("/o.csv") | csv | sumBy(.n))"""))
+        self.assertEqual(output, f"11 {sum(range(61))}")
+
     def test_a_corpus_that_fits_on_no_member_is_counted_where_it_lies(self):
         a = self.start_members("abcde", "--disk 64MB")
         prose, rng = lines_of_prose(), seeds.generator("corpus")

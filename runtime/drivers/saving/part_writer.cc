@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <cstdlib>
 #include <utility>
 
 #include "kernel/words/saving/row_widener.h"
@@ -15,6 +16,12 @@ using words::SaveFormat;
 constexpr std::size_t key_folders_max = 10'000;
 // So many files are complete before the first of them is published. A full disk then usually changes none.
 constexpr std::size_t open_drafts_max = 256;
+
+// With `parts: True`, a file ends once it has so much of the spool. Parquet is several times smaller than its JSON.
+std::uint64_t spooled_bytes_per_file(SaveFormat format) {
+  static const char* const for_tests = std::getenv("M31_PART_BYTES");
+  return for_tests ? std::strtoull(for_tests, nullptr, 10) : (format == SaveFormat::parquet ? 512U : 128U) << 20;
+}
 
 // Writes the rows of a file between its beginning and its end.
 void write_rows(DraftFile& file, SaveFormat format, std::string_view rows) {
@@ -46,20 +53,19 @@ DraftFile::Use widening_writer(const SaveContext& context, DraftFile& file, cons
 
 }  // namespace
 
-std::unique_ptr<DraftFile> PartWriter::new_draft(const std::string& keys, bool is_final) const {
+std::unique_ptr<DraftFile> PartWriter::new_draft(const std::string& path, bool is_final) const {
   Fd file;
   context_.block([&] { file = target_->open_draft(); });
-  const std::string path = target_->path_in(keys);
   return std::make_unique<DraftFile>(context_, std::move(file), path,
                                      is_final ? words::FileKind::of(path).compression : data::FileCompression::none);
 }
 
 void PartWriter::begin() {
   first_header_ = last_.header;
-  is_spooled_ = last_.has_keys || last_.format == SaveFormat::parquet;
-  if (last_.format == SaveFormat::parquet) parquet_.emplace(context_, programs_, target_->path_in(""));
-  if (!last_.has_keys) extents_[""];  // The file is written even without rows.
-  draft_ = new_draft("", !is_spooled_);
+  is_spooled_ = last_.has_keys || target_->has_parts() || last_.format == SaveFormat::parquet;
+  if (last_.format == SaveFormat::parquet) parquet_.emplace(context_, programs_, target_->path());
+  if (!last_.has_keys) files_[""].emplace_back();  // The file is written even without rows.
+  draft_ = new_draft(target_->path(), !is_spooled_);
   if (!is_spooled_) begin_text(*draft_, last_);
 }
 
@@ -67,22 +73,24 @@ void PartWriter::add(words::SavedPart part) {
   const std::vector<words::SavedPart::Section> sections = std::exchange(part.sections, {});
   last_ = std::move(part);
   if (!draft_) begin();
-  for (const auto& [keys, text] : sections) {
-    if (!is_spooled_) {
-      write_rows(*draft_, last_.format, text);
-      continue;
-    }
-    extents_[keys].push_back({draft_->text_bytes(), text.size()});
-    if (extents_.size() > key_folders_max)
-      throw Failure{ErrorKind::limit_exceeded,
-                    fmt::format("cannot write {}: `by:` makes more than {} folders; choose keys with fewer values",
-                                target_->path_in(""), key_folders_max)};
-    draft_->write(text);
-  }
+  for (const auto& [keys, text] : sections) is_spooled_ ? spool(keys, text) : write_rows(*draft_, last_.format, text);
+}
+
+void PartWriter::spool(const std::string& keys, std::string_view rows) {
+  std::vector<SpooledFile>& files = files_[keys];
+  if (files_.size() > key_folders_max)
+    throw Failure{ErrorKind::limit_exceeded,
+                  fmt::format("cannot write {}: `by:` makes more than {} folders; choose keys with fewer values",
+                              target_->path(), key_folders_max)};
+  const bool may_add_part = target_->has_parts() && !rows.empty() && files.size() < SaveTarget::parts_max;
+  if (files.empty() || (may_add_part && files.back().size > spooled_bytes_per_file(last_.format))) files.emplace_back();
+  files.back().extents.push_back({draft_->text_bytes(), rows.size()});
+  files.back().size += rows.size();
+  draft_->write(rows);
 }
 
 std::unique_ptr<DraftFile> PartWriter::with_last_header() {
-  std::unique_ptr<DraftFile> file = new_draft("", true);
+  std::unique_ptr<DraftFile> file = new_draft(target_->path(), true);
   begin_text(*file, last_);
   const DraftFile::Use write = widening_writer(context_, *file, last_);
   std::size_t header_left = first_header_.size();
@@ -95,8 +103,8 @@ std::unique_ptr<DraftFile> PartWriter::with_last_header() {
   return file;
 }
 
-std::unique_ptr<DraftFile> PartWriter::from_spool(const std::string& keys, const std::vector<Extent>& extents) {
-  std::unique_ptr<DraftFile> file = new_draft(keys, true);
+std::unique_ptr<DraftFile> PartWriter::from_spool(const std::string& path, const std::vector<Extent>& extents) {
+  std::unique_ptr<DraftFile> file = new_draft(path, true);
   DraftFile::Use write = [&](std::string_view rows) {
     parquet_ ? parquet_->add(rows) : write_rows(*file, last_.format, rows);
   };
@@ -113,17 +121,19 @@ std::unique_ptr<DraftFile> PartWriter::from_spool(const std::string& keys, const
 
 void PartWriter::finish() {
   const auto publish = [&] {
-    for (const auto& [keys, file] : finished_) target_->publish(context_, keys, *file);
+    for (const auto& file : finished_) target_->publish(context_, *file);
     context_.block([&] { finished_.clear(); });
   };
   is_spooled_ ? draft_->finish() : end_text(*draft_, last_.format);
-  for (const auto& [keys, extents] : extents_) {
-    if (finished_.size() == open_drafts_max) publish();
-    finished_.emplace_back(keys, is_spooled_                     ? from_spool(keys, extents)
-                                 : last_.header != first_header_ ? with_last_header()
-                                                                 : std::move(draft_));
-  }
+  for (const auto& [keys, files] : files_)
+    for (std::size_t number = 0; number < files.size(); ++number) {
+      if (finished_.size() == open_drafts_max) publish();
+      finished_.push_back(is_spooled_ ? from_spool(target_->path_of(keys, number), files[number].extents)
+                          : last_.header != first_header_ ? with_last_header()
+                                                          : std::move(draft_));
+    }
   publish();
+  target_->commit(context_);
 }
 
 }  // namespace m31::runtime

@@ -1,9 +1,8 @@
-// PartWriter: makes the files of one `host.save` or `fs.save` from its parts. Nothing is published before the last
-// part.
+// PartWriter: makes the files of one save from its SavedParts. Nothing is published before the last of them.
 //
 // A single file of text is written as its parts come. It is only copied if a late row has changed the header. Rows with
 // keys, and rows for Parquet, wait in one spool, because there may be more folders than files can be open, and because
-// Parquet needs the types of all rows first.
+// Parquet needs the types of all rows first. So do those for `parts: True`, whose files all get the same columns.
 #pragma once
 
 #include <cstdint>
@@ -32,10 +31,15 @@ class PartWriter {
   struct Extent {
     std::uint64_t offset, size;
   };
-  std::unique_ptr<DraftFile> new_draft(const std::string& keys, bool is_final) const;
+  struct SpooledFile {
+    std::vector<Extent> extents;
+    std::uint64_t size = 0;
+  };
+  void spool(const std::string& keys, std::string_view rows);
+  std::unique_ptr<DraftFile> new_draft(const std::string& path, bool is_final) const;
   void begin();
   std::unique_ptr<DraftFile> with_last_header();
-  std::unique_ptr<DraftFile> from_spool(const std::string& keys, const std::vector<Extent>& extents);
+  std::unique_ptr<DraftFile> from_spool(const std::string& path, const std::vector<Extent>& extents);
 
   const SaveContext& context_;
   const std::shared_ptr<SaveTarget> target_;
@@ -43,10 +47,10 @@ class PartWriter {
   words::SavedPart last_;  // It has no sections.
   std::string first_header_;
   bool is_spooled_ = false;
-  std::unique_ptr<DraftFile> draft_;  // This is the spool or the only file.
-  std::map<std::string, std::vector<Extent>> extents_;
+  std::unique_ptr<DraftFile> draft_;                       // This is the spool or the only file.
+  std::map<std::string, std::vector<SpooledFile>> files_;  // They are by their keys.
   std::optional<ParquetWriter> parquet_;
-  std::vector<std::pair<std::string, std::unique_ptr<DraftFile>>> finished_;
+  std::vector<std::unique_ptr<DraftFile>> finished_;
 };
 
 }  // namespace m31::runtime

@@ -8,6 +8,20 @@
 #include "runtime/drivers/saving/part_writer.h"
 
 namespace m31::runtime {
+namespace {
+
+Reply outcome_of_saving(const std::function<void()>& work) {
+  try {
+    work();
+    return {};
+  } catch (const Failure& failure) {
+    return std::unexpected(failure);
+  } catch (const std::bad_alloc&) {
+    return std::unexpected(Failure{ErrorKind::limit_exceeded, "there is not enough memory to write the file"});
+  }
+}
+
+}  // namespace
 
 // Only the I/O thread uses it.
 struct SaveJob::Mailbox {
@@ -35,19 +49,22 @@ struct SaveJob::Mailbox {
   void run(NativeFibril& self, Means means) {
     const SaveContext context{self, means.io, means.threads, means.sandbox};
     auto writer = std::make_unique<PartWriter>(context, std::move(means.target), means.programs);
-    Reply reply;
-    try {
-      write_parts(context, *writer);
-    } catch (const Failure& failure) {
-      reply = std::unexpected(failure);
-    } catch (const std::bad_alloc&) {
-      reply = std::unexpected(Failure{ErrorKind::limit_exceeded, "there is not enough memory to write the file"});
-    }
+    const Reply reply = outcome_of_saving([&] { write_parts(context, *writer); });
     writer->end_program();
     self.run_blocking(means.io.pool(), [&] { writer.reset(); });  // Freeing a large draft waits for the disk.
     answer_with(*(outcome = reply));
   }
 };
+
+void SaveJob::check(Means means, Answer answer) {
+  IoThread& io = means.io;
+  auto body = [means = std::move(means), answer = std::move(answer)](NativeFibril& self) mutable {
+    const Reply reply = outcome_of_saving([&] { means.target->check({self, means.io, means.threads, means.sandbox}); });
+    self.run_blocking(means.io.pool(), [&] { means.target.reset(); });
+    answer(reply);
+  };
+  io.post([&io, body = std::move(body)]() mutable { io.fibrils().start(std::move(body)); });
+}
 
 SaveJob::SaveJob(Means means) : io_(means.io), mailbox_(std::make_shared<Mailbox>()) {
   io_.post([mailbox = mailbox_, means = std::move(means)]() mutable {

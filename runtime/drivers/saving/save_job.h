@@ -1,4 +1,4 @@
-// SaveJob: the writing side of one `host.save` or `fs.save`. The program's fibril holds it by a handle. When that is
+// SaveJob: the writing side of one save. The program's fibril holds it by a handle. When that is
 // dropped, by an error, Ctrl-C or a kill, the job ends, and its drafts vanish.
 #pragma once
 
@@ -19,6 +19,7 @@ class SaveJob final : public words::NativeObject {
     std::shared_ptr<SaveTarget> target;
     std::shared_ptr<Sandbox> sandbox;  // The work is charged to it. It may be null.
   };
+  static void check(Means means, Answer answer);  // See SaveTarget::check.
   explicit SaveJob(Means means);
   ~SaveJob() override;
 

@@ -1,40 +1,41 @@
-// SaveTarget: where the files of one `host.save` or `fs.save` go. Its functions throw a Failure.
+// SaveTarget: where the files of one save go. Its functions throw a Failure.
 #pragma once
 
-#include <memory>
 #include <string>
+#include <string_view>
 
 #include "runtime/drivers/saving/draft_file.h"
 
 namespace m31::runtime {
 
-class StoredDriver;
-
 class SaveTarget {
  public:
-  explicit SaveTarget(std::string path) : path_(std::move(path)) {}
-  virtual ~SaveTarget() = default;
+  static constexpr std::size_t parts_max = 1'000'000;
 
-  // Returns the path of the file that has the rows with these keys, such as "year=2026/". They may be empty.
-  std::string path_in(const std::string& keys) const { return folder() + keys + path_.substr(folder().size()); }
+  // With parts, the path ends like /part-*.csv, and the whole of its folder is replaced.
+  SaveTarget(std::string path, bool has_parts) : path_(std::move(path)), has_parts_(has_parts) {}
+  virtual ~SaveTarget() = default;  // It may wait for the disk.
 
-  // These two wait for the disk.
-  virtual void check() = 0;  // Fails if it is clear already that nothing can be written there.
-  virtual Fd open_draft() = 0;
-  // Makes the draft appear, or replace what is there, at once.
-  virtual void publish(const SaveContext& context, const std::string& keys, const DraftFile& draft) = 0;
+  const std::string& path() const { return path_; }
+  bool has_parts() const { return has_parts_; }
+  // Returns the path of a file that has rows with these keys, such as "year=2026/". They may be empty.
+  std::string path_of(const std::string& keys, std::size_t part) const;
+
+  virtual void check(const SaveContext& context) = 0;  // Fails if it is clear already that nothing can be written.
+  virtual Fd open_draft();                             // It waits for the disk.
+  // Makes the draft appear at its path, or replace what is there, at once. A part only has to appear with `commit`.
+  virtual void publish(const SaveContext& context, const DraftFile& draft) = 0;
+  virtual void commit(const SaveContext&) {}
 
  protected:
-  const std::string& path() const { return path_; }
   std::string folder() const { return path_.substr(0, path_.rfind('/') + 1); }  // It is empty, or ends in a slash.
+  // Fails unless a save with parts could have written this file. Its path is relative to the folder.
+  void require_part(std::string_view file) const;
+  [[noreturn]] void refuse_file_as_folder() const;
 
  private:
   const std::string path_;
+  const bool has_parts_;
 };
-
-// With keys, the folder of the path is created if it is missing.
-std::shared_ptr<SaveTarget> make_local_target(const std::string& path, bool has_keys);
-// `call` says who the author is.
-std::shared_ptr<SaveTarget> make_stored_target(const std::string& path, StoredDriver& driver, Call call);
 
 }  // namespace m31::runtime

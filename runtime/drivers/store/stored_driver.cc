@@ -297,15 +297,18 @@ Reply StoredDriver::write(const Call& call, const std::string& path, std::string
   return Datum();
 }
 
-std::expected<std::unique_ptr<store::FileWriter>, Failure> StoredDriver::begin_file(const Call& call, std::string_view written) {
-  const std::string path = stored_path(written);
-  if (auto right = check_path(path); !right) return std::unexpected(right.error());
+std::expected<std::unique_ptr<store::FileWriter>, Failure> StoredDriver::make_writer() {
   auto here = files(true);
   if (!here) return std::unexpected(here.error());
   (void)(*here)->sweep();
-  auto writer = std::make_unique<store::FileWriter>(**here);
-  writer->begin(path, author_of(call));
-  return writer;
+  return std::make_unique<store::FileWriter>(**here);
+}
+
+std::expected<void, Failure> StoredDriver::begin_file(store::FileWriter& writer, const Call& call, std::string_view written) {
+  const std::string path = stored_path(written);
+  auto right = check_path(path);
+  if (right) writer.begin(path, author_of(call));
+  return right;
 }
 
 Reply StoredDriver::remove(std::string_view written) {

@@ -49,8 +49,9 @@ class StoredDriver final : public Driver {
   // The same for these files, of which a missing one is empty. Blocks.
   std::expected<OpenedFlow, Failure> reopen_flow(std::span<const std::string> paths);
 
-  // Returns a writer that has begun the file at this path, for the author of the call. Blocks.
-  std::expected<std::unique_ptr<store::FileWriter>, Failure> begin_file(const Call& call, std::string_view written);
+  std::expected<std::unique_ptr<store::FileWriter>, Failure> make_writer();   // Blocks.
+  // Begins the file at this path, for the author of the call.
+  static std::expected<void, Failure> begin_file(store::FileWriter& writer, const Call& call, std::string_view written);
 
   // The text of a stored module, for who checks programs. Blocks.
   std::expected<std::optional<std::string>, Failure> text_of(const std::string& path, std::size_t bytes_max);

@@ -3,7 +3,9 @@
 
 #include "kernel/words/streams/record_stream.h"
 #include "runtime/drivers/parquet/parquet_source.h"
+#include "runtime/drivers/saving/local_target.h"
 #include "runtime/drivers/saving/save_job.h"
+#include "runtime/drivers/saving/stored_target.h"
 #include "runtime/drivers/store/stored_driver.h"
 #include "runtime/execution/fibrils/fibril_host.h"
 #include "runtime/execution/fibrils/host_streams.h"
@@ -25,22 +27,10 @@ void resume_saver(PendingCall& pending, const Reply& reply, SaveJob* job) {
   pending.processor->resume(*waiting, list.get());
 }
 
-void check_save_target(IoThread& io, std::shared_ptr<SaveTarget> target, std::shared_ptr<PendingCall> pending) {
-  io.pool().submit([target = std::move(target), pending = std::move(pending)] {
-    Reply reply;
-    try {
-      target->check();
-    } catch (const Failure& failure) {
-      reply = std::unexpected(failure);
-    }
-    pending->processor->deliver([pending, reply] { resume_saver(*pending, reply, nullptr); });
-  });
-}
-
 }  // namespace
 
 // args: a pattern of the files, which is what a sandbox has allowed; the path; a part; a list that is empty or has the
-// result of the last call; a SaveStep.
+// result of the last call; a SaveStep; whether the path is that of part files.
 vm::HostStatus FibrilHost::save_part(vm::HostCall& call, std::string_view name) {
   if (flush_first(call)) return vm::HostStatus::blocked;
   FibrilRecord& fibril = record_of(call.fibril);
@@ -51,14 +41,22 @@ vm::HostStatus FibrilHost::save_part(vm::HostCall& call, std::string_view name) 
   if (const std::string why = is_stored ? refusal_to_write(fibril) : ""; !why.empty())
     return call.raise(ErrorKind::store_error, why);
   const auto make_target = [&] {
-    return is_stored
-               ? make_stored_target(path, static_cast<StoredDriver&>(*node.driver("stored")), question_of(call, name))
-               : make_local_target(path, vm::text_of(call.args[saved_files]) != path);
+    const bool has_parts = call.args[saves_parts] != 0 && path.find('*', path.rfind('/')) != std::string::npos;
+    if (is_stored)
+      return make_stored_target(path, has_parts, static_cast<StoredDriver&>(*node.driver("stored")),
+                                question_of(call, name));
+    return make_local_target(path, vm::text_of(call.args[saved_files]) != path, has_parts);
+  };
+  const auto means = [&] {
+    return SaveJob::Means{node.io(), node.mapper_threads(), static_cast<ShDriver&>(*node.driver("sh")), make_target(),
+                          fibril.sandbox ? hold(*fibril.sandbox) : nullptr};
   };
   const std::shared_ptr<PendingCall> pending = processor_.open_call(fibril, FibrilState::calling);
   limit_call(fibril, pending);
   if (call.args[save_step] == check_target) {
-    check_save_target(node.io(), make_target(), pending);
+    SaveJob::check(means(), [pending](Reply reply) {
+      pending->processor->deliver([pending, reply = std::move(reply)] { resume_saver(*pending, reply, nullptr); });
+    });
     return vm::HostStatus::blocked;
   }
   // Only the fibril may hold the job, so that the job ends with it. The list is an argument, and so lives during the
@@ -66,10 +64,7 @@ vm::HostStatus FibrilHost::save_part(vm::HostCall& call, std::string_view name) 
   if (vm::list_count(call.args[saved_job]) == 0) {
     vm::Heap& heap = vm::heap_of(call.fibril);
     vm::Root list(heap, vm::make_list(heap, true, 1));
-    vm::list_append(
-        heap, list,
-        vm::make_handle(heap, new SaveJob({node.io(), node.mapper_threads(), static_cast<ShDriver&>(*node.driver("sh")),
-                                           make_target(), fibril.sandbox ? hold(*fibril.sandbox) : nullptr})));
+    vm::list_append(heap, list, vm::make_handle(heap, new SaveJob(means())));
     call.args[saved_job] = list.get();
   }
   SaveJob* const job = words::native_object<SaveJob>(vm::list_at(call.args[saved_job], 0));

@@ -1,0 +1,112 @@
+#include "runtime/drivers/saving/draft_folder.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <set>
+
+#include "kernel/syntax/fingerprint.h"
+#include "runtime/base/concurrency/random.h"
+#include "runtime/drivers/host_files.h"
+#include "runtime/drivers/saving/save_context.h"
+
+namespace m31::runtime {
+namespace {
+
+Fd open_real_folder(const std::filesystem::path& path) {
+  return Fd(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+}
+
+void make_all_folders(const std::filesystem::path& path) {
+  std::error_code error;
+  std::filesystem::create_directories(path, error);
+  if (error) throw file_failure("make the folder", path.native(), error.value());
+}
+
+}  // namespace
+
+void each_file_below(const std::filesystem::path& folder, const std::function<void(const std::string&)>& visit) {
+  std::error_code error;
+  for (std::filesystem::recursive_directory_iterator each(folder, error), end; !error && each != end;
+       each.increment(error))
+    if (!is_directory(each->symlink_status(error))) visit(each->path().lexically_relative(folder));
+  if (error) throw file_failure("list", folder.native(), error.value());
+}
+
+// The target's own name may be too long to be a part of another one.
+std::string DraftFolder::hidden_prefix() const {
+  return ".m31-parts-" + syntax::hash_bytes(target_.filename().string()).hex().substr(0, 16) + "-";
+}
+
+std::filesystem::path DraftFolder::new_hidden_path() const {
+  return target_.parent_path() / fmt::format("{}{:016x}", hidden_prefix(), random_word());
+}
+
+DraftFolder::DraftFolder(std::filesystem::path target) : target_(std::move(target)), path_(new_hidden_path()) {
+  make_all_folders(path_);
+  lock_ = open_real_folder(path_);
+  ::flock(lock_.get(), LOCK_EX);
+  if (struct stat old{}; ::stat(target_.c_str(), &old) == 0) {
+    std::ignore = ::fchown(lock_.get(), ::geteuid() == 0 ? old.st_uid : ::geteuid(), old.st_gid);
+    ::fchmod(lock_.get(), old.st_mode & ALLPERMS);
+  }
+}
+
+DraftFolder::~DraftFolder() {
+  std::error_code ignored;
+  std::filesystem::remove_all(path_, ignored);
+}
+
+void DraftFolder::add(const std::string& relative_path, const Fd& draft) {
+  const std::filesystem::path file = path_ / relative_path;
+  make_all_folders(file.parent_path());
+  or_throw(publish_draft(file, draft));
+  ++file_count_;
+}
+
+// Returns 0 or an errno. NFS cannot exchange two folders, so there the target is missing for a moment.
+int DraftFolder::take_place() const {
+  if (::rename(path_.c_str(), target_.c_str()) == 0) return 0;
+  if (errno != ENOTEMPTY && errno != EEXIST) return errno;
+  if (::renameat2(AT_FDCWD, path_.c_str(), AT_FDCWD, target_.c_str(), RENAME_EXCHANGE) == 0) return 0;
+  const std::filesystem::path aside = new_hidden_path();
+  if (::rename(target_.c_str(), aside.c_str()) != 0) return errno;
+  if (::rename(path_.c_str(), target_.c_str()) == 0) return 0;
+  const int error = errno;
+  ::rename(aside.c_str(), target_.c_str());
+  return error;
+}
+
+void DraftFolder::remove_leftovers() const {
+  const std::string prefix = hidden_prefix();
+  std::error_code error, ignored;
+  for (std::filesystem::directory_iterator each(target_.parent_path(), error), end; !error && each != end;
+       each.increment(error)) {
+    const Fd draft = each->path().filename().string().starts_with(prefix) ? open_real_folder(*each) : Fd();
+    if (draft.is_open() && (::flock(draft.get(), LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK))
+      std::filesystem::remove_all(*each, ignored);
+  }
+}
+
+// A program on another machine does not see the lock, and may have taken this draft for a leftover.
+void DraftFolder::commit() {
+  std::size_t found = 0;
+  std::set<std::filesystem::path> folders{path_};
+  each_file_below(path_, [&](const std::string& file) {
+    ++found;
+    for (auto folder = (path_ / file).parent_path(); folders.insert(folder).second;) folder = folder.parent_path();
+  });
+  if (found != file_count_)
+    throw Failure{ErrorKind::io_error,
+                  "cannot write " + target_.string() + ": another program has saved to it at the same time"};
+  for (const std::filesystem::path& folder : folders) ::fsync(open_real_folder(folder).get());
+  if (const int error = take_place()) throw file_failure("replace the folder", target_.native(), error);
+  ::fsync(open_real_folder(target_.parent_path()).get());
+  remove_leftovers();
+}
+
+}  // namespace m31::runtime

@@ -1,0 +1,37 @@
+// DraftFolder: a hidden folder that is filled with files, and then takes the place of the folder beside it. Its
+// functions wait for the disk, and throw a Failure.
+#pragma once
+
+#include <filesystem>
+#include <functional>
+#include <string>
+
+#include "runtime/base/io/fd.h"
+
+namespace m31::runtime {
+
+// `visit` gets the relative path of everything but folders. Links are not followed.
+void each_file_below(const std::filesystem::path& folder, const std::function<void(const std::string&)>& visit);
+
+class DraftFolder {
+ public:
+  explicit DraftFolder(std::filesystem::path target);  // REQUIRES: it is absolute, and has no symbolic link.
+  ~DraftFolder();
+  DraftFolder(const DraftFolder&) = delete;
+
+  void add(const std::string& relative_path, const Fd& draft);
+  // It also removes the old folder, and the drafts for this target that killed programs have left.
+  void commit();
+
+ private:
+  std::string hidden_prefix() const;
+  std::filesystem::path new_hidden_path() const;
+  int take_place() const;
+  void remove_leftovers() const;
+
+  const std::filesystem::path target_, path_;
+  Fd lock_;  // It shows other programs that this draft is in use.
+  std::size_t file_count_ = 0;
+};
+
+}  // namespace m31::runtime

@@ -1,0 +1,123 @@
+#include "runtime/drivers/saving/local_target.h"
+
+#include <fmt/format.h>
+#include <sys/stat.h>
+
+#include <cerrno>
+#include <filesystem>
+
+#include "runtime/drivers/host_files.h"
+#include "runtime/drivers/saving/draft_folder.h"
+
+namespace m31::runtime {
+namespace {
+
+// No folder is created before all rows have been written. Both folders are empty, or end in a slash.
+std::string nearest_existing(std::string folder) {
+  while (folder.size() > 1 && ::access(folder.c_str(), F_OK) != 0 && errno == ENOENT)
+    folder.erase(folder.rfind('/', folder.size() - 2) + 1);
+  return folder;
+}
+
+class LocalTarget final : public SaveTarget {
+ public:
+  LocalTarget(const std::string& path, bool has_keys) : SaveTarget(with_home(path), false), has_keys_(has_keys) {}
+
+  void check(const SaveContext& context) override {
+    context.block([&] {
+      struct stat status {};
+      const bool exists = !has_keys_ && ::stat(path().c_str(), &status) == 0;
+      if (path().empty() || path().ends_with('/') || (exists && S_ISDIR(status.st_mode)))
+        throw Failure{ErrorKind::value_error,
+                      "cannot write " + path() + ": the path has to end in the name of a file, as in out/rows.csv"};
+      if (::access(exists ? path().c_str() : (draft_folder() + ".").c_str(), W_OK) != 0)
+        throw file_failure("write", path(), errno);
+    });
+  }
+
+  Fd open_draft() override { return or_throw(open_linkable_draft(has_keys_ ? draft_folder() + "-" : path())); }
+
+  void publish(const SaveContext& context, const DraftFile& draft) override {
+    context.block([&] {
+      if (has_keys_) make_folders(draft.path());
+      or_throw(publish_draft(draft.path(), draft.file()));
+    });
+  }
+
+ private:
+  std::string draft_folder() const { return has_keys_ ? nearest_existing(folder()) : folder(); }
+
+  // Whoever supplies the keys could otherwise reach a link, and so any place that it leads to.
+  void make_folders(const std::string& file) const {
+    const std::string innermost = file.substr(0, file.rfind('/') + 1);
+    std::error_code error;
+    for (std::size_t end = folder().size(); end != std::string::npos;) {
+      end = file.find('/', end + 1);
+      if (const std::string part = file.substr(0, end); std::filesystem::is_symlink(part, error))
+        throw Failure{
+            ErrorKind::denied,
+            fmt::format("cannot write {}: {} is a symbolic link, which could lead out of the folder", file, part)};
+    }
+    std::filesystem::create_directories(innermost, error);
+    if (error) throw file_failure("make the folder", innermost, error.value());
+  }
+
+  const bool has_keys_;
+};
+
+class LocalParts final : public SaveTarget {
+ public:
+  explicit LocalParts(const std::string& path) : SaveTarget(with_home(path), true) {}
+
+  void check(const SaveContext& context) override {
+    context.block([&] {
+      require_only_parts();
+      for (const std::string& each : {draft_folder(), nearest_existing(folder()) + "."})
+        if (::access(each.c_str(), W_OK) != 0) throw file_failure("write", folder(), errno);
+    });
+  }
+
+  Fd open_draft() override { return or_throw(open_linkable_draft(draft_folder() + "-")); }
+
+  void publish(const SaveContext& context, const DraftFile& draft) override {
+    context.block([&] { hidden().add(draft.path().substr(folder().size()), draft.file()); });
+  }
+
+  void commit(const SaveContext& context) override {
+    context.block([&] {
+      require_only_parts();
+      hidden().commit();
+    });
+  }
+
+ private:
+  // As for a file, a symbolic link stays, and what it leads to is replaced.
+  std::filesystem::path real_folder() const {
+    std::error_code error;
+    std::filesystem::path real = std::filesystem::absolute(path(), error).parent_path();
+    if (!error) real = std::filesystem::weakly_canonical(real, error);
+    if (error) throw file_failure("write", folder(), error.value());
+    return real;
+  }
+  std::string draft_folder() const { return nearest_existing(real_folder().remove_filename()); }
+  DraftFolder& hidden() { return hidden_ ? *hidden_ : hidden_.emplace(real_folder()); }
+
+  void require_only_parts() const {
+    const std::filesystem::path real = real_folder();
+    struct stat status {};
+    if (::lstat(real.c_str(), &status) != 0) return;
+    if (!S_ISDIR(status.st_mode)) refuse_file_as_folder();
+    each_file_below(real, [&](const std::string& file) { require_part(file); });
+  }
+
+  std::optional<DraftFolder> hidden_;
+};
+
+}  // namespace
+
+std::shared_ptr<SaveTarget> make_local_target(const std::string& path, bool has_keys, bool has_parts) {
+  if (has_parts) return std::make_shared<LocalParts>(path);
+  return std::make_shared<LocalTarget>(path, has_keys);
+}
+
+}  // namespace m31::runtime

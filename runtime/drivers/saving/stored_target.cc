@@ -1,0 +1,81 @@
+#include "runtime/drivers/saving/stored_target.h"
+
+#include <set>
+
+#include "runtime/drivers/store/fs_call.h"
+#include "runtime/drivers/store/stored_driver.h"
+#include "store/files/file_writer.h"
+
+namespace m31::runtime {
+namespace {
+
+template <class Value>
+Value stored_or_throw(store::Result<Value> result) {
+  if (!result) throw failure_of(result.error());
+  if constexpr (!std::is_void_v<Value>) return std::move(*result);
+}
+
+class StoredTarget final : public SaveTarget {
+ public:
+  StoredTarget(const std::string& path, bool has_parts, StoredDriver& driver, Call call)
+      : SaveTarget(path, has_parts), driver_(driver), call_(std::move(call)) {}
+
+  void check(const SaveContext& context) override {
+    context.block([&] {
+      or_throw(StoredDriver::begin_file(writer(), call_, path_of("", 0)));
+      if (has_parts()) old_parts();
+    });
+  }
+
+  void publish(const SaveContext& context, const DraftFile& draft) override {
+    context.block([&] { or_throw(StoredDriver::begin_file(writer(), call_, draft.path())); });
+    draft.read(0, draft.file_bytes(),
+               [&](std::string_view part) { context.block([&] { stored_or_throw(writer_->add(part)); }); });
+    context.block([&] {
+      stored_or_throw(writer_->end());
+      if (has_parts()) return;
+      stored_or_throw(writer_->flush());
+      writer_.reset();
+    });
+    written_.insert(stored_path(draft.path()));
+  }
+
+  void commit(const SaveContext& context) override {
+    if (has_parts()) context.block([&] { stored_or_throw(writer().release(old_parts())); });
+  }
+
+ private:
+  store::FileWriter& writer() {
+    if (!writer_) writer_ = or_throw(driver_.make_writer());
+    if (has_parts()) writer_->hold_back();
+    return *writer_;
+  }
+
+  // Returns those that no new part replaces.
+  std::vector<std::string> old_parts() {
+    const std::string name = stored_path(folder()), prefix = name + "/";
+    store::FileStore& files = writer().files();
+    if (stored_or_throw(files.find(name))) refuse_file_as_folder();
+    std::vector<std::string> paths;
+    for (const store::FileRecord& file : stored_or_throw(files.list(prefix, [](std::string_view) { return true; }))) {
+      require_part(file.path().substr(prefix.size()));
+      if (!written_.contains(file.path())) paths.emplace_back(file.path());
+    }
+    return paths;
+  }
+
+  StoredDriver& driver_;
+  const Call call_;
+  // A writer that is left unfinished waits for the store when it ends, so it stays here until the job's end.
+  std::unique_ptr<store::FileWriter> writer_;
+  std::set<std::string, std::less<>> written_;
+};
+
+}  // namespace
+
+std::shared_ptr<SaveTarget> make_stored_target(const std::string& path, bool has_parts, StoredDriver& driver,
+                                               Call call) {
+  return std::make_shared<StoredTarget>(path, has_parts, driver, std::move(call));
+}
+
+}  // namespace m31::runtime
