@@ -25,6 +25,7 @@ class ObjectDriver final : public Driver {
   void cancel(std::uint64_t fibril) override;
   // The address is the first argument of `call`. `opened` is called once, on any thread.
   void open_flow(Call call, const FlowOpened& opened);
+  HttpClient& client() { return *client_; }  // `http.save` uses the same connections.
 
  private:
   std::expected<OpenedFlow, Failure> open(NativeFibril& self, const Call& call);

@@ -27,7 +27,7 @@ std::unexpected<Failure> failure(ErrorKind kind, std::string message) {
 
 // Asks for the first byte. HEAD would be refused for a URL that is signed for GET, and says nothing about ranges.
 Added add_probed(NativeFibril& self, ObjectSet& set, RemoteObject object) {
-  const auto response = set.server.get(
+  const auto response = set.server.ask(
       self, {.name = object.name,
              .target = object.target,
              .begin =
@@ -50,11 +50,10 @@ Added add_probed(NativeFibril& self, ObjectSet& set, RemoteObject object) {
 }
 
 std::expected<RemoteObject, Failure> object_in(const std::string& bucket, std::string_view key) {
-  RemoteObject object{fmt::format("s3://{}/{}", bucket, data::without_controls(key)), data::percent_encoded(key, "/")};
-  // Clients and proxies remove such parts from a URL, which would then name another object.
-  if (const std::string path = fmt::format("/{}/", key); path.contains("/./") || path.contains("/../"))
-    return failure(ErrorKind::value_error, "cannot read " + object.name + ": a key cannot have `.` or `..` as a part");
-  return object;
+  const S3Address address{bucket, std::string(key)};
+  auto target = address.target("read");
+  if (!target) return std::unexpected(target.error());
+  return RemoteObject{address.shown(), std::move(*target)};
 }
 
 class BucketListing {
@@ -93,7 +92,7 @@ class BucketListing {
   }
 
   Page read_page(NativeFibril& self, const std::string& token, std::uint64_t fibril) {
-    auto response = set_.server.get(self, {.name = name_, .target = query(token)});
+    auto response = set_.server.ask(self, {.name = name_, .target = query(token)});
     if (!response) return std::unexpected(response.error());
     const auto page = std::make_shared<std::optional<Page>>();
     parsers_.submit({ParseTask::s3_listing,
@@ -191,13 +190,13 @@ std::expected<std::shared_ptr<ObjectSet>, Failure> find_objects(NativeFibril& se
                                                                 ParseClient& parsers, const Call& call) {
   const std::string_view address = call.args[0].text.view();
   if (address.size() > address_bytes_max) return failure(ErrorKind::value_error, "the address has more than 16 KiB");
-  if (words::lower(address.substr(0, 5)) != "s3://") {
+  const std::optional<S3Address> in_bucket = S3Address::of(address);
+  if (!in_bucket) {
     auto set = std::make_shared<ObjectSet>(ObjectServer(client, call.allows, std::nullopt));
     if (const Added added = add_from_web(self, *set, address); !added) return std::unexpected(added.error());
     return set;
   }
-  const std::string name(address.substr(5, address.find('/', 5) - 5));
-  const std::string key(address.substr(std::min(address.size(), 5 + name.size() + 1)));
+  const auto& [name, key] = *in_bucket;
   std::expected<AwsSettings, Failure> settings = std::unexpected(node_is_stopping());
   self.run_blocking(io.pool(), [&] { settings = find_aws_settings(!call.sandbox); });
   if (!settings) return std::unexpected(settings.error());

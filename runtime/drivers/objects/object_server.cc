@@ -7,6 +7,7 @@
 
 #include "runtime/base/concurrency/random.h"
 #include "runtime/drivers/call_queue.h"
+#include "runtime/drivers/objects/s3_signature.h"
 
 namespace m31::runtime {
 namespace {
@@ -33,7 +34,7 @@ bool delivers_object(int status) { return status < 300 && status != status_accep
 
 }  // namespace
 
-std::expected<HttpResponse, Failure> ObjectServer::get(NativeFibril& self, const Get& what) {
+std::expected<HttpResponse, Failure> ObjectServer::ask(NativeFibril& self, const Request& what) {
   for (unsigned failures = 0, tries = 1;; ++tries) {
     const std::uint64_t progress = what.progress ? *what.progress : 0;
     auto outcome = try_once(self, what);
@@ -63,8 +64,8 @@ std::optional<std::string> ObjectServer::url_for_agent(const std::string& target
   return bucket_ ? bucket_->presigned(*url).text() : url->text();
 }
 
-std::expected<HttpResponse, Failure> ObjectServer::try_once(NativeFibril& self, const Get& what) {
-  HttpRequest request{.checks_status = false, .hides_query = true};
+std::expected<HttpResponse, Failure> ObjectServer::try_once(NativeFibril& self, const Request& what) {
+  HttpRequest request{.method = what.method, .body = what.body, .checks_status = false, .hides_query = true};
   if (what.sink)
     request.sink = [&what](const HttpResponse& head, std::string_view bytes) {
       return delivers_object(head.status) ? what.sink(head, bytes) : BodyWish::stop;
@@ -74,9 +75,28 @@ std::expected<HttpResponse, Failure> ObjectServer::try_once(NativeFibril& self, 
   const Url url = bucket_->url_of(what.target);
   if (allows_ && !allows_(url))
     return std::unexpected(Failure{ErrorKind::denied, "the sandbox does not grant " + url.text()});
-  std::ranges::move(bucket_->authorisation(url), std::back_inserter(request.headers));
+  bucket_->authorise(request, url, what.body_hash.empty() ? s3_body_hash(what.body.view()) : what.body_hash);
   request.ca_bundle = bucket_->ca_bundle();
+  if (what.method != "GET") return try_to_write(self, url, std::move(request));
   return client_.fetch(self, url.text(), std::move(request), allows_);
+}
+
+// A redirect could turn the request into a GET, whose success would say nothing.
+std::expected<HttpResponse, Failure> ObjectServer::try_to_write(NativeFibril& self, const Url& url,
+                                                                HttpRequest request) {
+  std::string redirect;
+  auto outcome = client_.fetch(self, url.text(), std::move(request), [&](const Url& next) {
+    redirect = without_secrets(next).substr(0, 300);
+    return false;
+  });
+  if (!redirect.empty())
+    return std::unexpected(
+        Failure{ErrorKind::denied,
+                fmt::format("{} redirects to {}; set AWS_ENDPOINT_URL or AWS_REGION to reach that server directly",
+                            url.host, redirect)});
+  // S3 sends the status before it joins the pieces of an object, and reports a failure of that in the body.
+  if (outcome && outcome->status == 200 && outcome->body.view().contains("<Error>")) outcome->status = 500;
+  return outcome;
 }
 
 bool ObjectServer::may_pass(const std::expected<HttpResponse, Failure>& outcome) const {
@@ -92,15 +112,15 @@ bool ObjectServer::may_pass(const std::expected<HttpResponse, Failure>& outcome)
   return failure.kind == ErrorKind::http_error;
 }
 
-Failure ObjectServer::explain(const Get& what, const std::expected<HttpResponse, Failure>& outcome) const {
+Failure ObjectServer::explain(const Request& what, const std::expected<HttpResponse, Failure>& outcome) const {
   if (outcome && outcome->status == status_accepted)
     return {ErrorKind::http_error, what.name + " answered 202 Accepted: the file is not ready yet; try again later",
             status_accepted};
-  if (outcome && bucket_) return bucket_->explain(what.name, what.target, *outcome);
+  if (outcome && bucket_) return bucket_->explain("cannot " + what.verb + " " + what.name, what.target, *outcome);
   if (outcome)
     return {ErrorKind::http_error, fmt::format("{} answered {}", what.name, outcome->status), outcome->status};
   Failure failure = outcome.error();
-  if (bucket_) failure.message = fmt::format("cannot read {}: {}", what.name, failure.message);
+  if (bucket_) failure.message = fmt::format("cannot {} {}: {}", what.verb, what.name, failure.message);
   if (bucket_ && !has_answered_ && !bucket_->ca_bundle_fault().empty())
     failure.message += "; " + bucket_->ca_bundle_fault();
   return failure;

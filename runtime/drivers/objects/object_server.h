@@ -1,4 +1,4 @@
-// ObjectServer: gets things from a web server or an S3 bucket, and tries again when a trouble may pass.
+// ObjectServer: sends requests to a web server or an S3 bucket, and tries again when a trouble may pass.
 //
 // It is used by native fibrils on the I/O thread, any number at a time.
 #pragma once
@@ -18,22 +18,27 @@ class ObjectServer {
   ObjectServer(HttpClient& client, std::function<bool(const Url&)> allows, std::optional<S3Bucket> bucket)
       : client_(client), allows_(std::move(allows)), bucket_(std::move(bucket)) {}
 
-  struct Get {
+  struct Request {
     std::string name;                         // Messages call it so.
     std::string target;                       // This is a URL, or what S3Bucket::url_of takes.
     std::function<HttpHeaders()> begin;       // It is called before each try, and returns its headers. It may be null.
     BodySink sink;                            // It may be null.
     const std::uint64_t* progress = nullptr;  // A try that has increased this number does not count as failed.
+    // The rest is only for a bucket. The hash is that of s3_body_hash, and is computed here if it is empty.
+    std::string verb = "read", method = "GET";
+    data::Text body;
+    std::string body_hash;
   };
   // The response has a status below 300 other than 202, or 412 or 416, which only the caller can explain.
-  std::expected<HttpResponse, Failure> get(NativeFibril& self, const Get& what);
+  std::expected<HttpResponse, Failure> ask(NativeFibril& self, const Request& what);
   // Returns a URL that lets an agent read only this target, or nothing if no such URL may be shared.
   std::optional<std::string> url_for_agent(const std::string& target, bool is_on_this_machine) const;
 
  private:
-  std::expected<HttpResponse, Failure> try_once(NativeFibril& self, const Get& what);
+  std::expected<HttpResponse, Failure> try_once(NativeFibril& self, const Request& what);
+  std::expected<HttpResponse, Failure> try_to_write(NativeFibril& self, const Url& url, HttpRequest request);
   bool may_pass(const std::expected<HttpResponse, Failure>& outcome) const;
-  Failure explain(const Get& what, const std::expected<HttpResponse, Failure>& outcome) const;
+  Failure explain(const Request& what, const std::expected<HttpResponse, Failure>& outcome) const;
 
   HttpClient& client_;
   const std::function<bool(const Url&)> allows_;

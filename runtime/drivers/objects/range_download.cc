@@ -14,13 +14,13 @@ constexpr std::string_view was_replaced = "it was replaced while the flow was ru
 
 void RangeDownload::run(NativeFibril& self, ObjectServer& server) {
   fibril_ = &self;
-  const ObjectServer::Get get{object_.name, object_.target, [this] { return begin_try(); },
-                              [this](const HttpResponse& head, std::string_view bytes) { return add(head, bytes); },
-                              &position_};
+  const ObjectServer::Request request{
+      object_.name, object_.target, [this] { return begin_try(); },
+      [this](const HttpResponse& head, std::string_view bytes) { return add(head, bytes); }, &position_};
   // A server may send less than was asked for.
   while (position_ < end_ && fault_.empty() && !is_cancelled_) {
     const std::uint64_t before = position_;
-    const auto response = server.get(self, get);
+    const auto response = server.ask(self, request);
     if (!response)
       fault_ = response.error().message;
     else if (response->status >= 300)

@@ -4,22 +4,14 @@
 
 #include <algorithm>
 
+#include "kernel/base/strings.h"
+#include "kernel/base/utf8.h"
 #include "kernel/data/query_text.h"
 #include "kernel/data/rows.h"
 #include "runtime/drivers/objects/s3_signature.h"
 
 namespace m31::runtime {
 namespace {
-
-// Returns the text of an element in an error response, which is flat and short enough to need no XML parser.
-std::string error_field(const HttpResponse& response, std::string_view name) {
-  const std::string tag = fmt::format("<{}>", name);
-  const std::string_view body = response.body.view().substr(0, 4096);
-  const std::size_t at = body.find(tag);
-  if (at == std::string_view::npos) return {};
-  const std::string_view rest = body.substr(at + tag.size(), 200);
-  return data::without_controls(rest.substr(0, rest.find('<')));
-}
 
 bool consists_of(std::string_view text, std::string_view letters) {
   return text.find_first_not_of(letters) == std::string_view::npos;
@@ -28,6 +20,33 @@ bool consists_of(std::string_view text, std::string_view letters) {
 constexpr std::string_view host_letters = "abcdefghijklmnopqrstuvwxyz0123456789-";
 
 }  // namespace
+
+std::string s3_field(const HttpResponse& response, std::string_view name, std::size_t size_max) {
+  const std::string tag = fmt::format("<{}>", name);
+  const std::string_view body = response.body.view().substr(0, 16384);
+  const std::size_t at = body.find(tag);
+  if (at == std::string_view::npos) return {};
+  const std::string_view rest = body.substr(at + tag.size(), size_max);
+  return data::without_controls(rest.substr(0, rest.find('<')));
+}
+
+std::optional<S3Address> S3Address::of(std::string_view address) {
+  constexpr std::string_view scheme = "s3://";
+  if (words::lower(address.substr(0, scheme.size())) != scheme) return std::nullopt;
+  address.remove_prefix(scheme.size());
+  const std::string bucket(address.substr(0, address.find('/')));
+  return S3Address{bucket, std::string(address.substr(std::min(address.size(), bucket.size() + 1)))};
+}
+
+std::string S3Address::shown() const { return fmt::format("s3://{}/{}", bucket, data::without_controls(key)); }
+
+// Clients and proxies remove dots from a URL, which would then name another object.
+std::expected<std::string, Failure> S3Address::target(std::string_view verb) const {
+  if (const std::string path = fmt::format("/{}/", key); path.contains("/./") || path.contains("/../"))
+    return std::unexpected(Failure{
+        ErrorKind::value_error, fmt::format("cannot {} {}: a key cannot have `.` or `..` as a part", verb, shown())});
+  return data::percent_encoded(key, "/");
+}
 
 std::expected<S3Bucket, Failure> S3Bucket::open(std::string name, AwsSettings settings) {
   if (consists_of(name, ".") || name.size() > 255 || data::percent_encoded(name) != name)
@@ -57,13 +76,15 @@ Url S3Bucket::url_of(std::string_view target) const {
   }
   const bool is_query = target.starts_with('?');
   if (!is_in_host) url.path += is_query ? name_ : name_ + "/";
-  (is_query ? url.query : url.path) += target;
+  const std::string_view key = target.substr(0, target.find('?'));
+  url.path += key;
+  url.query = target.substr(key.size());
   return url;
 }
 
-HttpHeaders S3Bucket::authorisation(const Url& url) const {
-  if (settings_.credentials.key_id.empty()) return {};
-  return sign_s3_get(url, settings_.credentials, settings_.region, std::time(nullptr));
+void S3Bucket::authorise(HttpRequest& request, const Url& url, const std::string& body_hash) const {
+  if (!settings_.credentials.key_id.empty())
+    sign_s3_request(request, url, body_hash, settings_.credentials, settings_.region, std::time(nullptr));
 }
 
 Url S3Bucket::presigned(const Url& url) const {
@@ -73,7 +94,7 @@ Url S3Bucket::presigned(const Url& url) const {
 
 bool S3Bucket::follows_region(const HttpResponse& response) {
   std::string region = response.header("x-amz-bucket-region");
-  if (region.empty()) region = error_field(response, "Region");
+  if (region.empty()) region = s3_field(response, "Region");
   if (has_moved_ || region == settings_.region || !is_region_name(region)) return false;
   settings_.region = std::move(region);
   has_moved_ = true;
@@ -81,14 +102,14 @@ bool S3Bucket::follows_region(const HttpResponse& response) {
 }
 
 bool S3Bucket::asks_for_patience(const HttpResponse& response) {
-  const std::string code = error_field(response, "Code");
+  const std::string code = s3_field(response, "Code");
   return code == "RequestTimeout" || code == "SlowDown" || code.starts_with("Throttling");
 }
 
 Failure S3Bucket::explain(const std::string& what, std::string_view target, const HttpResponse& response) const {
-  const std::string code = error_field(response, "Code"), message = error_field(response, "Message");
+  const std::string code = s3_field(response, "Code"), message = s3_field(response, "Message");
   const auto failure = [&](ErrorKind kind, const std::string& why) {
-    return Failure{kind, fmt::format("cannot read {}: {}", what, why), response.status};
+    return Failure{kind, fmt::format("{}: {}", what, why), response.status};
   };
   const auto denied = [&](const std::string& why) { return failure(ErrorKind::denied, why); };
   const std::string server = url_of("").host, &origin = settings_.origin;

@@ -11,6 +11,19 @@
 
 namespace m31::runtime {
 
+// Returns the text of an element in a response that is flat and short enough to need no XML parser.
+std::string s3_field(const HttpResponse& response, std::string_view name, std::size_t size_max = 200);
+
+// The parts of s3://BUCKET/KEY.
+struct S3Address {
+  std::string bucket, key;
+
+  static std::optional<S3Address> of(std::string_view address);
+  std::string shown() const;
+  // Returns the encoded key. `verb` is for the message, as in "cannot read".
+  std::expected<std::string, Failure> target(std::string_view verb) const;
+};
+
 class S3Bucket {
  public:
   static std::expected<S3Bucket, Failure> open(std::string name, AwsSettings settings);
@@ -18,13 +31,13 @@ class S3Bucket {
   const std::string& name() const { return name_; }
   const std::string& ca_bundle() const { return settings_.ca_bundle; }
   const std::string& ca_bundle_fault() const { return settings_.ca_bundle_fault; }
-  // `target` is an encoded key, or a query with its question mark.
+  // `target` is an encoded key, a query with its question mark, or both.
   Url url_of(std::string_view target) const;
-  HttpHeaders authorisation(const Url& url) const;
+  void authorise(HttpRequest& request, const Url& url, const std::string& body_hash) const;
   Url presigned(const Url& url) const;  // Anybody can get the object with the result, for 15 minutes.
   // Returns true if the response says that the bucket is in another region, to which later requests then go.
   bool follows_region(const HttpResponse& response);
-  // `what` is the address of the object, or the pattern that was being listed.
+  // `what` begins the message, as in "cannot read s3://a/b".
   Failure explain(const std::string& what, std::string_view target, const HttpResponse& response) const;
   // S3 reports some passing troubles with the status 400.
   static bool asks_for_patience(const HttpResponse& response);

@@ -68,11 +68,12 @@ class Signer {
     return names;
   }
 
-  std::string signature(const Url& url, const HttpHeaders& headers, std::string_view body_hash) const {
+  std::string signature(std::string_view method, const Url& url, const HttpHeaders& headers,
+                        std::string_view body_hash) const {
     std::string lines = fmt::format("host:{}{}{}\n", url.host, url.port.empty() ? "" : ":", url.port);
     for (const auto& [name, value] : headers) lines += fmt::format("{}:{}\n", name, value);
-    const std::string request = fmt::format("GET\n{}\n{}\n{}\n{}\n{}", url.path, canonical_query(url.query), lines,
-                                            names_of(headers), body_hash);
+    const std::string request = fmt::format("{}\n{}\n{}\n{}\n{}\n{}", method, url.path, canonical_query(url.query),
+                                            lines, names_of(headers), body_hash);
     const std::string signed_text = fmt::format("AWS4-HMAC-SHA256\n{}\n{}\n{}", moment_, scope_, hex(sha256(request)));
     const std::string secret = "AWS4" + credentials_.secret_key;
     Digest digest = hmac(bytes_of(secret), secret.size(), moment_.substr(0, 8));
@@ -89,16 +90,21 @@ class Signer {
 
 }  // namespace
 
-HttpHeaders sign_s3_get(const Url& url, const AwsCredentials& credentials, std::string_view region, std::time_t now) {
+std::string s3_body_hash(std::string_view body) { return hex(sha256(body)); }
+
+void sign_s3_request(HttpRequest& request, const Url& url, const std::string& body_hash,
+                     const AwsCredentials& credentials, std::string_view region, std::time_t now) {
   const Signer signer(credentials, region, now);
-  const std::string body_hash = hex(sha256(""));
-  HttpHeaders headers{{"x-amz-content-sha256", body_hash}, {"x-amz-date", signer.moment()}};
-  if (!credentials.session_token.empty()) headers.emplace_back("x-amz-security-token", credentials.session_token);
+  request.headers.insert(request.headers.end(), {{"x-amz-content-sha256", body_hash}, {"x-amz-date", signer.moment()}});
+  if (!credentials.session_token.empty())
+    request.headers.emplace_back("x-amz-security-token", credentials.session_token);
+  HttpHeaders headers = request.headers;
+  std::erase_if(headers, [](const auto& header) { return !header.first.starts_with("x-amz-"); });
+  std::ranges::sort(headers);
   std::string authorisation =
       fmt::format("AWS4-HMAC-SHA256 Credential={},SignedHeaders={},Signature={}", signer.credential(),
-                  Signer::names_of(headers), signer.signature(url, headers, body_hash));
-  headers.emplace_back("authorization", std::move(authorisation));
-  return headers;
+                  Signer::names_of(headers), signer.signature(request.method, url, headers, body_hash));
+  request.headers.emplace_back("authorization", std::move(authorisation));
 }
 
 Url presign_s3_get(Url url, const AwsCredentials& credentials, std::string_view region, std::time_t now,
@@ -109,7 +115,7 @@ Url presign_s3_get(Url url, const AwsCredentials& credentials, std::string_view 
   if (!credentials.session_token.empty())
     url.query += "&X-Amz-Security-Token=" + data::percent_encoded(credentials.session_token);
   url.query += "&X-Amz-SignedHeaders=host";
-  url.query += "&X-Amz-Signature=" + signer.signature(url, {}, "UNSIGNED-PAYLOAD");
+  url.query += "&X-Amz-Signature=" + signer.signature("GET", url, {}, "UNSIGNED-PAYLOAD");
   return url;
 }
 

@@ -13,9 +13,12 @@
 
 namespace m31::runtime {
 
-// Returns the headers that authorise a GET. Other headers are not signed, so a proxy may change them.
+std::string s3_body_hash(std::string_view body);
+// Adds the headers that authorise a request. Of its own headers, only those that begin with x-amz- are signed, so a
+// proxy may change the others.
 // REQUIRES: the path, and the names and values in the query, were encoded by data::percent_encoded.
-HttpHeaders sign_s3_get(const Url& url, const AwsCredentials& credentials, std::string_view region, std::time_t now);
+void sign_s3_request(HttpRequest& request, const Url& url, const std::string& body_hash,
+                     const AwsCredentials& credentials, std::string_view region, std::time_t now);
 // Returns the URL with a query that authorises a GET for a time. It holds the key's id and the session token, but not
 // the secret key. REQUIRES: `url` has no query.
 Url presign_s3_get(Url url, const AwsCredentials& credentials, std::string_view region, std::time_t now,

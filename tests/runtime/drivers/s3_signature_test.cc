@@ -15,7 +15,9 @@ const AwsCredentials example{"AKIAIOSFODNN7EXAMPLE", "wJalrXUtnFEMI/K7MDENG/bPxR
 constexpr std::time_t example_time = 1369353600;
 
 std::string signature_of(std::string_view address) {
-  return sign_s3_get(parse_url(address, nullptr).value(), example, "us-east-1", example_time).back().second;
+  HttpRequest request;
+  sign_s3_request(request, parse_url(address, nullptr).value(), s3_body_hash(""), example, "us-east-1", example_time);
+  return request.headers.back().second;
 }
 
 std::string url_in(std::string bucket, AwsSettings settings, std::string_view target) {
