@@ -1,99 +1,29 @@
 """http.files against MinIO, which listens on loopback only."""
-import contextlib
 import gzip
-import hashlib
-import hmac
-import http.client
 import itertools
-import os
 import pathlib
 import re
-import socket
-import subprocess
-import sys
-import tempfile
-import time
 import unittest
-import urllib.parse
 from concurrent.futures import ThreadPoolExecutor
 
-from object_servers import (Answer, ObjectTest, from_memory, from_port, shell,
-                            without)
+from minio_server import SECRET, MinioTest, ask
+from object_servers import Answer, from_memory, shell, without
+from flow_agents import bytes_that_agents, traffic
+import wide_table
 
-sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "constellation"))
-from flow_agents import (FlowAgentTest, bytes_that_agents,  # noqa: E402
-                         traffic)
-import wide_table  # noqa: E402
-
-MINIO = pathlib.Path(__file__).parents[2] / "build/minio/bin/minio"
-KEY, SECRET = "tester", "secret-of-the-test-server"
 ODD_KEYS = [f"day={n % 7}/grüße {n} a+b&c%41.txt" for n in range(2500)]
 LARGE = b"n,text\n" + b"".join(b"%d,%s\n" % (n, b"x" * 90)
                                for n in range(200_000))
 SUM_OF_LARGE = 'http.files("s3://data/large*") | csv | map(.n) | sum'
 
 
-def ask(port, method, path, body=b"", service="s3", **headers):
-    """Sends a request that is signed independently of the product."""
-    moment = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
-    path, digest = urllib.parse.quote(path), hashlib.sha256(body).hexdigest()
-    signed = {"host": f"127.0.0.1:{port}", "x-amz-content-sha256": digest,
-              "x-amz-date": moment}
-    request = "\n".join([method, path, "",
-                         *(f"{name}:{signed[name]}" for name in signed), "",
-                         ";".join(signed), digest])
-    scope = f"{moment[:8]}/us-east-1/{service}/aws4_request"
-    key = f"AWS4{SECRET}".encode()
-    for step in (*scope.split("/"), f"AWS4-HMAC-SHA256\n{moment}\n{scope}\n"
-                 + hashlib.sha256(request.encode()).hexdigest()):
-        key = hmac.digest(key, step.encode(), "sha256")
-    with contextlib.closing(
-            http.client.HTTPConnection("127.0.0.1", port)) as connection:
-        connection.request(method, path, body, {
-            **signed, **headers, "authorization":
-            f"AWS4-HMAC-SHA256 Credential={KEY}/{scope},"
-            f"SignedHeaders={';'.join(signed)},Signature={key.hex()}"})
-        response = connection.getresponse()
-        return response.status, response.read().decode()
-
-
-@unittest.skipUnless(MINIO.exists(), "needs minio-server")
-class Minio(ObjectTest, FlowAgentTest):
-    @classmethod
-    def put(cls, key, body):
-        status, said = ask(cls.port, "PUT", "/data/" + key, body)
-        assert status == 200, said
-
+class Minio(MinioTest):
     @classmethod
     def setUpClass(cls):
-        folder = cls.enterClassContext(tempfile.TemporaryDirectory())
-        with socket.create_server(("127.0.0.1", 0)) as free:
-            cls.port = free.getsockname()[1]
-        server = subprocess.Popen(
-            [MINIO, "server", "--quiet", "--address", f"127.0.0.1:{cls.port}",
-             folder + "/drive"], stdout=subprocess.DEVNULL, env={
-                "HOME": folder, "PATH": os.environ["PATH"],
-                "MINIO_ROOT_USER": KEY, "MINIO_ROOT_PASSWORD": SECRET,
-                "MINIO_UPDATE": "off", "MINIO_BROWSER": "off",
-                "MINIO_DRIVE_SYNC": "off", "MINIO_CI_CD": "on"})
-        cls.addClassCleanup(shell.end, server)
-
-        def has_bucket():
-            with contextlib.suppress(ConnectionError):
-                return ask(cls.port, "PUT", "/data")[0] == 200
-        shell.eventually(has_bucket)
+        super().setUpClass()
         with ThreadPoolExecutor(8) as pool:
             list(pool.map(lambda key: cls.put(key, key.encode()), ODD_KEYS))
         cls.put("large.csv", LARGE)
-
-    def setUp(self):
-        super().setUp()
-        self.server.answer = self.usual
-        self.environment.update(AWS_ACCESS_KEY_ID=KEY,
-                                AWS_SECRET_ACCESS_KEY=SECRET)
-
-    def usual(self, request):
-        return from_port(self.port, request)
 
     def test_thousands_of_odd_keys_are_read_in_order(self):
         self.environment["AWS_ENDPOINT_URL"] = f"http://127.0.0.1:{self.port}"

@@ -14,7 +14,7 @@ import urllib.parse
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import shell  # noqa: E402
 
-Request = collections.namedtuple("Request", "path headers")
+Request = collections.namedtuple("Request", "path headers method body")
 
 
 class Answer:
@@ -34,8 +34,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
     disable_nagle_algorithm = True
 
     def do_GET(self):
+        size = int(self.headers.get("content-length", 0))
         request = Request(self.path, {name.lower(): value for name, value
-                                      in self.headers.items()})
+                                      in self.headers.items()}, self.command,
+                          self.rfile.read(size))
         self.server.requests.append(request)
         answer = self.server.answer(request)
         self.send_response_only(answer.status)
@@ -49,6 +51,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(body[:answer.sent_bytes])
         self.close_connection = answer.sent_bytes is not None
+
+    do_PUT = do_POST = do_DELETE = do_HEAD = do_GET
 
     def handle(self):
         with contextlib.suppress(ConnectionError):
@@ -80,7 +84,8 @@ def from_memory(files, request):
 def from_port(port, request):
     with contextlib.closing(
             http.client.HTTPConnection("127.0.0.1", port)) as connection:
-        connection.request("GET", request.path, headers=request.headers)
+        connection.request(request.method, request.path, request.body or None,
+                           request.headers)
         response = connection.getresponse()
         return Answer(response.status, response.read(), **{
             name.lower(): value for name, value in response.getheaders()

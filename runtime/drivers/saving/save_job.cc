@@ -48,9 +48,11 @@ struct SaveJob::Mailbox {
 
   void run(NativeFibril& self, Means means) {
     const SaveContext context{self, means.io, means.threads, means.sandbox};
+    SaveTarget& target = *means.target;
     auto writer = std::make_unique<PartWriter>(context, std::move(means.target), means.programs);
     const Reply reply = outcome_of_saving([&] { write_parts(context, *writer); });
     writer->end_program();
+    if (!reply) target.abandon(context);
     self.run_blocking(means.io.pool(), [&] { writer.reset(); });  // Freeing a large draft waits for the disk.
     answer_with(*(outcome = reply));
   }

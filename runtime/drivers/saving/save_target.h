@@ -26,6 +26,7 @@ class SaveTarget {
   // Makes the draft appear at its path, or replace what is there, at once. A part only has to appear with `commit`.
   virtual void publish(const SaveContext& context, const DraftFile& draft) = 0;
   virtual void commit(const SaveContext&) {}
+  virtual void abandon(const SaveContext&) {}  // The save has failed. It does not throw.
 
  protected:
   std::string folder() const { return path_.substr(0, path_.rfind('/') + 1); }  // It is empty, or ends in a slash.

@@ -62,7 +62,7 @@ constexpr std::pair<std::string_view, std::string_view> bypasses[] = {
     {"host.filesOf", "host.files"}, {"host.writePart", "host.write"}, {"host.save", "host.write"}, {"stored.save", "stored.write"},
     {"fs.delete", "fs.put"},   {"fs.delete", "fs.invoke"}, {"fs.deleteIf", "fs.put"},     {"fs.deleteIf", "fs.invoke"}, {"fs.deleteIf", "fs.delete"},
     {"fs.putIf", "fs.put"},    {"fs.invokeIf", "fs.invoke"}, {"fs.count", "fs.search"},   {"fs.version", "fs.get"},
-    {"sh.runWith", "sh.run"},  {"host.follow", "host.files"},
+    {"sh.runWith", "sh.run"},  {"host.follow", "host.files"}, {"http.save", "http.req"}, {"http.save", "http.send"},
     {"sh.runFor", "sh.run"},   {"sh.runFor", "sh.text"}, {"http.files", "http.req"}, {"http.files", "http.send"},
     {"fs.history", "fs.get"},  {"fs.history", "fs.search"}, {"fs.watch", "fs.get"},       {"fs.watch", "fs.search"},    {"fs.labeled", "fs.search"},
     {"fs.merge", "fs.put"},    {"fs.merge", "fs.invoke"}, {"fs.merge", "fs.delete"},      {"fs.alterSpace", "fs.addSpace"}, {"fs.alterSpace", "fs.put"},

@@ -1,9 +1,11 @@
-// `host.save`, `fs.save` and `parquet`, as a running fibril sees them.
+// `host.save`, `fs.save`, `http.save` and `parquet`, as a running fibril sees them.
 #include "runtime/execution/fibrils/host_saving.h"
 
 #include "kernel/words/streams/record_stream.h"
+#include "runtime/drivers/objects/object_driver.h"
 #include "runtime/drivers/parquet/parquet_source.h"
 #include "runtime/drivers/saving/local_target.h"
+#include "runtime/drivers/saving/object_target.h"
 #include "runtime/drivers/saving/save_job.h"
 #include "runtime/drivers/saving/stored_target.h"
 #include "runtime/drivers/store/stored_driver.h"
@@ -45,6 +47,9 @@ vm::HostStatus FibrilHost::save_part(vm::HostCall& call, std::string_view name) 
     if (is_stored)
       return make_stored_target(path, has_parts, static_cast<StoredDriver&>(*node.driver("stored")),
                                 question_of(call, name));
+    if (name == "http.save")
+      return make_object_target(path, has_parts, static_cast<ObjectDriver&>(*node.driver("objects")).client(),
+                                question_of(call, name).allows);
     return make_local_target(path, vm::text_of(call.args[saved_files]) != path, has_parts);
   };
   const auto means = [&] {

@@ -1,4 +1,4 @@
-// The arguments of the host operations behind `host.save` and `fs.save`.
+// The arguments of the host operations behind `host.save`, `fs.save` and `http.save`.
 #pragma once
 
 #include <cstdint>
@@ -9,6 +9,8 @@ namespace m31::runtime {
 enum SaveArgument : std::uint8_t { saved_files, saved_path, saved_part, saved_job, save_step, saves_parts };
 enum SaveStep : std::uint8_t { check_target, add_part, add_last_part };
 
-constexpr bool is_save(std::string_view operation) { return operation == "host.save" || operation == "stored.save"; }
+constexpr bool is_save(std::string_view operation) {
+  return operation == "host.save" || operation == "stored.save" || operation == "http.save";
+}
 
 }  // namespace m31::runtime

@@ -1,0 +1,143 @@
+#include "runtime/drivers/saving/object_upload.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "runtime/base/concurrency/random.h"
+#include "runtime/drivers/objects/s3_signature.h"
+
+namespace m31::runtime {
+namespace {
+
+constexpr std::uint64_t upload_piece_bytes = std::uint64_t{8} << 20, upload_pieces_max = 10'000;
+constexpr std::size_t pieces_at_once_max = 4, upload_id_bytes_max = 2048;
+constexpr const char* upload_mark_header = "x-amz-meta-m31-upload";
+
+Failure is_not_like_s3(const std::string& name, const HttpResponse& response) {
+  return {ErrorKind::http_error,
+          fmt::format("cannot write {}: the server answered {}, but did not confirm the upload; check that "
+                      "AWS_ENDPOINT_URL names an S3 server",
+                      name, response.status),
+          response.status};
+}
+
+// Returns the ETag, which is safe to put into XML.
+std::expected<std::string, Failure> put_object_bytes(NativeFibril& self, ObjectServer& server,
+                                                     const ObjectServer::Request& request) {
+  const auto response = server.ask(self, request);
+  if (!response) return std::unexpected(response.error());
+  std::string etag = response->header("etag");
+  if (response->status >= 300 || etag.empty() || etag.find_first_of("<&") != std::string::npos)
+    return std::unexpected(is_not_like_s3(request.name, *response));
+  return etag;
+}
+
+std::string bytes_of_draft(const DraftFile& draft, std::uint64_t offset, std::uint64_t size) {
+  std::string bytes;
+  bytes.reserve(size);
+  draft.read(offset, size, [&](std::string_view more) { bytes += more; });
+  return bytes;
+}
+
+}  // namespace
+
+struct ObjectUpload::Pieces {
+  std::vector<std::string> etags;
+  std::map<std::size_t, std::weak_ptr<NativeFibril>> senders;
+  std::optional<Failure> failure;
+
+  void send(NativeFibril& self, ObjectServer& server, std::size_t number, const ObjectServer::Request& request) {
+    auto etag = put_object_bytes(self, server, request);
+    if (!etag && !failure) failure = etag.error();
+    etags[number] = etag.value_or("");
+    senders.erase(number);
+  }
+};
+
+ObjectUpload::ObjectUpload(const SaveContext& context, std::shared_ptr<ObjectServer> server, const S3Address& address)
+    : context_(context),
+      server_(std::move(server)),
+      name_(address.shown()),
+      target_(or_throw(address.target("write"))),
+      mark_(fmt::format("{:016x}", random_word())) {}
+
+// The server compares the signed hash with what it receives.
+ObjectServer::Request ObjectUpload::request(std::string method, std::string target, std::string body) const {
+  ObjectServer::Request made{.name = name_, .target = std::move(target), .verb = "write", .method = std::move(method)};
+  context_.block([&] { made.body_hash = s3_body_hash(body); });
+  made.body = data::Text(std::move(body));
+  return made;
+}
+
+void ObjectUpload::begin_pieces() {
+  ObjectServer::Request begin = request("POST", target_ + "?uploads");
+  begin.begin = [&] { return HttpHeaders{{upload_mark_header, mark_}}; };
+  const HttpResponse response = or_throw(server_->ask(context_.self, begin));
+  const std::string id = s3_field(response, "UploadId", upload_id_bytes_max);
+  if (id.empty()) throw is_not_like_s3(name_, response);
+  unfinished_ = target_ + "?uploadId=" + data::percent_encoded(id);
+}
+
+void ObjectUpload::send_pieces(const DraftFile& draft, const std::shared_ptr<Pieces>& pieces) {
+  const auto await_fewer_than = [&](std::size_t count) {
+    context_.wait_until([&] { return pieces->senders.size() < count || pieces->failure; });
+    if (const std::optional<Failure>& failure = pieces->failure) throw Failure(*failure);
+  };
+  const std::uint64_t size = draft.file_bytes(), step = std::max(upload_piece_bytes, size / upload_pieces_max + 1);
+  pieces->etags.resize((size + step - 1) / step);
+  for (std::size_t number = 0; number < pieces->etags.size(); ++number) {
+    ObjectServer::Request put = request("PUT", fmt::format("{}&partNumber={}", unfinished_, number + 1),
+                                        bytes_of_draft(draft, number * step, std::min(step, size - number * step)));
+    await_fewer_than(pieces_at_once_max);
+    pieces->senders.try_emplace(number);
+    context_.io.fibrils().start(
+        [pieces, number, server = server_, put = std::move(put), wake = context_.waker()](NativeFibril& self) {
+          pieces->senders[number] = self.weak_from_this();
+          if (!pieces->failure) pieces->send(self, *server, number, put);
+          wake();
+        });
+  }
+  await_fewer_than(1);
+}
+
+bool ObjectUpload::has_arrived() {
+  const auto response = server_->ask(context_.self, request("HEAD", target_));
+  return response && response->header(upload_mark_header) == mark_;
+}
+
+void ObjectUpload::complete(const std::vector<std::string>& etags) {
+  std::string list;
+  for (std::size_t i = 0; i < etags.size(); ++i)
+    list += fmt::format("<Part><PartNumber>{}</PartNumber><ETag>{}</ETag></Part>", i + 1, etags[i]);
+  const auto response = server_->ask(
+      context_.self, request("POST", unfinished_, "<CompleteMultipartUpload>" + list + "</CompleteMultipartUpload>"));
+  const bool is_confirmed = response && response->body.view().contains("</CompleteMultipartUploadResult>");
+  // If only the answer to an earlier try was lost, the server no longer knows the upload.
+  if (!is_confirmed && !has_arrived()) throw response ? is_not_like_s3(name_, *response) : response.error();
+  unfinished_.clear();
+}
+
+void ObjectUpload::write_empty() { or_throw(put_object_bytes(context_.self, *server_, request("PUT", target_))); }
+
+void ObjectUpload::write(const DraftFile& draft) {
+  if (draft.file_bytes() <= upload_piece_bytes) {
+    or_throw(put_object_bytes(context_.self, *server_,
+                              request("PUT", target_, bytes_of_draft(draft, 0, draft.file_bytes()))));
+    return;
+  }
+  begin_pieces();
+  const auto pieces = std::make_shared<Pieces>();
+  try {
+    send_pieces(draft, pieces);
+  } catch (const Failure& failure) {
+    pieces->failure = failure;
+  }
+  for (const auto& [number, sender] : std::exchange(pieces->senders, {}))
+    if (const auto alive = sender.lock()) alive->cancel();
+  if (const std::optional<Failure>& failure = pieces->failure) throw Failure(*failure);
+  complete(pieces->etags);
+}
+
+}  // namespace m31::runtime

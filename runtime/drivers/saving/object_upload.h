@@ -1,0 +1,39 @@
+// ObjectUpload: writes one object to S3, where it appears whole or not at all. A large one is a multipart upload, whose
+// pieces are sent side by side.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "runtime/drivers/objects/object_server.h"
+#include "runtime/drivers/saving/draft_file.h"
+
+namespace m31::runtime {
+
+class ObjectUpload {
+ public:
+  ObjectUpload(const SaveContext& context, std::shared_ptr<ObjectServer> server, const S3Address& address);
+
+  void begin_pieces();  // It also shows whether the object may be written.
+  void write(const DraftFile& draft);
+  void write_empty();
+  const std::string& target() const { return target_; }
+  // Returns the target that has to be deleted to free the pieces, or an empty string if there are none.
+  const std::string& unfinished() const { return unfinished_; }
+
+ private:
+  struct Pieces;
+  ObjectServer::Request request(std::string method, std::string target, std::string body = {}) const;
+  void send_pieces(const DraftFile& draft, const std::shared_ptr<Pieces>& pieces);
+  void complete(const std::vector<std::string>& etags);
+  bool has_arrived();
+
+  const SaveContext& context_;
+  const std::shared_ptr<ObjectServer> server_;
+  const std::string name_, target_;
+  const std::string mark_;  // It is random, and is kept with the object.
+  std::string unfinished_;
+};
+
+}  // namespace m31::runtime

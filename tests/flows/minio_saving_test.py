@@ -1,0 +1,132 @@
+"""http.save against MinIO."""
+import collections
+import re
+import unittest
+
+from minio_server import SECRET, MinioTest, ask
+from object_servers import Answer, shell
+
+LARGE = '0..100 | spread | map(n => {n, s: repeat("x", 200000)})'
+TABLE = "n,s\n" + "".join(f"{n},{'x' * 200_000}\n" for n in range(100))
+
+
+def completes_upload(request):
+    return request.method == "POST" and "uploadId" in request.path
+
+
+class Saving(MinioTest):
+    def keys(self, prefix):
+        return re.findall(f"<Key>{prefix}([^<]*)",
+                          ask(self.port, "GET", "/data")[1])
+
+    def assert_holds(self, key, text):
+        self.assertTrue(ask(self.port, "GET", "/data/" + key) == (200, text))
+
+    def save(self, items, key, options="", **settings):
+        return self.code(f'{items} | http.save("s3://data/{key}"{options})',
+                         **settings)
+
+    def unfinished_uploads(self):
+        return set(self.drive.glob(".minio.sys/multipart/*/*/xl.meta"))
+
+    def test_small_empty_and_large_objects_replace_each_other(self):
+        key = "grüße/a b+c&d?e#%41.csv"
+        before = self.unfinished_uploads()
+        for items, text in [(LARGE, TABLE), ("[{a: 1}]", "a\n1\n"),
+                            ("[1] | take(0)", "")]:
+            self.assert_ok(self.save(items, key))
+            self.assert_holds(key, text)
+        self.assertEqual(self.unfinished_uploads(), before)
+        self.assertNotIn(SECRET, repr(self.server.requests))
+
+    def test_parts_go_to_a_new_folder_and_are_marked_last(self):
+        self.put("p.csv/", b"")
+        self.put("p.csv.old", b"")
+        self.assert_ok(self.save(LARGE, "p.csv", ", parts: True",
+                                 M31_PART_BYTES="9000000"))
+        self.assertEqual(self.keys("p.csv/part"),
+                         [f"-00000{n}.csv" for n in range(3)])
+        self.assertEqual(self.server.requests[-1].path, "/data/p.csv/_SUCCESS")
+        self.assert_fails(self.save("[1]", "p.csv", ", parts: True"),
+                          "already has p.csv/_SUCCESS")
+        self.assert_prints('(http.files("s3://data/p.csv/") | csv | map(.n) '
+                           "| list) == list(0..100)", "True")
+
+    @unittest.skipUnless(shell.HAS_DUCKDB, "needs duckdb")
+    def test_from_s3_to_s3_with_agents_and_keys(self):
+        self.put("in.csv", b"k,n\n" + b"".join(
+            b"a/%d,%d\n" % (n % 2, n) for n in range(50_000)))
+        self.local("a")
+        self.assert_ok(self.on_agents(
+            'http.files("s3://data/in.csv") | csv | http.save('
+            '"s3://data/k.parquet", by: .k, parts: True)',
+            M31_SPLIT_BYTES="50000"))
+        self.assert_prints(
+            'http.files("s3://data/k.parquet/") | parquet | sumBy(.k, .n)',
+            "a/0\t624975000\na/1\t625000000")
+
+    def test_each_request_may_fail_once(self):
+        def lost(request):
+            self.usual(request)
+            return Answer(200, b"lost").cut(0)
+        for number, fault in enumerate([
+                lambda _: Answer(503), lost,
+                lambda _: Answer(200, b" <Error><Code>InternalError</Code>")]):
+            tries = collections.Counter()
+
+            def answer(request):
+                tries[request.method, request.path] += 1
+                fails = (tries[request.method, request.path] == 1
+                         and request.method != "HEAD")
+                return (fault if fails else self.usual)(request)
+            self.server.answer = answer
+            self.assert_ok(self.save(LARGE, f"retried{number}.csv"))
+            self.assert_holds(f"retried{number}.csv", TABLE)
+
+    def test_a_failure_leaves_the_old_object_and_no_pieces(self):
+        self.put("old.csv", b"old")
+        before = self.unfinished_uploads()
+        for is_hit, fault, said in [
+                (lambda it: "partNumber=3" in it.path,
+                 lambda it: self.usual(it._replace(body=it.body[::-1])),
+                 "XAmzContentSHA256Mismatch"),
+                (completes_upload, lambda _: Answer(403), "Denied"),
+                (completes_upload, lambda _: Answer(200), "did not confirm"),
+                (lambda it: it.method == "PUT",
+                 lambda _: Answer(303, location="/data/old.csv"),
+                 "redirects")]:
+            self.server.answer = lambda it: (
+                fault if is_hit(it) else self.usual)(it)
+            self.assert_fails(self.save(LARGE, "old.csv"),
+                              "cannot write s3://data/old.csv", said)
+            self.assert_holds("old.csv", "old")
+            self.assertEqual(self.unfinished_uploads(), before)
+
+    def test_a_failure_leaves_no_parts(self):
+        self.server.answer = lambda it: (
+            Answer(403) if it.method == "PUT" and "000002" in it.path
+            else self.usual(it))
+        self.assert_fails(self.save(LARGE, "f.csv", ", parts: True",
+                                    M31_PART_BYTES="1"), "part-000002.csv")
+        self.assertEqual(self.keys("f.csv"), [])
+
+    def test_refusals_come_before_the_first_row(self):
+        code = '[1] | spread | map(print) | http.save("%s")'
+        boxed = "sandbox({print, %s}).run(() => " + code % "s3://data/a" + ")"
+        for program, settings, said in [
+                (code % "s3://none/a", {}, "no bucket `none`"),
+                (code % "s3://data/a/", {}, "s3://BUCKET/rows.csv"),
+                (code % "s3://data/a/../b", {}, "`.` or `..`"),
+                (code % self.url, {}, "http.req"),
+                (code % "s3://data/a", {"AWS_SECRET_ACCESS_KEY": "x"},
+                 "the secret key from the AWS_* variables is wrong"),
+                (boxed % "http", {}, "it is not public"),
+                (boxed % f'http: http.only("{self.url}/b")', {},
+                 "the sandbox does not grant")]:
+            done = self.code(program, **settings)
+            self.assert_fails(done, said)
+            self.assertEqual(done.text, "")
+
+
+if __name__ == "__main__":
+    unittest.main()
