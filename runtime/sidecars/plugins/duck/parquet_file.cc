@@ -20,12 +20,16 @@ std::string new_path() {
   return std::getenv("HOME") + ("/" + std::to_string(++count)) + ".parquet";
 }
 
-// DuckDB 2.0 would hold whole row groups, and read the gaps between their columns too.
-void let_duckdb_read_ahead(void* connection, bool is_allowed) {
-  static bool was_allowed = true;
-  if (version < Version{2, 0} || std::exchange(was_allowed, is_allowed) == is_allowed) return;
-  const Result set(connection, is_allowed ? "reset read_ahead_depth; set disable_parquet_prefetching = false"
-                                          : "set read_ahead_depth = 0; set disable_parquet_prefetching = true");
+// Reading ahead by itself, DuckDB 2.0 would hold whole row groups, and read the gaps between their columns too. Its
+// cache has one footer for each path, so it only stays small with the virtual one.
+void configure_duckdb(void* connection, bool is_fetched) {
+  static bool was_fetched = false;
+  if (version < Version{2, 0} || std::exchange(was_fetched, is_fetched) == is_fetched) return;
+  const Result set(
+      connection,
+      is_fetched
+          ? "set read_ahead_depth = 0; set disable_parquet_prefetching = true; set parquet_metadata_cache = true"
+          : "reset read_ahead_depth; set disable_parquet_prefetching = false; set parquet_metadata_cache = false");
 }
 
 }  // namespace
@@ -57,7 +61,7 @@ void ParquetFile::open(void* connection) {
   if (order_.way == Way::streamed) receive();
   if (order_.way == Way::fetched) fetched_ = std::make_shared<FetchedFile>(order_.text, order_.size_bytes);
   put_at_virtual_path(fetched_);
-  let_duckdb_read_ahead(connection, !fetched_);
+  configure_duckdb(connection, fetched_ != nullptr);
   columns_ = std::make_unique<Result>(connection, "select *" + from_clause() + " limit 0");
   schema_ = read_schema(connection, path_);
   has_row_numbers_ = version >= Version{1, 5};

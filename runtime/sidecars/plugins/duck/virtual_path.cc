@@ -15,12 +15,16 @@ namespace {
 
 constexpr int virtual_fd = INT32_MAX;  // The kernel never uses this number, so closing it does nothing.
 std::atomic<std::shared_ptr<FetchedFile>> virtual_file;
+std::atomic<std::time_t> virtual_version;  // By this, DuckDB sees that its cached footer is that of another file.
 
 bool is_virtual(const char* path) { return std::strcmp(path, virtual_path) == 0; }
 
 }  // namespace
 
-void put_at_virtual_path(std::shared_ptr<FetchedFile> file) { virtual_file = std::move(file); }
+void put_at_virtual_path(std::shared_ptr<FetchedFile> file) {
+  virtual_file = std::move(file);
+  ++virtual_version;
+}
 
 // The linker gives these the names of the C library (cmake/duckdb.cmake).
 extern "C" {
@@ -38,6 +42,7 @@ int m31_fstat(int fd, struct stat* status) {
   if (!file) return ::fstatat(fd, "", status, AT_EMPTY_PATH);
   *status = {};
   status->st_mode = S_IFREG | S_IRUSR;
+  status->st_ino = status->st_mtime = virtual_version;
   status->st_size = static_cast<off_t>(file->size_bytes());
   return 0;
 }
