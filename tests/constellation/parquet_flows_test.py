@@ -92,6 +92,13 @@ class ParquetFlows(parquet_test.WithDuckDB, FlowAgentTest):
                 f'files("p*") | parquet | count(r => r.{name} != None)',
                 M31_SPLIT_BYTES="20000")
 
+    def test_a_stream_is_read_on_after_a_flow_has_ended_early(self):
+        self.local("a")
+        done = self.on_agents(
+            f"rows = {TABLE}\nprint(find(rows, r => r.n == 9000) != None)\n"
+            "rows | map(.n) | last", M31_SPLIT_BYTES="100000")
+        self.assertEqual(self.assert_ok(done).text, f"True\n{ROWS - 1}\n")
+
     def test_damage_is_reported_by_the_shell(self):
         self.local("a")
         with open(self.path("t.parquet"), "r+b") as file:
