@@ -7,6 +7,7 @@
 #include "store/files/block_rows.h"
 #include "store/files/file_record.h"
 #include "store/lmdb/key.h"
+#include "store/lmdb/mapped_pages.h"
 
 namespace m31::store {
 namespace {

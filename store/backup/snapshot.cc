@@ -1,8 +1,5 @@
 #include "store/backup/snapshot.h"
 
-#include <sys/mman.h>
-#include <unistd.h>
-
 #include <filesystem>
 
 #include "store/lmdb_store.h"
@@ -26,13 +23,6 @@ Result<Snapshot> Snapshot::open(const std::string& path) {
   Catalogue catalogue;
   if (auto refreshed = catalogue.refresh(*txn); !refreshed) return std::unexpected(refreshed.error());
   return Snapshot{std::move(*environment), std::move(*txn), std::move(catalogue)};
-}
-
-void release_pages(std::string_view value) {
-  const auto page_bytes = static_cast<std::size_t>(::getpagesize());
-  const std::size_t before = reinterpret_cast<std::uintptr_t>(value.data()) % page_bytes;
-  if (value.size() > page_bytes)
-    ::madvise(const_cast<char*>(value.data()) - before, before + value.size(), MADV_DONTNEED);
 }
 
 }  // namespace m31::store

@@ -18,8 +18,4 @@ struct Snapshot {
   Catalogue catalogue;
 };
 
-// Takes a large value out of this process's resident memory; reading it again brings it back. REQUIRES: a transaction
-// that only reads has returned it.
-void release_pages(std::string_view value);
-
 }  // namespace m31::store

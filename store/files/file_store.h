@@ -52,7 +52,7 @@ class FileStore {
                                                const std::function<bool(std::string_view)>& wants) = 0;
   // Returns the paths of the files that have labels for which all conditions hold.
   virtual Result<std::vector<std::string>> labeled(const std::vector<Condition>& conditions) = 0;
-  // Copies bytes from `at` on, until `to` is full or the file ends. It checks the sums of the chunks that it begins.
+  // Copies bytes from `at` on, until `to` is full or the file ends. It checks the sums of the chunks that it reads.
   virtual Result<std::size_t> read(const FileRecord& file, std::uint64_t at, std::span<char> to) = 0;
   // Returns whether the bytes from `at` on can be read. It is asked about consecutive parts, and may overwrite `room`.
   virtual bool is_intact(const FileRecord& file, std::uint64_t at, std::span<char> room) {

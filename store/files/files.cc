@@ -12,6 +12,7 @@
 #include "store/files/placements.h"
 #include "store/result.h"
 #include "store/state_machine.h"
+#include "store/lmdb/mapped_pages.h"
 
 namespace m31::store {
 namespace {
@@ -128,6 +129,7 @@ Result<std::size_t> Files::read(const FileRecord& file, std::uint64_t at, std::s
   auto txn = environment_->read();
   if (!txn) return std::unexpected(txn.error());
   const std::uint32_t part = file_part(file.path());
+  constexpr std::uint64_t mapped_file_bytes_max = std::uint64_t{64} << 20;
   std::size_t done = 0;
   while (done < to.size() && at < file.size_bytes) {
     const auto number = static_cast<std::uint32_t>(at / chunk_bytes_max);
@@ -145,10 +147,11 @@ Result<std::size_t> Files::read(const FileRecord& file, std::uint64_t at, std::s
     std::uint64_t sum = 0;
     std::memcpy(&sum, bytes.data(), sizeof sum);
     bytes.remove_prefix(chunk_head_bytes);
-    if (skipped == 0 && sum != chunk_sum(bytes))
+    if (sum != chunk_sum(bytes))
       return std::unexpected(damaged("a chunk of a stored file does not match its checksum", file.path(), environment_->directory()));
     const std::size_t size = std::min(expected - skipped, to.size() - done);
     std::memcpy(to.data() + done, bytes.data() + skipped, size);
+    if (file.size_bytes > mapped_file_bytes_max) release_pages(bytes);
     done += size;
     at += size;
   }

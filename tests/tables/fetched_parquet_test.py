@@ -92,6 +92,19 @@ class Fetching(parquet_test.WithDuckDB, ObjectTest):
             self.assert_fails(self.code(self.source + wide_table.SUMS),
                               "BadData", f"cannot read {self.url}/t")
 
+    def test_files_of_one_size_do_not_share_a_footer(self):
+        self.assert_prints(
+            'for n in 1..6: [{n}] | fs.save("/\\(n).parquet")\n'
+            'fs.files("/*") | parquet | filter(r => r.n > 3) | map(.n)',
+            "4\n5")
+
+    def test_a_stored_chunk_is_checked_even_if_only_its_end_is_read(self):
+        self.assert_ok(self.code('fs.import(files("t"))'))
+        store, = pathlib.Path(self.folder).rglob("data.mdb")
+        store.write_bytes(store.read_bytes().replace(b"DuckDB v", b"DuckDB V"))
+        self.assert_fails(self.code('fs.files("/t") | parquet | count'),
+                          "/t", "checksum")
+
 
 if __name__ == "__main__":
     unittest.main()

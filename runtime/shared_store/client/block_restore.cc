@@ -9,6 +9,7 @@
 #include "runtime/shared_store/client/scratch_file.h"
 #include "store/backup/backup.h"
 #include "store/files/block_rows.h"
+#include "store/lmdb/mapped_pages.h"
 #include "store/lmdb_store.h"
 #include "store/result.h"
 
