@@ -11,6 +11,7 @@ import parquet_test  # noqa: E402
 import wide_table  # noqa: E402
 from object_servers import (Answer, ObjectTest, from_memory,  # noqa: E402
                             without)
+from parquet_test import seeds  # noqa: E402
 
 ROWS = 300_000
 
@@ -91,6 +92,24 @@ class Fetching(parquet_test.WithDuckDB, ObjectTest):
                           bytes(len(whole) // 2) + whole[len(whole) // 2:]):
             self.assert_fails(self.code(self.source + wide_table.SUMS),
                               "BadData", f"cannot read {self.url}/t")
+
+    def test_a_changed_footer_is_read_like_a_local_one(self):
+        wide_table.write(self.path("t"), 6000, 2048)
+        whole = pathlib.Path(self.path("t")).read_bytes()
+        footer = int.from_bytes(whole[-8:-4], "little")
+        chance = seeds.generator("footers")
+        for number in range(int(os.environ.get("M31_TEST_ROUNDS") or 20)):
+            changed = bytearray(whole)
+            changed[-9 - chance.randrange(footer)] ^= 1 << chance.randrange(8)
+            self.write(f"{number}.p", bytes(changed))
+        # DuckDB reads a file with such a path of a column, but cannot list it.
+        self.write("path.p", whole.replace(b"\x19\x18\1m", b"\x19\x18\1\xff"))
+        self.assert_prints(f"""_ = fs.import(files("*.p"))
+for name in host.list("*.p"):
+  local = try: show(files(name){wide_table.SUMS}) catch e: ""
+  stored = try: show(fs.files(name){wide_table.SUMS}) catch e: e.message
+  if local != "" and stored != local: print(name, local, stored)
+"done\"""", "done", timeout_s=600)
 
     def test_files_of_one_size_do_not_share_a_footer(self):
         self.assert_prints(

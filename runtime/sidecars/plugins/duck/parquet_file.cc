@@ -67,7 +67,18 @@ void ParquetFile::open(void* connection) {
   has_row_numbers_ = version >= Version{1, 5};
   for (std::uint64_t i = 0; i < columns_->column_count(); ++i)
     has_row_numbers_ &= ::strcasecmp(columns_->name(i).c_str(), "file_row_number") != 0;
-  if (fetched_) groups_.emplace(connection, path_, order_.size_bytes);
+  if (fetched_) find_groups(connection);
+}
+
+// DuckDB can read some files that it cannot describe, as when a text in the footer is not UTF-8. All readers of a file
+// have to agree on whether its groups are known, so a passing failure must not count as that.
+void ParquetFile::find_groups(void* connection) {
+  try {
+    groups_.emplace(connection, path_, order_.size_bytes);
+  } catch (const Error& error) {
+    const std::string_view message = error.what();
+    if (!message.starts_with("Invalid Input Error") && !message.starts_with("Conversion Error")) throw;
+  }
 }
 
 bool ParquetFile::is_that_of(const runtime::FileOrder& order) const {
@@ -77,10 +88,14 @@ bool ParquetFile::is_that_of(const runtime::FileOrder& order) const {
 // If the rows cannot be selected by their numbers, the first range of the file has all of them.
 RowSpan ParquetFile::begin_reading(const runtime::FileOrder& order, const std::vector<bool>& is_wanted) {
   RowSpan rows;
-  if (!groups_) return rows;
-  if (order.from > 0) rows.begin = has_row_numbers_ ? groups_->row_after(order.earlier_from, order.from) : rows.end;
-  if (order.to > 0 && has_row_numbers_) rows.end = groups_->row_after(order.from, order.to);
-  fetched_->expect(order.text, groups_->reads_for(rows, is_wanted));
+  if (groups_ && has_row_numbers_) {
+    if (order.from > 0) rows.begin = groups_->row_after(order.earlier_from, order.from);
+    if (order.to > 0) rows.end = groups_->row_after(order.from, order.to);
+  } else if (order.from > 0) {
+    rows.begin = rows.end;
+  }
+  if (fetched_)
+    fetched_->expect(order.text, groups_ ? groups_->reads_for(rows, is_wanted) : std::vector<ExpectedRead>());
   return rows;
 }
 

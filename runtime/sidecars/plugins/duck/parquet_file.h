@@ -36,6 +36,7 @@ class ParquetFile {
  private:
   void link();
   void receive();
+  void find_groups(void* connection);
 
   const runtime::FileOrder order_;
   const std::string path_;
