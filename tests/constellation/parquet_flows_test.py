@@ -95,9 +95,11 @@ class ParquetFlows(parquet_test.WithDuckDB, FlowAgentTest):
     def test_a_stream_is_read_on_after_a_flow_has_ended_early(self):
         self.local("a")
         done = self.on_agents(
-            f"rows = {TABLE}\nprint(find(rows, r => r.n == 9000) != None)\n"
-            "rows | map(.n) | last", M31_SPLIT_BYTES="100000")
-        self.assertEqual(self.assert_ok(done).text, f"True\n{ROWS - 1}\n")
+            f"held = [{TABLE}]\n"
+            "_ = try: held[0] | sumBy(r => 1 // (r.n - 9000)) catch _: 0\n"
+            "held[0] | count", M31_SPLIT_BYTES="100000")
+        self.assertEqual(int(self.assert_ok(done).text), ROWS - 9001)
+        self.assertEqual(traffic(done.complaint)[0], {"a"})
 
     def test_damage_is_reported_by_the_shell(self):
         self.local("a")

@@ -59,6 +59,15 @@ class Decoder(parquet_test.WithDuckDB):
         self.process.communicate()
         self.assertFalse(os.path.exists(f"/proc/{decoder}"))
 
+    def test_that_of_an_agent_cannot_open_a_file(self):
+        # This is a FileOrder of decoder_messages.h, in a frame `file`.
+        order = b"\0\x09t.parquet" + bytes(7)
+        answer = subprocess.run(
+            [os.path.join(shell.BUILD_DIR, "m31-duck"), "--read-confined", "0",
+             str(1 << 31)], cwd=self.folder, capture_output=True, timeout=60,
+            input=b"\1" + len(order).to_bytes(4, "little") + order).stdout
+        self.assertTrue(answer.endswith(b"Operation not permitted"), answer)
+
     def test_it_is_replaced_after_an_error_or_its_death(self):
         self.write("bad.parquet", b"PAR1")
         self.serve_sums()
