@@ -78,7 +78,11 @@ class Site(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         self.rfile.read(int(self.headers.get("Content-Length", 0)))
         packed = gzip.compress(SALES.encode(), mtime=0)
-        if "list-type" in self.path:
+        if "start-after" in self.path:
+            body = b"<ListBucketResult></ListBucketResult>"
+        elif self.path.endswith("?uploads"):
+            body = b"<UploadId>1</UploadId>"
+        elif "list-type" in self.path:
             body = LISTING.format(len(packed)).encode()
         elif self.path.endswith(".gz"):
             body = packed
@@ -92,7 +96,7 @@ class Site(http.server.BaseHTTPRequestHandler):
         if self.command != "HEAD":
             self.wfile.write(body)
 
-    do_HEAD = do_POST = do_GET
+    do_HEAD = do_POST = do_PUT = do_DELETE = do_GET
 
     def log_message(self, *_):
         pass
