@@ -3,7 +3,7 @@
 // its log. When the agent shuts its side down, the helper hands over and ends.
 #pragma once
 
-#include "runtime/base/io/fd.h"
+#include "runtime/base/io/packets.h"
 #include "runtime/shared_store/protocol/protocol.h"
 
 namespace m31::runtime::replication {
@@ -40,13 +40,5 @@ struct ReplicaGreeting {
 };
 
 inline constexpr std::string_view of_another_store = "this agent belongs to another shared store";
-
-// These never block. A packet has at most 8 KiB.
-bool send_packet(int socket, std::string_view bytes, const Fd& passed = {});
-struct Packet {
-  std::string bytes;  // It is empty once the other side is gone.
-  Fd passed;
-};
-std::optional<Packet> receive_packet(int socket);
 
 }  // namespace m31::runtime::replication

@@ -18,7 +18,7 @@ using namespace m31;
 using namespace m31::runtime::replication;
 
 int fail(const std::string& why) {
-  send_packet(helper_control_fd, why);
+  m31::runtime::send_packet(helper_control_fd, why);
   return 1;
 }
 
@@ -30,7 +30,8 @@ store::Result<void> settle_in(const HelperStart& start) {
   if (before == start.constellation) return {};
   const auto aside = Folder(start.directory, known_level).move_aside("it belongs to another constellation");
   if (!aside) return std::unexpected(aside.error());
-  if (!aside->empty()) send_packet(helper_control_fd, "the store of the former constellation was moved to " + *aside);
+  if (!aside->empty())
+    m31::runtime::send_packet(helper_control_fd, "the store of the former constellation was moved to " + *aside);
   const runtime::Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
   if (file.is_open() && runtime::write_all(file.get(), start.constellation) && ::fsync(file.get()) == 0) return {};
   return std::unexpected(
@@ -40,7 +41,7 @@ store::Result<void> settle_in(const HelperStart& start) {
 }  // namespace
 
 int main() {
-  const auto packet = receive_packet(helper_control_fd);
+  const auto packet = m31::runtime::receive_packet(helper_control_fd);
   const auto start = packet ? codec::decode<HelperStart>(packet->bytes) : std::nullopt;
   if (!start || start->version != protocol_version) {
     std::fputs("m31-store: this program is started by m31d of the same version; see `m31d store --help`\n", stderr);

@@ -1,8 +1,8 @@
-#include "runtime/shared_store/protocol/control_socket.h"
+#include "runtime/base/io/packets.h"
 
 #include <cstring>
 
-namespace m31::runtime::replication {
+namespace m31::runtime {
 namespace {
 
 constexpr std::size_t packet_bytes_max = 8192;
@@ -42,4 +42,4 @@ std::optional<Packet> receive_packet(int socket) {
   return packet;
 }
 
-}  // namespace m31::runtime::replication
+}  // namespace m31::runtime
