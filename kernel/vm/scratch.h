@@ -14,10 +14,18 @@ namespace m31::vm {
 
 class Fibril;
 
-class Scratch {
+// Thread: any. All functions but the first wait for the disk, so a fibril leaves them to jobs.
+class ScratchFile {
  public:
-  virtual ~Scratch() = default;
+  virtual ~ScratchFile() = default;
+  virtual std::uint64_t written_bytes() const = 0;
+  virtual std::expected<std::uint64_t, std::string> write(std::string_view bytes) = 0;  // Returns their offset.
+  virtual std::expected<void, std::string> read(std::uint64_t offset, std::span<char> to) = 0;
+  virtual void discard(std::uint64_t offset, std::uint64_t size) = 0;  // Frees bytes that were written together.
+};
 
+class Scratch : public virtual ScratchFile {
+ public:
   // ---- for the fibril that has borrowed it
   virtual std::size_t memory_bytes() = 0;      // The borrower may take so much. Each call returns the same.
   virtual std::size_t free_bytes() const = 0;  // The fibril could still allocate so much.
@@ -33,12 +41,6 @@ class Scratch {
   // ---- on any thread
   virtual void submit(std::function<void()> job) = 0;
   virtual void charge_memory(std::size_t bytes) = 0;  // The borrower has so much in all from now on.
-  virtual std::uint64_t written_bytes() const = 0;
-
-  // ---- These wait for the disk, so only jobs may call them.
-  virtual std::expected<std::uint64_t, std::string> write(std::string_view bytes) = 0;  // Returns their offset.
-  virtual std::expected<void, std::string> read(std::uint64_t offset, std::span<char> to) = 0;
-  virtual void discard(std::uint64_t offset, std::uint64_t size) = 0;  // Frees bytes that were written together.
 };
 
 }  // namespace m31::vm

@@ -19,7 +19,7 @@ class BlockStore {
     std::uint64_t offset = 0, size = 0;
   };
 
-  BlockStore(std::shared_ptr<vm::Scratch> scratch, std::size_t memory_bytes, std::size_t block_bytes)
+  BlockStore(std::shared_ptr<vm::ScratchFile> scratch, std::size_t memory_bytes, std::size_t block_bytes)
       : scratch_(std::move(scratch)), memory_bytes_(memory_bytes), block_bytes_(block_bytes) {}
 
   std::size_t wanted_block_bytes() const { return block_bytes_; }
@@ -30,7 +30,7 @@ class BlockStore {
   void discard(Block block);
 
  private:
-  const std::shared_ptr<vm::Scratch> scratch_;
+  const std::shared_ptr<vm::ScratchFile> scratch_;
   const std::size_t memory_bytes_, block_bytes_;
   std::atomic<std::size_t> held_bytes_{0};
 };

@@ -1,14 +1,37 @@
 #include "kernel/words/partitions/partition.h"
 
+#include <algorithm>
+#include <bit>
+
 namespace m31::words {
 
-Divider::Divider(BlockStore& store, unsigned used_bits, unsigned bits)
-    : store_(store), used_bits_(used_bits), partitions_(std::size_t{1} << bits), open_blocks_(partitions_.size()) {
-  for (Partition& partition : partitions_) partition.used_bits = used_bits + bits;
+// The records of one key stay together, so only the others count.
+unsigned Partition::bits_to_divide(std::size_t wanted_bytes) const {
+  if (bytes - lead <= 2 * wanted_bytes) return 0;
+  const auto wanted_bits = static_cast<unsigned>(std::bit_width(bytes / wanted_bytes));
+  return std::min({wanted_bits, Divider::later_bits_max, KeyedRecord::hash_bits - prefix.bits});
+}
+
+Divider::Divider(BlockStore& store, HashPrefix common, unsigned bits)
+    : store_(store),
+      unused_bits_(KeyedRecord::hash_bits - common.bits - bits),
+      partitions_(std::size_t{1} << bits),
+      open_blocks_(partitions_.size()) {
+  for (std::size_t i = 0; i < partitions_.size(); ++i)
+    partitions_[i].prefix = {common.first + (i << unused_bits_), common.bits + bits};
+}
+
+void Divider::add_all(std::string_view block) {
+  for (KeyedRecord record; record.take_from(block);) add(record);
+}
+
+void Divider::take(BlockStore::Block block) {
+  add_all(store_.get(block, buffer_));
+  store_.discard(std::move(block));
 }
 
 void Divider::add(const KeyedRecord& record) {
-  const std::size_t number = record.hash >> used_bits_ & (partitions_.size() - 1);
+  const std::size_t number = std::uint64_t{record.hash} >> unused_bits_ & (partitions_.size() - 1);
   RecordBytes& block = open_blocks_[number];
   if (block.size() + record.size_max() > store_.wanted_block_bytes()) end_block(number);
   const std::size_t before = block.size();

@@ -1,5 +1,5 @@
-// Partition: the records whose hashes agree in some bits, in the order of their positions. It can be read many times.
-// Everything here runs in jobs, and throws ScratchFailure.
+// Partition: the records whose hashes begin with the same bits, in the order of their positions. It can be read many
+// times. Everything here runs in jobs, and throws ScratchFailure.
 #pragma once
 
 #include <cstdint>
@@ -14,29 +14,43 @@
 
 namespace m31::words {
 
+struct HashPrefix {
+  std::uint64_t first = 0;  // This is the lowest hash that has it.
+  unsigned bits = 0;
+
+  std::uint64_t end() const { return first + (std::uint64_t{1} << (KeyedRecord::hash_bits - bits)); }
+};
+
 struct Partition {
   std::vector<BlockStore::Block> blocks;
   std::uint64_t bytes = 0;
-  unsigned used_bits = 0;  // So many of the lowest bits of the hashes agree.
+  HashPrefix prefix;
   // A majority vote by size (Boyer and Moore). The records with this hash have at least `lead` bytes.
   std::uint32_t leading_hash = 0;
   std::int64_t lead = 0;
 
   bool is_mostly_one_key() const { return 2 * static_cast<std::uint64_t>(lead) > bytes; }
+  // Returns how many more bits would divide it into partitions of about this size, or 0 if that gains nothing.
+  unsigned bits_to_divide(std::size_t wanted_bytes) const;
 };
 
 // Sends each record to one of several new partitions.
 class Divider {
  public:
-  Divider(BlockStore& store, unsigned used_bits, unsigned bits);
+  static constexpr unsigned first_bits = 8, later_bits_max = 6;
+
+  Divider(BlockStore& store, HashPrefix common, unsigned bits);
   void add(const KeyedRecord& record);
-  std::vector<Partition> finish();  // None of them is empty.
+  void add_all(std::string_view block);
+  void take(BlockStore::Block block);  // Adds its records, and discards it.
+  std::vector<Partition> finish();     // None of them is empty, and they are in the order of their hashes.
 
  private:
   void end_block(std::size_t number);
 
   BlockStore& store_;
-  const unsigned used_bits_;
+  const unsigned unused_bits_;
+  std::string buffer_;
   std::vector<Partition> partitions_;
   std::vector<RecordBytes> open_blocks_;
 };

@@ -6,7 +6,6 @@
 namespace m31::words {
 namespace {
 
-constexpr unsigned first_division_bits = 8, later_division_bits_max = 6;
 constexpr std::size_t partition_block_bytes_min = 64, partition_block_bytes_max = std::size_t{64} << 10;
 // In a reducer's heap, records take ten to twenty times their size.
 constexpr std::size_t partition_bytes_max = std::size_t{384} << 10;
@@ -19,17 +18,17 @@ constexpr std::size_t waiting_part_bytes_max = std::size_t{32} << 20;
 PartitionSet::PartitionSet(std::shared_ptr<vm::Scratch> lent, std::string_view function)
     : ScratchJobs(std::move(lent), function),
       memory_bytes_(scratch->memory_bytes()),
-      jobs_max_(std::clamp(scratch->thread_count(), 1U, 1U << (first_division_bits - later_division_bits_max))),
+      jobs_max_(std::clamp(scratch->thread_count(), 1U, 1U << (Divider::first_bits - Divider::later_bits_max))),
       wanted_bytes_(std::clamp(memory_bytes_ / 256, partition_block_bytes_min, partition_bytes_max)),
       store_(scratch, memory_bytes_ / 4,
-             std::clamp(std::bit_floor(memory_bytes_ / 8 >> first_division_bits), partition_block_bytes_min,
+             std::clamp(std::bit_floor(memory_bytes_ / 8 >> Divider::first_bits), partition_block_bytes_min,
                         partition_block_bytes_max)),
-      first_divider_(store_, 0, first_division_bits) {}
+      first_divider_(store_, {}, Divider::first_bits) {}
 
 vm::NativeStatus PartitionSet::make_room(vm::NativeCall& call) {
   const std::lock_guard lock(mutex);
   if (has_failed()) return raise(call);
-  scratch->charge_memory(store_.held_bytes() + waiting_bytes_ + (store_.wanted_block_bytes() << first_division_bits));
+  scratch->charge_memory(store_.held_bytes() + waiting_bytes_ + (store_.wanted_block_bytes() << Divider::first_bits));
   start_due_jobs();
   return waiting_bytes_ > std::min(memory_bytes_ / 8, waiting_part_bytes_max) ? wait(call) : vm::NativeStatus::done;
 }
@@ -97,26 +96,18 @@ void PartitionSet::take_parts_in() {
 }
 
 void PartitionSet::divide(Partition& large) {
-  const auto wanted_bits = static_cast<unsigned>(std::bit_width(large.bytes / divided_bytes()));
-  Divider divider(store_, large.used_bits,
-                  std::min({wanted_bits, later_division_bits_max, KeyedRecord::hash_bits - large.used_bits}));
-  std::string buffer;
+  Divider divider(store_, large.prefix, large.bits_to_divide(divided_bytes()));
   for (BlockStore::Block& block : large.blocks) {
     if (is_abandoned()) return;
-    KeyedRecord record;
-    for (std::string_view rest = store_.get(block, buffer); record.take_from(rest);) divider.add(record);
-    store_.discard(std::move(block));
+    divider.take(std::move(block));
   }
   keep(divider.finish());
 }
 
-// The records of one key stay together, so only the others count.
 void PartitionSet::keep(std::vector<Partition> made) {
   const std::lock_guard lock(mutex);
-  for (Partition& each : made) {
-    const bool gains = each.bytes - each.lead > 2 * divided_bytes() && each.used_bits < KeyedRecord::hash_bits;
-    (gains ? to_divide_ : finished_).push_back(std::move(each));
-  }
+  for (Partition& each : made)
+    (each.bits_to_divide(divided_bytes()) > 0 ? to_divide_ : finished_).push_back(std::move(each));
 }
 
 }  // namespace m31::words
