@@ -29,14 +29,14 @@ RUNTIME_LAYERS = {
     "drivers": ["", "sources", "http", "objects", "sh", "tasks", "store", "parquet", "saving", "publish"],
     "cluster": ["launchers", "wire", "offload", "constellation"],
     "shared_store": ["protocol", "placement", "queries", "client", "replica/raft", "replica/disk", "replica", "replica/process"],
-    "execution": ["mappers", "mappers/agent", "mappers/coordinator", "channels", "fibrils", "fault_injection", "liveness",
+    "execution": ["depots", "depots/agent", "depots/coordinator", "mappers", "mappers/agent", "mappers/coordinator", "channels", "fibrils", "fault_injection", "liveness",
                   "scheduler", "node", "inspect", "top"],
     "sessions": ["durable", "session", "remote"],
 }
 # The folders of each part, as its README lists them: a file includes only its own folder and those before it. "" is the part's top.
 ORDER = {
     "kernel": ["base", "syntax", "types", "calendar", "data", "code", "code/flows", "code/typed", "vm", "jit", "words/text", "words/streams", "words/regex",
-               "words/csv", "words/json", "words/saving", "words/parquet", "words/programs", "words/flows", "words/keyed", "words/typed", "words/sorting", "words/partitions", "words",
+               "words/csv", "words/json", "words/saving", "words/parquet", "words/programs", "words/flows", "words/keyed", "words/typed", "words/exchange", "words/sorting", "words/partitions", "words",
                "checker", "checker/infer", "assist"],
     "runtime": ["", *(f"{layer}/{folder}".rstrip("/") for layer, folders in RUNTIME_LAYERS.items() for folder in folders)],
     "shell": ["editor", "", "prompt", "top", "tools", "lsp"],

@@ -1,0 +1,35 @@
+// DepotProxies: the coordinator's handle on the depots of one exchange (kernel/words/exchange). It carries their orders
+// and reports without looking into them. When it is destroyed, the depots end, and their data vanishes.
+//
+// It is used by one fibril. No function waits.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+namespace m31::vm {
+
+using DepotId = std::uint32_t;            // It is not used twice.
+inline constexpr DepotId depot_here = 0;  // This one is on the coordinator's machine, and is the first to join.
+
+class DepotProxies {
+ public:
+  struct Event {
+    enum class Kind : std::uint8_t { joined, reported, lost } kind = Kind::joined;
+    DepotId depot = 0;
+    std::string text;    // This is the report, or why the depot is lost.
+    unsigned cores = 0;  // With 0, it only gets the tasks that no other depot can run.
+  };
+
+  virtual ~DepotProxies() = default;
+  virtual std::vector<Event> take_events() = 0;
+  // Calls `wake` once, on any thread and perhaps at once, when there are events or a fraction of a second has passed.
+  virtual void await(std::function<void()> wake) = 0;
+  virtual void send(DepotId depot, std::string order) = 0;
+  virtual void dismiss(DepotId depot, std::string why) = 0;  // An event reports it as lost.
+  virtual void log(const std::string& line) = 0;
+};
+
+}  // namespace m31::vm

@@ -1,0 +1,106 @@
+// What the owner of an exchange orders of a depot, and what the depot reports. Each message is about one stage.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "kernel/words/exchange/shuffle_schedule.h"
+#include "kernel/words/flows/parcels.h"
+
+namespace m31::words::depot {
+
+using StageId = std::uint32_t;
+
+// The position of a record is the number of its parcel, followed by so many bits for its index there.
+inline constexpr unsigned index_bits = 27;
+inline constexpr KeySpan all_hashes{0, std::uint64_t{1} << 32};
+
+// Adds a parcel to a lot. The parcels of a lot come in the order of their numbers.
+struct Commit {
+  LotId lot = 0;
+  ParcelNumber number = 0;
+  std::uint64_t ticket = 0;
+  std::string_view parcel;  // If the owner has no ticket, it sends the parcel, and gets a Kept.
+  auto fields() { return std::tie(lot, number, ticket, parcel); }
+};
+
+struct Seal {
+  LotId lot = 0;
+  std::uint64_t task_count = 0;
+  auto fields() { return std::tie(lot, task_count); }
+};
+
+struct Source {
+  LotId lot = 0;
+  vm::DepotId depot = 0;
+  std::string route;  // See Sealed.
+  auto fields() { return std::tie(lot, depot, route); }
+};
+
+struct Start {
+  TaskId task = 0;
+  KeySpan keys;
+  bool is_for_owner = false;
+  // These are only sent if they have changed since the depot's last task.
+  std::optional<std::vector<Source>> sources;
+  std::optional<std::string_view> job;
+  auto fields() { return std::tie(task, keys, is_for_owner, sources, job); }
+};
+
+// The owner has taken a Result. A task waits while it has two that were not taken.
+struct Proceed {
+  TaskId task = 0;
+  auto fields() { return std::tie(task); }
+};
+
+struct Cancel {
+  TaskId task = 0;
+  auto fields() { return std::tie(task); }
+};
+
+struct Order {
+  StageId stage = 0;
+  std::variant<Commit, Seal, Start, Proceed, Cancel> what;
+  auto fields() { return std::tie(stage, what); }
+};
+
+struct Kept {
+  std::uint64_t bytes = 0;
+  auto fields() { return std::tie(bytes); }
+};
+
+struct Sealed {
+  LotId lot = 0;
+  std::string route;  // This tells other depots how to reach this one.
+  auto fields() { return std::tie(lot, route); }
+};
+
+// It covers the keys from the end of the task's last result up to `to`.
+struct Result {
+  TaskId task = 0;
+  std::uint64_t to = 0;
+  std::string
+      bytes;  // These are the reducer's findings, or records for the owner. They are empty if the reducer has died.
+  auto fields() { return std::tie(task, to, bytes); }
+};
+
+struct Gathered {
+  std::uint64_t direct_bytes = 0, relayed_bytes = 0;
+  auto fields() { return std::tie(direct_bytes, relayed_bytes); }
+};
+
+struct Ended {
+  TaskId task = 0;
+  TaskEnd how = TaskEnd::finished;
+  auto fields() { return std::tie(task, how); }
+};
+
+struct Report {
+  StageId stage = 0;
+  std::variant<Kept, Sealed, Gathered, Result, Ended> what;
+  auto fields() { return std::tie(stage, what); }
+};
+
+}  // namespace m31::words::depot
