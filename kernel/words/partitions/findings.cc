@@ -36,6 +36,26 @@ void Findings::agree(std::uint64_t stage, std::uint64_t fact) {
   if (facts_.try_emplace(stage, fact).first->second != fact) ask_for_one_table();
 }
 
+void Findings::add(SentFindings more) {
+  if (more.needs_one_table) ask_for_one_table();
+  for (std::string& part : more.parts) add_items(std::move(part), 0);
+  item_count_ += more.item_count;
+  add_columns(more.columns);
+  for (const auto& [place, message] : more.warnings) add_warning(message, place);
+  for (const auto& [stage, value] : more.facts) agree(stage, value);
+}
+
+SentFindings Findings::sent(std::optional<StagePlace> failure) {
+  const std::lock_guard lock(mutex_);
+  SentFindings all{.failure = std::move(failure), .needs_one_table = needs_one_table_, .columns = columns_};
+  for (const auto& [place, message] : warnings_) all.warnings.push_back({place, message});
+  for (const auto& [stage, value] : facts_) all.facts.push_back({stage, value});
+  if (all.failure || all.needs_one_table) return all;
+  for (; !parts_.empty(); parts_.pop_front()) all.parts.emplace_back(parts_.front().view());
+  all.item_count = item_count_;
+  return all;
+}
+
 NativeStatus Findings::pass_items_to(StreamSorter& sorter, NativeCall& call) {
   for (const std::lock_guard lock(mutex_); !parts_.empty(); parts_.pop_front()) {
     if (const NativeStatus status = sorter.add_part(call, parts_.front()); status != NativeStatus::done) return status;

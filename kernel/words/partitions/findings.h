@@ -9,6 +9,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <tuple>
+#include <vector>
 
 #include "kernel/words/sorting/stream_sorter.h"
 
@@ -20,6 +22,28 @@ struct StagePlace {
   std::uint64_t stage = 0;
   std::string mark;  // See KeyBytes.
   auto operator<=>(const StagePlace&) const = default;
+  auto fields() { return std::tie(stage, mark); }
+};
+
+// A reducer in another process reports this.
+struct SentFindings {
+  struct Warning {
+    StagePlace place;
+    std::string message;
+    auto fields() { return std::tie(place, message); }
+  };
+  struct Fact {
+    std::uint64_t stage = 0, value = 0;
+    auto fields() { return std::tie(stage, value); }
+  };
+  std::optional<StagePlace> failure;  // This is the first one. There are no items then.
+  bool needs_one_table = false;
+  std::vector<std::string> parts;
+  std::uint64_t item_count = 0;
+  const types::Type* columns = nullptr;
+  std::vector<Warning> warnings;
+  std::vector<Fact> facts;
+  auto fields() { return std::tie(failure, needs_one_table, parts, item_count, columns, warnings, facts); }
 };
 
 class Findings {
@@ -31,6 +55,8 @@ class Findings {
   // The result of a stage depends on this fact about all of its items. If two partitions differ, one table is needed.
   void agree(std::uint64_t stage, std::uint64_t fact);
   void ask_for_one_table() { needs_one_table_ = true; }
+  void add(SentFindings more);
+  SentFindings sent(std::optional<StagePlace> failure);
 
   bool needs_one_table() const { return needs_one_table_; }
   std::size_t waiting_bytes() const { return waiting_bytes_; }

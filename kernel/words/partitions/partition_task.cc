@@ -29,6 +29,7 @@ struct PartitionTask::Fetcher final : ScratchJobs {
 PartitionTask::PartitionTask(std::shared_ptr<const PartitionSet> set, std::span<const Partition* const> partitions,
                              std::shared_ptr<Findings> findings)
     : fetcher_(std::make_shared<Fetcher>(std::move(set), partitions)),
+      next_block_([this] { return fetcher_->reader.next_block(); }),
       findings_(std::move(findings)),
       types_(fetcher_->set->types()) {
   if (partitions.size() == 1 && fetcher_->set->is_large(*partitions[0]) && partitions[0]->is_mostly_one_key())
@@ -44,15 +45,15 @@ void PartitionTask::give_to_owner(Counted<StreamSorter> sorter, Progress before)
 // Afterwards `unread_` is only empty at the end.
 NativeStatus PartitionTask::fetch(NativeCall& call) {
   if (!unread_.empty()) return NativeStatus::done;
-  Fetcher& fetcher = *fetcher_;
   if (!owners_sorter_) {
     try {
-      unread_ = fetcher.reader.next_block();
+      unread_ = next_block_();
       return NativeStatus::done;
     } catch (const ScratchFailure& failure) {
       return call.raise(ErrorKind::io_error, failure.message);
     }
   }
+  Fetcher& fetcher = *fetcher_;
   const std::lock_guard lock(fetcher.mutex);
   if (fetcher.has_failed()) return fetcher.raise(call);
   if (fetcher.job_count() == 0 && !fetcher.block)

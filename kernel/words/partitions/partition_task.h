@@ -21,6 +21,9 @@ class PartitionTask final : public NativeObject {
 
   PartitionTask(std::shared_ptr<const PartitionSet> set, std::span<const Partition* const> partitions,
                 std::shared_ptr<Findings> findings);
+  // This is for a reducer in another process. `next_block` is as for a PartitionReader.
+  PartitionTask(std::function<std::string_view()> next_block, FlatTypes types, std::shared_ptr<Findings> findings)
+      : next_block_(std::move(next_block)), findings_(std::move(findings)), types_(std::move(types)) {}
   // The owner must not wait for the disk, and passes the items to `sorter` itself. A reducer that has failed on the
   // same partition may have delivered the first ones.
   void give_to_owner(Counted<StreamSorter> sorter, Progress before);
@@ -48,6 +51,7 @@ class PartitionTask final : public NativeObject {
   NativeStatus fetch(NativeCall& call);
 
   const std::shared_ptr<Fetcher> fetcher_;
+  const std::function<std::string_view()> next_block_;
   const std::shared_ptr<Findings> findings_;
   Counted<StreamSorter> owners_sorter_;
   FlatTypes types_;

@@ -24,15 +24,35 @@ std::span<const Slot> captures_in(Slot closure) {
 
 }  // namespace
 
-Reducer::Reducer(vm::Fibril& owner, vm::Held function, std::size_t heap_bytes_max, const ScratchJobs& jobs)
+Reducer::Reducer(vm::Fibril& owner, vm::Held function, const ScratchJobs* jobs)
     : jobs_(jobs),
       code_(code_in(function.value)),
       make_json_parser_(owner.host->json_parser_maker()),
       fibril_(vm::make_fibril(code_, {})) {
   vm::set_global(*fibril_, reducing_symbol, function.type, vm::copy_to(fibril_->heap, function.value, true));
   vm::give_globals(*fibril_, owner, *code_->instance);
+}
+
+Reducer::Reducer(OwnedFibril fibril, data::MakeJsonParser make_json_parser)
+    : code_(code_in(vm::get_global(*fibril, reducing_symbol))),
+      make_json_parser_(make_json_parser),
+      fibril_(std::move(fibril)) {}
+
+std::unique_ptr<Reducer> Reducer::decode(std::string_view bytes, vm::FindCode find, void* context,
+                                         data::MakeJsonParser make_json_parser) {
+  OwnedFibril fibril(vm::restore(bytes, find, context, {}, {}).value_or(nullptr));
+  if (!fibril || !vm::get_global(*fibril, reducing_symbol)) return nullptr;
+  return std::unique_ptr<Reducer>(new Reducer(std::move(fibril), make_json_parser));
+}
+
+std::string Reducer::encode() {
+  std::vector<vm::HostObject*> handles;
+  return vm::serialise(*fibril_, handles);
+}
+
+void Reducer::limit(std::size_t heap_bytes_max, std::size_t stack_bytes_max) {
   vm::set_memory_max(*fibril_, heap_bytes() + heap_bytes_max, {});
-  vm::set_stack_max(*fibril_, owner.stack_bytes_max, "a reducer's stack is full");
+  vm::set_stack_max(*fibril_, stack_bytes_max, "a reducer's stack is full");
 }
 
 std::size_t Reducer::copied_bytes(vm::Fibril& owner, Slot function) {

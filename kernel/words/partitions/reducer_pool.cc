@@ -8,8 +8,6 @@ namespace m31::words {
 namespace {
 
 constexpr std::chrono::milliseconds reducing_job_time{20};
-// This includes the room that a collection needs.
-constexpr std::size_t heap_bytes_per_record_byte = 24;
 constexpr std::size_t reducer_heap_bytes_min = std::size_t{1} << 20, reducer_room_bytes_max = std::size_t{12} << 20;
 constexpr std::size_t waiting_item_bytes_max = std::size_t{32} << 20;
 
@@ -36,7 +34,8 @@ void ReducerPool::recruit(vm::Fibril& owner, vm::Held function) {
   }
   for (Worker& worker : workers_) {
     if (worker.reducer || findings_->needs_one_table()) continue;
-    worker.reducer = std::make_unique<Reducer>(owner, function, scratch->free_bytes() / 4 * 3, *this);
+    worker.reducer = std::make_unique<Reducer>(owner, function, this);
+    worker.reducer->limit(scratch->free_bytes() / 4 * 3, owner.stack_bytes_max);
     if (worker.reducer->holds_handles()) findings_->ask_for_one_table();
   }
 }
@@ -54,7 +53,7 @@ NativeStatus ReducerPool::run(NativeCall& call, vm::Held function, StreamSorter&
   scratch->charge_memory(held_bytes);
   scratch->show_progress(call.fibril, set_->activity(), has_ended ? total_bytes_ : ended_bytes_, total_bytes_);
   if (!has_ended) return wait(call);
-  for (; !waiting_.empty(); waiting_.pop_back()) leftovers_.emplace(StagePlace(), waiting_.back());
+  for (; !waiting_.empty(); waiting_.pop_back()) leftovers_.emplace(StagePlace(), Leftover{set_, waiting_.back()});
   lock.unlock();
   close();
   return NativeStatus::done;
@@ -84,7 +83,8 @@ bool ReducerPool::finds_work(Worker& worker) {
   if (findings_->waiting_bytes() > std::min(set_->memory_bytes() / 16, waiting_item_bytes_max)) return false;
   if (worker.partition || waiting_.empty()) return worker.partition != nullptr;
   const std::uint64_t open_bytes = taken_bytes_ - ended_bytes_;
-  if (open_bytes > 0 && (open_bytes + waiting_.back()->bytes) * heap_bytes_per_record_byte > set_->memory_bytes())
+  if (open_bytes > 0 &&
+      (open_bytes + waiting_.back()->bytes) * Reducer::heap_bytes_per_record_byte > set_->memory_bytes())
     return false;
   worker.partition = waiting_.back();
   taken_bytes_ += worker.partition->bytes;
@@ -107,7 +107,7 @@ Reducer::Progress ReducerPool::advance(Worker& worker) {
   Reducer& reducer = *worker.reducer;
   if (!std::exchange(worker.has_begun, true))
     reducer.begin(Counted<PartitionTask>(new PartitionTask(set_, {&worker.partition, 1}, findings_)),
-                  std::min({worker.partition->bytes * heap_bytes_per_record_byte,
+                  std::min({worker.partition->bytes * Reducer::heap_bytes_per_record_byte,
                             set_->memory_bytes() / 8 / workers_.size(), reducer_room_bytes_max}));
   const Reducer::Progress progress = reducer.run();
   if (progress != Reducer::Progress::going && !reducer.is_broken() && set_->is_large(*worker.partition))
@@ -119,7 +119,7 @@ Reducer::Progress ReducerPool::advance(Worker& worker) {
 void ReducerPool::end_task(Worker& worker, Reducer::Progress progress) {
   const PartitionTask& task = worker.reducer->task();
   if (progress == Reducer::Progress::failed)
-    leftovers_.emplace(task.place(), Leftover{worker.partition, task.progress()});
+    leftovers_.emplace(task.place(), Leftover{set_, worker.partition, task.progress()});
   ended_bytes_ += std::exchange(worker.partition, nullptr)->bytes;
   worker.has_begun = false;
   if (worker.reducer->is_broken()) worker.reducer.reset();

@@ -23,6 +23,7 @@ class ReducerPool final : public ScratchJobs {
   void close();
 
   struct Leftover {
+    std::shared_ptr<const PartitionSet> set;
     const Partition* partition;
     PartitionTask::Progress progress;
   };
