@@ -1,0 +1,41 @@
+// Holdings: all that a depot keeps, in a little memory and in one scratch file. A parcel waits until the owner commits
+// it to a lot, because its split may be refused, or may have been read twice. Its functions throw ScratchFailure.
+#pragma once
+
+#include <map>
+#include <mutex>
+
+#include "runtime/execution/depots/agent/lot.h"
+
+namespace m31::runtime::depot {
+
+class Holdings {
+ public:
+  Holdings(vm::DepotId id, const Means& means);
+
+  // ---- on any thread
+  std::optional<words::Receipt> deposit(std::string_view parcel);  // Returns nothing if there is no room.
+  std::optional<Fetched> read(const Fetch& fetch);                 // Returns nothing unless the lot is sealed.
+  std::string answer(std::string_view fetch);                      // This is the same in bytes.
+  words::BlockStore& room_for_tasks() { return for_tasks_; }
+
+  // ---- on one thread
+  void commit(StageId stage, const Commit& order);
+  void seal(StageId stage, const Seal& order);
+
+ private:
+  class LimitedFile;
+  using Lots = std::map<std::pair<StageId, words::LotId>, std::unique_ptr<Lot>>;
+  std::string withdraw(std::uint64_t ticket);
+
+  const vm::DepotId id_;
+  const std::shared_ptr<LimitedFile> file_;
+  words::BlockStore for_parcels_, for_lots_, for_tasks_;
+  Lots open_;
+  std::mutex mutex_;  // It guards the rest.
+  Lots sealed_;
+  std::map<std::uint64_t, Run> parcels_;
+  std::uint64_t last_ticket_ = 0;
+};
+
+}  // namespace m31::runtime::depot

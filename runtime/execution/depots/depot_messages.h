@@ -1,0 +1,96 @@
+// What a depot says to the processes around it (README.md). All of it is in frames, except for the agent's packets.
+#pragma once
+
+#include <chrono>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "kernel/words/exchange/depot_orders.h"
+#include "runtime/base/processes/child_process.h"
+
+namespace m31::runtime::depot {
+
+using namespace words::depot;
+
+inline constexpr std::size_t message_bytes_max = std::size_t{640} << 20;
+inline constexpr std::chrono::milliseconds heartbeat{250};
+
+// ---- starting it
+inline constexpr const char* process_flag = "--depot";  // PROGRAM --depot CORES MEMORY DISK REACH
+inline constexpr int shell_fd = 3, agent_fd = 4;
+// A mapper sends its parcels here. Each gets an optional words::Receipt.
+inline constexpr int inlet_fd = 5;
+
+struct Means {
+  unsigned cores = 1;
+  std::uint64_t memory_bytes = 0;
+  std::uint64_t disk_bytes = 0;  // With 0, it may use half of the free space.
+  // This is how it reaches other depots without the shell: not at all if it is empty, by a port of its own, or as the
+  // member with this key.
+  std::string reach;
+};
+inline constexpr std::string_view by_port = "port";
+HelperCommand command(const std::string& program, const Means& means);
+
+// This is the argument of Service::depot.
+struct Opening {
+  std::string flow;   // The mappers were started with the same string.
+  std::string token;  // Other members show this to Service::parcels.
+  auto fields() { return std::tie(flow, token); }
+};
+
+// ---- packets. The agent passes a socket with one of these two. The depot sends the key of a member with a socket, on
+// which the agent passes it a tunnel to the depot of that member.
+inline constexpr std::string_view from_mapper = "mapper", from_peer = "peer";
+
+// ---- between depots
+struct Cursor {
+  std::uint64_t run = 0, block = 0;
+  auto fields() { return std::tie(run, block); }
+};
+
+struct Fetch {
+  StageId stage = 0;
+  words::LotId lot = 0;
+  words::KeySpan keys;
+  Cursor from;
+  auto fields() { return std::tie(stage, lot, keys, from); }
+};
+
+// A lot consists of runs, each of which is in order by itself.
+struct Fetched {
+  struct Block {
+    std::uint64_t run = 0;
+    std::string records;
+    auto fields() { return std::tie(run, records); }
+  };
+  std::vector<Block> blocks;
+  std::optional<Cursor> next;
+  auto fields() { return std::tie(blocks, next); }
+};
+
+// ---- with the shell, whose first frame is a Setup
+struct Setup {
+  vm::DepotId id = 0;
+  std::string secret;  // All ports of the exchange have this key.
+  std::vector<std::string> cells;
+  auto fields() { return std::tie(id, secret, cells); }
+};
+
+struct Letter {
+  enum class Kind : std::uint8_t {
+    alive,
+    failed,    // It has the reason, and the depot ends.
+    owner,     // It has an Order or a Report.
+    question,  // It has a Fetch. The shell passes it on to `peer`, and puts the sender there.
+    answer,    // It has a Fetched, and is passed on likewise. It is empty if the peer is lost.
+    last = answer
+  } kind = Kind::alive;
+  std::string_view bytes;
+  vm::DepotId peer = 0;
+  std::uint64_t number = 0;
+  auto fields() { return std::tie(kind, bytes, peer, number); }
+};
+
+}  // namespace m31::runtime::depot
