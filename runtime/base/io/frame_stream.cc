@@ -1,6 +1,7 @@
 #include "runtime/base/io/frame_stream.h"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
@@ -71,6 +72,12 @@ bool write_frame(int fd, std::string_view frame) {
   std::string bytes;
   append_frame(frame, bytes);
   return write_all(fd, bytes);
+}
+
+bool await_descriptor(int fd, short events, std::chrono::milliseconds longest) {
+  pollfd awaited{.fd = fd, .events = events};
+  const timespec time{longest.count() / 1000, longest.count() % 1000 * 1'000'000};
+  return ::ppoll(&awaited, 1, &time, nullptr) > 0;
 }
 
 FrameStream::FrameStream(EventLoop& loop, Fd in, Fd out, std::size_t bytes_max, Handlers handlers)

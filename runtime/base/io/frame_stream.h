@@ -36,6 +36,8 @@ void append_frame(std::string_view frame, std::string& to);
 // For descriptors that block. Nothing, or false: the other side is gone.
 std::optional<std::string_view> await_frame(int fd, FrameReader& reader);
 bool write_frame(int fd, std::string_view frame);
+// Returns whether one of the events of poll has come. A confined process can only wait for one descriptor at a time.
+bool await_descriptor(int fd, short events, std::chrono::milliseconds longest);
 
 // For an event loop. Its handlers may destroy it; none is called from inside `send`.
 class FrameStream {
@@ -52,6 +54,7 @@ class FrameStream {
   void send(std::string_view frame);
   void pause(bool is_paused);  // its socket; frames that were read already still come
   std::size_t held_bytes() const { return unsent_.size() + receiving_->reader.held_bytes(); }
+  std::size_t received_bytes() const { return receiving_->reader.held_bytes(); }  // It only counts those that it holds.
   std::size_t unsent_bytes() const { return unsent_.size() - sent_; }
 
  private:

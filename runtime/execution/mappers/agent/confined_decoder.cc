@@ -135,10 +135,4 @@ auto ConfinedDecoder::next(vm::Fibril& fibril, bool, Frame& frame) -> State {
   }
 }
 
-bool await_descriptor(int fd, short events, std::chrono::milliseconds longest) {
-  pollfd awaited{.fd = fd, .events = events};
-  const timespec time{longest.count() / 1000, longest.count() % 1000 * 1'000'000};
-  return ::ppoll(&awaited, 1, &time, nullptr) > 0;
-}
-
 }  // namespace m31::runtime

@@ -18,8 +18,6 @@ namespace m31::runtime {
 
 // Returns the variables of this process by which m31-duck finds its library.
 std::vector<std::string> environment_for_decoder();
-// Returns whether one of the events of poll has come. A confined process can only wait for one descriptor at a time.
-bool await_descriptor(int fd, short events, std::chrono::milliseconds longest);
 
 class ConfinedDecoder final : public Decoder {
  public:

@@ -1,0 +1,94 @@
+#include "runtime/execution/depots/agent/peers.h"
+
+#include <poll.h>
+
+#include "kernel/data/codec.h"
+#include "runtime/base/io/packets.h"
+#include "runtime/cluster/constellation/key_files.h"
+
+namespace m31::runtime::depot {
+namespace {
+
+constexpr std::chrono::milliseconds longest_silence_of_peer{4'000};
+// Behind a firewall that drops packets, each peer would cost that time.
+constexpr unsigned first_failures_max = 2;
+constexpr std::size_t question_bytes_max = std::size_t{1} << 20;
+
+// Returns an empty string if there is no answer.
+std::string answer_on(const Fd& socket, std::string_view question) {
+  if (!write_frame(socket.get(), question)) return "";
+  for (FrameReader reader(message_bytes_max); !reader.is_oversized() &&
+                                              await_descriptor(socket.get(), POLLIN, longest_silence_of_peer) &&
+                                              reader.read_some(socket.get());)
+    if (const auto frame = reader.next()) return std::string(*frame);
+  return "";
+}
+
+Fd tunnel_to_member(const std::string& key) {
+  SocketPair reply = make_socket_pair(SOCK_SEQPACKET);
+  if (!reply.ours.is_open() || !send_packet(agent_fd, key, std::exchange(reply.theirs, {}))) return {};
+  await_descriptor(reply.ours.get(), POLLIN, longest_silence_of_peer);
+  return receive_packet(reply.ours.get()).value_or(Packet()).passed;
+}
+
+}  // namespace
+
+Peers::Peers(const Setup& setup, std::string reach, ShellLink& shell, Holdings& holdings)
+    : id_(setup.id), reach_(std::move(reach)), shell_(shell), holdings_(holdings) {
+  if (reach_ != by_port) return;
+  std::promise<Port*> opened;
+  port_ = opened.get_future();
+  shell_.start_thread([this, secret = parse_key(setup.secret), opened = std::move(opened)]() mutable {
+    const auto port = secret ? Port::open(key_pair_of(*secret), std::bind_front(&Peers::serve, this)) : nullptr;
+    opened.set_value(port.get());
+    if (port) port->run();
+  });
+}
+
+std::string Peers::route() const { return !port_.valid() ? reach_ : port_.get() ? port_.get()->address() : ""; }
+
+void Peers::serve(Fd socket) {
+  shell_.start_thread([this, socket = std::move(socket)] {
+    FrameReader reader(question_bytes_max);
+    while (const auto question = await_frame(socket.get(), reader))
+      if (!write_frame(socket.get(), holdings_.answer(*question))) return;
+  });
+}
+
+// The role `run` grants no network, so a member only reaches other members, and that through its agent.
+Fd Peers::dial(const std::string& route) const {
+  if (!has_reached_any_ && failures_ >= first_failures_max) return {};
+  if (port_.valid()) return port_.get() ? port_.get()->dial(route) : Fd();
+  return !reach_.empty() && parse_key(route) ? tunnel_to_member(route) : Fd();
+}
+
+std::string Peers::ask_directly(const Source& source, std::string_view question) {
+  std::unique_lock finding(mutex_);
+  Line& line = lines_[source.depot];
+  finding.unlock();
+  const std::lock_guard asking(line.mutex);
+  if (!std::exchange(line.was_dialled, true)) line.socket = dial(source.route);
+  if (!line.socket.is_open()) return "";
+  std::string answer = answer_on(line.socket, question);
+  if (answer.empty()) {
+    line.socket.reset();
+    ++failures_;
+  } else {
+    has_reached_any_ = true;
+  }
+  return answer;
+}
+
+std::optional<Fetched> Peers::fetch(const Source& source, const Fetch& fetch, Gathered& moved) {
+  if (source.depot == id_) return holdings_.read(fetch);
+  const std::string question = codec::encode(fetch);
+  std::string answer = ask_directly(source, question);
+  moved.direct_bytes += answer.size();
+  if (answer.empty()) {
+    answer = shell_.ask(source.depot, question);
+    moved.relayed_bytes += answer.size();
+  }
+  return codec::decode<Fetched>(answer);
+}
+
+}  // namespace m31::runtime::depot
