@@ -155,7 +155,7 @@ void Agent::tick() {
   worker_.tick();
   logins_.reap(std::ref(log_));
   if (ticks_ % session_check_ticks == 1 && options_.local) logins_.restart_sessions(login_options(), std::ref(log_));
-  reap_mappers();
+  reap_flows();
   tend_store();
   // No option of libzmq bounds a message of many parts, and it says nothing of one before its last.
   if (network_.curve() && allocated_bytes() > unaccounted_bytes_max + 4 * worker_.held_bytes()) {

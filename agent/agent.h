@@ -1,10 +1,11 @@
-// Agent: a Worker on its transports, the services that tunnels lead to (services.cc), its part as a member
-// (agent_membership.cc), and its part in the shared store (store_service.cc). One thread, and that of `peers_`.
+// Agent: a Worker on its transports, the services that tunnels lead to (services.cc, flow_services.cc), its part as a
+// member (agent_membership.cc), and its part in the shared store (store_service.cc). One thread, and that of `peers_`.
 #pragma once
 
 #include <list>
 
 #include "agent/access.h"
+#include "agent/client_depots.h"
 #include "agent/log.h"
 #include "agent/replica_process.h"
 #include "runtime/base/concurrency/random.h"
@@ -32,6 +33,7 @@ struct AgentOptions {
   std::string data_directory;       // of its replica of the shared store
   std::uint64_t disk_bytes_max = UINT64_MAX;
   bool is_dedicated = false;
+  std::uint64_t scratch_bytes_max = 0;  // See depot::Means.
 };
 
 // This state file changes whenever the machine becomes a member of another constellation.
@@ -60,6 +62,7 @@ class Agent {
     std::weak_ptr<runtime::Tunnels> tunnels;
     bool is_member = false, is_member_agent = false;
     std::list<runtime::ChildProcess> confined_mappers;
+    ClientDepots depots;
   };
 
   runtime::WorkerOptions worker_options();
@@ -75,12 +78,19 @@ class Agent {
   std::shared_ptr<runtime::Multiplexer> accept(std::string_view peer, const runtime::Link& link,
                                                runtime::Multiplexer::Send send);
   Served serve(const Identity& peer, runtime::Service service, const std::string& argument);
+  runtime::Fd open_at_member(const runtime::Member& member, runtime::Service service, const std::string& argument);
   Served relay(const Identity& peer, const std::string& to);
   Served accept_relayed(const runtime::Key& relay, const std::string& from);  // any thread
-  Served log_in(const Identity& peer, runtime::Service service, const std::string& argument);
+  Served log_in(const Identity& peer, runtime::Service service, const std::string& argument,
+                const runtime::Fd& inlet = {});
   runtime::LoginOptions login_options() const { return {options_.name, options_.memory_bytes_max, is_member()}; }
-  Served start_mapper(Client& client, const std::string& argument);
-  void reap_mappers();
+
+  // ---- flow_services.cc
+  Served serve_flow(Client& client, runtime::Service service, const std::string& argument);
+  Served start_mapper(Client& client, const std::string& purpose, const runtime::Fd& inlet);
+  Served start_depot(Client& client, const std::string& argument);
+  Served admit_to_depot(const runtime::Key& peer, const std::string& token);  // Any thread may call it.
+  void reap_flows();
 
   // ---- agent_membership.cc
   bool is_member() const { return options_.member_lock.is_open() && members_.self(); }

@@ -44,6 +44,7 @@ void Agent::follow_members() {
   worker_.check_roles();
   if (!is_member() || peers_) return;
   const auto serve = [this](const Key& by, Service service, const std::string& argument) {
+    if (service == Service::parcels) return admit_to_depot(by, argument);
     return service == Service::relayed ? accept_relayed(by, argument)
                                        : std::unexpected("this request needs a direct connection to the agent");
   };

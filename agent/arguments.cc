@@ -91,6 +91,12 @@ void add_options(CLI::App& app, Arguments& arguments) {
          "keeps no copy; the setting is saved")
       ->type_name("SIZE")
       ->transform(CLI::AsSizeValue(false).description(""));
+  app.add_option(
+         "--scratch", arguments.scratch_bytes,
+         "most disk space in $TMPDIR that one large grouping or sort may take here, such as 50GB (default and 0: "
+         "half of the free space); the setting is saved")
+      ->type_name("SIZE")
+      ->transform(CLI::AsSizeValue(false).description(""));
   app.add_option("--forget-after", arguments.forget_after_s,
                  "discard the work of a shell that has not responded for this long (default: 30); the setting is saved")
       ->type_name("SECONDS")

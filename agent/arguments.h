@@ -14,7 +14,7 @@ struct Arguments {
   std::string subject;  // of the command: a key or a name
   std::string store_command;
   std::string data;
-  std::optional<std::uint64_t> disk_bytes;
+  std::optional<std::uint64_t> disk_bytes, scratch_bytes;
   std::string name, listen, advertise, invitation, only;
   std::optional<std::vector<std::string>> labels;
   std::optional<bool> is_dedicated;

@@ -15,15 +15,15 @@
 //   top          logins           its name              the socket on which the session answers `m31sh top`
 //   map          runs             -                     a process for the splits of a flow; confined without a login
 //                                 for_held_texts        a confined one that reads this member's stored blocks
+//   depot        runs             depot::Opening        a process that keeps and reduces the records of an exchange
+//   parcels      members          that exchange's token a connection to that process
 //   store        any role         see protocol.h        a connection to m31-store, which checks the caller's rights
 //   replica      run and work     ReplicaGreeting       a connection to m31-store for another replica
 //
-// The services for logins, and `map`, are refused to a client of another build.
+// The services for logins and for flows are refused to a client of another build.
 #include "agent/agent.h"
 #include "kernel/data/codec.h"
 #include "runtime/cluster/launchers/build_id.h"
-#include "runtime/execution/mappers/agent/confined_decoder.h"
-#include "runtime/execution/mappers/agent/split_server.h"
 #include "runtime/execution/mappers/split_messages.h"
 #include "runtime/execution/top/sockets.h"
 #include "runtime/sessions/remote/session_folder.h"
@@ -52,6 +52,8 @@ bool needs_same_build(Service service) {
     case Service::kept_sessions:
     case Service::top:
     case Service::map:
+    case Service::depot:
+    case Service::parcels:
       break;
   }
   return true;
@@ -65,7 +67,8 @@ std::shared_ptr<Multiplexer> Agent::accept(std::string_view peer, const Link& li
     if (!link.other_build().empty() && needs_same_build(service))
       return std::unexpected("logins and flows need the same build, but " +
                              build_mismatch(options_.name, build_id(), link.peer_name(), link.other_build()));
-    return service == Service::map ? start_mapper(client, argument) : serve(client.identity, service, argument);
+    return service == Service::map || service == Service::depot ? serve_flow(client, service, argument)
+                                                                : serve(client.identity, service, argument);
   };
   Tunnels::Handlers handlers{serve_client,
                              [this, &client](std::string_view notice) { return on_announcement(client, notice); }};
@@ -109,7 +112,11 @@ Agent::Served Agent::serve(const Identity& peer, Service service, const std::str
       return serve_store(peer, argument);
     case Service::replica:
       return serve_replica(peer, argument);
+    case Service::parcels:
+      if (is_peer) return admit_to_depot(peer.key, argument);
+      break;
     case Service::map:
+    case Service::depot:
       break;
   }
   log_("auth", "refused a request from the key " + key_text(peer.key));
@@ -117,18 +124,18 @@ Agent::Served Agent::serve(const Identity& peer, Service service, const std::str
 }
 
 // Over the link that the other has dialled, or else over the one to it.
+Fd Agent::open_at_member(const Member& member, Service service, const std::string& argument) {
+  std::shared_ptr<Tunnels> latest;
+  for (const Client& client : clients_)
+    if (client.is_member_agent && client.identity.key == member.key) latest = client.tunnels.lock();
+  if (latest && worker_.is_connected(*latest)) return latest->open(service, argument).socket;
+  return peers_ ? peers_->open(member.name, service, argument).socket : Fd();
+}
+
 Agent::Served Agent::relay(const Identity& peer, const std::string& to) {
   const Member* member = members_.list().named(to);
   if (!member) return std::unexpected("it is not a member of the constellation");
-  std::shared_ptr<Tunnels> latest;
-  for (const Client& client : clients_)
-    if (client.is_member_agent && client.identity.key == member->key) latest = client.tunnels.lock();
-  TunnelEnd end;
-  if (latest && worker_.is_connected(*latest))
-    end = latest->open(Service::relayed, key_text(peer.key));
-  else if (peers_)
-    end = peers_->open(member->name, Service::relayed, key_text(peer.key));
-  if (end.socket.is_open()) return std::move(end.socket);
+  if (Fd socket = open_at_member(*member, Service::relayed, key_text(peer.key)); socket.is_open()) return socket;
   return std::unexpected("its agent is not connected to " + options_.name + ": run `m31d status` on that machine");
 }
 
@@ -142,7 +149,7 @@ Agent::Served Agent::accept_relayed(const Key& relay, const std::string& from) {
   return std::move(sockets.theirs);
 }
 
-Agent::Served Agent::log_in(const Identity& peer, Service service, const std::string& argument) {
+Agent::Served Agent::log_in(const Identity& peer, Service service, const std::string& argument, const Fd& inlet) {
   const std::string who = access_.is_owner(peer) ? "this user" : "the key " + key_text(peer.key);
   if (!(access_.roles_of(peer).value_or(0) & login_role)) {
     log_("auth", "refused a login by " + who);
@@ -159,38 +166,11 @@ Agent::Served Agent::log_in(const Identity& peer, Service service, const std::st
   if (service == Service::call) return logins_.start_for_calls(options);
   if (service == Service::map) {
     const auto lender = argument == for_programs_on_held_texts ? lend_blocks(peer) : Fd();
-    return lender ? logins_.start_for_splits(options, *lender) : std::unexpected(lender.error());
+    return lender ? logins_.start_for_splits(options, *lender, inlet) : std::unexpected(lender.error());
   }
   if (service == Service::attach) return logins_.open_session(argument, options);
   if (service == Service::top) return top::connect_to_named_session(argument);
   return end_session(argument);
-}
-
-Agent::Served Agent::start_mapper(Client& client, const std::string& argument) {
-  const bool reads_stored_files = argument.starts_with(for_held_texts);
-  const Roles roles = access_.roles_of(client.identity).value_or(0);
-  if (!(roles & run_role)) return std::unexpected("the key of this machine does not have the run role");
-  if (((roles & login_role) && !reads_stored_files) || argument == for_programs_on_held_texts)
-    return log_in(client.identity, Service::map, argument);
-  reap_mappers();
-  if (client.confined_mappers.size() >= slot_count())
-    return std::unexpected("the agent has no free slot for another mapper");
-  std::expected<Fd, std::string> lender;
-  if (reads_stored_files) lender = lend_blocks(client.identity);
-  if (!lender) return std::unexpected(lender.error());
-  HelperCommand command = turn_command("/proc/self/exe", bytes_per_slot(), true, confined_mapper_flag);
-  command.process.arguments.push_back(argument);
-  if (argument.ends_with(with_decoder)) command.process.environment = environment_for_decoder();
-  command.process.descriptors[lender_fd] = lender->get();
-  auto socket = client.confined_mappers.emplace_back().start(std::move(command));
-  if (!socket) return std::unexpected("cannot start a process: " + system_message(socket.error()));
-  return std::move(*socket);
-}
-
-void Agent::reap_mappers() {
-  for (Client& client : clients_)
-    client.confined_mappers.remove_if(
-        [&](ChildProcess& process) { return client.tunnels.expired() || process.has_ended(); });
 }
 
 }  // namespace m31::agent

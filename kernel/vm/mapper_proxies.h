@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "kernel/code/code.h"
+#include "kernel/vm/depot_proxies.h"
 #include "kernel/vm/native.h"
 #include "kernel/vm/text_holders.h"
 
@@ -43,6 +44,7 @@ class MapperProxies {
     std::uint64_t bytes = 0;      // This is the size of the split.
     bool is_resumption = false;   // The mapper goes on with the split of its last order.
     std::string decoder_request;  // It is empty unless the split is a range of rows (column_source.h).
+    bool leaves_parcel = false;   // The mapper should use the depot of its agent.
   };
 
   virtual ~MapperProxies() = default;
@@ -67,6 +69,14 @@ class MapperProxies {
   virtual void send(MapperId mapper, Order order) = 0;  // A mapper has one order at a time, and answers each.
   virtual void stop(MapperId mapper) = 0;               // It answers at once.
   virtual void dismiss(MapperId mapper) = 0;            // It is ended without an answer.
+
+  // Returns whether the agents that may keep the flow's data have more to offer than the coordinator's own cores.
+  virtual bool favours_exchange() const = 0;
+  // From now on, an agent gets a depot when one of its mappers needs it. Returns null if the one here cannot be
+  // started.
+  virtual std::shared_ptr<DepotProxies> open_depots() = 0;
+  // Returns a handle for the same texts and depots that has not begun.
+  virtual std::shared_ptr<MapperProxies> another() const = 0;
 
   // Asks the agents whether they see the files, and calls `done` on any thread with what `explain` says about them.
   // This takes the place of `begin`.

@@ -6,9 +6,12 @@
 #include <cstdint>
 #include <expected>
 #include <functional>
+#include <memory>
 #include <span>
 #include <string>
 #include <string_view>
+
+#include "kernel/vm/stage_figures.h"
 
 namespace m31::vm {
 
@@ -37,6 +40,7 @@ class Scratch : public virtual ScratchFile {
   // `activity` is a literal, such as "sorting".
   virtual void show_progress(Fibril& fibril, std::string_view activity, std::uint64_t done_bytes,
                              std::uint64_t total_bytes) = 0;
+  std::shared_ptr<const StageFigures> stage;  // It is null unless the borrower has left its work to an exchange.
 
   // ---- on any thread
   virtual void submit(std::function<void()> job) = 0;

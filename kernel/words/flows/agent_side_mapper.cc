@@ -67,7 +67,7 @@ bool AgentSideMapper::begin(std::string_view split, Counted<vm::ChunkSource> fil
   attempt_ = std::move(attempt);
   const FileRange& range = attempt_->split.range;
   if (!range.empty() && (!files || range.first > range.end || range.end > files->inputs().count())) return false;
-  job_.origin.reset(new SentOrigin(std::move(texts), std::move(files)));
+  job_.origin = Counted<vm::ChunkSource>(new SentOrigin(std::move(texts), std::move(files)));
   mapper_->begin(attempt_, wake);
   return true;
 }

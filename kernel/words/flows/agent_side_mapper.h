@@ -23,6 +23,7 @@ class AgentSideMapper {
   // `files` can open the split's bytes or batches, and is null if the split holds its text. Returns false if the
   // split is malformed. The rest is as for a Mapper.
   bool begin(std::string_view split, Counted<vm::ChunkSource> files, const std::function<void()>& wake);
+  void deposit_with(DepositParcel deposit) { job_.deposit = std::move(deposit); }  // It may be null.
   Mapper::Progress run() { return mapper_->run(); }
   void cancel() { attempt_->is_cancelled = true; }
   std::optional<std::string> take_outcome();  // Returns nothing if the text could not be read.

@@ -11,6 +11,7 @@
 #include "kernel/vm/flow_budget.h"
 #include "kernel/vm/flow_threads.h"
 #include "kernel/words/flows/flow_plan.h"
+#include "kernel/words/flows/parcels.h"
 #include "kernel/words/flows/split.h"
 #include "kernel/words/programs/block_program.h"
 #include "kernel/words/streams/item_places.h"
@@ -24,7 +25,7 @@ inline std::uint64_t ns_since(std::chrono::steady_clock::time_point then) {
 // What the mappers of one flow have in common.
 struct FlowJob {
   const code::FnCode* code = nullptr;
-  Counted<vm::ChunkSource> origin;
+  std::shared_ptr<vm::ChunkSource> origin;
   std::vector<Stage> stages;  // These are for a stream of lines.
   bool gives_items = false;   // The results are the items themselves, which the owner may stop taking at any one.
   bool is_on_agent = false;
@@ -35,6 +36,7 @@ struct FlowJob {
   vm::FlowBudget::Limits limits;
   bool is_typed = false;                  // Its mappers are expected to run a typed loop.
   std::shared_ptr<BlockProgram> program;  // If there is one, the flow reads what it writes for the blocks of a split.
+  DepositParcel deposit;                  // It is only set on an agent.
 };
 
 struct DestroyFibril {
@@ -58,6 +60,8 @@ struct Outcome {
   vm::Slot scalar_part = 0;
   std::unique_ptr<vm::Message, Discard> part;
   std::string encoded_part;
+  std::optional<Receipt> receipt;
+  std::string repeated_part;  // In a repetition, this takes the result of Mapper::leave_parcel.
 
   SharedState exit;
   ReadCounts counts;
@@ -77,7 +81,8 @@ struct Attempt {
   SharedState entry;                    // It is null for lines.
   CarrySlot carry_before, carry_after;  // They are null unless a stage has a carry.
   FlowPlan::Patience patience;
-  bool wants_records = false;  // Its groups go to partitions (kernel/words/partitions).
+  bool wants_records = false;                         // Its groups go to partitions (kernel/words/partitions).
+  bool leaves_parcel = false, is_repetition = false;  // See parcels.h and SplitRepeater.
   std::atomic<bool> is_cancelled{false};
   std::atomic<std::uint64_t> spent_ns{0};  // This has been taken from the budget.
 

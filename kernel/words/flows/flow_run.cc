@@ -148,6 +148,28 @@ void FlowRun::ask_for_records(bool wants_records) {
   if (!std::exchange(wants_records_, wants_records) && wants_records) queue_->plan().parts_get_cheaper();
 }
 
+// A pipe cannot be read again, so its parcels must not be lost with an agent.
+bool FlowRun::may_get_depots(vm::Fibril& owner) const {
+  const auto agents = job_.origin->inputs().count() > 0 ? owner.host->mapper_proxies(owner, *job_.origin) : nullptr;
+  return agents && agents->favours_exchange();
+}
+
+std::shared_ptr<vm::DepotProxies> FlowRun::open_depots() {
+  return recruiter_ && recruiter_->has_mappers_on_agents() ? recruiter_->agents().open_depots() : nullptr;
+}
+
+auto FlowRun::repeatable() const -> Repeatable {
+  return {&threads_, job_, recruiter_->sent_job(), recruiter_->agents().another(), queue_->plan().group_bytes()};
+}
+
+// The results of the attempts that are under way would all cross the owner's link.
+void FlowRun::leave_parcels(std::function<void(const Attempt&, const Receipt&)> take) {
+  take_receipt_ = std::move(take);
+  queue_->prefer_ranges();
+  ask_for_records(true);
+  cancel_attempts();
+}
+
 bool FlowRun::is_within_budget() {
   if (recruiter_) return job_.budget->spend(0);
   job_.limits = job_.budget->reserve();
@@ -183,6 +205,7 @@ void FlowRun::commit(vm::Fibril& fibril) {
   if (wants_records_) outcome.work.merge_ns = outcome.work.copy_ns = 0;
   if (job_.program && !outcome.program_errors.empty()) job_.program->show_errors(fibril, outcome.program_errors);
   for (const std::string& warning : outcome.warnings) vm::warn(fibril, warning);
+  if (outcome.receipt) take_receipt_(*attempt, *outcome.receipt);
   queue_->skip(outcome.ends);
   carry_ = std::exchange(taken_carry_, std::nullopt);
   carry_slot_ = attempt->carry_after;
@@ -235,6 +258,7 @@ void FlowRun::start_attempts() {
     attempt->number = next_attempt_;
     attempt->split = *split;
     attempt->wants_records = wants_records_;
+    attempt->leaves_parcel = take_receipt_ && split->pieces.empty();
     attempt->patience = queue_->plan().patience();
     attempt->entry = split->begins_text() ? state_ : state_in_text_;
     if ((rows_ && !attempt->entry) || !link_carry(*attempt)) return;

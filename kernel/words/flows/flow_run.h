@@ -46,6 +46,21 @@ class FlowRun final : public NativeObject {
   void end();
   bool reads(const vm::HostObject& head) const { return &head == rows_.get() || &head == lines_.get(); }
 
+  // ---- for an exchange (kernel/words/exchange)
+  bool may_get_depots(vm::Fibril& owner) const;
+  std::shared_ptr<vm::DepotProxies> open_depots();  // Returns null as long as no mapper is on an agent.
+  // With this, splits can be read again after the flow has ended.
+  struct Repeatable {
+    vm::FlowThreads* threads = nullptr;
+    FlowJob job;
+    std::shared_ptr<const std::string> sent_job;
+    std::shared_ptr<vm::MapperProxies> agents;  // It has not begun.
+    std::uint64_t group_bytes = 0;
+  };
+  // The last two require depots. `take` is called when a split is committed whose parcel is in one.
+  Repeatable repeatable() const;
+  void leave_parcels(std::function<void(const Attempt&, const Receipt&)> take);
+
  private:
   explicit FlowRun(vm::FlowThreads& threads) : threads_(threads) {}
   void look_for_holders(vm::Fibril& fibril);
@@ -81,6 +96,7 @@ class FlowRun final : public NativeObject {
   std::shared_ptr<Attempt> taken_;  // Its part is being merged.
   OwnedFibril decoded_part_;        // This holds that part if it has come from an agent.
   std::chrono::steady_clock::time_point taken_at_, at_cut_since_;
+  std::function<void(const Attempt&, const Receipt&)> take_receipt_;
   bool is_at_cut_ = false;
   bool is_refused_ = false, wants_records_ = false;
   bool has_ended_ = false;

@@ -157,7 +157,7 @@ Mapper::Progress Mapper::run() {
                                    : vm::run(*fibril_, *this, mapper_slice_fuel);
   outcome_.work.read_ns += ns_since(began);
   if (is_within_budget() && status == vm::RunStatus::yielded &&
-      !attempt_->patience.is_over(source_->bytes_taken(), outcome_.work.read_ns))
+      (attempt_->is_repetition || !attempt_->patience.is_over(source_->bytes_taken(), outcome_.work.read_ns)))
     return Progress::going;
   if (outcome_.is_paused) return Progress::finished;
   if (status == vm::RunStatus::blocked && !outcome_.has_succeeded && !has_just_given_up()) return Progress::waiting;
@@ -217,6 +217,14 @@ NativeStatus Mapper::next_block(NativeCall& call) {
   ColumnBlock* block = nullptr;
   if (const NativeStatus status = typed_.next_block(call, *rows_, block); status != NativeStatus::done) return status;
   return block && !typed_.fits(*block) ? give_up() : done(call, std::bit_cast<Slot>(block));
+}
+
+std::string Mapper::leave_parcel(std::string part) {
+  if (const std::string_view parcel = parcel_of_part(part); job_.deposit && !parcel.empty())
+    outcome_.receipt = job_.deposit(parcel);
+  if (outcome_.receipt) part = std::string(part_without_parcel(part));
+  if (attempt_->is_repetition) outcome_.repeated_part = std::exchange(part, {});
+  return part;
 }
 
 NativeStatus Mapper::hand_over(NativeCall& call, const types::Type* type, Slot part) {

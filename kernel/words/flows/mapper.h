@@ -47,6 +47,7 @@ class Mapper final : public vm::HostObject, public EffectlessHost {
   NativeStatus open_split(NativeCall& call);
   NativeStatus hand_over(NativeCall& call, const types::Type* type, vm::Slot part);
   bool is_asked_for_records() const { return attempt_->wants_records; }
+  std::string leave_parcel(std::string part);  // Returns what the owner has to get of this part (parcels.h).
   void note_item() {
     if (rows_)
       relay_.given > 0 ? outcome_.places.add_derived(relay_.given - 1) : outcome_.places.add(*rows_, rows_->line());

@@ -43,7 +43,7 @@ Recruiter::Recruiter(vm::FlowThreads& threads, const FlowJob& job, SplitQueue& q
 void Recruiter::recruit(vm::Fibril& owner, std::span<const Slot> arguments) {
   if (queue_.plan().wants_splits()) recruit_agents(owner, arguments);
   // A mapper joins before it stops counting as starting, so in this order none is missed.
-  is_starting_ = has_sent_job_ && agents_->is_starting();
+  is_starting_ = sent_job_ && agents_->is_starting();
   counts_ = mappers_->counts();
   const bool are_agents_at_work = has_mappers_on_agents();
   // A single mapper only gains if it is not the only one, or if it runs a typed loop.
@@ -79,7 +79,7 @@ void Recruiter::submit(std::shared_ptr<Attempt> attempt) {
   const FileRange& range = split.range;
   const std::uint64_t expected_ns = queue_.plan().allowed_ns({split.bytes(), range.is_packed});
   if (is_held()) {
-    vm::HolderSet holders = holders_of(range);
+    vm::HolderSet holders = holders_of_range(*agents_->holding().holders, range, queue_.plan().group_bytes());
     return mappers_->submit_held(std::move(attempt), std::move(holders), expected_ns);
   }
   const SplitSchedule::Reach farthest = farthest_reach(split);
@@ -87,11 +87,10 @@ void Recruiter::submit(std::shared_ptr<Attempt> attempt) {
 }
 
 // Row groups cross the borders of blocks, so a range of rows goes to the holders of its middle, who fetch the rest.
-vm::HolderSet Recruiter::holders_of(const FileRange& range) const {
-  const vm::TextHolders& holders = *agents_->holding().holders;
+vm::HolderSet holders_of_range(const vm::TextHolders& holders, const FileRange& range, std::uint64_t group_bytes) {
   if (!range.has_rows || range.end > range.first + 1)
     return holders.holders_of(range.first, range.end, range.from, range.to);
-  const std::uint64_t middle = range.from + (range.bytes - std::min(range.bytes, queue_.plan().group_bytes())) / 2;
+  const std::uint64_t middle = range.from + (range.bytes - std::min(range.bytes, group_bytes)) / 2;
   return holders.holders_of(range.first, range.end, middle, middle + 1);
 }
 
@@ -107,7 +106,7 @@ std::unique_ptr<Mapper> Recruiter::make_mapper(vm::Fibril& owner, std::span<cons
   if (!threads_.has_free_memory(spare_bytes_min)) return plan.go_alone(), nullptr;
   if (values_.copied_bytes > job_.limits.heap_bytes) return queue_.stop_cutting(), nullptr;
   // The first mapper becomes the job of the holders, without which all of the text would cross the network.
-  const bool is_affordable = ((is_held() || (is_exclusive() && queue_.divided_rows())) && !has_sent_job_) ||
+  const bool is_affordable = ((is_held() || (is_exclusive() && queue_.divided_rows())) && !sent_job_) ||
                              plan.affords_mapper(values_.copied_bytes * copy_ns_per_byte);
   // The copies may take a quarter of the free memory, and a heap needs twice what lives in it.
   if (values_.copied_bytes > free_copy_bytes &&
@@ -150,18 +149,19 @@ void Recruiter::recruit_agents(vm::Fibril& owner, std::span<const Slot> argument
   const std::size_t wanted = std::min(wanted_on_agents(left), job_.limits.mappers);
   planned_at_holders_ = std::min(wanted, agents_->holding().cores);
   if (wanted == 0 || sent_bytes() > job_bytes_max) return;
-  if (!has_sent_job_) {
+  if (!sent_job_) {
     const std::unique_ptr<Mapper> mapper = make_mapper(owner, arguments);
     if (!mapper) return;
     try {
-      mappers_->add_agents(
-          agents_, codec::encode(SentJob{job_.code->identity, mapper->encode(), job_.stages, job_.gives_items,
-                                         is_held(), job_.limits, job_.program ? job_.program->encoded() : "",
-                                         queue_.divided_rows() ? queue_.divided_rows()->decoding().version : ""}));
+      auto job = std::make_shared<const std::string>(
+          codec::encode(SentJob{job_.code->identity, mapper->encode(), job_.stages, job_.gives_items, is_held(),
+                                job_.limits, job_.program ? job_.program->encoded() : "",
+                                queue_.divided_rows() ? queue_.divided_rows()->decoding().version : ""}));
+      mappers_->add_agents(agents_, *job);
+      sent_job_ = std::move(job);
     } catch (const std::bad_alloc&) {
       return queue_.plan().go_alone();
     }
-    has_sent_job_ = true;
   }
   has_packed_files_ = has_packed_files_ || (left.is_packed && job_.origin->inputs().count() > 1);
   agents_->want(wanted, sends_blocks(has_packed_files_));

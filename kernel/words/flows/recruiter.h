@@ -16,6 +16,9 @@ namespace m31::words {
 bool wants_row_ranges(vm::Fibril& owner, vm::FlowThreads& threads, const vm::ChunkSource& files,
                       const vm::MapperProxies& agents);
 
+// Returns the agents that should read this range. `group_bytes` is as for a FlowPlan.
+vm::HolderSet holders_of_range(const vm::TextHolders& holders, const FileRange& range, std::uint64_t group_bytes);
+
 class Recruiter {
  public:
   // `arguments` are those of the flow's function, and are roots. `agents` is null if the host was not asked for them
@@ -27,15 +30,18 @@ class Recruiter {
 
   void recruit(vm::Fibril& owner, std::span<const vm::Slot> arguments);
   MapperPool& mappers() { return *mappers_; }
-  vm::MapperProxies& agents() { return *agents_; }  // REQUIRES: a mapper on an agent has answered.
-  bool has_mappers() const;                         // It only counts those that can be given splits.
+  vm::MapperProxies& agents() { return *agents_; }  // REQUIRES: there is a sent job.
+  const std::shared_ptr<const std::string>& sent_job() const {
+    return sent_job_;
+  }                          // It is null until agents are asked.
+  bool has_mappers() const;  // It only counts those that can be given splits.
+  bool has_mappers_on_agents() const;
   // Returns whether the owner should wait for mappers that are starting on agents, rather than read on by itself.
   bool awaits_agents() const;
   void submit(std::shared_ptr<Attempt> attempt);  // It goes to the mappers that should read its split.
 
  private:
   std::size_t sent_bytes() const { return values_.copied_bytes + values_.shared_bytes; }
-  vm::HolderSet holders_of(const FileRange& range) const;
   SplitSchedule::Reach farthest_reach(const Split& split) const;
   std::size_t wanted_on_agents(FlowPlan::Input left) const;
   void recruit_here(vm::Fibril& owner, std::span<const vm::Slot> arguments, std::size_t wanted);
@@ -46,7 +52,6 @@ class Recruiter {
   bool sends_blocks(bool is_packed) const {
     return !is_held() && (is_exclusive() || queue_.plan().is_worth_sending(is_packed));
   }
-  bool has_mappers_on_agents() const;
 
   vm::FlowThreads& threads_;
   const FlowJob& job_;
@@ -56,7 +61,8 @@ class Recruiter {
   vm::ValueSize values_;  // A mapper needs about so much for the program's values.
   std::shared_ptr<vm::MapperProxies> agents_;
   std::size_t planned_at_holders_ = 0;  // So many mappers are expected there.
-  bool has_sent_job_ = false, is_starting_ = false, has_packed_files_ = false;
+  std::shared_ptr<const std::string> sent_job_;
+  bool is_starting_ = false, has_packed_files_ = false;
 };
 
 }  // namespace m31::words

@@ -30,18 +30,21 @@ struct SentAttempt {
   SentTexts texts;
   std::vector<SentPiece> pieces;
   FileRange range;
-  bool ends_text = false, wants_records = false;
+  bool ends_text = false, wants_records = false, is_repetition = false;
   std::string entry;
   std::uint64_t picoseconds_per_byte = 0;
   std::optional<std::string> carry;  // With this, the order only resumes a paused mapper.
-  auto fields() { return std::tie(texts, pieces, range, ends_text, wants_records, entry, picoseconds_per_byte, carry); }
+  auto fields() {
+    return std::tie(texts, pieces, range, ends_text, wants_records, is_repetition, entry, picoseconds_per_byte, carry);
+  }
 };
 
 template <class AnyOutcome>
 auto plain_fields(AnyOutcome& outcome) {
   return std::tie(outcome.has_succeeded, outcome.scalar_part, outcome.encoded_part, outcome.counts, outcome.last_text,
                   outcome.ends, outcome.warnings, outcome.work, outcome.places, outcome.item_counts, outcome.is_paused,
-                  outcome.carry, outcome.program_errors, outcome.program_failure, outcome.program_node);
+                  outcome.carry, outcome.program_errors, outcome.program_failure, outcome.program_node, outcome.receipt,
+                  outcome.repeated_part);
 }
 
 std::string marked_part(const FlowJob& job, char mark, const std::string& bytes) {
@@ -58,15 +61,17 @@ OwnedFibril decode_table(const FlowJob& job, std::string_view bytes) {
 }
 
 OwnedFibril decode_carrier(std::string_view bytes, vm::MapperProxies& agents) {
-  const auto find = [](void* context, std::string_view identity, std::uint64_t) {
-    return static_cast<vm::MapperProxies*>(context)->find_code(identity);
-  };
-  OwnedFibril carrier(vm::restore(bytes, find, &agents, {}, {}, types::Writer::foreign).value_or(nullptr));
+  OwnedFibril carrier(
+      vm::restore(bytes, find_code_of_agents, &agents, {}, {}, types::Writer::foreign).value_or(nullptr));
   const bool has_part = carrier && vm::get_global(*carrier, part_symbol) && !vm::global_type(*carrier, table_symbol);
   return has_part ? std::move(carrier) : nullptr;
 }
 
 }  // namespace
+
+const code::FnCode* find_code_of_agents(void* agents, std::string_view identity, std::uint64_t) {
+  return static_cast<vm::MapperProxies*>(agents)->find_code(identity);
+}
 
 SharedState decode_state(std::string_view bytes) {
   if (bytes.starts_with(TableState::tag)) return TableState::decode(bytes);
@@ -81,6 +86,7 @@ vm::MapperProxies::Order encode_attempt(const Attempt& attempt, const vm::ChunkS
                    .range = split.range,
                    .ends_text = split.ends_text,
                    .wants_records = attempt.wants_records,
+                   .is_repetition = attempt.is_repetition,
                    .entry = attempt.entry ? attempt.entry->encode() : "",
                    .picoseconds_per_byte = static_cast<std::uint64_t>(1000 * attempt.patience.ns_per_byte)};
   for (std::size_t text = first; text < end; ++text) sent.texts.names.emplace_back(origin.text_name(text));
@@ -89,6 +95,7 @@ vm::MapperProxies::Order encode_attempt(const Attempt& attempt, const vm::ChunkS
     sent.pieces.push_back({piece.bytes.view(), piece.text - first, piece.is_its_start});
   sent.range.end -= std::exchange(sent.range.first, 0);
   vm::MapperProxies::Order order{codec::encode(sent), split.range.with_margin(), split.bytes()};
+  order.leaves_parcel = attempt.leaves_parcel;
   if (split.range.has_rows)
     order.decoder_request = static_cast<const vm::ColumnSource&>(origin).request_for(split.range.rows());
   return order;
@@ -111,6 +118,7 @@ bool decode_attempt(std::string_view bytes, Attempt& attempt, SentTexts& texts) 
     attempt.split.pieces.push_back({data::Text(piece.bytes), piece.text, piece.is_its_start});
   attempt.patience.ns_per_byte = static_cast<double>(sent->picoseconds_per_byte) / 1000;
   attempt.wants_records = sent->wants_records;
+  attempt.is_repetition = sent->is_repetition;
   attempt.entry = decode_state(sent->entry);
   return attempt.entry || sent->entry.empty();
 }
@@ -127,6 +135,7 @@ bool decode_outcome(std::string_view bytes, const Attempt& attempt, Outcome& out
   const auto read_all = [&](auto&... field) { return (codec::read(bytes, field) && ...); };
   std::string_view exit;
   if (!read_all(exit) || !std::apply(read_all, plain_fields(outcome))) return false;
+  if (outcome.receipt && (!attempt.leaves_parcel || outcome.receipt->depot == vm::depot_here)) return false;
   outcome.last_text += attempt.split.first_text();
   outcome.work.result_bytes = outcome.encoded_part.size();
   outcome.exit = exit.empty() ? attempt.entry : decode_state(exit);

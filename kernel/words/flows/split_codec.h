@@ -49,6 +49,9 @@ OwnedFibril decode_part(const FlowJob& job, std::string_view bytes, vm::MapperPr
 // Returns 0 if the part is not a value of this type.
 vm::Slot copy_part(vm::Fibril& decoded, const types::Type* type, vm::Heap& to);
 
+// This is a vm::FindCode whose context is a vm::MapperProxies.
+const code::FnCode* find_code_of_agents(void* agents, std::string_view identity, std::uint64_t bytecode_hash);
+
 // Reads what ReaderState::encode has written. Returns null if that is malformed.
 SharedState decode_state(std::string_view bytes);
 

@@ -71,6 +71,8 @@ std::string RunReport::text(const vm::Insight& insight) const {
   if (!insight.has_clock && !insight.has_nodes) return text;
   if (typed_rows_ > 0)
     text += fmt::format("\ntyped    {} rows ran in a loop for the kinds of their columns", typed_rows_);
+  for (const auto& sort : sorts_)
+    if (sort->stage && insight.has_nodes) text += "\nexchange " + sort->stage->text();
   return text + "\nnodes    " + splits_text(insight.has_nodes);
 }
 

@@ -310,7 +310,8 @@ auto Constellation::working(const std::shared_ptr<Slice>& slice) -> std::vector<
     const WorkerStatus& status = coordinator_.status(worker);
     found.push_back({worker, status.name, coordinator_.dispatcher().load(worker).cores,
                      directory_.entry(worker).gives_login,
-                     status.address.kind == Address::Kind::local || directory_.is_this_machine(worker)});
+                     status.address.kind == Address::Kind::local || directory_.is_this_machine(worker),
+                     directory_.entry(worker).labels});
   }
   return found;
 }

@@ -70,6 +70,7 @@ class Constellation {
     std::string name;
     unsigned cores = 0;
     bool gives_login = false, is_on_this_machine = false;
+    std::vector<std::string> labels;
   };
   std::vector<Working> working(const std::shared_ptr<Slice>& slice);  // The slice may be null.
   TunnelEnd open(WorkerId worker, Service service, std::string_view argument = {});

@@ -61,11 +61,6 @@ class TurnServer {
   std::map<SessionId, CodeCache> code_;
 };
 
-void be_first_victim_of_oom_killer() {
-  const Fd score(::open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC));
-  [[maybe_unused]] const ssize_t written = ::write(score.get(), "1000", 4);
-}
-
 }  // namespace
 
 HelperCommand turn_command(const std::string& program, std::size_t memory_bytes_max, bool dies_with_thread,
@@ -73,6 +68,11 @@ HelperCommand turn_command(const std::string& program, std::size_t memory_bytes_
   const std::string parent = std::to_string(dies_with_thread ? ::getpid() : 0);
   return {{.path = program, .arguments = {"m31d", flag, parent, std::to_string(memory_bytes_max)}, .folder = "/"},
           agent_fd};
+}
+
+void be_first_victim_of_oom_killer() {
+  const Fd score(::open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC));
+  [[maybe_unused]] const ssize_t written = ::write(score.get(), "1000", 4);
 }
 
 int confine_as_turn_process(int parent_pid, std::size_t memory_bytes_max, int lender) {

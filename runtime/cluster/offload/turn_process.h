@@ -19,6 +19,7 @@ inline constexpr int lender_fd = 4;
 HelperCommand turn_command(const std::string& program, std::size_t memory_bytes_max, bool dies_with_thread,
                            const char* flag = turn_process_flag);
 
+void be_first_victim_of_oom_killer();
 // Gives up all rights, or exits if it cannot. Returns the socket to the agent. For `lender`, see confine.h.
 int confine_as_turn_process(int parent_pid, std::size_t memory_bytes_max, int lender = -1);
 [[noreturn]] void turn_process_main(int parent_pid, std::size_t memory_bytes_max);

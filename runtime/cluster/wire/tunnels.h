@@ -33,7 +33,9 @@ enum class Service : std::uint8_t {
   top,
   keep_session,
   kept_sessions,
-  last = kept_sessions
+  depot,
+  parcels,
+  last = parcels
 };
 
 struct TunnelClosing {

@@ -29,6 +29,7 @@
 #include "runtime/drivers/sources/chunk_intake.h"
 #include "runtime/drivers/driver.h"
 #include "runtime/drivers/sources/file_list.h"
+#include "kernel/vm/stage_figures.h"
 #include "runtime/drivers/sources/flow_traffic.h"
 #include "runtime/base/io/io_thread.h"
 
@@ -46,7 +47,7 @@ using Refusal = std::string (*)(vm::Fibril& fibril, std::string_view capability)
 
 struct StoredLayout;
 
-// What a source reads, and how far its consumer has come: for explain, fs.import and the progress bar. The first eight are set
+// What a source reads, and how far its consumer has come: for explain, fs.import and the progress bar. Those up to `activity` are set
 // before anybody else sees it; any thread may look at the others.
 struct Flow {
   enum class From : std::uint8_t { descriptor, files, stored, objects, space } from = From::descriptor;
@@ -55,6 +56,9 @@ struct Flow {
   std::vector<FileStamp> stamps;           // Local and stored files have one for each size.
   vm::About about;
   std::shared_ptr<const StoredLayout> layout;   // It is null unless members of a shared store hold the files.
+  // These are the names and labels to which rules of `fs.place` confine some of the stored files, if that was looked up.
+  std::optional<std::vector<std::string>> places;
+  std::shared_ptr<const vm::StageFigures> stage;   // It is null unless this shows the progress of an exchange.
   std::uint64_t total = 0;                 // bytes, of a space records, as far as is known before; 0: not known
   std::string_view activity;               // The progress bar begins with it, unless it is empty. It is a literal.
   std::atomic<std::uint64_t> done{0};

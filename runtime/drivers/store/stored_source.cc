@@ -3,9 +3,12 @@
 #include <algorithm>
 #include <cstdio>
 #include <ctime>
+#include <ranges>
+#include <set>
 
 #include "kernel/data/query_text.h"
 #include "kernel/vm/text_holders.h"
+#include "runtime/base/addresses/path_pattern.h"
 #include "runtime/drivers/store/stored_texts.h"
 
 namespace m31::runtime {
@@ -22,6 +25,27 @@ std::shared_ptr<const StoredLayout> layout_of(store::FileStore& store, const std
   auto layout = std::make_shared<StoredLayout>(StoredLayout{{}, std::move(*extents)});
   for (const store::FileRecord& file : files) layout->texts.push_back({file.upload, file.size_bytes});
   return layout;
+}
+
+// The last rule that matches a file counts.
+std::optional<std::vector<std::string>> places_of(store::FileStore& store, const std::vector<store::FileRecord>& files) {
+  const auto rules = store.placements();
+  if (!rules) return std::nullopt;
+  std::set<std::string_view> unruled;
+  for (const store::FileRecord& file : files) unruled.insert(file.path());
+  std::vector<std::string> places;
+  for (const store::Placement& rule : std::views::reverse(*rules)) {
+    const auto pattern = PathPattern::read(rule.pattern);
+    auto labeled = rule.conditions.empty() ? std::vector<std::string>() : store.labeled(rule.conditions);
+    if (!labeled) return std::nullopt;
+    std::ranges::sort(*labeled);
+    const auto matches = [&](std::string_view path) {
+      return (rule.pattern.empty() || (pattern && pattern->matches(path))) &&
+             (rule.conditions.empty() || std::ranges::binary_search(*labeled, path));
+    };
+    if (std::erase_if(unruled, matches) > 0 && !rule.on.empty()) places.push_back(rule.on);
+  }
+  return places;
 }
 
 // Of one file all that its record says; of several that they are stored.
@@ -59,6 +83,7 @@ OpenedFlow make_stored_flow(IoThread& io, store::FileStore& store, std::vector<s
     flow->total += file.size_bytes;
   }
   if (flow->total >= vm::held_bytes_min) flow->layout = layout_of(store, files);
+  if (flow->total >= vm::held_bytes_min) flow->places = places_of(store, files);
   auto read = [files = std::move(files), reader = std::make_shared<store::FileReader>(std::move(reader))](
                   std::size_t text, std::uint64_t at, std::span<char> to) { return reader->read(files[text], at, to); };
   auto texts = std::make_shared<const StoredTexts>(StoredTexts{flow->sizes, std::move(read)});

@@ -6,6 +6,7 @@
 #include "kernel/vm/column_source.h"
 #include "runtime/execution/fibrils/fibril_host.h"
 #include "runtime/execution/mappers/coordinator/constellation_proxies.h"
+#include "runtime/execution/node/free_memory.h"
 #include "runtime/execution/node/node.h"
 #include "runtime/execution/scheduler/processor.h"
 #include "runtime/execution/scheduler/session_state.h"
@@ -51,6 +52,7 @@ std::shared_ptr<vm::MapperProxies> FibrilHost::mapper_proxies(const vm::Fibril& 
   if (fibril.sandbox)
     options.bounds = {fibril.sandbox->slice(),
                       files->flow()->from == Flow::From::objects && !fibril.sandbox->attenuations("http").empty()};
+  options.free_bytes = free_memory_bytes;
   options.is_decoded_here = files != &source.host_source();
   options.bounds.hides_addresses |= options.is_decoded_here;
   return std::make_shared<ConstellationProxies>(node.io(), *node.constellation(), *files, options);

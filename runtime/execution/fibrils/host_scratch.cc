@@ -68,6 +68,7 @@ class LentScratch final : public vm::Scratch, public UnnamedScratchFile {
       progress_ = std::make_shared<Flow>();
       progress_->paths = {activity == "sorting" ? "the sorted items" : "the partitions"};
       progress_->activity = activity;
+      progress_->stage = stage;
       progress_->total = total_bytes;
       progress_->has_begun = true;
       const AttachedSection attached;

@@ -24,6 +24,8 @@ inline constexpr std::string_view for_held_texts = "stored";
 inline constexpr std::string_view for_programs_on_held_texts = "stored programs";
 // If the argument ends in this, a confined process starts a decoder before it confines itself.
 inline constexpr std::string_view with_decoder = " parquet";
+// After all of that come this character and the name of the flow (depot::Opening).
+inline constexpr char before_flow_name = '\n';
 
 struct StartMapper {
   // The agent shares the flow's files if it finds this one, and its first `sample_bytes` have this hash.
@@ -51,7 +53,8 @@ struct ReadSplit {
   // A range of rows has these two. Its mapper fetches from the shell whatever it cannot read by itself.
   std::string decoder_request;
   std::vector<std::uint64_t> sizes;
-  auto fields() { return std::tie(split, addresses, sent, stored, decoder_request, sizes); }
+  bool has_depot = false;  // The mapper leaves its parcel there.
+  auto fields() { return std::tie(split, addresses, sent, stored, decoder_request, sizes, has_depot); }
 };
 
 struct StopSplit {  // It may cross the answer on its way, and then means nothing.

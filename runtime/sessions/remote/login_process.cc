@@ -13,6 +13,7 @@
 #include "runtime/cluster/constellation/state_files.h"
 #include "runtime/cluster/launchers/build_id.h"
 #include "runtime/cluster/offload/turn_process.h"
+#include "runtime/execution/depots/depot_messages.h"
 #include "runtime/execution/mappers/agent/split_server.h"
 #include "runtime/execution/node/free_memory.h"
 #include "runtime/execution/node/node.h"
@@ -81,7 +82,7 @@ void serve_session(const LoginStart& start) {
 
 }  // namespace
 
-std::expected<Fd, std::string> LoginProcesses::spawn(const LoginStart& start, const Fd& listener) {
+std::expected<Fd, std::string> LoginProcesses::spawn(const LoginStart& start, const Fd& listener, const Fd& inlet) {
   SocketPair client = make_socket_pair(), input = make_socket_pair();
   if (!client.ours.is_open() || !write_frame(input.ours.get(), codec::encode(start)))
     return std::unexpected(system_message(errno));
@@ -89,7 +90,8 @@ std::expected<Fd, std::string> LoginProcesses::spawn(const LoginStart& start, co
                                       .arguments = {"m31d", login_process_flag},
                                       .descriptors = {{STDIN_FILENO, input.theirs.get()},
                                                       {login_client_fd, client.theirs.get()},
-                                                      {login_listener_fd, listener.get()}},
+                                                      {login_listener_fd, listener.get()},
+                                                      {depot::inlet_fd, inlet.get()}},
                                       .environment = own_environment(),
                                       .leads_session = true});
   if (!started) return std::unexpected("cannot start a process: " + system_message(started.error()));
@@ -110,9 +112,10 @@ std::expected<Fd, std::string> LoginProcesses::start_for_calls(const LoginOption
   return spawn({options}, {});
 }
 
-std::expected<Fd, std::string> LoginProcesses::start_for_splits(const LoginOptions& options, const Fd& lender) {
+std::expected<Fd, std::string> LoginProcesses::start_for_splits(const LoginOptions& options, const Fd& lender,
+                                                                const Fd& inlet) {
   static_assert(lender_fd == login_listener_fd);
-  return spawn({.options = options, .is_mapper = true, .has_lender = lender.is_open()}, lender);
+  return spawn({.options = options, .is_mapper = true, .has_lender = lender.is_open()}, lender, inlet);
 }
 
 std::expected<Fd, std::string> LoginProcesses::open_session(std::string_view bytes, const LoginOptions& options) {

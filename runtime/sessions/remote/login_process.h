@@ -27,8 +27,8 @@ class LoginProcesses {
  public:
   // Each of these returns a socket to it.
   std::expected<Fd, std::string> start_for_calls(const LoginOptions& options);
-  std::expected<Fd, std::string> start_for_splits(const LoginOptions& options,
-                                                  const Fd& lender);  // That may be closed.
+  std::expected<Fd, std::string> start_for_splits(const LoginOptions& options, const Fd& lender,
+                                                  const Fd& inlet);  // The lender may be closed.
   // `request`: a SessionRequest. The session is started unless it runs.
   std::expected<Fd, std::string> open_session(std::string_view request, const LoginOptions& options);
   void reap(const Log& log);
@@ -36,7 +36,7 @@ class LoginProcesses {
   void restart_sessions(const LoginOptions& options, const Log& log);
 
  private:
-  std::expected<Fd, std::string> spawn(const LoginStart& start, const Fd& listener);
+  std::expected<Fd, std::string> spawn(const LoginStart& start, const Fd& listener, const Fd& inlet = {});
   void log_failure(const std::optional<SessionInfo>& info, const Log& log);
 
   std::vector<pid_t> children_;

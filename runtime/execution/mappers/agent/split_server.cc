@@ -19,6 +19,7 @@
 #include "runtime/drivers/drivers.h"
 #include "runtime/drivers/json_loader.h"
 #include "runtime/drivers/sh/mapped_program.h"
+#include "runtime/execution/depots/depot_messages.h"
 #include "runtime/execution/mappers/agent/confined_decoder.h"
 #include "runtime/execution/mappers/agent/relayed_files.h"
 #include "runtime/execution/mappers/agent/shared_texts.h"
@@ -42,11 +43,6 @@ words::Counted<vm::ChunkSource> open_held_texts(replication::HeldFiles& held, st
   auto producer =
       make_stored_producer(nullptr, std::make_shared<StoredTexts>(StoredTexts{flow->sizes, std::move(read)}), 0);
   return words::Counted<vm::ChunkSource>(make_source(std::move(producer), std::move(flow), nullptr));
-}
-
-// The plugin has to be loaded while files can still be opened.
-void load_json_plugin() {
-  if (data::JsonParser* const parser = make_json_parser(data::json_plugin_version)) parser->destroy();
 }
 
 class SplitServer {
@@ -139,7 +135,16 @@ class SplitServer {
     return *version == shells_version ? "" : "it has DuckDB " + *version + ", and the shell has " + shells_version;
   }
 
+  // If the depot has ended, only a new process gets a connection to the next one.
+  std::optional<words::Receipt> deposit(std::string_view parcel) {
+    FrameReader reader(sample_bytes);
+    const auto answer = write_frame(depot::inlet_fd, parcel) ? await_frame(depot::inlet_fd, reader) : std::nullopt;
+    if (!answer) leave(1);
+    return codec::decode<std::optional<words::Receipt>>(*answer).value_or(std::nullopt);
+  }
+
   SplitAnswer read(ReadSplit order) {
+    mapper_->deposit_with(order.has_depot ? std::bind_front(&SplitServer::deposit, this) : words::DepositParcel());
     words::Counted<vm::ChunkSource> files;
     if (order.sent) files.reset(make_range_source(std::move(*order.sent)));
     if (texts_ && !order.addresses.empty()) files = texts_->open(order.addresses);

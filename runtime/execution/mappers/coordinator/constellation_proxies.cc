@@ -25,8 +25,15 @@ ConstellationProxies::ConstellationProxies(IoThread& io, Constellation& constell
                                             ? FlowHolders::find(source, constellation.working(options.bounds.slice))
                                             : nullptr,
                                         options.bounds)),
-      connections_(
-          std::make_shared<MapperConnections>(io, constellation, sharing_, options.session, uses_this_machine())) {}
+      depots_(std::make_shared<DepotConnections>(io, constellation, options.session, options.bounds.slice)) {}
+
+ConstellationProxies::ConstellationProxies(const ConstellationProxies& other)
+    : MapperProxies(other),
+      io_(other.io_),
+      constellation_(other.constellation_),
+      options_(other.options_),
+      sharing_(other.sharing_),
+      depots_(other.depots_) {}
 
 ConstellationProxies::~ConstellationProxies() {
   io_.post([connections = connections_] { connections->close(); });
@@ -75,6 +82,17 @@ void ConstellationProxies::stop(MapperId mapper) {
 
 void ConstellationProxies::dismiss(MapperId mapper) {
   io_.post([connections = connections_, mapper] { connections->remove(mapper); });
+}
+
+bool ConstellationProxies::favours_exchange() const {
+  unsigned cores = 0;
+  for (const Constellation::Working& agent : constellation_.working(sharing_->slice()))
+    if (sharing_->may_keep_data(agent) && (uses_this_machine() || !agent.is_on_this_machine)) cores += agent.cores;
+  return cores > (works_here() ? options_.cores_here : 0);
+}
+
+std::shared_ptr<vm::DepotProxies> ConstellationProxies::open_depots() {
+  return depots_->open({options_.cores_here, options_.free_bytes() / 2, UINT64_MAX}, works_here());
 }
 
 void ConstellationProxies::describe(std::function<void(std::string)> done) {

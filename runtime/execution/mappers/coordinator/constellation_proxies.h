@@ -18,11 +18,12 @@ class ConstellationProxies final : public vm::MapperProxies {
     bool is_exclusive = false;
     unsigned cores_here = 1;  // The shell runs its own mappers on so many.
     FlowSharing::Bounds bounds;
-    bool is_decoded_here = false;  // The files themselves are then of no use to agents.
+    bool is_decoded_here = false;           // The files themselves are then of no use to agents.
+    std::size_t (*free_bytes)() = nullptr;  // Returns how much more memory the shell could use.
   };
   ConstellationProxies(IoThread& io, Constellation& constellation, const FlowSource& source, const Options& options);
   ~ConstellationProxies() override;
-  ConstellationProxies(const ConstellationProxies&) = delete;
+  ConstellationProxies(const ConstellationProxies& other);  // See `another`.
 
   bool is_exclusive() const override { return options_.is_exclusive; }
   bool adds_cores() const override;
@@ -36,16 +37,22 @@ class ConstellationProxies final : public vm::MapperProxies {
   void send(MapperId mapper, Order order) override;
   void stop(MapperId mapper) override;
   void dismiss(MapperId mapper) override;
+  bool favours_exchange() const override;
+  std::shared_ptr<vm::DepotProxies> open_depots() override;
+  std::shared_ptr<MapperProxies> another() const override { return std::make_shared<ConstellationProxies>(*this); }
   void describe(std::function<void(std::string)> done) override;
 
  private:
+  bool works_here() const { return !options_.is_exclusive && !sharing_->holders(); }
   bool uses_this_machine() const;
 
   IoThread& io_;
   Constellation& constellation_;
   const Options options_;
   const std::shared_ptr<FlowSharing> sharing_;
-  const std::shared_ptr<MapperConnections> connections_;
+  const std::shared_ptr<DepotConnections> depots_;
+  const std::shared_ptr<MapperConnections> connections_ = std::make_shared<MapperConnections>(
+      io_, constellation_, sharing_, depots_, options_.session, uses_this_machine());
   // These are about the last wish that was passed on. Only the owner of the flow uses them.
   std::size_t wanted_ = 0;
   bool sends_blocks_ = false;

@@ -22,6 +22,13 @@ void FlowSharing::take_sample(std::function<void()> done) {
              });
 }
 
+bool FlowSharing::may_keep_data(const Constellation::Working& agent) const {
+  const auto fits = [&](const std::string& place) {
+    return place == agent.name || std::ranges::count(agent.labels, place) > 0;
+  };
+  return flow_->from != Flow::From::stored || (flow_->places && std::ranges::all_of(*flow_->places, fits));
+}
+
 StartMapper FlowSharing::request_for(const Constellation::Working& agent) const {
   if (sample_hash_.empty() || !agent.gives_login) return {};
   auto address = files_->address_of(sample_text_, agent.is_on_this_machine);

@@ -37,6 +37,8 @@ class FlowSharing : public std::enable_shared_from_this<FlowSharing> {
   const FlowHolders* holders() const {
     return holders_.get();
   }  // It is null unless the flow runs at its holders. Any thread.
+  // Returns whether the agent may get records that were made of any of the files. Any thread.
+  bool may_keep_data(const Constellation::Working& agent) const;
   // Reads the sample by which agents recognise the files, and then calls `done`. That may be at once.
   void take_sample(std::function<void()> done);
   // Returns a request that asks the agent about the sample, unless it cannot share the files anyway.

@@ -98,7 +98,7 @@ bool MapperConnections::launch(const Constellation::Working& agent, StartMapper 
   request.needs_decoder = sharing_->needs_decoders();
   if (request.needs_decoder) argument += with_decoder;
   if (request.needs_decoder) request.duckdb_bytes = own_duckdb_bytes();
-  TunnelEnd end = constellation_.open(agent.worker, Service::map, argument);
+  TunnelEnd end = constellation_.open(agent.worker, Service::map, argument + before_flow_name + depots_->flow());
   if (!end.socket.is_open()) return remove(id), false;
   FrameStream::Handlers handlers{[this, id](std::string_view frame) { on_frame(id, frame); },
                                  [this, id](const std::string&) { remove(id); }};
@@ -206,24 +206,39 @@ void MapperConnections::send(MapperId id, vm::MapperProxies::Order order) {
   if (found == processes_.end()) return;
   Process& process = found->second;
   process.state = Process::State::busy;
-  if (order.is_resumption) return process.stream->send(codec::encode(ToMapper(ReadSplit{std::move(order.split)})));
+  if (order.is_resumption) return order_reading(process, {std::move(order.split)});
+  process.has_depot = false;
+  if (!order.leaves_parcel || !sharing_->may_keep_data(process.agent)) return send_split(id, process, std::move(order));
+  depots_->provide(process.agent, [weak = weak_from_this(), id, order = std::move(order)](bool has_depot) {
+    const auto self = weak.lock();
+    if (!self || !self->processes_.contains(id)) return;
+    self->processes_[id].has_depot = has_depot;
+    self->send_split(id, self->processes_[id], order);
+  });
+}
+
+void MapperConnections::order_reading(const Process& process, ReadSplit split) {
+  split.has_depot = process.has_depot;
+  process.stream->send(codec::encode(ToMapper(std::move(split))));
+}
+
+void MapperConnections::send_split(MapperId id, Process& process, vm::MapperProxies::Order order) {
   process.bytes = order.bytes;
   process.sent_ns = monotonic_ns();
   process.is_range = order.texts.first < order.texts.end;
   if (!order.decoder_request.empty()) return send_rows(process, std::move(order));
   if (process.holder)
-    return process.stream->send(codec::encode(
-        ToMapper(ReadSplit{.split = std::move(order.split), .stored = sharing_->holders()->texts(order.texts)})));
+    return order_reading(process, {.split = std::move(order.split), .stored = sharing_->holders()->texts(order.texts)});
   if (!process.is_range || process.shares_files) {
     auto addresses = sharing_->addresses(order.texts, process.agent.is_on_this_machine);
     if (!addresses) return on_answer(id, std::nullopt);
-    return process.stream->send(codec::encode(ToMapper(ReadSplit{std::move(order.split), std::move(*addresses)})));
+    return order_reading(process, {std::move(order.split), std::move(*addresses)});
   }
   sharing_->read(order.texts,
                  [self = shared_from_this(), id, split = std::move(order.split)](std::optional<SentRange> sent) {
                    if (!self->processes_.contains(id)) return;
                    if (!sent) return self->on_answer(id, std::nullopt);
-                   self->processes_[id].stream->send(codec::encode(ToMapper(ReadSplit{split, {}, std::move(sent)})));
+                   order_reading(self->processes_[id], {split, {}, std::move(sent)});
                  });
 }
 
@@ -236,7 +251,7 @@ void MapperConnections::send_rows(Process& process, vm::MapperProxies::Order ord
     split.stored = sharing_->holders()->texts(order.texts);
   else if (process.shares_files)
     split.addresses = sharing_->addresses(order.texts, process.agent.is_on_this_machine).value_or(split.addresses);
-  process.stream->send(codec::encode(ToMapper(std::move(split))));
+  order_reading(process, std::move(split));
 }
 
 void MapperConnections::stop(MapperId id) {

@@ -13,6 +13,7 @@
 
 #include "kernel/vm/mapper_proxies.h"
 #include "runtime/base/io/frame_stream.h"
+#include "runtime/execution/depots/coordinator/depot_connections.h"
 #include "runtime/execution/mappers/coordinator/flow_sharing.h"
 
 namespace m31::runtime {
@@ -21,11 +22,12 @@ class MapperConnections : public std::enable_shared_from_this<MapperConnections>
  public:
   using MapperId = vm::MapperProxies::MapperId;
 
-  MapperConnections(IoThread& io, Constellation& constellation, std::shared_ptr<FlowSharing> sharing, SessionId session,
-                    bool uses_this_machine)
+  MapperConnections(IoThread& io, Constellation& constellation, std::shared_ptr<FlowSharing> sharing,
+                    std::shared_ptr<DepotConnections> depots, SessionId session, bool uses_this_machine)
       : io_(io),
         constellation_(constellation),
         sharing_(std::move(sharing)),
+        depots_(std::move(depots)),
         session_(session),
         uses_this_machine_(uses_this_machine) {}
 
@@ -62,7 +64,7 @@ class MapperConnections : public std::enable_shared_from_this<MapperConnections>
     std::uint64_t bytes = 0, sent_ns = 0;
     vm::TextRange texts;
     unsigned fetches = 0;  // So many are being read for it.
-    bool is_range = false;
+    bool is_range = false, has_depot = false;
   };
 
   void recruit();
@@ -70,6 +72,8 @@ class MapperConnections : public std::enable_shared_from_this<MapperConnections>
   bool launch(const Constellation::Working& agent, StartMapper request, std::optional<vm::HolderId> holder);
   void on_ready(MapperId id, Process& process, const MapperReady& ready);
   void on_answer(MapperId id, std::optional<std::string> outcome);
+  void send_split(MapperId id, Process& process, vm::MapperProxies::Order order);
+  static void order_reading(const Process& process, ReadSplit split);
   void send_rows(Process& process, vm::MapperProxies::Order order);
   void on_fetch(MapperId id, Process& process, FetchBytes fetch);
   void on_fetch(MapperId id, Process& process, FetchDuckdb fetch);
@@ -80,6 +84,7 @@ class MapperConnections : public std::enable_shared_from_this<MapperConnections>
   IoThread& io_;
   Constellation& constellation_;
   const std::shared_ptr<FlowSharing> sharing_;
+  const std::shared_ptr<DepotConnections> depots_;
   const SessionId session_;
   const bool uses_this_machine_;
   std::atomic<std::size_t> pending_{0};  // This counts the wishes on their way, and the processes that are starting.

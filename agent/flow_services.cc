@@ -1,0 +1,79 @@
+// The services for flows (services.cc): the processes of mappers, and the depots of exchanges.
+#include "agent/agent.h"
+#include "kernel/data/codec.h"
+#include "runtime/execution/mappers/agent/confined_decoder.h"
+#include "runtime/execution/mappers/agent/split_server.h"
+#include "runtime/execution/mappers/split_messages.h"
+
+namespace m31::agent {
+
+using namespace runtime;
+
+Agent::Served Agent::serve_flow(Client& client, Service service, const std::string& argument) {
+  if (!(access_.roles_of(client.identity).value_or(0) & run_role))
+    return std::unexpected("the key of this machine does not have the run role");
+  reap_flows();
+  if (service == Service::depot) return start_depot(client, argument);
+  const std::size_t end = argument.find(before_flow_name);
+  const Fd inlet = client.depots.make_inlet(argument.substr(end + 1));
+  if (!inlet.is_open()) return std::unexpected("the agent has too many open files");
+  return start_mapper(client, argument.substr(0, end), inlet);
+}
+
+Agent::Served Agent::start_mapper(Client& client, const std::string& purpose, const Fd& inlet) {
+  const bool reads_stored_files = purpose.starts_with(for_held_texts);
+  const bool may_log_in = access_.roles_of(client.identity).value_or(0) & login_role;
+  if ((may_log_in && !reads_stored_files) || purpose == for_programs_on_held_texts)
+    return log_in(client.identity, Service::map, purpose, inlet);
+  if (client.confined_mappers.size() >= slot_count())
+    return std::unexpected("the agent has no free slot for another mapper");
+  std::expected<Fd, std::string> lender;
+  if (reads_stored_files) lender = lend_blocks(client.identity);
+  if (!lender) return std::unexpected(lender.error());
+  HelperCommand command = turn_command("/proc/self/exe", bytes_per_slot(), true, confined_mapper_flag);
+  command.process.arguments.push_back(purpose);
+  if (purpose.ends_with(with_decoder)) command.process.environment = environment_for_decoder();
+  command.process.descriptors[lender_fd] = lender->get();
+  command.process.descriptors[depot::inlet_fd] = inlet.get();
+  auto socket = client.confined_mappers.emplace_back().start(std::move(command));
+  if (!socket) return std::unexpected("cannot start a process: " + system_message(socket.error()));
+  return std::move(*socket);
+}
+
+// Only a launched agent opens a port, since whoever has launched it could do that anyway.
+Agent::Served Agent::start_depot(Client& client, const std::string& argument) {
+  constexpr std::size_t depots_max = 4;
+  std::optional<depot::Opening> opening = codec::decode<depot::Opening>(argument);
+  if (!opening) return std::unexpected("the request is malformed");
+  if (client.depots.count() >= depots_max) return std::unexpected("this shell has too many exchanges on the agent");
+  const depot::Means means{options_.cores, options_.memory_bytes_max, options_.scratch_bytes_max,
+                           is_member() ? key_text(own_key_) : std::string(options_.local ? "" : depot::by_port)};
+  const auto dial = [this](const std::string& key, const std::string& token) {
+    const Member* const member = is_member() ? members_.peer(parse_key(key).value_or(Key{})) : nullptr;
+    return member && !member->is_untrusted() ? open_at_member(*member, Service::parcels, token) : Fd();
+  };
+  auto socket = client.depots.start(loop_, std::move(*opening), means, dial);
+  if (!socket) return std::unexpected("cannot start a process: " + system_message(socket.error()));
+  return std::move(*socket);
+}
+
+// With a wrong token, the tunnel is closed at once.
+Agent::Served Agent::admit_to_depot(const Key& peer, const std::string& token) {
+  SocketPair sockets = make_socket_pair();
+  if (!sockets.ours.is_open()) return std::unexpected("the agent has too many open files");
+  loop_.post([this, peer, token, socket = std::move(sockets.ours)] {
+    if (const Member* const member = members_.peer(peer); member && !member->is_untrusted())
+      for (const Client& client : clients_) client.depots.admit(token, socket);
+  });
+  return std::move(sockets.theirs);
+}
+
+void Agent::reap_flows() {
+  for (Client& client : clients_) {
+    client.confined_mappers.remove_if(
+        [&](ChildProcess& process) { return client.tunnels.expired() || process.has_ended(); });
+    client.depots.reap();
+  }
+}
+
+}  // namespace m31::agent
