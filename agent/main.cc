@@ -15,6 +15,8 @@
 #include "runtime/cluster/launchers/keeper.h"
 #include "runtime/cluster/offload/turn_process.h"
 #include "runtime/drivers/store/store_source.h"
+#include "runtime/execution/depots/agent/depot_process.h"
+#include "runtime/execution/depots/agent/reducer_process.h"
 #include "runtime/execution/mappers/agent/split_server.h"
 #include "runtime/sessions/remote/login_process.h"
 
@@ -43,7 +45,8 @@ AgentOptions share_of_machine(const Arguments& arguments, unsigned count) {
           .forget_after_s = arguments.forget_after_s.value_or(m31::runtime::usual_forget_after_s),
           .labels = arguments.labels.value_or(std::vector<std::string>()),
           .advertise = arguments.advertise,
-          .is_dedicated = arguments.is_dedicated.value_or(false)};
+          .is_dedicated = arguments.is_dedicated.value_or(false),
+          .scratch_bytes_max = arguments.scratch_bytes.value_or(0)};
 }
 
 int serve_one(AgentOptions options) { return status_of(Agent(std::move(options)).run()); }
@@ -88,6 +91,7 @@ void recall_limits(Arguments& arguments) {
   recall(arguments.cores);
   recall(arguments.memory_bytes);
   recall(arguments.forget_after_s);
+  recall(arguments.scratch_bytes);
   if (now != before) [[maybe_unused]]
     const Done kept = write_state_file("limits", now);
 }
@@ -189,6 +193,9 @@ int main(int argc, char** argv) {
     turn_process_main(std::atoi(argv[2]), std::strtoull(argv[3], nullptr, 10));
   if (argc == 5 && std::string_view(argv[1]) == confined_mapper_flag)
     confined_mapper_main(std::atoi(argv[2]), std::strtoull(argv[3], nullptr, 10), argv[4]);
+  if (argc == 6 && std::string_view(argv[1]) == depot::process_flag) depot::process_main(argv + 2);
+  if (argc == 4 && std::string_view(argv[1]) == depot::reducer_flag)
+    depot::reducer_main(std::atoi(argv[2]), std::strtoull(argv[3], nullptr, 10));
   if (argc >= 4 && std::string_view(argv[1]) == keeper_flag) keeper_main(argv + 2);
   if (argc == 2 && std::string_view(argv[1]) == login_process_flag) login_process_main();
   const auto arguments = parse_arguments(argc, argv);

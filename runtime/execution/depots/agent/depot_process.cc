@@ -1,0 +1,110 @@
+#include "runtime/execution/depots/agent/depot_process.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/prctl.h>
+
+#include <csignal>
+#include <thread>
+
+#include "kernel/data/codec.h"
+#include "runtime/base/io/descriptor_limit.h"
+#include "runtime/base/io/packets.h"
+#include "runtime/cluster/offload/turn_process.h"
+#include "runtime/execution/depots/agent/task_runner.h"
+
+namespace m31::runtime::depot {
+namespace {
+
+constexpr std::size_t descriptors_for_peers = 16'384;
+
+class DepotServer {
+ public:
+  DepotServer(Means means, Setup setup, ShellLink& shell) : depot_{std::move(means), std::move(setup), shell} {}
+
+  // The other threads use this object, so it must not be destroyed, not even by an exception.
+  [[noreturn]] void serve(FrameReader& reader, bool has_agent) {
+    depot_.shell.guard([&] {
+      depot_.shell.start_thread([this] { keep_beating(); });
+      if (has_agent) depot_.shell.start_thread([this] { admit_visitors(); });
+      while (const auto letter = codec::decode<Letter>(await_frame(shell_fd, reader).value_or(""))) read(*letter);
+    });
+    ::_exit(0);
+  }
+
+ private:
+  [[noreturn]] void keep_beating() {
+    for (;; std::this_thread::sleep_for(heartbeat)) depot_.shell.send({});
+  }
+
+  [[noreturn]] void admit_visitors() {
+    for (;;) {
+      await_descriptor(agent_fd, POLLIN, std::chrono::hours(1));
+      std::optional<Packet> packet = receive_packet(agent_fd);
+      if (!packet) continue;
+      if (packet->bytes.empty()) ::_exit(0);
+      if (packet->bytes == from_peer)
+        depot_.peers.serve(std::move(packet->passed));
+      else
+        depot_.shell.start_thread([this, inlet = std::move(packet->passed)] { take_parcels(inlet); });
+    }
+  }
+
+  void take_parcels(const Fd& inlet) {
+    FrameReader reader(message_bytes_max);
+    while (const auto parcel = await_frame(inlet.get(), reader))
+      if (!write_frame(inlet.get(), codec::encode(depot_.holdings.deposit(*parcel)))) return;
+  }
+
+  void read(const Letter& letter) {
+    if (letter.kind == Letter::Kind::answer) return depot_.shell.take_answer(letter);
+    if (letter.kind == Letter::Kind::question)
+      return depot_.shell.send(
+          {Letter::Kind::answer, depot_.holdings.answer(letter.bytes), letter.peer, letter.number});
+    std::optional<Order> order = codec::decode<Order>(letter.bytes);
+    if (!order) depot_.shell.fail("the shell has sent a malformed order");
+    std::visit([&](auto& what) { carry_out(order->stage, std::move(what)); }, order->what);
+  }
+
+  void carry_out(StageId stage, const Commit& order) {
+    depot_.holdings.commit(stage, order);
+    if (order.ticket == 0) depot_.shell.report({stage, Kept{order.parcel.size()}});
+  }
+
+  void carry_out(StageId stage, const Seal& order) {
+    depot_.holdings.seal(stage, order);
+    depot_.shell.report({stage, Sealed{order.lot, depot_.peers.route()}});
+  }
+
+  void carry_out(StageId stage, Start order) {
+    if (depot_.tasks.start(stage, std::move(order)) && runners_++ < depot_.means.cores)
+      depot_.shell.start_thread([this] { TaskRunner(depot_).run(); });
+  }
+
+  void carry_out(StageId stage, Proceed order) { depot_.tasks.proceed(stage, order.task); }
+  void carry_out(StageId stage, Cancel order) { depot_.tasks.cancel(stage, order.task); }
+
+  Depot depot_;
+  std::size_t runners_ = 0;
+};
+
+}  // namespace
+
+void process_main(char** means) {
+  const bool has_agent = ::fcntl(agent_fd, F_GETFD) >= 0;
+  ::prctl(PR_SET_NAME, "m31d-depot");
+  std::signal(SIGPIPE, SIG_IGN);
+  std::signal(SIGXFSZ, SIG_IGN);
+  be_first_victim_of_oom_killer();
+  raise_descriptor_limit(descriptors_for_peers);
+  FrameReader reader(message_bytes_max);
+  std::optional<Setup> setup = codec::decode<Setup>(await_frame(shell_fd, reader).value_or(""));
+  if (!setup) ::_exit(2);
+  const auto number = [&](int at) { return std::strtoull(means[at], nullptr, 10); };
+  ShellLink shell;
+  DepotServer({std::max(static_cast<unsigned>(number(0)), 1U), number(1), number(2), means[3]}, std::move(*setup),
+              shell)
+      .serve(reader, has_agent);
+}
+
+}  // namespace m31::runtime::depot

@@ -1,0 +1,9 @@
+// The process that keeps the parcels of one exchange on one machine (../README.md). It ends when the shell closes its
+// tunnel.
+#pragma once
+
+namespace m31::runtime::depot {
+
+[[noreturn]] void process_main(char** means);  // These are the four arguments after the flag.
+
+}  // namespace m31::runtime::depot

@@ -1,0 +1,37 @@
+// ReducerProcess: the process in which a depot runs the shell's code. It is confined like a turn process, so the depot,
+// which has files and peers, only ever handles bytes. It dies with the thread that has started it.
+#pragma once
+
+#include <memory>
+
+#include "runtime/execution/depots/depot_messages.h"
+
+namespace m31::runtime::depot {
+
+inline constexpr const char* reducer_flag = "--reducer";  // Its arguments are those of a turn process.
+[[noreturn]] void reducer_main(int parent_pid, std::size_t memory_bytes_max);
+
+class ReducerProcess {
+ public:
+  ReducerProcess(const Setup& setup, std::size_t memory_bytes_max)
+      : setup_(setup), memory_bytes_max_(memory_bytes_max) {}
+
+  // Starts the process unless it runs, and gives it this words::ReducerJob. Returns false if it cannot do that.
+  bool prepare(const std::shared_ptr<const std::string>& job);
+  // The blocks of a partition have to add up to its bytes.
+  void begin_partition(std::uint64_t bytes);
+  void add(std::string_view block);
+  // Returns the words::SentFindings of the partitions since the last call, or an empty string if the process has died.
+  std::string take_findings();
+
+ private:
+  std::string await_answer();
+
+  const Setup& setup_;
+  const std::size_t memory_bytes_max_;
+  ChildProcess process_;
+  Fd socket_;
+  std::shared_ptr<const std::string> job_;
+};
+
+}  // namespace m31::runtime::depot

@@ -1,0 +1,42 @@
+// TaskRunner: one thread of a depot that runs tasks. A task first gathers its keys from all lots, and only then reports
+// results, so a lost lot cannot spoil one.
+#pragma once
+
+#include "runtime/execution/depots/agent/peers.h"
+#include "runtime/execution/depots/agent/reducer_process.h"
+#include "runtime/execution/depots/agent/task_queue.h"
+
+namespace m31::runtime::depot {
+
+// The threads of a depot share this.
+struct Depot {
+  const Means means;
+  const Setup setup;
+  ShellLink& shell;
+  Holdings holdings{setup.id, means};
+  Peers peers{setup, means.reach, shell, holdings};
+  TaskQueue tasks;
+};
+
+class TaskRunner {
+ public:
+  explicit TaskRunner(Depot& depot);
+  [[noreturn]] void run();
+
+ private:
+  std::vector<Run> gather();
+  void gather_from(const Source& source, std::vector<Run>& runs, Gathered& moved);
+  void send_records(std::vector<Run> runs);
+  void reduce(std::vector<Run> runs);
+  bool prepare_reducer();
+  void report(std::uint64_t to, std::string bytes);
+
+  Depot& depot_;
+  words::BlockStore& store_;
+  ReducerProcess reducer_;
+  Task task_;
+  // Once this is set, the task reports nothing more, and only frees what it has gathered.
+  std::optional<words::TaskEnd> early_end_;
+};
+
+}  // namespace m31::runtime::depot
