@@ -17,6 +17,9 @@ PartitionTask& task_of(const NativeCall& call) { return *native_object<Partition
 StreamSorter& result_sorter_of(const NativeCall& call) {
   return *native_object<StreamSorter>(vm::list_at(call.args[1], 0));
 }
+Reduction& reduction_of(const NativeCall& call) {
+  return partitioner_of(call).reduction(call.fibril, result_sorter_of(call));
+}
 vm::Held argument_of(const NativeCall& call, std::size_t number) { return {call.types[number], call.args[number]}; }
 
 NativeStatus start_partitioner(NativeCall& call) {
@@ -37,8 +40,10 @@ NativeStatus review_table(NativeCall& call) {
   const TableLimits::Size size{call.args[2], call.args[3], call.args[4]};
   const bool is_reluctant = call.args[5] != 0;
   const bool is_full = !partitioner.is_stuck() && partitioner.is_full(call.fibril, size, is_reluctant);
-  if (auto* const run = native_object<FlowRun>(call.args[1]))
+  if (auto* const run = native_object<FlowRun>(call.args[1])) {
     run->ask_for_records(partitioner.keeps_tables_small(size.rows));
+    if (partitioner.keeps_tables_small(size.rows) && !is_reluctant) partitioner.consider_exchange(*run, call.fibril);
+  }
   return done(call, is_full ? 0 : size.rows + partitioner.rows_between_reviews());
 }
 
@@ -52,15 +57,17 @@ NativeStatus is_mappers_partitioner(NativeCall& call) {
 }
 
 NativeStatus put_records(NativeCall& call) { return partitioner_of(call).put(call); }
-NativeStatus take_record_part(NativeCall& call) { return done_with_bytes(call, partitioner_of(call).take_part()); }
+NativeStatus take_record_part(NativeCall& call) {
+  return done_with_bytes(call, dynamic_cast<Mapper&>(*call.fibril.host).leave_parcel(partitioner_of(call).take_part()));
+}
 NativeStatus add_record_part(NativeCall& call) {
   return partitioner_of(call).add_part(call, counted_text(call.args[1]));
 }
 
 NativeStatus next_leftover(NativeCall& call) {
-  return partitioner_of(call).next_leftover(call, result_sorter_of(call), argument_of(call, 2));
+  return reduction_of(call).next_leftover(call, result_sorter_of(call), argument_of(call, 2));
 }
-NativeStatus all_partitions(NativeCall& call) { return partitioner_of(call).all_as_one(call, result_sorter_of(call)); }
+NativeStatus all_partitions(NativeCall& call) { return reduction_of(call).all_as_one(call, result_sorter_of(call)); }
 
 NativeStatus reduced_item_count(NativeCall& call) {
   const Findings& findings = partitioner_of(call).findings();

@@ -15,8 +15,9 @@ constexpr std::size_t waiting_part_bytes_max = std::size_t{32} << 20;
 
 // A quarter of the memory is for blocks, and an eighth each for open blocks and waiting parts. The rest is for the
 // owner's table, and later for the reducers.
-PartitionSet::PartitionSet(std::shared_ptr<vm::Scratch> lent, std::string_view function)
+PartitionSet::PartitionSet(std::shared_ptr<vm::Scratch> lent, std::string_view function, bool is_numbered)
     : ScratchJobs(std::move(lent), function),
+      is_numbered_(is_numbered),
       memory_bytes_(scratch->memory_bytes()),
       jobs_max_(std::clamp(scratch->thread_count(), 1U, 1U << (Divider::first_bits - Divider::later_bits_max))),
       wanted_bytes_(std::clamp(memory_bytes_ / 256, partition_block_bytes_min, partition_bytes_max)),
@@ -38,12 +39,15 @@ bool PartitionSet::add(const data::Text& part) {
   const std::optional<std::string_view> records = records_of_part(part.view(), types_);
   if (!records) return false;
   part.buffer()->retain();
-  data::Text kept(part.buffer(), *records);
-  const std::lock_guard lock(mutex);
-  waiting_parts_.push_back(std::move(kept));
-  waiting_bytes_ += records->size();
-  if (!has_failed()) start_due_jobs();
+  add_records({part.buffer(), *records});
   return true;
+}
+
+void PartitionSet::add_records(data::Text records) {
+  const std::lock_guard lock(mutex);
+  waiting_bytes_ += records.view().size();
+  waiting_parts_.push_back(std::move(records));
+  if (!has_failed()) start_due_jobs();
 }
 
 vm::NativeStatus PartitionSet::finish(vm::NativeCall& call) {
@@ -85,7 +89,7 @@ void PartitionSet::take_parts_in() {
     KeyedRecord record;
     for (std::string_view rest = part.view(); !rest.empty(); first_divider_.add(record)) {
       if (!record.take_from(rest)) throw ScratchFailure{"an agent returned groups that cannot be decoded"};
-      record.position = record_count_++;
+      if (!is_numbered_) record.position = record_count_++;
     }
     lock.lock();
   }

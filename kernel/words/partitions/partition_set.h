@@ -14,11 +14,13 @@ namespace m31::words {
 
 class PartitionSet final : public ScratchJobs {
  public:
-  PartitionSet(std::shared_ptr<vm::Scratch> lent, std::string_view function);
+  // With `is_numbered`, the records come from an exchange, and have their positions already.
+  PartitionSet(std::shared_ptr<vm::Scratch> lent, std::string_view function, bool is_numbered = false);
 
   // ---- for the owner
   vm::NativeStatus make_room(vm::NativeCall& call);  // This has to be done before each `add`.
   bool add(const data::Text& part);                  // Returns false if it is malformed.
+  void add_records(data::Text records);              // Their types have come with a part.
   vm::NativeStatus finish(vm::NativeCall& call);
 
   // ---- on any thread, once `finish` is done
@@ -36,6 +38,7 @@ class PartitionSet final : public ScratchJobs {
   void divide(Partition& large);
   void keep(std::vector<Partition> made);
 
+  const bool is_numbered_;
   const std::size_t memory_bytes_;
   const unsigned jobs_max_;
   const std::size_t wanted_bytes_;

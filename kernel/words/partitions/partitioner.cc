@@ -41,10 +41,11 @@ Partitioner::Partitioner(std::shared_ptr<vm::Scratch> scratch, std::string_view 
 }
 
 void Partitioner::close() {
-  if (reducers_) reducers_->close();
+  reduction_.reset();
   if (set_) set_->abandon();
   if (scratch_) scratch_->charge_memory(0);
-  reducers_.reset();
+  early_parts_.drop();
+  shuffle_.reset();
   set_.reset();
   scratch_.reset();
 }
@@ -98,7 +99,6 @@ bool Partitioner::write_records(NativeCall& call) {
 PartitionSet& Partitioner::set(vm::Fibril& fibril) {
   if (set_) return *set_;
   if (RunReport* const report = RunReport::of(fibril)) report->add(scratch_);
-  findings_ = std::make_shared<Findings>();
   return *(set_ = std::make_shared<PartitionSet>(scratch_, function_));
 }
 
@@ -110,44 +110,46 @@ NativeStatus Partitioner::put(NativeCall& call) {
   writer_.clear();
   is_stuck_ = is_stuck_ || !write_records(call);
   if (is_stuck_) writer_ = RecordWriter();
-  set_->add(adopted_text(writer_.take_part()));
+  keep(adopted_text(writer_.take_part()));
   return done(call, !is_stuck_);
 }
 
 NativeStatus Partitioner::add_part(NativeCall& call, const data::Text& part) {
   if (!call.fibril.host->scratch(call.fibril))
     return call.raise(ErrorKind::denied, function_ + ": this code may no longer use a scratch file");
-  if (const NativeStatus status = set(call.fibril).make_room(call); status != NativeStatus::done) return status;
-  return set_->add(part) ? done(call, 0)
-                         : call.raise(ErrorKind::io_error, "an agent returned groups that cannot be decoded");
-}
-
-NativeStatus Partitioner::owners_task(NativeCall& call, StreamSorter& sorter,
-                                      std::span<const Partition* const> partitions,
-                                      const PartitionTask::Progress& before) {
-  vm::Root tasks(call.heap, vm::make_list(call.heap, true, 1));
-  Counted<PartitionTask> task(new PartitionTask(set_, partitions, findings_));
-  task->give_to_owner(retained(sorter), before);
-  vm::list_append(call.heap, tasks, vm::make_handle(call.heap, task.release()));
-  return done(call, tasks.get());
-}
-
-NativeStatus Partitioner::next_leftover(NativeCall& call, StreamSorter& sorter, vm::Held function) {
-  if (const NativeStatus status = set(call.fibril).finish(call); status != NativeStatus::done) return status;
-  if (!reducers_) reducers_ = std::make_shared<ReducerPool>(set_, findings_);
-  const NativeStatus status = reducers_->run(call, function, sorter);
+  const NativeStatus status = shuffle_ ? shuffle_->make_room(call) : set(call.fibril).make_room(call);
   if (status != NativeStatus::done) return status;
-  auto& leftovers = reducers_->leftovers();
-  if (!findings_->needs_one_table())
-    findings_->report_warnings(call.fibril, leftovers.empty() ? StagePlace{UINT64_MAX} : leftovers.begin()->first);
-  if (findings_->needs_one_table() || leftovers.empty()) return done(call, vm::make_list(call.heap, true, 0));
-  const ReducerPool::Leftover next = leftovers.extract(leftovers.begin()).mapped();
-  return owners_task(call, sorter, {&next.partition, 1}, next.progress);
+  return keep(part) ? done(call, 0)
+                    : call.raise(ErrorKind::io_error, "an agent returned groups that cannot be decoded");
 }
 
-NativeStatus Partitioner::all_as_one(NativeCall& call, StreamSorter& sorter) {
-  const NativeStatus status = set(call.fibril).finish(call);
-  return status == NativeStatus::done ? owners_task(call, sorter, set_->partitions(), {}) : status;
+bool Partitioner::keep(const data::Text& part) {
+  if (shuffle_) return shuffle_->add(part.view()), true;
+  early_parts_.add(part);
+  return set_->add(part);
+}
+
+// Another trial of a large table would bring its keys to the owner again.
+void Partitioner::consider_exchange(FlowRun& flow, vm::Fibril& fibril) {
+  if (shuffle_) return;
+  early_parts_.expect(flow, fibril, *scratch_);
+  shuffle_ = early_parts_.shuffle(flow, scratch_, function_, "grouping");
+  if (!shuffle_) return;
+  set(fibril).abandon();
+  set_ = std::make_shared<PartitionSet>(scratch_, function_);
+  limits_.keep_tables_small();
+}
+
+Reduction& Partitioner::reduction(vm::Fibril& fibril, StreamSorter& sorter) {
+  early_parts_.drop();
+  set(fibril);
+  if (shuffle_ && shuffle_->take_change()) {
+    reduction_.reset();
+    sorter.clear();
+    set_ = std::make_shared<PartitionSet>(scratch_, function_);
+  }
+  if (!reduction_) reduction_ = std::make_unique<Reduction>(set_, shuffle_);
+  return *reduction_;
 }
 
 }  // namespace m31::words

@@ -6,7 +6,8 @@
 #include <string>
 #include <utility>
 
-#include "kernel/words/partitions/reducer_pool.h"
+#include "kernel/words/exchange/early_parts.h"
+#include "kernel/words/partitions/reduction.h"
 #include "kernel/words/partitions/table_limits.h"
 
 namespace m31::words {
@@ -26,6 +27,7 @@ class Partitioner final : public NativeObject {
   std::uint64_t rows_between_reviews() const { return forced_keys_ > 0 ? 1 : 512; }
   bool is_in_mapper() const { return !scratch_; }
   bool is_stuck() const { return is_stuck_; }  // A value could not leave the heap, so nothing more is moved.
+  void consider_exchange(FlowRun& flow, vm::Fibril& fibril);  // REQUIRES: a table has proved too large.
 
   // ---- making records
   // Makes a record for each key of a key table or of a List[Any], with its entries in the columns. These are arguments
@@ -34,18 +36,15 @@ class Partitioner final : public NativeObject {
   std::string take_part() { return writer_.take_part(); }
   NativeStatus add_part(NativeCall& call, const data::Text& part);
 
-  // ---- reducing. The results are lists of at most one `_Partition`.
-  // It waits for the reducers, and then returns the next partition that is left to the owner.
-  NativeStatus next_leftover(NativeCall& call, StreamSorter& sorter, vm::Held function);
-  NativeStatus all_as_one(NativeCall& call, StreamSorter& sorter);
-  const Findings& findings() const { return *findings_; }
+  // ---- reducing. Nothing can be added any more.
+  Reduction& reduction(vm::Fibril& fibril, StreamSorter& sorter);
+  const Findings& findings() const { return reduction_->findings(); }
 
  private:
   bool is_memory_short(const vm::Fibril& fibril, std::uint64_t weight, bool is_reluctant);
   bool write_records(NativeCall& call);
   PartitionSet& set(vm::Fibril& fibril);
-  NativeStatus owners_task(NativeCall& call, StreamSorter& sorter, std::span<const Partition* const> partitions,
-                           const PartitionTask::Progress& before);
+  bool keep(const data::Text& part);
 
   std::shared_ptr<vm::Scratch> scratch_;
   const std::string function_;
@@ -55,8 +54,9 @@ class Partitioner final : public NativeObject {
   std::uint64_t checked_weight_ = 0;
   bool is_stuck_ = false;
   std::shared_ptr<PartitionSet> set_;
-  std::shared_ptr<Findings> findings_;
-  std::shared_ptr<ReducerPool> reducers_;
+  EarlyParts early_parts_;
+  std::shared_ptr<Shuffle> shuffle_;  // If there is one, it has all records, and `set_` is empty.
+  std::unique_ptr<Reduction> reduction_;
 };
 
 }  // namespace m31::words

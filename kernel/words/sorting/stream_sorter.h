@@ -24,6 +24,7 @@ class StreamSorter final : public NativeObject {
   bool keeps_equals_together() const { return records_.keeps_equals_together(); }
   std::string take_part();
   NativeStatus add_part(NativeCall& call, const data::Text& part);
+  void clear() { sort_.reset(); }  // REQUIRES: only parts were added.
   // Its result is a list of the next items, which is empty at the end.
   NativeStatus next(NativeCall& call, Slot kept);
 

@@ -1,0 +1,185 @@
+#!/usr/bin/python3
+"""Agents keep and reduce the records of large groupings, and the result is
+that of one core."""
+import os
+import signal
+import subprocess
+import unittest
+
+import agents
+import exchanges
+import shared_store
+import shell
+from exchanges import WORK, depots_of, reducers_of, stages
+from flow_agents import FlowAgentTest
+
+ROWS = 20_000 // shell.SLOW
+TRIPS = 'files("t.csv") | csv'
+SUMMARY = TRIPS + " | summarizeBy(.user, g => {n: len(g), km: g.sumBy(.km)})"
+SLOW_GROUPS = (f"{WORK}{TRIPS} | filter(r => work(15000) == 0) "
+               "| groupBy(.user) "
+               "| map((user, rows) => (user, rows[-1].id + work(25000)))")
+
+
+class ExchangeTest(FlowAgentTest):
+    def setUp(self):
+        super().setUp()
+        self.write("t.csv", exchanges.trips(ROWS))
+        self.small = {"M31_TABLE_KEYS": "50", "M31_SPLIT_BYTES": str(ROWS)}
+        self.connect = "local"
+
+    def arguments(self, code):
+        return ("--connect", self.connect, "--place", "agents",
+                "--trace=nodes", "-c", code)
+
+    def alone(self, code):
+        quick = code.replace("0..steps", "0..0")
+        done = self.run_shell("--processors=1", "-c", quick, M31_TYPED="off")
+        return done.status, done.text, done.complaint
+
+    def compare(self, expected, status, output, trace):
+        self.assertEqual((status, exchanges.without_trace(trace)),
+                         (expected[0], expected[2]), trace)
+        self.assertTrue(output == expected[1], trace)
+        return stages(trace)
+
+    def same_as_alone(self, code):
+        """Returns the stages of the exchange."""
+        expected = self.alone(code)
+        done = self.run_shell(*self.arguments(code), **self.small)
+        return self.compare(expected, done.status, done.text, done.complaint)
+
+    def begin(self, code):
+        self.environment.update(self.small)
+        return self.start(*self.arguments(code), text=True,
+                          stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+
+    def survives(self, code, has_come, harm):
+        expected = self.alone(code)
+        run = self.begin(code)
+        said = exchanges.harm_when(run, has_come, harm)
+        return self.compare(expected, run.returncode, *said)
+
+
+class Groups(ExchangeTest):
+    def test_agents_reduce_all_kinds_of_groups(self):
+        self.local("a", cores=2)
+        self.local("b")
+        for code in [
+                SUMMARY, SUMMARY + " | topBy(.km, 5)",
+                TRIPS + " | countBy(.user) | top(3)",
+                TRIPS + " | map(.user) | distinct | count",
+                TRIPS + " | sumBy(.user, .km) | filter(p => p[1] > 900)",
+                TRIPS + " | columnsBy(.user, t => {sum: cumulative(t.km)})",
+                TRIPS + " | enumerate | sumBy(p => p[1].user, p => p[0])"
+                " | top(3)",
+                f"fn most(n: Int): {SUMMARY} | filter(r => r.n > n)\nmost(4)",
+                f"sandbox({{host}}).run(() => {SUMMARY} | count)"]:
+            with self.subTest(code):
+                self.assertEqual(self.same_as_alone(code)["grouping"].agents,
+                                 2)
+
+    def test_the_first_error_is_raised_by_the_shell(self):
+        self.local("a")
+        self.local("b")
+        code = SUMMARY + " | map(r => if r.n > 3: Int.parse(r.user) else: 0)"
+        self.assertEqual(self.alone(code)[0], 1)
+        self.assertIn("grouping", self.same_as_alone(code))
+
+    def test_groups_that_need_one_table_are_fetched(self):
+        self.local("a")
+        self.assertIn("grouping", self.same_as_alone(
+            SUMMARY + " | map(r => () => r.n) | list | last(3)"
+            " | map(f => f())"))
+
+    def test_an_agent_needs_no_login(self):
+        self.connect = self.without_login("a").address
+        self.assertEqual(self.same_as_alone(SUMMARY)["grouping"].agents, 1)
+
+    def test_an_agent_without_room_returns_its_records(self):
+        self.agent("--name", "a", "--scratch", "10")
+        self.assertEqual(self.same_as_alone(SUMMARY)["grouping"].agents, 0)
+
+    def test_the_records_of_a_pipe_stay_in_the_shell(self):
+        self.local("a")
+        done = self.run_shell(
+            *self.arguments("stdin | csv | countBy(.id) | count"),
+            stdin=exchanges.trips(ROWS).encode(), **self.small)
+        self.assertEqual((done.text, stages(done.complaint)),
+                         (f"{ROWS}\n", {}))
+
+    def test_explain_reports_the_stage(self):
+        self.local("a")
+        done = self.run_shell(
+            *self.arguments(f"explain({SUMMARY} | count, run: True)"),
+            **self.small)
+        self.assertGreater(stages(done.text)["grouping"].size, 10 * ROWS)
+
+
+@shared_store.needs_release
+class Losses(ExchangeTest):
+    def setUp(self):
+        super().setUp()
+        self.agents = [self.local(name) for name in "abc"]
+        self.victim = self.agents[0]
+
+    def is_reducing(self):
+        return reducers_of(self.victim.pid)
+
+    def crash(self):
+        shared_store.crash(self.victim)
+
+    def assert_repeats_little(self, stage):
+        self.assertTrue(0 < stage.repeated < 0.7, stage)
+
+    def test_an_agent_is_killed_while_it_reads(self):
+        self.survives(SLOW_GROUPS, lambda: depots_of(self.victim.pid),
+                      self.crash)
+
+    def test_an_agent_is_killed_while_it_reduces(self):
+        self.assert_repeats_little(self.survives(
+            SLOW_GROUPS, self.is_reducing, self.crash)["grouping"])
+
+    def test_an_agent_is_stopped_while_it_reduces(self):
+        self.addCleanup(self.crash)
+        self.assert_repeats_little(self.survives(
+            SLOW_GROUPS, self.is_reducing,
+            lambda: os.kill(self.victim.pid, signal.SIGSTOP))["grouping"])
+
+    def test_the_shell_finishes_without_agents(self):
+        self.survives(SLOW_GROUPS, self.is_reducing,
+                      lambda: list(map(shared_store.crash, self.agents)))
+
+    def test_a_killed_reducer_loses_no_records(self):
+        found = self.survives(
+            SLOW_GROUPS, self.is_reducing,
+            lambda: os.kill(self.is_reducing()[0], signal.SIGKILL))
+        self.assertEqual(found["grouping"].repeated, 0)
+
+    def test_a_replaced_file_is_not_read_again(self):
+        def harm():
+            self.write("new.csv", exchanges.trips(ROWS + 1))
+            os.replace(self.path("new.csv"), self.path("t.csv"))
+            self.crash()
+        _, errors = exchanges.harm_when(self.begin(SLOW_GROUPS),
+                                        self.is_reducing, harm)
+        self.assertIn("its part of t.csv cannot be read again", errors)
+
+    def test_other_records_start_the_reduction_again(self):
+        self.survives(
+            f'{WORK}files("t.csv") | sh.map("shuf", block: 20000)'
+            " | countBy(x => x) | filter(p => work(15000) == 0) | count",
+            self.is_reducing, self.crash)
+
+    def test_nothing_outlives_a_killed_shell(self):
+        run = self.begin(SLOW_GROUPS.replace("25000", "Int.MAX"))
+        agents.eventually(self.is_reducing)
+        helpers = [pid for each in (run, *self.agents)
+                   for pid in depots_of(each.pid) + reducers_of(each.pid)]
+        run.kill()
+        agents.eventually(lambda: not any(
+            agents.link_target(f"/proc/{pid}/exe") for pid in helpers))
+
+
+if __name__ == "__main__":
+    unittest.main()
