@@ -16,10 +16,19 @@ constexpr std::uint64_t fetched_bytes_min = std::uint64_t{1} << 20, always_used_
 void ShuffleSchedule::set_cores(vm::DepotId depot, unsigned cores) {
   Depot& known = depots_[depot];
   cores_ = cores_ + cores - std::exchange(known.cores, cores);
-  if (known.tasks.size() < cores)
-    idle_.insert(depot);
-  else
-    idle_.erase(depot);
+  for (; cores == 0 && !known.near.empty(); known.near.pop_back(), --near_count_)
+    waiting_.push_front(known.near.back());
+  idle_.erase(depot);
+  idle_with_work_.erase(depot);
+  if (known.tasks.size() < cores) (known.near.empty() ? idle_ : idle_with_work_).insert(depot);
+}
+
+void ShuffleSchedule::add(Work work, std::optional<vm::DepotId> near) {
+  const auto found = near && !work.is_for_owner ? depots_.find(*near) : depots_.end();
+  if (found == depots_.end()) return (work.is_for_owner ? for_owner_ : waiting_).push_back(work.keys);
+  found->second.near.push_back(work.keys);
+  ++near_count_;
+  set_cores(found->first, found->second.cores);
 }
 
 void ShuffleSchedule::add_depot(vm::DepotId depot, unsigned cores) { set_cores(depot, cores); }
@@ -89,7 +98,7 @@ void ShuffleSchedule::ended(vm::DepotId depot, TaskId task, TaskEnd how) {
   const Task over = depots_[depot].tasks.extract(task).mapped();
   const bool is_excused = over.is_cancelled || (how == TaskEnd::stalled && over.version != version_);
   const bool has_failed = over.work.keys.from < over.work.keys.to && !is_excused;
-  is_stuck_ = is_stuck_ || (has_failed && depot == vm::depot_here);
+  if (has_failed && depot == vm::depot_here) (over.work.is_for_owner ? is_stuck_ : is_unable_here_) = true;
   set_cores(depot, has_failed ? 0 : depots_[depot].cores);
   take_back(over);
 }
@@ -97,14 +106,20 @@ void ShuffleSchedule::ended(vm::DepotId depot, TaskId task, TaskEnd how) {
 void ShuffleSchedule::cancel_work() {
   waiting_.clear();
   for_owner_.clear();
-  wanted_tasks_ = 0;
-  for (auto& [depot, known] : depots_)
+  wanted_tasks_ = near_count_ = 0;
+  is_stuck_ = false;
+  for (auto& [depot, known] : depots_) {
+    known.near.clear();
+    set_cores(depot, known.cores);
     for (auto& [id, task] : known.tasks)
       if (!std::exchange(task.is_cancelled, true)) orders_.emplace_back(Cancel{depot, id});
+  }
 }
 
 auto ShuffleSchedule::start(vm::DepotId depot, bool is_for_owner) -> Start {
-  std::deque<KeySpan>& queue = is_for_owner ? for_owner_ : waiting_;
+  std::deque<KeySpan>& near = depots_[depot].near;
+  std::deque<KeySpan>& queue = is_for_owner ? for_owner_ : near.empty() ? waiting_ : near;
+  if (&queue == &near) --near_count_;
   const Work work{queue.front(), is_for_owner};
   queue.pop_front();
   depots_[depot].tasks[++last_id_] = {work, version_};
@@ -120,6 +135,7 @@ auto ShuffleSchedule::next_order() -> std::optional<Order> {
     orders_.pop_front();
     return order;
   }
+  is_stuck_ = is_stuck_ || (is_unable_here_ && cores_ == 0 && !waiting_.empty());
   // Tasks that have fetched all of their keys do not miss a lost lot.
   if (is_in_round_ || is_stuck_ || !has_waiting_work()) return std::nullopt;
   if (!lost_.empty()) {
@@ -131,6 +147,7 @@ auto ShuffleSchedule::next_order() -> std::optional<Order> {
   // The owner gets its records in the order in which it has asked for them.
   if (depots_[vm::depot_here].tasks.empty() && (!for_owner_.empty() || cores_ == 0))
     return start(vm::depot_here, !for_owner_.empty());
+  if (!idle_with_work_.empty()) return start(*idle_with_work_.begin(), false);
   if (waiting_.empty() || idle_.empty()) return std::nullopt;
   // Each depot gets one task before any gets a second, since each has a disk and a link of its own.
   const auto next = idle_.upper_bound(last_chosen_);

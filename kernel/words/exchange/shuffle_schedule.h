@@ -60,14 +60,14 @@ class ShuffleSchedule {
   // ---- tasks
   // Returns into how many tasks so many bytes should be divided, if each should have at most `task_bytes`.
   std::uint64_t task_count(std::uint64_t bytes, std::uint64_t task_bytes) const;
-  void add(Work work) { (work.is_for_owner ? for_owner_ : waiting_).push_back(work.keys); }
+  void add(Work work, std::optional<vm::DepotId> near = {});  // If that depot can run tasks, the work waits for it.
   // A task has a result for its keys up to `to`. Returns them, unless the task was cancelled or this is impossible.
   std::optional<KeySpan> advanced(vm::DepotId depot, TaskId task, std::uint64_t to);
   void ended(vm::DepotId depot, TaskId task, TaskEnd how);
   void cancel_work();
   bool has_work() const { return has_waiting_work() || wanted_tasks_ > 0; }
   std::size_t running_tasks() const { return wanted_tasks_; }
-  bool is_stuck() const { return is_stuck_; }  // Not even the depot beside the owner can do the work.
+  bool is_stuck() const { return is_stuck_; }  // No depot is left that can do the work.
 
   struct Seal {
     vm::DepotId depot;
@@ -99,8 +99,9 @@ class ShuffleSchedule {
     std::optional<LotId> open_lot;
     std::vector<ParcelNumber> parcels;
     std::map<TaskId, Task> tasks;
+    std::deque<KeySpan> near;
   };
-  bool has_waiting_work() const { return !waiting_.empty() || !for_owner_.empty(); }
+  bool has_waiting_work() const { return !waiting_.empty() || !for_owner_.empty() || near_count_ > 0; }
   Task* find(vm::DepotId depot, TaskId task);
   void take_back(const Task& task);
   void set_cores(vm::DepotId depot, unsigned cores);
@@ -108,6 +109,7 @@ class ShuffleSchedule {
 
   std::map<vm::DepotId, Depot> depots_;
   std::set<vm::DepotId> idle_;  // These have a free core.
+  std::set<vm::DepotId> idle_with_work_;
   vm::DepotId last_chosen_ = 0;
   std::map<LotId, vm::DepotId> lots_;
   std::set<LotId> unsealed_;
@@ -115,8 +117,8 @@ class ShuffleSchedule {
   std::deque<KeySpan> waiting_, for_owner_;
   std::deque<Order> orders_;
   std::uint64_t last_id_ = 0, version_ = 1, cores_ = 0;
-  std::size_t wanted_tasks_ = 0;
-  bool is_in_round_ = true, is_stuck_ = false;
+  std::size_t wanted_tasks_ = 0, near_count_ = 0;
+  bool is_in_round_ = true, is_stuck_ = false, is_unable_here_ = false;
 };
 
 }  // namespace m31::words
