@@ -1,6 +1,7 @@
 // The native functions that sort a stream of any size (share/m31/sorting_words.m31). A sorter is passed as a list of
 // one handle.
 #include "kernel/vm/cell_box.h"
+#include "kernel/vm/lazy_stream.h"
 #include "kernel/words/flows/mapper.h"
 #include "kernel/words/sorting/stream_sorter.h"
 #include "kernel/words/streams/bytes_result.h"
@@ -28,7 +29,32 @@ NativeStatus add_to_sorter(NativeCall& call) {
 
 // The list is empty if the items are sorted in the heap.
 NativeStatus take_sorter_part(NativeCall& call) {
-  return done_with_bytes(call, vm::list_count(call.args[0]) > 0 ? sorter_in(call.args[0]).take_part() : "");
+  std::string part = vm::list_count(call.args[0]) > 0 ? sorter_in(call.args[0]).take_part() : "";
+  auto* const mapper = dynamic_cast<Mapper*>(call.fibril.host);
+  return done_with_bytes(call, mapper ? mapper->leave_parcel(std::move(part)) : std::move(part));
+}
+
+// args: the sorter, and what `flow.itself` has returned.
+NativeStatus review_sorter(NativeCall& call) {
+  if (auto* const run = native_object<FlowRun>(call.args[1]))
+    sorter_in(call.args[0]).consider_exchange(*run, call.fibril);
+  return done(call, 0);
+}
+
+// args: a stream. Returns its sorter if it is an unread `_inOrder` whose items are all there, and otherwise the stream.
+NativeStatus sorter_of_stream(NativeCall& call) {
+  const Slot stream = call.args[0];
+  const bool is_sorted = vm::stage_of(stream).library_function == "_inOrder" && vm::unread_function_of(stream) &&
+                         vm::list_count(vm::argument_of(stream, 1)) == 0 &&
+                         vm::list_count(vm::argument_of(stream, 2)) > 0;
+  const Slot found = is_sorted ? vm::list_at(vm::argument_of(stream, 2), 0) : stream;
+  return done(call, vm::make_handle(call.heap, retained(*vm::as<vm::Handle>(found)->object).release()));
+}
+
+// args: what `stream.sorter` has returned.
+NativeStatus close_sorter(NativeCall& call) {
+  if (auto* const sorter = native_object<StreamSorter>(call.args[0])) sorter->clear();
+  return done(call, 0);
 }
 
 // args: the sorter, and what `sorter.take` has returned in a mapper.
@@ -55,11 +81,17 @@ NativeStatus descending_key(NativeCall& call) {
   return done(call, vm::make_string(call.heap, bytes, true));
 }
 
-constexpr vm::NativeEntry sorting_entries[] = {
-    {"sort.descending", descending_key}, {"sorter.maySpill", may_spill},
-    {"sorter.start", start_sorter},      {"sorter.add", add_to_sorter, 0b100, 0b1},
-    {"sorter.take", take_sorter_part},   {"sorter.part", add_sorter_part},
-    {"sorter.next", next_sorted},        {"sorter.keepsEquals", keeps_equals}};
+constexpr vm::NativeEntry sorting_entries[] = {{"sort.descending", descending_key},
+                                               {"sorter.maySpill", may_spill},
+                                               {"sorter.review", review_sorter},
+                                               {"stream.sorter", sorter_of_stream},
+                                               {"sorter.close", close_sorter},
+                                               {"sorter.start", start_sorter},
+                                               {"sorter.add", add_to_sorter, 0b100, 0b1},
+                                               {"sorter.take", take_sorter_part},
+                                               {"sorter.part", add_sorter_part},
+                                               {"sorter.next", next_sorted},
+                                               {"sorter.keepsEquals", keeps_equals}};
 
 }  // namespace
 }  // namespace m31::words

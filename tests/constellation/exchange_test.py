@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Agents keep and reduce the records of large groupings, and the result is
-that of one core."""
+"""Agents keep and reduce the records of large groupings and sorts, and the
+result is that of one core."""
 import os
 import signal
 import subprocess
@@ -116,6 +116,39 @@ class Groups(ExchangeTest):
         self.assertGreater(stages(done.text)["grouping"].size, 10 * ROWS)
 
 
+class Sorts(ExchangeTest):
+    def test_agents_sort_by_all_kinds_of_keys(self):
+        self.local("a", cores=2)
+        self.local("b")
+        texts = TRIPS + r' | map(r => replace("\(r.id % 200)", "1", "\u{0}"))'
+        for code in [
+                TRIPS + " | sortBy(.km)", TRIPS + " | sortBy(.city)",
+                TRIPS + " | sortBy(.city, descending: True)",
+                TRIPS + " | sortBy(r => (r.city, -r.id)) | take(5)",
+                TRIPS + ' | sortBy(r => repeat("x", 300) + "\\(r.user)")',
+                TRIPS + " | sortBy(r => if r.id % 9 == 0: r.km else: r.city)",
+                TRIPS + " | map(.km) | sort(descending: True)",
+                texts + " | sort | uniq", texts + " | sort(descending: True)"]:
+            with self.subTest(code):
+                self.assertEqual(self.same_as_alone(code)["sorting"].agents, 2)
+
+    def test_codes_among_numbers_are_sorted_again(self):
+        self.local("a")
+        self.write("t.csv", "n,zip\n" + "".join(
+            f"{n},{n * 7919 % 500}\n" for n in range(3 * ROWS)) + "0,007\n")
+        for end in "sortBy(.zip)", "sortBy(.zip, descending: True)":
+            self.assertIn("sorting", self.same_as_alone(f"{TRIPS} | {end}"))
+
+    def test_each_exchange_of_a_loop_ends_in_time(self):
+        self.local("a")
+        done = self.run_shell(*self.arguments(f"""for _ in 0..6:
+  print({TRIPS} | sortBy(.km) | take(1), {SUMMARY} | topBy(.km, 1))
+  try: print({SUMMARY} | map(r => 1 // (if r.n > 5: 0 else: 1)) | sum)
+  catch _: None"""), **self.small)
+        self.assertEqual(done.status, 0, done.complaint)
+        self.assertNotIn("has left", done.complaint)
+
+
 @shared_store.needs_release
 class Losses(ExchangeTest):
     def setUp(self):
@@ -145,6 +178,17 @@ class Losses(ExchangeTest):
         self.assert_repeats_little(self.survives(
             SLOW_GROUPS, self.is_reducing,
             lambda: os.kill(self.victim.pid, signal.SIGSTOP))["grouping"])
+
+    def test_an_agent_is_killed_while_the_shell_prints(self):
+        self.write("t.csv", exchanges.trips(20 * ROWS))
+        for code, self.victim in zip(
+                [SUMMARY, TRIPS + " | sortBy(.city)"], self.agents):
+            expected, run = self.alone(code), self.begin(code)
+            first = run.stdout.readline()
+            self.crash()
+            rest, trace = run.stdout.read(), run.stderr.read()
+            found = self.compare(expected, run.wait(), first + rest, trace)
+            self.assertTrue(0 < found["sorting"].repeated < 1, found)
 
     def test_the_shell_finishes_without_agents(self):
         self.survives(SLOW_GROUPS, self.is_reducing,

@@ -209,7 +209,8 @@ class EndRewriter {
     return substituted(arena_, function_, expr, [&](const ExprBuilder& build, const Expr& each) -> const Expr* {
       if (asks_for_reader(each) && each.text == "stream.isOutput")
         return chain_.middle.empty() ? build.native(each.text, each.type, {parameter(build, 0)}) : build.boolean(false);
-      if (asks_for_reader(each) && !chain_.keeps_rows(each.kids.size() > 1))
+      if (asks_for_reader(each) &&
+          !(each.text == "stream.sorter" ? chain_.middle.empty() : chain_.keeps_rows(each.kids.size() > 1)))
         return build.native("flow.parts", each.type, {build.none()});
       if (asks_for_reader(each))
         return build.with_kids(

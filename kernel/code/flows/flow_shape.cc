@@ -179,7 +179,8 @@ bool is_split_call(const Expr& expr) {
 }
 
 bool asks_for_reader(const Expr& expr) {
-  return expr.op == Op::native && (expr.text == "rows.source" || expr.text == "stream.isOutput") &&
+  return expr.op == Op::native &&
+         (expr.text == "rows.source" || expr.text == "stream.isOutput" || expr.text == "stream.sorter") &&
          is_first_parameter(*expr.kids[0]);
 }
 

@@ -82,6 +82,7 @@ constexpr Move moves[] = {
     {"sorter.start", 0, "", "", nowhere},
     {"stream.isOutput", 0, "", "", nowhere},
     {"stream.readOn", 0, "", "", nowhere},
+    {"stream.sorter", 0, "", "", nowhere},
     {"take.list", 0, "", ""}};
 
 // Returns the name in row.name, row?.name or row["name"], or null.

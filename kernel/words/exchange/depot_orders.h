@@ -17,19 +17,44 @@ using StageId = std::uint32_t;
 inline constexpr unsigned index_bits = 27;
 inline constexpr KeySpan all_hashes{0, std::uint64_t{1} << 32};
 
-// Adds a parcel to a lot. The parcels of a lot come in the order of their numbers.
+// What the parcels of a stage hold, and so how its lots are arranged.
+struct Arrangement {
+  enum class Kind : std::uint8_t {
+    groups,  // These are KeyedRecords. The keys of a task are hashes.
+    sorted,  // These are a count and SortRecords. A task has one key, which is its number, and KeyBounds.
+    rows,    // These are SavedParts with their sizes. The keys of a task are the numbers of parcels.
+    last = rows
+  } kind = Kind::groups;
+  // The rest is for a sort.
+  bool is_descending = false, reverses_ties = false;
+  bool has_text_keys = false;     // One key may be the beginning of another.
+  bool is_numbered = false;       // See sort_into.
+  bool has_fixed_numbers = true;  // A repeated parcel keeps its number, so equal keys can be divided among tasks.
+  auto fields() { return std::tie(kind, is_descending, reverses_ties, has_text_keys, is_numbered, has_fixed_numbers); }
+};
+
+// Both are samples of a Sealed. Without the second, the task has all further keys.
+struct KeyBounds {
+  std::string from;
+  std::optional<std::string> to;
+  auto fields() { return std::tie(from, to); }
+};
+
+// Adds a parcel to a lot. Those of groups come in the order of their numbers.
 struct Commit {
+  Arrangement arrangement;
   LotId lot = 0;
   ParcelNumber number = 0;
   std::uint64_t ticket = 0;
   std::string_view parcel;  // If the owner has no ticket, it sends the parcel, and gets a Kept.
-  auto fields() { return std::tie(lot, number, ticket, parcel); }
+  auto fields() { return std::tie(arrangement, lot, number, ticket, parcel); }
 };
 
 struct Seal {
   LotId lot = 0;
   std::uint64_t task_count = 0;
-  auto fields() { return std::tie(lot, task_count); }
+  std::uint64_t bytes_per_sample = 0;
+  auto fields() { return std::tie(lot, task_count, bytes_per_sample); }
 };
 
 struct Source {
@@ -43,10 +68,13 @@ struct Start {
   TaskId task = 0;
   KeySpan keys;
   bool is_for_owner = false;
+  Arrangement arrangement;
+  KeyBounds bounds;
+  std::string permit;  // With this, a task writes its rows (kernel/words/saving/parts_elsewhere.h).
   // These are only sent if they have changed since the depot's last task.
   std::optional<std::vector<Source>> sources;
   std::optional<std::string_view> job;
-  auto fields() { return std::tie(task, keys, is_for_owner, sources, job); }
+  auto fields() { return std::tie(task, keys, is_for_owner, arrangement, bounds, permit, sources, job); }
 };
 
 // The owner has taken a Result. A task waits while it has two that were not taken.
@@ -73,17 +101,18 @@ struct Kept {
 
 struct Sealed {
   LotId lot = 0;
-  std::string route;  // This tells other depots how to reach this one.
-  auto fields() { return std::tie(lot, route); }
+  std::string route;                 // This tells other depots how to reach this one.
+  std::vector<std::string> samples;  // These are keys of a sort.
+  auto fields() { return std::tie(lot, route, samples); }
 };
 
 // It covers the keys from the end of the task's last result up to `to`.
 struct Result {
   TaskId task = 0;
   std::uint64_t to = 0;
-  std::string
-      bytes;  // These are the reducer's findings, or records for the owner. They are empty if the reducer has died.
-  auto fields() { return std::tie(task, to, bytes); }
+  std::string bytes;  // These are findings, or records for the owner. They are empty if the reducer has died.
+  std::optional<Receipt> receipt;  // The reducer has made this parcel for the next stage.
+  auto fields() { return std::tie(task, to, bytes, receipt); }
 };
 
 struct Gathered {

@@ -22,9 +22,8 @@ void EarlyParts::drop() {
   parts_ = {};
 }
 
-std::shared_ptr<Shuffle> EarlyParts::shuffle(FlowRun& flow, std::shared_ptr<vm::Scratch> scratch,
-                                             std::string_view function, std::string_view activity) {
-  std::shared_ptr<Shuffle> made = are_kept() ? shuffle_of_flow(flow, std::move(scratch), function, activity) : nullptr;
+std::shared_ptr<Shuffle> EarlyParts::shuffle(FlowRun& flow, Shuffle::Purpose purpose) {
+  std::shared_ptr<Shuffle> made = are_kept() ? shuffle_of_flow(flow, std::move(purpose)) : nullptr;
   if (!made) return nullptr;
   for (const data::Text& part : parts_) made->add(part.view());
   drop();

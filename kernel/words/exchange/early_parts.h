@@ -16,8 +16,7 @@ class EarlyParts {
   void add(const data::Text& part);
   void drop();
   // This is shuffle_of_flow, and the result has the parts.
-  std::shared_ptr<Shuffle> shuffle(FlowRun& flow, std::shared_ptr<vm::Scratch> scratch, std::string_view function,
-                                   std::string_view activity);
+  std::shared_ptr<Shuffle> shuffle(FlowRun& flow, Shuffle::Purpose purpose);
 
  private:
   std::optional<std::size_t> room_bytes_;

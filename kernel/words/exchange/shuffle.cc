@@ -12,14 +12,15 @@ constexpr std::uint64_t unkept_bytes_max = std::uint64_t{8} << 20;
 
 }  // namespace
 
-Shuffle::Shuffle(std::shared_ptr<Exchange> exchange, std::shared_ptr<ParcelSupplier> supplier,
-                 std::shared_ptr<vm::Scratch> scratch, std::string_view function, std::string_view activity)
+Shuffle::Shuffle(std::shared_ptr<Exchange> exchange, std::shared_ptr<ParcelSupplier> supplier, Purpose purpose)
     : exchange_(std::move(exchange)),
       supplier_(std::move(supplier)),
-      scratch_(std::move(scratch)),
-      function_(function),
+      scratch_(std::move(purpose.scratch)),
+      function_(std::move(purpose.function)),
+      arrangement_(purpose.arrangement),
       stage_(exchange_->add(*this)) {
-  figures_->activity = activity;
+  constexpr std::string_view activities[] = {"grouping", "sorting", "saving"};
+  figures_->activity = activities[std::to_underlying(arrangement_.kind)];
   scratch_->stage = figures_;
   for (const auto& [depot, cores] : exchange_->cores()) add_depot(depot, cores);
   exchange_->take_events();
@@ -51,26 +52,43 @@ NativeStatus Shuffle::make_room(NativeCall& call) {
   return unkept_bytes_ > unkept_bytes_max ? wait(call) : NativeStatus::done;
 }
 
+void Shuffle::count(ParcelNumber number, Placed placed) {
+  if (depots_.try_emplace(placed.depot).second && placed.depot != vm::depot_here) ++figures_->agents;
+  if (task_count_ > 0) return;
+  figures_->bytes += placed.bytes;
+  ++figures_->parcels;
+  if (arrangement_.kind != depot::Arrangement::Kind::rows) return;
+  placed_.resize(std::max<std::size_t>(placed_.size(), number + 1));
+  placed_[number] = placed;
+}
+
 void Shuffle::put(ParcelNumber number, std::string_view part) {
   if (!part.empty()) summaries_.emplace(part_without_parcel(part));
   const std::string_view parcel = parcel_of_part(part);
   if (parcel.empty()) return;
-  if (task_count_ == 0) figures_->bytes += parcel.size();
+  count(number, {vm::depot_here, parcel.size()});
   unkept_bytes_ += parcel.size();
-  send(vm::depot_here, depot::Commit{schedule_.place(number, vm::depot_here).value_or(0), number, 0, parcel});
+  send(vm::depot_here,
+       depot::Commit{arrangement_, schedule_.place(number, vm::depot_here).value_or(0), number, 0, parcel});
 }
 
 void Shuffle::put(ParcelNumber number, const Receipt& receipt) {
   exchange_->take_events();
-  if (task_count_ == 0) figures_->bytes += receipt.bytes;
-  if (depots_.try_emplace(receipt.depot).second && receipt.depot != vm::depot_here) ++figures_->agents;
+  count(number, {receipt.depot, receipt.bytes});
   if (const auto lot = schedule_.place(number, receipt.depot))
-    send(receipt.depot, depot::Commit{*lot, number, receipt.ticket});
+    send(receipt.depot, depot::Commit{arrangement_, *lot, number, receipt.ticket});
 }
 
 void Shuffle::note_change() {
   has_changed_ = true;
   cancel_work();
+}
+
+NativeStatus Shuffle::refuse_change(NativeCall& call) const {
+  return has_changed_ ? raise(call,
+                              "an agent was lost, and repeating its work gave other rows than before, as a program "
+                              "in `sh.map` can; run this again")
+                      : NativeStatus::done;
 }
 
 std::uint64_t Shuffle::end_input(std::uint64_t task_bytes) {
@@ -82,7 +100,14 @@ std::uint64_t Shuffle::end_input(std::uint64_t task_bytes) {
 void Shuffle::hear(vm::DepotId, depot::Kept kept) { unkept_bytes_ -= std::min(unkept_bytes_, kept.bytes); }
 
 void Shuffle::hear(vm::DepotId from, depot::Sealed sealed) {
-  if (schedule_.sealed(from, sealed.lot)) depots_[from].route = std::move(sealed.route);
+  if (!schedule_.sealed(from, sealed.lot)) return;
+  depots_[from].route = std::move(sealed.route);
+  splitters_.add(sealed.lot, std::move(sealed.samples));
+}
+
+void Shuffle::carry_out(const ShuffleSchedule::Seal& order) const {
+  send(order.depot,
+       depot::Seal{order.lot, task_count_, figures_->bytes / task_count_ / KeySplitters::samples_per_task});
 }
 
 void Shuffle::carry_out(const ShuffleSchedule::Repeat& order) {
@@ -97,13 +122,21 @@ void Shuffle::assign(std::string job) {
   ++job_version_;
 }
 
+void Shuffle::add_writing(KeySpan parcels, std::optional<vm::DepotId> near, std::string permit) {
+  permits_[parcels.from] = std::move(permit);
+  schedule_.add({parcels}, near);
+}
+
 void Shuffle::cancel_work() {
   schedule_.cancel_work();
   results_.clear();
 }
 
 void Shuffle::carry_out(const ShuffleSchedule::Start& order) {
-  depot::Start start{order.task, order.work.keys, order.work.is_for_owner};
+  depot::Start start{order.task, order.work.keys, order.work.is_for_owner, arrangement_};
+  if (arrangement_.kind == depot::Arrangement::Kind::sorted)
+    start.bounds = splitters_.bounds(start.keys.from, task_count_, schedule_.lots());
+  if (permits_.contains(start.keys.from)) start.permit = permits_[start.keys.from];
   Informed& informed = depots_[order.depot];
   if (std::exchange(informed.lots_version, schedule_.version()) != schedule_.version()) {
     std::vector<depot::Source>& sources = start.sources.emplace();
@@ -131,13 +164,14 @@ NativeStatus Shuffle::catch_up(NativeCall& call) {
     exchange_->budget()->commit(0, ns_since(*since) * schedule_.running_tasks());
   exchange_->take_events();
   if (!exchange_->failure().empty()) return raise(call, exchange_->failure());
-  if (schedule_.is_stuck()) return raise(call, "no machine could start a process for the partitions");
   while (const auto order = schedule_.next_order()) std::visit([this](const auto& each) { carry_out(each); }, *order);
   return NativeStatus::done;
 }
 
-NativeStatus Shuffle::await_result(NativeCall& call) {
+NativeStatus Shuffle::await_result(NativeCall& call, bool may_get_stuck) {
   if (const NativeStatus status = catch_up(call); status != NativeStatus::done || !results_.empty()) return status;
+  if (is_stuck())
+    return may_get_stuck ? NativeStatus::done : raise(call, "no machine could start a process for the partitions");
   if (schedule_.is_in_round()) {
     if (const NativeStatus status = supplier_->supply(call, *this); status != NativeStatus::done) return status;
     schedule_.end_round();

@@ -10,6 +10,7 @@
 #include "kernel/vm/native.h"
 #include "kernel/vm/scratch.h"
 #include "kernel/words/exchange/exchange.h"
+#include "kernel/words/exchange/key_splitters.h"
 
 namespace m31::words {
 
@@ -23,17 +24,20 @@ class ParcelSupplier {
 
 class Shuffle {
  public:
-  // The progress is shown through `scratch`. Errors begin with `function`, and `activity` is a literal.
-  Shuffle(std::shared_ptr<Exchange> exchange, std::shared_ptr<ParcelSupplier> supplier,
-          std::shared_ptr<vm::Scratch> scratch, std::string_view function, std::string_view activity);
+  struct Purpose {
+    depot::Arrangement arrangement;
+    std::string function;                  // Errors begin with it.
+    std::shared_ptr<vm::Scratch> scratch;  // The progress is shown through it.
+  };
+  Shuffle(std::shared_ptr<Exchange> exchange, std::shared_ptr<ParcelSupplier> supplier, Purpose purpose);
   ~Shuffle();
   Shuffle(const Shuffle&) = delete;
   const std::shared_ptr<Exchange>& exchange() const { return exchange_; }
   vm::Scratch& scratch() const { return *scratch_; }
   vm::NativeStatus raise(vm::NativeCall& call, std::string_view why) const;
 
-  // ---- parcels. In each round, their numbers have to ascend.
-  ParcelNumber new_parcel() { return figures_->parcels++; }
+  // ---- parcels. See depot::Commit.
+  ParcelNumber new_parcel() { return next_parcel_++; }
   vm::NativeStatus make_room(vm::NativeCall& call);  // This has to be done before a part is added or put.
   void add(std::string_view part) { put(parcel_of_part(part).empty() ? 0 : new_parcel(), part); }
   void put(ParcelNumber number, std::string_view part);
@@ -41,18 +45,27 @@ class Shuffle {
   const std::set<std::string, std::less<>>& summaries() const {
     return summaries_;
   }  // These are parts without parcels.
+  struct Placed {
+    vm::DepotId depot = 0;
+    std::uint64_t bytes = 0;
+  };
+  const std::vector<Placed>& placed() const { return placed_; }  // It has each parcel of rows, by its number.
   // A repeated parcel differs from the lost one, so earlier results may not fit later ones. All work is cancelled.
   void note_change();
   bool take_change() { return std::exchange(has_changed_, false); }
+  vm::NativeStatus refuse_change(vm::NativeCall& call) const;  // It raises an error if there was one.
   // Ends the first round, unless that was done. Returns into how many tasks the keys should be divided.
   std::uint64_t end_input(std::uint64_t task_bytes);
 
   // ---- tasks
   void assign(std::string job);
   void add_work(ShuffleSchedule::Work work) { schedule_.add(work); }
+  void add_writing(KeySpan parcels, std::optional<vm::DepotId> near, std::string permit);
   void cancel_work();
-  // It is done when there is a result, or no work is left.
-  vm::NativeStatus await_result(vm::NativeCall& call);
+  // It is done when there is a result, or no work is left. If no depot can do the work, that is an error unless it
+  // `may_get_stuck`.
+  vm::NativeStatus await_result(vm::NativeCall& call, bool may_get_stuck = false);
+  bool is_stuck() const { return schedule_.is_stuck(); }
   struct Result : depot::Result {
     vm::DepotId depot = 0;
     KeySpan keys;
@@ -75,10 +88,11 @@ class Shuffle {
     std::uint64_t lots_version = 0, job_version = 0;
   };
   void send(vm::DepotId to, decltype(depot::Order::what) order) const;
-  void carry_out(const ShuffleSchedule::Seal& order) const { send(order.depot, depot::Seal{order.lot, task_count_}); }
+  void carry_out(const ShuffleSchedule::Seal& order) const;
   void carry_out(const ShuffleSchedule::Cancel& order) const { send(order.depot, depot::Cancel{order.task}); }
   void carry_out(const ShuffleSchedule::Repeat& order);
   void carry_out(const ShuffleSchedule::Start& order);
+  void count(ParcelNumber number, Placed placed);
   vm::NativeStatus catch_up(vm::NativeCall& call);
   vm::NativeStatus wait(vm::NativeCall& call) const;
 
@@ -86,13 +100,18 @@ class Shuffle {
   const std::shared_ptr<ParcelSupplier> supplier_;
   const std::shared_ptr<vm::Scratch> scratch_;
   const std::string function_;
+  const depot::Arrangement arrangement_;
   const std::shared_ptr<vm::StageFigures> figures_ = std::make_shared<vm::StageFigures>();
   const depot::StageId stage_;
   ShuffleSchedule schedule_;
   std::map<vm::DepotId, Informed> depots_;
   std::set<std::string, std::less<>> summaries_;
+  KeySplitters splitters_;
+  std::vector<Placed> placed_;
+  std::map<std::uint64_t, std::string> permits_;
   std::string job_;
   std::uint64_t job_version_ = 0, task_count_ = 0, unkept_bytes_ = 0;
+  ParcelNumber next_parcel_ = 0;
   std::deque<Result> results_;
   std::optional<std::chrono::steady_clock::time_point> waits_since_;
   bool has_changed_ = false;

@@ -12,15 +12,14 @@ constexpr std::size_t repetitions_per_mapper = 3;
 
 }  // namespace
 
-std::shared_ptr<Shuffle> shuffle_of_flow(FlowRun& flow, std::shared_ptr<vm::Scratch> scratch, std::string_view function,
-                                         std::string_view activity) {
+std::shared_ptr<Shuffle> shuffle_of_flow(FlowRun& flow, Shuffle::Purpose purpose) {
   std::shared_ptr<vm::DepotProxies> depots = flow.open_depots();
   if (!depots) return nullptr;
   FlowRun::Repeatable repeatable = flow.repeatable();
   // These mappers repeat work that a sandbox has paid for, and that its code cannot make fail.
   auto exchange = std::make_shared<Exchange>(std::move(depots), std::move(repeatable.job.budget));
   const auto repeater = std::make_shared<SplitRepeater>(std::move(repeatable));
-  auto shuffle = std::make_shared<Shuffle>(std::move(exchange), repeater, std::move(scratch), function, activity);
+  auto shuffle = std::make_shared<Shuffle>(std::move(exchange), repeater, std::move(purpose));
   flow.leave_parcels(
       [weak = std::weak_ptr(shuffle), &repeater = *repeater](const Attempt& attempt, const Receipt& receipt) {
         const std::shared_ptr<Shuffle> to = weak.lock();

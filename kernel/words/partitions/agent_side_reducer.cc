@@ -1,6 +1,7 @@
 #include "kernel/words/partitions/agent_side_reducer.h"
 
 #include <algorithm>
+#include <set>
 
 #include "kernel/data/codec.h"
 
@@ -20,7 +21,7 @@ std::unique_ptr<AgentSideReducer> AgentSideReducer::make(std::string_view job, v
   return made;
 }
 
-bool AgentSideReducer::reduce(std::uint64_t bytes, std::function<std::string_view()> next_block) {
+bool AgentSideReducer::add(std::uint64_t bytes, std::function<std::string_view()> next_block) {
   if (findings_->needs_one_table()) return true;
   reducer_->begin(Counted<PartitionTask>(new PartitionTask(std::move(next_block), types_, findings_)),
                   std::min(bytes * Reducer::heap_bytes_per_record_byte, room_bytes_max_));
@@ -31,8 +32,19 @@ bool AgentSideReducer::reduce(std::uint64_t bytes, std::function<std::string_vie
   return !reducer_->is_broken();
 }
 
-SentFindings AgentSideReducer::take_findings() {
-  return std::exchange(findings_, std::make_shared<Findings>())->sent(std::exchange(failure_, std::nullopt));
+auto AgentSideReducer::take_output() -> Output {
+  SentFindings found =
+      std::exchange(findings_, std::make_shared<Findings>())->sent(std::exchange(failure_, std::nullopt));
+  std::set<std::string> summaries;
+  std::string parcel;
+  if (!found.parts.empty()) data::write_varint(found.item_count, parcel);
+  for (const std::string& part : found.parts) {
+    summaries.emplace(part_without_parcel(part));
+    std::string_view records = parcel_of_part(part);
+    if (std::uint64_t count = 0; data::read_varint(records, count)) parcel += records;
+  }
+  found.parts.assign(summaries.begin(), summaries.end());
+  return {codec::encode(found), std::move(parcel)};
 }
 
 }  // namespace m31::words

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "kernel/words/exchange/depot_job.h"
 #include "kernel/words/partitions/reducer.h"
 
 namespace m31::words {
@@ -18,16 +19,14 @@ struct ReducerJob {
   auto fields() { return std::tie(reducer, summaries, heap_bytes_max, stack_bytes_max); }
 };
 
-class AgentSideReducer {
+class AgentSideReducer final : public DepotJob {
  public:
   // Returns null if the job is malformed or its code is not found.
   static std::unique_ptr<AgentSideReducer> make(std::string_view job, vm::FindCode find, void* context,
                                                 data::MakeJsonParser make_json_parser);
 
-  // Reduces a partition of so many bytes. It may leave some of the blocks unread. Returns false if it is of no more
-  // use.
-  bool reduce(std::uint64_t bytes, std::function<std::string_view()> next_block);
-  SentFindings take_findings();  // They are about the partitions since the last call.
+  bool add(std::uint64_t bytes, std::function<std::string_view()> next_block) override;  // They are one partition.
+  Output take_output() override;  // The findings are SentFindings, whose parts are only summaries.
 
  private:
   AgentSideReducer() = default;

@@ -22,6 +22,7 @@ class BlockStore {
   BlockStore(std::shared_ptr<vm::ScratchFile> scratch, std::size_t memory_bytes, std::size_t block_bytes)
       : scratch_(std::move(scratch)), memory_bytes_(memory_bytes), block_bytes_(block_bytes) {}
 
+  vm::ScratchFile& file() const { return *scratch_; }
   std::size_t wanted_block_bytes() const { return block_bytes_; }
   std::size_t held_bytes() const { return held_bytes_; }
 

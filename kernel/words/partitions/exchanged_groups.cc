@@ -13,12 +13,22 @@ namespace {
 constexpr std::uint64_t grouping_task_bytes = std::uint64_t{16} << 20;
 constexpr std::size_t reducer_job_bytes_max = std::size_t{256} << 20;
 
+SentFindings findings_in(std::string_view bytes) {
+  return codec::decode<SentFindings>(bytes).value_or(SentFindings{.failure = StagePlace()});
+}
+
+bool has_reducer_failed(std::string_view bytes) {
+  const SentFindings found = findings_in(bytes);
+  return found.failure || found.needs_one_table;
+}
+
 }  // namespace
 
 ExchangedGroups::ExchangedGroups(std::shared_ptr<Shuffle> shuffle, std::shared_ptr<Findings> findings)
     : shuffle_(std::move(shuffle)),
       findings_(std::move(findings)),
-      task_count_(std::bit_ceil(std::min(shuffle_->end_input(grouping_task_bytes), depot::all_hashes.to))) {}
+      task_count_(std::bit_ceil(std::min(shuffle_->end_input(grouping_task_bytes), depot::all_hashes.to))),
+      repeater_(std::make_shared<TaskRepeater>(shuffle_, has_reducer_failed, false)) {}
 
 void ExchangedGroups::start_reducers(vm::Fibril& owner, vm::Held function) {
   if (Reducer::copied_bytes(owner, function.value) > reducer_job_bytes_max) {
@@ -37,12 +47,18 @@ void ExchangedGroups::start_reducers(vm::Fibril& owner, vm::Held function) {
   for (std::uint64_t from = 0; from < depot::all_hashes.to; from += width) shuffle_->add_work({{from, from + width}});
 }
 
-void ExchangedGroups::take(const Shuffle::Result& result) {
-  SentFindings found = codec::decode<SentFindings>(result.bytes).value_or(SentFindings{.failure = StagePlace()});
+NativeStatus ExchangedGroups::take(NativeCall& call, const Shuffle::Result& result, StreamSorter& sorter) {
+  if (result.receipt) {
+    if (!items_) items_ = sorter.sort_in(shuffle_->exchange(), repeater_, call.fibril);
+    if (!items_) return call.raise(ErrorKind::denied, "sort: this code may no longer use a scratch file");
+    repeater_->pass_on(result, *items_);
+  }
+  SentFindings found = findings_in(result.bytes);
   if (found.failure) leftovers_.emplace(*found.failure, result.keys);
   findings_->add(std::move(found));
   reduced_hashes_ += result.keys.to - result.keys.from;
   if (findings_->needs_one_table()) shuffle_->cancel_work();
+  return NativeStatus::again;
 }
 
 NativeStatus ExchangedGroups::reduce(NativeCall& call, vm::Held function, StreamSorter& sorter) {
@@ -54,7 +70,7 @@ NativeStatus ExchangedGroups::reduce(NativeCall& call, vm::Held function, Stream
   shuffle_->show_progress(call.fibril, reduced_hashes_, depot::all_hashes.to);
   if (const NativeStatus status = findings_->pass_items_to(sorter, call); status != NativeStatus::done) return status;
   if (const NativeStatus status = shuffle_->await_result(call); status != NativeStatus::done) return status;
-  if (const std::optional<Shuffle::Result> result = shuffle_->take_result()) return take(*result), NativeStatus::again;
+  if (const std::optional<Shuffle::Result> result = shuffle_->take_result()) return take(call, *result, sorter);
   shuffle_->show_progress(call.fibril, 1, 1);
   phase_ = Phase::idle;
   return NativeStatus::done;

@@ -5,7 +5,7 @@
 #include <map>
 #include <memory>
 
-#include "kernel/words/exchange/shuffle.h"
+#include "kernel/words/exchange/task_repeater.h"
 #include "kernel/words/partitions/findings.h"
 #include "kernel/words/partitions/partition_set.h"
 
@@ -24,11 +24,13 @@ class ExchangedGroups {
 
  private:
   void start_reducers(vm::Fibril& owner, vm::Held function);
-  void take(const Shuffle::Result& result);
+  NativeStatus take(NativeCall& call, const Shuffle::Result& result, StreamSorter& sorter);
 
   const std::shared_ptr<Shuffle> shuffle_;
   const std::shared_ptr<Findings> findings_;
   const std::uint64_t task_count_;
+  const std::shared_ptr<TaskRepeater> repeater_;
+  std::shared_ptr<Shuffle> items_;  // This is the stage of the sorter, once there are items.
   enum class Phase : std::uint8_t { fresh, reducing, idle, fetching } phase_ = Phase::fresh;
   std::uint64_t reduced_hashes_ = 0;
   std::multimap<StagePlace, KeySpan> leftovers_;

@@ -17,9 +17,7 @@ PartitionTask& task_of(const NativeCall& call) { return *native_object<Partition
 StreamSorter& result_sorter_of(const NativeCall& call) {
   return *native_object<StreamSorter>(vm::list_at(call.args[1], 0));
 }
-Reduction& reduction_of(const NativeCall& call) {
-  return partitioner_of(call).reduction(call.fibril, result_sorter_of(call));
-}
+Reduction& reduction_of(const NativeCall& call) { return partitioner_of(call).reduction(call.fibril); }
 vm::Held argument_of(const NativeCall& call, std::size_t number) { return {call.types[number], call.args[number]}; }
 
 NativeStatus start_partitioner(NativeCall& call) {

@@ -133,19 +133,18 @@ bool Partitioner::keep(const data::Text& part) {
 void Partitioner::consider_exchange(FlowRun& flow, vm::Fibril& fibril) {
   if (shuffle_) return;
   early_parts_.expect(flow, fibril, *scratch_);
-  shuffle_ = early_parts_.shuffle(flow, scratch_, function_, "grouping");
+  shuffle_ = early_parts_.shuffle(flow, {{}, function_, scratch_});
   if (!shuffle_) return;
   set(fibril).abandon();
   set_ = std::make_shared<PartitionSet>(scratch_, function_);
   limits_.keep_tables_small();
 }
 
-Reduction& Partitioner::reduction(vm::Fibril& fibril, StreamSorter& sorter) {
+Reduction& Partitioner::reduction(vm::Fibril& fibril) {
   early_parts_.drop();
   set(fibril);
   if (shuffle_ && shuffle_->take_change()) {
     reduction_.reset();
-    sorter.clear();
     set_ = std::make_shared<PartitionSet>(scratch_, function_);
   }
   if (!reduction_) reduction_ = std::make_unique<Reduction>(set_, shuffle_);

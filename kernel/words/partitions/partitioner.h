@@ -37,7 +37,7 @@ class Partitioner final : public NativeObject {
   NativeStatus add_part(NativeCall& call, const data::Text& part);
 
   // ---- reducing. Nothing can be added any more.
-  Reduction& reduction(vm::Fibril& fibril, StreamSorter& sorter);
+  Reduction& reduction(vm::Fibril& fibril);
   const Findings& findings() const { return reduction_->findings(); }
 
  private:

@@ -9,6 +9,7 @@ Reduction::Reduction(std::shared_ptr<PartitionSet> set, std::shared_ptr<Shuffle>
 Reduction::~Reduction() {
   if (reducers_) reducers_->close();
   set_->abandon();
+  if (unfinished_) unfinished_->clear();
 }
 
 void Reduction::begin_fetching(KeySpan hashes) {
@@ -43,6 +44,7 @@ NativeStatus Reduction::owners_task(NativeCall& call, StreamSorter& sorter, cons
 }
 
 NativeStatus Reduction::next_leftover(NativeCall& call, StreamSorter& sorter, vm::Held function) {
+  unfinished_ = retained(sorter);
   NativeStatus status = exchanged_ ? exchanged_->reduce(call, function, sorter) : NativeStatus::done;
   if (status == NativeStatus::done) status = reduce_set(call, sorter, function);
   if (status != NativeStatus::done) return status;
@@ -54,7 +56,7 @@ NativeStatus Reduction::next_leftover(NativeCall& call, StreamSorter& sorter, vm
     return NativeStatus::again;
   }
   findings_->report_warnings(call.fibril, first);
-  if (leftovers_.empty()) return done(call, vm::make_list(call.heap, true, 0));
+  if (leftovers_.empty()) return unfinished_.reset(), done(call, vm::make_list(call.heap, true, 0));
   return owners_task(call, sorter, leftovers_.extract(leftovers_.begin()).mapped());
 }
 

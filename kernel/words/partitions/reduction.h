@@ -34,6 +34,7 @@ class Reduction {
   std::shared_ptr<PartitionSet> set_;  // With an exchange, it has the records that were fetched last.
   std::shared_ptr<ReducerPool> reducers_;
   std::multimap<StagePlace, ReducerPool::Leftover> leftovers_;
+  Counted<StreamSorter> unfinished_;  // It is cleared unless it gets all items, because it may keep depots alive.
   bool fetches_all_ = false;
 };
 

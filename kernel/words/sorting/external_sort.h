@@ -16,18 +16,27 @@
 
 namespace m31::words {
 
-class ExternalSort {
+class RecordSort {
+ public:
+  virtual ~RecordSort() = default;
+  virtual std::size_t wanted_block_bytes() const = 0;
+  virtual vm::NativeStatus make_room(vm::NativeCall& call) = 0;  // This has to be done before each `add`.
+  virtual void add(data::Text block, std::size_t count) = 0;
+  // Returns the next sorted records, or none at the end. Nothing can be added after the first call.
+  virtual vm::NativeStatus next(vm::NativeCall& call, std::string& block) = 0;
+};
+
+class ExternalSort final : public RecordSort {
  public:
   // `is_numbered` is as for sort_into.
   ExternalSort(std::shared_ptr<vm::Scratch> scratch, SortOrder order, bool is_numbered);
-  ~ExternalSort();
+  ~ExternalSort() override;
   ExternalSort(const ExternalSort&) = delete;
 
-  std::size_t wanted_block_bytes() const { return run_bytes_ / 8; }
-  vm::NativeStatus make_room(vm::NativeCall& call);  // This has to be done before each `add`.
-  void add(data::Text block, std::size_t count);
-  // Returns the next sorted records, or none at the end. Nothing can be added after the first call.
-  vm::NativeStatus next(vm::NativeCall& call, std::string& block);
+  std::size_t wanted_block_bytes() const override { return run_bytes_ / 8; }
+  vm::NativeStatus make_room(vm::NativeCall& call) override;
+  void add(data::Text block, std::size_t count) override;
+  vm::NativeStatus next(vm::NativeCall& call, std::string& block) override;
 
  private:
   struct Work;

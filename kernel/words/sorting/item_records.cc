@@ -15,6 +15,12 @@ struct RecordSummary {
   auto fields() { return std::tie(seen, types); }
 };
 
+struct RecordForm {
+  const types::Type *item = nullptr, *key = nullptr;
+  std::string summary;
+  auto fields() { return std::tie(item, key, summary); }
+};
+
 // Returns whether equal values of this type have equal keys.
 bool has_one_form(const types::Type* type) {
   using enum types::TypeKind;
@@ -34,6 +40,18 @@ ItemRecords::ItemRecords(const types::Type* item, const types::Type* key, bool i
       key_type_(key ? key : item),
       places_(has_keys_ && is_descending, has_keys_ && !is_descending) {}
 
+std::string ItemRecords::encode() const {
+  return codec::encode(
+      RecordForm{item_type_, has_keys_ ? key_type_ : nullptr, codec::encode(RecordSummary{0, types_.all()})});
+}
+
+std::optional<ItemRecords> ItemRecords::decode(std::string_view bytes) {
+  const std::optional<RecordForm> form = codec::decode<RecordForm>(bytes);
+  if (!form || !form->item) return std::nullopt;
+  ItemRecords records(form->item, form->key, false);
+  return records.add_summary(form->summary) ? std::optional(std::move(records)) : std::nullopt;
+}
+
 bool ItemRecords::keeps_equals_together() const {
   return guesses_places() ? places_.keeps_equals_together() : has_one_form(key_type_);
 }
@@ -43,7 +61,7 @@ SortOrder ItemRecords::order() const {
 }
 
 std::string_view ItemRecords::key_of(vm::Slot key) {
-  if (key_type_->kind == types::TypeKind::string) return vm::text_of(key);
+  if (has_text_keys()) return vm::text_of(key);
   key_.clear();
   if (guesses_places())
     places_.append_guess(key, key_bytes_, key_);

@@ -18,7 +18,13 @@ class ItemRecords {
   // `key` is null if the items are their own keys.
   ItemRecords(const types::Type* item, const types::Type* key, bool is_descending);
 
+  // With these, another process can turn the records back into items.
+  std::string encode() const;
+  static std::optional<ItemRecords> decode(std::string_view bytes);
+
+  const types::Type* item_type() const { return item_type_; }
   SortOrder order() const;
+  bool has_text_keys() const { return key_type_->kind == types::TypeKind::string; }  // They are not encoded.
   // Only then may the records have to be sorted again, which needs their positions.
   bool guesses_places() const { return key_type_->kind == types::TypeKind::any; }
   bool needs_new_keys() const { return guesses_places() && !places_.was_guess_right(); }

@@ -87,7 +87,7 @@ class RunMerge::Tournament {
   std::uint32_t winner_ = 0;
 };
 
-RunMerge::RunMerge(std::vector<SortedRun> runs, SortOrder order, vm::Scratch& scratch, Sizes sizes)
+RunMerge::RunMerge(std::vector<SortedRun> runs, SortOrder order, vm::ScratchFile& scratch, Sizes sizes)
     : runs_(std::move(runs)), order_(order), scratch_(scratch), block_bytes_(sizes.block_bytes) {
   std::size_t largest = block_bytes_;
   for (const SortedRun& run : runs_) largest = std::max(largest, run.largest_block_bytes());

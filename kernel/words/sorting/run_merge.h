@@ -20,7 +20,7 @@ class RunMerge {
     std::size_t block_bytes, memory_bytes;
   };
   // The runs are in the order in which their records were added.
-  RunMerge(std::vector<SortedRun> runs, SortOrder order, vm::Scratch& scratch, Sizes sizes);
+  RunMerge(std::vector<SortedRun> runs, SortOrder order, vm::ScratchFile& scratch, Sizes sizes);
   ~RunMerge();
 
   // Does the work for one block. Returns nothing if that has gone into a longer run, and an empty string at the end.
@@ -32,7 +32,7 @@ class RunMerge {
 
   std::vector<SortedRun> runs_, longer_runs_;
   const SortOrder order_;
-  vm::Scratch& scratch_;
+  vm::ScratchFile& scratch_;
   const std::size_t block_bytes_;
   std::size_t runs_at_once_ = 2, next_run_ = 0;
   std::unique_ptr<Tournament> group_;

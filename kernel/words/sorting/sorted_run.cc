@@ -149,7 +149,7 @@ void SortedRun::add_block(std::string records) {
 }
 
 std::string SortedRun::take_block() {
-  if (blocks_.empty()) return {};
+  if (blocks_.empty()) return next_block_ ? next_block_() : "";
   Block block = std::move(blocks_.front());
   blocks_.pop_front();
   if (block.size == 0) return std::move(block.records);

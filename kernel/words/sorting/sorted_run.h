@@ -16,8 +16,10 @@ namespace m31::words {
 class SortedRun {
  public:
   // Without `scratch`, its blocks stay in memory.
-  explicit SortedRun(vm::Scratch* scratch = nullptr, std::size_t block_bytes = 0)
+  explicit SortedRun(vm::ScratchFile* scratch = nullptr, std::size_t block_bytes = 0)
       : scratch_(scratch), block_bytes_(block_bytes) {}
+  // This one is only read, and takes its blocks from elsewhere.
+  explicit SortedRun(std::function<std::string()> next_block) : next_block_(std::move(next_block)) {}
 
   void add(const SortRecord& record);
   void add_block(std::string records);
@@ -32,8 +34,9 @@ class SortedRun {
     std::uint64_t offset = 0, size = 0;
   };
 
-  vm::Scratch* scratch_;
-  std::size_t block_bytes_, largest_block_bytes_ = 0;
+  vm::ScratchFile* scratch_ = nullptr;
+  std::function<std::string()> next_block_;
+  std::size_t block_bytes_ = 0, largest_block_bytes_ = 0;
   std::string open_block_;
   std::deque<Block> blocks_;
 };

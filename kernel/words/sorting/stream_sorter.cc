@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "kernel/words/flows/mapper.h"
+#include "kernel/words/sorting/exchanged_sort.h"
+#include "kernel/words/streams/bytes_result.h"
 #include "kernel/words/streams/run_report.h"
 
 namespace m31::words {
@@ -34,9 +36,50 @@ NativeStatus StreamSorter::make_room(NativeCall& call) {
   return sort_->make_room(call);
 }
 
+Shuffle::Purpose StreamSorter::purpose(std::shared_ptr<vm::Scratch> scratch, bool has_fixed_numbers) const {
+  return {{depot::Arrangement::Kind::sorted, records_.order() != SortOrder::ascending,
+           records_.order() == SortOrder::backwards, records_.has_text_keys(), records_.guesses_places(),
+           has_fixed_numbers},
+          "sort",
+          std::move(scratch)};
+}
+
+void StreamSorter::consider_exchange(FlowRun& flow, vm::Fibril& fibril) {
+  const std::shared_ptr<vm::Scratch> scratch = fibril.host->scratch(fibril);
+  if (!scratch) return;
+  early_parts_.expect(flow, fibril, *scratch);
+  if (passed_bytes_ < exchanged_bytes_min(*scratch)) return;
+  std::shared_ptr<Shuffle> shuffle = early_parts_.shuffle(flow, purpose(scratch, true));
+  if (!shuffle) return;
+  if (RunReport* const report = RunReport::of(fibril)) report->add(scratch);
+  sort_ = std::make_unique<ExchangedSort>(std::move(shuffle));
+}
+
+std::shared_ptr<Shuffle> StreamSorter::sort_in(std::shared_ptr<Exchange> exchange,
+                                               std::shared_ptr<ParcelSupplier> supplier, vm::Fibril& fibril) {
+  const std::shared_ptr<vm::Scratch> scratch = fibril.host->scratch(fibril);
+  if (!scratch) return nullptr;
+  if (RunReport* const report = RunReport::of(fibril)) report->add(scratch);
+  auto shuffle = std::make_shared<Shuffle>(std::move(exchange), std::move(supplier), purpose(scratch, false));
+  sort_ = std::make_unique<ExchangedSort>(shuffle);
+  return shuffle;
+}
+
+std::shared_ptr<Shuffle> StreamSorter::unread_shuffle() const {
+  const auto* const exchanged = dynamic_cast<const ExchangedSort*>(sort_.get());
+  return exchanged && !records_.needs_new_keys() ? exchanged->unread_shuffle() : nullptr;
+}
+
+void StreamSorter::keep(data::Text block, std::size_t count) {
+  if (count == 0) return;
+  passed_bytes_ += block.view().size();
+  early_parts_.add(early_parts_.are_kept() ? adopted_text(ExchangedSort::part_of(block.view(), count)) : block);
+  sort_->add(std::move(block), count);
+}
+
 NativeStatus StreamSorter::pass_block_on(NativeCall& call) {
   if (const NativeStatus status = make_room(call); status != NativeStatus::done) return status;
-  sort_->add(data::Text(block_), std::exchange(block_count_, 0));
+  keep(data::Text(block_), std::exchange(block_count_, 0));
   block_.clear();
   return NativeStatus::done;
 }
@@ -55,7 +98,7 @@ NativeStatus StreamSorter::add(NativeCall& call, Slot& kept, Slot item, Slot key
     vm::Root list(call.heap, kept = vm::own(call.heap, kept));
     vm::list_append(call.heap, list, held.get());
   }
-  return done(call, 0);
+  return done(call, !sort_ && before == 0);
 }
 
 std::string StreamSorter::take_part() {
@@ -67,17 +110,18 @@ NativeStatus StreamSorter::add_part(NativeCall& call, const data::Text& part) {
     return status;
   std::string_view records = part.view(), summary;
   std::uint64_t count = 0;
-  if (!data::read_sized(records, summary) || !records_.add_summary(summary) || !data::read_varint(records, count) ||
-      count > records.size())
+  if (!data::read_sized(records, summary) || !records_.add_summary(summary) ||
+      (!records.empty() && !data::read_varint(records, count)) || count > records.size())
     return call.raise(ErrorKind::io_error, "an agent returned items that cannot be decoded");
   part.buffer()->retain();
-  sort_->add(data::Text(part.buffer(), records), count);
+  keep(data::Text(part.buffer(), records), count);
   return done(call, 0);
 }
 
 NativeStatus StreamSorter::end_input(NativeCall& call) {
   if (sort_ && !block_.empty())
     if (const NativeStatus status = pass_block_on(call); status != NativeStatus::done) return status;
+  early_parts_.drop();
   const bool is_first = phase_ == Phase::adding;
   if (!sort_) {
     const data::Text block(std::exchange(block_, {}));
@@ -93,7 +137,7 @@ NativeStatus StreamSorter::end_input(NativeCall& call) {
 }
 
 // Afterwards `unread_` is only empty at the end.
-NativeStatus StreamSorter::fetch(NativeCall& call, ExternalSort& sort) {
+NativeStatus StreamSorter::fetch(NativeCall& call, RecordSort& sort) {
   if (!unread_.empty()) return NativeStatus::done;
   const NativeStatus status = sort.next(call, sorted_);
   unread_ = status == NativeStatus::done ? sorted_ : std::string_view();

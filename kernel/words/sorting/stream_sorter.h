@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 
+#include "kernel/words/exchange/early_parts.h"
 #include "kernel/words/sorting/external_sort.h"
 #include "kernel/words/sorting/item_records.h"
 #include "kernel/words/streams/native_state.h"
@@ -19,20 +20,31 @@ class StreamSorter final : public NativeObject {
  public:
   StreamSorter(ItemRecords records, bool is_in_mapper) : records_(std::move(records)), is_in_mapper_(is_in_mapper) {}
 
-  // `kept` is a register of the call.
+  // `kept` is a register of the call. The result says whether this was the first item.
   NativeStatus add(NativeCall& call, Slot& kept, Slot item, Slot key);
   bool keeps_equals_together() const { return records_.keeps_equals_together(); }
   std::string take_part();
   NativeStatus add_part(NativeCall& call, const data::Text& part);
-  void clear() { sort_.reset(); }  // REQUIRES: only parts were added.
+  void clear() { sort_.reset(); }  // Frees the records that were passed on, as those of all parts are.
   // Its result is a list of the next items, which is empty at the end.
   NativeStatus next(NativeCall& call, Slot kept);
 
- private:
-  NativeStatus make_room(NativeCall& call);
+  // ---- for an exchange
+  void consider_exchange(FlowRun& flow, vm::Fibril& fibril);  // It has to be called before records are passed on.
+  // Returns a further stage, in which it sorts from now on, or null if it may not. REQUIRES: it has no records.
+  std::shared_ptr<Shuffle> sort_in(std::shared_ptr<Exchange> exchange, std::shared_ptr<ParcelSupplier> supplier,
+                                   vm::Fibril& fibril);
+  // Returns null unless the records have not been read, and depots can put them into their final order.
+  std::shared_ptr<Shuffle> unread_shuffle() const;
   NativeStatus pass_block_on(NativeCall& call);
+  const ItemRecords& records() const { return records_; }
+
+ private:
+  Shuffle::Purpose purpose(std::shared_ptr<vm::Scratch> scratch, bool has_fixed_numbers) const;
+  void keep(data::Text block, std::size_t count);
+  NativeStatus make_room(NativeCall& call);
   NativeStatus end_input(NativeCall& call);
-  NativeStatus fetch(NativeCall& call, ExternalSort& sort);
+  NativeStatus fetch(NativeCall& call, RecordSort& sort);
   NativeStatus sort_again(NativeCall& call, const vm::Root& kept);
   bool is_block_full() const;
 
@@ -40,8 +52,10 @@ class StreamSorter final : public NativeObject {
   const bool is_in_mapper_;
   std::string block_;  // These records have not been passed on yet.
   std::size_t block_count_ = 0;
-  std::unique_ptr<ExternalSort> sort_;        // It is null as long as there are few records.
-  std::unique_ptr<ExternalSort> first_sort_;  // If the places were guessed wrongly, it is read into `sort_`.
+  std::unique_ptr<RecordSort> sort_;        // It is null as long as there are few records.
+  std::unique_ptr<RecordSort> first_sort_;  // If the places were guessed wrongly, it is read into `sort_`.
+  EarlyParts early_parts_;
+  std::uint64_t passed_bytes_ = 0;
   enum class Phase : std::uint8_t { adding, sorting_again, reading } phase_ = Phase::adding;
   std::string sorted_;
   std::string_view unread_;  // This is the rest of `sorted_`.

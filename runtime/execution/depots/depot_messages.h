@@ -54,8 +54,9 @@ struct Fetch {
   StageId stage = 0;
   words::LotId lot = 0;
   words::KeySpan keys;
+  KeyBounds bounds;
   Cursor from;
-  auto fields() { return std::tie(stage, lot, keys, from); }
+  auto fields() { return std::tie(stage, lot, keys, bounds, from); }
 };
 
 // A lot consists of runs, each of which is in order by itself.

@@ -72,8 +72,7 @@ class DepotServer {
   }
 
   void carry_out(StageId stage, const Seal& order) {
-    depot_.holdings.seal(stage, order);
-    depot_.shell.report({stage, Sealed{order.lot, depot_.peers.route()}});
+    depot_.shell.report({stage, Sealed{order.lot, depot_.peers.route(), depot_.holdings.seal(stage, order)}});
   }
 
   void carry_out(StageId stage, Start order) {

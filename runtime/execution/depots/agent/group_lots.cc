@@ -36,7 +36,9 @@ class GroupLot final : public Lot {
  public:
   explicit GroupLot(BlockStore& store) : store_(store), divider_(store, {}, Divider::first_bits) {}
 
-  void add(words::ParcelNumber number, std::string_view parcel) override {
+  void add(words::ParcelNumber number, BlockStore& store, Run blocks) override {
+    const std::string bytes = take_run(store, std::move(blocks));
+    std::string_view parcel = bytes;
     KeyedRecord record;
     for (std::uint64_t position = number << index_bits; !parcel.empty(); divider_.add(record)) {
       if (!record.take_from(parcel)) throw words::ScratchFailure{"a mapper returned groups that cannot be decoded"};
@@ -44,9 +46,10 @@ class GroupLot final : public Lot {
     }
   }
 
-  void seal(std::uint64_t task_count) override {
-    const unsigned bits = std::min<unsigned>(std::bit_width(task_count - 1), KeyedRecord::hash_bits);
+  std::vector<std::string> seal(const Seal& order) override {
+    const unsigned bits = std::min<unsigned>(std::bit_width(order.task_count - 1), KeyedRecord::hash_bits);
     for (Partition& each : divider_.finish()) keep(std::move(each), bits);
+    return {};
   }
 
   Fetched read(const Fetch& fetch) const override {

@@ -6,6 +6,7 @@
 #include "runtime/base/concurrency/progress_text.h"
 #include "runtime/drivers/scratch_file.h"
 #include "runtime/execution/depots/agent/group_lots.h"
+#include "runtime/execution/depots/agent/sorted_lots.h"
 
 namespace m31::runtime::depot {
 namespace {
@@ -24,8 +25,8 @@ class Holdings::LimitedFile final : public UnnamedScratchFile {
  public:
   explicit LimitedFile(std::uint64_t bytes_max) : bytes_max_(bytes_max > 0 ? bytes_max : free_disk_bytes() / 2) {}
 
-  // The rest is for the tasks.
-  bool has_room_for_parcel(std::uint64_t bytes) const { return written_bytes() + bytes <= bytes_max_ / 4 * 3; }
+  // The rest is for the tasks and the later stages.
+  bool has_room_for_parcel(std::uint64_t bytes) const { return written_bytes() + bytes <= bytes_max_ / 2; }
 
   std::expected<std::uint64_t, std::string> write(std::string_view bytes) override {
     if (written_bytes() <= bytes_max_) return UnnamedScratchFile::write(bytes);
@@ -39,6 +40,7 @@ class Holdings::LimitedFile final : public UnnamedScratchFile {
 
 Holdings::Holdings(vm::DepotId id, const Means& means)
     : id_(id),
+      sorted_run_bytes_(std::clamp(share_of_memory(means), std::size_t{1} << 20, std::size_t{16} << 20)),
       file_(std::make_shared<LimitedFile>(means.disk_bytes)),
       for_parcels_(file_, share_of_memory(means), parcel_block_bytes),
       for_lots_(file_, share_of_memory(means), lot_block_bytes),
@@ -47,41 +49,48 @@ Holdings::Holdings(vm::DepotId id, const Means& means)
 std::optional<words::Receipt> Holdings::deposit(std::string_view parcel) {
   if (!file_->has_room_for_parcel(for_parcels_.held_bytes() + parcel.size())) return std::nullopt;
   Run blocks;
-  for (std::size_t at = 0; at < parcel.size(); at += parcel_block_bytes)
-    blocks.push_back(for_parcels_.put(parcel.substr(at, parcel_block_bytes)));
-  const std::uint64_t checksum = words::checksum_of_parcel(parcel);
-  const std::lock_guard lock(mutex_);
-  parcels_[++last_ticket_] = std::move(blocks);
-  return words::Receipt{id_, last_ticket_, parcel.size(), checksum};
+  append_to_run(for_parcels_, parcel, blocks);
+  words::Receipt receipt = keep(std::move(blocks));
+  receipt.checksum = words::checksum_of_parcel(parcel);
+  return receipt;
 }
 
-std::string Holdings::withdraw(std::uint64_t ticket) {
-  std::unique_lock lock(mutex_);
+words::Receipt Holdings::keep(Run parcel) {
+  std::uint64_t bytes = 0;
+  for (const words::BlockStore::Block& block : parcel) bytes += block.size;
+  const std::lock_guard lock(mutex_);
+  parcels_[++last_ticket_] = std::move(parcel);
+  return {id_, last_ticket_, bytes};
+}
+
+Run Holdings::withdraw(std::uint64_t ticket) {
+  const std::lock_guard lock(mutex_);
   const auto found = parcels_.extract(ticket);
-  lock.unlock();
   if (!found) throw words::ScratchFailure{"a mapper has named records that it has not left here"};
-  std::string parcel, buffer;
-  parcel.reserve(found.mapped().size() * parcel_block_bytes);
-  for (words::BlockStore::Block& block : found.mapped()) {
-    parcel += for_parcels_.get(block, buffer);
-    for_parcels_.discard(std::move(block));
-  }
-  return parcel;
+  return std::move(found.mapped());
+}
+
+std::unique_ptr<Lot> Holdings::make_lot(const Arrangement& arrangement) {
+  if (arrangement.kind == Arrangement::Kind::sorted) return make_sorted_lot(for_lots_, arrangement, sorted_run_bytes_);
+  return make_group_lot(for_lots_);
 }
 
 void Holdings::commit(StageId stage, const Commit& order) {
   std::unique_ptr<Lot>& lot = open_[{stage, order.lot}];
   if (open_.size() > open_lots_max) throw words::ScratchFailure{"the shell has begun too many stages"};
-  if (!lot) lot = make_group_lot(for_lots_);
-  order.ticket == 0 ? lot->add(order.number, order.parcel) : lot->add(order.number, withdraw(order.ticket));
+  if (!lot) lot = make_lot(order.arrangement);
+  Run parcel = order.ticket == 0 ? Run() : withdraw(order.ticket);
+  append_to_run(for_parcels_, order.parcel, parcel);
+  lot->add(order.number, for_parcels_, std::move(parcel));
 }
 
-void Holdings::seal(StageId stage, const Seal& order) {
+std::vector<std::string> Holdings::seal(StageId stage, const Seal& order) {
   auto lot = open_.extract({stage, order.lot});
   if (!lot) throw words::ScratchFailure{"the shell has named records that are not here"};
-  lot.mapped()->seal(order.task_count);
+  std::vector<std::string> samples = lot.mapped()->seal(order);
   const std::lock_guard lock(mutex_);
   sealed_.insert(std::move(lot));
+  return samples;
 }
 
 std::optional<Fetched> Holdings::read(const Fetch& fetch) {

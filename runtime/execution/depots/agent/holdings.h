@@ -18,17 +18,21 @@ class Holdings {
   std::optional<Fetched> read(const Fetch& fetch);                 // Returns nothing unless the lot is sealed.
   std::string answer(std::string_view fetch);                      // This is the same in bytes.
   words::BlockStore& room_for_tasks() { return for_tasks_; }
+  words::BlockStore& room_for_parcels() { return for_parcels_; }
+  words::Receipt keep(Run parcel);  // A task has made it there.
 
   // ---- on one thread
   void commit(StageId stage, const Commit& order);
-  void seal(StageId stage, const Seal& order);
+  std::vector<std::string> seal(StageId stage, const Seal& order);
 
  private:
   class LimitedFile;
   using Lots = std::map<std::pair<StageId, words::LotId>, std::unique_ptr<Lot>>;
-  std::string withdraw(std::uint64_t ticket);
+  std::unique_ptr<Lot> make_lot(const Arrangement& arrangement);
+  Run withdraw(std::uint64_t ticket);
 
   const vm::DepotId id_;
+  const std::size_t sorted_run_bytes_;
   const std::shared_ptr<LimitedFile> file_;
   words::BlockStore for_parcels_, for_lots_, for_tasks_;
   Lots open_;

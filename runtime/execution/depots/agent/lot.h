@@ -12,15 +12,18 @@ namespace m31::runtime::depot {
 // An answer ends once so much of the lot has been read for it.
 inline constexpr std::size_t fetched_bytes_max = std::size_t{1} << 20;
 
+// These are the blocks of one run that a task has fetched, or those of a parcel, which may be cut anywhere.
+using Run = std::vector<words::BlockStore::Block>;
+void append_to_run(words::BlockStore& store, std::string_view bytes, Run& run);
+std::string take_block(words::BlockStore& store, words::BlockStore::Block& block);
+std::string take_run(words::BlockStore& store, Run run);
+
 class Lot {
  public:
   virtual ~Lot() = default;
-  virtual void add(words::ParcelNumber number, std::string_view parcel) = 0;
-  virtual void seal(std::uint64_t task_count) = 0;
-  virtual Fetched read(const Fetch& fetch) const = 0;  // REQUIRES: it is sealed. Thread: any.
+  virtual void add(words::ParcelNumber number, words::BlockStore& store, Run parcel) = 0;
+  virtual std::vector<std::string> seal(const Seal& order) = 0;  // Returns the samples of a Sealed.
+  virtual Fetched read(const Fetch& fetch) const = 0;            // REQUIRES: it is sealed. Thread: any.
 };
-
-// The blocks of one run that a task has fetched.
-using Run = std::vector<words::BlockStore::Block>;
 
 }  // namespace m31::runtime::depot

@@ -55,12 +55,12 @@ class ReducerServer {
       case ReducerOrder::Kind::findings:
         break;
     }
-    return write_frame(socket_, codec::encode(reducer_->take_findings()));
+    return write_frame(socket_, codec::encode(reducer_->take_output()));
   }
 
   bool reduce(std::uint64_t bytes) {
     unread_bytes_ = bytes;
-    const bool is_usable = reducer_->reduce(bytes, [this] { return next_block(); });
+    const bool is_usable = reducer_->add(bytes, [this] { return next_block(); });
     while (is_usable && unread_bytes_ > 0) next_block();
     return is_usable;
   }
@@ -74,7 +74,7 @@ class ReducerServer {
   const int socket_;
   FrameReader reader_{message_bytes_max};
   CodeCache code_;
-  std::unique_ptr<words::AgentSideReducer> reducer_;
+  std::unique_ptr<words::DepotJob> reducer_;
   std::uint64_t unread_bytes_ = 0;
 };
 
@@ -112,9 +112,9 @@ void ReducerProcess::begin_partition(std::uint64_t bytes) {
 
 void ReducerProcess::add(std::string_view block) { write_frame(socket_.get(), block); }
 
-std::string ReducerProcess::take_findings() {
+words::DepotJob::Output ReducerProcess::take_output() {
   order_of_reducer(socket_, {ReducerOrder::Kind::findings});
-  return await_answer();
+  return codec::decode<words::DepotJob::Output>(await_answer()).value_or(words::DepotJob::Output());
 }
 
 // A write to a process that has died is ignored, because this notices the death.

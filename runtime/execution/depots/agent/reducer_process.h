@@ -4,6 +4,7 @@
 
 #include <memory>
 
+#include "kernel/words/exchange/depot_job.h"
 #include "runtime/execution/depots/depot_messages.h"
 
 namespace m31::runtime::depot {
@@ -21,8 +22,7 @@ class ReducerProcess {
   // The blocks of a partition have to add up to its bytes.
   void begin_partition(std::uint64_t bytes);
   void add(std::string_view block);
-  // Returns the words::SentFindings of the partitions since the last call, or an empty string if the process has died.
-  std::string take_findings();
+  words::DepotJob::Output take_output();  // It is empty if the process has died.
 
  private:
   std::string await_answer();

@@ -10,6 +10,9 @@ bool TaskQueue::start(StageId stage, Start order) {
           order.task,
           order.keys,
           order.is_for_owner,
+          order.arrangement,
+          std::move(order.bounds),
+          std::move(order.permit),
           order.sources ? std::make_shared<std::vector<Source>>(std::move(*order.sources)) : task.sources,
           order.job ? std::make_shared<std::string>(*order.job) : task.job};
   waiting_.push_back(task);

@@ -16,6 +16,9 @@ struct Task {
   words::TaskId id = 0;
   words::KeySpan keys;
   bool is_for_owner = false;
+  Arrangement arrangement;
+  KeyBounds bounds;
+  std::string permit;
   std::shared_ptr<const std::vector<Source>> sources = std::make_shared<std::vector<Source>>();
   std::shared_ptr<const std::string> job;
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "runtime/execution/depots/agent/group_lots.h"
+#include "runtime/execution/depots/agent/sorted_lots.h"
 
 namespace m31::runtime::depot {
 namespace {
@@ -43,7 +44,7 @@ void TaskRunner::gather_from(const Source& source, std::vector<Run>& runs, Gathe
   std::optional<std::uint64_t> last_run;
   for (std::optional<Cursor> at = Cursor(); at;) {
     const std::optional<Fetched> fetched =
-        depot_.peers.fetch(source, {task_.stage, source.lot, task_.keys, *at}, moved);
+        depot_.peers.fetch(source, {task_.stage, source.lot, task_.keys, task_.bounds, *at}, moved);
     if (!fetched) {
       early_end_ = words::TaskEnd::stalled;
       return;
@@ -57,17 +58,29 @@ void TaskRunner::gather_from(const Source& source, std::vector<Run>& runs, Gathe
   }
 }
 
+std::string TaskRunner::take_findings() {
+  words::DepotJob::Output output = reducer_.take_output();
+  append_to_run(depot_.holdings.room_for_parcels(), output.parcel, parcel_);
+  return std::move(output.findings);
+}
+
 void TaskRunner::report(std::uint64_t to, std::string bytes) {
+  Result result{task_.id, to, std::move(bytes)};
+  if (!parcel_.empty()) result.receipt = depot_.holdings.keep(std::exchange(parcel_, {}));
   if (!early_end_ && !depot_.tasks.may_report(task_)) early_end_ = words::TaskEnd::finished;
-  if (!early_end_) depot_.shell.report({task_.stage, Result{task_.id, to, std::move(bytes)}});
+  if (!early_end_) depot_.shell.report({task_.stage, std::move(result)});
 }
 
 void TaskRunner::send_records(std::vector<Run> runs) {
   std::string records;
-  each_group_block(store_, std::move(runs), [&](std::string_view block) {
+  const auto send = [&](std::string_view block) {
     records += block;
     if (records.size() >= fetched_bytes_max) report(task_.keys.from, std::exchange(records, {}));
-  });
+  };
+  if (task_.arrangement.kind == Arrangement::Kind::groups)
+    each_group_block(store_, std::move(runs), send);
+  else
+    each_sorted_block(store_, std::move(runs), task_.arrangement, send);
   report(task_.keys.to, std::move(records));
 }
 
@@ -81,7 +94,7 @@ void TaskRunner::reduce(std::vector<Run> runs) {
   std::string buffer;
   each_small_partition(store_, std::move(runs), task_.keys, [&](const words::Partition& partition) {
     if (unreported_bytes > 0 && unreported_bytes + partition.bytes > bytes_per_result) {
-      report(partition.prefix.first, reducer_.take_findings());
+      report(partition.prefix.first, take_findings());
       unreported_bytes = 0;
     }
     if (!prepare_reducer()) return;
@@ -89,7 +102,7 @@ void TaskRunner::reduce(std::vector<Run> runs) {
     for (const words::BlockStore::Block& block : partition.blocks) reducer_.add(store_.get(block, buffer));
     unreported_bytes += partition.bytes;
   });
-  if (prepare_reducer()) report(task_.keys.to, reducer_.take_findings());
+  if (prepare_reducer()) report(task_.keys.to, take_findings());
 }
 
 }  // namespace m31::runtime::depot

@@ -29,12 +29,14 @@ class TaskRunner {
   void send_records(std::vector<Run> runs);
   void reduce(std::vector<Run> runs);
   bool prepare_reducer();
-  void report(std::uint64_t to, std::string bytes);
+  std::string take_findings();                       // The rest of the output is added to the parcel.
+  void report(std::uint64_t to, std::string bytes);  // The result names that parcel.
 
   Depot& depot_;
   words::BlockStore& store_;
   ReducerProcess reducer_;
   Task task_;
+  Run parcel_;
   // Once this is set, the task reports nothing more, and only frees what it has gathered.
   std::optional<words::TaskEnd> early_end_;
 };

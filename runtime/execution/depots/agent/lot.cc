@@ -1,0 +1,27 @@
+#include "runtime/execution/depots/agent/lot.h"
+
+namespace m31::runtime::depot {
+
+void append_to_run(words::BlockStore& store, std::string_view bytes, Run& run) {
+  for (std::size_t at = 0; at < bytes.size(); at += store.wanted_block_bytes())
+    run.push_back(store.put(bytes.substr(at, store.wanted_block_bytes())));
+}
+
+std::string take_block(words::BlockStore& store, words::BlockStore::Block& block) {
+  std::string bytes;
+  if (const std::string_view held = store.get(block, bytes); bytes.empty()) bytes = held;
+  store.discard(std::move(block));
+  return bytes;
+}
+
+std::string take_run(words::BlockStore& store, Run run) {
+  std::string bytes, buffer;
+  bytes.reserve(run.empty() ? 0 : run.size() * run.front().size);
+  for (words::BlockStore::Block& block : run) {
+    bytes += store.get(block, buffer);
+    store.discard(std::move(block));
+  }
+  return bytes;
+}
+
+}  // namespace m31::runtime::depot
