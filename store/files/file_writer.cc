@@ -20,6 +20,13 @@ UploadId random_upload() {
   return upload;
 }
 
+struct WrittenUpload {
+  std::uint64_t size_bytes;
+  std::array<char, 16> hash;
+  UploadId upload;
+};
+static_assert(std::has_unique_object_representations_v<WrittenUpload>);
+
 }  // namespace
 
 FileWriter::FileWriter(FileStore& files, std::vector<Label> labels)
@@ -101,6 +108,28 @@ Result<void> FileWriter::end() {
   (holds_back_ ? held_ : ended_).push_back(std::move(file_));
   file_ = FileRecord{};
   return ended_.size() >= transaction_files ? flush() : Result<void>();
+}
+
+Result<std::string> FileWriter::end_for_other() {
+  Result<void> done = end();
+  if (done && sink_) done = sink_->await_ended();
+  if (done) done = flush();
+  if (!done) return std::unexpected(done.error());
+  const WrittenUpload written{held_.back().size_bytes, held_.back().hash, held_.back().upload};
+  held_.pop_back();
+  if (sink_) sink_->keep(written.upload);
+  return std::string(reinterpret_cast<const char*>(&written), sizeof written);
+}
+
+bool FileWriter::end_as_written(std::string_view proof) {
+  WrittenUpload written{};
+  if (proof.size() != sizeof written) return false;
+  std::memcpy(&written, proof.data(), sizeof written);
+  file_.size_bytes = written.size_bytes;
+  file_.hash = written.hash;
+  file_.upload = written.upload;
+  held_.push_back(std::exchange(file_, {}));
+  return true;
 }
 
 void FileWriter::label(const std::string& path) {

@@ -37,6 +37,10 @@ class FileWriter {
   // From now on, the files that end stay invisible until `release`, which also removes other files in the same transaction.
   void hold_back() { holds_back_ = true; }
   Result<void> release(std::vector<std::string> removed_paths);   // REQUIRES: no file is open.
+  // These two take the place of `end` for a file that is held back. One writer makes its bytes durable, and another one,
+  // which has begun the same path, releases it. The second returns false if the proof is malformed.
+  Result<std::string> end_for_other();
+  bool end_as_written(std::string_view proof);
   FileStore& files() const { return files_; }
 
  private:

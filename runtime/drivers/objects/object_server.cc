@@ -61,7 +61,11 @@ std::optional<std::string> ObjectServer::url_for_agent(const std::string& target
   const auto url = bucket_ ? bucket_->url_of(target) : parse_url(target, nullptr);
   if (!url || !url->user.empty() || !url->query.empty() || (is_loopback(url->host) && !is_on_this_machine))
     return std::nullopt;
-  return bucket_ ? bucket_->presigned(*url).text() : url->text();
+  return bucket_ ? bucket_->presigned("GET", *url, std::chrono::minutes(15)).text() : url->text();
+}
+
+std::string ObjectServer::url_for_upload(const std::string& target) const {
+  return bucket_ ? bucket_->presigned("PUT", bucket_->url_of(target), std::chrono::days(1)).text() : target;
 }
 
 std::expected<HttpResponse, Failure> ObjectServer::try_once(NativeFibril& self, const Request& what) {

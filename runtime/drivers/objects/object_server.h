@@ -33,6 +33,7 @@ class ObjectServer {
   std::expected<HttpResponse, Failure> ask(NativeFibril& self, const Request& what);
   // Returns a URL that lets an agent read only this target, or nothing if no such URL may be shared.
   std::optional<std::string> url_for_agent(const std::string& target, bool is_on_this_machine) const;
+  std::string url_for_upload(const std::string& target) const;  // It allows a PUT for a day.
 
  private:
   std::expected<HttpResponse, Failure> try_once(NativeFibril& self, const Request& what);

@@ -87,9 +87,9 @@ void S3Bucket::authorise(HttpRequest& request, const Url& url, const std::string
     sign_s3_request(request, url, body_hash, settings_.credentials, settings_.region, std::time(nullptr));
 }
 
-Url S3Bucket::presigned(const Url& url) const {
+Url S3Bucket::presigned(std::string_view method, const Url& url, std::chrono::seconds valid_for) const {
   if (settings_.credentials.key_id.empty()) return url;
-  return presign_s3_get(url, settings_.credentials, settings_.region, std::time(nullptr), std::chrono::minutes(15));
+  return presign_s3_request(method, url, settings_.credentials, settings_.region, std::time(nullptr), valid_for);
 }
 
 bool S3Bucket::follows_region(const HttpResponse& response) {

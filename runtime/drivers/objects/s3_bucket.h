@@ -34,7 +34,8 @@ class S3Bucket {
   // `target` is an encoded key, a query with its question mark, or both.
   Url url_of(std::string_view target) const;
   void authorise(HttpRequest& request, const Url& url, const std::string& body_hash) const;
-  Url presigned(const Url& url) const;  // Anybody can get the object with the result, for 15 minutes.
+  // Anybody can make this request with the result.
+  Url presigned(std::string_view method, const Url& url, std::chrono::seconds valid_for) const;
   // Returns true if the response says that the bucket is in another region, to which later requests then go.
   bool follows_region(const HttpResponse& response);
   // `what` begins the message, as in "cannot read s3://a/b".

@@ -107,15 +107,16 @@ void sign_s3_request(HttpRequest& request, const Url& url, const std::string& bo
   request.headers.emplace_back("authorization", std::move(authorisation));
 }
 
-Url presign_s3_get(Url url, const AwsCredentials& credentials, std::string_view region, std::time_t now,
-                   std::chrono::seconds valid_for) {
+Url presign_s3_request(std::string_view method, Url url, const AwsCredentials& credentials, std::string_view region,
+                       std::time_t now, std::chrono::seconds valid_for) {
   const Signer signer(credentials, region, now);
-  url.query = fmt::format("?X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Credential={}&X-Amz-Date={}&X-Amz-Expires={}",
-                          data::percent_encoded(signer.credential()), signer.moment(), valid_for.count());
+  url.query += url.query.empty() ? '?' : '&';
+  url.query += fmt::format("X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Credential={}&X-Amz-Date={}&X-Amz-Expires={}",
+                           data::percent_encoded(signer.credential()), signer.moment(), valid_for.count());
   if (!credentials.session_token.empty())
     url.query += "&X-Amz-Security-Token=" + data::percent_encoded(credentials.session_token);
   url.query += "&X-Amz-SignedHeaders=host";
-  url.query += "&X-Amz-Signature=" + signer.signature("GET", url, {}, "UNSIGNED-PAYLOAD");
+  url.query += "&X-Amz-Signature=" + signer.signature(method, url, {}, "UNSIGNED-PAYLOAD");
   return url;
 }
 

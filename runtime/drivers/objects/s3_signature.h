@@ -19,9 +19,9 @@ std::string s3_body_hash(std::string_view body);
 // REQUIRES: the path, and the names and values in the query, were encoded by data::percent_encoded.
 void sign_s3_request(HttpRequest& request, const Url& url, const std::string& body_hash,
                      const AwsCredentials& credentials, std::string_view region, std::time_t now);
-// Returns the URL with a query that authorises a GET for a time. It holds the key's id and the session token, but not
-// the secret key. REQUIRES: `url` has no query.
-Url presign_s3_get(Url url, const AwsCredentials& credentials, std::string_view region, std::time_t now,
-                   std::chrono::seconds valid_for);
+// Returns the URL with a query that authorises such a request for a time. It holds the key's id and the session token,
+// but not the secret key.
+Url presign_s3_request(std::string_view method, Url url, const AwsCredentials& credentials, std::string_view region,
+                       std::time_t now, std::chrono::seconds valid_for);
 
 }  // namespace m31::runtime

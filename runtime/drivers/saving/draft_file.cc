@@ -33,7 +33,8 @@ void DraftFile::write_blocks(std::size_t left_max) {
 
 void DraftFile::compress_pending() {
   // A sandbox gets one thread, as its flows do.
-  write_blocks(context_.sandbox ? 0 : std::min(context_.threads.count(), compressing_threads_max));
+  write_blocks(context_.sandbox || !context_.threads ? 0
+                                                     : std::min(context_.threads->count(), compressing_threads_max));
   const std::shared_ptr<Block> block =
       blocks_.emplace_back(std::make_shared<Block>(Block{std::exchange(pending_, {})}));
   const auto compress = [block, compression = compression_] {

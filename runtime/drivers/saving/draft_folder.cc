@@ -68,6 +68,14 @@ void DraftFolder::add(const std::string& relative_path, const Fd& draft) {
   ++file_count_;
 }
 
+void DraftFolder::move_in(const std::string& relative_path, const std::filesystem::path& written) {
+  const std::filesystem::path file = path_ / relative_path;
+  make_all_folders(file.parent_path());
+  if (::rename(written.c_str(), file.c_str()) != 0)
+    throw file_failure("write", (target_ / relative_path).native(), errno);
+  ++file_count_;
+}
+
 // Returns 0 or an errno. NFS cannot exchange two folders, so there the target is missing for a moment.
 int DraftFolder::take_place() const {
   if (::rename(path_.c_str(), target_.c_str()) == 0) return 0;

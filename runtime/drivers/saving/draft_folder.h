@@ -20,6 +20,8 @@ class DraftFolder {
   DraftFolder(const DraftFolder&) = delete;
 
   void add(const std::string& relative_path, const Fd& draft);
+  void move_in(const std::string& relative_path, const std::filesystem::path& written);
+  const std::filesystem::path& path() const { return path_; }
   // It also removes the old folder, and the drafts for this target that killed programs have left.
   void commit();
 

@@ -90,7 +90,20 @@ class LocalParts final : public SaveTarget {
     });
   }
 
+  bool gives_permits(const SaveContext&, bool) override { return true; }
+
+  // An agent that was given up may still write, so it must not know the folder that becomes the result.
+  PartPermit::Place permit(const SaveContext& context, const std::string&, std::uint64_t) override {
+    if (!inbox_) context.block([&] { inbox_ = std::make_unique<DraftFolder>(real_folder()); });
+    return PartPermit::Folder{inbox_->path()};
+  }
+
  private:
+  void adopt_file(const SaveContext& context, const std::string& file, const std::string& proof) override {
+    if (proof.empty() || proof.find_first_not_of("0123456789") != std::string::npos) refuse_report();
+    context.block([&] { hidden().move_in(file.substr(folder().size()), inbox_->path() / proof); });
+  }
+
   // As for a file, a symbolic link stays, and what it leads to is replaced.
   std::filesystem::path real_folder() const {
     std::error_code error;
@@ -111,6 +124,7 @@ class LocalParts final : public SaveTarget {
   }
 
   std::optional<DraftFolder> hidden_;
+  std::unique_ptr<DraftFolder> inbox_;
 };
 
 }  // namespace

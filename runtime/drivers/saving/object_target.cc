@@ -2,6 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <map>
+
+#include "kernel/data/codec.h"
 #include "kernel/data/query_text.h"
 #include "kernel/data/rows.h"
 #include "runtime/drivers/saving/object_upload.h"
@@ -44,11 +48,23 @@ class ObjectTarget final : public SaveTarget {
     ObjectUpload& upload = begin_upload(context, folder() + "_SUCCESS");
     written_.insert(written_.begin(), upload.target());  // It must not outlast a part.
     upload.write_empty();
+    written_.clear();
+    if (!permitted_.empty()) abandon(context);
+  }
+
+  // The names of all objects have to be known beforehand, and an agent does not know `http.only`.
+  bool gives_permits(const SaveContext&, bool has_keys) override { return !has_keys && !allows_; }
+
+  PartPermit::Place permit(const SaveContext& context, const std::string& file, std::uint64_t row_bytes) override {
+    return PartPermit::Upload{
+        permitted_.emplace(file, begin_upload(context, file)).first->second.urls_for_pieces(row_bytes)};
   }
 
   // The requests have a fibril of their own, because that of the save may have been cancelled.
   void abandon(const SaveContext& context) override {
     if (upload_ && !upload_->unfinished().empty()) written_.insert(written_.begin(), upload_->unfinished());
+    for (const auto& [file, upload] : std::exchange(permitted_, {}))
+      if (!upload.unfinished().empty()) written_.push_back(upload.unfinished());
     const auto is_done = std::make_shared<bool>();
     context.io.fibrils().start(
         [server = server_, targets = std::exchange(written_, {}), is_done, wake = context.waker()](NativeFibril& self) {
@@ -63,6 +79,14 @@ class ObjectTarget final : public SaveTarget {
   }
 
  private:
+  void adopt_file(const SaveContext&, const std::string& file, const std::string& proof) override {
+    const auto etags = codec::decode<std::vector<std::string>>(proof);
+    if (!permitted_.contains(file) || !etags || !std::ranges::all_of(*etags, is_safe_etag)) refuse_report();
+    written_.push_back(permitted_.at(file).target());
+    permitted_.at(file).complete(*etags);
+    permitted_.erase(file);
+  }
+
   ObjectUpload& begin_upload(const SaveContext& context, const std::string& file) {
     const S3Address address = address_to_write(file);
     if (!server_) {
@@ -94,6 +118,7 @@ class ObjectTarget final : public SaveTarget {
   const std::function<bool(const Url&)> allows_;
   std::shared_ptr<ObjectServer> server_;
   std::optional<ObjectUpload> upload_;
+  std::map<std::string, ObjectUpload> permitted_;
   std::vector<std::string> written_;  // These parts may exist.
 };
 

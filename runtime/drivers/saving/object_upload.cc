@@ -29,8 +29,7 @@ std::expected<std::string, Failure> put_object_bytes(NativeFibril& self, ObjectS
   const auto response = server.ask(self, request);
   if (!response) return std::unexpected(response.error());
   std::string etag = response->header("etag");
-  if (response->status >= 300 || etag.empty() || etag.find_first_of("<&") != std::string::npos)
-    return std::unexpected(is_not_like_s3(request.name, *response));
+  if (response->status >= 300 || !is_safe_etag(etag)) return std::unexpected(is_not_like_s3(request.name, *response));
   return etag;
 }
 
@@ -42,6 +41,21 @@ std::string bytes_of_draft(const DraftFile& draft, std::uint64_t offset, std::ui
 }
 
 }  // namespace
+
+bool is_safe_etag(std::string_view etag) { return !etag.empty() && etag.find_first_of("<&") == std::string::npos; }
+
+std::vector<std::string> put_pieces(const SaveContext& context, ObjectServer& server, const DraftFile& draft,
+                                    const std::vector<std::string>& urls) {
+  const std::uint64_t size = draft.file_bytes(), step = std::max(upload_piece_bytes, size / urls.size() + 1);
+  std::vector<std::string> etags;
+  for (std::uint64_t offset = 0; offset < size; offset += step) {
+    data::Text body(bytes_of_draft(draft, offset, std::min(step, size - offset)));
+    etags.push_back(or_throw(put_object_bytes(
+        context.self, server,
+        {.name = draft.path(), .target = urls[etags.size()], .method = "PUT", .body = std::move(body)})));
+  }
+  return etags;
+}
 
 struct ObjectUpload::Pieces {
   std::vector<std::string> etags;
@@ -78,6 +92,14 @@ void ObjectUpload::begin_pieces() {
   const std::string id = s3_field(response, "UploadId", upload_id_bytes_max);
   if (id.empty()) throw is_not_like_s3(name_, response);
   unfinished_ = target_ + "?uploadId=" + data::percent_encoded(id);
+}
+
+std::vector<std::string> ObjectUpload::urls_for_pieces(std::uint64_t bytes) {
+  begin_pieces();
+  std::vector<std::string> urls(std::min(bytes / (pieces_at_once_max * upload_piece_bytes) + 1, upload_pieces_max));
+  for (std::size_t i = 0; i < urls.size(); ++i)
+    urls[i] = server_->url_for_upload(fmt::format("{}&partNumber={}", unfinished_, i + 1));
+  return urls;
 }
 
 void ObjectUpload::send_pieces(const DraftFile& draft, const std::shared_ptr<Pieces>& pieces) {

@@ -18,6 +18,9 @@ class ObjectUpload {
   void begin_pieces();  // It also shows whether the object may be written.
   void write(const DraftFile& draft);
   void write_empty();
+  // Begins the upload, and returns signed URLs to which another process can put the pieces of about so many bytes.
+  std::vector<std::string> urls_for_pieces(std::uint64_t bytes);
+  void complete(const std::vector<std::string>& etags);
   const std::string& target() const { return target_; }
   // Returns the target that has to be deleted to free the pieces, or an empty string if there are none.
   const std::string& unfinished() const { return unfinished_; }
@@ -26,7 +29,6 @@ class ObjectUpload {
   struct Pieces;
   ObjectServer::Request request(std::string method, std::string target, std::string body = {}) const;
   void send_pieces(const DraftFile& draft, const std::shared_ptr<Pieces>& pieces);
-  void complete(const std::vector<std::string>& etags);
   bool has_arrived();
 
   const SaveContext& context_;
@@ -35,5 +37,10 @@ class ObjectUpload {
   const std::string mark_;  // It is random, and is kept with the object.
   std::string unfinished_;
 };
+
+// Returns the ETags.
+std::vector<std::string> put_pieces(const SaveContext& context, ObjectServer& server, const DraftFile& draft,
+                                    const std::vector<std::string>& urls);
+bool is_safe_etag(std::string_view etag);  // It can be put into XML.
 
 }  // namespace m31::runtime

@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "kernel/data/codec.h"
 #include "kernel/words/saving/row_widener.h"
 #include "runtime/sidecars/plugins/duck/duck_frames.h"
 
@@ -76,12 +77,17 @@ void PartWriter::add(words::SavedPart part) {
   for (const auto& [keys, text] : sections) is_spooled_ ? spool(keys, text) : write_rows(*draft_, last_.format, text);
 }
 
-void PartWriter::spool(const std::string& keys, std::string_view rows) {
+auto PartWriter::files_with(const std::string& keys) -> std::vector<SpooledFile>& {
   std::vector<SpooledFile>& files = files_[keys];
   if (files_.size() > key_folders_max)
     throw Failure{ErrorKind::limit_exceeded,
                   fmt::format("cannot write {}: `by:` makes more than {} folders; choose keys with fewer values",
                               target_->path(), key_folders_max)};
+  return files;
+}
+
+void PartWriter::spool(const std::string& keys, std::string_view rows) {
+  std::vector<SpooledFile>& files = files_with(keys);
   const bool may_add_part = target_->has_parts() && !rows.empty() && files.size() < SaveTarget::parts_max;
   if (files.empty() || (may_add_part && files.back().size > spooled_bytes_per_file(last_.format))) files.emplace_back();
   files.back().extents.push_back({draft_->text_bytes(), rows.size()});
@@ -119,7 +125,42 @@ std::unique_ptr<DraftFile> PartWriter::from_spool(const std::string& path, const
   return file;
 }
 
-void PartWriter::finish() {
+std::uint64_t PartWriter::bytes_per_part_elsewhere() {
+  return target_->has_parts() && target_->gives_permits(context_, last_.has_keys) ? spooled_bytes_per_file(last_.format)
+                                                                                  : 0;
+}
+
+std::size_t PartWriter::own_part_count() const {
+  std::size_t count = 0;
+  for (const auto& [keys, files] : files_) count = std::max(count, files.size());
+  return draft_->text_bytes() > 0 ? count : 0;
+}
+
+std::vector<std::string> PartWriter::permit(const std::vector<std::uint64_t>& sizes) {
+  const std::size_t first = own_part_count();
+  std::vector<std::string> permits(first + sizes.size() <= SaveTarget::parts_max ? sizes.size() : 0);
+  for (std::size_t i = 0; i < permits.size(); ++i) {
+    const std::string path = target_->path_of("", first + i);
+    permits[i] = codec::encode(PartPermit{path, target_->permit(context_, path, sizes[i])});
+  }
+  return permits;
+}
+
+void PartWriter::adopt(const std::vector<std::string>& written_elsewhere) {
+  const std::size_t first = own_part_count();
+  if (first == 0) files_.clear();
+  for (std::size_t i = 0; i < written_elsewhere.size(); ++i) {
+    const auto files = codec::decode<std::vector<WrittenFile>>(written_elsewhere[i]);
+    if (!files) target_->refuse_report();
+    for (const WrittenFile& file : *files) {
+      files_with(file.keys);
+      target_->adopt(context_, first + i, file);
+    }
+  }
+}
+
+void PartWriter::finish(const std::vector<std::string>& written_elsewhere) {
+  if (!written_elsewhere.empty()) adopt(written_elsewhere);
   const auto publish = [&] {
     for (const auto& file : finished_) target_->publish(context_, *file);
     context_.block([&] { finished_.clear(); });

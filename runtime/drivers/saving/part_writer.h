@@ -24,7 +24,10 @@ class PartWriter {
       : context_(context), target_(std::move(target)), programs_(programs) {}
 
   void add(words::SavedPart part);
-  void finish();                            // REQUIRES: a part was added.
+  // These require that a part was added. See words::PartsElsewhere for their values.
+  std::uint64_t bytes_per_part_elsewhere();
+  std::vector<std::string> permit(const std::vector<std::uint64_t>& sizes);
+  void finish(const std::vector<std::string>& written_elsewhere);
   void end_program() { parquet_.reset(); }  // Unlike the rest, that cannot be destroyed on another thread.
 
  private:
@@ -35,6 +38,9 @@ class PartWriter {
     std::vector<Extent> extents;
     std::uint64_t size = 0;
   };
+  std::vector<SpooledFile>& files_with(const std::string& keys);
+  std::size_t own_part_count() const;
+  void adopt(const std::vector<std::string>& written_elsewhere);
   void spool(const std::string& keys, std::string_view rows);
   std::unique_ptr<DraftFile> new_draft(const std::string& path, bool is_final) const;
   void begin();

@@ -34,7 +34,8 @@ void SaveContext::block(const std::function<void()>& job) const {
 }
 
 void SaveContext::compute(std::function<void()> job, std::function<void()> then) const {
-  threads.submit([&io = io, charged_to = sandbox, job = std::move(job), then = std::move(then), wake = waker()] {
+  if (!threads) return block(job), then();
+  threads->submit([&io = io, charged_to = sandbox, job = std::move(job), then = std::move(then), wake = waker()] {
     const ChargedTime charged(charged_to.get());
     job();
     io.post([then, wake] {

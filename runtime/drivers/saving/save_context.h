@@ -26,7 +26,7 @@ class ChargedTime {
 struct SaveContext {
   NativeFibril& self;
   IoThread& io;
-  vm::FlowThreads& threads;
+  vm::FlowThreads* threads;          // If it is null, `compute` waits for its job.
   std::shared_ptr<Sandbox> sandbox;  // It may be null.
 
   // Runs a short job that may wait for the disk. What it throws is thrown here.

@@ -25,8 +25,9 @@ Reply outcome_of_saving(const std::function<void()>& work) {
 
 // Only the I/O thread uses it.
 struct SaveJob::Mailbox {
+  std::shared_ptr<Plan> plan;
   data::Text part;
-  bool is_last = false;
+  SaveStep step = add_part;
   Answer answer;  // It is set while a call waits.
   std::weak_ptr<NativeFibril> fibril;
   std::optional<Reply> outcome;
@@ -36,14 +37,18 @@ struct SaveJob::Mailbox {
   }
 
   void write_parts(const SaveContext& context, PartWriter& writer) {
-    for (bool was_last = false; !was_last;) {
+    for (bool is_first = true;; is_first = false) {
       context.wait_until([&] { return answer != nullptr; });
       const data::Text bytes = std::move(part);
-      was_last = is_last;
-      if (!was_last) answer_with(data::Datum());
+      const SaveStep asked = step;
+      const bool changes_plan = is_first || asked == add_and_permit;
+      if (asked == add_part && !changes_plan) answer_with(data::Datum());
       writer.add(codec::decode<words::SavedPart>(bytes.view()).value_or(words::SavedPart()));
+      if (asked == add_last_part) return writer.finish(plan->written);
+      if (is_first) plan->part_bytes = writer.bytes_per_part_elsewhere();
+      if (asked == add_and_permit) plan->permits = writer.permit(plan->sizes);
+      if (changes_plan) answer_with(data::Datum());
     }
-    writer.finish();
   }
 
   void run(NativeFibril& self, Means means) {
@@ -68,7 +73,7 @@ void SaveJob::check(Means means, Answer answer) {
   io.post([&io, body = std::move(body)]() mutable { io.fibrils().start(std::move(body)); });
 }
 
-SaveJob::SaveJob(Means means) : io_(means.io), mailbox_(std::make_shared<Mailbox>()) {
+SaveJob::SaveJob(Means means) : io_(means.io), mailbox_(std::make_shared<Mailbox>(Mailbox{plan})) {
   io_.post([mailbox = mailbox_, means = std::move(means)]() mutable {
     IoThread& io = means.io;
     mailbox->fibril = io.fibrils().start(
@@ -82,11 +87,11 @@ SaveJob::~SaveJob() {
   });
 }
 
-void SaveJob::add(data::Text part, bool is_last, Answer answer) {
-  io_.post([mailbox = mailbox_, part = std::move(part), is_last, answer = std::move(answer)] {
+void SaveJob::add(data::Text part, SaveStep step, Answer answer) {
+  io_.post([mailbox = mailbox_, part = std::move(part), step, answer = std::move(answer)] {
     if (mailbox->outcome) return answer(*mailbox->outcome);
     mailbox->part = part;
-    mailbox->is_last = is_last;
+    mailbox->step = step;
     mailbox->answer = answer;
     if (const auto fibril = mailbox->fibril.lock()) fibril->wake();
   });

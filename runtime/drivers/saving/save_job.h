@@ -4,17 +4,20 @@
 
 #include <memory>
 
-#include "kernel/words/streams/text_stream.h"
+#include "kernel/words/saving/parts_elsewhere.h"
 #include "runtime/drivers/saving/save_target.h"
 #include "runtime/drivers/sh/sh_driver.h"
 
 namespace m31::runtime {
 
-class SaveJob final : public words::NativeObject {
+// With the last of these, the job also makes the permits of its plan.
+enum SaveStep : std::uint8_t { check_target, add_part, add_last_part, add_and_permit };
+
+class SaveJob final : public words::PartsElsewhere {
  public:
   struct Means {
     IoThread& io;
-    vm::FlowThreads& threads;
+    vm::FlowThreads* threads;  // See SaveContext.
     ShDriver& programs;
     std::shared_ptr<SaveTarget> target;
     std::shared_ptr<Sandbox> sandbox;  // The work is charged to it. It may be null.
@@ -26,7 +29,7 @@ class SaveJob final : public words::NativeObject {
   // `part` is an encoded words::SavedPart. The answer comes once the job has begun with it, so that the program can
   // make the next one meanwhile. For the last part it comes when the files are there. REQUIRES: all earlier calls were
   // answered.
-  void add(data::Text part, bool is_last, Answer answer);
+  void add(data::Text part, SaveStep step, Answer answer);
 
  private:
   struct Mailbox;

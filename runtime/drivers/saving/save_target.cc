@@ -27,6 +27,17 @@ std::string SaveTarget::path_of(const std::string& keys, std::size_t part) const
 
 Fd SaveTarget::open_draft() { return or_throw(open_scratch_file()); }
 
+void SaveTarget::adopt(const SaveContext& context, std::size_t part, const WrittenFile& file) {
+  const std::string path = path_of(file.keys, part);
+  if (!is_saved_part(path.substr(folder().size())) || path.contains('\0')) refuse_report();
+  adopt_file(context, path, file.proof);
+}
+
+void SaveTarget::refuse_report() const {
+  throw Failure{ErrorKind::io_error,
+                "cannot write " + folder() + ": an agent has sent a malformed report about its part"};
+}
+
 void SaveTarget::require_part(std::string_view file) const {
   if (!is_saved_part(file))
     throw Failure{ErrorKind::value_error, fmt::format("cannot replace the folder {}, because {} in it is not a part "

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "runtime/drivers/saving/draft_file.h"
+#include "runtime/drivers/saving/part_permit.h"
 
 namespace m31::runtime {
 
@@ -28,6 +29,14 @@ class SaveTarget {
   virtual void commit(const SaveContext&) {}
   virtual void abandon(const SaveContext&) {}  // The save has failed. It does not throw.
 
+  // ---- for parts that other processes write
+  virtual bool gives_permits(const SaveContext&, bool /*has_keys*/) { return false; }
+  virtual PartPermit::Place permit(const SaveContext&, const std::string& /*file*/, std::uint64_t /*row_bytes*/) {
+    return {};
+  }
+  void adopt(const SaveContext& context, std::size_t part, const WrittenFile& file);  // It stands for `publish`.
+  [[noreturn]] void refuse_report() const;
+
  protected:
   std::string folder() const { return path_.substr(0, path_.rfind('/') + 1); }  // It is empty, or ends in a slash.
   // Fails unless a save with parts could have written this file. Its path is relative to the folder.
@@ -35,6 +44,8 @@ class SaveTarget {
   [[noreturn]] void refuse_file_as_folder() const;
 
  private:
+  virtual void adopt_file(const SaveContext&, const std::string& /*file*/, const std::string& /*proof*/) {}
+
   const std::string path_;
   const bool has_parts_;
 };

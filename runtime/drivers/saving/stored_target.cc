@@ -2,18 +2,13 @@
 
 #include <set>
 
-#include "runtime/drivers/store/fs_call.h"
+#include "runtime/drivers/saving/stored_or_throw.h"
 #include "runtime/drivers/store/stored_driver.h"
 #include "store/files/file_writer.h"
+#include "store/files/shared_files.h"
 
 namespace m31::runtime {
 namespace {
-
-template <class Value>
-Value stored_or_throw(store::Result<Value> result) {
-  if (!result) throw failure_of(result.error());
-  if constexpr (!std::is_void_v<Value>) return std::move(*result);
-}
 
 class StoredTarget final : public SaveTarget {
  public:
@@ -44,7 +39,25 @@ class StoredTarget final : public SaveTarget {
     if (has_parts()) context.block([&] { stored_or_throw(writer().release(old_parts())); });
   }
 
+  bool gives_permits(const SaveContext& context, bool) override {
+    context.block([&] {
+      if (auto* const shared = dynamic_cast<store::SharedFiles*>(&writer().files()))
+        generation_ = stored_or_throw(shared->generation());
+    });
+    return generation_ != 0;
+  }
+
+  PartPermit::Place permit(const SaveContext&, const std::string&, std::uint64_t) override {
+    return PartPermit::Store{generation_};
+  }
+
  private:
+  void adopt_file(const SaveContext&, const std::string& file, const std::string& proof) override {
+    or_throw(StoredDriver::begin_file(*writer_, call_, file));
+    if (!writer_->end_as_written(proof)) refuse_report();
+    written_.insert(stored_path(file));
+  }
+
   store::FileWriter& writer() {
     if (!writer_) writer_ = or_throw(driver_.make_writer());
     if (has_parts()) writer_->hold_back();
@@ -69,6 +82,7 @@ class StoredTarget final : public SaveTarget {
   // A writer that is left unfinished waits for the store when it ends, so it stays here until the job's end.
   std::unique_ptr<store::FileWriter> writer_;
   std::set<std::string, std::less<>> written_;
+  std::uint64_t generation_ = 0;
 };
 
 }  // namespace

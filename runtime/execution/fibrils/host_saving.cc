@@ -53,7 +53,7 @@ vm::HostStatus FibrilHost::save_part(vm::HostCall& call, std::string_view name) 
     return make_local_target(path, vm::text_of(call.args[saved_files]) != path, has_parts);
   };
   const auto means = [&] {
-    return SaveJob::Means{node.io(), node.mapper_threads(), static_cast<ShDriver&>(*node.driver("sh")), make_target(),
+    return SaveJob::Means{node.io(), &node.mapper_threads(), static_cast<ShDriver&>(*node.driver("sh")), make_target(),
                           fibril.sandbox ? hold(*fibril.sandbox) : nullptr};
   };
   const std::shared_ptr<PendingCall> pending = processor_.open_call(fibril, FibrilState::calling);
@@ -74,7 +74,8 @@ vm::HostStatus FibrilHost::save_part(vm::HostCall& call, std::string_view name) 
   }
   SaveJob* const job = words::native_object<SaveJob>(vm::list_at(call.args[saved_job], 0));
   job->add(
-      words::counted_text(call.args[saved_part]), call.args[save_step] == add_last_part, [pending, job](Reply reply) {
+      words::counted_text(call.args[saved_part]), static_cast<SaveStep>(call.args[save_step]),
+      [pending, job](Reply reply) {
         pending->processor->deliver([pending, job, reply = std::move(reply)] { resume_saver(*pending, reply, job); });
       });
   return vm::HostStatus::blocked;

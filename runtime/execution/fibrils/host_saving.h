@@ -4,10 +4,11 @@
 #include <cstdint>
 #include <string_view>
 
+#include "runtime/drivers/saving/save_job.h"
+
 namespace m31::runtime {
 
 enum SaveArgument : std::uint8_t { saved_files, saved_path, saved_part, saved_job, save_step, saves_parts };
-enum SaveStep : std::uint8_t { check_target, add_part, add_last_part };
 
 constexpr bool is_save(std::string_view operation) {
   return operation == "host.save" || operation == "stored.save" || operation == "http.save";

@@ -3,12 +3,13 @@
 #include "runtime/shared_store/client/block_uploader.h"
 #include "runtime/shared_store/client/remote_store.h"
 #include "store/files/files.h"
+#include "store/files/shared_files.h"
 #include "store/result.h"
 
 namespace m31::runtime::replication {
 namespace {
 
-class RemoteFiles final : public store::FileStore {
+class RemoteFiles final : public store::SharedFiles {
  public:
   RemoteFiles(Routes& routes, bool reads_stale)
       : consistency_(reads_stale ? Consistency::local : Consistency::linearizable),
@@ -60,6 +61,13 @@ class RemoteFiles final : public store::FileStore {
 
   store::Result<store::Outcome> commit(std::vector<store::Change> changes) override {
     return connections_.to_leader()->write(write_of(changes));
+  }
+
+  store::Result<std::uint64_t> generation() override {
+    const ConnectionPool::Lent leader = connections_.to_leader();
+    if (const auto found = leader->read(queries::FindFile{"/"}, Consistency::linearizable); !found)
+      return std::unexpected(found.error());
+    return leader->client().generation();
   }
 
  private:

@@ -39,7 +39,7 @@ TEST_CASE("signatures equal the published examples") {
 // This example is on the page "Authenticating Requests: Using Query Parameters".
 TEST_CASE("a presigned URL equals the published example") {
   const Url url = parse_url("https://examplebucket.s3.amazonaws.com/test.txt", nullptr).value();
-  CHECK(presign_s3_get(url, example, "us-east-1", example_time, std::chrono::hours(24)).query ==
+  CHECK(presign_s3_request("GET", url, example, "us-east-1", example_time, std::chrono::hours(24)).query ==
         "?X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Credential=AKIAIOSFODNN7EXAMPLE%2F20130524%2Fus-east-1%2Fs3%2Faws4_"
         "request"
         "&X-Amz-Date=20130524T000000Z&X-Amz-Expires=86400&X-Amz-SignedHeaders=host"
