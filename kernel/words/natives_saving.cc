@@ -6,6 +6,7 @@
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/ops.h"
 #include "kernel/words/flows/mapper.h"
+#include "kernel/words/part_files/exchanged_save.h"
 #include "kernel/words/saving/folder_keys.h"
 #include "kernel/words/saving/row_fields.h"
 #include "kernel/words/saving/saver.h"
@@ -76,11 +77,8 @@ NativeStatus change_saver(NativeCall& call, Change change) {
   return done(call, !saver.is_in_mapper && saver.encoder.is_full());
 }
 
-// `json` reads a file that holds one array as one item, which is hardly ever meant as one row.
 void warn_if_array_of_objects(vm::Fibril& fibril, Slot boxed) {
-  const vm::Held row = vm::held(boxed);
-  if (row.type->kind == types::TypeKind::list && vm::list_count(row.value) > 0 &&
-      has_named_fields(vm::held(row.type->args[0], vm::list_at(row.value, 0))))
+  if (is_array_of_objects(boxed))
     vm::warn(fibril,
              "an item is a whole list of objects, such as a JSON array, and becomes one row of the table; add `| "
              "flatten` to get a row for each object");
@@ -129,7 +127,13 @@ NativeStatus declare_saved_types(NativeCall& call) {
 }
 
 NativeStatus take_saved_part(NativeCall& call) {
-  return done_with_bytes(call, native_object<Saver>(call.args[0])->encoder.take_part());
+  RowEncoder& encoder = native_object<Saver>(call.args[0])->encoder;
+  if (auto* const mapper = dynamic_cast<Mapper*>(call.fibril.host); mapper && mapper->leaves_parcel()) {
+    const std::string left = mapper->leave_parcel(take_parcel_of_rows(encoder));
+    if (std::string_view parcel = parcel_of_part(left), part; data::read_sized(parcel, part))
+      return done_with_bytes(call, std::string(part));
+  }
+  return done_with_bytes(call, encoder.take_part());
 }
 
 // args: a rows._Saving. Returns whether it saves strings as the lines of one file.

@@ -11,6 +11,7 @@
 #include "kernel/checker/infer/secret_calls.h"
 #include "kernel/checker/infer/shown_functions.h"
 #include "kernel/code/purity.h"
+#include "kernel/code/flows/flow_shape.h"
 
 namespace m31::types {
 
@@ -37,7 +38,7 @@ Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const No
       return call_overloads(functions_named("_stepThrough", context, def.context.module, args), args, node, name_span);
   }
   // Asking for the reader behind a stream does not use the stream up.
-  if (const Var* var = (def.native == "rows.source" || def.native == "stream.isOutput") && args[0].node && args[0].node->is(Kind::name) ? lookup(args[0].node->text) : nullptr)
+  if (const Var* var = code::only_asks_stream(def.native) && args[0].node && args[0].node->is(Kind::name) ? lookup(args[0].node->text) : nullptr)
     flow_.moved[var->number] = 0;
   TypeArgs type_args;
   std::vector<const Type*> types = param_types(def, type_args);

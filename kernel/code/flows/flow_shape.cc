@@ -178,10 +178,12 @@ bool is_split_call(const Expr& expr) {
          may_be_source(*FlowChain::of(*expr.kids[0]).head) && leads_to_end(*expr.callee);
 }
 
+bool only_asks_stream(std::string_view native) {
+  return native == "rows.source" || native == "stream.isOutput" || native == "stream.sorter";
+}
+
 bool asks_for_reader(const Expr& expr) {
-  return expr.op == Op::native &&
-         (expr.text == "rows.source" || expr.text == "stream.isOutput" || expr.text == "stream.sorter") &&
-         is_first_parameter(*expr.kids[0]);
+  return expr.op == Op::native && only_asks_stream(expr.text) && is_first_parameter(*expr.kids[0]);
 }
 
 }  // namespace m31::code

@@ -70,5 +70,6 @@ bool leads_to_end(const core::FnInstance& function);
 bool is_split_call(const core::Expr& expr);
 // Returns whether it asks for the reader behind the function's first parameter, which reads no item.
 bool asks_for_reader(const core::Expr& expr);
+bool only_asks_stream(std::string_view native);  // Such a native function reads none of the items.
 
 }  // namespace m31::code

@@ -34,8 +34,7 @@ Reading reading_by(const Expr& expr, const Reading& of_result) {
   if (is_call ? has_role(expr.callee->name, Role::asks_reader) : expr.op != Op::native && expr.op != Op::host)
     return {};
   if (expr.op == Op::native &&
-      (expr.text == "rows.source" || expr.text == "stream.isOutput" || expr.text == "stream.sorter" ||
-       expr.text == "stream.give" || expr.text.starts_with("any.")))
+      (only_asks_stream(expr.text) || expr.text == "stream.give" || expr.text.starts_with("any.")))
     return {};
   Reading reading{.is_here = true};
   if (expr.type->kind == types::TypeKind::stream) reading = {of_result.is_here, of_result.loop_body};

@@ -8,6 +8,7 @@ namespace {
 
 // With several tasks for each core, a slow agent takes fewer of them.
 constexpr std::uint64_t tasks_per_core = 4;
+constexpr std::uint64_t stage_tasks_max = 1 << 19;  // Each may write a part, whose number has six digits.
 // A task asks every lot for its keys, and smaller answers mostly cost round trips. A few cores are used in any case.
 constexpr std::uint64_t fetched_bytes_min = std::uint64_t{1} << 20, always_used_cores = 64;
 
@@ -71,7 +72,8 @@ std::uint64_t ShuffleSchedule::task_count(std::uint64_t bytes, std::uint64_t tas
   const std::uint64_t wanted = std::max(tasks_per_core * cores_, bytes / task_bytes + 1);
   const std::uint64_t affordable =
       bytes / std::min(fetched_bytes_min, task_bytes) / std::max<std::size_t>(lots_.size(), 1);
-  return std::min(wanted, std::max(affordable, std::clamp<std::uint64_t>(cores_, 1, always_used_cores)));
+  return std::min(
+      {wanted, stage_tasks_max, std::max(affordable, std::clamp<std::uint64_t>(cores_, 1, always_used_cores))});
 }
 
 auto ShuffleSchedule::find(vm::DepotId depot, TaskId task) -> Task* {

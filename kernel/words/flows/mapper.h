@@ -47,6 +47,7 @@ class Mapper final : public vm::HostObject, public EffectlessHost {
   NativeStatus open_split(NativeCall& call);
   NativeStatus hand_over(NativeCall& call, const types::Type* type, vm::Slot part);
   bool is_asked_for_records() const { return attempt_->wants_records; }
+  bool leaves_parcel() const { return job_.deposit || attempt_->is_repetition; }
   std::string leave_parcel(std::string part);  // Returns what the owner has to get of this part (parcels.h).
   void note_item() {
     if (rows_)

@@ -27,7 +27,7 @@ bool has_reducer_failed(std::string_view bytes) {
 ExchangedGroups::ExchangedGroups(std::shared_ptr<Shuffle> shuffle, std::shared_ptr<Findings> findings)
     : shuffle_(std::move(shuffle)),
       findings_(std::move(findings)),
-      task_count_(std::bit_ceil(std::min(shuffle_->end_input(grouping_task_bytes), depot::all_hashes.to))),
+      task_count_(std::bit_ceil(shuffle_->end_input(grouping_task_bytes))),
       repeater_(std::make_shared<TaskRepeater>(shuffle_, has_reducer_failed, false)) {}
 
 void ExchangedGroups::start_reducers(vm::Fibril& owner, vm::Held function) {

@@ -31,6 +31,7 @@ class RowEncoder {
   void declare_types(const types::Type* record);
 
   bool has_columns() const { return is_table_format(part_.format) || part_.format == SaveFormat::parquet; }
+  bool computes_keys() const { return keys_.is_computed(); }
   std::string about_renamed_column() const;  // It is empty if all columns keep their names.
   std::size_t size_bytes() const { return size_bytes_; }
   bool is_full() const;

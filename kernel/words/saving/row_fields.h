@@ -70,4 +70,11 @@ struct UnsavableRow {
 void append_json(vm::Held value, std::string& to);
 void append_json_string(std::string_view text, std::string& to);
 
+// `json` reads a file that holds one array as one item, which is hardly ever meant as one row.
+inline bool is_array_of_objects(vm::Slot boxed) {
+  const vm::Held row = vm::held(boxed);
+  return row.type->kind == types::TypeKind::list && vm::list_count(row.value) > 0 &&
+         has_named_fields(vm::held(row.type->args[0], vm::list_at(row.value, 0)));
+}
+
 }  // namespace m31::words

@@ -21,6 +21,7 @@ class RowKeys {
   auto fields() { return std::tie(names_, is_computed_, has_parts_); }
 
   bool empty() const { return names_.empty(); }
+  bool is_computed() const { return is_computed_; }
   bool has(std::string_view column) const;
   // Returns the folders of a row, such as "year=2026/". They are valid until the next call. `row` is not boxed.
   const std::string& folder_of(vm::Held row, vm::Held key);

@@ -7,6 +7,8 @@
 
 namespace m31::words {
 
+class ExchangedSave;
+
 struct Saver final : NativeObject {
   Saver(std::string name, bool is_in_mapper, RowEncoder encoder)
       : name(std::move(name)), is_in_mapper(is_in_mapper), encoder(std::move(encoder)) {}
@@ -26,6 +28,7 @@ struct Saver final : NativeObject {
   const std::string name;  // Messages begin with it.
   const bool is_in_mapper;
   RowEncoder encoder;
+  std::shared_ptr<ExchangedSave> exchanged;  // Unless it is null, further rows go there in place of the host.
 };
 
 }  // namespace m31::words
