@@ -46,8 +46,11 @@ Agent::Served Agent::start_depot(Client& client, const std::string& argument) {
   std::optional<depot::Opening> opening = codec::decode<depot::Opening>(argument);
   if (!opening) return std::unexpected("the request is malformed");
   if (client.depots.count() >= depots_max) return std::unexpected("this shell has too many exchanges on the agent");
+  const std::uint64_t rights = (access_.roles_of(client.identity).value_or(0) & login_role ? depot::may_log_in : 0) |
+                               (caller_of(client.identity).guests.empty() ? depot::may_use_store : 0);
   const depot::Means means{options_.cores, options_.memory_bytes_max, options_.scratch_bytes_max,
-                           is_member() ? key_text(own_key_) : std::string(options_.local ? "" : depot::by_port)};
+                           is_member() ? key_text(own_key_) : std::string(options_.local ? "" : depot::by_port),
+                           rights};
   const auto dial = [this](const std::string& key, const std::string& token) {
     const Member* const member = is_member() ? members_.peer(parse_key(key).value_or(Key{})) : nullptr;
     return member && !member->is_untrusted() ? open_at_member(*member, Service::parcels, token) : Fd();

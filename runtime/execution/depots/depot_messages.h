@@ -17,10 +17,13 @@ inline constexpr std::size_t message_bytes_max = std::size_t{640} << 20;
 inline constexpr std::chrono::milliseconds heartbeat{250};
 
 // ---- starting it
-inline constexpr const char* process_flag = "--depot";  // PROGRAM --depot CORES MEMORY DISK REACH
+inline constexpr const char* process_flag = "--depot";  // PROGRAM --depot CORES MEMORY DISK REACH RIGHTS
 inline constexpr int shell_fd = 3, agent_fd = 4;
 // A mapper sends its parcels here. Each gets an optional words::Receipt.
 inline constexpr int inlet_fd = 5;
+
+// A depot writes part files only where the shell could write them through that machine anyway.
+inline constexpr std::uint64_t may_log_in = 1, may_use_store = 2;
 
 struct Means {
   unsigned cores = 1;
@@ -29,6 +32,7 @@ struct Means {
   // This is how it reaches other depots without the shell: not at all if it is empty, by a port of its own, or as the
   // member with this key.
   std::string reach;
+  std::uint64_t rights = 0;
 };
 inline constexpr std::string_view by_port = "port";
 HelperCommand command(const std::string& program, const Means& means);
@@ -76,13 +80,15 @@ struct Setup {
   vm::DepotId id = 0;
   std::string secret;  // All ports of the exchange have this key.
   std::vector<std::string> cells;
-  auto fields() { return std::tie(id, secret, cells); }
+  bool is_beside_shell = false;
+  auto fields() { return std::tie(id, secret, cells, is_beside_shell); }
 };
 
 struct Letter {
   enum class Kind : std::uint8_t {
     alive,
     failed,    // It has the reason, and the depot ends.
+    remark,    // It has a line for the log.
     owner,     // It has an Order or a Report.
     question,  // It has a Fetch. The shell passes it on to `peer`, and puts the sender there.
     answer,    // It has a Fetched, and is passed on likewise. It is empty if the peer is lost.

@@ -101,8 +101,8 @@ void process_main(char** means) {
   if (!setup) ::_exit(2);
   const auto number = [&](int at) { return std::strtoull(means[at], nullptr, 10); };
   ShellLink shell;
-  DepotServer({std::max(static_cast<unsigned>(number(0)), 1U), number(1), number(2), means[3]}, std::move(*setup),
-              shell)
+  DepotServer({std::max(static_cast<unsigned>(number(0)), 1U), number(1), number(2), means[3], number(4)},
+              std::move(*setup), shell)
       .serve(reader, has_agent);
 }
 

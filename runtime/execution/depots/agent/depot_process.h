@@ -4,6 +4,6 @@
 
 namespace m31::runtime::depot {
 
-[[noreturn]] void process_main(char** means);  // These are the four arguments after the flag.
+[[noreturn]] void process_main(char** means);  // These are the five arguments after the flag.
 
 }  // namespace m31::runtime::depot

@@ -21,10 +21,6 @@ std::vector<Partition> divided(BlockStore& store, Partition whole, unsigned bits
   return divider.finish();
 }
 
-void discard_blocks(BlockStore& store, Partition& partition) {
-  for (BlockStore::Block& block : std::exchange(partition.blocks, {})) store.discard(std::move(block));
-}
-
 std::string records_within(std::string_view block, words::KeySpan hashes) {
   words::RecordBytes kept;
   for (KeyedRecord record; record.take_from(block);)
@@ -104,7 +100,7 @@ void merge_bucket(BlockStore& store, std::vector<Partition>& runs, const std::fu
   std::ranges::transform(runs, all.begin(), [](const Partition& run) { return &run; });
   words::PartitionReader reader(store, all);
   for (std::string_view block = reader.next_block(); !block.empty(); block = reader.next_block()) visit(block);
-  for (Partition& run : runs) discard_blocks(store, run);
+  for (Partition& run : runs) discard_run(store, std::move(run.blocks));
 }
 
 words::HashPrefix common_prefix(std::uint64_t bucket, words::KeySpan hashes) {
@@ -121,7 +117,7 @@ void visit_when_small(BlockStore& store, std::vector<Partition> partitions,
       visit_when_small(store, divided(store, std::move(each), bits), visit);
     } else {
       visit(each);
-      discard_blocks(store, each);
+      discard_run(store, std::move(each.blocks));
     }
   }
 }

@@ -6,6 +6,7 @@
 #include "runtime/base/concurrency/progress_text.h"
 #include "runtime/drivers/scratch_file.h"
 #include "runtime/execution/depots/agent/group_lots.h"
+#include "runtime/execution/depots/agent/row_lots.h"
 #include "runtime/execution/depots/agent/sorted_lots.h"
 
 namespace m31::runtime::depot {
@@ -72,7 +73,7 @@ Run Holdings::withdraw(std::uint64_t ticket) {
 
 std::unique_ptr<Lot> Holdings::make_lot(const Arrangement& arrangement) {
   if (arrangement.kind == Arrangement::Kind::sorted) return make_sorted_lot(for_lots_, arrangement, sorted_run_bytes_);
-  return make_group_lot(for_lots_);
+  return arrangement.kind == Arrangement::Kind::rows ? make_row_lot() : make_group_lot(for_lots_);
 }
 
 void Holdings::commit(StageId stage, const Commit& order) {

@@ -14,6 +14,10 @@ std::string take_block(words::BlockStore& store, words::BlockStore::Block& block
   return bytes;
 }
 
+void discard_run(words::BlockStore& store, Run run) {
+  for (words::BlockStore::Block& block : run) store.discard(std::move(block));
+}
+
 std::string take_run(words::BlockStore& store, Run run) {
   std::string bytes, buffer;
   bytes.reserve(run.empty() ? 0 : run.size() * run.front().size);

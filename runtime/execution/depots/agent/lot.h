@@ -16,6 +16,7 @@ inline constexpr std::size_t fetched_bytes_max = std::size_t{1} << 20;
 using Run = std::vector<words::BlockStore::Block>;
 void append_to_run(words::BlockStore& store, std::string_view bytes, Run& run);
 std::string take_block(words::BlockStore& store, words::BlockStore::Block& block);
+void discard_run(words::BlockStore& store, Run run);
 std::string take_run(words::BlockStore& store, Run run);
 
 class Lot {

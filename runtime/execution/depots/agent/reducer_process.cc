@@ -4,6 +4,7 @@
 
 #include "kernel/base/memory.h"
 #include "kernel/data/codec.h"
+#include "kernel/words/part_files/sorted_rows_job.h"
 #include "kernel/words/partitions/agent_side_reducer.h"
 #include "runtime/cluster/offload/code_cache.h"
 #include "runtime/cluster/offload/turn_process.h"
@@ -16,6 +17,7 @@ struct ReducerOrder {
   enum class Kind : std::uint8_t {
     cell,
     job,        // It is answered.
+    rows_job,   // It is answered.
     partition,  // Frames with blocks of so many bytes follow.
     findings,   // It is answered.
     last = findings
@@ -49,6 +51,9 @@ class ReducerServer {
       case ReducerOrder::Kind::job:
         reducer_.reset();
         reducer_ = words::AgentSideReducer::make(order.text, CodeCache::find_in, &code_, make_json_parser);
+        return reducer_ && write_frame(socket_, "ready");
+      case ReducerOrder::Kind::rows_job:
+        reducer_ = words::make_sorted_rows_job(order.text);
         return reducer_ && write_frame(socket_, "ready");
       case ReducerOrder::Kind::partition:
         return reduce(order.bytes);
@@ -95,14 +100,17 @@ void reducer_main(int parent_pid, std::size_t memory_bytes_max) {
   ::_exit(0);
 }
 
-bool ReducerProcess::prepare(const std::shared_ptr<const std::string>& job) {
-  if (!job || job == job_) return job != nullptr;
+bool ReducerProcess::prepare(const std::shared_ptr<const std::string>& job, Arrangement::Kind kind) {
+  const bool reduces = kind == Arrangement::Kind::groups;
+  if (!job || (reduces && job == job_)) return job != nullptr;
   if (!socket_.is_open()) {
     socket_ = process_.start(turn_command("/proc/self/exe", memory_bytes_max_, true, reducer_flag)).value_or(Fd());
-    for (const std::string& cell : setup_.cells) order_of_reducer(socket_, {ReducerOrder::Kind::cell, cell});
+    has_cells_ = false;
   }
+  if (reduces && !std::exchange(has_cells_, true))
+    for (const std::string& cell : setup_.cells) order_of_reducer(socket_, {ReducerOrder::Kind::cell, cell});
   job_ = job;
-  order_of_reducer(socket_, {ReducerOrder::Kind::job, *job});
+  order_of_reducer(socket_, {reduces ? ReducerOrder::Kind::job : ReducerOrder::Kind::rows_job, *job});
   return !await_answer().empty();
 }
 

@@ -17,8 +17,9 @@ class ReducerProcess {
   ReducerProcess(const Setup& setup, std::size_t memory_bytes_max)
       : setup_(setup), memory_bytes_max_(memory_bytes_max) {}
 
-  // Starts the process unless it runs, and gives it this words::ReducerJob. Returns false if it cannot do that.
-  bool prepare(const std::shared_ptr<const std::string>& job);
+  // Starts the process unless it runs, and gives it this words::ReducerJob, or a fresh words::SortedRowsJob. Returns
+  // false if it cannot do that.
+  bool prepare(const std::shared_ptr<const std::string>& job, Arrangement::Kind kind);
   // The blocks of a partition have to add up to its bytes.
   void begin_partition(std::uint64_t bytes);
   void add(std::string_view block);
@@ -31,6 +32,7 @@ class ReducerProcess {
   const std::size_t memory_bytes_max_;
   ChildProcess process_;
   Fd socket_;
+  bool has_cells_ = false;
   std::shared_ptr<const std::string> job_;
 };
 

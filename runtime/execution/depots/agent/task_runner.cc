@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "runtime/execution/depots/agent/group_lots.h"
+#include "runtime/execution/depots/agent/part_saving.h"
+#include "runtime/execution/depots/agent/row_lots.h"
 #include "runtime/execution/depots/agent/sorted_lots.h"
 
 namespace m31::runtime::depot {
@@ -23,25 +25,38 @@ void TaskRunner::run() {
   for (;;) {
     task_ = depot_.tasks.next();
     early_end_.reset();
-    task_.is_for_owner ? send_records(gather()) : reduce(gather());
+    carry_out();
     depot_.tasks.end(task_);
     depot_.shell.report({task_.stage, Ended{task_.id, early_end_.value_or(words::TaskEnd::finished)}});
   }
 }
 
-// Tasks begin with different lots, so that they do not all ask the same depot at once.
+void TaskRunner::carry_out() {
+  if (task_.is_for_owner) return send_records(gather());
+  if (task_.arrangement.kind == Arrangement::Kind::rows) return write();
+  task_.arrangement.kind == Arrangement::Kind::groups ? reduce(gather()) : encode(gather());
+}
+
+// Tasks begin with different lots, so that they do not all ask the same depot at once. Rows are often all here.
 std::vector<Run> TaskRunner::gather() {
-  const std::vector<Source>& sources = *task_.sources;
-  std::vector<Run> runs;
+  std::vector<const Source*> sources(task_.sources->size());
+  for (std::size_t i = 0; i < sources.size(); ++i) sources[i] = &(*task_.sources)[(i + task_.id) % sources.size()];
+  std::ranges::stable_partition(sources, [&](const Source* each) { return each->depot == depot_.setup.id; });
+  const std::size_t runs_max =
+      task_.arrangement.kind == Arrangement::Kind::rows ? task_.keys.to - task_.keys.from : SIZE_MAX;
+  NumberedRuns numbered;
   Gathered moved;
-  for (std::size_t i = 0; i < sources.size() && !early_end_; ++i)
-    gather_from(sources[(i + task_.id) % sources.size()], runs, moved);
+  for (const Source* const source : sources)
+    if (!early_end_ && numbered.size() < runs_max) gather_from(*source, numbered, moved);
   depot_.shell.report({task_.stage, moved});
+  std::vector<Run> runs;
+  for (auto& [number, run] : numbered)
+    early_end_ ? discard_run(store_, std::move(run)) : runs.push_back(std::move(run));
   return runs;
 }
 
-void TaskRunner::gather_from(const Source& source, std::vector<Run>& runs, Gathered& moved) {
-  std::optional<std::uint64_t> last_run;
+void TaskRunner::gather_from(const Source& source, NumberedRuns& runs, Gathered& moved) {
+  auto last = runs.end();
   for (std::optional<Cursor> at = Cursor(); at;) {
     const std::optional<Fetched> fetched =
         depot_.peers.fetch(source, {task_.stage, source.lot, task_.keys, task_.bounds, *at}, moved);
@@ -51,8 +66,8 @@ void TaskRunner::gather_from(const Source& source, std::vector<Run>& runs, Gathe
     }
     for (const auto& [run, records] : fetched->blocks) {
       if (records.empty()) continue;
-      if (std::exchange(last_run, run) != run) runs.emplace_back();
-      runs.back().push_back(store_.put(records));
+      if (last == runs.end() || last->first != run) last = runs.emplace(run, Run());
+      last->second.push_back(store_.put(records));
     }
     at = fetched->next;
   }
@@ -79,13 +94,16 @@ void TaskRunner::send_records(std::vector<Run> runs) {
   };
   if (task_.arrangement.kind == Arrangement::Kind::groups)
     each_group_block(store_, std::move(runs), send);
+  else if (task_.arrangement.kind == Arrangement::Kind::rows)
+    each_saved_part(store_, std::move(runs),
+                    [&](std::string_view part) { report(task_.keys.from, std::string(part)); });
   else
     each_sorted_block(store_, std::move(runs), task_.arrangement, send);
   report(task_.keys.to, std::move(records));
 }
 
 bool TaskRunner::prepare_reducer() {
-  if (!early_end_ && !reducer_.prepare(task_.job)) early_end_ = words::TaskEnd::unable;
+  if (!early_end_ && !reducer_.prepare(task_.job, task_.arrangement.kind)) early_end_ = words::TaskEnd::unable;
   return !early_end_;
 }
 
@@ -103,6 +121,32 @@ void TaskRunner::reduce(std::vector<Run> runs) {
     unreported_bytes += partition.bytes;
   });
   if (prepare_reducer()) report(task_.keys.to, take_findings());
+}
+
+// If the process dies, all later findings are empty, so the last ones speak for the whole range.
+void TaskRunner::encode(std::vector<Run> runs) {
+  prepare_reducer();
+  std::uint64_t untaken_bytes = 0;
+  each_sorted_block(store_, std::move(runs), task_.arrangement, [&](std::string_view block) {
+    reducer_.begin_partition(block.size());
+    reducer_.add(block);
+    untaken_bytes += block.size();
+    if (untaken_bytes < fetched_bytes_max) return;
+    take_findings();
+    untaken_bytes = 0;
+  });
+  if (!early_end_) report(task_.keys.to, take_findings());
+}
+
+void TaskRunner::write() {
+  PartSaving saving(depot_.means, depot_.setup, task_.permit, task_.job ? *task_.job : "");
+  if (!saving.failure()) each_saved_part(store_, gather(), [&](std::string_view part) { saving.add(part); });
+  std::string written = early_end_ ? "" : saving.finish();
+  if (const std::optional<std::string>& why = saving.failure()) {
+    depot_.shell.send({Letter::Kind::remark, "cannot write parts: " + *why});
+    early_end_ = words::TaskEnd::unable;
+  }
+  report(task_.keys.to, std::move(written));
 }
 
 }  // namespace m31::runtime::depot

@@ -24,10 +24,14 @@ class TaskRunner {
   [[noreturn]] void run();
 
  private:
-  std::vector<Run> gather();
-  void gather_from(const Source& source, std::vector<Run>& runs, Gathered& moved);
+  using NumberedRuns = std::multimap<std::uint64_t, Run>;
+  void carry_out();
+  std::vector<Run> gather();  // They are in the order of their numbers, and there are none if it has stalled.
+  void gather_from(const Source& source, NumberedRuns& runs, Gathered& moved);
   void send_records(std::vector<Run> runs);
   void reduce(std::vector<Run> runs);
+  void encode(std::vector<Run> runs);
+  void write();
   bool prepare_reducer();
   std::string take_findings();                       // The rest of the output is added to the parcel.
   void report(std::uint64_t to, std::string bytes);  // The result names that parcel.

@@ -69,7 +69,7 @@ std::shared_ptr<vm::DepotProxies> DepotConnections::open(const depot::Means& her
   keys_ = key_pair_of(random_key());
   announce(Event{Event::Kind::joined, vm::depot_here, {}, works_here ? here.cores : 0});
   io_.post([self = shared_from_this(), socket = std::move(*socket)]() mutable {
-    self->connect(vm::depot_here, std::move(socket), {.name = "this machine"});
+    self->connect(vm::depot_here, std::move(socket), {.name = "this machine", .is_on_this_machine = true});
     self->depots_[vm::depot_here].has_joined = true;
     self->keep_watching();
   });
@@ -112,7 +112,8 @@ void DepotConnections::connect(vm::DepotId id, Fd socket, const Constellation::W
       [this, id](const std::string&) { remove(id, "the process that kept the partitions has ended"); }};
   auto stream =
       std::make_unique<FrameStream>(io_.loop(), std::move(socket), Fd(), depot::message_bytes_max, std::move(handlers));
-  stream->send(codec::encode(depot::Setup{id, key_text(keys_.secret_key), constellation_.cells(session_, 0)}));
+  stream->send(codec::encode(
+      depot::Setup{id, key_text(keys_.secret_key), constellation_.cells(session_, 0), agent.is_on_this_machine}));
   depots_[id] = {agent, std::move(stream)};
 }
 
@@ -132,6 +133,8 @@ void DepotConnections::on_frame(vm::DepotId id, std::string_view frame) {
   for (const auto& then : std::exchange(depot.waiting, {})) then(true);
   if (letter->kind == LetterKind::owner)
     announce(Event{Event::Kind::reported, id, std::string(letter->bytes)});
+  else if (letter->kind == LetterKind::remark)
+    constellation_.log("nodes", depot.agent.name + " " + printable(letter->bytes));
   else if (letter->kind != LetterKind::alive)
     relay(id, *letter);
 }

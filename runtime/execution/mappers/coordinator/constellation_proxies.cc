@@ -92,7 +92,9 @@ bool ConstellationProxies::favours_exchange() const {
 }
 
 std::shared_ptr<vm::DepotProxies> ConstellationProxies::open_depots() {
-  return depots_->open({options_.cores_here, options_.free_bytes() / 2, UINT64_MAX}, works_here());
+  return depots_->open(
+      {options_.cores_here, options_.free_bytes() / 2, UINT64_MAX, "", depot::may_log_in | depot::may_use_store},
+      works_here());
 }
 
 void ConstellationProxies::describe(std::function<void(std::string)> done) {

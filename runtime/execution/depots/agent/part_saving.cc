@@ -1,0 +1,86 @@
+#include "runtime/execution/depots/agent/part_saving.h"
+
+#include <future>
+
+#include "kernel/data/codec.h"
+#include "kernel/words/part_files/exchanged_save.h"
+#include "runtime/base/processes/beside.h"
+#include "runtime/drivers/drivers.h"
+#include "runtime/drivers/saving/permitted_target.h"
+#include "runtime/drivers/saving/save_job.h"
+#include "runtime/session.h"
+#include "runtime/shared_store/client/remote_store.h"
+
+namespace m31::runtime::depot {
+namespace {
+
+// None of these starts a thread or dials before it is used.
+struct SavingDrivers {
+  const NodeOptions options;
+  IoThread io;
+  const std::unique_ptr<Driver> programs = make_sh_driver(io, beside_executable("m31-jail"));
+  const std::unique_ptr<HttpClient> http = make_http_client(io, options);
+  replication::Routes routes;
+  const std::unique_ptr<store::FileStore> store = replication::open_remote_files(routes, false);
+};
+
+SavingDrivers& saving_drivers() {
+  static SavingDrivers drivers;
+  return drivers;
+}
+
+// The other cores have tasks of their own, so a part is compressed on one thread.
+SaveJob::Means means_for(std::shared_ptr<SaveTarget> target) {
+  return {saving_drivers().io, nullptr, static_cast<ShDriver&>(*saving_drivers().programs), std::move(target)};
+}
+
+std::optional<std::string> failure_of_call(const std::function<void(Answer)>& call) {
+  const auto failure = std::make_shared<std::promise<std::optional<std::string>>>();
+  auto answered = failure->get_future();
+  call([failure](const Reply& reply) {
+    failure->set_value(reply ? std::nullopt : std::optional(reply.error().message));
+  });
+  return answered.get();
+}
+
+}  // namespace
+
+struct PartSaving::Work {
+  std::shared_ptr<PermittedTarget> target;
+  words::RowEncoder encoder;
+  words::Counted<SaveJob> job;
+
+  std::optional<std::string> pass_rows_on(SaveStep step) {
+    return failure_of_call([&](Answer answer) { job->add(data::Text(encoder.take_part()), step, std::move(answer)); });
+  }
+};
+
+PartSaving::PartSaving(const Means& means, const Setup& setup, std::string_view permit, std::string_view encoder) {
+  const auto target = std::make_shared<PermittedTarget>(
+      codec::decode<PartPermit>(permit).value_or(PartPermit()),
+      PermittedTarget::Rights{means.rights & may_log_in ? saving_drivers().http.get() : nullptr,
+                              means.rights & may_use_store ? saving_drivers().store.get() : nullptr,
+                              setup.is_beside_shell});
+  failure_ = failure_of_call([&](Answer answer) { SaveJob::check(means_for(target), std::move(answer)); });
+  if (failure_) return;
+  if (std::optional<words::RowEncoder> decoded = words::RowEncoder::decode(encoder))
+    work_ = std::make_unique<Work>(
+        Work{target, std::move(*decoded), words::Counted<SaveJob>(new SaveJob(means_for(target)))});
+  else
+    failure_ = "the columns cannot be decoded";
+}
+
+PartSaving::~PartSaving() = default;
+
+void PartSaving::add(std::string_view part) {
+  if (!failure_)
+    failure_ =
+        words::add_encoded_rows(work_->encoder, part) ? work_->pass_rows_on(add_part) : "the rows cannot be decoded";
+}
+
+std::string PartSaving::finish() {
+  if (!failure_) failure_ = work_->pass_rows_on(add_last_part);
+  return failure_ ? "" : codec::encode(work_->target->written());
+}
+
+}  // namespace m31::runtime::depot

@@ -1,0 +1,52 @@
+#include "runtime/execution/depots/agent/row_lots.h"
+
+#include <map>
+
+namespace m31::runtime::depot {
+namespace {
+
+class RowLot final : public Lot {
+ public:
+  void add(words::ParcelNumber number, words::BlockStore& store, Run parcel) override {
+    store_ = &store;
+    runs_[number] = std::move(parcel);
+  }
+
+  std::vector<std::string> seal(const Seal&) override { return {}; }
+
+  Fetched read(const Fetch& fetch) const override {
+    Fetched fetched;
+    std::string buffer;
+    std::size_t read_bytes = 0, at = fetch.from.block;
+    for (auto run = runs_.lower_bound(std::max(fetch.keys.from, fetch.from.run));
+         run != runs_.end() && run->first < fetch.keys.to; ++run, at = 0)
+      for (; at < run->second.size(); read_bytes += run->second[at++].size) {
+        if (read_bytes >= fetched_bytes_max) return {std::move(fetched.blocks), Cursor{run->first, at}};
+        fetched.blocks.push_back({run->first, std::string(store_->get(run->second[at], buffer))});
+      }
+    return fetched;
+  }
+
+ private:
+  words::BlockStore* store_ = nullptr;
+  std::map<words::ParcelNumber, Run> runs_;
+};
+
+}  // namespace
+
+std::unique_ptr<Lot> make_row_lot() { return std::make_unique<RowLot>(); }
+
+void each_saved_part(words::BlockStore& store, std::vector<Run> runs,
+                     const std::function<void(std::string_view)>& visit) {
+  std::string pending;
+  for (Run& run : runs)
+    for (words::BlockStore::Block& block : run) {
+      pending += take_block(store, block);
+      for (std::string_view rest = pending, part; data::read_sized(rest, part);
+           rest = pending.erase(0, pending.size() - rest.size()))
+        visit(part);
+    }
+  if (!pending.empty()) throw words::ScratchFailure{"an agent returned rows that cannot be decoded"};
+}
+
+}  // namespace m31::runtime::depot

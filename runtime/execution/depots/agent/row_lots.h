@@ -1,0 +1,15 @@
+// The lots of a save. Each parcel stays a run of its own, which has the parcel's number.
+#pragma once
+
+#include <functional>
+
+#include "runtime/execution/depots/agent/lot.h"
+
+namespace m31::runtime::depot {
+
+std::unique_ptr<Lot> make_row_lot();
+// Discards the runs. `visit` gets each encoded words::SavedPart.
+void each_saved_part(words::BlockStore& store, std::vector<Run> runs,
+                     const std::function<void(std::string_view)>& visit);
+
+}  // namespace m31::runtime::depot
