@@ -4,10 +4,12 @@
 //   m31_sim --seed N                that one again, with all that happens
 //   m31_sim --nodes N               no faults: what so many agents cost their coordinator
 //   m31_sim --flow N [SEED]         a flow over shared files on so many agents, of which some are slow and some die
+//   m31_sim --exchange N GB [DEATHS [SEED]]   a grouping that is saved, while so many agents die in each stage
 #include <algorithm>
 #include <cstdio>
 #include <ctime>
 
+#include "tests/sim/exchanges.h"
 #include "tests/sim/flows.h"
 #include "tests/sim/nodes.h"
 
@@ -158,8 +160,14 @@ int main(int argc, char** argv) {
   if (mode == "--seeds") return run_seeds(number(3), number(2), false);
   if (mode == "--seed") return run_seeds(number(2), 1, true);
   if (mode == "--flow" && number(2) > 0) return simulate_flow(number(2), number(3)), 0;
+  if (mode == "--exchange" && number(2) > 0 && number(3) > 0)
+    return simulate_exchange({number(2), number(3), number(4), number(5)}), 0;
   if (mode != "--nodes")
-    return std::fputs("usage: m31_sim --seeds COUNT [FIRST] | --seed N | --nodes N | --flow N [SEED]\n", stderr), 2;
+    return std::fputs(
+               "usage: m31_sim --seeds COUNT [FIRST] | --seed N | --nodes N | --flow N [SEED] | --exchange N GB "
+               "[DEATHS [SEED]]\n",
+               stderr),
+           2;
   Simulation(0, {}, false).run_at_scale(number(2));
   return 0;
 }

@@ -34,6 +34,19 @@ class Simulator(unittest.TestCase):
                 efficiency = float(re.search(r"efficiency (\S+);", line)[1])
                 self.assertGreaterEqual(efficiency, 0.8, line)
 
+    def repeated_work(self, *setting):
+        done = simulate("--exchange", *map(str, setting))
+        self.assertEqual(done.returncode, 0, setting)
+        return float(re.search(r"repeated (\S+)", done.stdout)[1])
+
+    def test_an_exchange_repeats_only_the_work_of_dead_nodes(self):
+        self.assertEqual(self.repeated_work(1000, 1000), 0)
+        self.assertTrue(0 < self.repeated_work(1000, 10_000, 5) < 15 / 1000)
+
+    def test_an_exchange_ends_however_many_nodes_die(self):
+        for seed in range(100 // shell.SLOW):
+            self.repeated_work(1 + seed % 9, 1 + seed % 7, 1 + seed % 4, seed)
+
     def test_planted_bugs_are_found_and_replay(self):
         self.assertEqual(
             simulate("--seeds", "20", planted="none").returncode, 0)
