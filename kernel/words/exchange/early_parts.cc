@@ -4,9 +4,10 @@
 
 namespace m31::words {
 
-void EarlyParts::expect(FlowRun& flow, vm::Fibril& owner, vm::Scratch& scratch) {
+bool EarlyParts::expect(FlowRun& flow, vm::Fibril& owner, vm::Scratch& scratch) {
   constexpr std::size_t bytes_max = std::size_t{64} << 20;
   if (!room_bytes_) room_bytes_ = flow.may_get_depots(owner) ? std::min(scratch.free_bytes() / 4, bytes_max) : 0;
+  return are_kept();
 }
 
 void EarlyParts::add(const data::Text& part) {

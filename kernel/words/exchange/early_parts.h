@@ -11,7 +11,7 @@ namespace m31::words {
 class EarlyParts {
  public:
   // Each part has to be added. They are only kept after `expect`, and while they are small.
-  void expect(FlowRun& flow, vm::Fibril& owner, vm::Scratch& scratch);
+  bool expect(FlowRun& flow, vm::Fibril& owner, vm::Scratch& scratch);  // Returns `are_kept`.
   bool are_kept() const { return room_bytes_.value_or(0) > 0; }
   void add(const data::Text& part);
   void drop();

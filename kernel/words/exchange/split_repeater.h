@@ -11,10 +11,6 @@
 
 namespace m31::words {
 
-// A sort or a save that has made so many bytes is worth an exchange.
-inline std::uint64_t exchanged_bytes_min(const vm::Scratch& scratch) {
-  return scratch.forced_table_keys() > 0 ? 0 : std::uint64_t{2} << 20;
-}
 // Begins an exchange, and returns its first stage, which gets the parcels of the flow from now on. Returns null if the
 // flow cannot have one at present.
 std::shared_ptr<Shuffle> shuffle_of_flow(FlowRun& flow, Shuffle::Purpose purpose);

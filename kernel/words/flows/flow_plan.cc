@@ -37,6 +37,8 @@ constexpr std::uint64_t negligible_answer_bytes = std::uint64_t{1} << 20;
 // The jail allows a program an hour. Its time for a block also varies more than that of a function does.
 constexpr std::uint64_t unmeasured_program_ns = 3'600'000'000'000, program_ns_min = 2'000'000'000;
 constexpr std::uint64_t opening_parquet_ns = 100'000'000, slow_decoding_ns_per_byte = 10;
+// A parcel has to stay well below Mapper::items_bytes_max, even if the first ranges are highly compressed.
+constexpr double wanted_parcel_bytes = 8 << 20, first_parcel_bytes_per_byte = 8;
 
 double moving_mean(double mean, double value) { return mean == 0 ? value : (3 * mean + value) / 4; }
 
@@ -71,7 +73,12 @@ void FlowPlan::committed(const Work& work) {
   ++steps_;
   pause_bytes_ = 0;
   failures_ -= std::min(failures_, 1U);
-  answered_bytes_ += work.packed_bytes > 0 ? work.packed_bytes : work.bytes;
+  const std::uint64_t file_bytes = work.packed_bytes > 0 ? work.packed_bytes : work.bytes;
+  if (parcel_bytes_per_byte_ > 0)
+    parcel_bytes_per_byte_ =
+        moving_mean(parcel_bytes_per_byte_, static_cast<double>(work.parcel_bytes + work.result_bytes + 1) /
+                                                static_cast<double>(file_bytes + 1));
+  answered_bytes_ += file_bytes;
   answer_bytes_ += work.result_bytes;
   if (work.result_bytes > 0) {
     result_bytes_ = moving_mean(result_bytes_, static_cast<double>(work.result_bytes));
@@ -307,7 +314,18 @@ double FlowPlan::held_range_bytes(Input left) const {
                   held_split_ns_max / std::max(ns_per_byte(left.is_packed), disk_ns_per_byte));
 }
 
+void FlowPlan::parcels_stay_on_agents() {
+  keep_on_agents();
+  parcel_bytes_per_byte_ = first_parcel_bytes_per_byte;
+}
+
 std::uint64_t FlowPlan::range_bytes(Input left) const {
+  const std::uint64_t bytes = range_bytes_by_time(left);
+  const bool fits = static_cast<double>(bytes) * parcel_bytes_per_byte_ <= wanted_parcel_bytes;
+  return fits ? bytes : static_cast<std::uint64_t>(wanted_parcel_bytes / parcel_bytes_per_byte_) + 1;
+}
+
+std::uint64_t FlowPlan::range_bytes_by_time(Input left) const {
   if (is_unmeasured_program()) return 1;
   if (forced_bytes_ > 0) return forced_size() * (1 + steps_ % 2 * (left.is_packed ? first_portion_bytes : 0));
   using enum RowRangeSizes::Items;

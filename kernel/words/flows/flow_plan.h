@@ -85,7 +85,8 @@ class FlowPlan {
     }
   };
   Patience patience() const;
-  std::size_t window() const;  // So many splits may be waiting for their turn.
+  void parcels_stay_on_agents();  // The flow has begun an exchange.
+  std::size_t window() const;     // So many splits may be waiting for their turn.
   // Tests want wrong guesses too.
   bool spoils_guess(std::uint64_t split) const { return forced_bytes_ > 0 && split % 3 == 2; }
 
@@ -96,6 +97,7 @@ class FlowPlan {
   std::size_t forced_size() const;
   double ns_per_byte(bool is_packed) const;
   double wanted_split_ns(Input left) const;
+  std::uint64_t range_bytes_by_time(Input left) const;
   double held_range_bytes(Input left) const;
   bool saves_traffic() const;
   bool awaits_longer_splits(const Work& work) const;
@@ -126,6 +128,7 @@ class FlowPlan {
   Work split_work_;
   std::uint64_t own_bytes_ = 0, own_ns_ = 0;  // The owner has read this by itself since then.
   std::uint64_t waited_ns_ = 0;
+  double parcel_bytes_per_byte_ = 0;  // It is 0 without an exchange.
 };
 
 }  // namespace m31::words

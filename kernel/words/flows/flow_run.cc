@@ -139,6 +139,7 @@ void FlowRun::end() {
 void FlowRun::dismiss_mappers() {
   queue_->stop_cutting();
   attempts_.clear();
+  begin_exchange_ = nullptr;
   recruiter_.reset();
   agents_.reset();
   if (job_.budget) job_.budget->release();
@@ -154,6 +155,14 @@ bool FlowRun::may_get_depots(vm::Fibril& owner) const {
   return agents && agents->favours_exchange();
 }
 
+// The plan only counts a piece once it has been read.
+std::uint64_t FlowRun::projected(std::uint64_t amount) const {
+  constexpr std::uint64_t first_piece_bytes = std::uint64_t{64} << 10;
+  return amount *
+         std::max<std::uint64_t>(
+             vm::files_behind(*job_.origin).size_bytes() / std::max(queue_->plan().bytes_read(), first_piece_bytes), 1);
+}
+
 std::shared_ptr<vm::DepotProxies> FlowRun::open_depots() {
   return recruiter_ && recruiter_->has_mappers_on_agents() ? recruiter_->agents().open_depots() : nullptr;
 }
@@ -166,6 +175,7 @@ auto FlowRun::repeatable() const -> Repeatable {
 void FlowRun::leave_parcels(std::function<void(const Attempt&, const Receipt&)> take) {
   take_receipt_ = std::move(take);
   queue_->prefer_ranges();
+  queue_->plan().parcels_stay_on_agents();
   ask_for_records(true);
   cancel_attempts();
 }
@@ -205,7 +215,10 @@ void FlowRun::commit(vm::Fibril& fibril) {
   if (wants_records_) outcome.work.merge_ns = outcome.work.copy_ns = 0;
   if (job_.program && !outcome.program_errors.empty()) job_.program->show_errors(fibril, outcome.program_errors);
   for (const std::string& warning : outcome.warnings) vm::warn(fibril, warning);
-  if (outcome.receipt) take_receipt_(*attempt, *outcome.receipt);
+  if (outcome.receipt) {
+    take_receipt_(*attempt, *outcome.receipt);
+    outcome.work.parcel_bytes = outcome.receipt->bytes;
+  }
   queue_->skip(outcome.ends);
   carry_ = std::exchange(taken_carry_, std::nullopt);
   carry_slot_ = attempt->carry_after;
@@ -366,6 +379,8 @@ NativeStatus FlowRun::next_part(NativeCall& call, const code::FnCode* code, std:
     recruiter_ =
         std::make_unique<Recruiter>(threads_, job_, *queue_, call.fibril, arguments, std::exchange(agents_, nullptr));
   recruiter_->recruit(call.fibril, arguments);
+  if (begin_exchange_ && recruiter_->has_mappers_on_agents() && begin_exchange_(*this, call.fibril))
+    begin_exchange_ = nullptr;
   const Next next = find_next(call);
   if (job_.program)
     for (const std::string& failure : recruiter_->mappers().take_program_failures())

@@ -48,6 +48,11 @@ class FlowRun final : public NativeObject {
 
   // ---- for an exchange (kernel/words/exchange)
   bool may_get_depots(vm::Fibril& owner) const;
+  // Returns what this amount will be at the end of the input, if it keeps growing with that.
+  std::uint64_t projected(std::uint64_t amount) const;
+  // Until `begin` returns true, it is called before splits are given out while mappers are on agents. The results of
+  // the first splits alone could otherwise fill the owner's link and memory.
+  void offer_exchange(std::function<bool(FlowRun&, vm::Fibril&)> begin) { begin_exchange_ = std::move(begin); }
   std::shared_ptr<vm::DepotProxies> open_depots();  // Returns null as long as no mapper is on an agent.
   // With this, splits can be read again after the flow has ended.
   struct Repeatable {
@@ -97,6 +102,7 @@ class FlowRun final : public NativeObject {
   OwnedFibril decoded_part_;        // This holds that part if it has come from an agent.
   std::chrono::steady_clock::time_point taken_at_, at_cut_since_;
   std::function<void(const Attempt&, const Receipt&)> take_receipt_;
+  std::function<bool(FlowRun&, vm::Fibril&)> begin_exchange_;
   bool is_at_cut_ = false;
   bool is_refused_ = false, wants_records_ = false;
   bool has_ended_ = false;

@@ -19,6 +19,7 @@ struct SplitWork {
   // For a range of Parquet files, `bytes` are those of the files, and `read_ns` includes waiting for the decoder. These
   // two are about the batches alone.
   std::uint64_t decoded_bytes = 0, busy_ns = 0;
+  std::uint64_t parcel_bytes = 0;  // The mapper has left so much in a depot.
   auto fields() { return std::tie(bytes, read_ns, copy_ns, is_typed, decoded_bytes, busy_ns); }
 };
 

@@ -27,6 +27,7 @@ NativeStatus start_partitioner(NativeCall& call) {
   std::shared_ptr<vm::Scratch> scratch = keeps_result ? call.fibril.host->scratch(call.fibril) : nullptr;
   if (scratch || (mapper && mapper->is_asked_for_records())) {
     auto* const partitioner = new Partitioner(std::move(scratch), vm::text_of(call.args[1]), call.fibril);
+    if (mapper && !mapper->leaves_parcel()) partitioner->keep_tables_small();
     vm::list_append(call.heap, made, vm::make_handle(call.heap, partitioner));
   }
   return done(call, made.get());
@@ -37,11 +38,9 @@ NativeStatus review_table(NativeCall& call) {
   Partitioner& partitioner = partitioner_of(call);
   const TableLimits::Size size{call.args[2], call.args[3], call.args[4]};
   const bool is_reluctant = call.args[5] != 0;
-  const bool is_full = !partitioner.is_stuck() && partitioner.is_full(call.fibril, size, is_reluctant);
-  if (auto* const run = native_object<FlowRun>(call.args[1])) {
-    run->ask_for_records(partitioner.keeps_tables_small(size.rows));
-    if (partitioner.keeps_tables_small(size.rows) && !is_reluctant) partitioner.consider_exchange(*run, call.fibril);
-  }
+  auto* const run = native_object<FlowRun>(call.args[1]);
+  const bool is_full = !partitioner.is_stuck() && partitioner.is_full(call.fibril, run, size, is_reluctant);
+  if (run) run->ask_for_records(partitioner.keeps_tables_small(size.rows));
   return done(call, is_full ? 0 : size.rows + partitioner.rows_between_reviews());
 }
 

@@ -36,9 +36,7 @@ Partitioner::Partitioner(std::shared_ptr<vm::Scratch> scratch, std::string_view 
     : scratch_(std::move(scratch)),
       function_(function),
       forced_keys_(scratch_ ? scratch_->forced_table_keys() : 0),
-      first_heap_bytes_(vm::used_bytes(fibril)) {
-  if (is_in_mapper()) limits_.keep_tables_small();
-}
+      first_heap_bytes_(vm::used_bytes(fibril)) {}
 
 void Partitioner::close() {
   reduction_.reset();
@@ -52,20 +50,24 @@ void Partitioner::close() {
 
 bool Partitioner::is_memory_short(const vm::Fibril& fibril, std::uint64_t weight, bool is_reluctant) {
   const std::size_t grown = vm::used_bytes(fibril) - std::min(vm::used_bytes(fibril), first_heap_bytes_);
-  if (weight < moved_weight_min || grown < moved_bytes_min) return false;
+  if (is_in_mapper() || weight < moved_weight_min || grown < moved_bytes_min) return false;
   if (!is_reluctant) return grown > scratch_->memory_bytes() / 4;
   if (weight < checked_weight_ + checked_weight_ / 16) return false;
   checked_weight_ = weight;
   return grown > scratch_->free_bytes() / 3;
 }
 
-bool Partitioner::is_full(const vm::Fibril& fibril, const TableLimits::Size& size, bool is_reluctant) {
+bool Partitioner::is_full(vm::Fibril& fibril, FlowRun* flow, const TableLimits::Size& size, bool is_reluctant) {
   const bool is_large = limits_.is_too_large(size);
   const bool is_due = forced_keys_ > 0 ? size.weight() >= forced_keys_
                       : limits_.keeps_tables_small(size.rows)
                           ? is_large
                           : (is_large && !is_reluctant) || is_memory_short(fibril, size.weight(), is_reluctant);
-  if (!is_due) return false;
+  const bool is_early = flow && !set_ && TableLimits::suggests_exchange(size, flow->projected(size.rows));
+  if (flow && (is_due || is_early) && !is_reluctant && early_parts_.expect(*flow, fibril, *scratch_))
+    flow->offer_exchange(std::bind_front(&Partitioner::begin_exchange, std::shared_ptr(retained(*this))));
+  else if (!is_due)
+    return false;
   limits_.was_emptied(size);
   checked_weight_ = 0;
   return true;
@@ -130,14 +132,13 @@ bool Partitioner::keep(const data::Text& part) {
 }
 
 // Another trial of a large table would bring its keys to the owner again.
-void Partitioner::consider_exchange(FlowRun& flow, vm::Fibril& fibril) {
-  if (shuffle_) return;
-  early_parts_.expect(flow, fibril, *scratch_);
-  shuffle_ = early_parts_.shuffle(flow, {{}, function_, scratch_});
-  if (!shuffle_) return;
+bool Partitioner::begin_exchange(FlowRun& flow, vm::Fibril& fibril) {
+  if (!is_stuck_) shuffle_ = early_parts_.shuffle(flow, {{}, function_, scratch_});
+  if (!shuffle_) return true;
   set(fibril).abandon();
   set_ = std::make_shared<PartitionSet>(scratch_, function_);
   limits_.keep_tables_small();
+  return true;
 }
 
 Reduction& Partitioner::reduction(vm::Fibril& fibril) {

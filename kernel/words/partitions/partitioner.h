@@ -21,13 +21,14 @@ class Partitioner final : public NativeObject {
 
   // ---- watching the table
   // With `is_reluctant`, a table is only moved if memory is short. If this returns true, it has to be moved next.
-  bool is_full(const vm::Fibril& fibril, const TableLimits::Size& size, bool is_reluctant);
+  // `flow` is null unless the table belongs to the owner of one.
+  bool is_full(vm::Fibril& fibril, FlowRun* flow, const TableLimits::Size& size, bool is_reluctant);
+  void keep_tables_small() { limits_.keep_tables_small(); }
   bool is_too_large_for_join(std::size_t rows, std::size_t bytes);
   bool keeps_tables_small(std::uint64_t rows) const { return !is_stuck_ && limits_.keeps_tables_small(rows); }
   std::uint64_t rows_between_reviews() const { return forced_keys_ > 0 ? 1 : 512; }
   bool is_in_mapper() const { return !scratch_; }
   bool is_stuck() const { return is_stuck_; }  // A value could not leave the heap, so nothing more is moved.
-  void consider_exchange(FlowRun& flow, vm::Fibril& fibril);  // REQUIRES: a table has proved too large.
 
   // ---- making records
   // Makes a record for each key of a key table or of a List[Any], with its entries in the columns. These are arguments
@@ -44,6 +45,7 @@ class Partitioner final : public NativeObject {
   bool is_memory_short(const vm::Fibril& fibril, std::uint64_t weight, bool is_reluctant);
   bool write_records(NativeCall& call);
   PartitionSet& set(vm::Fibril& fibril);
+  bool begin_exchange(FlowRun& flow, vm::Fibril& fibril);
   bool keep(const data::Text& part);
 
   std::shared_ptr<vm::Scratch> scratch_;

@@ -17,6 +17,7 @@ constexpr std::size_t own_sort_bytes_max = 256;
 constexpr std::size_t own_sort_bytes_max = std::size_t{32} << 10;
 #endif
 constexpr std::size_t sorted_items_at_once = 64;
+constexpr std::uint64_t exchanged_bytes_min = std::uint64_t{16} << 20;
 
 }  // namespace
 
@@ -46,13 +47,18 @@ Shuffle::Purpose StreamSorter::purpose(std::shared_ptr<vm::Scratch> scratch, boo
 
 void StreamSorter::consider_exchange(FlowRun& flow, vm::Fibril& fibril) {
   const std::shared_ptr<vm::Scratch> scratch = fibril.host->scratch(fibril);
-  if (!scratch) return;
-  early_parts_.expect(flow, fibril, *scratch);
-  if (passed_bytes_ < exchanged_bytes_min(*scratch)) return;
+  if (scratch && early_parts_.expect(flow, fibril, *scratch))
+    flow.offer_exchange(std::bind_front(&StreamSorter::begin_exchange, std::shared_ptr(retained(*this)), scratch));
+}
+
+bool StreamSorter::begin_exchange(const std::shared_ptr<vm::Scratch>& scratch, FlowRun& flow, vm::Fibril& fibril) {
+  if (flow.projected(passed_bytes_ + block_.size()) < exchanged_bytes_min && scratch->forced_table_keys() == 0)
+    return false;
   std::shared_ptr<Shuffle> shuffle = early_parts_.shuffle(flow, purpose(scratch, true));
-  if (!shuffle) return;
+  if (!shuffle) return true;
   if (RunReport* const report = RunReport::of(fibril)) report->add(scratch);
   sort_ = std::make_unique<ExchangedSort>(std::move(shuffle));
+  return true;
 }
 
 std::shared_ptr<Shuffle> StreamSorter::sort_in(std::shared_ptr<Exchange> exchange,

@@ -41,6 +41,7 @@ class StreamSorter final : public NativeObject {
 
  private:
   Shuffle::Purpose purpose(std::shared_ptr<vm::Scratch> scratch, bool has_fixed_numbers) const;
+  bool begin_exchange(const std::shared_ptr<vm::Scratch>& scratch, FlowRun& flow, vm::Fibril& fibril);
   void keep(data::Text block, std::size_t count);
   NativeStatus make_room(NativeCall& call);
   NativeStatus end_input(NativeCall& call);
