@@ -62,8 +62,20 @@ std::string flow_name(const Flow& flow) {
 
 void add_flows(SessionState& session, Page& page) {
   Table table{{{"flow"}, {"source", false, 1}, {"read", true}, {"of", true}, {"splits", true}, {"on agents", true}}};
+  Table stages{{{"exchange"},
+                {"done", true},
+                {"of", true},
+                {"agents", true},
+                {"between agents", true},
+                {"through the shell", true}}};
   for (const std::shared_ptr<Flow>& flow : session.running_flows()) {
-    if (table.rows.size() == table_rows_max) break;
+    if (table.rows.size() + stages.rows.size() == table_rows_max) break;
+    if (const auto& stage = flow->stage) {
+      stages.rows.push_back({std::string(stage->activity), bytes_text(flow->done), bytes_text(flow->total),
+                             count_text(stage->agents), bytes_text(stage->direct_bytes),
+                             bytes_text(stage->relayed_bytes)});
+      continue;
+    }
     const auto amount_text = flow->from == Flow::From::space ? count_text : bytes_text;
     const std::uint64_t done = flow->done.load(std::memory_order_relaxed);
     const std::shared_ptr<FlowLog> log = flow->splits.get();
@@ -76,6 +88,7 @@ void add_flows(SessionState& session, Page& page) {
           fmt::format("{} is read by one core; `explain` says why it cannot be split", flow_name(*flow)));
   }
   page.tables.push_back(std::move(table));
+  if (!stages.rows.empty()) page.tables.push_back(std::move(stages));
 }
 
 void limit_notes(Page& page) {
