@@ -58,7 +58,7 @@ bool Partitioner::is_memory_short(const vm::Fibril& fibril, std::uint64_t weight
 }
 
 bool Partitioner::is_full(vm::Fibril& fibril, FlowRun* flow, const TableLimits::Size& size, bool is_reluctant) {
-  const bool is_large = limits_.is_too_large(size);
+  const bool is_large = limits_.is_too_large(size) || (is_in_mapper() && TableLimits::fails_trial_in_split(size));
   const bool is_due = forced_keys_ > 0 ? size.weight() >= forced_keys_
                       : limits_.keeps_tables_small(size.rows)
                           ? is_large

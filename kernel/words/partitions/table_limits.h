@@ -27,12 +27,12 @@ class TableLimits {
     return size.weight() >=
            (keeps_tables_small(size.rows) ? small_weight_ : std::max(large_weight, size.rows / rows_per_weight));
   }
-  // An exchange has to begin long before a table is large. A wrong guess costs little, since its mappers keep large
-  // tables. `final_rows` is how many rows are expected in all.
+  // An exchange has to begin long before a table is large. A wrong guess costs little, since its mappers give a large
+  // table a trial in each split. `final_rows` is how many rows are expected in all.
   static bool suggests_exchange(const Size& size, std::uint64_t final_rows) {
-    const bool hardly_repeats = size.rows >= 500 && size.weight() >= size.rows - size.rows / 100;
-    return final_rows >= 2 * large_weight && (hardly_repeats || size.weight() >= large_weight / 4);
+    return final_rows >= 2 * large_weight && (hardly_repeats(size, 500) || size.weight() >= large_weight / 4);
   }
+  static bool fails_trial_in_split(const Size& size) { return hardly_repeats(size, 4 * small_weight); }
   void was_emptied(const Size& size) {
     if (keeps_tables_small(size.rows)) return;
     small_weight_ = std::clamp<std::uint64_t>(size.weight(), 1, small_weight);
@@ -41,6 +41,10 @@ class TableLimits {
   }
 
  private:
+  static bool hardly_repeats(const Size& size, std::uint64_t rows_min) {
+    return size.rows >= rows_min && size.weight() >= size.rows - size.rows / 50;
+  }
+
   std::uint64_t small_until_rows_ = 0, small_weight_ = small_weight;
 };
 
