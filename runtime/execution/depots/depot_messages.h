@@ -1,4 +1,5 @@
-// What a depot says to the processes around it (README.md). All of it is in frames, except for the agent's packets.
+// What a depot says to the processes around it (kernel/words/exchange/README.md). All of it is in frames, except for
+// the agent's packets.
 #pragma once
 
 #include <chrono>

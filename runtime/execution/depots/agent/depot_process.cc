@@ -1,6 +1,7 @@
 #include "runtime/execution/depots/agent/depot_process.h"
 
 #include <fcntl.h>
+#include <malloc.h>
 #include <poll.h>
 #include <sys/prctl.h>
 
@@ -16,7 +17,7 @@
 namespace m31::runtime::depot {
 namespace {
 
-constexpr std::size_t descriptors_for_peers = 16'384;
+constexpr std::size_t descriptors_for_peers = 16'384, buffer_bytes_per_task = std::size_t{256} << 20;
 
 class DepotServer {
  public:
@@ -37,9 +38,17 @@ class DepotServer {
     for (;; std::this_thread::sleep_for(heartbeat)) depot_.shell.send({});
   }
 
+  // Its records and buffers stay far below this. Only the orders of a hostile shell could pile up without a limit.
+  void check_memory() {
+    const struct mallinfo2 heap = ::mallinfo2();
+    if (heap.uordblks + heap.hblkhd > depot_.means.memory_bytes + depot_.means.cores * buffer_bytes_per_task)
+      depot_.shell.fail("it has used more memory than `m31d --memory` allows");
+  }
+
   [[noreturn]] void admit_visitors() {
     for (;;) {
-      await_descriptor(agent_fd, POLLIN, std::chrono::hours(1));
+      check_memory();
+      await_descriptor(agent_fd, POLLIN, heartbeat);
       std::optional<Packet> packet = receive_packet(agent_fd);
       if (!packet) continue;
       if (packet->bytes.empty()) ::_exit(0);
