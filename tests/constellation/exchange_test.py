@@ -2,63 +2,16 @@
 """Agents keep and reduce the records of large groupings and sorts, and the
 result is that of one core."""
 import os
+import re
 import signal
-import subprocess
 import unittest
 
 import agents
 import exchanges
 import shared_store
-import shell
-from exchanges import WORK, depots_of, reducers_of, stages
-from flow_agents import FlowAgentTest
-
-ROWS = 20_000 // shell.SLOW
-TRIPS = 'files("t.csv") | csv'
-SUMMARY = TRIPS + " | summarizeBy(.user, g => {n: len(g), km: g.sumBy(.km)})"
-SLOW_GROUPS = (f"{WORK}{TRIPS} | filter(r => work(15000) == 0) "
-               "| groupBy(.user) "
-               "| map((user, rows) => (user, rows[-1].id + work(25000)))")
-
-
-class ExchangeTest(FlowAgentTest):
-    def setUp(self):
-        super().setUp()
-        self.write("t.csv", exchanges.trips(ROWS))
-        self.small = {"M31_TABLE_KEYS": "50", "M31_SPLIT_BYTES": str(ROWS)}
-        self.connect = "local"
-
-    def arguments(self, code):
-        return ("--connect", self.connect, "--place", "agents",
-                "--trace=nodes", "-c", code)
-
-    def alone(self, code):
-        quick = code.replace("0..steps", "0..0")
-        done = self.run_shell("--processors=1", "-c", quick, M31_TYPED="off")
-        return done.status, done.text, done.complaint
-
-    def compare(self, expected, status, output, trace):
-        self.assertEqual((status, exchanges.without_trace(trace)),
-                         (expected[0], expected[2]), trace)
-        self.assertTrue(output == expected[1], trace)
-        return stages(trace)
-
-    def same_as_alone(self, code):
-        """Returns the stages of the exchange."""
-        expected = self.alone(code)
-        done = self.run_shell(*self.arguments(code), **self.small)
-        return self.compare(expected, done.status, done.text, done.complaint)
-
-    def begin(self, code):
-        self.environment.update(self.small)
-        return self.start(*self.arguments(code), text=True,
-                          stdout=subprocess.PIPE, stderr=subprocess.PIPE)
-
-    def survives(self, code, has_come, harm):
-        expected = self.alone(code)
-        run = self.begin(code)
-        said = exchanges.harm_when(run, has_come, harm)
-        return self.compare(expected, run.returncode, *said)
+from exchanges import (ROWS, SLOW_GROUPS, SUMMARY, TRIPS, WORK, ExchangeTest,
+                       depots_of, reducers_of, stages)
+from flow_agents import traffic
 
 
 class Groups(ExchangeTest):
@@ -150,7 +103,7 @@ class Sorts(ExchangeTest):
 
 
 @shared_store.needs_release
-class Losses(ExchangeTest):
+class ThreeAgents(ExchangeTest):
     def setUp(self):
         super().setUp()
         self.agents = [self.local(name) for name in "abc"]
@@ -214,6 +167,27 @@ class Losses(ExchangeTest):
             f'{WORK}files("t.csv") | sh.map("shuf", block: 20000)'
             " | countBy(x => x) | filter(p => work(15000) == 0) | count",
             self.is_reducing, self.crash)
+
+    def test_top_shows_the_stage(self):
+        run = self.begin(SLOW_GROUPS.replace("25000", "Int.MAX"))
+        agents.eventually(lambda: re.search(
+            r"(?m)^exchange .* through the shell\ngrouping .*B +3 ",
+            self.run_shell("top", "--once", str(run.pid)).text))
+
+    def test_a_sandbox_pays_for_the_time_of_reducers(self):
+        done = self.run_shell(*self.arguments(
+            f"{WORK}sandbox({{host}}, limits: {{time: 4s}}).run(() => "
+            f"{SUMMARY} | filter(r => work(Int.MAX) > 0) | count)"),
+            **self.small)
+        self.assertIn("grouping", stages(done.complaint))
+        self.assertIn("LimitExceeded", done.complaint)
+
+    def test_a_slice_limits_who_gets_records(self):
+        done = self.run_shell(*self.arguments(
+            f'sys.slice(nodes: "b").run(() => {SUMMARY} | count)'),
+            **self.small)
+        self.assertEqual(stages(done.complaint)["grouping"].agents, 1)
+        self.assertEqual(traffic(done.complaint), ({"b"}, set()))
 
     def test_nothing_outlives_a_killed_shell(self):
         run = self.begin(SLOW_GROUPS.replace("25000", "Int.MAX"))

@@ -6,6 +6,7 @@ import signal
 import agents
 import seeds
 import shell
+from flow_agents import FlowAgentTest
 
 UNITS = {"kB": 1e3, "MB": 1e6}
 SIZE = r"([\d.]+ .B)"
@@ -20,6 +21,12 @@ WORK = """fn work(steps: Int) -> Int:
   for i in 0..steps: total = (total + i) % 1000003
   total // 1000003
 """
+ROWS = 20_000 // shell.SLOW
+TRIPS = 'files("t.csv") | csv'
+SUMMARY = TRIPS + " | summarizeBy(.user, g => {n: len(g), km: g.sumBy(.km)})"
+SLOW_GROUPS = (f"{WORK}{TRIPS} | filter(r => work(15000) == 0) "
+               "| groupBy(.user) "
+               "| map((user, rows) => (user, rows[-1].id + work(25000)))")
 
 
 def stages(text):
@@ -63,3 +70,42 @@ def harm_when(run, has_come, harm):
     harm()
     run.send_signal(signal.SIGCONT)
     return run.communicate(timeout=120 * shell.PATIENCE)
+
+
+class ExchangeTest(FlowAgentTest):
+    def setUp(self):
+        super().setUp()
+        self.write("t.csv", trips(ROWS))
+        self.small = {"M31_TABLE_KEYS": "50", "M31_SPLIT_BYTES": str(ROWS)}
+        self.connect = "local"
+
+    def arguments(self, code):
+        return ("--connect", self.connect, "--place", "agents",
+                "--trace=nodes", "-c", code)
+
+    def alone(self, code):
+        quick = code.replace("0..steps", "0..0")
+        done = self.run_shell("--processors=1", "-c", quick, M31_TYPED="off")
+        return done.status, done.text, done.complaint
+
+    def compare(self, expected, status, output, trace):
+        self.assertEqual((status, without_trace(trace)),
+                         (expected[0], expected[2]), trace)
+        self.assertTrue(output == expected[1], trace)
+        return stages(trace)
+
+    def same_as_alone(self, code):
+        """Returns the stages of the exchange."""
+        expected = self.alone(code)
+        done = self.run_shell(*self.arguments(code), **self.small)
+        return self.compare(expected, done.status, done.text, done.complaint)
+
+    def begin(self, code):
+        self.environment.update(self.small)
+        return self.start(*self.arguments(code), text=True)
+
+    def survives(self, code, has_come, harm):
+        expected = self.alone(code)
+        run = self.begin(code)
+        said = harm_when(run, has_come, harm)
+        return self.compare(expected, run.returncode, *said)

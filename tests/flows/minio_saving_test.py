@@ -65,6 +65,36 @@ class Saving(MinioTest):
             'http.files("s3://data/k.parquet/") | parquet | sumBy(.k, .n)',
             "a/0\t624975000\na/1\t625000000")
 
+    def test_agents_upload_through_signed_urls(self):
+        self.put("many.csv", b"k,n\n" + b"".join(
+            b"%d,%d\n" % (n % 30_000, n) for n in range(50_000)))
+        self.local("a", cores=2)
+        groups = ('http.files("s3://data/many.csv") | csv'
+                  " | summarizeBy(.k, g => {n: g.sumBy(.n)})")
+        before = self.unfinished_uploads()
+        # If the server refuses the URLs for good, the shell uploads.
+        for status in 503, 403:
+            tries = collections.Counter()
+
+            def answer(request):
+                if request.method == "PUT" and "Signature=" in request.path:
+                    tries[request.path] += 1
+                    if status == 403 or tries[request.path] == 1:
+                        return Answer(status)
+                return self.usual(request)
+            self.server.answer = answer
+            folder = f"s3://data/signed{status}.csv/"
+            self.assert_ok(self.on_agents(
+                f'{groups} | http.save("{folder}", parts: True)',
+                M31_SPLIT_BYTES="50000", M31_TABLE_KEYS="50"))
+            self.assertEqual(len(tries), 2)
+            self.assertEqual(len(self.keys(f"signed{status}.csv/part")),
+                             2 if status == 503 else 1)
+            self.assert_prints(
+                f'(http.files("{folder}") | csv | list) == ({groups})', "True")
+            self.assertEqual(self.unfinished_uploads(), before)
+        self.assertNotIn(SECRET, repr(self.server.requests))
+
     def test_each_request_may_fail_once(self):
         def lost(request):
             self.usual(request)

@@ -50,7 +50,7 @@ class SimulatedExchange {
     }
     require(stages_[stage_count].missing == 0, "a part was not written");
     std::printf("; %.0f s in all, %lu orders; repeated %.4f of the work\n", now_s_, orders_,
-                worked_bytes_ / static_cast<double>((stage_count + 1) * bytes_) - 1);
+                std::max(worked_bytes_ / static_cast<double>((stage_count + 1) * bytes_) - 1, 0.0));
   }
 
  private:
