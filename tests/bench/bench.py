@@ -3,9 +3,9 @@
 
     bench.py --build DIR [--rounds N] [start] [words] [fibrils] [calls] [interpreter] [compile] [oneliners]
              [sandbox] [notebook] [bombs] [scaling] [constellation] [compiled] [prompt] [tables] [flows] [strings] [store] [versions]
-             [interrupts] [instructions] [machines] [workflows] [replicas] [serve] [observe] [summaries] [suite] [steering] [durable] [secrets] [join] [blocks] [saving]
+             [interrupts] [instructions] [machines] [workflows] [replicas] [serve] [observe] [summaries] [suite] [steering] [durable] [secrets] [join] [blocks] [saving] [exchange]
 
-Without names, all but `join`, `blocks` and `saving` run; those write several gigabytes.
+Without names, all but `join`, `blocks`, `saving` and `exchange` run; those write several gigabytes.
 
 Results are compared before times are: a peer that answers differently ends the benchmark with an error. Times alone mean
 little on a shared machine, so every line says how many times the reference's median it took.
@@ -26,6 +26,7 @@ import books as texts  # noqa: E402
 import compiled  # noqa: E402
 import constellation  # noqa: E402
 import durable_sessions  # noqa: E402
+import exchange  # noqa: E402
 import generate  # noqa: E402
 import flows  # noqa: E402
 import instructions  # noqa: E402
@@ -325,6 +326,7 @@ def main():
              "prompt": lambda: prompt.measure(bench),
              "flows": lambda: flows.measure(bench),
              "saving": lambda: saving.measure(bench),
+             "exchange": lambda: exchange.measure(bench),
              "suite": lambda: suite.measure(bench),
              "summaries": lambda: summaries.measure(bench),
              "workflows": lambda: workflows.measure(bench),
@@ -347,7 +349,7 @@ def main():
     if unknown:
         parser.error(f"no such measurement: {', '.join(sorted(unknown))} (there are: {', '.join(parts)})")
     try:
-        for name in options.names or [each for each in parts if each not in ("join", "blocks", "saving")]:
+        for name in options.names or [each for each in parts if each not in ("join", "blocks", "saving", "exchange")]:
             parts[name]()
             print()
     finally:
