@@ -3,6 +3,7 @@
 store, and kills one of them on the way. Then it runs the word count as a
 one-liner on them, first over local files, and then over stored files that are
 larger than any agent's disk. Every count is checked against the classical Unix pipeline.
+At last, the agents exchange a large summary and save it.
 
     demo.py --build DIR      DIR holds m31sh and m31d; M31_CORPUS names a folder of texts to use instead of this machine's
 """
@@ -34,6 +35,7 @@ IMPORT_CODE = 'fs.import(files("corpus/*.txt"))'
 WHERE_CODE = ('fs.list("/corpus/*.txt") | flatMap(fs.where)'
               ' | flatMap(b => [(n, b.end - b.begin) for n in b.nodes])')
 CORPUS_FILES = 12
+SUMMARY_LINE = 'files("visits.csv") | csv | summarizeBy(.user, g => {visits: len(g)}) | fs.save("/users.csv", parts: True)'
 CORPUS_BYTES = 1.25 * (cluster.DISK_MB << 20)
 LETTERS_PIPELINE = r"tr -cs A-Za-z '\n' | tr A-Z a-z | grep . | sort | uniq -c"
 
@@ -218,6 +220,22 @@ def count_stored_words(run, text):
           "tr -cs A-Za-z | sort | uniq -c | sort -rn | head")
 
 
+def save_large_summary(run):
+    users = [f"u{n * n % 2_000_003}" for n in range(1_500_000)]
+    with open(os.path.join(run.folder.name, "visits.csv"), "w", encoding="ascii") as file:
+        file.write("\n".join(["user", *users, ""]))
+    print("4. The agents exchange a million groups, and write the result into the shared store themselves.")
+    print(f"$ m31sh --connect --place agents -c '{SUMMARY_LINE}'", flush=True)
+    began_s = time.monotonic()
+    _, trace = run_line(run, SUMMARY_LINE, *ON_AGENTS)
+    stages = [cluster.reported(trace, f"in an exchange, ({activity} [^:]*)")[0] for activity in ("grouping", "sorting", "saving")]
+    print(f"  It took {time.monotonic() - began_s:.1f} s: {', '.join(stages)}.")
+    rows, _ = run_line(run, 'fs.files("/users.csv") | csv | map(r => "\\(r.user) \\(r.visits)")')
+    if rows.decode().splitlines() != [f"{user} {count}" for user, count in collections.Counter(users).items()]:
+        raise SystemExit("FAILED: the parts differ from the counts of Python.")
+    print("CHECKED: the parts hold the rows of Python's Counter, in the same order.\n")
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--build", required=True)
@@ -241,6 +259,7 @@ def main():
         text = b"".join(data + b"\n" for _, data in books if data.isascii())
         count_words(run, text)
         count_stored_words(run, text)
+        save_large_summary(run)
     print("To try the prompt, run build/release/m31sh. docs/tour.md is an introduction.")
     return 0
 

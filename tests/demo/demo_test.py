@@ -17,7 +17,7 @@ class Demo(unittest.TestCase):
              os.path.join(os.path.dirname(__file__), "demo.py"), "--build",
              shell.BUILD_DIR], capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        self.assertEqual(done.stdout.count("\nCHECKED: "), 3)
+        self.assertEqual(done.stdout.count("\nCHECKED: "), 4)
         self.assertRegex(done.stdout, r"killed the agent \w+ with SIGKILL")
         self.assertRegex(done.stdout, r"has 5 copies, .*`failures: 2` as ok")
         self.assertRegex(done.stdout, r"\w+ read \S+ MB itself")
