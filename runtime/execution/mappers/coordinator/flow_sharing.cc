@@ -26,7 +26,8 @@ bool FlowSharing::may_keep_data(const Constellation::Working& agent) const {
   const auto fits = [&](const std::string& place) {
     return place == agent.name || std::ranges::count(agent.labels, place) > 0;
   };
-  return flow_->from != Flow::From::stored || (flow_->places && std::ranges::all_of(*flow_->places, fits));
+  const std::optional<std::vector<std::string>>& places = flow_->places;
+  return places ? std::ranges::all_of(*places, fits) : flow_->from != Flow::From::stored;
 }
 
 StartMapper FlowSharing::request_for(const Constellation::Working& agent) const {
