@@ -11,7 +11,8 @@ import shell
 from exchanges import SUMMARY, TRIPS, ExchangeTest, stages
 
 # A flow begins an exchange after the first megabyte of its result.
-WIDE = TRIPS + f' | map(r => {{...r, pad: repeat("x", {200 * shell.SLOW})}})'
+PAD = 4_000_000 // exchanges.ROWS
+WIDE = TRIPS + f' | map(r => {{...r, pad: repeat("x", {PAD})}})'
 SORTED = TRIPS + " | sortBy(.km)"
 
 
@@ -62,7 +63,7 @@ class Saving(SavingTest):
 
     def test_all_parts_get_the_columns_of_the_last_row(self):
         self.local("a", cores=2)
-        pad = "x" * 200 * shell.SLOW
+        pad = "x" * PAD
         self.write("t.jsonl", "".join(
             f'{{"n":{n},"v":{n},"pad":"{pad}"}}\n'
             for n in range(exchanges.ROWS)) + '{"late":1,"v":0.5,"n":99999}\n')
@@ -73,6 +74,8 @@ class Saving(SavingTest):
 
     def test_an_agent_without_a_login_writes_nothing(self):
         self.connect = self.without_login("a").address
+        # Text that the shell has read ahead by then stays with it.
+        self.write("t.csv", exchanges.trips(20_000))
         for items in WIDE, SORTED:
             self.assertIn("cannot write parts: it allows no login",
                           self.check(items, "o.csv"))

@@ -16,7 +16,7 @@ from flow_agents import traffic
 
 class Groups(ExchangeTest):
     def test_agents_reduce_all_kinds_of_groups(self):
-        self.local("a", cores=2)
+        self.local("a")
         self.local("b")
         for code in [
                 SUMMARY, SUMMARY + " | topBy(.km, 5)",
@@ -71,7 +71,7 @@ class Groups(ExchangeTest):
 
 class Sorts(ExchangeTest):
     def test_agents_sort_by_all_kinds_of_keys(self):
-        self.local("a", cores=2)
+        self.local("a")
         self.local("b")
         texts = TRIPS + r' | map(r => replace("\(r.id % 200)", "1", "\u{0}"))'
         for code in [
