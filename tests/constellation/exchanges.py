@@ -21,8 +21,8 @@ WORK = """fn work(steps: Int) -> Int:
   for i in 0..steps: total = (total + i) % 1000003
   total // 1000003
 """
-# The shell reads the first 64 KiB of a table itself.
-ROWS = 20_000 if shell.RELEASE else 6000
+# The first 128 KiB of a table are not divided among agents.
+ROWS = 20_000 if shell.RELEASE else 9000
 TRIPS = 'files("t.csv") | csv'
 SUMMARY = TRIPS + " | summarizeBy(.user, g => {n: len(g), km: g.sumBy(.km)})"
 SLOW_GROUPS = (f"{WORK}{TRIPS} | filter(r => work(15000) == 0) "
