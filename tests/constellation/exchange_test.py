@@ -18,7 +18,7 @@ class Groups(ExchangeTest):
     def test_agents_reduce_all_kinds_of_groups(self):
         self.local("a")
         self.local("b")
-        for code in [
+        self.assert_run_by_two_agents("grouping", [
                 SUMMARY, SUMMARY + " | topBy(.km, 5)",
                 TRIPS + " | countBy(.user) | top(3)",
                 TRIPS + " | map(.user) | distinct | count",
@@ -27,10 +27,7 @@ class Groups(ExchangeTest):
                 TRIPS + " | enumerate | sumBy(p => p[1].user, p => p[0])"
                 " | top(3)",
                 f"fn most(n: Int): {SUMMARY} | filter(r => r.n > n)\nmost(4)",
-                f"sandbox({{host}}).run(() => {SUMMARY} | count)"]:
-            with self.subTest(code):
-                self.assertEqual(self.same_as_alone(code)["grouping"].agents,
-                                 2)
+                f"sandbox({{host}}).run(() => {SUMMARY} | count)"])
 
     def test_the_first_error_is_raised_by_the_shell(self):
         self.local("a")
@@ -74,16 +71,14 @@ class Sorts(ExchangeTest):
         self.local("a")
         self.local("b")
         texts = TRIPS + r' | map(r => replace("\(r.id % 200)", "1", "\u{0}"))'
-        for code in [
+        self.assert_run_by_two_agents("sorting", [
                 TRIPS + " | sortBy(.km)", TRIPS + " | sortBy(.city)",
                 TRIPS + " | sortBy(.city, descending: True)",
                 TRIPS + " | sortBy(r => (r.city, -r.id)) | take(5)",
                 TRIPS + ' | sortBy(r => repeat("x", 300) + "\\(r.user)")',
                 TRIPS + " | sortBy(r => if r.id % 9 == 0: r.km else: r.city)",
                 TRIPS + " | map(.km) | sort(descending: True)",
-                texts + " | sort | uniq", texts + " | sort(descending: True)"]:
-            with self.subTest(code):
-                self.assertEqual(self.same_as_alone(code)["sorting"].agents, 2)
+                texts + " | sort | uniq", texts + " | sort(descending: True)"])
 
     def test_codes_among_numbers_are_sorted_again(self):
         self.local("a")

@@ -101,6 +101,15 @@ class ExchangeTest(FlowAgentTest):
         done = self.run_shell(*self.arguments(code), **self.small)
         return self.compare(expected, done.status, done.text, done.complaint)
 
+    def assert_run_by_two_agents(self, activity, codes):
+        """An agent whose depot starts slowly loses its first split to the
+        other one, and may then rest until a short flow has ended."""
+        counts = set()
+        for code in codes:
+            with self.subTest(code):
+                counts.add(self.same_as_alone(code)[activity].agents)
+        self.assertIn(counts, [{2}, {1, 2}])
+
     def begin(self, code):
         self.environment.update(self.small)
         return self.start(*self.arguments(code), text=True)
