@@ -39,7 +39,7 @@ std::optional<ItemPlaces::Place> place_of_row(RowStream& rows) {
   if (!is_at_row(rows)) return std::nullopt;
   if (rows.replayed_place.line > 0) return rows.replayed_place;
   if (rows.mapped_taken > 0) return rows.mapped_places.find(rows.mapped_taken - 1, rows.counts().lines);
-  return ItemPlaces::Place{std::string(rows.file_name()), rows.line()};
+  return ItemPlaces::Place{std::string(rows.file_name()), rows.line(), rows.counts().are_absolute};
 }
 
 std::string about_last_row(vm::Fibril& trapped, std::string_view headline) {

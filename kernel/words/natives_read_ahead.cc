@@ -1,6 +1,6 @@
-// A join or `uniq` that has run out of memory reads all of its input before it gives further rows. These functions hide
-// that: the warnings from reading a row, and its line, are brought back when the row is given
-// (share/m31/partitions.m31).
+// A join or `uniq` that has run out of memory reads all of its input before it gives further rows, and a join with a
+// table on agents reads a batch. These functions hide that: the warnings from reading a row, and its line, are brought
+// back when the row is given (share/m31/partitions.m31).
 #include <algorithm>
 #include <vector>
 
@@ -31,18 +31,26 @@ class ReadAhead final : public NativeObject, public vm::WarningHold {
 
   Slot ticket(const vm::Heap& heap) {
     const auto place = reader(heap) ? place_of_row(*rows_) : std::nullopt;
-    if (place && place->file != read_file_) events_.push_back({read_file_ = place->file, false});
+    if (place && (place->file != read_.file || place->is_from_start != read_.is_from_start)) {
+      read_ = *place;
+      events_.push_back({read_.file, false, read_.is_from_start});
+    }
     return events_.size() << ticket_line_bits | (place ? place->line : 0);
   }
 
   void replay(vm::Fibril& fibril, Slot ticket) {
     for (; replayed_ < std::min<std::size_t>(ticket >> ticket_line_bits, events_.size()); ++replayed_) {
       const Event& event = events_[replayed_];
-      event.is_warning ? vm::warn(fibril, event.text) : void(given_file_ = event.text);
+      event.is_warning ? vm::warn(fibril, event.text) : void(given_ = {event.text, 0, event.is_from_start});
     }
     if (!rows_) return;
-    rows_->replayed_place.file = given_file_;
+    if (!inner_) inner_ = rows_->replayed_place;
+    rows_->replayed_place = given_;
     rows_->replayed_place.line = static_cast<std::int64_t>(ticket & ((Slot{1} << ticket_line_bits) - 1));
+  }
+
+  void catch_up() {
+    if (inner_) rows_->replayed_place = *inner_;
   }
 
   Counted<vm::HostObject> outer;  // This one held the warnings before, unless it is null.
@@ -50,13 +58,14 @@ class ReadAhead final : public NativeObject, public vm::WarningHold {
  private:
   struct Event {
     std::string text;  // This is a warning, or the file of the rows that follow.
-    bool is_warning;
+    bool is_warning, is_from_start = true;
   };
   std::vector<Event> events_;
   std::size_t warning_count_ = 0, replayed_ = 0;
   bool has_looked_ = false;
   Counted<RowStream> rows_;
-  std::string read_file_, given_file_;
+  ItemPlaces::Place read_, given_;
+  std::optional<ItemPlaces::Place> inner_;  // An earlier stage may be replaying rows too.
 };
 
 ReadAhead& read_ahead_of(const NativeCall& call) { return *native_object<ReadAhead>(call.args[0]); }
@@ -88,11 +97,14 @@ NativeStatus replay_row(NativeCall& call) {
   return done(call, 0);
 }
 
-constexpr vm::NativeEntry read_ahead_entries[] = {{"ahead.begin", begin_reading_ahead},
-                                                  {"ahead.end", end_reading_ahead},
-                                                  {"ahead.reader", reader_behind},
-                                                  {"ahead.ticket", ticket_of_row},
-                                                  {"ahead.replay", replay_row}};
+NativeStatus catch_up_with_reader(NativeCall& call) {
+  read_ahead_of(call).catch_up();
+  return done(call, 0);
+}
+
+constexpr vm::NativeEntry read_ahead_entries[] = {
+    {"ahead.begin", begin_reading_ahead}, {"ahead.end", end_reading_ahead}, {"ahead.reader", reader_behind},
+    {"ahead.ticket", ticket_of_row},      {"ahead.replay", replay_row},     {"ahead.catchUp", catch_up_with_reader}};
 
 }  // namespace
 }  // namespace m31::words

@@ -17,6 +17,17 @@ void ItemPlaces::add(RowStream& rows, std::int64_t line) {
   data::write_varint(static_cast<std::uint64_t>(line - std::exchange(last_line_, line)), files_.back().steps);
 }
 
+void ItemPlaces::add_row_at_hand(RowStream& rows) {
+  const Place& place = rows.replayed_place;
+  if (place.line == 0) return add(rows, rows.line());
+  if (files_.empty() || files_.back().name != place.file || files_.back().is_from_start != place.is_from_start) {
+    files_.push_back({place.file, place.is_from_start});
+    last_line_ = 0;
+  }
+  data::write_varint(static_cast<std::uint64_t>(place.line - std::exchange(last_line_, place.line)),
+                     files_.back().steps);
+}
+
 std::optional<ItemPlaces::Place> ItemPlaces::find(std::uint64_t item, std::int64_t lines_before) const {
   if (item < derived_.size()) item = derived_[item];
   for (const File& file : files_) {

@@ -18,8 +18,10 @@ class ItemPlaces {
   struct Place {
     std::string file;
     std::int64_t line = 0;
+    bool is_from_start = true;  // Otherwise a mapper has counted the line from the start of its split.
   };
   void add(RowStream& rows, std::int64_t line);  // The next item comes from this line of the file at hand.
+  void add_row_at_hand(RowStream& rows);
   // A mapper has read all rows first. Its next item comes from the one with this number among those that were added.
   void add_derived(std::uint64_t added) { derived_.push_back(added); }
   // `lines_before` precede the split in its first file. Returns nothing if an agent has sent too few places.

@@ -88,6 +88,7 @@ const std::set<std::string_view> short_words = {
     "ahead.reader",
     "ahead.ticket",
     "ahead.replay",
+    "ahead.catchUp",
     "partitioner.take",
     "partitioner.add",
     "partitioner.leftover",
