@@ -82,12 +82,12 @@ class Agent {
   Served relay(const Identity& peer, const std::string& to);
   Served accept_relayed(const runtime::Key& relay, const std::string& from);  // any thread
   Served log_in(const Identity& peer, runtime::Service service, const std::string& argument,
-                const runtime::Fd& inlet = {});
+                std::span<const runtime::Fd> inlets = {});
   runtime::LoginOptions login_options() const { return {options_.name, options_.memory_bytes_max, is_member()}; }
 
   // ---- flow_services.cc
   Served serve_flow(Client& client, runtime::Service service, const std::string& argument);
-  Served start_mapper(Client& client, const std::string& purpose, const runtime::Fd& inlet);
+  Served start_mapper(Client& client, const std::string& purpose, std::span<const runtime::Fd> inlets);
   Served start_depot(Client& client, const std::string& argument);
   Served admit_to_depot(const runtime::Key& peer, const std::string& token);  // Any thread may call it.
   void reap_flows();

@@ -1,4 +1,6 @@
 // The services for flows (services.cc): the processes of mappers, and the depots of exchanges.
+#include <ranges>
+
 #include "agent/agent.h"
 #include "kernel/data/codec.h"
 #include "runtime/execution/mappers/agent/confined_decoder.h"
@@ -9,22 +11,28 @@ namespace m31::agent {
 
 using namespace runtime;
 
+constexpr std::size_t depots_max = 1 + vm::distant_tables_max;
+
 Agent::Served Agent::serve_flow(Client& client, Service service, const std::string& argument) {
   if (!(access_.roles_of(client.identity).value_or(0) & run_role))
     return std::unexpected("the key of this machine does not have the run role");
   reap_flows();
   if (service == Service::depot) return start_depot(client, argument);
-  const std::size_t end = argument.find(before_flow_name);
-  const Fd inlet = client.depots.make_inlet(argument.substr(end + 1));
-  if (!inlet.is_open()) return std::unexpected("the agent has too many open files");
-  return start_mapper(client, argument.substr(0, end), inlet);
+  std::vector<std::string> parts;
+  for (const auto part : std::views::split(argument, before_flow_name)) parts.emplace_back(part.begin(), part.end());
+  if (parts.size() > 1 + depots_max) return std::unexpected("the request is malformed");
+  std::vector<Fd> inlets;
+  for (const std::string& flow : parts | std::views::drop(1))
+    if (!inlets.emplace_back(client.depots.make_inlet(flow)).is_open())
+      return std::unexpected("the agent has too many open files");
+  return start_mapper(client, parts.empty() ? "" : parts.front(), inlets);
 }
 
-Agent::Served Agent::start_mapper(Client& client, const std::string& purpose, const Fd& inlet) {
+Agent::Served Agent::start_mapper(Client& client, const std::string& purpose, std::span<const Fd> inlets) {
   const bool reads_stored_files = purpose.starts_with(for_held_texts);
   const bool may_log_in = access_.roles_of(client.identity).value_or(0) & login_role;
   if ((may_log_in && !reads_stored_files) || purpose == for_programs_on_held_texts)
-    return log_in(client.identity, Service::map, purpose, inlet);
+    return log_in(client.identity, Service::map, purpose, inlets);
   if (client.confined_mappers.size() >= slot_count())
     return std::unexpected("the agent has no free slot for another mapper");
   std::expected<Fd, std::string> lender;
@@ -34,7 +42,7 @@ Agent::Served Agent::start_mapper(Client& client, const std::string& purpose, co
   command.process.arguments.push_back(purpose);
   if (purpose.ends_with(with_decoder)) command.process.environment = environment_for_decoder();
   command.process.descriptors[lender_fd] = lender->get();
-  command.process.descriptors[depot::inlet_fd] = inlet.get();
+  depot::pass_inlets(inlets, command.process.descriptors);
   auto socket = client.confined_mappers.emplace_back().start(std::move(command));
   if (!socket) return std::unexpected("cannot start a process: " + system_message(socket.error()));
   return std::move(*socket);
@@ -42,7 +50,6 @@ Agent::Served Agent::start_mapper(Client& client, const std::string& purpose, co
 
 // Only a launched agent opens a port, since whoever has launched it could do that anyway.
 Agent::Served Agent::start_depot(Client& client, const std::string& argument) {
-  constexpr std::size_t depots_max = 4;
   std::optional<depot::Opening> opening = codec::decode<depot::Opening>(argument);
   if (!opening) return std::unexpected("the request is malformed");
   if (client.depots.count() >= depots_max) return std::unexpected("this shell has too many exchanges on the agent");

@@ -149,7 +149,8 @@ Agent::Served Agent::accept_relayed(const Key& relay, const std::string& from) {
   return std::move(sockets.theirs);
 }
 
-Agent::Served Agent::log_in(const Identity& peer, Service service, const std::string& argument, const Fd& inlet) {
+Agent::Served Agent::log_in(const Identity& peer, Service service, const std::string& argument,
+                            std::span<const Fd> inlets) {
   const std::string who = access_.is_owner(peer) ? "this user" : "the key " + key_text(peer.key);
   if (!(access_.roles_of(peer).value_or(0) & login_role)) {
     log_("auth", "refused a login by " + who);
@@ -166,7 +167,7 @@ Agent::Served Agent::log_in(const Identity& peer, Service service, const std::st
   if (service == Service::call) return logins_.start_for_calls(options);
   if (service == Service::map) {
     const auto lender = argument == for_programs_on_held_texts ? lend_blocks(peer) : Fd();
-    return lender ? logins_.start_for_splits(options, *lender, inlet) : std::unexpected(lender.error());
+    return lender ? logins_.start_for_splits(options, *lender, inlets) : std::unexpected(lender.error());
   }
   if (service == Service::attach) return logins_.open_session(argument, options);
   if (service == Service::top) return top::connect_to_named_session(argument);

@@ -14,6 +14,9 @@ namespace m31::vm {
 using DepotId = std::uint32_t;            // It is not used twice.
 inline constexpr DepotId depot_here = 0;  // This one is on the coordinator's machine, and is the first to join.
 
+// The mappers of one flow can reach the depots of so many other exchanges.
+inline constexpr std::size_t distant_tables_max = 7;
+
 class DepotProxies {
  public:
   struct Event {
@@ -29,6 +32,9 @@ class DepotProxies {
   virtual void await(std::function<void()> wake) = 0;
   virtual void send(DepotId depot, std::string order) = 0;
   virtual void dismiss(DepotId depot, std::string why) = 0;  // An event reports it as lost.
+  // Has the depot here answer a lookup. Any thread may call this, and `answered` is called on another one. The answer
+  // is empty if that depot is lost.
+  virtual void look_up(std::string lookup, std::function<void(std::string)> answered) = 0;
   virtual void log(const std::string& line) = 0;
 };
 

@@ -23,7 +23,9 @@ struct Arrangement {
     groups,  // These are KeyedRecords. The keys of a task are hashes.
     sorted,  // These are a count and SortRecords. A task has one key, which is its number, and KeyBounds.
     rows,    // These are SavedParts with their sizes. The keys of a task are the numbers of parcels.
-    last = rows
+    table,  // These are like groups, but a task makes a shard of them (lookups.h), and its result is the depot's route.
+    keys,   // This is a table of which only the keys matter.
+    last = keys
   } kind = Kind::groups;
   // The rest is for a sort.
   bool is_descending = false, reverses_ties = false;

@@ -33,6 +33,7 @@ class Shuffle {
   ~Shuffle();
   Shuffle(const Shuffle&) = delete;
   const std::shared_ptr<Exchange>& exchange() const { return exchange_; }
+  depot::StageId stage() const { return stage_; }
   vm::Scratch& scratch() const { return *scratch_; }
   vm::NativeStatus raise(vm::NativeCall& call, std::string_view why) const;
 
@@ -42,9 +43,8 @@ class Shuffle {
   void add(std::string_view part) { put(parcel_of_part(part).empty() ? 0 : new_parcel(), part); }
   void put(ParcelNumber number, std::string_view part);
   void put(ParcelNumber number, const Receipt& receipt);
-  const std::set<std::string, std::less<>>& summaries() const {
-    return summaries_;
-  }  // These are parts without parcels.
+  // These are parts without parcels.
+  const std::set<std::string, std::less<>>& summaries() const { return summaries_; }
   struct Placed {
     vm::DepotId depot = 0;
     std::uint64_t bytes = 0;

@@ -24,6 +24,7 @@ class AgentSideMapper {
   // split is malformed. The rest is as for a Mapper.
   bool begin(std::string_view split, Counted<vm::ChunkSource> files, const std::function<void()>& wake);
   void deposit_with(DepositParcel deposit) { job_.deposit = std::move(deposit); }  // It may be null.
+  void look_up_with(LookUp look_up) { job_.look_up = std::move(look_up); }
   Mapper::Progress run() { return mapper_->run(); }
   void cancel() { attempt_->is_cancelled = true; }
   std::optional<std::string> take_outcome();  // Returns nothing if the text could not be read.

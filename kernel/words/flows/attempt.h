@@ -10,6 +10,7 @@
 #include "kernel/vm/fibril.h"
 #include "kernel/vm/flow_budget.h"
 #include "kernel/vm/flow_threads.h"
+#include "kernel/words/flows/distant_tables.h"
 #include "kernel/words/flows/flow_plan.h"
 #include "kernel/words/flows/parcels.h"
 #include "kernel/words/flows/split.h"
@@ -37,6 +38,15 @@ struct FlowJob {
   bool is_typed = false;                  // Its mappers are expected to run a typed loop.
   std::shared_ptr<BlockProgram> program;  // If there is one, the flow reads what it writes for the blocks of a split.
   DepositParcel deposit;                  // It is only set on an agent.
+  std::vector<SentTable> tables;
+  LookUp look_up;
+
+  // Returns the memory that a mapper may need for copies of all of those tables, or 0 if it may make none.
+  std::uint64_t bytes_for_copies() const {
+    std::uint64_t bytes = 0;
+    for (const SentTable& table : tables) bytes += table.bytes_for_copy();
+    return bytes <= limits.heap_bytes ? bytes : 0;
+  }
 };
 
 struct DestroyFibril {

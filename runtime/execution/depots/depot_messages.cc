@@ -10,4 +10,8 @@ HelperCommand command(const std::string& program, const Means& means) {
           shell_fd};
 }
 
+void pass_inlets(std::span<const Fd> inlets, std::map<int, int>& descriptors) {
+  for (int number = inlet_fd; const Fd& inlet : inlets) descriptors[number++] = inlet.get();
+}
+
 }  // namespace m31::runtime::depot

@@ -3,11 +3,13 @@
 #pragma once
 
 #include <chrono>
+#include <map>
+#include <span>
 #include <string>
 #include <variant>
 #include <vector>
 
-#include "kernel/words/exchange/depot_orders.h"
+#include "kernel/words/exchange/lookups.h"
 #include "runtime/base/processes/child_process.h"
 
 namespace m31::runtime::depot {
@@ -20,8 +22,20 @@ inline constexpr std::chrono::milliseconds heartbeat{250};
 // ---- starting it
 inline constexpr const char* process_flag = "--depot";  // PROGRAM --depot CORES MEMORY DISK REACH RIGHTS
 inline constexpr int shell_fd = 3, agent_fd = 4;
-// A mapper sends its parcels here. Each gets an optional words::Receipt.
+// A mapper reaches the depot of its flow here, and those of its distant tables by the following descriptors.
 inline constexpr int inlet_fd = 5;
+void pass_inlets(std::span<const Fd> inlets, std::map<int, int>& descriptors);
+
+struct InletRequest {
+  enum class Kind : std::uint8_t {
+    parcel,        // It gets an optional words::Receipt.
+    lookup,        // It gets a Found.
+    stored_range,  // See member_store.h.
+    last = stored_range
+  } kind = Kind::parcel;
+  std::string_view bytes;
+  auto fields() { return std::tie(kind, bytes); }
+};
 
 // A depot writes part files only where the shell could write them through that machine anyway.
 inline constexpr std::uint64_t may_log_in = 1, may_use_store = 2;
@@ -64,6 +78,8 @@ struct Fetch {
   auto fields() { return std::tie(stage, lot, keys, bounds, from); }
 };
 
+using Question = std::variant<Fetch, ShardQuery>;
+
 // A lot consists of runs, each of which is in order by itself.
 struct Fetched {
   struct Block {
@@ -91,9 +107,10 @@ struct Letter {
     failed,    // It has the reason, and the depot ends.
     remark,    // It has a line for the log.
     owner,     // It has an Order or a Report.
-    question,  // It has a Fetch. The shell passes it on to `peer`, and puts the sender there.
-    answer,    // It has a Fetched, and is passed on likewise. It is empty if the peer is lost.
-    last = answer
+    question,  // It has a Question. The shell passes it on to `peer`, and puts the sender there.
+    answer,    // It is passed on likewise. It is empty if the peer is lost.
+    lookup,    // It has a Lookup of the shell itself, or the answer to that.
+    last = lookup
   } kind = Kind::alive;
   std::string_view bytes;
   vm::DepotId peer = 0;

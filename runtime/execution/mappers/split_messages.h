@@ -24,7 +24,8 @@ inline constexpr std::string_view for_held_texts = "stored";
 inline constexpr std::string_view for_programs_on_held_texts = "stored programs";
 // If the argument ends in this, a confined process starts a decoder before it confines itself.
 inline constexpr std::string_view with_decoder = " parquet";
-// After all of that come this character and the name of the flow (depot::Opening).
+// After all of that come this character and the name of the flow (depot::Opening), and the same for each of its distant
+// tables.
 inline constexpr char before_flow_name = '\n';
 
 struct StartMapper {

@@ -82,16 +82,17 @@ void serve_session(const LoginStart& start) {
 
 }  // namespace
 
-std::expected<Fd, std::string> LoginProcesses::spawn(const LoginStart& start, const Fd& listener, const Fd& inlet) {
+std::expected<Fd, std::string> LoginProcesses::spawn(const LoginStart& start, const Fd& listener,
+                                                     std::span<const Fd> inlets) {
   SocketPair client = make_socket_pair(), input = make_socket_pair();
   if (!client.ours.is_open() || !write_frame(input.ours.get(), codec::encode(start)))
     return std::unexpected(system_message(errno));
+  std::map<int, int> descriptors{
+      {STDIN_FILENO, input.theirs.get()}, {login_client_fd, client.theirs.get()}, {login_listener_fd, listener.get()}};
+  depot::pass_inlets(inlets, descriptors);
   const auto started = spawn_process({.path = "/proc/self/exe",
                                       .arguments = {"m31d", login_process_flag},
-                                      .descriptors = {{STDIN_FILENO, input.theirs.get()},
-                                                      {login_client_fd, client.theirs.get()},
-                                                      {login_listener_fd, listener.get()},
-                                                      {depot::inlet_fd, inlet.get()}},
+                                      .descriptors = std::move(descriptors),
                                       .environment = own_environment(),
                                       .leads_session = true});
   if (!started) return std::unexpected("cannot start a process: " + system_message(started.error()));
@@ -113,7 +114,7 @@ std::expected<Fd, std::string> LoginProcesses::start_for_calls(const LoginOption
 }
 
 std::expected<Fd, std::string> LoginProcesses::start_for_splits(const LoginOptions& options, const Fd& lender,
-                                                                const Fd& inlet) {
+                                                                std::span<const Fd> inlets) {
   static_assert(lender_fd == login_listener_fd);
   return spawn({.options = options, .is_mapper = true, .has_lender = lender.is_open()}, lender, inlet);
 }

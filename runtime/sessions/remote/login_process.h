@@ -4,6 +4,7 @@
 
 #include <expected>
 #include <map>
+#include <span>
 
 #include "runtime/base/io/fd.h"
 #include "runtime/cluster/wire/transport.h"
@@ -36,7 +37,7 @@ class LoginProcesses {
   void restart_sessions(const LoginOptions& options, const Log& log);
 
  private:
-  std::expected<Fd, std::string> spawn(const LoginStart& start, const Fd& listener, const Fd& inlet = {});
+  std::expected<Fd, std::string> spawn(const LoginStart& start, const Fd& listener, std::span<const Fd> inlets = {});
   void log_failure(const std::optional<SessionInfo>& info, const Log& log);
 
   std::vector<pid_t> children_;

@@ -12,7 +12,8 @@
 #include "runtime/base/io/descriptor_limit.h"
 #include "runtime/base/io/packets.h"
 #include "runtime/cluster/offload/turn_process.h"
-#include "runtime/execution/depots/agent/task_runner.h"
+#include "runtime/execution/depots/agent/lookup_service.h"
+#include "runtime/execution/depots/agent/member_store.h"
 
 namespace m31::runtime::depot {
 namespace {
@@ -55,14 +56,20 @@ class DepotServer {
       if (packet->bytes == from_peer)
         depot_.peers.serve(std::move(packet->passed));
       else
-        depot_.shell.start_thread([this, inlet = std::move(packet->passed)] { take_parcels(inlet); });
+        depot_.shell.start_thread([this, inlet = std::move(packet->passed)] { serve_mapper(inlet); });
     }
   }
 
-  void take_parcels(const Fd& inlet) {
+  void serve_mapper(const Fd& inlet) {
     FrameReader reader(message_bytes_max);
-    while (const auto parcel = await_frame(inlet.get(), reader))
-      if (!write_frame(inlet.get(), codec::encode(depot_.holdings.deposit(*parcel)))) return;
+    while (const auto request = codec::decode<InletRequest>(await_frame(inlet.get(), reader).value_or("")))
+      if (!write_frame(inlet.get(), answer(*request))) return;
+  }
+
+  std::string answer(const InletRequest& request) {
+    if (request.kind == InletRequest::Kind::parcel) return codec::encode(depot_.holdings.deposit(request.bytes));
+    if (request.kind == InletRequest::Kind::lookup) return answer_lookup(depot_, request.bytes);
+    return depot_.means.rights & may_use_store ? read_stored_range(request.bytes) : "";
   }
 
   void read(const Letter& letter) {
@@ -70,6 +77,11 @@ class DepotServer {
     if (letter.kind == Letter::Kind::question)
       return depot_.shell.send(
           {Letter::Kind::answer, depot_.holdings.answer(letter.bytes), letter.peer, letter.number});
+    // This thread has to stay free for the answers that the shell relays.
+    if (letter.kind == Letter::Kind::lookup && depot_.setup.id == vm::depot_here)
+      return depot_.shell.start_thread([this, lookup = std::string(letter.bytes), number = letter.number] {
+        depot_.shell.send({Letter::Kind::lookup, answer_lookup(depot_, lookup), 0, number});
+      });
     std::optional<Order> order = codec::decode<Order>(letter.bytes);
     if (!order) depot_.shell.fail("the shell has sent a malformed order");
     std::visit([&](auto& what) { carry_out(order->stage, std::move(what)); }, order->what);

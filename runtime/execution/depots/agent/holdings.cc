@@ -45,7 +45,8 @@ Holdings::Holdings(vm::DepotId id, const Means& means)
       file_(std::make_shared<LimitedFile>(means.disk_bytes)),
       for_parcels_(file_, share_of_memory(means), parcel_block_bytes),
       for_lots_(file_, share_of_memory(means), lot_block_bytes),
-      for_tasks_(file_, share_of_memory(means), lot_block_bytes) {}
+      for_tasks_(file_, share_of_memory(means), lot_block_bytes),
+      shards_(file_, share_of_memory(means)) {}
 
 std::optional<words::Receipt> Holdings::deposit(std::string_view parcel) {
   if (!file_->has_room_for_parcel(for_parcels_.held_bytes() + parcel.size())) return std::nullopt;
@@ -103,9 +104,11 @@ std::optional<Fetched> Holdings::read(const Fetch& fetch) {
   return lot.read(fetch);
 }
 
-std::string Holdings::answer(std::string_view fetch) {
-  const std::optional<Fetch> asked = codec::decode<Fetch>(fetch);
-  const std::optional<Fetched> fetched = asked ? read(*asked) : std::nullopt;
+std::string Holdings::answer(std::string_view question) {
+  const std::optional<Question> asked = codec::decode<Question>(question);
+  if (!asked) return "";
+  if (const auto* const query = std::get_if<ShardQuery>(&*asked)) return shards_.answer(*query);
+  const std::optional<Fetched> fetched = read(std::get<Fetch>(*asked));
   return fetched ? codec::encode(*fetched) : "";
 }
 

@@ -5,7 +5,7 @@
 #include <map>
 #include <mutex>
 
-#include "runtime/execution/depots/agent/lot.h"
+#include "runtime/execution/depots/agent/shards.h"
 
 namespace m31::runtime::depot {
 
@@ -16,7 +16,8 @@ class Holdings {
   // ---- on any thread
   std::optional<words::Receipt> deposit(std::string_view parcel);  // Returns nothing if there is no room.
   std::optional<Fetched> read(const Fetch& fetch);                 // Returns nothing unless the lot is sealed.
-  std::string answer(std::string_view fetch);                      // This is the same in bytes.
+  std::string answer(std::string_view question);                   // Returns an empty string if it cannot.
+  Shards& shards() { return shards_; }
   words::BlockStore& room_for_tasks() { return for_tasks_; }
   words::BlockStore& room_for_parcels() { return for_parcels_; }
   words::Receipt keep(Run parcel);  // A task has made it there.
@@ -35,6 +36,7 @@ class Holdings {
   const std::size_t sorted_run_bytes_;
   const std::shared_ptr<LimitedFile> file_;
   words::BlockStore for_parcels_, for_lots_, for_tasks_;
+  Shards shards_;
   Lots open_;
   std::mutex mutex_;  // It guards the rest.
   Lots sealed_;

@@ -8,8 +8,8 @@
 #include "runtime/drivers/drivers.h"
 #include "runtime/drivers/saving/permitted_target.h"
 #include "runtime/drivers/saving/save_job.h"
+#include "runtime/execution/depots/agent/member_store.h"
 #include "runtime/session.h"
-#include "runtime/shared_store/client/remote_store.h"
 
 namespace m31::runtime::depot {
 namespace {
@@ -20,8 +20,6 @@ struct SavingDrivers {
   IoThread io;
   const std::unique_ptr<Driver> programs = make_sh_driver(io, beside_executable("m31-jail"));
   const std::unique_ptr<HttpClient> http = make_http_client(io, options);
-  replication::Routes routes;
-  const std::unique_ptr<store::FileStore> store = replication::open_remote_files(routes, false);
 };
 
 SavingDrivers& saving_drivers() {
@@ -59,8 +57,7 @@ PartSaving::PartSaving(const Means& means, const Setup& setup, std::string_view 
   const auto target = std::make_shared<PermittedTarget>(
       codec::decode<PartPermit>(permit).value_or(PartPermit()),
       PermittedTarget::Rights{means.rights & may_log_in ? saving_drivers().http.get() : nullptr,
-                              means.rights & may_use_store ? saving_drivers().store.get() : nullptr,
-                              setup.is_beside_shell});
+                              means.rights & may_use_store ? &member_store() : nullptr, setup.is_beside_shell});
   failure_ = failure_of_call([&](Answer answer) { SaveJob::check(means_for(target), std::move(answer)); });
   if (failure_) return;
   if (std::optional<words::RowEncoder> decoded = words::RowEncoder::decode(encoder))

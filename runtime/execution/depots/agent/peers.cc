@@ -80,15 +80,19 @@ std::string Peers::ask_directly(const Source& source, std::string_view question)
 }
 
 std::optional<Fetched> Peers::fetch(const Source& source, const Fetch& fetch, Gathered& moved) {
-  if (source.depot == id_) return holdings_.read(fetch);
-  const std::string question = codec::encode(fetch);
+  return source.depot == id_ ? holdings_.read(fetch) : codec::decode<Fetched>(ask(source, fetch, moved));
+}
+
+std::string Peers::ask(const Source& source, const Question& asked, Gathered& moved) {
+  const std::string question = codec::encode(asked);
+  if (source.depot == id_) return holdings_.answer(question);
   std::string answer = ask_directly(source, question);
   moved.direct_bytes += answer.size();
   if (answer.empty()) {
     answer = shell_.ask(source.depot, question);
     moved.relayed_bytes += answer.size();
   }
-  return codec::decode<Fetched>(answer);
+  return answer;
 }
 
 }  // namespace m31::runtime::depot

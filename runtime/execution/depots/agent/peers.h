@@ -21,6 +21,7 @@ class Peers {
   void serve(Fd socket);      // It answers in a new thread.
   // Returns nothing if the lot is lost. The bytes that have moved are added to `moved`.
   std::optional<Fetched> fetch(const Source& source, const Fetch& fetch, Gathered& moved);
+  std::string ask(const Source& source, const Question& asked, Gathered& moved);  // This is the same in bytes.
 
  private:
   struct Line {

@@ -33,8 +33,18 @@ void TaskRunner::run() {
 
 void TaskRunner::carry_out() {
   if (task_.is_for_owner) return send_records(gather());
-  if (task_.arrangement.kind == Arrangement::Kind::rows) return write();
-  task_.arrangement.kind == Arrangement::Kind::groups ? reduce(gather()) : encode(gather());
+  switch (task_.arrangement.kind) {
+    using enum Arrangement::Kind;
+    case groups:
+      return reduce(gather());
+    case sorted:
+      return encode(gather());
+    case rows:
+      return write();
+    case table:
+    case keys:
+      return index(gather());
+  }
 }
 
 // Tasks begin with different lots, so that they do not all ask the same depot at once. Rows are often all here.
@@ -136,6 +146,12 @@ void TaskRunner::encode(std::vector<Run> runs) {
     untaken_bytes = 0;
   });
   if (!early_end_) report(task_.keys.to, take_findings());
+}
+
+void TaskRunner::index(std::vector<Run> runs) {
+  if (early_end_) return;
+  depot_.holdings.shards().add(task_.keys, store_, std::move(runs), task_.arrangement.kind == Arrangement::Kind::keys);
+  report(task_.keys.to, depot_.peers.route());
 }
 
 void TaskRunner::write() {

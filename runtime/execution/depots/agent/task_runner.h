@@ -32,6 +32,7 @@ class TaskRunner {
   void reduce(std::vector<Run> runs);
   void encode(std::vector<Run> runs);
   void write();
+  void index(std::vector<Run> runs);
   bool prepare_reducer();
   std::string take_findings();                       // The rest of the output is added to the parcel.
   void report(std::uint64_t to, std::string bytes);  // The result names that parcel.

@@ -44,6 +44,11 @@ class DepotConnections::Proxies final : public vm::DepotProxies {
   void dismiss(vm::DepotId depot, std::string why) override {
     all_->io_.post([all = all_, depot, why = std::move(why)] { all->remove(depot, why); });
   }
+  void look_up(std::string lookup, std::function<void(std::string)> answered) override {
+    all_->io_.post(
+        [all = all_, lookup = std::move(lookup), answered = std::move(answered)] { all->look_up(lookup, answered); });
+  }
+  const std::shared_ptr<DepotConnections>& connections() const { return all_; }
   void log(const std::string& line) override { all_->constellation_.log("nodes", "in an exchange, " + line); }
 
  private:
@@ -76,6 +81,22 @@ std::shared_ptr<vm::DepotProxies> DepotConnections::open(const depot::Means& her
   return std::make_shared<Proxies>(shared_from_this());
 }
 
+std::shared_ptr<DepotConnections> DepotConnections::behind(vm::DepotProxies& proxies) {
+  return dynamic_cast<Proxies&>(proxies).connections();
+}
+
+void DepotConnections::confine(Admission admission) {
+  admissions_.push_back(std::move(admission));
+  for (const auto& [worker, agent] : agents_)
+    if (const auto found = depots_.find(agent.depot);
+        agent.starts > 0 && found != depots_.end() && !admits(found->second.agent))
+      remove(agent.depot, "it may not get the keys of the join's first table");
+}
+
+bool DepotConnections::admits(const Constellation::Working& agent) const {
+  return std::ranges::all_of(admissions_, [&](const Admission& admission) { return admission(agent); });
+}
+
 // The process here ends with its socket. Freeing its scratch file may take a while.
 void DepotConnections::close() {
   depots_.clear();
@@ -93,6 +114,7 @@ void DepotConnections::announce(std::optional<Event> event) {
 }
 
 void DepotConnections::provide(const Constellation::Working& agent, std::function<void(bool)> then) {
+  if (!admits(agent)) return then(false);
   Agent& known = agents_[agent.worker];
   if (known.starts == 0 || !depots_.contains(known.depot)) {
     if (known.starts >= depot_starts_max || !depots_.contains(vm::depot_here)) return then(false);
@@ -135,8 +157,16 @@ void DepotConnections::on_frame(vm::DepotId id, std::string_view frame) {
     announce(Event{Event::Kind::reported, id, std::string(letter->bytes)});
   else if (letter->kind == LetterKind::remark)
     constellation_.log("nodes", depot.agent.name + " " + printable(letter->bytes));
-  else if (letter->kind != LetterKind::alive)
+  else if (letter->kind == LetterKind::question || letter->kind == LetterKind::answer)
     relay(id, *letter);
+  else if (const auto asked = depot.lookups.extract(letter->number))
+    asked.mapped()(std::string(letter->bytes));
+}
+
+void DepotConnections::look_up(std::string_view lookup, std::function<void(std::string)> answered) {
+  if (!depots_.contains(vm::depot_here)) return answered("");
+  depots_[vm::depot_here].lookups[++last_lookup_] = std::move(answered);
+  send(vm::depot_here, {LetterKind::lookup, lookup, 0, last_lookup_});
 }
 
 void DepotConnections::relay(vm::DepotId from, depot::Letter letter) {
@@ -160,6 +190,7 @@ void DepotConnections::remove(vm::DepotId id, const std::string& why) {
   constellation_.log("nodes", depot.agent.name + " has left an exchange: " + why);
   if (depot.has_joined) announce(Event{Event::Kind::lost, id, why});
   for (const auto& [asker, number] : depot.questions) send(asker, {LetterKind::answer, {}, id, number});
+  for (const auto& [number, answered] : depot.lookups) answered("");
   for (const auto& then : depot.waiting) then(false);
 }
 

@@ -2,6 +2,7 @@
 
 #include "kernel/data/codec.h"
 #include "runtime/base/io/frame_stream.h"
+#include "runtime/execution/depots/agent/member_store.h"
 #include "runtime/execution/mappers/agent/split_inputs.h"
 
 namespace m31::runtime {
@@ -11,6 +12,11 @@ class RelayedFiles::Fetch final : public words::CountedSource<> {
   Fetch(RelayedFiles& relay, const WantedBytes& wanted, const StoredText* stored)
       : relay_(relay), number_(++relay.last_number_) {
     if (stored) read_held(stored->upload, wanted);
+    if (stored && relay_.asks_depot_ && bytes_.size() < wanted.size) {
+      bytes_ += relay_.ask_depot_(
+          codec::encode(depot::StoredRange{*stored, wanted.offset + bytes_.size(), wanted.size - bytes_.size()}));
+      relay_.asks_depot_ = bytes_.size() == wanted.size;
+    }
     if (bytes_.size() == wanted.size) return;
     relay_.awaited_[number_] = this;
     const WantedBytes rest{wanted.text, wanted.offset + bytes_.size(), wanted.size - bytes_.size()};
@@ -55,6 +61,7 @@ class RelayedFiles::Files final : public SplitInputs {
 };
 
 words::Counted<vm::ChunkSource> RelayedFiles::open(const ReadSplit& split) {
+  asks_depot_ = split.has_depot;
   return words::Counted<vm::ChunkSource>(new Files(*this, split));
 }
 

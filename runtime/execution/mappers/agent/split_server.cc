@@ -67,6 +67,8 @@ class SplitServer {
   }
 
  private:
+  using Request = depot::InletRequest::Kind;
+
   [[noreturn]] void leave(int status) {
     programs_.reset();
     sent_files_.reset();
@@ -113,6 +115,9 @@ class SplitServer {
     const std::string obstacle = job && decoder_ ? obstacle_to_decoding(job->decoder_version) : "";
     send(MapperReady{shares_files, obstacle});
     if (!mapper_ || !obstacle.empty()) leave(0);
+    mapper_->look_up_with([this](std::size_t table, const std::string& lookup, const auto& answered) {
+      answered(ask_depot(1 + table, {Request::lookup, lookup}));
+    });
   }
 
   void start_decoder(std::uint64_t offered_bytes) {
@@ -136,11 +141,16 @@ class SplitServer {
   }
 
   // If the depot has ended, only a new process gets a connection to the next one.
-  std::optional<words::Receipt> deposit(std::string_view parcel) {
-    FrameReader reader(sample_bytes);
-    const auto answer = write_frame(depot::inlet_fd, parcel) ? await_frame(depot::inlet_fd, reader) : std::nullopt;
+  std::string ask_depot(std::size_t inlet, depot::InletRequest request) {
+    const int socket = depot::inlet_fd + static_cast<int>(inlet);
+    FrameReader reader(depot::message_bytes_max);
+    const auto answer = write_frame(socket, codec::encode(request)) ? await_frame(socket, reader) : std::nullopt;
     if (!answer) leave(1);
-    return codec::decode<std::optional<words::Receipt>>(*answer).value_or(std::nullopt);
+    return std::string(*answer);
+  }
+
+  std::optional<words::Receipt> deposit(std::string_view parcel) {
+    return codec::decode<std::optional<words::Receipt>>(ask_depot(0, {Request::parcel, parcel})).value_or(std::nullopt);
   }
 
   SplitAnswer read(ReadSplit order) {
@@ -180,7 +190,9 @@ class SplitServer {
   SharedTexts* const texts_;
   replication::HeldFiles* const held_;
   const std::string name_;
-  RelayedFiles relayed_{socket_, held_};
+  RelayedFiles relayed_{socket_, held_, [this](std::string_view range) {
+                          return ask_depot(0, {Request::stored_range, range});
+                        }};
   std::unique_ptr<ConfinedDecoder> decoder_;
   std::unique_ptr<Driver> programs_;
   std::unique_ptr<PrivateFolder> sent_files_;
