@@ -75,6 +75,9 @@ class MapperProxies {
   // From now on, an agent gets a depot when one of its mappers needs it. Returns null if the one here cannot be
   // started.
   virtual std::shared_ptr<DepotProxies> open_depots() = 0;
+  // The flow joins with a table in these depots, so its mappers reach them, in the order of the calls. Those on agents
+  // that must not learn the flow's keys are given up. Call it before `begin`.
+  virtual void join_with(DepotProxies& table) = 0;
   // Returns a handle for the same texts and depots that has not begun.
   virtual std::shared_ptr<MapperProxies> another() const = 0;
 

@@ -33,13 +33,14 @@ std::shared_ptr<Shuffle> shuffle_of_flow(FlowRun& flow, Shuffle::Purpose purpose
 
 void SplitRepeater::remember(ParcelNumber parcel, const Attempt& attempt, const Receipt& receipt) {
   recipes_.push_back({parcel, attempt.split.range, attempt.entry, attempt.carry_before, receipt.checksum,
-                      attempt.outcome.work.read_ns});
+                      attempt.outcome.work.read_ns + ns_for_tables(flow_.job)});
 }
 
 void SplitRepeater::recruit() {
   if (!mappers_) {
     mappers_ = std::make_shared<MapperPool>(*flow_.threads, flow_.job);
     agents_ = flow_.agents->another();
+    flow_.tables.introduce_to(*agents_);
     mappers_->add_agents(agents_, *flow_.sent_job);
   }
   agents_->want(std::min(lost_.size() + running_.size(), flow_.job.limits.mappers), true);
@@ -49,6 +50,17 @@ void SplitRepeater::dismiss_mappers() {
   if (mappers_) mappers_->close();
   mappers_.reset();
   agents_.reset();
+}
+
+NativeStatus SplitRepeater::follow_tables(NativeCall& call) {
+  dismiss_mappers();
+  for (; !running_.empty(); running_.pop_back()) lost_.push_front(running_.back().recipe->parcel);
+  if (const NativeStatus status = flow_.tables.complete(call, flow_.job.tables); status != NativeStatus::done)
+    return status;
+  SentJob job = codec::decode<SentJob>(*flow_.sent_job).value_or(SentJob());
+  job.tables = flow_.job.tables;
+  flow_.sent_job = std::make_shared<const std::string>(codec::encode(job));
+  return NativeStatus::again;
 }
 
 // A mapper here is only made once the agents have failed at a split, because its parcels have to cross the shell's
@@ -87,6 +99,7 @@ NativeStatus SplitRepeater::supply(NativeCall& call, Shuffle& to) {
   if (const vm::FlowBudget* const budget = to.exchange()->budget(); budget && !budget->refusal().empty())
     return call.raise(ErrorKind::denied, budget->refusal());
   if (const NativeStatus status = to.make_room(call); status != NativeStatus::done) return status;
+  if (flow_.tables.have_changed()) return follow_tables(call);
   recruit();
   const bool is_starting = agents_->is_starting();
   const std::size_t mappers = std::max<std::size_t>(mappers_->counts().all(), is_starting ? 0 : 1);
@@ -100,6 +113,8 @@ NativeStatus SplitRepeater::supply(NativeCall& call, Shuffle& to) {
   if (first->outcome.has_succeeded) {
     deliver(running_.front(), to);
     running_.pop_front();
+  } else if (flow_.tables.have_changed()) {
+    return follow_tables(call);
   } else if (std::exchange(running_.front().is_here, true)) {
     return to.raise(call, "an agent was lost, and its part of " +
                               std::string(flow_.job.origin->text_name(first->split.first_text())) +

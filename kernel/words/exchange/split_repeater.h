@@ -17,7 +17,9 @@ std::shared_ptr<Shuffle> shuffle_of_flow(FlowRun& flow, Shuffle::Purpose purpose
 
 class SplitRepeater final : public ParcelSupplier {
  public:
-  explicit SplitRepeater(FlowRun::Repeatable flow) : flow_(std::move(flow)) {}
+  explicit SplitRepeater(FlowRun::Repeatable flow) : flow_(std::move(flow)) {
+    flow_.job.look_up = flow_.tables.look_up_here();
+  }
   ~SplitRepeater() override { dismiss_mappers(); }
   SplitRepeater(const SplitRepeater&) = delete;
 
@@ -40,10 +42,11 @@ class SplitRepeater final : public ParcelSupplier {
   };
   void recruit();
   void dismiss_mappers();
+  NativeStatus follow_tables(NativeCall& call);
   void submit(Repetition& repetition);
   void deliver(const Repetition& done, Shuffle& to) const;
 
-  const FlowRun::Repeatable flow_;
+  FlowRun::Repeatable flow_;
   std::deque<Recipe> recipes_;
   std::deque<ParcelNumber> lost_;
   std::deque<Repetition> running_;

@@ -53,6 +53,7 @@ std::unique_ptr<AgentSideMapper> AgentSideMapper::make(std::string_view job, vm:
   std::unique_ptr<AgentSideMapper> made(new AgentSideMapper);
   made->job_ = {code, nullptr, std::move(sent->stages), sent->gives_items, true, make_json_parser, sent->packs_parts};
   made->job_.limits = sent->limits;
+  made->job_.tables = std::move(sent->tables);
   if (!sent->program.empty() && make_program) made->job_.program = make_program(sent->program);
   if (!sent->program.empty() && !made->job_.program) return nullptr;
   made->mapper_ = Mapper::decode(made->job_, sent->mapper, find, context);

@@ -142,6 +142,7 @@ void FlowRun::dismiss_mappers() {
   begin_exchange_ = nullptr;
   recruiter_.reset();
   agents_.reset();
+  tables_ = {};
   if (job_.budget) job_.budget->release();
 }
 
@@ -168,7 +169,8 @@ std::shared_ptr<vm::DepotProxies> FlowRun::open_depots() {
 }
 
 auto FlowRun::repeatable() const -> Repeatable {
-  return {&threads_, job_, recruiter_->sent_job(), recruiter_->agents().another(), queue_->plan().group_bytes()};
+  return {&threads_, job_, recruiter_->sent_job(), recruiter_->agents().another(), queue_->plan().group_bytes(),
+          tables_};
 }
 
 // The results of the attempts that are under way would all cross the owner's link.
@@ -185,6 +187,22 @@ bool FlowRun::is_within_budget() {
   job_.limits = job_.budget->reserve();
   if (job_.limits.mappers > 0) queue_->plan().restrict_to(job_.limits.mappers, job_.limits.heap_bytes);
   return job_.limits.mappers > 0;
+}
+
+NativeStatus FlowRun::follow_tables(NativeCall& call) {
+  tables_.remove_copied();
+  if (!tables_.have_changed()) return NativeStatus::done;
+  if (recruiter_) {
+    cancel_attempts();
+    agents_ = recruiter_->fresh_agents();
+    recruiter_.reset();
+    if (job_.budget) job_.budget->release();
+  }
+  if (const NativeStatus status = tables_.complete(call, job_.tables); status != NativeStatus::done) return status;
+  agents_ = agents_ ? agents_->another() : call.fibril.host->mapper_proxies(call.fibril, *job_.origin);
+  if (agents_) tables_.introduce_to(*agents_);
+  queue_->plan().parts_get_cheaper();
+  return NativeStatus::done;
 }
 
 NativeStatus FlowRun::take_part(NativeCall& call) {
@@ -362,6 +380,7 @@ NativeStatus FlowRun::next_part(NativeCall& call, const code::FnCode* code, std:
     commit(call.fibril);
   }
   if (queue_->cut() == CutSource::Cut::none) return done(call, 0);
+  if (const NativeStatus status = follow_tables(call); status != NativeStatus::done) return status;
   if (job_.budget && !is_within_budget()) {
     dismiss_mappers();
     // The text that was read ahead, and the ranges of mappers, do not pass the source's own check.

@@ -54,6 +54,8 @@ class FlowRun final : public NativeObject {
   // the first splits alone could otherwise fill the owner's link and memory.
   void offer_exchange(std::function<bool(FlowRun&, vm::Fibril&)> begin) { begin_exchange_ = std::move(begin); }
   std::shared_ptr<vm::DepotProxies> open_depots();  // Returns null as long as no mapper is on an agent.
+  bool join_with(DistantTable& table) { return tables_.add(table); }
+  vm::ChunkSource& origin() const { return *job_.origin; }
   // With this, splits can be read again after the flow has ended.
   struct Repeatable {
     vm::FlowThreads* threads = nullptr;
@@ -61,6 +63,7 @@ class FlowRun final : public NativeObject {
     std::shared_ptr<const std::string> sent_job;
     std::shared_ptr<vm::MapperProxies> agents;  // It has not begun.
     std::uint64_t group_bytes = 0;
+    DistantTables tables;
   };
   // The last two require depots. `take` is called when a split is committed whose parcel is in one.
   Repeatable repeatable() const;
@@ -73,6 +76,7 @@ class FlowRun final : public NativeObject {
   bool takes_over_program(vm::Fibril& fibril, const FlowPlan& plan);
   vm::ChunkSource* text_of_segment();
   bool is_within_budget();
+  NativeStatus follow_tables(NativeCall& call);
   void commit(vm::Fibril& fibril);
   void note_state(SharedState state);
   void start_attempts();
@@ -86,6 +90,7 @@ class FlowRun final : public NativeObject {
 
   vm::FlowThreads& threads_;
   FlowJob job_;
+  DistantTables tables_;
   Counted<SplitQueue> queue_;
   Counted<RowStream> rows_;  // One of these two is null.
   Counted<TextStream> lines_;

@@ -7,6 +7,7 @@
 #include "kernel/vm/environment.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/ops.h"
+#include "kernel/vm/warning_hold.h"
 #include "kernel/words/flows/split_codec.h"
 
 namespace m31::words {
@@ -25,7 +26,7 @@ std::unique_ptr<Mapper> Mapper::make(const FlowJob& job, vm::Fibril& owner, std:
   vm::Fibril& fibril = *mapper->fibril_;
   mapper->copy_arguments(arguments);
   vm::give_globals(fibril, owner, *job.code->instance);
-  if (handle_count(fibril.heap) > 1) return nullptr;
+  if (handle_count(fibril.heap) > 1 + job.tables.size()) return nullptr;
   mapper->limit_memory();
   return mapper;
 }
@@ -37,14 +38,18 @@ std::string Mapper::encode() {
 
 std::unique_ptr<Mapper> Mapper::decode(const FlowJob& job, std::string_view bytes, vm::FindCode find, void* context) {
   std::unique_ptr<Mapper> mapper(new Mapper(job));
-  mapper->fibril_.reset(vm::restore(bytes, find, context, {mapper.get()}, {}).value_or(nullptr));
+  const std::vector<vm::HostObject*> handles(1 + job.tables.size(), mapper.get());
+  mapper->fibril_.reset(vm::restore(bytes, find, context, handles, {}).value_or(nullptr));
   if (!mapper->fibril_ || !vm::global_type(*mapper->fibril_, arguments_symbol)) return nullptr;
   mapper->limit_memory();
   return mapper;
 }
 
 void Mapper::limit_memory() {
-  const std::size_t own_bytes = std::min(job_.gives_items ? items_bytes_max : part_bytes_max, job_.limits.heap_bytes);
+  // The words of the rows that a lookup finds are in batches, and then in an index.
+  const std::size_t for_tables = job_.bytes_for_copies() + job_.tables.size() * 8 * SentTable::answer_bytes_max;
+  const std::size_t own_bytes =
+      std::min((job_.gives_items ? items_bytes_max : part_bytes_max) + for_tables, job_.limits.heap_bytes);
   vm::set_memory_max(*fibril_, vm::used_bytes(*fibril_) + own_bytes, {});
   if (job_.limits.stack_bytes != SIZE_MAX)
     vm::set_stack_max(*fibril_, job_.limits.stack_bytes, "a mapper's stack is full");
@@ -93,6 +98,8 @@ void Mapper::copy_arguments(std::span<const Slot> arguments) {
 void Mapper::begin(std::shared_ptr<Attempt> attempt, const std::function<void()>& wake) {
   attempt_ = std::move(attempt);
   wake_ = wake;
+  // The last attempt may have been cancelled while it was reading ahead.
+  if (!job_.tables.empty()) vm::set_global(*fibril_, vm::WarningHold::symbol, types::basic(types::TypeKind::none), 0);
   typed_.begin_split();
   start_split();
 }
@@ -125,6 +132,7 @@ bool Mapper::starts_again(vm::RunStatus status) {
 void Mapper::start_split() {
   outcome_ = {};
   relay_ = {};
+  is_patient_ = attempt_->is_repetition;
   rows_.reset();
   while (!start_function()) typed_.fall_back();
   const Split& split = attempt_->split;
@@ -157,7 +165,7 @@ Mapper::Progress Mapper::run() {
                                    : vm::run(*fibril_, *this, mapper_slice_fuel);
   outcome_.work.read_ns += ns_since(began);
   if (is_within_budget() && status == vm::RunStatus::yielded &&
-      (attempt_->is_repetition || !attempt_->patience.is_over(source_->bytes_taken(), outcome_.work.read_ns)))
+      (is_patient_ || !attempt_->patience.is_over(source_->bytes_taken(), outcome_.work.read_ns)))
     return Progress::going;
   if (outcome_.is_paused) return Progress::finished;
   if (status == vm::RunStatus::blocked && !outcome_.has_succeeded && !has_just_given_up()) return Progress::waiting;
@@ -217,6 +225,12 @@ NativeStatus Mapper::next_block(NativeCall& call) {
   ColumnBlock* block = nullptr;
   if (const NativeStatus status = typed_.next_block(call, *rows_, block); status != NativeStatus::done) return status;
   return block && !typed_.fits(*block) ? give_up() : done(call, std::bit_cast<Slot>(block));
+}
+
+// Waiting for rows says nothing about the program's functions. The schedule still gives up a mapper that never answers.
+void Mapper::expect_lookups() {
+  typed_.skip_split();
+  is_patient_ = true;
 }
 
 std::string Mapper::leave_parcel(std::string part) {

@@ -49,9 +49,12 @@ class Mapper final : public vm::HostObject, public EffectlessHost {
   bool is_asked_for_records() const { return attempt_->wants_records; }
   bool leaves_parcel() const { return job_.deposit || attempt_->is_repetition; }
   std::string leave_parcel(std::string part);  // Returns what the owner has to get of this part (parcels.h).
+  const FlowJob& job() const { return job_; }
+  const std::function<void()>& wake() const { return wake_; }
+  void expect_lookups();  // This split is joined with a distant table.
   void note_item() {
     if (rows_)
-      relay_.given > 0 ? outcome_.places.add_derived(relay_.given - 1) : outcome_.places.add(*rows_, rows_->line());
+      relay_.given > 0 ? outcome_.places.add_derived(relay_.given - 1) : outcome_.places.add_row_at_hand(*rows_);
   }
   NativeStatus next_block(NativeCall& call);
   void note_item_in(std::int64_t line) { outcome_.places.add(*rows_, line); }
@@ -102,6 +105,7 @@ class Mapper final : public vm::HostObject, public EffectlessHost {
     std::size_t earlier_warnings = 0;  // The stages before the carry have made so many.
   } relay_;
   std::uint64_t metered_ns_ = 0;
+  bool is_patient_ = false;
   Counted<SplitSource> source_;
   Counted<MappedOutput> output_;  // It is null unless the job has a program.
   std::chrono::steady_clock::time_point split_began_;

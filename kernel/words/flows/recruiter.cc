@@ -31,6 +31,11 @@ bool wants_row_ranges(vm::Fibril& owner, vm::FlowThreads& threads, const vm::Chu
   return threads.forced_split_bytes() > 0 || files.size_bytes() >= (is_for_agents ? bytes_for_agents_min : bytes_min);
 }
 
+std::uint64_t ns_for_tables(const FlowJob& job) {
+  constexpr std::uint64_t lookups_ns = 250'000'000, ns_per_byte = 4;
+  return job.tables.size() * lookups_ns + job.bytes_for_copies() * ns_per_byte;
+}
+
 Recruiter::Recruiter(vm::FlowThreads& threads, const FlowJob& job, SplitQueue& queue, vm::Fibril& owner,
                      std::span<const Slot> arguments, std::shared_ptr<vm::MapperProxies> agents)
     : threads_(threads),
@@ -77,7 +82,7 @@ bool Recruiter::awaits_agents() const {
 void Recruiter::submit(std::shared_ptr<Attempt> attempt) {
   const Split& split = attempt->split;
   const FileRange& range = split.range;
-  const std::uint64_t expected_ns = queue_.plan().allowed_ns({split.bytes(), range.is_packed});
+  const std::uint64_t expected_ns = queue_.plan().allowed_ns({split.bytes(), range.is_packed}) + ns_for_tables(job_);
   if (is_held()) {
     vm::HolderSet holders = holders_of_range(*agents_->holding().holders, range, queue_.plan().group_bytes());
     return mappers_->submit_held(std::move(attempt), std::move(holders), expected_ns);
@@ -128,6 +133,7 @@ std::unique_ptr<Mapper> Recruiter::make_mapper(vm::Fibril& owner, std::span<cons
 
 void Recruiter::recruit_here(vm::Fibril& owner, std::span<const Slot> arguments, std::size_t wanted) {
   if (job_.budget && queue_.divided_rows()) return;  // Their decoders would count against the memory of the sandbox.
+  if (!job_.tables.empty()) return;  // If the owner has much to read, it copies them, and its mappers share that copy.
   for (; counts_.here < wanted; ++counts_.here) {
     std::unique_ptr<Mapper> mapper = make_mapper(owner, arguments);
     if (!mapper) return;
@@ -143,7 +149,8 @@ std::size_t Recruiter::wanted_on_agents(FlowPlan::Input left) const {
 }
 
 void Recruiter::recruit_agents(vm::Fibril& owner, std::span<const Slot> arguments) {
-  if (!agents_) agents_ = owner.host->mapper_proxies(owner, *job_.origin);
+  if (job_.tables.size() > vm::distant_tables_max) return;
+  if (!agents_ && job_.tables.empty()) agents_ = owner.host->mapper_proxies(owner, *job_.origin);
   if (!agents_) return;
   const FlowPlan::Input left = queue_.input_left();
   const std::size_t wanted = std::min(wanted_on_agents(left), job_.limits.mappers);
@@ -156,7 +163,7 @@ void Recruiter::recruit_agents(vm::Fibril& owner, std::span<const Slot> argument
       auto job = std::make_shared<const std::string>(
           codec::encode(SentJob{job_.code->identity, mapper->encode(), job_.stages, job_.gives_items, is_held(),
                                 job_.limits, job_.program ? job_.program->encoded() : "",
-                                queue_.divided_rows() ? queue_.divided_rows()->decoding().version : ""}));
+                                queue_.divided_rows() ? queue_.divided_rows()->decoding().version : "", job_.tables}));
       mappers_->add_agents(agents_, *job);
       sent_job_ = std::move(job);
     } catch (const std::bad_alloc&) {

@@ -19,6 +19,9 @@ bool wants_row_ranges(vm::Fibril& owner, vm::FlowThreads& threads, const vm::Chu
 // Returns the agents that should read this range. `group_bytes` is as for a FlowPlan.
 vm::HolderSet holders_of_range(const vm::TextHolders& holders, const FileRange& range, std::uint64_t group_bytes);
 
+// A split may take so much longer, because its mapper fetches rows of distant tables.
+std::uint64_t ns_for_tables(const FlowJob& job);
+
 class Recruiter {
  public:
   // `arguments` are those of the flow's function, and are roots. `agents` is null if the host was not asked for them
@@ -31,9 +34,9 @@ class Recruiter {
   void recruit(vm::Fibril& owner, std::span<const vm::Slot> arguments);
   MapperPool& mappers() { return *mappers_; }
   vm::MapperProxies& agents() { return *agents_; }  // REQUIRES: there is a sent job.
-  const std::shared_ptr<const std::string>& sent_job() const {
-    return sent_job_;
-  }                          // It is null until agents are asked.
+  std::shared_ptr<vm::MapperProxies> fresh_agents() const { return agents_ ? agents_->another() : nullptr; }
+  // It is null until agents are asked.
+  const std::shared_ptr<const std::string>& sent_job() const { return sent_job_; }
   bool has_mappers() const;  // It only counts those that can be given splits.
   bool has_mappers_on_agents() const;
   // Returns whether the owner should wait for mappers that are starting on agents, rather than read on by itself.

@@ -22,8 +22,9 @@ struct SentJob {
   vm::FlowBudget::Limits limits;
   std::string program;          // See BlockProgram::encoded. If nothing else is set, the orders are plain blocks.
   std::string decoder_version;  // See vm::ColumnSource::Decoding.
+  std::vector<SentTable> tables;
   auto fields() {
-    return std::tie(identity, mapper, stages, gives_items, packs_parts, limits, program, decoder_version);
+    return std::tie(identity, mapper, stages, gives_items, packs_parts, limits, program, decoder_version, tables);
   }
 };
 

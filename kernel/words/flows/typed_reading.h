@@ -20,6 +20,9 @@ class TypedReading {
   bool is_on() const { return is_on_; }
   // The split is read by the ordinary function. So are more and more of the next ones if this happens again.
   void fall_back();
+  void skip_split() {
+    is_wanted_ = false;
+  }  // REQUIRES: the ordinary function is running, and has not opened the reader.
   void note_success() { pause_ = is_on_ ? 0 : pause_; }
 
   // The running function has opened the reader. After `done`, it may only go on unless needs_other_code.

@@ -5,6 +5,7 @@
 // with the mutex held, and only post to a mailbox.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <condition_variable>
 #include <mutex>
@@ -71,6 +72,8 @@ class Constellation {
     unsigned cores = 0;
     bool gives_login = false, is_on_this_machine = false;
     std::vector<std::string> labels;
+    // The place is a name or a label.
+    bool is_at(const std::string& place) const { return place == name || std::ranges::count(labels, place) > 0; }
   };
   std::vector<Working> working(const std::shared_ptr<Slice>& slice);  // The slice may be null.
   TunnelEnd open(WorkerId worker, Service service, std::string_view argument = {});

@@ -91,7 +91,19 @@ bool ConstellationProxies::favours_exchange() const {
   return cores > (works_here() ? options_.cores_here : 0);
 }
 
+void ConstellationProxies::confine(std::shared_ptr<DepotConnections> depots) const {
+  io_.post([depots = std::move(depots), sharing = sharing_] {
+    depots->confine(std::bind_front(&FlowSharing::may_keep_data, sharing));
+  });
+}
+
+void ConstellationProxies::join_with(vm::DepotProxies& table) {
+  confine(DepotConnections::behind(table));
+  io_.post([connections = connections_, depots = DepotConnections::behind(table)] { connections->join_with(depots); });
+}
+
 std::shared_ptr<vm::DepotProxies> ConstellationProxies::open_depots() {
+  confine(depots_);
   return depots_->open(
       {options_.cores_here, options_.free_bytes() / 2, UINT64_MAX, "", depot::may_log_in | depot::may_use_store},
       works_here());

@@ -39,12 +39,14 @@ class ConstellationProxies final : public vm::MapperProxies {
   void dismiss(MapperId mapper) override;
   bool favours_exchange() const override;
   std::shared_ptr<vm::DepotProxies> open_depots() override;
+  void join_with(vm::DepotProxies& table) override;
   std::shared_ptr<MapperProxies> another() const override { return std::make_shared<ConstellationProxies>(*this); }
   void describe(std::function<void(std::string)> done) override;
 
  private:
   bool works_here() const { return !options_.is_exclusive && !sharing_->holders(); }
   bool uses_this_machine() const;
+  void confine(std::shared_ptr<DepotConnections> depots) const;
 
   IoThread& io_;
   Constellation& constellation_;

@@ -23,9 +23,7 @@ void FlowSharing::take_sample(std::function<void()> done) {
 }
 
 bool FlowSharing::may_keep_data(const Constellation::Working& agent) const {
-  const auto fits = [&](const std::string& place) {
-    return place == agent.name || std::ranges::count(agent.labels, place) > 0;
-  };
+  const auto fits = std::bind_front(&Constellation::Working::is_at, &agent);
   const std::optional<std::vector<std::string>>& places = flow_->places;
   return places ? std::ranges::all_of(*places, fits) : flow_->from != Flow::From::stored;
 }

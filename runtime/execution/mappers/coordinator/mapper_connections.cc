@@ -65,6 +65,7 @@ void MapperConnections::recruit() {
 // Returns false if this agent is not to get another process now.
 bool MapperConnections::start_process(const Constellation::Working& agent) {
   if (sharing_->needs_logins() && !agent.gives_login) return false;
+  if (!std::ranges::all_of(tables_, [&](const auto& table) { return table->admits(agent); })) return false;
   Agent& known = agents_[agent.worker];
   const SteadyTime now = std::chrono::steady_clock::now();
   if (known.processes >= agent.cores || now < known.retry_at || (agent.is_on_this_machine && !uses_this_machine_))
@@ -98,7 +99,9 @@ bool MapperConnections::launch(const Constellation::Working& agent, StartMapper 
   request.needs_decoder = sharing_->needs_decoders();
   if (request.needs_decoder) argument += with_decoder;
   if (request.needs_decoder) request.duckdb_bytes = own_duckdb_bytes();
-  TunnelEnd end = constellation_.open(agent.worker, Service::map, argument + before_flow_name + depots_->flow());
+  (argument += before_flow_name) += depots_->flow();
+  for (const auto& table : tables_) (argument += before_flow_name) += table->flow();
+  TunnelEnd end = constellation_.open(agent.worker, Service::map, argument);
   if (!end.socket.is_open()) return remove(id), false;
   FrameStream::Handlers handlers{[this, id](std::string_view frame) { on_frame(id, frame); },
                                  [this, id](const std::string&) { remove(id); }};
@@ -107,7 +110,16 @@ bool MapperConnections::launch(const Constellation::Working& agent, StartMapper 
   request.cells = cells_;
   request.job = job_;
   process.stream->send(codec::encode(request));
-  return true;
+  provide_tables(id, agent);
+  return processes_.contains(id);
+}
+
+// The mapper's first lookup waits until the depot has started.
+void MapperConnections::provide_tables(MapperId id, const Constellation::Working& agent) {
+  for (const auto& table : tables_)
+    table->provide(agent, [weak = weak_from_this(), id](bool has_depot) {
+      if (const auto self = weak.lock(); self && !has_depot) self->remove(id);
+    });
 }
 
 void MapperConnections::remove(MapperId id) {
@@ -208,7 +220,7 @@ void MapperConnections::send(MapperId id, vm::MapperProxies::Order order) {
   process.state = Process::State::busy;
   if (order.is_resumption) return order_reading(process, {std::move(order.split)});
   process.has_depot = false;
-  if (!order.leaves_parcel || !sharing_->may_keep_data(process.agent)) return send_split(id, process, std::move(order));
+  if (!order.leaves_parcel) return send_split(id, process, std::move(order));
   depots_->provide(process.agent, [weak = weak_from_this(), id, order = std::move(order)](bool has_depot) {
     const auto self = weak.lock();
     if (!self || !self->processes_.contains(id)) return;

@@ -38,6 +38,7 @@ class MapperConnections : public std::enable_shared_from_this<MapperConnections>
   bool has_lost_holder() { return has_lost_holder_.exchange(false); }
 
   // These are as for vm::MapperProxies.
+  void join_with(std::shared_ptr<DepotConnections> table) { tables_.push_back(std::move(table)); }
   void begin(std::string job, std::weak_ptr<vm::MapperProxies::Events> events);
   void want(std::size_t mappers, bool sends_blocks);
   void send(MapperId id, vm::MapperProxies::Order order);
@@ -70,6 +71,7 @@ class MapperConnections : public std::enable_shared_from_this<MapperConnections>
   void recruit();
   bool start_process(const Constellation::Working& agent);
   bool launch(const Constellation::Working& agent, StartMapper request, std::optional<vm::HolderId> holder);
+  void provide_tables(MapperId id, const Constellation::Working& agent);
   void on_ready(MapperId id, Process& process, const MapperReady& ready);
   void on_answer(MapperId id, std::optional<std::string> outcome);
   void send_split(MapperId id, Process& process, vm::MapperProxies::Order order);
@@ -90,6 +92,7 @@ class MapperConnections : public std::enable_shared_from_this<MapperConnections>
   std::atomic<std::size_t> pending_{0};  // This counts the wishes on their way, and the processes that are starting.
   std::atomic<bool> has_lost_holder_{false};
 
+  std::vector<std::shared_ptr<DepotConnections>> tables_;
   std::string job_;
   std::vector<std::string> cells_;
   std::weak_ptr<vm::MapperProxies::Events> events_;
