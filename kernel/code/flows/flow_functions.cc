@@ -45,14 +45,15 @@ struct Carrying {
   Kids before;
 
   const Expr* then(const ExprBuilder& build, const Expr* reading) {
+    if (before.empty()) return reading;
     before.push_back(reading);
-    return before.size() == 1 ? reading : build.block(before);
+    return build.block(std::exchange(before, {}));
   }
 };
 
-// Applies the stages to `input`, which is a segment or the whole head. With `is_late`, the caller ends the joins.
+// Applies the stages to `input`, which is a segment or the whole head. After segments, the caller ends the joins.
 const Expr* through_middle(const ExprBuilder& build, const FlowChain& chain, const Expr* input,
-                           const MakeArgument& argument, Carrying& carrying, bool is_late = false) {
+                           const MakeArgument& argument, Carrying& carrying, bool reads_ahead = false) {
   const bool is_segment = input->op == Op::native && input->text == "flow.segment";
   const auto flow = [&build, segment = input] { return build.read(segment->kids[0]->index); };
   std::uint32_t used = 0;
@@ -65,9 +66,10 @@ const Expr* through_middle(const ExprBuilder& build, const FlowChain& chain, con
     Kids kids{input};
     for (const Expr* given : stage->kids.subspan(1))
       kids.push_back(has_no_value(*given) ? build.make(Op::none, given->type) : argument(used++));
-    if (is_probe(*stage)) is_segment ? kids.pop_back() : void(kids.back() = build.boolean(!is_late));
+    const bool is_plain_probe = is_probe(*stage) && is_segment && !reads_ahead;
+    if (is_probe(*stage)) is_plain_probe ? kids.pop_back() : void(kids.back() = build.boolean(!is_segment));
     Expr* const call = build.make(stage->op, stage->type, kids);
-    call->callee = is_segment && is_probe(*stage) ? &probe_of_segment(*stage) : stage->callee;
+    call->callee = is_plain_probe ? &probe_of_segment(*stage) : stage->callee;
     call->text = stage->text;
     if (stage->op == Op::call) call->integer = known_stage;
     input = call;
@@ -94,14 +96,18 @@ class FlowJoins {
                                  build_.boolean(false));
     return condition;
   }
-  // Returns `if a join is late: whole() else: in_segments`.
-  const Expr* unless_late(const Expr* in_segments, const std::function<const Expr*()>& whole) const {
-    if (probes_.empty()) return in_segments;
-    const Expr* is_late = build_.boolean(false);
+  // A flow with a late join is not split, so its head stands for it.
+  const Expr* unless_late(const Expr* flow, const Expr& head) const {
+    return probes_.empty() ? flow : build_.if_else(any_join("join.isLate"), build_.copy_of(head), flow);
+  }
+  // Returns the statement that reads a segment. Only joins that do not read ahead can become part of one loop.
+  const Expr* reading(std::uint32_t flow, const std::function<const Expr*(bool reads_ahead)>& read) const {
+    if (probes_.empty()) return read(false);
+    Kids ahead;
     for (const auto& [probe, join] : probes_)
-      is_late =
-          build_.if_else(build_.native("join.isLate", bool_type(), {argument_(join)}), build_.boolean(true), is_late);
-    return build_.if_else(is_late, build_.block({whole(), ends()}), in_segments);
+      ahead.push_back(build_.native("shards.enter", no_type(), {build_.read(flow), argument_(join)}));
+    ahead.insert(ahead.end(), {read(true), build_.none()});
+    return build_.if_else(any_join("join.readsAhead"), build_.block(ahead), build_.block({read(false), build_.none()}));
   }
   const Expr* ends() const {
     Kids calls;
@@ -111,6 +117,13 @@ class FlowJoins {
   }
 
  private:
+  const Expr* any_join(std::string_view test) const {
+    const Expr* found = build_.boolean(false);
+    for (const auto& [probe, join] : probes_)
+      found = build_.if_else(build_.native(test, bool_type(), {argument_(join)}), build_.boolean(true), found);
+    return found;
+  }
+
   const ExprBuilder& build_;
   MakeArgument argument_;
   std::vector<std::pair<const Expr*, std::uint32_t>> probes_;  // Each has the number of its first argument.
@@ -130,8 +143,10 @@ class FlowLoop {
   FlowLoop(const ExprBuilder& build, const types::Type* head)
       : build_(build), flow_(build.add_local(head)), head_(head) {}
 
-  const Expr* begin(const Expr* head, bool gives_items) const {
-    return build_.set(flow_, build_.native("flow.begin", head_, {head, build_.boolean(gives_items)}));
+  std::uint32_t local() const { return flow_; }
+  const Expr* begin(const Expr* head, bool gives_items, const FlowJoins& joins) const {
+    return build_.set(
+        flow_, joins.unless_late(build_.native("flow.begin", head_, {head, build_.boolean(gives_items)}), *head));
   }
   const Expr* call(std::string_view name, const types::Type* type, Kids more = {}) const {
     more.insert(more.begin(), build_.read(flow_));
@@ -179,19 +194,19 @@ class EndRewriter {
         return needs_flow ? flow.call(each.text, each.type) : nullptr;
       });
     };
-    const Expr* const read = with_stream(*with_flow(reading), [&](const Expr*) { return flow.segment(); });
     const FlowJoins joins(build, chain_, [&](std::uint32_t i) { return parameter(build, i + 1); });
+    const Expr* const read = joins.reading(flow.local(), [&](bool reads_ahead) {
+      const auto segment = [&](const Expr*) { return flow.segment(); };
+      return carrying_.then(build, with_stream(*with_flow(reading), segment, reads_ahead));
+    });
     const Expr* const hand_over = build.if_else(joins.steady_and(flow.call("flow.handsOver", bool_type())),
                                                 flow.call("flow.handOver", no_type(), {&part}), build.none());
     const Expr* const merge = with_flow(*merging.kids[1]);
     const Expr* const take = build.set(merging.index, flow.call("flow.takePart", part.type));
-    const Expr* const loop =
-        flow.loop(carrying_.then(build, read), function_, build.block({take, merge, build.none()}), joins);
+    const Expr* const loop = flow.loop(read, function_, build.block({take, merge, build.none()}), joins);
     const Expr* const rest =
         build.make(Op::finally_, no_type(), {build.block({loop, hand_over}), flow.call("flow.end", no_type())});
-    at[-1] = joins.unless_late(
-        build.block({flow.begin(parameter(build, 0), has_role(function_.name, Role::shows_items)), rest}),
-        [&] { return with_stream(reading, [](const Expr* head) { return head; }); });
+    at[-1] = build.block({flow.begin(parameter(build, 0), has_role(function_.name, Role::shows_items), joins), rest});
     statements.erase(at);
     return build.make(Op::block, function_.body->type, statements);
   }
@@ -205,7 +220,8 @@ class EndRewriter {
   }
 
   // Puts the middle, applied to input(head), where `expr` uses the stream.
-  const Expr* with_stream(const Expr& expr, const std::function<const Expr*(const Expr*)>& input) const {
+  const Expr* with_stream(const Expr& expr, const std::function<const Expr*(const Expr*)>& input,
+                          bool reads_ahead = false) const {
     return substituted(arena_, function_, expr, [&](const ExprBuilder& build, const Expr& each) -> const Expr* {
       if (asks_for_reader(each) && each.text == "stream.isOutput")
         return chain_.middle.empty() ? build.native(each.text, each.type, {parameter(build, 0)}) : build.boolean(false);
@@ -218,7 +234,7 @@ class EndRewriter {
       if (each.op != Op::local || each.index != 0) return nullptr;
       return through_middle(
           build, chain_, input(parameter(build, 0)), [&](std::uint32_t i) { return parameter(build, i + 1); },
-          carrying_, is_end(function_));
+          carrying_, reads_ahead);
     });
   }
 
@@ -298,17 +314,15 @@ const FnInstance* FlowFunctions::in_order(const FlowChain& chain, const FnInstan
   };
   const auto argument = [&](std::uint32_t i) { return build.read(i + 1); };
   Carrying carrying{carrying_, has_places(chain)};
-  const Expr* const own = through_middle(build, chain, flow.segment(), argument, carrying);
   const Expr* const part = flow.call("flow.takePart", types::list_of(last.type->args[0]));
   const FlowJoins joins(build, chain, argument);
-  const Expr* const in_segments =
-      build.block({flow.begin(build.read(0), true),
-                   flow.loop(carrying.then(build, for_each(build, Op::for_stream, own, give)), *collector,
-                             for_each(build, Op::for_list, part, give_mapped), joins),
-                   flow.call("flow.end", no_type())});
-  function.body = joins.unless_late(in_segments, [&] {
-    return for_each(build, Op::for_stream, through_middle(build, chain, build.read(0), argument, carrying, true), give);
+  const Expr* const read = joins.reading(flow.local(), [&](bool reads_ahead) {
+    const Expr* const own = through_middle(build, chain, flow.segment(), argument, carrying, reads_ahead);
+    return carrying.then(build, for_each(build, Op::for_stream, own, give));
   });
+  function.body = build.block({flow.begin(build.read(0), true, joins),
+                               flow.loop(read, *collector, for_each(build, Op::for_list, part, give_mapped), joins),
+                               flow.call("flow.end", no_type())});
   return &function;
 }
 
@@ -321,10 +335,6 @@ const FnInstance* FlowFunctions::collector_of(const FnInstance& items, const FnI
   const ExprBuilder build(arena_, function, Expr());
   const auto argument = [&](std::uint32_t i) { return build.read(i + 1); };
   Carrying carrying{carrying_, has_places(chain)};
-  const Expr* stream =
-      through_middle(build, chain, build.native("flow.segment", chain.head->type, {build.read(0)}), argument, carrying);
-  if (const FnInstance* const plain = sieve ? called_in(*sieve->body, "_firsts") : nullptr)
-    stream = build.call(*plain, {stream, build.make(Op::none, plain->locals[1].type)});
   const types::Type* const list_type = types::list_of(items.result->args[0]);
   const std::uint32_t list = build.add_local(list_type);
   const auto append = [&](const Expr* item) {
@@ -332,9 +342,15 @@ const FnInstance* FlowFunctions::collector_of(const FnInstance& items, const FnI
                       build.native("list.append", no_type(), {build.read(list), item}));
   };
   const FlowJoins joins(build, chain, argument);
+  const Expr* const read = joins.reading(0, [&](bool reads_ahead) {
+    const Expr* const segment = build.native("flow.segment", chain.head->type, {build.read(0)});
+    const Expr* stream = through_middle(build, chain, segment, argument, carrying, reads_ahead);
+    if (const FnInstance* const plain = sieve ? called_in(*sieve->body, "_firsts") : nullptr)
+      stream = build.call(*plain, {stream, build.make(Op::none, plain->locals[1].type)});
+    return carrying.then(build, for_each(build, Op::for_stream, stream, append));
+  });
   const Expr* const hand_over = build.native("flow.handOver", no_type(), {build.read(0), build.read(list)});
-  function.body = build.block({build.set(list, build.make(Op::make_list, list_type)),
-                               carrying.then(build, for_each(build, Op::for_stream, stream, append)),
+  function.body = build.block({build.set(list, build.make(Op::make_list, list_type)), read,
                                build.if_else(joins.steady_and(build.boolean(true)), hand_over, build.none())});
   return &function;
 }

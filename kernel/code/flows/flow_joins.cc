@@ -32,7 +32,7 @@ FlowChain with_probes(const FlowChain& chain, FnInstance& function, Arena& arena
     const auto options = kids.last(3);
     const Expr* const join = build.call(*called_in(*stage, "_startJoin"),
                                         {kids[1], build.copy_of(*kids[2]), build.copy_of(*kids[kids.size() - 4]),
-                                         options[0], options[1], build.copy_of(*options[2])});
+                                         options[0], options[1], build.copy_of(*options[2]), build.boolean(true)});
     stage = build.call(*called_in(*stage, "_probed"), {kids[0], join, kids[2], options[2], build.boolean(true)});
   }
   return changed;

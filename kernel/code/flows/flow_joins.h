@@ -17,7 +17,7 @@ bool is_probe(const core::Expr& stage);
 FlowChain with_probes(const FlowChain& chain, core::FnInstance& function, Arena& arena);
 // Returns the function that has to be called with that argument after the last row.
 const core::FnInstance& end_of_probe(const core::Expr& probe);
-// Returns what takes the place of a probe in each segment of a flow, unless its join is late
+// Returns what takes the place of a probe in each segment of a flow, unless a join reads ahead
 // (share/m31/join_words.m31).
 const core::FnInstance& probe_of_segment(const core::Expr& probe);
 

@@ -15,7 +15,8 @@ const Expr* part_for_mapper(const Expr& expr) {
   const Expr* test = expr.kids[0];
   while (test->op == Op::if_) test = test->kids[expr.op == Op::while_ ? 1 : 0];
   if (test->op != Op::native) return &expr;
-  return test->text == "flow.nextPart" ? nullptr : test->text == "join.isLate" ? expr.kids[2] : &expr;
+  if (test->text == "join.isLate" || test->text == "join.readsAhead") return expr.kids[2];
+  return test->text == "flow.nextPart" ? nullptr : &expr;
 }
 
 bool is_var_argument(const Expr& call, std::size_t number) {

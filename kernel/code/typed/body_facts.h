@@ -27,8 +27,8 @@ class BodyFacts {
   std::vector<std::uint32_t> changes_;
 };
 
-// A mapper merges no parts, and has no late joins (kernel/code/flows/flow_functions.cc). This returns what is left of
-// such a statement, which may be null, and any other expression as it is.
+// A typed loop merges no parts, and its joins do not read ahead (kernel/code/flows/flow_functions.cc). This returns
+// what is left of such a statement, which may be null, and any other expression as it is.
 const core::Expr* part_for_mapper(const core::Expr& expr);
 // Returns whether the call or native function may change this argument in place.
 bool is_var_argument(const core::Expr& call, std::size_t number);

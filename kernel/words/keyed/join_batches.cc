@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <bit>
+#include <charconv>
 #include <vector>
 
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/cell_equality.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/ops.h"
+#include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
 
 namespace m31::words {
@@ -39,7 +41,8 @@ class BatchPacker {
         table_(table),
         batch_(heap_, vm::make_record(heap_, type, 0)),
         examples_(vm::entries_of(table).size()) {
-    for (const auto field : {&JoinBatch::unpacked, &JoinBatch::names, &JoinBatch::stored_names}) {
+    for (const auto field :
+         {&JoinBatch::unpacked, &JoinBatch::names, &JoinBatch::stored_names, &JoinBatch::key_kinds}) {
       const Slot list = vm::make_list(heap_, true, 0);
       batch().*field = list;
     }
@@ -73,8 +76,8 @@ class BatchPacker {
     }
     words_[offset] = std::bit_cast<Slot>(
         RowHead{.size = words_.size() - offset - 1, .key_size = std::max<Slot>(key.words().size(), 1), .batch = 0});
+    note_key(vm::list_at(keys_, row));
     const Slot value = vm::list_at(keys_, row);
-    note_key(value);
     row_words_.push_back(std::bit_cast<Slot>(RowSummary{.offset = offset,
                                                         .is_gap = is_gap_key(fibril_, value),
                                                         .is_missing_word = vm::is_missing_cell(value),
@@ -122,6 +125,10 @@ class BatchPacker {
     batch().has_non_strings |= kind != TypeKind::string ? 1 : 0;
     batch().has_ints |= kind == TypeKind::int_ ? 1 : 0;
     batch().has_codes |= data::is_code_cell(vm::cell_format(key)) ? 1 : 0;
+    if (const std::uint64_t types = types_of_join_key(key); std::ranges::find(key_types_, types) == key_types_.end()) {
+      key_types_.push_back(types);
+      append(&JoinBatch::key_kinds, key);
+    }
   }
 
   vm::Fibril& fibril_;
@@ -129,10 +136,34 @@ class BatchPacker {
   const Slot &keys_, &table_;
   const vm::Root batch_;
   std::vector<std::size_t> stored_, examples_;
-  std::vector<Slot> words_, row_words_;
+  std::vector<Slot> words_, row_words_, key_types_;
 };
 
 }  // namespace
+
+std::uint64_t types_of_join_key(Slot boxed_key) {
+  const vm::Held key = vm::held(boxed_key);
+  Slot mixed = key.type->id;
+  for (std::uint32_t i = 0; key.type->kind == TypeKind::tuple && i < key.type->args.size(); ++i)
+    mixed = vm::hash_scalar(mixed) + vm::held(key.type->args[i], vm::field_slot(key.value, i)).type->id;
+  return mixed;
+}
+
+std::optional<std::uint64_t> hash_of_code(std::string_view text) {
+  constexpr std::size_t digits_max = 64;  // Such a key is still packed into words.
+  if (!text.starts_with('0') || text.size() > digits_max) return std::nullopt;
+  std::int64_t number = 0;
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
+  return end == text.end() && error == std::errc() ? std::optional(vm::hash_scalar(number)) : std::nullopt;
+}
+
+std::uint64_t hash_of_join_key(Slot boxed_key) {
+  if (const vm::Held x = vm::held(boxed_key); x.type->kind == TypeKind::string)
+    if (const auto hash = hash_of_code(vm::text_of(x.value))) return *hash;
+  PackedKey packed;
+  packed.pack_any(boxed_key);
+  return packed.hash();
+}
 
 void pack_batches(vm::Fibril& fibril, const types::Type* batch_type, Slot& batches, const Slot& keys,
                   const Slot& table) {

@@ -32,7 +32,15 @@ struct JoinBatch : vm::Object {
   Slot names, stored_names;
   Slot sample;  // This is the first key that is not missing, or None.
   std::uint64_t has_non_strings, has_ints, has_codes;
+  Slot key_kinds;  // This has the first key for each result of types_of_join_key.
 };
+
+// Keys with the same result have the same types in the same places.
+std::uint64_t types_of_join_key(Slot boxed_key);
+// The code 007 has to meet the number 7, so that a join can warn that they do not match. These return hashes that agree
+// for both. The first returns nothing unless the string is such a code.
+std::optional<std::uint64_t> hash_of_code(std::string_view text);
+std::uint64_t hash_of_join_key(Slot boxed_key);
 
 // Appends batches with these rows to the list `batches`. `table` has a list of cells for each column, and `keys` a key
 // for each row. All three are roots. May collect.

@@ -9,6 +9,12 @@
 
 namespace m31::words {
 
+// These are the fields of a rows._Join. All but the facts are replaced in place, since the segments of a flow continue
+// the same join.
+struct Join : vm::Object {
+  Slot table, facts, state, shards;
+};
+
 class JoinIndex {
  public:
   // A cursor stands at one row of a key. It is negative after the last one.

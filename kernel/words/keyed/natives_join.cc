@@ -18,8 +18,7 @@ namespace {
 
 constexpr JoinIndex::Cursor needs_look = -2;
 
-// These are the first fields of the records in share/m31/rows.m31. The state is replaced in place, since all segments
-// of a flow continue the same join.
+// These are the first fields of the records in share/m31/rows.m31.
 struct JoinState : vm::Object {
   Slot row;     // Rows that are records of the same type as this one need no new names. It may be None.
   Slot joined;  // This is that row with the added columns.
@@ -33,11 +32,8 @@ struct JoinFacts : vm::Object {
   Slot partitioner;
   std::uint64_t keeps_others;
 };
-struct Join : vm::Object {
-  Slot table, facts, state;
-};
 
-// The table does not change, but it may move.
+// The table may move.
 class TableOfJoin {
  public:
   explicit TableOfJoin(vm::NativeCall& call)
@@ -82,14 +78,8 @@ vm::NativeStatus cells_of_join(vm::NativeCall& call) {
   return done(call, JoinIndex(call.heap, call.args[0]).cells_at(static_cast<JoinIndex::Cursor>(call.args[1])));
 }
 
-// args: a key. Keys with the same result have the same types in the same places.
-vm::NativeStatus types_of_key(vm::NativeCall& call) {
-  const vm::Held key = vm::held(call.args[0]);
-  Slot mixed = key.type->id;
-  for (std::uint32_t i = 0; key.type->kind == types::TypeKind::tuple && i < key.type->args.size(); ++i)
-    mixed = vm::hash_scalar(mixed) + vm::held(key.type->args[i], vm::field_slot(key.value, i)).type->id;
-  return done(call, mixed);
-}
+// args: a key.
+vm::NativeStatus types_of_key(vm::NativeCall& call) { return done(call, types_of_join_key(call.args[0])); }
 
 // args: a time.
 vm::NativeStatus kind_of_instant(vm::NativeCall& call) {
@@ -114,9 +104,10 @@ vm::NativeStatus number_of_instant(vm::NativeCall& call) {
                   data::show(time.type, vm::read(time.type, time.value))));
 }
 
-// args: a table, what else is known about it, a state.
+// args: a table, what else is known about it, a state, its shards.
 vm::NativeStatus make_join(vm::NativeCall& call) {
   auto* const join = vm::as<Join>(vm::make_record(call.heap, call.result_type, 0));
+  join->shards = call.args[3];
   join->table = call.args[0];
   join->facts = call.args[1];
   join->state = call.args[2];
@@ -124,9 +115,15 @@ vm::NativeStatus make_join(vm::NativeCall& call) {
 }
 
 // The first argument of the others is a join.
-vm::NativeStatus get_join_state(vm::NativeCall& call) {
-  vm::share(vm::as<Join>(call.args[0])->state);
-  return done(call, vm::as<Join>(call.args[0])->state);
+template <Slot Join::*field>
+vm::NativeStatus get_join_field(vm::NativeCall& call) {
+  vm::share(vm::as<Join>(call.args[0])->*field);
+  return done(call, vm::as<Join>(call.args[0])->*field);
+}
+vm::NativeStatus set_join_table(vm::NativeCall& call) {
+  vm::as<Join>(call.args[0])->table = call.args[1];
+  vm::as<Join>(call.args[0])->shards = call.args[2];
+  return done(call, 0);
 }
 vm::NativeStatus set_join_state(vm::NativeCall& call) {
   JoinState& state = *vm::as<JoinState>(call.args[1]);
@@ -138,6 +135,9 @@ Slot is_join_steady(Slot join, Slot) { return vm::as<JoinState>(vm::as<Join>(joi
 Slot is_join_late(Slot join, Slot) {
   const JoinFacts& facts = *vm::as<JoinFacts>(vm::as<Join>(join)->facts);
   return facts.keeps_others != 0 || vm::list_count(facts.partitioner) > 0;
+}
+Slot join_reads_ahead(Slot join, Slot) {
+  return is_join_late(join, 0) || vm::list_count(vm::as<Join>(join)->shards) > 0;
 }
 vm::NativeStatus key_has_other_form(vm::NativeCall& call) {
   return done(call, JoinIndex::has_other_form(vm::as<Join>(call.args[0])->table, call.args[1]));
@@ -289,8 +289,11 @@ std::int64_t fast_cell_of_join(vm::Stepper& stepper, Slot& result, Slot join, Sl
 using vm::quick_entry;
 constexpr vm::NativeEntry join_entries[] = {{"join.pack", pack_join_rows, 0, 1},
                                             {"join.build", build_join_table, 1},
-                                            {"join.make", make_join, 0b111},
-                                            {"join.state", get_join_state},
+                                            {"join.make", make_join, 0b1111},
+                                            {"join.setTable", set_join_table, 0b110},
+                                            {"join.table", get_join_field<&Join::table>},
+                                            {"join.shards", get_join_field<&Join::shards>},
+                                            {"join.state", get_join_field<&Join::state>},
                                             {"join.setState", set_join_state, 0b10},
                                             quick_entry<is_join_steady>("join.isSteady"),
                                             {"join.keys", keys_of_join},
@@ -303,6 +306,7 @@ constexpr vm::NativeEntry join_entries[] = {{"join.pack", pack_join_rows, 0, 1},
                                             {"join.typesOfKey", types_of_key},
                                             {"join.hasOtherForm", key_has_other_form},
                                             quick_entry<is_join_late>("join.isLate"),
+                                            quick_entry<join_reads_ahead>("join.readsAhead"),
                                             quick_entry<own_cursor>("join.ownCursor"),
                                             {"join.first", first_match},
                                             quick_entry<next_match>("join.next"),

@@ -19,7 +19,6 @@ using types::TypeKind;
 
 constexpr Slot has_side_text = 1 << 4;  // The spelling or the origin of the cell follows its value.
 
-PackedTag tag_in_first_word(Slot word) { return static_cast<PackedTag>(word & (has_side_text - 1)); }
 Slot number_in_first_word(Slot word) {
   return static_cast<Slot>(static_cast<std::int64_t>(word) >> packed_number_shift);
 }

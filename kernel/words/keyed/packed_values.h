@@ -56,6 +56,7 @@ inline constexpr unsigned packed_number_shift = 24;
 inline Slot first_word(PackedTag tag, Slot number, data::CellFormat format = 0) {
   return static_cast<Slot>(tag) | Slot{format} << 8 | number << packed_number_shift;
 }
+inline PackedTag tag_in_first_word(Slot word) { return static_cast<PackedTag>(word & 0xf); }
 
 inline bool is_packed_string(std::span<const Slot> words, vm::ShortText text, data::CellFormat format) {
   return !words.empty() && words[0] == first_word(PackedTag::string, text.size, format) && words[1] == text.low &&

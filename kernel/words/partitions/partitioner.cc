@@ -1,10 +1,9 @@
 #include "kernel/words/partitions/partitioner.h"
 
-#include <charconv>
-
 #include "kernel/vm/layout.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
+#include "kernel/words/keyed/join_batches.h"
 #include "kernel/words/keyed/key_table.h"
 #include "kernel/words/streams/bytes_result.h"
 #include "kernel/words/streams/run_report.h"
@@ -15,20 +14,6 @@ namespace {
 // Moving a smaller table frees nothing, and it takes time to find out how much memory there is.
 constexpr std::uint64_t moved_weight_min = 512;
 constexpr std::size_t moved_bytes_min = std::size_t{256} << 10;
-
-// The code 007 has to meet the number 7, so that a join can warn that they do not match.
-std::uint64_t hash_of_join_key(Slot key) {
-  if (const vm::Held x = vm::held(key); x.type->kind == types::TypeKind::string) {
-    const std::string_view text = vm::text_of(x.value);
-    std::int64_t number = 0;
-    if (const auto read = std::from_chars(text.begin(), text.end(), number);
-        text.starts_with('0') && read.ptr == text.end())
-      return vm::hash_scalar(number);
-  }
-  PackedKey packed;
-  packed.pack_any(key);
-  return packed.hash();
-}
 
 }  // namespace
 
