@@ -17,26 +17,27 @@ import machines
 import shared_store
 import shell
 import slurm
-from block_holders import LONG_GRACE_S, HolderTest
+from block_holders import LONG_GRACE_S, HolderTest, shared
 from exchanges import SLOW_GROUPS, depots_of, reducers_of, stages
 
 SMALL = ["M31_TABLE_KEYS=50", "M31_SPLIT_BYTES=20000"]
-# Each file fits in a block. The part of a row group that lies in the block of
-# another member would come through the shell.
-TRIPS = [f"""copy (select i as id, 'u' || hash(i) % 3000000 as user,
-  (hash(i + 1) % 500)::int as km, (i % 1000)::int as stop, md5(i::text) as note
-  from range({n} * 250000, {n + 1} * 250000) t(i))
-  to 'corpus/{n:02}.parquet' (row_group_size 20000)""" for n in range(16)]
-STOPS = """copy (select i as stop, i % 7 as zone from range(1000) t(i))
-  to 'corpus/stops.csv'"""
+# Each file has three blocks, so some of its row groups lie on several members.
+# The shell reads the first row group itself, which has to be a small share.
+TRIPS = [f"""copy (select i as id, 'u' || hash(i) % 4000000 as user,
+  (hash(i + 1) % 500)::int as km, md5(i::text) as note
+  from range({n} * 1000000, {n + 1} * 1000000) t(i))
+  to 'corpus/{n}.parquet' (row_group_size 20000)""" for n in range(6)]
+USERS = [f"""copy (select 'u' || i as user, i % 80 as age, i % 50 as land
+  from range({n} * 1000000, {n + 1} * 1000000) t(i))
+  to 'corpus/{n}.csv'""" for n in range(4)]
 STORED = 'fs.files("/corpus/*.parquet") | parquet'
 # These are the same question in M31 and in SQL.
 QUESTIONS = [
-    (STORED + ' | joinBy(fs.files("/corpus/stops.csv") | csv, .stop)'
+    (STORED + ' | joinBy(fs.files("/corpus/*.csv") | csv, .user)'
      " | summarizeBy(.user, g => {trips: len(g), km: g.sumBy(.km),"
-     " zones: g.sumBy(.zone)})",
-     "select user, count(*) as trips, sum(km) as km, sum(zone) as zones from"
-     " 'corpus/*.parquet' join 'corpus/stops.csv' using (stop)"
+     " years: g.sumBy(.age)})",
+     "select user, count(*) as trips, sum(km) as km, sum(age) as years from"
+     " 'corpus/*.parquet' left join 'corpus/*.csv' using (user)"
      " group by user order by min(id)"),
     (STORED + " | sortBy(.user)",
      "from 'corpus/*.parquet' order by user, id")]
@@ -59,15 +60,16 @@ class Exchanges(HolderTest):
                 "--trace=nodes", "-c", code)
 
     def check_groups(self, machine, connect, has_come=lambda: True,
-                     harm=lambda: None):
+                     harm=lambda: None, code=SLOW_GROUPS):
         """Returns the figures of the grouping."""
         (machine.home / "t.csv").write_text(exchanges.trips(exchanges.ROWS))
         expected = machine.output("m31sh", "--processors=1", "-c",
-                                  SLOW_GROUPS.replace("0..steps", "0..0"))
+                                  code.replace("0..steps", "0..0"))
         run = machine.start(*SMALL, "m31sh", "--connect", connect, "--place",
-                            "agents", "--trace=nodes", "-c", SLOW_GROUPS)
+                            "agents", "--trace=nodes", "-c", code)
         output, trace = exchanges.harm_when(run, has_come, harm)
         self.assertTrue(output.strip() == expected, trace)
+        self.assertEqual("joining" in stages(trace), "joinBy" in code, trace)
         return stages(trace)["grouping"]
 
     def assert_direct(self, stage):
@@ -86,7 +88,7 @@ class Exchanges(HolderTest):
     @unittest.skipUnless(shell.HAS_DUCKDB, "needs duckdb")
     def test_the_other_holders_repeat_the_work_of_a_dead_writer(self):
         a = self.start_members(**dict.fromkeys("abcd", ""))
-        a.output("m31-duck", *TRIPS[:4], STOPS)
+        a.output("m31-duck", *TRIPS[:2], *USERS)
         a.store_files()
         victim = next(self.members[name].agent for name in a.holders()[0]
                       if name != "a")
@@ -100,13 +102,13 @@ class Exchanges(HolderTest):
         self.assertEqual(run.returncode, 0, trace)
         self.assertEqual(
             [0 < each.repeated < 0.8 for each in stages(trace).values()],
-            [True] * 3, trace)
+            [True] * 4, trace)
         self.assert_saved_like_duckdb(a, query)
 
     @unittest.skipUnless(shell.HAS_DUCKDB, "needs duckdb")
     def test_the_shell_only_plans_and_commits(self):
         a = self.start_members(**dict.fromkeys("abcd", "--memory 256MB"))
-        a.output("m31-duck", *TRIPS, STOPS)
+        a.output("m31-duck", *TRIPS, *USERS)
         a.store_files()
         for items, query in QUESTIONS:
             before = self.laptop.network_bytes()
@@ -115,7 +117,8 @@ class Exchanges(HolderTest):
                 " run: True)"))
             carried = self.laptop.network_bytes() - before
             self.assertEqual(status, 0, trace)
-            size = sum(each.stat().st_size for each in a.home.glob("corpus/*"))
+            size = sum(each.stat().st_size for each in a.home.glob("corpus/*")
+                       if each.suffix in items)
             peak_mb = float(re.search(r"(?m)^memory +(\S+)", report)[1])
             print(f"The shell needed {peak_mb} MB, and its link carried"
                   f" {carried} of {size} bytes.")
@@ -123,7 +126,7 @@ class Exchanges(HolderTest):
             self.assertLess(carried, size / 50, trace)
             self.assert_saved_like_duckdb(a, query)
 
-    def test_a_rule_keeps_records_from_other_holders(self):
+    def start_with_secret_file(self):
         a = self.start_members(a="--label safe", b="--label safe", c="")
         for name in "open", "secret":
             (a.home / f"corpus/{name}.csv").write_text(
@@ -131,11 +134,40 @@ class Exchanges(HolderTest):
         a.output(*self.command('fs.place("/corpus/open*", {failures: 2})\n'
                                'fs.place("/corpus/secret*", {on: "safe"})'))
         a.store_files()
+        return a
+
+    def test_a_rule_keeps_records_from_other_holders(self):
+        self.start_with_secret_file()
         _, output, trace = self.laptop.run(*SMALL, *self.command(
             'fs.files("/corpus/*") | csv | countBy(.id) | count'))
         self.assertIn("c read", trace)
         self.assertEqual((output, stages(trace)["grouping"].agents),
                          ("150000\n", 2))
+
+    def test_a_rule_for_either_table_of_a_join_holds_for_both(self):
+        a = self.start_with_secret_file()
+        for tables in ("open", "secret"), ("secret", "open"):
+            first, second = (f'fs.files("/corpus/{name}.csv") | csv'
+                             for name in tables)
+            code = f"{first} | joinBy({second}, .id) | sumBy(.km2)"
+            _, output, trace = self.laptop.run(*SMALL, *self.command(code))
+            self.assertEqual(output.strip(), a.output(*shared(code)))
+            if tables[0] == "open":
+                self.assertNotIn("c read", trace)
+            else:
+                self.assertIn("c has left an exchange: it may not", trace)
+
+    def test_a_member_is_cut_off_in_each_phase(self):
+        a = self.start_members(**dict.fromkeys("abc", "--memory 128MB"))
+        c = self.members["c"]
+        others, pid = (a, self.members["b"], self.laptop), c.agent.process.pid
+        for has_come in exchanges.PHASES_OF_JOIN.values():
+            found = self.check_groups(
+                self.laptop, "a", lambda: has_come(pid),
+                lambda: list(map(c.cut, others)), exchanges.SLOW_JOIN)
+            self.assertLess(found.repeated, 0.7)
+            agents.eventually(lambda: not depots_of(pid))
+            c.heal()
 
     def test_members_survive_a_cut_and_leave_out_an_untrusted_one(self):
         a = self.start_members(a="", b="", c="")
@@ -161,7 +193,9 @@ class Exchanges(HolderTest):
                                   lambda: ports_of_depots(a))
         self.assert_direct(found)
         agents.eventually(lambda: not ports_of_depots(a))
+        self.check_groups(laptop, "ssh:a,ssh:b", code=exchanges.SLOW_JOIN)
         a.cut(b)
+        self.check_groups(laptop, "ssh:a,ssh:b", code=exchanges.SLOW_JOIN)
         found = self.check_groups(laptop, "ssh:a,ssh:b")
         self.assertEqual((found.agents, found.direct), (2, 0))
 
@@ -188,8 +222,9 @@ class Exchanges(HolderTest):
                 client.disable_monitor()
 
     def test_agents_from_slurm_reach_each_other(self):
-        found = self.check_groups(slurm.Cluster(self), "slurm:2")
-        self.assert_direct(found)
+        cluster = slurm.Cluster(self)
+        self.assert_direct(self.check_groups(cluster, "slurm:2"))
+        self.check_groups(cluster, "slurm:2", code=exchanges.SLOW_JOIN)
 
 
 if __name__ == "__main__":

@@ -28,6 +28,9 @@ SUMMARY = TRIPS + " | summarizeBy(.user, g => {n: len(g), km: g.sumBy(.km)})"
 SLOW_GROUPS = (f"{WORK}{TRIPS} | filter(r => work(15000) == 0) "
                "| groupBy(.user) "
                "| map((user, rows) => (user, rows[-1].id + work(25000)))")
+SLOW_JOIN = (f"{WORK}{TRIPS} | joinBy({TRIPS} | filter(r => work(9000) == 0),"
+             " .user) | filter(r => work(5000) == 0) | groupBy(.user)"
+             " | map((user, rows) => (user, rows[-1].km2, work(20000)))")
 
 
 def stages(text):
@@ -61,6 +64,12 @@ def depots_of(pid):
 def reducers_of(pid):
     return [reducer for depot in depots_of(pid)
             for reducer in agents.children_named(depot, "m31d-reducer")]
+
+
+# These return whether an agent has come to that phase of SLOW_JOIN.
+PHASES_OF_JOIN = {"the second table": depots_of,
+                  "the first table": lambda pid: len(depots_of(pid)) > 1,
+                  "the groups": reducers_of}
 
 
 def harm_when(run, has_come, harm):
@@ -110,9 +119,9 @@ class ExchangeTest(FlowAgentTest):
                 counts.add(self.same_as_alone(code)[activity].agents)
         self.assertIn(counts, [{2}, {1, 2}])
 
-    def begin(self, code):
+    def begin(self, code, **options):
         self.environment.update(self.small)
-        return self.start(*self.arguments(code), text=True)
+        return self.start(*self.arguments(code), text=True, **options)
 
     def survives(self, code, has_come, harm):
         expected = self.alone(code)

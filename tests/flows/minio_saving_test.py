@@ -1,13 +1,22 @@
 """http.save against MinIO."""
 import collections
+import os
 import re
+import subprocess
 import unittest
 
-from minio_server import SECRET, MinioTest, ask
+from minio_server import KEY, SECRET, MinioTest, ask
 from object_servers import Answer, shell
 
 LARGE = '0..100 | spread | map(n => {n, s: repeat("x", 200000)})'
 TABLE = "n,s\n" + "".join(f"{n},{'x' * 200_000}\n" for n in range(100))
+PYARROW = os.environ.get("M31_PYARROW_PYTHON")
+READ_WITH_PYARROW = """import sys, pyarrow.fs, pyarrow.parquet
+_, key, secret, server, folder = sys.argv
+s3 = pyarrow.fs.S3FileSystem(access_key=key, secret_key=secret,
+                             endpoint_override=server, region="us-east-1")
+for row in pyarrow.parquet.read_table(folder, filesystem=s3).to_pylist():
+    print(*row.values(), sep=",")"""
 
 
 def completes_upload(request):
@@ -64,6 +73,42 @@ class Saving(MinioTest):
         self.assert_prints(
             'http.files("s3://data/k.parquet/") | parquet | sumBy(.k, .n)',
             "a/0\t624975000\na/1\t625000000")
+
+    def save_a_join_on_agents(self, key):
+        """Returns the rows that the folder has to hold."""
+        self.put("trips.csv", b"k,n\n" + b"".join(
+            b"%d,%d\n" % (n % 30_000, n) for n in range(60_000)))
+        self.local("a", cores=2)
+        trips = 'http.files("s3://data/trips.csv") | csv'
+        self.assert_ok(self.on_agents(
+            f"fn store(address: String): {trips} | joinBy({trips}, .k, .n)"
+            " | summarizeBy(.k2, g => {n: g.sumBy(.n)})"
+            f' | http.save(address, parts: True)\nstore("s3://data/{key}")',
+            M31_SPLIT_BYTES="50000", M31_TABLE_KEYS="50"))
+        self.assertTrue(any(it.method == "PUT" and "Signature=" in it.path
+                            for it in self.server.requests))
+        return "".join(f"{k},{2 * k + 30_000}\n" for k in range(30_000))
+
+    @unittest.skipUnless(shell.HAS_DUCKDB, "needs duckdb")
+    def test_duckdb_reads_what_agents_have_uploaded(self):
+        """DuckDB would download an extension to read from S3 by itself."""
+        expected = self.save_a_join_on_agents("d.parquet")
+        for name in self.keys("d.parquet/part"):
+            with open(self.path(f"part{name}"), "wb") as file:
+                file.write(ask(self.port, "GET", f"/data/d.parquet/part{name}")
+                           [1].encode(errors="surrogateescape"))
+        self.assertTrue(expected == subprocess.check_output(
+            [f"{shell.BUILD_DIR}/m31-duck",
+             "copy (from '*.parquet') to '/dev/stdout' (header false)"],
+            cwd=self.folder, text=True))
+
+    @unittest.skipUnless(PYARROW and shell.HAS_DUCKDB, "needs pyarrow")
+    def test_pyarrow_reads_what_agents_have_uploaded(self):
+        expected = self.save_a_join_on_agents("a.parquet")
+        self.assertTrue(expected == subprocess.check_output(
+            [PYARROW, "-c", READ_WITH_PYARROW, KEY, SECRET,
+             f"http://127.0.0.1:{self.port}", "data/a.parquet"],
+            env={"AWS_EC2_METADATA_DISABLED": "true"}, text=True))
 
     def test_agents_upload_through_signed_urls(self):
         self.put("many.csv", b"k,n\n" + b"".join(

@@ -43,7 +43,8 @@ def ask(port, method, path, body=b"", service="s3", **headers):
             f"AWS4-HMAC-SHA256 Credential={KEY}/{scope},"
             f"SignedHeaders={';'.join(signed)},Signature={key.hex()}"})
         response = connection.getresponse()
-        return response.status, response.read().decode()
+        return response.status, response.read().decode(
+            errors="surrogateescape")
 
 
 @unittest.skipUnless(MINIO.exists(), "needs minio-server")
