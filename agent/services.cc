@@ -24,6 +24,7 @@
 #include "agent/agent.h"
 #include "kernel/data/codec.h"
 #include "runtime/cluster/launchers/build_id.h"
+#include "runtime/execution/imports/import_messages.h"
 #include "runtime/execution/mappers/split_messages.h"
 #include "runtime/execution/top/sockets.h"
 #include "runtime/sessions/remote/session_folder.h"
@@ -159,12 +160,15 @@ Agent::Served Agent::log_in(const Identity& peer, Service service, const std::st
   if (service == Service::sessions) return codec::encode(list_sessions(argument));
   if (service == Service::keep_session) return keep_session_ticket(argument);
   const LoginOptions options = login_options();
-  log_("login", who + (service == Service::call     ? " uses programs and files"
+  const bool is_import = service == Service::map && argument == for_import;
+  log_("login", who + (is_import                    ? " imports files"
+                       : service == Service::call   ? " uses programs and files"
                        : service == Service::map    ? " runs the splits of a flow"
                        : service == Service::attach ? " attaches a session"
                        : service == Service::top    ? " watches a session"
                                                     : " ends a session"));
   if (service == Service::call) return logins_.start_for_calls(options);
+  if (is_import) return logins_.start_for_import(options);
   if (service == Service::map) {
     const auto lender = argument == for_programs_on_held_texts ? lend_blocks(peer) : Fd();
     return lender ? logins_.start_for_splits(options, *lender, inlets) : std::unexpected(lender.error());

@@ -56,7 +56,7 @@ class Library {
                                                       "script_words", "plot_words", "table_words", "format_words", "cell_words", "summary_words",
                                                       "parallel_words", "key_tables", "group_words", "join_words", "saving_words",
                                                       "sorting_words", "order_words", "program_streams", "resumed_calls", "live_words", "typed_saving",
-                                                      "group_partitions", "group_stages", "partitions", "join_partitions", "join_shards", "window_words",
+                                                      "group_partitions", "group_stages", "partitions", "join_partitions", "join_shards", "imports", "window_words",
                                                       "outgrown_streams", "line_words"};
   // The words of the modules from here on came after the first release: whatever else a program means by such a name comes first.
   static constexpr std::size_t first_fallback = 17;

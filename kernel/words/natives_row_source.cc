@@ -88,6 +88,17 @@ NativeStatus source_file(NativeCall& call) {
   return done(call, vm::make_string(call.heap, rows ? rows->file_name() : std::string_view()));
 }
 
+// args: the result of `files`. Returns the path and the size of each file.
+NativeStatus inputs_of_lines(NativeCall& call) {
+  const vm::InputSet& inputs = TextStream::behind(call.args[0])->source()->inputs();
+  if (inputs.count() == 0) return call.raise(ErrorKind::io_error, "fs.import only stores regular files");
+  std::vector<data::Datum> files(inputs.count());
+  for (std::size_t i = 0; i < files.size(); ++i)
+    files[i] = data::Datum::of_items(
+        {data::Datum::of_text(inputs.name_of(i)), data::Datum::of_int(static_cast<std::int64_t>(inputs.bytes_of(i)))});
+  return done(call, vm::build(call.heap, call.result_type, data::Datum::of_items(std::move(files))));
+}
+
 // args: a reader's stream, and the names of the fields that the program looks at (kernel/code/flows/used_fields.h).
 template <void (RowStream::*read)(std::vector<std::string>)>
 NativeStatus narrow_rows(NativeCall& call) {
@@ -127,6 +138,7 @@ constexpr vm::NativeEntry row_source_entries[] = {{"rows.source", row_source},
                                                   {"rows.only", narrow_rows<&RowStream::read_only>, 1},
                                                   {"rows.sparse", narrow_rows<&RowStream::read_sparse>, 1},
                                                   {"rows.file", source_file},
+                                                  {"lines.inputs", inputs_of_lines},
                                                   {"rows.extended", note_extended_row},
                                                   {"rows.used", used_fields},
                                                   {"rows.isAtCut", source_is_at_cut},

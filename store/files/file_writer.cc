@@ -110,15 +110,17 @@ Result<void> FileWriter::end() {
   return ended_.size() >= transaction_files ? flush() : Result<void>();
 }
 
-Result<std::string> FileWriter::end_for_other() {
-  Result<void> done = end();
-  if (done && sink_) done = sink_->await_ended();
+Result<std::vector<std::string>> FileWriter::leave_to_other() {
+  Result<void> done = sink_ ? sink_->await_ended() : Result<void>();
   if (done) done = flush();
   if (!done) return std::unexpected(done.error());
-  const WrittenUpload written{held_.back().size_bytes, held_.back().hash, held_.back().upload};
-  held_.pop_back();
-  if (sink_) sink_->keep(written.upload);
-  return std::string(reinterpret_cast<const char*>(&written), sizeof written);
+  std::vector<std::string> proofs;
+  for (const FileRecord& file : std::exchange(held_, {})) {
+    const WrittenUpload written{file.size_bytes, file.hash, file.upload};
+    if (sink_) sink_->keep(file.upload);
+    proofs.emplace_back(reinterpret_cast<const char*>(&written), sizeof written);
+  }
+  return proofs;
 }
 
 bool FileWriter::end_as_written(std::string_view proof) {

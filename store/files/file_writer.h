@@ -37,9 +37,9 @@ class FileWriter {
   // From now on, the files that end stay invisible until `release`, which also removes other files in the same transaction.
   void hold_back() { holds_back_ = true; }
   Result<void> release(std::vector<std::string> removed_paths);   // REQUIRES: no file is open.
-  // These two take the place of `end` for a file that is held back. One writer makes its bytes durable, and another one,
-  // which has begun the same path, releases it. The second returns false if the proof is malformed.
-  Result<std::string> end_for_other();
+  // One writer makes the files that it has held back durable, and returns a proof for each. Another one begins the same
+  // path, ends it with that proof, and releases it. The second function returns false if the proof is malformed.
+  Result<std::vector<std::string>> leave_to_other();
   bool end_as_written(std::string_view proof);
   FileStore& files() const { return files_; }
 

@@ -29,7 +29,7 @@ RUNTIME_LAYERS = {
     "drivers": ["", "sources", "http", "objects", "sh", "tasks", "store", "parquet", "saving", "publish"],
     "cluster": ["launchers", "wire", "offload", "constellation"],
     "shared_store": ["protocol", "placement", "queries", "client", "replica/raft", "replica/disk", "replica", "replica/process"],
-    "execution": ["depots", "depots/agent", "depots/coordinator", "mappers", "mappers/agent", "mappers/coordinator", "channels", "fibrils", "fault_injection", "liveness",
+    "execution": ["depots", "depots/agent", "depots/coordinator", "mappers", "mappers/agent", "mappers/coordinator", "imports", "channels", "fibrils", "fault_injection", "liveness",
                   "scheduler", "node", "inspect", "top"],
     "sessions": ["durable", "session", "remote"],
 }

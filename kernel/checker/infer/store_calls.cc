@@ -53,6 +53,17 @@ class StoreCall {
                        name->op == Op::string && known != in_.checker.spaces.end() ? record_of_space(*known) : any_);
   }
 
+  // Returns null unless the source is a call of `files` with `on:`. Its stream would only have the lines of the files.
+  Expr* import_from_nodes() {
+    const Expr* const source =
+        args_.empty() || !args_[0].node || !in_.is_remote_files(*args_[0].node) ? nullptr : in_.value_of(args_[0]);
+    if (!source || source->op != Op::call || source->kids.size() != 3) return nullptr;
+    std::vector<Arg> args;
+    for (const Expr* const kid : source->kids) args.push_back({.value = const_cast<Expr*>(kid), .span = kid->span});
+    args.insert(args.end(), args_.begin() + 1, args_.end());
+    return call_private("_importFromNodes", args);
+  }
+
   // fs.label, fs.unlabel and fs.labels.
   Expr* on_labels(const std::string& name) {
     const Type* const string = basic(TypeKind::string);
@@ -168,6 +179,7 @@ Expr* call_store_word(Inference& in, std::string_view name, std::vector<Arg>& ar
     return call.call_private("_atomicWithoutResult", args);
   if ((name == "labeled" || name == "unplace") && args.size() == 1) call.spell_out_ranges(args[0]);
   if (name == "place" && args.size() == 2) call.spell_out_ranges(args[args[1].name == "files" ? 1 : 0]);
+  if (Expr* const made = name == "import" ? call.import_from_nodes() : nullptr) return made;
   // Hooks of sandboxes are written for the parameters that these three were released with, so `labels` selects
   // functions of its own.
   const auto labels = std::ranges::find(args, "labels", &Arg::name);

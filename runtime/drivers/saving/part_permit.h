@@ -14,7 +14,7 @@ struct PartPermit {
     std::string path;
     auto fields() { return std::tie(path); }
   };
-  struct Store {  // The proof is what FileWriter::end_for_other returns.
+  struct Store {  // The proof comes from FileWriter::leave_to_other.
     std::uint64_t generation = 0;
     auto fields() { return std::tie(generation); }
   };

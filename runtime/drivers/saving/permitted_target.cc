@@ -59,7 +59,10 @@ std::string PermittedTarget::write(const SaveContext& context, const DraftFile& 
   draft.read(0, draft.file_bytes(),
              [&](std::string_view part) { context.block([&] { stored_or_throw(writer.add(part)); }); });
   std::string proof;
-  context.block([&] { proof = stored_or_throw(writer.end_for_other()); });
+  context.block([&] {
+    stored_or_throw(writer.end());
+    proof = stored_or_throw(writer.leave_to_other()).at(0);
+  });
   return proof;
 }
 

@@ -4,7 +4,7 @@
 #include <map>
 
 #include "runtime/drivers/sources/table_folder.h"
-#include "runtime/drivers/store/file_import.h"
+#include "runtime/drivers/store/import_job.h"
 #include "runtime/drivers/store/file_placement.h"
 #include "runtime/drivers/store/fs_call.h"
 #include "runtime/drivers/store/fs_labels.h"
@@ -327,10 +327,10 @@ Reply StoredDriver::remove(std::string_view written) {
   return number(*removed);
 }
 
-void StoredDriver::start_import(Call call, std::shared_ptr<Flow> progress, Answer answer) {
+void StoredDriver::start_import(Call call, std::shared_ptr<ImportRequest> request, Answer answer) {
   std::unique_lock lock(imports_mutex_);
   const std::int64_t id = ++last_import_;
-  imports_[id] = std::move(progress);
+  imports_[id] = std::move(request);
   lock.unlock();
   call.args.push_back(Datum::of_int(id));
   queue_.call(std::move(call), [this, id, answer = std::move(answer)](Reply reply) {
@@ -342,52 +342,43 @@ void StoredDriver::start_import(Call call, std::shared_ptr<Flow> progress, Answe
   });
 }
 
-std::shared_ptr<Flow> StoredDriver::progress_of(const Call& call) {
+std::shared_ptr<ImportRequest> StoredDriver::request_of(const Call& call) {
   const std::lock_guard lock(imports_mutex_);
   const auto found = imports_.find(call.args.back().integer);
   return found == imports_.end() ? nullptr : found->second;
 }
 
 Reply StoredDriver::import(NativeFibril& self, const Call& call) {
-  const std::shared_ptr<Flow> progress = call.args.size() < 3 ? nullptr : progress_of(call);
-  if (!progress || call.args[0].kind != DatumKind::items || call.args[1].kind != DatumKind::text)
-    return std::unexpected(Failure{ErrorKind::unknown, "fs.import takes files(..)"});
-  auto labels = labels_of(call.args.size() == 4 ? call.args[2] : Datum());
-  if (!labels) return std::unexpected(labels.error());
-  const std::string under(call.args[1].text.view());
-  std::vector<std::string> from, to;
+  const std::shared_ptr<ImportRequest> request = call.args.size() < 2 ? nullptr : request_of(call);
+  if (!request || call.args[0].kind != DatumKind::text) return std::unexpected(Failure{ErrorKind::unknown, "fs.import takes files(..)"});
+  const std::shared_ptr<Flow>& progress = request->progress;
+  const Datum labels = call.args.size() == 3 ? call.args[1] : Datum();
+  if (const auto right = labels_of(labels); !right) return std::unexpected(right.error());
+  const std::string under(call.args[0].text.view());
   std::map<std::string, std::string> taken;
-  for (const Datum& item : call.args[0].items) {
-    std::string path(item.text.view());
-    std::string target = stored_path(under + "/" + stored_path(path));
-    if (auto right = check_path(target); !right) return std::unexpected(right.error());
-    const auto [other, is_new] = taken.emplace(target, path);
+  for (ImportItem& item : request->items) {
+    item.target = stored_path(under + "/" + item.target);
+    if (auto right = check_path(item.target); !right) return std::unexpected(right.error());
+    const auto [other, is_new] = taken.emplace(item.target, item.source);
     if (!is_new)
-      return std::unexpected(Failure{ErrorKind::value_error, path + " and " + other->second + " would both be stored as " + target +
+      return std::unexpected(Failure{ErrorKind::value_error, item.source + " and " + other->second + " would both be stored as " + item.target +
                                                        "; import them separately, with `under:`", 0});
-    from.push_back(std::move(path));
-    to.push_back(std::move(target));
   }
-  std::optional<FileImport> job;
+  std::optional<ImportJob> job;
   std::expected<bool, Failure> done = false;
   store::FileStore* here = nullptr;
   bool ran = self.run_blocking(io_.pool(), [&] {
-    // In full, so that the origin means something elsewhere.
-    if (auto working = working_folder())
-      for (std::string& path : from)
-        if (!path.starts_with('/')) path = *working + "/" + path;
     auto opened = files(true);
     if (!opened) return void(done = std::unexpected(opened.error()));
     here = *opened;
     (void)here->sweep();
-    job.emplace(*here, std::move(from), std::move(to), author_of(call), std::move(*labels));
+    job.emplace(*here, *request, author_of(call), labels);
   });
   progress->has_begun = true;
   std::exception_ptr thrown;
   try {
     while (ran && done && !*done) {
       ran = self.run_blocking(io_.pool(), [&] { done = job->step(); });
-      progress->done = job->done_bytes();
       if (self.cancelled()) done = std::unexpected(call_was_cancelled());
     }
   } catch (...) {

@@ -1,14 +1,14 @@
 // The driver `stored`: files in the store, served beside the driver `fs` and over the same environment, on the I/O thread's pool, so
 // that an import of gigabytes holds up no record. Its operations are those of share/m31/fs.m31 that name it:
 //
-//   stored.import(paths List[String], under String) -> List[{path, size, change}]
+//   stored.import(under String) -> List[{path, size, change}]
 //   stored.list(pattern) -> List[String]          stored.entries(start) -> List[(path, size, version, ns since 1970, origin)]
 //   stored.read(path) -> String                   stored.readBytes(path) -> Bytes
 //   stored.write(path, String | Bytes) -> None    stored.remove(pattern) -> Int         stored.exists(path) -> Bool
 //   stored.place(files, options) -> None          stored.unplace(files) -> Bool
 //   stored.placements() -> List[{files, failures, on}]         stored.where(path) -> List[{begin, end, nodes}]
 //
-// stored.import and stored.write may have labels as a third argument (fs_labels.h).
+// stored.import and stored.write may have labels as a further argument (fs_labels.h).
 //
 // Thread: as other drivers (drivers.h). Opens no store to look into one that is not there.
 #pragma once
@@ -30,6 +30,8 @@ class FileWriter;
 
 namespace m31::runtime {
 
+struct ImportRequest;
+
 class StoredDriver final : public Driver {
  public:
   StoredDriver(IoThread& io, std::shared_ptr<StoreSource> source);
@@ -40,8 +42,8 @@ class StoredDriver final : public Driver {
   void cancel(std::uint64_t fibril) override { queue_.cancel(fibril); }
   bool has_failed() const override { return queue_.has_failed(); }
 
-  // Like `call` for stored.import. Until the answer, it counts the bytes that have been read in `progress`.
-  void start_import(Call call, std::shared_ptr<Flow> progress, Answer answer);
+  // Like `call` for stored.import.
+  void start_import(Call call, std::shared_ptr<ImportRequest> request, Answer answer);
 
   // The stored files that match a pattern, and conditions on labels (None: any), as a flow. Called back on the pool.
   using FlowAnswer = std::function<void(std::expected<OpenedFlow, Failure>)>;
@@ -61,7 +63,7 @@ class StoredDriver final : public Driver {
  private:
   Reply perform(NativeFibril& self, const Call& call);
   Reply import(NativeFibril& self, const Call& call);
-  std::shared_ptr<Flow> progress_of(const Call& call);
+  std::shared_ptr<ImportRequest> request_of(const Call& call);
   Reply answer(const Call& call);               // blocks
   Reply read(const std::string& path);
   Reply write(const Call& call, const std::string& path, std::string_view bytes);
@@ -82,7 +84,7 @@ class StoredDriver final : public Driver {
   // These are the imports that have not been answered, by a number that start_import appends to the arguments. They have
   // a mutex of their own, because opening the store may take long.
   std::mutex imports_mutex_;
-  std::map<std::int64_t, std::shared_ptr<Flow>> imports_;
+  std::map<std::int64_t, std::shared_ptr<ImportRequest>> imports_;
   std::int64_t last_import_ = 0;
 };
 

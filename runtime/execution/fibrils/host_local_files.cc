@@ -61,7 +61,7 @@ void look_at_path(Processor& here, const vm::HostCall& call, std::string_view op
   if (scheme.empty() || !path.substr(scheme.size()).starts_with("://") || (operation == "host.files" && is_url(path)))
     return;
   vm::warn(call.fibril, fmt::format("an address that begins with {}:// is used as a path {}: `http.files` reads from "
-                                    "servers and S3, and only an external program can write there",
+                                    "servers and S3, and `http.save` writes there",
                                     scheme, is_stored ? "in the store" : "on this machine"));
 }
 

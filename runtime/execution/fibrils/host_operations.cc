@@ -449,38 +449,6 @@ HostStatus FibrilHost::open_space(HostCall& call, std::string_view name, bool ma
   return HostStatus::blocked;
 }
 
-// What a flow of files reads is stored, whole: of the flow itself only its paths are wanted.
-HostStatus FibrilHost::import_files(HostCall& call) {
-  if (flush_first(call)) return HostStatus::blocked;
-  words::TextStream* stream = words::TextStream::behind(call.args[0]);
-  const auto* source = stream && stream->can_use() ? dynamic_cast<const FlowSource*>(stream->source()) : nullptr;
-  if (stream && !stream->can_use()) return call.raise(ErrorKind::value_error, "this stream was used before: a stream can be used only once");
-  const bool is_untouched = stream && stream->stages().size() == 1 && stream->stages()[0] == words::Stage::lines;
-  if (!source || source->flow()->from != Flow::From::files)
-    return call.raise(ErrorKind::value_error, "fs.import only stores files of this machine, directly from `files(..)`: "
-                                              "fetch those of another node with `host.copy(.., from:)` first, "
-                                              "or store the lines of any stream with `fs.save`");
-  if (!is_untouched) return call.raise(ErrorKind::value_error, "fs.import stores whole files: pass it `files(..)` directly, with no stages after it");
-  Call question = question_of(call, "stored.import");
-  std::vector<data::Datum> paths;
-  for (const std::string& path : source->flow()->paths) paths.push_back(data::Datum::of_text(std::string_view(path)));
-  auto progress = std::make_shared<Flow>();
-  progress->from = Flow::From::files;
-  progress->total = source->flow()->total;
-  stream->hand_on();
-  question.args.push_back(data::Datum::of_items(std::move(paths)));
-  question.args.push_back(data::Datum::of_text(vm::text_of(call.args[1])));
-  if (call.arg_count > 2) question.args.push_back(vm::read(call.types[2], call.args[2]));
-  FibrilRecord& fibril = record_of(call.fibril);
-  fibril.part->session->watch(progress);
-  auto pending = processor_.open_call(fibril, FibrilState::calling);
-  limit_call(fibril, pending);
-  static_cast<StoredDriver&>(*node_of(fibril).driver("stored")).start_import(std::move(question), std::move(progress), [pending](Reply reply) {
-    pending->processor->deliver([pending, reply = std::move(reply)] { pending->processor->on_reply(*pending, reply); });
-  });
-  return HostStatus::blocked;
-}
-
 // The reply to a call that opens a flow.
 void Processor::on_flow(PendingCall& pending, vm::HostObject* adopted, std::shared_ptr<Flow> flow) {
   FibrilRecord* waiting = close_call(pending);

@@ -14,6 +14,7 @@
 #include "runtime/cluster/launchers/build_id.h"
 #include "runtime/cluster/offload/turn_process.h"
 #include "runtime/execution/depots/depot_messages.h"
+#include "runtime/execution/imports/import_server.h"
 #include "runtime/execution/mappers/agent/split_server.h"
 #include "runtime/execution/node/free_memory.h"
 #include "runtime/execution/node/node.h"
@@ -27,8 +28,8 @@ struct LoginStart {  // its standard input
   LoginOptions options;
   bool is_session = false, has_died_before = false;
   SessionRequest request;
-  bool is_mapper = false, has_lender = false;
-  auto fields() { return std::tie(options, is_session, has_died_before, request, is_mapper, has_lender); }
+  bool is_mapper = false, has_lender = false, is_importer = false;
+  auto fields() { return std::tie(options, is_session, has_died_before, request, is_mapper, has_lender, is_importer); }
 };
 
 namespace {
@@ -116,7 +117,11 @@ std::expected<Fd, std::string> LoginProcesses::start_for_calls(const LoginOption
 std::expected<Fd, std::string> LoginProcesses::start_for_splits(const LoginOptions& options, const Fd& lender,
                                                                 std::span<const Fd> inlets) {
   static_assert(lender_fd == login_listener_fd);
-  return spawn({.options = options, .is_mapper = true, .has_lender = lender.is_open()}, lender, inlet);
+  return spawn({.options = options, .is_mapper = true, .has_lender = lender.is_open()}, lender, inlets);
+}
+
+std::expected<Fd, std::string> LoginProcesses::start_for_import(const LoginOptions& options) {
+  return spawn({.options = options, .is_importer = true}, {});
 }
 
 std::expected<Fd, std::string> LoginProcesses::open_session(std::string_view bytes, const LoginOptions& options) {
@@ -173,6 +178,7 @@ void login_process_main() {
   if (!start) ::_exit(2);  // the socket stays, so that /dev/stdin cannot be opened, and does not seem empty
   ::prctl(PR_SET_NAME, start->is_session ? "m31d-session" : "m31d-call");
   std::ofstream("/proc/self/oom_score_adj") << 200;  // before the agent, after its turns
+  if (start->is_importer) serve_imports(login_client_fd);
   if (start->is_mapper) {
     limit_memory(start->options.memory_bytes_max, true);
     ask_before_memory(has_free_memory);

@@ -29,7 +29,8 @@ class LoginProcesses {
   // Each of these returns a socket to it.
   std::expected<Fd, std::string> start_for_calls(const LoginOptions& options);
   std::expected<Fd, std::string> start_for_splits(const LoginOptions& options, const Fd& lender,
-                                                  const Fd& inlet);  // The lender may be closed.
+                                                  std::span<const Fd> inlets);  // The lender may be closed.
+  std::expected<Fd, std::string> start_for_import(const LoginOptions& options);
   // `request`: a SessionRequest. The session is started unless it runs.
   std::expected<Fd, std::string> open_session(std::string_view request, const LoginOptions& options);
   void reap(const Log& log);

@@ -89,6 +89,7 @@ const std::set<std::string_view> short_words = {
     "ahead.ticket",
     "ahead.replay",
     "ahead.catchUp",
+    "lines.inputs",
     "join.readsAhead",
     "join.setTable",
     "join.shards",
