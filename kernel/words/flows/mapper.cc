@@ -132,7 +132,8 @@ bool Mapper::starts_again(vm::RunStatus status) {
 void Mapper::start_split() {
   outcome_ = {};
   relay_ = {};
-  is_patient_ = attempt_->is_repetition;
+  // In an exchange, the time includes waiting for the depot, and giving up would bring the split to the shell.
+  is_patient_ = leaves_parcel();
   rows_.reset();
   while (!start_function()) typed_.fall_back();
   const Split& split = attempt_->split;

@@ -9,7 +9,8 @@
 namespace m31::words {
 namespace {
 
-constexpr std::uint64_t wanted_shard_bytes = std::uint64_t{8} << 20;
+// A shard is copied in one message, which should stay in the cache of a core.
+constexpr std::uint64_t wanted_shard_bytes = std::uint64_t{2} << 20;
 constexpr std::uint32_t in_no_depot = UINT32_MAX;
 
 }  // namespace

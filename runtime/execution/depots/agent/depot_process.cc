@@ -19,6 +19,7 @@ namespace m31::runtime::depot {
 namespace {
 
 constexpr std::size_t descriptors_for_peers = 16'384, buffer_bytes_per_task = std::size_t{256} << 20;
+constexpr int reused_bytes_max = 16 << 20;
 
 class DepotServer {
  public:
@@ -116,6 +117,9 @@ void process_main(char** means) {
   std::signal(SIGPIPE, SIG_IGN);
   std::signal(SIGXFSZ, SIG_IGN);
   be_first_victim_of_oom_killer();
+  // Otherwise each large message gets fresh pages, whose faults cost more than its copies.
+  ::mallopt(M_MMAP_THRESHOLD, reused_bytes_max);
+  ::mallopt(M_TRIM_THRESHOLD, 2 * reused_bytes_max);
   raise_descriptor_limit(descriptors_for_peers);
   FrameReader reader(message_bytes_max);
   std::optional<Setup> setup = codec::decode<Setup>(await_frame(shell_fd, reader).value_or(""));

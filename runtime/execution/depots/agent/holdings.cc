@@ -46,7 +46,7 @@ Holdings::Holdings(vm::DepotId id, const Means& means)
       for_parcels_(file_, share_of_memory(means), parcel_block_bytes),
       for_lots_(file_, share_of_memory(means), lot_block_bytes),
       for_tasks_(file_, share_of_memory(means), lot_block_bytes),
-      shards_(file_, share_of_memory(means)) {}
+      shards_(file_, std::min<std::size_t>(means.memory_bytes / 8, 8 * share_of_memory(means))) {}
 
 std::optional<words::Receipt> Holdings::deposit(std::string_view parcel) {
   if (!file_->has_room_for_parcel(for_parcels_.held_bytes() + parcel.size())) return std::nullopt;

@@ -17,16 +17,24 @@ class LookupRun {
   LookupRun(Depot& depot, const Lookup& lookup) : depot_(depot), lookup_(lookup) {}
 
   std::string run() {
+    // A whole shard is too large to be copied without need.
+    std::string answer = lookup_.parts.size() == 1
+                             ? depot_.peers.ask(lookup_.parts[0].source, lookup_.parts[0].query, moved_)
+                             : ask_all();
+    if (moved_.direct_bytes + moved_.relayed_bytes > 0) depot_.shell.report({lookup_.stage, moved_});
+    return answer;
+  }
+
+ private:
+  std::string ask_all() {
     std::vector<std::future<void>> askers(
         std::clamp<std::size_t>(lookup_.parts.size() / queries_per_asker, 1, askers_max) - 1);
     for (std::future<void>& asker : askers) asker = std::async(std::launch::async, [this] { ask(); });
     ask();
     for (std::future<void>& asker : askers) asker.get();
-    if (moved_.direct_bytes + moved_.relayed_bytes > 0) depot_.shell.report({lookup_.stage, moved_});
     return is_lost_ ? "" : codec::encode(are_too_many_ ? Found{true} : Found{false, records_});
   }
 
- private:
   // Each depot begins with another one, so that they do not all ask the same at once.
   void ask() {
     std::unique_lock lock(mutex_);

@@ -9,7 +9,7 @@
 namespace m31::runtime::depot {
 namespace {
 
-constexpr std::size_t shard_page_bytes = 1024, slab_bytes_max = std::size_t{1} << 20;
+constexpr std::size_t shard_page_bytes = 512, slab_bytes_max = std::size_t{1} << 20;
 
 // Takes the hashes below `end` off the front.
 std::span<const std::uint32_t> take_hashes(std::span<const std::uint32_t>& hashes, std::uint64_t end) {
@@ -64,7 +64,7 @@ void Shards::add(words::KeySpan hashes, words::BlockStore& from, std::vector<Run
 }
 
 void Shards::find_in_slab(const Slab& slab, Hashes hashes, std::string& buffer, words::RecordBytes& found) const {
-  constexpr std::size_t pages_per_read = 8;  // Copying so many takes as long as a system call.
+  constexpr std::size_t pages_per_read = 4;  // Copying so many takes as long as a system call.
   const bool reads_all = slab.records.bytes || hashes.size() * pages_per_read >= slab.pages.size();
   const std::string_view all = reads_all ? store_.get(slab.records, buffer) : std::string_view();
   while (!hashes.empty()) {
