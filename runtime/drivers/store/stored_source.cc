@@ -83,7 +83,7 @@ OpenedFlow make_stored_flow(IoThread& io, store::FileStore& store, std::vector<s
     flow->total += file.size_bytes;
   }
   if (flow->total >= vm::held_bytes_min) flow->layout = layout_of(store, files);
-  if (flow->total >= vm::held_bytes_min) flow->places = places_of(store, files);
+  flow->places = places_of(store, files);
   auto read = [files = std::move(files), reader = std::make_shared<store::FileReader>(std::move(reader))](
                   std::size_t text, std::uint64_t at, std::span<char> to) { return reader->read(files[text], at, to); };
   auto texts = std::make_shared<const StoredTexts>(StoredTexts{flow->sizes, std::move(read)});
