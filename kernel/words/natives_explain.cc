@@ -1,6 +1,7 @@
 // The native words that make the lines of `explain` about the splitting of a flow, and about its run.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <mutex>
 
 #include "kernel/vm/column_source.h"
@@ -59,6 +60,19 @@ std::string where_it_runs(unsigned threads, const vm::MapperProxies* agents) {
   return fmt::format("on {} {} here", threads, threads == 1 ? "core" : "cores");
 }
 
+// Only the run finds out whether a result is large.
+std::string about_exchange(vm::Fibril& fibril, const std::string& stages, const vm::MapperProxies* agents) {
+  constexpr std::string_view functions[] = {"joinBy",  "summarizeBy", "groupBy", "columnsBy",
+                                            "countBy", "sumBy",       "meanBy",  "sort"};
+  if (!agents || std::ranges::none_of(functions, [&](std::string_view name) { return stages.contains(name); }))
+    return "";
+  if (!fibril.host->scratch(fibril))
+    return "\nexchange none: this code gets no scratch file, so all results come to the shell";
+  return agents->favours_exchange()
+             ? "\nexchange large results stay on the agents; `run: True` shows the stages and their bytes"
+             : "\nexchange none: the agents that may keep this data have no more cores than the shell";
+}
+
 enum SplitsArgument : std::uint8_t {
   source_argument,
   stages_argument,
@@ -106,7 +120,9 @@ NativeStatus explain_splits(NativeCall& call) {
   const auto& survey = job_of<AgentSurvey>(
       call, [&] { return new AgentSurvey(host.mapper_proxies(call.fibril, files), runs_program, is_parquet); });
   const std::optional<std::string> agents = survey.await(call.fibril, *source);
-  return agents ? say(stages, where_it_runs(threads->count(), survey.agents.get()), *agents) : NativeStatus::blocked;
+  if (!agents) return NativeStatus::blocked;
+  return say(stages, where_it_runs(threads->count(), survey.agents.get()),
+             *agents + about_exchange(call.fibril, stages, survey.agents.get()));
 }
 
 NativeStatus use_item(NativeCall& call) { return done(call, 0); }

@@ -44,8 +44,7 @@ class Joins(JoinTest):
     def check(self, *codes, status=0):
         for code in codes:
             with self.subTest(code):
-                self.assertEqual(self.alone(code)[0], status)
-                self.assertIn("joining", self.same_as_alone(code))
+                self.assertIn("joining", self.same_as_alone(code, status))
 
     def test_all_kinds_of_joins(self):
         self.assert_run_by_two_agents("joining", [
@@ -82,10 +81,11 @@ class Joins(JoinTest):
                 ("time.date(1970, 1, 1) + r.id", r'"\(r.born)"')]))
 
     def test_cells_that_cannot_be_packed(self):
+        some = USERS + " | filter(r => r.age < 5)"
         self.check(
-            f"{TRIPS} | joinBy({USERS} | map(r => {{user: r.user,"
+            f"{TRIPS} | joinBy({some} | map(r => {{user: r.user,"
             f" day: {BORN}, all: [r.age, r.city]}}), .user)",
-            f"{TRIPS} | joinBy({USERS} | map(r => {{user: r.user,"
+            f"{TRIPS} | joinBy({some} | map(r => {{user: r.user,"
             " f: () => r.age}), .user, inner: True) | map(r => r.f())")
 
     def test_rows_that_differ_in_their_columns(self):
@@ -135,6 +135,11 @@ class Joins(JoinTest):
             *self.arguments(f"explain({JOINED} | count, run: True)"),
             **self.small)
         self.assertGreater(stages(done.text)["joining"].size, 10 * ROWS)
+        self.write("t.csv", exchanges.trips(200_000))
+        for place, said in ("agents", "large results stay"), ("auto", "none"):
+            self.assertIn("\nexchange " + said, self.run_shell(
+                "--connect", "--place", place, "--processors=2", "-c",
+                f"explain({JOINED} | count)").text)
 
 
 class Confined(JoinTest):

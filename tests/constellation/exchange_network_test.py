@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 """Exchanges between machines made of namespaces. The tests run at the same
 time. With the name of a test, only that one runs."""
-import filecmp
 import re
 import socket
 import struct
@@ -15,32 +14,11 @@ import agents
 import exchanges
 import machines
 import shared_store
-import shell
 import slurm
 from block_holders import LONG_GRACE_S, HolderTest, shared
 from exchanges import SLOW_GROUPS, depots_of, reducers_of, stages
 
 SMALL = ["M31_TABLE_KEYS=50", "M31_SPLIT_BYTES=20000"]
-# Each file has three blocks, so some of its row groups lie on several members.
-# The shell reads the first row group itself, which has to be a small share.
-TRIPS = [f"""copy (select i as id, 'u' || hash(i) % 4000000 as user,
-  (hash(i + 1) % 500)::int as km, md5(i::text) as note
-  from range({n} * 1000000, {n + 1} * 1000000) t(i))
-  to 'corpus/{n}.parquet' (row_group_size 20000)""" for n in range(6)]
-USERS = [f"""copy (select 'u' || i as user, i % 80 as age, i % 50 as land
-  from range({n} * 1000000, {n + 1} * 1000000) t(i))
-  to 'corpus/{n}.csv'""" for n in range(4)]
-STORED = 'fs.files("/corpus/*.parquet") | parquet'
-# These are the same question in M31 and in SQL.
-QUESTIONS = [
-    (STORED + ' | joinBy(fs.files("/corpus/*.csv") | csv, .user)'
-     " | summarizeBy(.user, g => {trips: len(g), km: g.sumBy(.km),"
-     " years: g.sumBy(.age)})",
-     "select user, count(*) as trips, sum(km) as km, sum(age) as years from"
-     " 'corpus/*.parquet' left join 'corpus/*.csv' using (user)"
-     " group by user order by min(id)"),
-    (STORED + " | sortBy(.user)",
-     "from 'corpus/*.parquet' order by user, id")]
 
 
 def ports_of_depots(machine):
@@ -48,7 +26,7 @@ def ports_of_depots(machine):
 
 
 @shared_store.needs_release
-class Exchanges(HolderTest):
+class MembersTest(HolderTest):
     def start_members(self, **options):
         first, *_ = self.create(LONG_GRACE_S, **options)
         self.laptop = machines.Machine(self, "laptop").join_as_shell(first)
@@ -59,6 +37,8 @@ class Exchanges(HolderTest):
         return ("m31sh", "--connect", "a", "--store", "shared",
                 "--trace=nodes", "-c", code)
 
+
+class Exchanges(MembersTest):
     def check_groups(self, machine, connect, has_come=lambda: True,
                      harm=lambda: None, code=SLOW_GROUPS):
         """Returns the figures of the grouping."""
@@ -77,60 +57,11 @@ class Exchanges(HolderTest):
         self.assertGreater(stage.direct, stage.size / 3)
         self.assertLess(stage.relayed, stage.size / 4)
 
-    def assert_saved_like_duckdb(self, member, query):
-        member.output("m31-duck", f"copy ({query}) to 'duck.csv'")
-        member.output(
-            "m31sh", "--store", "shared", "-c",
-            'fs.files("/o.parquet") | parquet | host.save("m31.csv")')
-        self.assertTrue(filecmp.cmp(member.home / "duck.csv",
-                                    member.home / "m31.csv", shallow=False))
-
-    @unittest.skipUnless(shell.HAS_DUCKDB, "needs duckdb")
-    def test_the_other_holders_repeat_the_work_of_a_dead_writer(self):
-        a = self.start_members(**dict.fromkeys("abcd", ""))
-        a.output("m31-duck", *TRIPS[:2], *USERS)
-        a.store_files()
-        victim = next(self.members[name].agent for name in a.holders()[0]
-                      if name != "a")
-        items, query = QUESTIONS[0]
-        run = self.laptop.start(
-            *self.command(items + ' | fs.save("/o.parquet", parts: True)'))
-        _, trace = exchanges.harm_when(
-            run, lambda: any(agents.children_named(depot, "m31-jail")
-                             for depot in depots_of(victim.process.pid)),
-            lambda: shared_store.crash(victim))
-        self.assertEqual(run.returncode, 0, trace)
-        self.assertEqual(
-            [0 < each.repeated < 0.8 for each in stages(trace).values()],
-            [True] * 4, trace)
-        self.assert_saved_like_duckdb(a, query)
-
-    @unittest.skipUnless(shell.HAS_DUCKDB, "needs duckdb")
-    def test_the_shell_only_plans_and_commits(self):
-        a = self.start_members(**dict.fromkeys("abcd", "--memory 256MB"))
-        a.output("m31-duck", *TRIPS, *USERS)
-        a.store_files()
-        for items, query in QUESTIONS:
-            before = self.laptop.network_bytes()
-            status, report, trace = self.laptop.run(*self.command(
-                f'explain({items} | fs.save("/o.parquet", parts: True),'
-                " run: True)"))
-            carried = self.laptop.network_bytes() - before
-            self.assertEqual(status, 0, trace)
-            size = sum(each.stat().st_size for each in a.home.glob("corpus/*")
-                       if each.suffix in items)
-            peak_mb = float(re.search(r"(?m)^memory +(\S+)", report)[1])
-            print(f"The shell needed {peak_mb} MB, and its link carried"
-                  f" {carried} of {size} bytes.")
-            self.assertLess(peak_mb, 150)
-            self.assertLess(carried, size / 50, trace)
-            self.assert_saved_like_duckdb(a, query)
-
     def start_with_secret_file(self):
         a = self.start_members(a="--label safe", b="--label safe", c="")
         for name in "open", "secret":
             (a.home / f"corpus/{name}.csv").write_text(
-                exchanges.trips(150_000))
+                exchanges.trips(250_000))
         a.output(*self.command('fs.place("/corpus/open*", {failures: 2})\n'
                                'fs.place("/corpus/secret*", {on: "safe"})'))
         a.store_files()
@@ -142,7 +73,7 @@ class Exchanges(HolderTest):
             'fs.files("/corpus/*") | csv | countBy(.id) | count'))
         self.assertIn("c read", trace)
         self.assertEqual((output, stages(trace)["grouping"].agents),
-                         ("150000\n", 2))
+                         ("250000\n", 2))
 
     def test_a_rule_for_either_table_of_a_join_holds_for_both(self):
         a = self.start_with_secret_file()

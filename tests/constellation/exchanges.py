@@ -104,9 +104,10 @@ class ExchangeTest(FlowAgentTest):
         self.assertTrue(output == expected[1], trace)
         return stages(trace)
 
-    def same_as_alone(self, code):
+    def same_as_alone(self, code, status=None):
         """Returns the stages of the exchange."""
         expected = self.alone(code)
+        self.assertIn(status, (None, expected[0]), expected[2])
         done = self.run_shell(*self.arguments(code), **self.small)
         return self.compare(expected, done.status, done.text, done.complaint)
 
