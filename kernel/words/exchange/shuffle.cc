@@ -4,6 +4,7 @@
 
 #include "kernel/data/codec.h"
 #include "kernel/words/flows/attempt.h"
+#include "kernel/words/streams/native_state.h"
 
 namespace m31::words {
 namespace {
