@@ -71,11 +71,13 @@ class SpecialPaths(shell.ShellTest):
 
     def test_import_names_the_real_obstacle(self):
         self.write("a.txt", "a")
+        self.assert_prints('fs.import(files("a.txt", on: "here"))',
+                           "/a.txt\t1\tstored")
         for source in 'files("a.txt", on: "here")', "stdin":
             self.assert_fails(
-                self.code(f"fs.import({source})"),
-                "files of this machine",
-                "host.copy",
+                self.code(f"source = {source}\nfs.import(source)"),
+                "directly from `files(..)`",
+                "has to be written in its call",
                 "fs.save",
             )
 
