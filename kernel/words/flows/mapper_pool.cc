@@ -104,7 +104,7 @@ void MapperPool::close() {
 void MapperPool::settle(Lock& lock, bool has_count_changed) {
   if (is_closed_) return;
   const std::uint64_t now_ns = steady_ns();
-  schedule_.expect_holders(agents_ && agents_->is_starting());
+  schedule_.expect_mappers(agents_ && agents_->is_starting());
   do {
     resume_mappers();
     while (const auto order = schedule_.next_order(now_ns)) carry_out(*order);

@@ -94,7 +94,8 @@ auto SplitSchedule::finished(MapperId id, std::uint64_t now_ns) -> std::optional
   Reader& reader = found->second;
   const auto split = splits_.find(reader.ticket);
   if (split == splits_.end()) {
-    reader.state == Reader::State::late ? rest(id, reader, now_ns) : make_idle(id, reader);
+    reader.has_lost_race = reader.state == Reader::State::late;
+    reader.has_lost_race ? rest(id, reader, now_ns) : make_idle(id, reader);
     return std::nullopt;
   }
   const auto taken_ns = static_cast<double>(now_ns - reader.began_ns);
@@ -127,7 +128,9 @@ void SplitSchedule::leave_split(MapperId id, const Reader& reader, bool stays_he
 }
 
 void SplitSchedule::make_idle(MapperId id, Reader& reader) {
+  if (reader.state == Reader::State::resting) --resting_counts_[reader.reach];
   reader.state = Reader::State::idle;
+  reader.has_lost_race = false;
   set_alarm(id, reader, 0);
   if (reader.holder)
     held_.set_idle(*reader.holder, id, true);
@@ -142,6 +145,17 @@ void SplitSchedule::rest(MapperId id, Reader& reader, std::uint64_t now_ns) {
   set_alarm(id, reader, now_ns + std::min(wasted_ns << std::min(reader.misses++, 16U), rest_ns_max));
 }
 
+// A mapper that was late once is still better than the owner, which would have to read all waiting splits by itself.
+bool SplitSchedule::ends_a_rest(std::size_t farthest) {
+  const auto alarm = std::ranges::find_if(alarms_, [&](const auto& each) {
+    const Reader& reader = mappers_.at(each.second);
+    return reader.has_lost_race && reader.reach <= farthest;
+  });
+  if (alarm == alarms_.end()) return false;
+  make_idle(alarm->second, mappers_.at(alarm->second));
+  return true;
+}
+
 void SplitSchedule::set_alarm(MapperId id, Reader& reader, std::uint64_t at_ns) {
   alarms_.erase({std::exchange(reader.alarm_ns, at_ns), id});
   if (at_ns > 0) alarms_.emplace(at_ns, id);
@@ -150,7 +164,6 @@ void SplitSchedule::set_alarm(MapperId id, Reader& reader, std::uint64_t at_ns) 
 void SplitSchedule::ring(MapperId id, std::uint64_t now_ns) {
   Reader& reader = mappers_.at(id);
   if (reader.state == Reader::State::resting) {
-    --resting_counts_[reader.reach];
     make_idle(id, reader);
   } else if (reader.state == Reader::State::busy) {
     reader.state = Reader::State::late;
@@ -188,7 +201,7 @@ auto SplitSchedule::next_order(std::uint64_t now_ns) -> std::optional<Order> {
     return order;
   }
   if (const auto match = held_.first_match()) return start(match->mapper, match->ticket, now_ns);
-  if (!expects_holders_) take_over_stranded();
+  if (!expects_mappers_) take_over_stranded();
   std::size_t able = 0;
   for (std::size_t reach = 0; reach < reach_count; ++reach) {
     std::optional<Ticket> first;
@@ -197,6 +210,8 @@ auto SplitSchedule::next_order(std::uint64_t now_ns) -> std::optional<Order> {
     if (first && !idle_[reach].empty()) return start(*idle_[reach].begin(), *first, now_ns);
     able += mapper_counts_[reach] - resting_counts_[reach];
     if (able > 0 || waiting_[reach].empty()) continue;
+    if (ends_a_rest(reach)) return next_order(now_ns);
+    if (expects_mappers_ && reach != static_cast<std::size_t>(Reach::here)) continue;
     const Ticket ticket = *waiting_[reach].begin();
     withdraw(ticket);
     return Order{Order::Kind::give_up, 0, ticket};

@@ -1,7 +1,8 @@
 // SplitSchedule: decides which mapper reads which split of a flow.
 //
 // Splits are given out in their order. One that takes three times as long as expected on an agent is given to another
-// mapper as well, and the first result counts. A mapper that has lost such a race rests for a while.
+// mapper as well, and the first result counts. A mapper that has lost such a race rests for a while, unless no
+// other one is left.
 //
 // A held split lies on the disks of some agents, and only goes to their mappers. If one of them fails, another one gets
 // it. It is read here when none is left.
@@ -30,8 +31,8 @@ class SplitSchedule {
 
   void add_mapper(MapperId id, Reach reach);
   void add_holder(MapperId id, vm::HolderId holder);  // This mapper only gets held splits, and counts as shared_files.
-  // While more mappers are expected, a held split waits for them even if none of its holders has one.
-  void expect_holders(bool are_expected) { expects_holders_ = are_expected; }
+  // While more mappers are expected, a split waits for them even if no present one can read it.
+  void expect_mappers(bool are_expected) { expects_mappers_ = are_expected; }
   void remove_mapper(MapperId id);  // It may have been removed before.
   std::size_t count(Reach reach) const { return mapper_counts_[static_cast<std::size_t>(reach)]; }
 
@@ -72,6 +73,7 @@ class SplitSchedule {
     Ticket ticket = 0;
     std::uint64_t began_ns = 0, alarm_ns = 0;
     unsigned misses = 0;
+    bool has_lost_race = false;  // That is why it rests.
   };
 
   Order start(MapperId id, Ticket ticket, std::uint64_t now_ns);
@@ -81,6 +83,7 @@ class SplitSchedule {
   void leave_split(MapperId id, const Reader& reader, bool stays_here);
   void make_idle(MapperId id, Reader& reader);
   void rest(MapperId id, Reader& reader, std::uint64_t now_ns);
+  bool ends_a_rest(std::size_t farthest);
   void set_alarm(MapperId id, Reader& reader, std::uint64_t at_ns);  // 0 clears it.
   void ring(MapperId id, std::uint64_t now_ns);
 
@@ -93,7 +96,7 @@ class SplitSchedule {
   std::deque<Order> orders_;
   HolderQueues held_;
   std::set<Ticket> maybe_stranded_;  // These held splits may have no mapper at any of their holders.
-  bool expects_holders_ = false;
+  bool expects_mappers_ = false;
   double slowness_ = 1;  // Splits take so many times as long as expected, for example because storage is slow.
 };
 

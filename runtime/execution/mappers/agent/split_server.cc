@@ -57,7 +57,7 @@ class SplitServer {
     keep_memory_reserve();
     try {
       start(await<StartMapper>());
-      while (!mapper_->is_broken() && !(held_ && held_->has_lost_store()) && !(decoder_ && decoder_->has_ended()))
+      while (!mapper_->is_broken() && !(held_ && held_->has_lost_store()))
         if (ToMapper message = await<ToMapper>(); auto* const order = std::get_if<ReadSplit>(&message))
           send(read(std::move(*order)));
     } catch (const std::bad_alloc&) {
@@ -168,6 +168,8 @@ class SplitServer {
       if (progress == Progress::waiting) await_input();
       if (monotonic_ns() >= looked_ns_ + look_for_stop_every_ns) hear_shell({});
     }
+    // An answer would say that agents cannot get this text, and the shell would not offer it to another one.
+    if (decoder_ && decoder_->has_ended()) leave(1);
     return {mapper_->take_outcome()};
   }
 

@@ -86,7 +86,7 @@ bool MapperConnections::launch(const Constellation::Working& agent, StartMapper 
   const auto slot =
       constellation_.hold(session_, agent.worker, [&io = io_, connections = weak_from_this(), id](const TurnResult&) {
         io.post([connections, id] {
-          if (const auto self = connections.lock()) self->remove(id);
+          if (const auto self = connections.lock()) self->replace(id);
         });
       });
   if (!slot) return false;
@@ -104,7 +104,7 @@ bool MapperConnections::launch(const Constellation::Working& agent, StartMapper 
   TunnelEnd end = constellation_.open(agent.worker, Service::map, argument);
   if (!end.socket.is_open()) return remove(id), false;
   FrameStream::Handlers handlers{[this, id](std::string_view frame) { on_frame(id, frame); },
-                                 [this, id](const std::string&) { remove(id); }};
+                                 [this, id](const std::string&) { replace(id); }};
   process.stream = std::make_unique<FrameStream>(io_.loop(), std::move(end.socket), Fd(), split_message_bytes_max,
                                                  std::move(handlers));
   request.cells = cells_;
@@ -131,10 +131,24 @@ void MapperConnections::remove(MapperId id) {
   --known.processes;
   if (process.holder) has_lost_holder_ = true;
   if (process.state == Process::State::starting) --pending_;
-  // The processes of an agent mostly fail together, which counts once.
-  if (process.state != Process::State::idle && known.retry_at <= std::chrono::steady_clock::now())
-    known.retry_at = deadline_after(first_retry_after * (1U << std::min(known.failures++, 8U)));
+  if (process.state != Process::State::idle) known.note_failure();
   if (const auto events = events_.lock()) events->lost(id);
+}
+
+// The processes of an agent mostly fail together, which counts once.
+void MapperConnections::Agent::note_failure() {
+  if (retry_at <= std::chrono::steady_clock::now())
+    retry_at = deadline_after(first_retry_after * (1U << std::min(failures++, 8U)));
+}
+
+// If it was the only mapper, its splits wait for the one that starts on another agent. A holder has no such substitute.
+void MapperConnections::replace(MapperId id) {
+  const auto found = processes_.find(id);
+  if (found == processes_.end() || found->second.holder) return remove(id);
+  agents_[found->second.agent.worker].note_failure();
+  announce_wish();
+  remove(id);
+  io_.post([self = shared_from_this()] { self->want(self->wanted_, self->sends_blocks_); });
 }
 
 void MapperConnections::on_frame(MapperId id, std::string_view frame) {

@@ -51,6 +51,7 @@ class MapperConnections : public std::enable_shared_from_this<MapperConnections>
     std::optional<bool> shares_files;
     unsigned processes = 0, failures = 0;
     SteadyTime retry_at;
+    void note_failure();
   };
   struct Process {
     enum class State : std::uint8_t { starting, idle, busy } state = State::starting;
@@ -71,6 +72,7 @@ class MapperConnections : public std::enable_shared_from_this<MapperConnections>
   void recruit();
   bool start_process(const Constellation::Working& agent);
   bool launch(const Constellation::Working& agent, StartMapper request, std::optional<vm::HolderId> holder);
+  void replace(MapperId id);
   void provide_tables(MapperId id, const Constellation::Working& agent);
   void on_ready(MapperId id, Process& process, const MapperReady& ready);
   void on_answer(MapperId id, std::optional<std::string> outcome);

@@ -72,6 +72,40 @@ TEST_CASE("the only mapper is dismissed if it never answers, and the owner gets 
   CHECK(schedule.finished(1, 5500 * millisecond) == std::nullopt);
 }
 
+TEST_CASE("the splits of the only mapper wait for the one that replaces it") {
+  SplitSchedule schedule;
+  schedule.add_mapper(1, Reach::shared_files);
+  for (const unsigned ticket : {7U, 8U}) schedule.add(ticket, Reach::blocks, split_ns);
+  CHECK(orders_of(schedule, 0) == "start 7 at 1; ");
+  schedule.expect_mappers(true);
+  schedule.remove_mapper(1);
+  schedule.add(9, Reach::here, split_ns);
+  CHECK(orders_of(schedule, 1) == "give up 9 at 0; ");
+  schedule.expect_mappers(false);
+  SECTION("it starts") {
+    schedule.add_mapper(2, Reach::shared_files);
+    CHECK(orders_of(schedule, 2) == "start 7 at 2; ");
+  }
+  SECTION("it fails to start") { CHECK(orders_of(schedule, 2) == "give up 7 at 0; give up 8 at 0; "); }
+}
+
+TEST_CASE("a mapper that has lost a race stops resting when the winner is gone") {
+  SplitSchedule schedule;
+  for (const unsigned id : {1U, 2U}) schedule.add_mapper(id, Reach::shared_files);
+  schedule.add(7, Reach::blocks, split_ns);
+  CHECK(orders_of(schedule, 0) == "start 7 at 1; ");
+  CHECK(orders_of(schedule, 400) == "start 7 at 2; ");
+  CHECK(schedule.finished(2, 500 * millisecond) == 7);
+  CHECK(orders_of(schedule, 500) == "stop 7 at 1; ");
+  CHECK(schedule.finished(1, 501 * millisecond) == std::nullopt);
+  schedule.remove_mapper(2);
+  for (const unsigned ticket : {8U, 9U}) schedule.add(ticket, Reach::blocks, split_ns);
+  CHECK(orders_of(schedule, 502) == "start 8 at 1; ");
+  // A mapper that cannot get the text would be of no use.
+  schedule.declined(1, 503 * millisecond);
+  CHECK(orders_of(schedule, 503) == "give up 8 at 0; give up 9 at 0; ");
+}
+
 TEST_CASE("a held split only goes to its holders, and the one with less other work gets it") {
   SplitSchedule schedule;
   for (const unsigned holder : {1U, 2U, 3U}) schedule.add_holder(holder, holder);
@@ -112,12 +146,12 @@ TEST_CASE("a held split that is late is also given to its other holder") {
 TEST_CASE("a held split waits for holders that are still starting") {
   SplitSchedule schedule;
   schedule.add_mapper(9, Reach::here);
-  schedule.expect_holders(true);
+  schedule.expect_mappers(true);
   schedule.add_held(7, {1}, split_ns);
   schedule.add_held(8, {2}, split_ns);
   CHECK(orders_of(schedule, 0).empty());
   schedule.add_holder(1, 1);
   CHECK(orders_of(schedule, 30) == "start 7 at 1; ");
-  schedule.expect_holders(false);
+  schedule.expect_mappers(false);
   CHECK(orders_of(schedule, 60) == "start 8 at 9; ");
 }
