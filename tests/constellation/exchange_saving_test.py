@@ -95,11 +95,22 @@ class Saving(SavingTest):
 
 @shared_store.needs_release
 class Losses(SavingTest):
-    def test_an_agent_is_lost_while_it_writes(self):
+    def setUp(self):
+        super().setUp()
         self.write("t.csv", exchanges.trips(200_000))
         self.small.update(M31_PART_BYTES="100000", M31_TABLE_KEYS="5000")
-        folder = pathlib.Path(self.folder)
         self.local("a")
+
+    def hidden(self, pattern):
+        return list(pathlib.Path(self.folder).glob(".m31-parts-" + pattern))
+
+    def test_no_part_outlives_a_killed_shell(self):
+        run = self.begin(self.save(TRIPS, "o.csv.xz"))
+        exchanges.harm_when(run, lambda: self.hidden("*/*"), run.kill)
+        self.assertEqual(run.returncode, -signal.SIGKILL)
+        shell.eventually(lambda: not self.hidden("*"))
+
+    def test_an_agent_is_lost_while_it_writes(self):
         for items, number in [(SUMMARY, signal.SIGKILL),
                               (TRIPS, signal.SIGSTOP)]:
             victim = self.local(number.name)
@@ -111,7 +122,7 @@ class Losses(SavingTest):
                 os.kill(victim.pid, number)
             run = self.begin(self.save(items, "o.csv.xz"))
             _, trace = exchanges.harm_when(
-                run, lambda: list(folder.glob(".m31-parts-*/*")), harm)
+                run, lambda: self.hidden("*/*"), harm)
             self.assertEqual(run.returncode, 0, trace)
             self.assertTrue(0 < stages(trace)["saving"].repeated < 1, trace)
             self.assert_holds("o.csv.xz", items)

@@ -113,6 +113,10 @@ class Parts(saving_test.Saving):
         self.assertNotEqual(
             self.with_fault("renameat2:signal=KILL", ROWS + SAVE), 0)
         self.assertEqual(self.parts("out.csv"), [b"1\n"])
+        self.assertEqual(set(os.listdir(self.folder)), before)
+        # As in a power failure, the process that would clean up dies too.
+        self.with_fault("renameat2,unlinkat:signal=KILL", ROWS + SAVE)
+        self.assertGreater(set(os.listdir(self.folder)), before)
         self.assertEqual(
             self.with_fault("renameat2:error=EINVAL", "[2]" + SAVE), 0)
         self.assertEqual(self.parts("out.csv"), [b"2\n"])

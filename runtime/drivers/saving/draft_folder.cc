@@ -27,6 +27,13 @@ void make_all_folders(const std::filesystem::path& path) {
   if (error) throw file_failure("make the folder", path.native(), error.value());
 }
 
+// This command waits until its standard input closes, which also happens if this process is killed. An agent may still
+// add a file while the folder is being removed.
+ProcessCommand removal_of(const std::filesystem::path& folder) {
+  const char* const script = R"(read -r _; for _ in 1 2 3; do command -p rm -rf -- "$1" && break; done)";
+  return {.path = "/bin/sh", .arguments = {"sh", "-c", script, "m31-remover", folder}, .folder = "/"};
+}
+
 }  // namespace
 
 void each_file_below(const std::filesystem::path& folder, const std::function<void(const std::string&)>& visit) {
@@ -47,6 +54,7 @@ std::filesystem::path DraftFolder::new_hidden_path() const {
 }
 
 DraftFolder::DraftFolder(std::filesystem::path target) : target_(std::move(target)), path_(new_hidden_path()) {
+  remover_socket_ = remover_.start({removal_of(path_), STDIN_FILENO}).value_or(Fd());
   make_all_folders(path_);
   lock_ = open_real_folder(path_);
   ::flock(lock_.get(), LOCK_EX);

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "runtime/base/io/fd.h"
+#include "runtime/base/processes/child_process.h"
 
 namespace m31::runtime {
 
@@ -32,6 +33,8 @@ class DraftFolder {
   void remove_leftovers() const;
 
   const std::filesystem::path target_, path_;
+  ChildProcess remover_;
+  Fd remover_socket_;
   Fd lock_;  // It shows other programs that this draft is in use.
   std::size_t file_count_ = 0;
 };
