@@ -78,6 +78,16 @@ class Imports(HolderTest):
                  + IMPORT % ', under: "/r"')
         self.assertEqual(self.check(ruled, '["stored": 12]'), {"a": 12})
 
+    def test_a_sandbox_only_imports_what_it_may_read(self):
+        self.b.make_file("logs/x", 7)
+        code = 'sandbox({%s}).run(() => fs.import(files("logs/*", on: "b")))'
+        for grants, said in [("fs, sys", "uses `host`, which this sandbox"),
+                             ("fs, host", "uses `sys`, which this sandbox"),
+                             ('fs, sys, host: host.only("/none")', "Denied")]:
+            self.assertIn(said, self.laptop.complaint(
+                *self.command(code % grants)))
+        self.check('len(fs.list("/**"))', "0")
+
     def survives(self, harm):
         self.b.throttle()
         run = self.laptop.start(*self.command(IMPORT % ""))

@@ -46,18 +46,29 @@ class Scale(MembersTest):
                                     member.home / "m31.csv", shallow=False))
 
     def test_the_other_holders_repeat_the_work_of_a_dead_writer(self):
+        self.survives_loss_of_writer(
+            lambda victim: shared_store.crash(victim.agent))
+
+    def test_a_writer_is_cut_off(self):
+        def cut_off(victim):
+            for other in {self.laptop, *self.members.values()} - {victim}:
+                victim.cut(other)
+        self.survives_loss_of_writer(cut_off)
+
+    def survives_loss_of_writer(self, harm):
         a = self.start_members(**dict.fromkeys("abcd", ""))
         a.output("m31-duck", *TRIPS[:2], *USERS)
         a.store_files()
-        victim = next(self.members[name].agent for name in a.holders()[0]
+        victim = next(self.members[name] for name in a.holders()[0]
                       if name != "a")
+        pid = victim.agent.process.pid
         items, query = QUESTIONS[0]
         run = self.laptop.start(
             *self.command(items + ' | fs.save("/o.parquet", parts: True)'))
         _, trace = exchanges.harm_when(
             run, lambda: any(agents.children_named(depot, "m31-jail")
-                             for depot in depots_of(victim.process.pid)),
-            lambda: shared_store.crash(victim))
+                             for depot in depots_of(pid)),
+            lambda: harm(victim))
         self.assertEqual(run.returncode, 0, trace)
         self.assertEqual(
             [0 < each.repeated < 0.8 for each in stages(trace).values()],
