@@ -31,7 +31,8 @@ class Imports(HolderTest):
     def setUp(self):
         super().setUp()
         self.a, self.b, self.c = self.create(
-            LONG_GRACE_S, a="--allow-login", b="--allow-login", c="")
+            LONG_GRACE_S, a="--allow-login",
+            b="--allow-login --forget-after 15", c="")
         self.laptop = Holder(self, "laptop", LONG_GRACE_S)
         self.laptop.join_as_shell(self.a, "--login")
         for number, size in enumerate(SIZES):
