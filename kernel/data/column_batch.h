@@ -1,5 +1,5 @@
 // The form in which m31-duck sends the rows of Parquet files. Each batch describes itself, so a flow can be split
-// between any two of them.
+// between any two of them. Values on their way to or from Python are a count and one column (python/m31/_format.py).
 //
 //   batch     a BatchTag, and then rows, a warning, or the name of a wanted column that a file was found to have
 //   warning   the file's name, and then the message
@@ -19,6 +19,7 @@
 namespace m31::data {
 
 inline constexpr std::size_t batch_bytes_max = std::size_t{64} << 20, batch_rows_max = 2048;
+inline constexpr std::size_t python_value_bytes_max = std::size_t{1} << 30;
 
 enum class BatchTag : std::uint8_t { rows, warning, found_column };
 
@@ -36,7 +37,15 @@ enum class ColumnKind : std::uint8_t {
   list,    // The offsets are followed by a column of the items.
   map,     // This is a list whose items are records of a key and a value.
   record,  // The number of fields comes first, and then the name and the column of each.
-  last = record
+  // Only Python's values have the following kinds.
+  zoned_time,  // This is a time, before which comes the name of its zone.
+  tuple,       // This is a record whose names are empty.
+  range,       // This is a tuple of two integers without nulls.
+  set,         // This is a list without repetitions.
+  string_map,  // This is a map whose keys are text without nulls.
+  table,       // This is a list of records, which is a DataFrame or the like in Python.
+  mixed,  // The number of parts and the part of each row (integers) are followed by a column of each part's own rows.
+  last = mixed
 };
 
 }  // namespace m31::data

@@ -99,6 +99,20 @@ bool BatchColumn::read_fields(std::string_view& bytes, unsigned level) {
   return true;
 }
 
+bool BatchColumn::read_time(std::string_view& bytes) {
+  return data::read_varint(bytes, scale_) && scale_ > 0 && ns_per_second % scale_ == 0 && read_integers(bytes, 8);
+}
+
+bool BatchColumn::read_items(std::string_view& bytes, unsigned level) {
+  const bool is_map = kind_ == ColumnKind::map || kind_ == ColumnKind::string_map;
+  const types::Type* const key = kind_ == ColumnKind::map ? any_cell_type() : types::basic(TypeKind::string);
+  type_ = is_map ? types::map_of(key, any_cell_type()) : types::list_of(any_cell_type());
+  parts_.resize(1);
+  std::size_t last = 0;
+  return read_offsets(bytes, last) && parts_[0].read(bytes, last, level + 1) &&
+         (!is_map || (parts_[0].is_record() && parts_[0].parts_.size() == 2));
+}
+
 bool BatchColumn::read(std::string_view& bytes, std::size_t rows, unsigned level) {
   std::string_view head;
   if (level > column_levels_max || rows > batch_items_max || !take_bytes(bytes, 2, head)) return false;
@@ -116,7 +130,8 @@ bool BatchColumn::read(std::string_view& bytes, std::size_t rows, unsigned level
     case ColumnKind::real:
       return take_bytes(bytes, rows * sizeof(double), numbers_);
     case ColumnKind::time:
-      return data::read_varint(bytes, scale_) && scale_ > 0 && ns_per_second % scale_ == 0 && read_integers(bytes, 8);
+      text_ = "UTC";
+      return read_time(bytes);
     case ColumnKind::integer:
       scale_ = 0;
       return read_integers(bytes, 16);
@@ -127,15 +142,11 @@ bool BatchColumn::read(std::string_view& bytes, std::size_t rows, unsigned level
       return read_offsets(bytes, last) && take_bytes(bytes, last, text_);
     case ColumnKind::list:
     case ColumnKind::map:
-      type_ =
-          kind_ == ColumnKind::list ? types::list_of(any_cell_type()) : types::map_of(any_cell_type(), any_cell_type());
-      parts_.resize(1);
-      return read_offsets(bytes, last) && parts_[0].read(bytes, last, level + 1) &&
-             (kind_ == ColumnKind::list || (parts_[0].is_record() && parts_[0].parts_.size() == 2));
+      return read_items(bytes, level);
     case ColumnKind::record:
       return read_fields(bytes, level) && (may_lack_data || !parts_.empty());
     default:
-      return read_integers(bytes, 8);
+      return kind_ > ColumnKind::record ? read_python_kind(bytes, level) : read_integers(bytes, 8);
   }
 }
 
@@ -221,8 +232,10 @@ const types::Type* BatchColumn::declared_type(const MomentTypes& moments) const 
       return types::list_of(parts[0]);
     case ColumnKind::map:
       return types::map_of(parts[0]->args[0], parts[0]->args[1]);
-    default:
+    case ColumnKind::record:
       return types::record_of(type_->names, parts);
+    default:
+      return any_cell_type();
   }
 }
 
@@ -256,7 +269,7 @@ Slot BatchColumn::make_moment(vm::Heap& heap, std::size_t row, const MomentTypes
     return make_outlier(heap,
                         distant_time(number / units - (number % units < 0 ? 1 : 0), part * (ns_per_second / units)));
   }
-  const vm::Root zone(heap, vm::make_string(heap, "UTC"));
+  const vm::Root zone(heap, vm::make_string(heap, text_));
   const Slot time = vm::make_record(heap, moments.time, 0);
   vm::field_slot(time, 0) = static_cast<Slot>(ns);
   vm::field_slot(time, 1) = zone.get();
@@ -326,7 +339,7 @@ Slot BatchColumn::make_unusual(vm::Heap& heap, std::size_t row, const MomentType
     case ColumnKind::record:
       return vm::make_box(heap, type_->id, make_record(heap, row, moments), true);
     default:
-      return make_long_number(heap, row);
+      return kind_ > ColumnKind::record ? make_python_kind(heap, row, moments) : make_long_number(heap, row);
   }
 }
 

@@ -1,5 +1,5 @@
-// BatchColumn: one column of a batch from m31-duck (kernel/data/column_batch.h). That program has parsed a foreign
-// file, so nothing that it sends is trusted.
+// BatchColumn: one column of a batch from m31-duck or from Python (kernel/data/column_batch.h). The first has parsed a
+// foreign file, and the second runs foreign code, so nothing that they send is trusted.
 #pragma once
 
 #include <cstddef>
@@ -17,6 +17,7 @@ namespace m31::words {
 
 struct MomentTypes {
   const types::Type *date = nullptr, *time = nullptr;
+  const types::Type* set = nullptr;  // This is Set[Any]. Without it, a set becomes a list.
   auto fields() { return std::tie(date, time); }
 };
 
@@ -57,6 +58,15 @@ class BatchColumn {
   bool read_offsets(std::string_view& bytes, std::size_t& last);
   bool read_integers(std::string_view& bytes, std::size_t width_max);
   bool read_fields(std::string_view& bytes, unsigned level);
+  bool read_time(std::string_view& bytes);
+  bool read_items(std::string_view& bytes, unsigned level);
+  // These are for the kinds that only Python sends (batch_values.cc).
+  bool read_python_kind(std::string_view& bytes, unsigned level);
+  bool read_tuple(std::string_view& bytes, unsigned level);
+  bool read_mixed(std::string_view& bytes, unsigned level);
+  vm::Slot make_python_kind(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;
+  vm::Slot make_set(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;
+  vm::Slot make_string_map(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;
   template <class Number>
   Number number_at(std::size_t row) const {
     Number number{};
@@ -79,9 +89,10 @@ class BatchColumn {
 
   data::ColumnKind kind_ = data::ColumnKind::record;
   std::size_t rows_ = 0;
-  std::uint64_t scale_ = 0;  // For a time, these are the units in a second.
-  std::uint64_t width_ = 0;  // Each of its integers has so many bytes.
-  std::string_view valid_, numbers_, text_;
+  std::uint64_t scale_ = 0;                  // For a time, these are the units in a second.
+  std::uint64_t width_ = 0;                  // Each of its integers has so many bytes.
+  std::string_view valid_, numbers_, text_;  // The text of a time is its zone.
+  std::vector<std::uint32_t> places_;        // For a mixed column, these are the numbers of the rows in their parts.
   std::vector<std::string> names_;
   std::vector<BatchColumn> parts_;
   const types::Type* type_ = nullptr;  // It is set for a list, a map and a record.

@@ -1,4 +1,5 @@
-// m31-duck has parsed a foreign file, so its batches may be anything. M31_TEST_ROUNDS sets the length of the run.
+// m31-duck has parsed a foreign file, and Python runs foreign code, so their batches may be anything.
+// M31_TEST_ROUNDS sets the length of the run.
 #include <array>
 #include <bit>
 #include <catch2/catch.hpp>
@@ -64,6 +65,11 @@ class BatchMaker {
     bytes_ += {static_cast<char>(kind), static_cast<char>(has_nulls)};
     add_values(((has_nulls ? 1 : 0) + (kind == ColumnKind::boolean ? 1 : 0)) * ((rows + 7) / 8), 1);
     if (kind == ColumnKind::real) add_values(rows, 8);
+    if (kind == ColumnKind::zoned_time) {
+      m31::data::write_sized(std::array{"Europe/Berlin", "+05:30", "CET-1CEST,M3.5.0,M10.5.0/3", ""}[below(4)], bytes_);
+      kind = ColumnKind::time;
+    }
+    if (kind == ColumnKind::mixed) return add_parts(rows, level);
     if (kind == ColumnKind::time) m31::data::write_varint(std::array{1, 1000, 1'000'000'000}[below(3)], bytes_);
     if (kind == ColumnKind::decimal) m31::data::write_varint(below(39) >> below(4), bytes_);
     if (kind >= ColumnKind::integer && kind <= ColumnKind::decimal) {
@@ -73,16 +79,33 @@ class BatchMaker {
       add_values(rows, width);
     }
     if (kind == ColumnKind::text || kind == ColumnKind::bytes) add_values(add_offsets(rows, 20), 1);
-    if (kind == ColumnKind::list || kind == ColumnKind::map) {
+    if (kind >= ColumnKind::list) add_nested(kind, rows, level);
+  }
+
+  void add_parts(std::size_t rows, unsigned level) {
+    const std::size_t count = std::min(rows, 1 + below(3));
+    bytes_ += {static_cast<char>(count), 1};
+    for (std::size_t row = 0; row < rows; ++row) bytes_ += static_cast<char>(std::min(row, count - 1));
+    for (std::size_t part = 0; part < count; ++part)
+      add_column(any_kind(level), part + 1 < count ? 1 : rows - part, level + 1);
+  }
+
+  void add_nested(ColumnKind kind, std::size_t rows, unsigned level) {
+    const bool has_items = kind == ColumnKind::list || kind == ColumnKind::set;
+    if (has_items || kind == ColumnKind::map || kind == ColumnKind::table) {
       const std::uint32_t items = add_offsets(rows, 2);
-      add_column(kind == ColumnKind::map ? ColumnKind::record : any_kind(level), items, level + 1);
+      return add_column(has_items ? any_kind(level) : ColumnKind::record, items, level + 1);
     }
-    if (kind != ColumnKind::record) return;
+    if (kind == ColumnKind::string_map) {
+      rows = add_offsets(rows, 2);
+      bytes_ += {static_cast<char>(ColumnKind::record), 0};
+    }
     const std::size_t count = level > 0 ? 2 : below(4);
     m31::data::write_varint(count, bytes_);
     for (std::size_t i = 0; i < count; ++i) {
       m31::data::write_sized(std::array{"a", "b", ""}[below(3)], bytes_);
-      add_column(any_kind(level), rows, level + 1);
+      const ColumnKind field = kind == ColumnKind::string_map && i == 0 ? ColumnKind::text : any_kind(level);
+      add_column(kind == ColumnKind::range ? ColumnKind::integer : field, rows, level + 1);
     }
   }
 
@@ -128,8 +151,9 @@ bool is_consistent(const m31::words::ColumnBlock& block, vm::Heap& heap) {
 
 TEST_CASE("a batch is refused, or all of its rows and words can be made") {
   m31::test::Programs programs;
-  REQUIRE(programs.run("(time.date(2026, 1, 1), time.at(2026, 1, 1))").checked);
-  const m31::words::MomentTypes moments{programs.cell->result->args[0], programs.cell->result->args[1]};
+  REQUIRE(programs.run("(time.date(2026, 1, 1), time.at(2026, 1, 1), Set([json(\"1\")]))").checked);
+  const auto types = programs.cell->result->args;
+  const m31::words::MomentTypes moments{types[0], types[1], types[2]};
   BatchMaker maker;
   const std::uint64_t rounds = m31::tests::rounds(10'000);
   std::uint64_t read = 0, refused = 0;
