@@ -26,7 +26,7 @@ RUNTIME_LAYERS = {
     "base": ["concurrency", "addresses", "io", "processes", "machine"],
     "isolation": ["sandbox", "recording", "secrets"],
     "sidecars": ["parse", "jail", "plugins/duck", "plugins/http", "plugins/json", "serve"],
-    "drivers": ["", "sources", "http", "objects", "sh", "tasks", "store", "parquet", "saving", "publish"],
+    "drivers": ["", "sources", "http", "objects", "sh", "tasks", "python", "store", "parquet", "saving", "publish"],
     "cluster": ["launchers", "wire", "offload", "constellation"],
     "shared_store": ["protocol", "placement", "queries", "client", "replica/raft", "replica/disk", "replica", "replica/process"],
     "execution": ["depots", "depots/agent", "depots/coordinator", "mappers", "mappers/agent", "mappers/coordinator", "imports", "channels", "fibrils", "fault_injection", "liveness",
@@ -36,7 +36,7 @@ RUNTIME_LAYERS = {
 # The folders of each part, as its README lists them: a file includes only its own folder and those before it. "" is the part's top.
 ORDER = {
     "kernel": ["base", "syntax", "types", "calendar", "data", "code", "code/flows", "code/typed", "vm", "jit", "words/text", "words/streams", "words/regex",
-               "words/csv", "words/json", "words/saving", "words/parquet", "words/programs", "words/flows", "words/keyed", "words/typed", "words/exchange", "words/sorting", "words/partitions", "words/shards", "words/part_files", "words",
+               "words/csv", "words/json", "words/saving", "words/parquet", "words/python", "words/programs", "words/flows", "words/keyed", "words/typed", "words/exchange", "words/sorting", "words/partitions", "words/shards", "words/part_files", "words",
                "checker", "checker/infer", "assist"],
     "runtime": ["", *(f"{layer}/{folder}".rstrip("/") for layer, folders in RUNTIME_LAYERS.items() for folder in folders)],
     "shell": ["editor", "", "prompt", "top", "tools", "lsp"],

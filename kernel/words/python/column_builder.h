@@ -1,0 +1,67 @@
+// ColumnBuilder: collects values of any kinds, and writes them as one column (kernel/data/column_batch.h). Values of
+// the same kind and shape share a part, so that the reader can convert them all at once.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "kernel/base/growing_bytes.h"
+#include "kernel/data/column_batch.h"
+
+namespace m31::words {
+
+class ColumnBuilder {
+ public:
+  struct Part {
+    data::ColumnKind kind = data::ColumnKind::none;
+    std::uint64_t shape = 0;  // This is the width of an integer, the units of a time, or the type of a record.
+    std::string zone;
+    std::size_t rows = 0;
+    std::size_t gaps = 0;  // So many strings are empty cells or NA. If all are, they become nulls.
+    GrowingBytes numbers;  // A Bool has a byte here, and text or a list has the offset of its end.
+    GrowingBytes text;
+    std::vector<std::string> names;
+    std::vector<ColumnBuilder> fields;  // A list has one for its items, and a map has two.
+
+    template <class Number>
+    void add(Number number) {
+      numbers.append(reinterpret_cast<const char*>(&number), sizeof number);
+    }
+    void add_text(std::string_view more) {
+      text.append(more);
+      add(static_cast<std::uint32_t>(text.size()));
+    }
+    bool is_null() const { return kind == data::ColumnKind::none || gaps == rows; }
+  };
+
+  // Adds a row, and returns the part to which the caller has to add its data. Each table gets a part of its own.
+  Part& add_row(data::ColumnKind kind, std::uint64_t shape = 0, std::string_view zone = {}) {
+    if (parts_.empty() || !fits(parts_[last_], kind, shape, zone)) choose_part(kind, shape, zone);
+    if (parts_.size() > 1) part_of_row_.push_back(last_);
+    ++rows_;
+    ++parts_[last_].rows;
+    return parts_[last_];
+  }
+  std::size_t rows() const { return rows_; }
+  void write(GrowingBytes& to) const;
+
+ private:
+  static bool fits(const Part& part, data::ColumnKind kind, std::uint64_t shape, std::string_view zone) {
+    return part.kind == kind && part.shape == shape && kind != data::ColumnKind::table &&
+           (kind != data::ColumnKind::zoned_time || part.zone == zone);
+  }
+  void choose_part(data::ColumnKind kind, std::uint64_t shape, std::string_view zone);
+  void write_with_nulls(const Part& part, GrowingBytes& to) const;
+
+  std::vector<Part> parts_;
+  std::vector<std::uint32_t> shared_parts_;  // These are all but the tables.
+  std::vector<std::uint32_t> part_of_row_;   // It is empty while there is only one part.
+  std::uint32_t last_ = 0;
+  std::size_t rows_ = 0;
+};
+
+void append_count(std::uint64_t count, GrowingBytes& to);
+
+}  // namespace m31::words
