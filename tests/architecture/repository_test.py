@@ -10,7 +10,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import tree  # noqa: E402
 
 TOP_LEVEL = {
-    "CMakeLists.txt", "CMakePresets.json", "cmake", "shell", "kernel", "runtime", "store", "jupyter", "packaging", "agent", "share", "tests", "docs",
+    "CMakeLists.txt", "CMakePresets.json", "cmake", "shell", "kernel", "runtime", "store", "jupyter", "packaging", "agent", "python", "pyproject.toml", "share", "tests", "docs",
     "README.md", "LICENSE", "NOTICE", "m31", ".ci", ".gitignore", ".clang-format", ".clang-tidy",
 }
 

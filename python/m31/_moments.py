@@ -1,0 +1,76 @@
+"""Times and durations, which have nanoseconds in M31 but not in Python."""
+from __future__ import annotations
+
+from datetime import datetime, timedelta, timezone, tzinfo
+
+EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
+EPOCH_DAY = EPOCH.toordinal()
+MICROSECOND = timedelta(microseconds=1)
+
+
+class NanoTime(datetime):
+    """Keeps the rest of a microsecond, under the same name as in pandas."""
+    nanosecond = 0
+
+
+class NanoDuration(timedelta):
+    nanoseconds = 0
+
+
+def zone_named(name: str) -> tzinfo:
+    if name in ("UTC", "Z"):
+        return timezone.utc
+    if name[:1] in ("+", "-"):
+        digits = name[1:].replace(":", "").ljust(6, "0")
+        offset = timedelta(hours=int(digits[:2]), minutes=int(digits[2:4]),
+                           seconds=int(digits[4:]))
+        return timezone(-offset if name[0] == "-" else offset, name)
+    from zoneinfo import ZoneInfo
+    try:
+        return ZoneInfo(name)
+    except (KeyError, ValueError):
+        raise ValueError(f"Python does not know the time zone {name!r}: "
+                         "install tzdata, or use another zone") from None
+
+
+def name_of_zone(zone: tzinfo | None, time: datetime | None = None) -> str:
+    """A zone without a name is known by its offset at `time`."""
+    if zone is None or zone is timezone.utc:
+        return "UTC"
+    if name := getattr(zone, "key", None) or getattr(zone, "zone", None):
+        return str(name)
+    offset = zone.utcoffset(time)
+    return "UTC" if offset is None else str(timezone(offset))[3:] or "+00:00"
+
+
+def time_of(nanoseconds: int, zone: tzinfo) -> datetime:
+    whole, rest = divmod(nanoseconds, 1000)
+    time = (EPOCH + whole * MICROSECOND).astimezone(zone)
+    if not rest:
+        return time
+    exact = NanoTime(*time.timetuple()[:6], time.microsecond, zone,
+                     fold=time.fold)
+    exact.nanosecond = rest
+    return exact
+
+
+def duration_of(nanoseconds: int) -> timedelta:
+    whole, rest = divmod(nanoseconds, 1000)
+    if not rest:
+        return whole * MICROSECOND
+    exact = NanoDuration(microseconds=whole)
+    exact.nanoseconds = rest
+    return exact
+
+
+def nanoseconds_in(duration: timedelta) -> int:
+    seconds = duration.days * 86_400 + duration.seconds
+    rest: int = getattr(duration, "nanoseconds", 0)
+    return seconds * 10**9 + duration.microseconds * 1000 + rest
+
+
+def nanoseconds_at(time: datetime) -> int:
+    """A time without a zone counts as UTC, as it does in a Parquet file."""
+    epoch = EPOCH if time.tzinfo else EPOCH.replace(tzinfo=None)
+    rest: int = getattr(time, "nanosecond", 0)
+    return nanoseconds_in(datetime.__sub__(time, epoch)) + rest

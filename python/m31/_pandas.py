@@ -1,0 +1,211 @@
+"""Tables as DataFrames, and NumPy's arrays. Neither needs pyarrow."""
+from __future__ import annotations
+
+from datetime import timezone
+from typing import Any
+
+import numpy
+
+from ._decode import values_of
+from ._encode import write_column
+from ._format import (BOOLEAN, DATE, DURATION, INTEGER, MIXED, NONE, REAL,
+                      TEXT, UNITS_PER_SECOND, ZONED_TIME, Chunks, Column,
+                      Prepared, head, list_head, sized, table_head, varint)
+from ._moments import name_of_zone, zone_named
+
+
+def flags_of(bits: memoryview, rows: int) -> Any:
+    return numpy.unpackbits(numpy.frombuffer(bits, "u1"), count=rows,
+                            bitorder="little").view(bool)
+
+
+def numbers_of(column: Column, dtype: str, gap: Any) -> Any:
+    """Returns a copy, which is aligned and can be changed."""
+    stored = "f8" if column.kind == REAL else f"i{column.width}"
+    numbers = numpy.frombuffer(column.numbers, stored).astype(dtype)
+    if column.valid:
+        numbers[~flags_of(column.valid, column.rows)] = gap
+    return numbers
+
+
+def merged(column: Column, dtype: str, gap: Any) -> Any:
+    """Returns the parts of a mixed column as one array."""
+    numbers = numpy.full(column.rows, gap, dtype)
+    part_of_row = numpy.frombuffer(column.numbers, "u4")
+    for number, part in enumerate(column.parts):
+        if part.kind != NONE:
+            numbers[part_of_row == number] = numbers_of(part, dtype, gap)
+    return numbers
+
+
+def strings_of(column: Column) -> Any:
+    """Returns an array of objects. One `split` is faster than many slices."""
+    text = numpy.frombuffer(column.text, "u1")
+    if not text.all():
+        return numpy.array(values_of(column), object)
+    ends = numpy.frombuffer(column.numbers, "u4")[1:-1]
+    is_text = numpy.ones(len(text) + len(ends), bool)
+    is_text[ends + numpy.arange(len(ends))] = False
+    joined = numpy.zeros(len(is_text), "u1")
+    joined[is_text] = text
+    strings = numpy.empty(column.rows, object)
+    strings[:] = str(joined, "utf-8", "surrogateescape").split("\0")
+    if column.valid:
+        strings[~flags_of(column.valid, column.rows)] = None
+    return strings
+
+
+def string_series_of(column: Column) -> Any:
+    """It has the dtype that this version of pandas gives to strings."""
+    import pandas
+    dtype = pandas.Series([""]).dtype
+    if getattr(dtype, "storage", "") == "pyarrow":
+        from ._arrow import array_of
+        try:
+            return dtype.__from_arrow__(array_of(column))
+        except ValueError:  # It is not valid UTF-8.
+            dtype = object
+    return pandas.Series(strings_of(column), dtype=dtype, copy=False)
+
+
+def series_of(column: Column) -> Any:
+    import pandas
+    kind, rows = column.kind, column.rows
+    if kind == REAL:
+        return numbers_of(column, "f8", numpy.nan)
+    if kind == TEXT:
+        return string_series_of(column)
+    if kind == BOOLEAN or kind == INTEGER and column.width == 8:
+        values, with_gaps = (
+            (numbers_of(column, "i8", 0), pandas.arrays.IntegerArray)
+            if kind == INTEGER else
+            (flags_of(column.numbers, rows), pandas.arrays.BooleanArray))
+        if column.valid:
+            return with_gaps(values, ~flags_of(column.valid, rows))
+        return values
+    if kind == DURATION:
+        return numbers_of(column, "m8[ns]", None)
+    if kind == DATE:
+        return numbers_of(column, "M8[D]", None).astype(object)
+    if kind == ZONED_TIME and column.units == 10**9:
+        zone = zone_named(column.zone)
+        times = pandas.DatetimeIndex(numbers_of(column, "M8[ns]", None))
+        return times.tz_localize("UTC").tz_convert(
+            zone if isinstance(zone, timezone) else column.zone)
+    # A CSV file often has 3 beside 2.5.
+    if kind == MIXED and all(part.kind in (NONE, INTEGER, REAL)
+                             and part.width == 8 for part in column.parts):
+        return merged(column, "f8", numpy.nan)
+    objects = numpy.empty(rows, object)
+    for row, value in enumerate(values_of(column)):
+        objects[row] = value
+    return pandas.Series(objects, dtype=object, copy=False)
+
+
+def to_pandas(rows: Column) -> Any:
+    import pandas
+    return pandas.DataFrame(dict(zip(rows.names, map(series_of, rows.parts))),
+                            index=pandas.RangeIndex(rows.rows), copy=False)
+
+
+def bits_of(flags: Any) -> bytes:
+    return bytes(numpy.packbits(flags, bitorder="little"))
+
+
+def write_array(out: Chunks, array: Any, level: int, gaps: Any = None,
+                zone: str = "UTC") -> None:
+    kind = array.dtype.kind if array.ndim == 1 and len(array) else "O"
+    if kind in "mM":
+        gaps = numpy.isnat(array)
+    valid = bits_of(~gaps) if gaps is not None and gaps.any() else b""
+    unit = numpy.datetime_data(array.dtype)[0] if kind in "mM" else ""
+    if kind == "b":
+        out += head(BOOLEAN, valid), bits_of(array)
+        return
+    if kind == "f":
+        out.append(head(REAL, valid))
+    elif kind == "i" or kind == "u" and int(array.max()) < 2**63:
+        out += head(INTEGER, valid), b"\x08"
+    elif kind == "m" and unit == "ns":
+        out += head(DURATION, valid), b"\x08"
+    elif kind == "M" and unit in UNITS_PER_SECOND:
+        out += (head(ZONED_TIME, valid), sized(zone),
+                varint(UNITS_PER_SECOND[unit]), b"\x08")
+    elif array.ndim > 1 and array.dtype.kind in "mM":
+        return write_column(out, list(array), level)
+    else:
+        if valid:
+            array = numpy.where(gaps, None, array.astype(object))
+        return write_column(out, array.tolist(), level)
+    numbers = numpy.ascontiguousarray(array, "f8" if kind == "f" else "i8")
+    out.append(memoryview(numbers.view("u1")))
+
+
+def write_series(out: Chunks, series: Any, level: int) -> None:
+    dtype = series.dtype
+    if getattr(dtype, "storage", "").startswith("pyarrow"):
+        from ._arrow import write_arrow
+        return write_arrow(out, series.array.__arrow_array__(), level)
+    if hasattr(dtype, "tz"):
+        return write_array(out, series.values, level,
+                           zone=name_of_zone(dtype.tz))
+    if hasattr(dtype, "numpy_dtype"):
+        values = series.to_numpy(dtype.numpy_dtype, na_value=0)
+    else:
+        values = series.to_numpy(
+            None if isinstance(dtype, numpy.dtype) else object)
+    write_array(out, values, level, numpy.asarray(series.isna()))
+
+
+def has_labels(index: Any) -> bool:
+    """Row numbers, such as those that a filter leaves, are not data."""
+    return index.names != [None] or len(index) > 0 and index.dtype.kind != "i"
+
+
+def name_of_column(label: Any) -> str:
+    if isinstance(label, tuple):
+        return "_".join(str(part) for part in label if part != "")
+    return "index" if label is None else str(label)
+
+
+def write_frame(out: Chunks, frame: Any, level: int) -> None:
+    labels = frame.index.names if has_labels(frame.index) else []
+    columns = [(name, frame.index.get_level_values(number))
+               for number, name in enumerate(labels)] + list(frame.items())
+    out.append(table_head(len(frame), len(columns)))
+    for label, series in columns:
+        out.append(sized(name_of_column(label)))
+        write_series(out, series, level)
+
+
+def from_pandas(value: Any) -> Any:
+    """Returns the value itself if its type is not known here."""
+    def write_list(out: Chunks, level: int) -> None:
+        out.append(list_head(len(value)))
+        if isinstance(value, numpy.ndarray):
+            write_array(out, value, level)
+        else:
+            write_series(out, value, level)
+
+    if isinstance(value, numpy.floating):
+        return float(value)
+    if isinstance(value, (numpy.generic, numpy.ndarray)):
+        if type(value) is numpy.ndarray and value.ndim > 0:
+            return Prepared(write_list)
+        if value.ndim > 0 or value.dtype.kind not in "mM":
+            return value.tolist()
+        return Prepared(
+            lambda out, level: write_array(out, value.reshape(1), level))
+    import pandas
+    if isinstance(value, pandas.DataFrame):
+        return Prepared(lambda out, level: write_frame(out, value, level))
+    if isinstance(value, pandas.Series):
+        if not has_labels(value.index):
+            return Prepared(write_list)
+        if not value.index.is_unique:
+            return value.to_frame(value.name or "value")
+        return {key: None if is_gap else each for key, each, is_gap in zip(
+            value.index, value, value.isna())}
+    if isinstance(value, (pandas.Interval, pandas.Period)):
+        return str(value)
+    return None if value is pandas.NA else value
