@@ -32,6 +32,8 @@ class Job {
   ~Job();
   Job(const Job&) = delete;
 
+  // A job that serves one cell after another is only interrupted with its present one.
+  void set_cell(const Cell* cell) { cell_ = cell; }
   void stop(int signal);                  // Only the first call has an effect.
   int signal() const { return signal_; }  // It is 0 until the job is stopped.
   // These require that it has been stopped.
@@ -43,7 +45,7 @@ class Job {
  private:
   friend class Jobs;
   Jobs& jobs_;
-  const Cell* const cell_;
+  const Cell* cell_;
   const std::function<void(int)> on_stop_;
   const std::list<Job*>::iterator place_;
   int signal_ = 0;

@@ -70,6 +70,7 @@ std::expected<std::unique_ptr<ShProgram>, Failure> ShProgram::start(const ShComm
     process.arguments.insert(process.arguments.end(), command.words.begin(), command.words.end());
     if (const ProgramOptions& task = command.options; !task.task_folder.empty())
       process.arguments.insert(process.arguments.begin() + 1, {jail_task_flag, task.task_folder, std::to_string(task.task_memory_bytes)});
+    if (command.is_worker) process.arguments.insert(process.arguments.begin() + 1, jail_worker_flag);
   }
   const auto started = spawn_process(process);
   program->pid_ = started.value_or(-1);

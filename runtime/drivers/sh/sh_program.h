@@ -37,6 +37,7 @@ struct ShCommand {
   ProgramOptions options;
   std::shared_ptr<ProgramCharges> charges;               // never null where it runs
   std::vector<std::string> words;                        // If there are any, the jail runs them without a shell, and `text` is only for messages.
+  bool is_worker = false;                                // It serves many calls, so the jail does not limit its time and memory.
 };
 
 class ShProgram {
@@ -54,6 +55,9 @@ class ShProgram {
   bool await_end(NativeFibril& self);
   bool is_late() const { return is_late_; }              // The time limit has stopped it.
   void stop(int signal);                                 // See runtime/base/io/jobs.h.
+  void set_cell(const Cell* cell) {
+    if (job_) job_->set_cell(cell);
+  }
   // Gives a stopped program its time, and kills what is left of it. With `drains`, its output is read and dropped meanwhile.
   void await_cleanup(NativeFibril& self, bool drains);
   // Kills what is left, and gives the program's wait status; or why it could not run, or was ended here: Denied when there was no jail for it. Once.

@@ -157,6 +157,9 @@ int main(int argc, char** argv) {
   if (argc > 3 && std::string_view(argv[1]) == jail_task_flag) {
     task = {argv[2], m31::whole_number(argv[3]).value_or(0)};
     argc -= 3, argv += 3;
+  } else if (argc > 1 && std::string_view(argv[1]) == jail_worker_flag) {
+    task.is_worker = true;
+    --argc, ++argv;
   }
   const auto parent_pid = m31::whole_number<int>(argc < 5 ? "" : argv[1]);
   const auto memory_bytes = m31::whole_number(argc < 5 ? "" : argv[2]);

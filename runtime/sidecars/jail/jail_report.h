@@ -9,7 +9,8 @@
 // No `ended`: the jail was killed from outside.
 //
 // It is started as `m31-jail PARENT MEMORY COMMAND FOLDER`: the process that starts it, how many bytes the programs may take together (0: nobody asks,
-// and nothing is measured), what /bin/sh is to run, and in which folder (empty: the present one). For a task, `--task FOLDER MEMORY` comes first.
+// and nothing is measured), what /bin/sh is to run, and in which folder (empty: the present one). For a task, `--task FOLDER MEMORY` comes first,
+// and for a worker, `--worker`.
 #pragma once
 
 #include <cstddef>
@@ -23,6 +24,7 @@ inline constexpr std::uint64_t jail_memory_unlimited = std::uint64_t{1} << 40;  
 // Where programs in a jail may write; TMPDIR says so.
 inline constexpr const char* jail_scratch = "/dev/shm";
 inline constexpr const char* jail_task_flag = "--task";
+inline constexpr const char* jail_worker_flag = "--worker";
 // These lie in the folder of a task.
 inline constexpr const char *task_work_folder = "work", *task_scratch_folder = "tmp";
 // The text of no_jail for the steps whose failures have causes of their own.

@@ -90,7 +90,7 @@ void set_limits(std::uint64_t memory_bytes, JailTask task) {
   limit(RLIMIT_CORE, 0);
   if (memory_bytes > 0) limit(RLIMIT_DATA, memory_bytes);
   if (task.memory_bytes > 0) limit(RLIMIT_DATA, task.memory_bytes);
-  if (!task.folder) {
+  if (!task.folder && !task.is_worker) {
     limit(RLIMIT_DATA, data_bytes_max);
     limit(RLIMIT_FSIZE, file_bytes_max);
     limit(RLIMIT_CPU, processor_time_s_max);

@@ -27,6 +27,7 @@ struct JailTrouble {
 struct JailTask {
   const char* folder = nullptr;        // It is null for any other program.
   std::uint64_t memory_bytes = 0;      // 0 means that there is no limit.
+  bool is_worker = false;              // It has the limits of a task, but no folder.
 };
 
 std::optional<JailTrouble> leave_namespaces();
