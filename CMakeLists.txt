@@ -139,39 +139,16 @@ function(m31_executable name)
   endif()
 endfunction()
 
-# The standard library in the language is part of the program: share/m31/*.m31 becomes a table of texts
-# (kernel/base/library.h). Written when CMake runs; a changed module makes it run again.
+# The standard library in the language is part of the program, together with the code of a Python worker.
+include(cmake/embed.cmake)
 file(GLOB modules CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/share/m31/*.m31)
 list(SORT modules)
-set(table "#include \"kernel/base/library.h\"\n\nnamespace m31 {\nnamespace {\n")
-set(rows "")
-set(count 0)
-foreach(module ${modules})
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${module})
-  get_filename_component(module_name ${module} NAME_WE)
-  file(READ ${module} text)
-  if(text MATCHES "\\)m31\"")
-    message(FATAL_ERROR "${module} holds the mark that ends its embedding")
-  endif()
-  string(APPEND rows "    LibrarySource{\"${module_name}\", std::string_view(R\"m31(${text})m31\")},\n")
-  math(EXPR count "${count} + 1")
-endforeach()
-if(count EQUAL 0)
-  string(APPEND table "}  // namespace\n\nstd::span<const LibrarySource> library_sources() { return {}; }\n}  // namespace m31\n")
-else()
-  string(APPEND table "constexpr LibrarySource sources[] = {\n${rows}};\n}  // namespace\n\n"
-                      "std::span<const LibrarySource> library_sources() { return sources; }\n}  // namespace m31\n")
-endif()
 set(library_cc ${CMAKE_BINARY_DIR}/generated/library_sources.cc)
-set(before "")
-if(EXISTS ${library_cc})
-  file(READ ${library_cc} before)
-endif()
-if(NOT before STREQUAL table)
-  file(WRITE ${library_cc} "${table}")
-endif()
-
-set_source_files_properties(${library_cc} PROPERTIES COMPILE_OPTIONS -w) # texts of another language
+m31_embed_texts(${library_cc} kernel/base/library.h m31::library_sources ${modules})
+set(python_worker_files loader worker format moments decode encode pandas arrow)
+list(TRANSFORM python_worker_files REPLACE ".+" "python/m31/_\\0.py")
+set(python_cc ${CMAKE_BINARY_DIR}/generated/python_sources.cc)
+m31_embed_texts(${python_cc} runtime/drivers/python/python_sources.h m31::runtime::python_sources ${python_worker_files})
 # So are the time zones of the tz database.
 set(zones_cc ${CMAKE_BINARY_DIR}/generated/zones.cc)
 execute_process(COMMAND /usr/bin/python3 ${CMAKE_SOURCE_DIR}/kernel/calendar/pack_zones.py /usr/share/zoneinfo ${zones_cc}
@@ -210,13 +187,14 @@ m31_batches(runtime_sources)
 file(GLOB_RECURSE build_id_files CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR}
      kernel/* store/* runtime/* shell/* agent/* jupyter/* share/m31/*)
 list(FILTER build_id_files INCLUDE REGEX "/[a-z0-9_]+\\.(cc|h|def|inc|go|m31)$")
+list(APPEND build_id_files ${python_worker_files})
 set(build_id_list ${CMAKE_BINARY_DIR}/generated/build_id_files.txt)
 file(CONFIGURE OUTPUT ${build_id_list} CONTENT "@build_id_files@" @ONLY)
 set(build_id_cc ${CMAKE_BINARY_DIR}/generated/build_id.cc)
 add_custom_command(OUTPUT ${build_id_cc} DEPENDS ${build_id_files} ${build_id_list} ${zones_cc} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} VERBATIM
                    COMMAND ${CMAKE_COMMAND} -DVERSION=${PROJECT_VERSION} -DLIST=${build_id_list} -DZONES=${zones_cc} -DOUTPUT=${build_id_cc}
                            -P runtime/cluster/launchers/build_id.cmake)
-m31_library(m31_runtime SOURCES ${runtime_sources} ${build_id_cc} runtime/sidecars/serve/frames.cc
+m31_library(m31_runtime SOURCES ${runtime_sources} ${build_id_cc} ${python_cc} runtime/sidecars/serve/frames.cc
             LINK m31_store m31_kernel ${BOOST_CONTEXT_ARCHIVE} Threads::Threads ${CMAKE_DL_LIBS})
 target_compile_options(m31_runtime PRIVATE -Wno-maybe-uninitialized) # g++ 12 misreads the moves of std::expected
 

@@ -3,6 +3,7 @@
 #include "runtime/base/processes/beside.h"
 #include "runtime/drivers/drivers.h"
 #include "runtime/drivers/objects/object_driver.h"
+#include "runtime/drivers/python/python_driver.h"
 #include "runtime/drivers/store/fs.h"
 #include "runtime/drivers/store/stored_driver.h"
 #include "runtime/drivers/tasks/task_driver.h"
@@ -26,6 +27,7 @@ std::unique_ptr<Driver> make_driver(std::string_view name, Node& node) {
   };
   if (name == "sh") return make_sh_driver(node.io(), beside_executable("m31-jail"), end_for_time);
   if (name == "task") return make_task_driver(node.io(), beside_executable("m31-jail"), end_for_time);
+  if (name == "python") return make_python_driver(node.io(), beside_executable("m31-jail"), end_for_time);
   if (name == "net") return std::make_unique<publish::NetDriver>(node.io(), [&node](Sandbox& sandbox) {
     node.scheduler().end_sandbox(sandbox, ErrorKind::killed, "the client has left");
   });
