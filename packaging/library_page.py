@@ -21,7 +21,7 @@ BUILT_IN = "built-in"
 # Only the checker and other modules call the functions of these modules.
 INTERNAL = {"any", "sys_exports", "sys_metrics", "sys_residents", "sys_rows",
             "sys_secrets", "sys_steering", "sys_topics", "http_secrets",
-            "sh_tasks", "sh_task_runs"}
+            "sh_tasks", "sh_task_runs", "python_calls"}
 TYPE_MODULES = {"duration", "float", "int", "string"}
 TOPICS = {
     "Strings": "text string regex coding path",
@@ -34,7 +34,7 @@ TOPICS = {
     "Dates and times": "time duration clock",
     "Plots and notebooks": "drawing plot_words view shown comm",
     "Files, programs and the network":
-        "output script_words host sh http net fs",
+        "output script_words host sh python http net fs",
     "Concurrency and sandboxes": "parallel_words channels sys sandbox",
     "The language and the prompt": f"{BUILT_IN} errors shell",
 }

@@ -151,7 +151,7 @@ std::expected<Checked, std::string> Program::import_cell(std::string_view export
     std::string name(reader.text());
     environment.functions.emplace_back(std::move(name), reader.type());
   });
-  environment.stream_value = static_cast<StreamValue>(reader.count(static_cast<std::uint64_t>(StreamValue::array)));
+  environment.stream_value = static_cast<StreamValue>(reader.count(static_cast<std::uint64_t>(StreamValue::last)));
   const std::uint64_t flags = reader.count(3);
   environment.at_prompt = (flags & 1) != 0;
   environment.is_last = (flags & 2) != 0;

@@ -149,6 +149,7 @@ std::string_view Library::module_of(const syntax::Source& source) {
 }
 
 bool Library::is_standard(std::string_view name) { return source_of(name) != nullptr; }
+bool Library::yields_to_file(std::string_view name) { return name == "duck" || name == "python" || name == "python_calls"; }
 bool Library::has(std::string_view name) const { return is_standard(name) || user_.find(name) != user_.end(); }
 
 Module& Library::add(std::string name, std::shared_ptr<const syntax::Tree> tree, syntax::SourcePtr source) {
@@ -164,8 +165,7 @@ Module& Library::add(std::string name, std::shared_ptr<const syntax::Tree> tree,
 }
 
 std::vector<std::string> Library::user_names_for(std::string_view importer, const syntax::Import& import) {
-  // `duck` is newer than the first release, so a file comes first.
-  const bool is_taken = is_standard(import.path) && import.path != "duck";
+  const bool is_taken = is_standard(import.path) && !yields_to_file(import.path);
   if (is_taken && !is_open(import.path) && !import.is_renamed) return {};
   std::vector<std::string> names;
   if (importer.contains('.') && !importer.starts_with(ModuleLoader::file_prefix))

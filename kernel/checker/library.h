@@ -29,6 +29,7 @@ class Library {
   static std::vector<std::string> user_names_for(std::string_view importer, const syntax::Import& import);
   bool has(std::string_view name) const;
   static bool is_standard(std::string_view name);            // a module of share/m31
+  static bool yields_to_file(std::string_view name);         // It is newer than the first release, so a user's file comes first.
   static std::string_view module_of(const syntax::Source& source);   // It is empty unless that is such a module.
   static bool is_open(std::string_view name);                // its names are in scope without a qualifier
   static bool has_open_types(std::string_view name);         // its types are, of a module that is not open

@@ -55,7 +55,7 @@ class Loading {
       return;
     }
     const std::vector<std::string> names = Library::user_names_for(under_way_.empty() ? "" : under_way_.back(), import);
-    if (Library::is_standard(path) && path != "duck" && !import.is_renamed && !may_replace_library(import, from, base)) return;
+    if (Library::is_standard(path) && !Library::yields_to_file(path) && !import.is_renamed && !may_replace_library(import, from, base)) return;
     if (std::ranges::any_of(names, [&](const std::string& name) { return load_as(name, import, from, base); })) return;
     std::string file = path;
     std::ranges::replace(file, '.', '/');

@@ -35,7 +35,8 @@ class ModuleLoader;                        // module_loader.h
 // What becomes of a stream that is the value of a cell: a list of all its items; the same, but texts are printed one by one as they come;
 // every item is a value by itself, as it comes (for front ends that write rows); likewise if the columns are known before the rows, and otherwise
 // a list in parts (for CSV); always a list in parts (for JSON).
-enum class StreamValue : std::uint8_t { list, texts, rows, table, array };
+// With the last two, any value is encoded for Python (share/m31/python_calls.m31), with its lists of rows as they are or as tables.
+enum class StreamValue : std::uint8_t { list, texts, rows, table, array, python_records, python_tables, last = python_tables };
 
 // What a cell is checked against: its fibril's environment.
 struct Environment {

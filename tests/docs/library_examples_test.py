@@ -63,6 +63,8 @@ def reason_to_skip(code):
     """Returns why an example is only type-checked, or None."""
     if re.search(r"\bcomm\.", code):
         return "it needs a notebook's page"
+    if "python.input" in code:
+        return "it needs a session that Python has opened"
     uses_duck = "duck." in code or ".parquet" in code
     if uses_duck and not shell.HAS_DUCKDB:
         return "it needs DuckDB, which this build has left out"

@@ -22,4 +22,4 @@ def is_here(m31sh):
 
 def is_wanted(text):
     """Whether a program runs others in a jail."""
-    return any("jail: False" not in line for line in text.splitlines() if re.search(r"\bsh(\.run|\.start)?\(", line))
+    return any("jail: False" not in line for line in text.splitlines() if re.search(r"\b(sh(\.run|\.start)?|python\.function)\(", line))

@@ -5,6 +5,7 @@
 #include "kernel/checker/infer/confined_functions.h"
 #include "kernel/checker/infer/heap_constructor.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/python_calls.h"
 #include "kernel/checker/infer/rounds.h"
 
 namespace m31::types {
@@ -89,6 +90,7 @@ Expr* Inference::apply_template(Expr* callee, const Template& called, std::vecto
   if (must_be_evaluated(*this, *callee))
     return block_of({callee, apply_template(make(Op::none, called.type, callee_span), called, std::move(args), node, callee_span)}, node.span);
   if (called.sandbox) return call_confined(*this, callee, std::move(args), node, callee_span);
+  if (is_python_function(called.type)) return call_python(*this, callee, args, node);
   switch (called.kind) {
     case Template::Kind::operator_: {
       if (args.size() != 2)

@@ -5,6 +5,7 @@
 #include "kernel/base/ensure.h"
 #include "kernel/checker/infer/grouped_flows.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/python_calls.h"
 #include "kernel/checker/infer/serve_call.h"
 #include "kernel/checker/infer/pattern_checker.h"
 #include "kernel/checker/infer/shown_functions.h"
@@ -473,6 +474,7 @@ void Inference::run_cell(const Node& root) {
   body = as_last_result(body);
   if (!is_template(vars.resolve(body->type))) body = with_shown_functions(*this, body);
   warn_of_abandoned_server(*this, *body);
+  if (checker.environment.stream_value >= StreamValue::python_records) return set_result(as_python_result(*this, body), nullptr);
   // Faces show these as rows.
   if (const Type* last = vars.zonk(body->type); is_steps(last) || (is_set(last) && !vars.is_open(last)))
     body = call_word("list", {body}, body->span, "collections");

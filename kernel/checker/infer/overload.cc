@@ -10,6 +10,7 @@
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/iterables.h"
 #include "kernel/checker/infer/part_conversions.h"
+#include "kernel/checker/infer/python_calls.h"
 #include "kernel/checker/infer/secret_calls.h"
 #include "kernel/checker/infer/sorted_flows.h"
 #include "kernel/checker/infer/widening.h"
@@ -298,6 +299,7 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
   // These take any value, and would see the record that a Set is made of.
   if (callable.name == "table" || callable.name == "toCsv" || callable.name == "toTsv" || callable.name == "toJson")
     if (Expr* done = call_with_lists(callable, args, node, name_span)) return done;
+  if (Expr* done = map_with_python(*this, callable, args, node)) return done;
   if (Expr* done = call_with_entries(callable, args, node, name_span)) return done;
   allow_iterable_in_any(*this, callable, args);
   const auto call_best = [&](const std::vector<const FnDef*>& level, bool mixes) -> Expr* {

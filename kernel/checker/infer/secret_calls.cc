@@ -19,6 +19,7 @@ constexpr WayOut ways_out[] = {
     {"interchange", "toTsv", "written as TSV"},
     {"format_words", "toXlsx", "written to a workbook"},
     {"duck", "", "passed to DuckDB"},
+    {"python", "", "passed to Python", true},
     {"output", "sh", "passed to a program", true},
     {"sh", "", "passed to a program", true},
     {"http", "", "sent in a request, except as the whole value of a header", true},

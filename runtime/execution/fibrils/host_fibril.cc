@@ -18,6 +18,8 @@ vm::HostStatus FibrilHost::own_operation(vm::HostCall& call, std::string_view na
   if (name == "fibril.fingerprint")
     return call.answer(vm::make_string(vm::heap_of(call.fibril), fingerprint_of_call(call.fibril, call.args[0])));
   if (name == "fibril.mayUseAgents") return call.answer(can_use_agents(call.args[0]));
+  if (name == "fibril.isParallel")  // See share/m31/parallel_words.m31.
+    return call.answer(fibril.instance && fibril.instance->is_of_library && fibril.instance->name == "_work");
   if (name == "fibril.failedItem") {
     fibril.cell->failed_item.set(
         {headline(vm::read(call.types[0], call.args[0])), std::string(vm::text_of(call.args[1]))});

@@ -58,6 +58,13 @@ std::int64_t clock_ns(clockid_t clock) {
   return std::int64_t{t.tv_sec} * 1'000'000'000 + t.tv_nsec;
 }
 
+// Most operations are named after their driver, but these after their capability.
+std::string_view driver_of(std::string_view operation) {
+  if (operation == "host.sql") return "jam";
+  if (operation == "sh.task") return "task";
+  return operation == "sh.python" ? "python" : operation.substr(0, operation.find('.'));
+}
+
 bool prints_directly(SessionState& session, const Processor& processor, std::string_view line) {
   if (session.home != &processor || !session.sink || !session.takes_line || !session.takes_line(line)) return false;
   session.has_spoken = true;
@@ -334,7 +341,7 @@ void FibrilHost::ask_driver(Driver& driver, FibrilRecord& fibril, Call question)
   limit_call(fibril, pending);
   if (driver.name() == "fs") processor_.poll_for_reply(*pending);
   const auto asking = driver.name() == "stdin" ? fibril.part->session->question_token : nullptr;
-  if (driver.name() == "sh")
+  if (driver.name() == "sh" || driver.name() == "python")
     question.show_errors = [pending](std::string text) {
       pending->processor->mailbox().post([pending, text = std::move(text)] {
         if (pending->fibril) show_errors(*pending->processor, *pending->fibril, text);
@@ -351,7 +358,7 @@ void FibrilHost::ask_driver(Driver& driver, FibrilRecord& fibril, Call question)
 
 HostStatus FibrilHost::call_driver(HostCall& call, std::string_view name, bool may_be_stale) {
   if (flush_first(call)) return HostStatus::blocked;
-  Driver* driver = node_of(record_of(call.fibril)).driver(name == "host.sql" ? "jam" : name == "sh.task" ? "task" : name.substr(0, name.find('.')));
+  Driver* driver = node_of(record_of(call.fibril)).driver(driver_of(name));
   if (!driver) return call.raise(ErrorKind::unknown, std::string(name) + ": this operation is not available here");
   if (code::changes_stored_data(name))
     if (const std::string why = refusal_to_write(record_of(call.fibril)); !why.empty()) return call.raise(ErrorKind::store_error, why);

@@ -85,8 +85,10 @@ class CallFingerprint {
 
 bool can_use_agents(vm::Slot closure) {
   const core::FnInstance& function = *code_of(closure)->instance;
-  const auto is_task = [](const core::FnInstance* each) { return each->is_of_library && each->name == "sh.task"; };
-  if (std::ranges::any_of(functions_reached_by(function), is_task)) return true;
+  const auto chooses_node = [](const core::FnInstance* each) {
+    return each->is_of_library && (each->name == "sh.task" || each->name == "python_calls._spread");
+  };
+  if (std::ranges::any_of(functions_reached_by(function), chooses_node)) return true;
   return std::ranges::all_of(function.effects,
                              [](std::string_view effect) { return effect == "clock" || effect == "random"; }) &&
          std::ranges::none_of(functions_reached_by(function), calls_unknown_function, &core::FnInstance::body);

@@ -37,7 +37,7 @@ bool uses_own_machine(std::string_view name) {
 
 // Returns the name under which a program knows it.
 std::string_view public_name(std::string_view operation) {
-  if (operation.starts_with("sh.")) return "sh";
+  if (operation.starts_with("sh.")) return operation == "sh.python" ? "a Python function" : "sh";
   if (operation.starts_with("remote.") || operation.starts_with("copy.")) return "a call on another node";
   if (operation.starts_with("stored.")) return "a change of stored files";
   if (operation == "http.sendSecret") return "http.send";

@@ -278,7 +278,7 @@ void SessionServer::welcome(Connection& connection, const attach::Attach& attach
   face_ = &connection;
   face_id_ = attach.face;
   face_options_ = {.arguments = attach.arguments,
-                   .stream_value = std::min(types::StreamValue{attach.stream_value}, types::StreamValue::array)};
+                   .stream_value = std::min(types::StreamValue{attach.stream_value}, types::StreamValue::last)};
   info_.client = printable(attach.client);
   set_state(info_.state);
   log_.attach(attach.next);

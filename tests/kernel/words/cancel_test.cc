@@ -373,6 +373,8 @@ const std::map<std::string_view, std::string_view> long_words = {
     {"typed.asAsked", "len(typed([{a: \"1\"} for i in 0..50000], {a: Int}))"},
     {"columns.areWordsMissing", "_areWordsMissing(_cells([\"a\" for _ in 0..200000]))"},
     {"columns.codeAmong", "xs = _cells(0..200000)\n_codeAmong(xs, xs)"},
+    {"python.encode", "len(python_calls._result(list(0..200000), False))"},
+    {"python.decode", "len(python_calls._decoded(python_calls._result(list(0..200000), False)))"},
     {"duck.table", "len(duck._table([\"a\": _cells(0..50000)]))"},
     {"any.fitsAsNumber", "x: Any = _cells(0..100000)\nfn f(xs: List[Int]): 1\nfn f(n: Int): 2\nf(x)"},
     {"any.fitsLeniently",
