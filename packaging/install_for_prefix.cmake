@@ -13,6 +13,7 @@ endmacro()
 if(prefix STREQUAL /usr)
   set(zsh_folder share/zsh/vendor-completions)
   set(unit_folder lib/systemd/user)
+  set(python_folder lib/python3/dist-packages)
   file(READ ${source}/NOTICE notice)
   string(REPLACE "(see LICENSE)" "(/usr/share/common-licenses/Apache-2.0).
 The GNU licences are /usr/share/common-licenses/GPL-3, LGPL-2.1 and LGPL-3" notice "${notice}")
@@ -23,8 +24,17 @@ The GNU licences are /usr/share/common-licenses/GPL-3, LGPL-2.1 and LGPL-3" noti
 else()
   set(zsh_folder share/zsh/site-functions)
   set(unit_folder share/systemd/user)
+  # The system's Python looks here if the prefix is ~/.local or /usr/local.
+  execute_process(COMMAND /usr/bin/python3 -c "import sysconfig; print(sysconfig.get_python_version(), end='')"
+                  OUTPUT_VARIABLE python_version COMMAND_ERROR_IS_FATAL ANY)
+  set(python_folder lib/python${python_version}/site-packages)
+  if(prefix STREQUAL /usr/local)
+    set(python_folder lib/python${python_version}/dist-packages)
+  endif()
   file(INSTALL ${source}/LICENSE DESTINATION ${prefix}/share/doc/m31 TYPE FILE)
 endif()
+
+file(INSTALL ${source}/python/m31 DESTINATION ${prefix}/${python_folder} TYPE DIRECTORY PATTERN __pycache__ EXCLUDE)
 
 foreach(program m31d ${front_ends})
   set(from ${source}/share/completions)

@@ -16,6 +16,7 @@
 #include "shell/options.h"
 #include "shell/output.h"
 #include "shell/prompt/prompt.h"
+#include "shell/python_client.h"
 #include "shell/span_file.h"
 #include "shell/text_file.h"
 #include "shell/tools/tools.h"
@@ -137,7 +138,7 @@ int run(Options options) {
   occupy_standard_descriptors();
   m31::runtime::prepare_process();
   for (const std::string& warning : options.warnings) std::fprintf(stderr, "m31sh: %s\n", warning.c_str());
-  const bool wants_prompt = options.input == Options::Input::prompt && ::isatty(0) == 1;
+  const bool wants_prompt = options.input == Options::Input::prompt && (::isatty(0) == 1 || options.python_socket >= 0);
   if (options.input == Options::Input::prompt && !wants_prompt && !options.interactive)
     options.input = Options::Input::standard_input;
   std::optional<Program> program;
@@ -197,6 +198,7 @@ int run(Options options) {
     late.post({.kind = m31::runtime::Event::Kind::note, .text = "[" + line + "]\n"});
   };
   if (program && !options.dump.empty()) return dump(*Session::make(m31::runtime::make_node({}), session_options), options, *program);
+  const auto python = !program && options.python_socket >= 0 ? std::make_unique<m31::shell::PythonClient>(options, node_options, session_options) : nullptr;
   const auto session = open_session(options, node_options, session_options);
   if (!session) return 1;
 
@@ -207,13 +209,14 @@ int run(Options options) {
     running.store(nullptr);
     return *status;
   }
-  const auto prompt = session_options.interactive ? std::make_unique<m31::shell::Prompt>(*session, options, late) : nullptr;
+  const auto prompt = session_options.interactive && !python ? std::make_unique<m31::shell::Prompt>(*session, options, late) : nullptr;
   if (prompt && !options.no_config && ::isatty(0) == 1) m31::shell::run_config(*session, [&](const m31::runtime::Event& event) { prompt->on(event); });
   const auto end_with = [&](int status) {
     const bool lacks_spans = span_file && !span_file->write(*session);
     running.store(nullptr);
     return status == 0 && lacks_spans ? 1 : status;
   };
+  if (python) return end_with(python->serve(*session));
   int code = 0;
   if (program) {
     m31::shell::Face face(options, false);

@@ -97,6 +97,8 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
   app.add_flag("--durable", options.is_durable, "save a new named session in its store, so that it survives a crash, a reboot, or with --store shared the loss of its machine");
   app.add_option("--place", options.place, "what to run on agents: auto (work that benefits; the default), agents (all spawned fibrils), away (the main program too)")
       ->type_name("RULE:{auto,agents,away}");
+  app.add_option("--python", options.python_socket)->group("");
+  app.add_flag("--python-tables", options.has_python_tables)->group("");
   // Everything from the first word that is no option on belongs to the script.
   app.prefix_command();
   try {
