@@ -37,14 +37,16 @@ std::size_t cores_of_container() {
 Resources usable_resources() {
   cpu_set_t usable;
   const std::size_t affine = ::sched_getaffinity(0, sizeof usable, &usable) == 0 ? CPU_COUNT(&usable) : 1;
-  const std::size_t of_job = number_in_variable("SLURM_CPUS_ON_NODE");
+  const std::size_t granted = number_in_variable("M31_AGENT_CORES");
+  const std::size_t of_job = granted > 0 ? granted : number_in_variable("SLURM_CPUS_ON_NODE");
   const std::size_t cores = std::min<std::size_t>(of_job > 0 ? of_job : limited(affine, cores_of_container()), 4096);
 
   const auto of_machine = static_cast<std::size_t>(::sysconf(_SC_PHYS_PAGES) * ::sysconf(_SC_PAGESIZE));
   const std::size_t per_core_mb = number_in_variable("SLURM_MEM_PER_CPU");
   const std::size_t job_mb = per_core_mb > 0 ? per_core_mb * cores : number_in_variable("SLURM_MEM_PER_NODE");
   const std::size_t memory_bytes = job_mb > 0 ? std::min(job_mb, of_machine >> 20) << 20 : of_machine / 2;
-  return {static_cast<unsigned>(cores), limited(memory_bytes, number_in_file("/sys/fs/cgroup/memory.max"))};
+  const std::size_t granted_bytes = limited(memory_bytes, number_in_variable("M31_AGENT_MEMORY"));
+  return {static_cast<unsigned>(cores), limited(granted_bytes, number_in_file("/sys/fs/cgroup/memory.max"))};
 }
 
 }  // namespace m31::agent
