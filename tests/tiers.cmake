@@ -9,14 +9,14 @@ set(release_distributed demo/demo_test
     "constellation/(backups|durable_(names|kills|programs|streams|golden|jobs))_test$" store/golden_homes)
 set(attached_sample "constellation/attached/cli/(ask|sh_terminal|pipes|scripts|modules|interrupt)_test")
 set(release_all "[^ ]*_long$" jupyter/notebook_test jupyter/lab_test serve/browser_test observe/outside_tools_test tables/pyarrow_test constellation/attached/)
-set(release_ci lint/ architecture/headers constellation/ demo/kill flows/minio jupyter/tools jupyter/conformance packaging/ tables/older_duckdb_test serve/nginx_test)
+set(release_ci lint/ architecture/headers constellation/ demo/kill flows/minio jupyter/tools jupyter/conformance packaging/ "python/(clusters|install|notebook|packages)" tables/older_duckdb_test serve/nginx_test)
 
 # The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`. The rest of `tsan` has the label `named`, and only
 # runs in `./m31 test tsan NAME`.
-set(torment_ci allocations/ kernel/ store/ runtime/ "replica/(damaged_logs|full_store|fuzz|raft_log|restores|scenarios|voters)" shell/ lang/ "flows/(cuts|partitions|scratch|sorting|spellings|summaries|text_tools|programs|typed)" tables/saving tables/windows fuzz/ jit/ sim/ states/ demo/figure2 "cli/(parallel|tasks)" "constellation/(mapped_programs|turns|remote_calls|parquet_flows|exchange(_saving|_joins)?_test|many_nodes|steering|random_steering|residents|secrets|durable_(names|kills|streams|jobs))")
+set(torment_ci allocations/ kernel/ store/ runtime/ "replica/(damaged_logs|full_store|fuzz|raft_log|restores|scenarios|voters)" shell/ lang/ "flows/(cuts|partitions|scratch|sorting|spellings|summaries|text_tools|programs|typed)" tables/saving tables/windows fuzz/ jit/ sim/ states/ demo/figure2 "cli/(parallel|tasks)" "python/(functions|session|values)" "constellation/(mapped_programs|turns|remote_calls|parquet_flows|exchange(_saving|_joins)?_test|many_nodes|steering|random_steering|residents|secrets|durable_(names|kills|streams|jobs))")
 # This one takes minutes, and `ci` has the same programs interpreted, and the tests of jit/, in that build.
 set(torment_all lang/programs_test_compiled)
-set(tsan_ci runtime/ store/ "flows/(cuts|objects|partitions|sandboxes|scratch|sorting|summaries|programs|typed_flows)" tables/decoder tables/fetched_parquet tables/saving cli/tasks "constellation/(mapped_programs|turns|remote_calls|agent_flows|parquet_flows|exchange(_saving|_joins)?_test|random_steering|residents)" "constellation/attached/cli/(ask|sh_terminal)_test")
+set(tsan_ci runtime/ store/ "flows/(cuts|objects|partitions|sandboxes|scratch|sorting|summaries|programs|typed_flows)" tables/decoder tables/fetched_parquet tables/saving cli/tasks "python/(functions|session)" "constellation/(mapped_programs|turns|remote_calls|agent_flows|parquet_flows|exchange(_saving|_joins)?_test|random_steering|residents)" "constellation/attached/cli/(ask|sh_terminal)_test")
 # These have one thread, so ThreadSanitizer has nothing to find in them.
 set(tsan_never "store/(entries|index_runs|key|model|preallocation|search|sorted_cursor)_test")
 
@@ -26,7 +26,7 @@ set(aarch64_ci kernel/ lang/)
 set(release_named platforms/)
 
 # These would only repeat the release build's work, or take hours, under a sanitizer.
-set(release_only "[^ ]*_long$" lint/ "architecture/(build|gate|summary|determinism|required)" packaging/ platforms/ store/golden store/clock)
+set(release_only "[^ ]*_long$" lint/ "architecture/(build|gate|summary|determinism|required)" packaging/ platforms/ "python/(clusters|install)" store/golden store/clock)
 
 # These use every core by themselves.
 set(serial lint/lint architecture/headers)
