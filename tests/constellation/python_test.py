@@ -15,14 +15,14 @@ import shell
 sys.path.append(os.path.join(agents.TESTS, "python"))
 from python_case import m31, processes  # noqa: E402
 
-MODEL = """import os, time
+MODEL = """import os, signal
 from tools.places import home
 def where(_): return os.path.basename(home())
 def fail(x): return 1 / x
 def wait(_):
-    while os.path.exists(home() + "/stuck"):
+    if os.path.exists(home() + "/stuck"):
         print("waiting")
-        time.sleep(0.1)
+        signal.pause()
     return where(_)
 """
 FUNCTION = ('f = python.function("model.py", "%s", python: "/usr/bin/python3",'
@@ -82,6 +82,21 @@ class Agents(agents.AgentTest):
 
     def test_without_the_jail_it_runs_at_most_once(self):
         self.assertIn("Unknown", self.lose_agent("jail: False")[1])
+
+
+class ManyCores(agents.AgentTest):
+    def test_each_core_of_an_agent_gets_a_worker_and_keeps_it(self):
+        self.write("meet.py", """import glob, os, time
+def f(round):
+    os.mkdir(f"{round}-{os.getpid()}")
+    while len(glob.glob(f"{round}-*")) < 8: time.sleep(0.01)
+    return os.getpid()""")
+        done = self.run_shell(
+            "--connect=exec:big=env M31_AGENT_CORES=8", "--processors=1", "-c",
+            'f = python.function("meet.py", "f", jail: False, on: "big")\n'
+            "0..3 | flatMap(n => 0..8 | parallel(_ => f(n))) | toSet | count",
+            M31_PYTHON=sys.executable)
+        self.assertEqual(done.text, "8\n", done.complaint)
 
 
 class Durable(durable.DurableTest):

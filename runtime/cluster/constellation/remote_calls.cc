@@ -193,7 +193,11 @@ void RemoteCalls::on_frame(Process& process, std::string_view frame) {
   start_waiting(call.node);
   if (process.call) return;
   const auto is_idle = [&](const Process& each) { return each.node == call.node && !each.job; };
-  if (std::ranges::count_if(processes_, is_idle) > idle_processes_max) return remove(process);
+  // Each core may keep one too, because its Python workers take seconds to start.
+  if (const auto idle = std::ranges::count_if(processes_, is_idle); idle > idle_processes_max) {
+    const auto nodes = constellation_.candidates(call.node);
+    if (!nodes || idle > nodes->front().cores) return remove(process);
+  }
   // An open tunnel keeps a link on its relay.
   process.timer = io_.loop().add_timer(deadline_after(idle_time_max), [this, &process] { remove(process); });
 }
