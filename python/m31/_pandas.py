@@ -13,6 +13,9 @@ from ._format import (BOOLEAN, DATE, DURATION, INTEGER, MIXED, NONE, REAL,
                       Prepared, head, list_head, sized, table_head, varint)
 from ._moments import name_of_zone, zone_named
 
+SAMPLE_ROWS = 2000
+SHORT_BYTES = 24
+
 
 def flags_of(bits: memoryview, rows: int) -> Any:
     return numpy.unpackbits(numpy.frombuffer(bits, "u1"), count=rows,
@@ -38,18 +41,52 @@ def merged(column: Column, dtype: str, gap: Any) -> Any:
     return numbers
 
 
-def strings_of(column: Column) -> Any:
-    """Returns an array of objects. One `split` is faster than many slices."""
-    text = numpy.frombuffer(column.text, "u1")
-    if not text.all():
-        return numpy.array(values_of(column), object)
-    ends = numpy.frombuffer(column.numbers, "u4")[1:-1]
+def repeated_strings(text: Any, offsets: Any) -> Any:
+    """Makes one object for each distinct string, as `read_csv` does. Returns
+    None unless they are short and repeat often. `text` has no NUL."""
+    import pandas
+    sizes = numpy.diff(offsets)
+    sample = range(0, len(sizes), 1 + len(sizes) // SAMPLE_ROWS)
+    if len(sizes) < 10 * SAMPLE_ROWS or sizes.max() > SHORT_BYTES or len({
+            text[offsets[row]:offsets[row + 1]].tobytes()
+            for row in sample}) > 0.9 * len(sample):
+        return None
+    # Each string is compared eight bytes at a time.
+    padded = numpy.concatenate([text, numpy.zeros(SHORT_BYTES + 8, "u1")])
+    words = numpy.ndarray(len(padded) - 7, "u8", padded, strides=1)
+    codes = numpy.zeros(len(sizes), "i8")
+    for at in range(0, sizes.max(), 8):
+        masks = numpy.array([256**min(max(size - at, 0), 8) - 1
+                             for size in range(SHORT_BYTES + 1)], "u8")
+        more, found = pandas.factorize(
+            words[at:][offsets[:-1]] & masks[sizes], size_hint=SAMPLE_ROWS)
+        codes = more if at == 0 else pandas.factorize(
+            codes * len(found) + more, size_hint=SAMPLE_ROWS)[0]
+    examples = numpy.empty(codes.max() + 1, "i8")
+    examples[codes] = numpy.arange(len(codes))
+    return numpy.array([
+        str(text[offsets[row]:offsets[row + 1]], "utf-8", "surrogateescape")
+        for row in examples], object)[codes]
+
+
+def split_strings(text: Any, offsets: Any) -> Any:
+    """One `split` is faster than many slices. `text` has no NUL."""
+    ends = offsets[1:-1]
     is_text = numpy.ones(len(text) + len(ends), bool)
     is_text[ends + numpy.arange(len(ends))] = False
     joined = numpy.zeros(len(is_text), "u1")
     joined[is_text] = text
-    strings = numpy.empty(column.rows, object)
-    strings[:] = str(joined, "utf-8", "surrogateescape").split("\0")
+    return numpy.array(str(joined, "utf-8", "surrogateescape").split("\0"),
+                       object)
+
+
+def strings_of(column: Column) -> Any:
+    text = numpy.frombuffer(column.text, "u1")
+    if not text.all():
+        return numpy.array(values_of(column), object)
+    offsets = numpy.frombuffer(column.numbers, "u4").astype("i8")
+    if (strings := repeated_strings(text, offsets)) is None:
+        strings = split_strings(text, offsets)
     if column.valid:
         strings[~flags_of(column.valid, column.rows)] = None
     return strings

@@ -47,9 +47,9 @@ class ValuesTest(PythonTest):
 
     def assert_tables_survive(self, table, zones=tuple(python_values.ZONES)):
         self.open(table)
-        random = seeds.generator(table)
+        rng = seeds.generator(table)
         for _ in range(ROUNDS // 2):
-            rows, code = python_values.table(random, zones)
+            rows, code = python_values.table(rng, zones)
             self.assert_survives(code)
             frame = self.session.run("x")
             self.assertEqual(frame.shape, (len(rows), 3))
@@ -60,9 +60,9 @@ class ValuesTest(PythonTest):
 class Plain(ValuesTest):
     def test_random_values(self):
         self.open()
-        random = seeds.generator("values")
+        rng = seeds.generator("values")
         for _ in range(ROUNDS):
-            value, code = python_values.value(random)
+            value, code = python_values.value(rng)
             self.assert_survives(code)
             self.assertEqual(exactly(self.session.run("x")), exactly(value))
             self.assert_arrives((value, "x"))
@@ -110,6 +110,16 @@ class Plain(ValuesTest):
 class Pandas(ValuesTest):
     def test_random_tables(self):
         self.assert_tables_survive("pandas")
+
+    def test_a_long_column_of_repeated_strings(self):
+        self.open("pandas")
+        rng = seeds.generator("repeated")
+        words = [None, "", "\udcff"] + [
+            first + "a" * size + last
+            for size in range(22) for first in "aé" for last in "ab"]
+        column = rng.choices(words, k=25_000)
+        self.assertTrue(column == list(
+            self.session.run("[{s} for s in column]", column=column).s))
 
     def test_the_cells_of_a_csv_file(self):
         self.open("pandas")

@@ -37,7 +37,7 @@ class ColumnBuilder {
   };
 
   // Adds a row, and returns the part to which the caller has to add its data. Each table gets a part of its own.
-  Part& add_row(data::ColumnKind kind, std::uint64_t shape = 0, std::string_view zone = {}) {
+  [[gnu::always_inline]] Part& add_row(data::ColumnKind kind, std::uint64_t shape = 0, std::string_view zone = {}) {
     if (parts_.empty() || !fits(parts_[last_], kind, shape, zone)) choose_part(kind, shape, zone);
     if (parts_.size() > 1) part_of_row_.push_back(last_);
     ++rows_;
