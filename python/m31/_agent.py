@@ -18,6 +18,11 @@ READ_BYTES_MAX = 4 << 20
 ABANDONED_AFTER_S = 60
 
 
+def patience_after(size: int) -> float:
+    """Returns the seconds to wait for more bytes after so many have come."""
+    return 0.002 if size >= 1 << 15 else 0
+
+
 class Agent:
     def __init__(self, command: list[str], limits: dict[str, str]) -> None:
         self._data, data = socket.socketpair()
@@ -45,7 +50,6 @@ class Agent:
         streams = bytearray(), bytearray()
         timeout_s = 0.5 if len(self._selector.get_map()) == 2 else 0.01
         while ready := self._selector.select(timeout_s):
-            timeout_s = 0
             for key, _ in ready:
                 more = b""
                 with suppress(OSError):
@@ -53,6 +57,7 @@ class Agent:
                 streams[key.data].extend(more)
                 if not more:
                     self._selector.unregister(key.fd)
+            timeout_s = patience_after(len(streams[0]))
             if sum(map(len, streams)) >= READ_BYTES_MAX:
                 status = None
                 break

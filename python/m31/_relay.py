@@ -17,6 +17,8 @@ from pathlib import Path
 from threading import Thread
 from typing import Any, BinaryIO, Callable, ContextManager
 
+from ._agent import patience_after
+
 WRITE_BYTES_MAX = 4 << 20
 # This calls a method of an Agent (_agent.py) by its name.
 Remote = Callable[..., Any]
@@ -30,8 +32,9 @@ def carry_input(descriptor: int, agent: Remote) -> None:
         selector = selectors.PollSelector()
         selector.register(source, selectors.EVENT_READ)
         while data := bytearray(source.read(WRITE_BYTES_MAX)):
-            # A call takes milliseconds, so it should carry all that is there.
-            while (len(data) < WRITE_BYTES_MAX and selector.select(0)
+            # A call takes milliseconds, so it should carry much of a burst.
+            while (len(data) < WRITE_BYTES_MAX
+                   and selector.select(patience_after(len(data)))
                    and (more := source.read(WRITE_BYTES_MAX))):
                 data += more
             agent("write", bytes(data))

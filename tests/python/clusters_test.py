@@ -105,4 +105,4 @@ class Clusters(python_case.PythonTest):
 
 if __name__ == "__main__":
     python_case.restart_with_packages(*ISOLATED)
-    unittest.main()
+    unittest.main(warnings="ignore")  # Ray leaves files open.
