@@ -31,7 +31,7 @@ Event = tuple[str, Any]
 def find_shell() -> str:
     """A package that was installed with M31 uses the m31sh of its prefix."""
     here = Path(__file__).resolve()
-    folders = [str(prefix / "bin") for prefix in here.parents[4:5]]
+    folders = [str(prefix / "bin") for prefix in list(here.parents)[4:5]]
     folders += os.get_exec_path() + [os.path.expanduser("~/.local/bin")]
     return (os.environ.get("M31_SHELL")
             or shutil.which("m31sh", path=os.pathsep.join(folders)) or "m31sh")

@@ -14,10 +14,10 @@ import os
 import signal
 import sys
 from contextlib import suppress
-from functools import reduce
+from functools import cache, reduce
 from importlib import import_module
 from io import BufferedReader, TextIOWrapper
-from types import ModuleType
+from types import CoroutineType, ModuleType
 from typing import TYPE_CHECKING, Any, Callable
 
 from ._decode import decode
@@ -32,7 +32,8 @@ PR_SET_PDEATHSIG = 1
 JAIL_ADVICE = ("\nIt ran in a jail, where it can only write in $TMPDIR and has"
                " no network. Pass `jail: False` to run it without one.")
 SIGNS_OF_JAIL = (os.strerror(errno.EROFS), os.strerror(errno.EPERM),
-                 "name resolution", "readonly database", "unable to open data")
+                 "name resolution", "connect", "readonly database",
+                 "unable to open database")
 
 
 class Stopped(KeyboardInterrupt):
@@ -80,11 +81,20 @@ def load(setup: bytes, finder: SourceFinder) -> ModuleType:
     return import_module(module)
 
 
+@cache
+def event_loop() -> Any:
+    """All calls share it, because a connection belongs to one loop."""
+    import asyncio
+    return asyncio.new_event_loop()
+
+
 def call(function: Callable[..., Any], named: dict[str, Any] | None) -> Any:
-    if not named:
-        return function()
+    named = named or {}
     unnamed = [named.pop(name) for name in list(named) if name.isdigit()]
-    return function(*unnamed, **named)
+    result = function(*unnamed, **named)
+    if isinstance(result, CoroutineType):
+        return event_loop().run_until_complete(result)
+    return result
 
 
 def answer(module: Any, request: bytes) -> Chunks:
@@ -104,6 +114,7 @@ def report(error: BaseException, finder: SourceFinder) -> tuple[str, str, str]:
         with suppress(ValueError, SyntaxError):
             lines = finder.get_source(name).splitlines(True)
             linecache.cache[file] = (0, None, lines, file)
+    linecache.cache["<m31>"] = (0, None, [], "")
     trace = traceback.TracebackException.from_exception(error)
     trace.stack[:] = [
         frame for frame in trace.stack
@@ -116,7 +127,7 @@ def report(error: BaseException, finder: SourceFinder) -> tuple[str, str, str]:
                     "interpreter with `python:` or $M31_PYTHON")
     if trace.stack or isinstance(error, SyntaxError):
         message += "\n" + "".join(trace.format()).rstrip()
-    hit_jail = any(sign in message for sign in SIGNS_OF_JAIL)
+    hit_jail = any(sign in str(trace) for sign in SIGNS_OF_JAIL)
     return (kind, message.encode(errors="backslashreplace").decode(),
             JAIL_ADVICE if hit_jail else "")
 

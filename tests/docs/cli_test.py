@@ -20,7 +20,7 @@ PROGRAMS = ("m31sh", "m31d", "m31-kernel")
 FOLDERS = ("agent", "jupyter", "kernel", "runtime", "shell", "store")
 OPTION = re.compile(r"(?<![\w-])--?[A-Za-z][\w-]*")
 LITERAL_READ = re.compile(r'(?:getenv|host\.env)\("(\w+)"')
-SHELL_READ = re.compile(r"\$\{([A-Z_]+):-")
+SHELL_READ = re.compile(r"\$\{([A-Z0-9_]+):-")
 NAME = re.compile(r'"([A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+|[a-z]+_proxy)"')
 
 

@@ -48,6 +48,11 @@ class Installed(unittest.TestCase):
         script = self.prefix / "share/m31/examples/scripts/topwords.m31"
         self.assertEqual(self.output(script, input="a A"), "a\t2\n")
 
+    def test_python_finds_the_package_and_the_shell(self):
+        self.assertEqual(self.output(
+            "python3", "-c", "import m31; print(m31.connect().run('6 * 7'))"),
+            "42\n")
+
     def test_duckdb_comes_with_its_licence(self):
         printed = self.output("m31sh", "-c", first_parquet_line.PROGRAM)
         self.assertEqual(printed.strip(), first_parquet_line.OUTPUT)

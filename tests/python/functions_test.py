@@ -44,6 +44,15 @@ class Calls(PythonTest):
         self.assertEqual(done.text, "0\n")
         self.assertTrue(done.complaint == "a\nb\nc\n" + "d" * 10**6)
 
+    def test_a_flood_of_output_is_cut(self):
+        done = self.code("""python.function("def f(): print('x' * 2**25,"""
+                         """ 'end')", "f")()""")
+        self.assertLess(len(done.err), 18 << 20)
+        self.assertTrue(b"not shown" in done.err and b"x end" in done.err)
+
+    def test_an_async_function_is_awaited(self):
+        self.assert_prints('python.function("asyncio", "sleep")(0, 31)', "31")
+
     def test_files_as_people_save_them(self):
         os.mkdir("my lib")
         self.write("my lib/near.py", "WORD = 'caf'")

@@ -24,8 +24,9 @@ def run(*command, **environment):
 class Install(python_case.PythonTest):
     def setUp(self):
         super().setUp()
-        shutil.copytree(python_case.ROOT, "checkout",
-                        ignore=shutil.ignore_patterns("build", ".git"))
+        shutil.copytree(
+            python_case.ROOT, "checkout",
+            ignore=shutil.ignore_patterns("build", ".git", "tests", "*.cc"))
         run(sys.executable, "-m", "venv", "fresh")
         self.write("t.csv", "n\n1\n2\n")
 

@@ -15,7 +15,7 @@ FULL_PYTHON = str(ROOT / "build/python-packages/bin/python")
 HAS_PACKAGES = os.path.exists(FULL_PYTHON)
 MODULE = """import ctypes, os, pathlib, time
 calls = 0
-WORKER = os.urandom(8).hex()
+WORKER = str(time.monotonic_ns())
 def same(x): return x
 def shown(*unnamed, **named): return repr((unnamed, named))
 def count(_=None):

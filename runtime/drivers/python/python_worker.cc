@@ -18,6 +18,8 @@
 namespace m31::runtime {
 namespace {
 
+// The front end may be slower than a loop that prints. Of further output, only the end is shown after the call.
+constexpr std::size_t live_output_bytes_max = std::size_t{16} << 20;
 constexpr int worker_pipe_bytes = 1 << 20;
 constexpr std::chrono::milliseconds worker_look_every{200};
 
@@ -29,10 +31,9 @@ std::string_view python_loader() {
 
 // The protocol leaves the standard streams before Python starts, so that not even a wrapper script can print into it.
 std::string PythonWorker::command_for(std::string_view interpreter) {
-  return fmt::format(
-      R"(exec {} -c 'import sys; sys.version_info < (3, 9) and sys.exit("M31 needs Python 3.9 or later"); )"
-      R"(pipe = open(3, "rb"); exec(pipe.read({})); run_m31_worker(pipe)' 3<&0 4>&1 </dev/null >&2)",
-      interpreter, python_loader().size());
+  return fmt::format(R"(exec {} -c 'import sys; sys.version_info < (3, 9) and sys.exit(126); )"
+                     R"(pipe = open(3, "rb"); exec(pipe.read({})); run_m31_worker(pipe)' 3<&0 4>&1 </dev/null >&2)",
+                     interpreter, python_loader().size());
 }
 
 PythonWorker::PythonWorker(IoThread& io, std::unique_ptr<ShProgram> program, ShCommand command, std::string_view setup)
@@ -45,7 +46,7 @@ PythonWorker::PythonWorker(IoThread& io, std::unique_ptr<ShProgram> program, ShC
 
 void PythonWorker::keep(std::function<void()> on_end) {
   io_.loop().watch(program_->errors.get(), EPOLLIN, [this](std::uint32_t) {
-    if (read_output()) show_output();
+    if (read_output() && shown_bytes_ < live_output_bytes_max) show_output();
   });
   io_.fibrils().start([this, kept = shared_from_this(), on_end = std::move(on_end)](NativeFibril& self) {
     const bool has_ended = program_->await_end(self);
@@ -74,7 +75,9 @@ bool PythonWorker::read_output() {
 }
 
 void PythonWorker::show_output() {
-  if (show_output_ && output_.unshown_bytes() > 0) show_output_(output_.take());
+  if (!show_output_ || output_.unshown_bytes() == 0) return;
+  shown_bytes_ += output_.unshown_bytes();
+  show_output_(output_.take());
 }
 
 // A process that has left the group may hold the pipe after the worker has died.
@@ -144,6 +147,7 @@ Failure PythonWorker::await_failure(NativeFibril& self) {
 
 Reply PythonWorker::ask(NativeFibril& self, std::string_view request, const Call& call) {
   show_output_ = call.show_errors;
+  shown_bytes_ = 0;
   program_->set_cell(call.program.cell);
   const auto size = static_cast<std::uint32_t>(request.size());
   const std::string head = std::exchange(unsent_, {}).append(reinterpret_cast<const char*>(&size), sizeof size);

@@ -37,6 +37,7 @@ class PythonWorker : public std::enable_shared_from_this<PythonWorker> {
   const ShCommand command_;
   std::string unsent_;  // This has the worker's own code until the first request.
   ErrorOutput output_;
+  std::size_t shown_bytes_ = 0;                   // These belong to the present call.
   std::function<void(std::string)> show_output_;  // It is set during a call.
   NativeFibril* waiter_ = nullptr;                // This caller waits for the status.
   std::optional<std::expected<int, Failure>> status_;
