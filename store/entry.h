@@ -153,7 +153,7 @@ struct AbandonUploads {
 // A backup repeats this, so that the bytes of the files that are removed meanwhile stay.
 struct KeepDeadUploads {};
 
-// Durable sessions have these changes, and the two in store/sessions/session.h.
+// Durable sessions have these changes, and those in store/sessions/session.h.
 // Sends pieces ahead of a checkpoint that is too large for one entry. They only count once it is committed.
 struct StagePieces {
   CheckpointId checkpoint;
@@ -180,11 +180,11 @@ struct NameAuthors {
   auto fields() { return std::tie(of_batches); }
 };
 
-struct Change
-    : std::variant<Writes, RetireSessions, AddSpace, AlterSpace, SetDefaults, AddTag, RemoveTag, AddBranch, DropBranch,
-                   MergeBranch, Watch, Sweep, SetLabels, RemoveLabel, PutChunks, BeginUpload, PutFile, RemoveFiles,
-                   DropUploads, Upgrade, Place, Unplace, AddBlock, ChangeCopies, DropChunks, AbandonUploads,
-                   KeepDeadUploads, AdoptSession, StagePieces, CommitCheckpoint, EndSession, NameAuthors> {
+struct Change : std::variant<Writes, RetireSessions, AddSpace, AlterSpace, SetDefaults, AddTag, RemoveTag, AddBranch,
+                             DropBranch, MergeBranch, Watch, Sweep, SetLabels, RemoveLabel, PutChunks, BeginUpload,
+                             PutFile, RemoveFiles, DropUploads, Upgrade, Place, Unplace, AddBlock, ChangeCopies,
+                             DropChunks, AbandonUploads, KeepDeadUploads, AdoptSession, StagePieces, CommitCheckpoint,
+                             EndSession, NameAuthors, NameServices> {
   using variant::variant;
 };
 

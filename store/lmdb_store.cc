@@ -22,6 +22,7 @@
 #include "store/records/search.h"
 #include "store/records/space_changes.h"
 #include "store/records/tokens.h"
+#include "store/sessions/service_rows.h"
 #include "store/sessions/session_rows.h"
 
 namespace m31::store {
@@ -336,6 +337,10 @@ Result<std::vector<Subject>> LmdbStore::labeled(const std::vector<Condition>& co
 
 Result<SessionPage> LmdbStore::session(const std::string& name, const std::optional<std::string>& from) {
   return reading<SessionPage>([&](Tables& tables) { return read_session(tables, name, from); });
+}
+
+Result<std::vector<NamedService>> LmdbStore::services(const std::string& name) {
+  return reading<std::vector<NamedService>>([&](Tables& tables) { return read_services(tables, name); });
 }
 
 Result<std::uint64_t> LmdbStore::count_unindexed(std::uint32_t space) {

@@ -58,6 +58,7 @@ class LmdbStore final : public Store {
   Result<std::vector<Label>> labels(const Subject& subject) override;
   Result<std::vector<Subject>> labeled(const std::vector<Condition>& conditions) override;
   Result<SessionPage> session(const std::string& name, const std::optional<std::string>& from) override;
+  Result<std::vector<NamedService>> services(const std::string& name) override;
   Result<std::uint64_t> count_unindexed(std::uint32_t space) override;
   bool is_behind() const override { return !catching_up_.empty(); }
   void catch_up() override;

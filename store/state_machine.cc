@@ -18,6 +18,7 @@
 #include "store/records/space_changes.h"
 #include "store/records/tokens.h"
 #include "store/result.h"
+#include "store/sessions/service_rows.h"
 #include "store/sessions/session_rows.h"
 
 namespace m31::store {
@@ -126,6 +127,7 @@ class StateMachine::Application {
     end_session(tables_, change);
     return {};
   }
+  Result<Outcome> apply(const NameServices& change) { return done(name_services(tables_, change)); }
   Result<Outcome> apply(const NameAuthors& change) {
     authors_ = change.of_batches;
     return {};

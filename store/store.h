@@ -315,6 +315,8 @@ class Store {
 
   // Returns only the head, unless there is a `from`, which is as for page().
   virtual Result<SessionPage> session(const std::string& name, const std::optional<std::string>& from) = 0;
+  // Returns the service of this name, if there has been one. An empty name stands for all.
+  virtual Result<std::vector<NamedService>> services(const std::string& name) = 0;
 
   virtual Result<Redundancy> redundancy() { return Redundancy{}; }
   // Any thread: makes a read that waits for another machine give up.

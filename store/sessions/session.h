@@ -4,6 +4,8 @@
 
 #include <cstdint>
 #include <string>
+#include <tuple>
+#include <vector>
 
 namespace m31::store {
 
@@ -50,6 +52,33 @@ struct CheckpointId {
 
 struct EndSession {
   std::string name, public_key;
+};
+
+inline constexpr std::size_t service_names_max = 1000, service_type_bytes_max = 16384;
+
+// The store does not interpret the descriptions of the two types.
+struct ServiceOffer {
+  std::string name, question, answer;
+  auto fields() { return std::tie(name, question, answer); }
+};
+
+// Lists all services of a session. Those that it has named before, and does not name now, have ended. Nothing changes
+// if another session has one of the names.
+struct NameServices {
+  std::string session;
+  std::uint64_t lease = 0;
+  std::vector<ServiceOffer> offers;
+  std::string signature;  // of signed_bytes
+  auto fields() { return std::tie(session, lease, offers, signature); }
+};
+std::string signed_bytes(const NameServices& change);
+
+struct NamedService {
+  ServiceOffer offer;
+  std::string session, public_key;
+  std::string agent;
+  std::uint64_t lease = 0;  // This is that of the session's owner, or 0 if the service has ended.
+  auto fields() { return std::tie(offer, session, public_key, agent, lease); }
 };
 
 }  // namespace m31::store

@@ -40,7 +40,7 @@ std::unexpected<Error> session_refusal(ErrorCode code, const std::string& name, 
 }
 
 std::optional<SessionHead> read_head(Tables& tables, const std::string& name) {
-  if (name.size() > session_name_bytes_max) return std::nullopt;
+  if (name.empty() || name.size() > session_name_bytes_max) return std::nullopt;
   const auto bytes = tables.get(Database::sessions, rows_of(name, head_row));
   if (!bytes) return std::nullopt;
   auto row = codec::decode<HeadRow>(*bytes);
@@ -64,13 +64,11 @@ Result<SessionHead> head_for(Tables& tables, const CheckpointId& checkpoint) {
   return std::move(*head);
 }
 
-bool is_signed(const AdoptSession& change) {
+bool is_signed(const std::string& message, const std::string& signature, const std::string& public_key) {
   const auto bytes_of = [](const std::string& text) { return reinterpret_cast<const unsigned char*>(text.data()); };
-  const std::string message = signed_bytes(change);
-  return change.public_key.size() == crypto_sign_ed25519_PUBLICKEYBYTES &&
-         change.signature.size() == crypto_sign_ed25519_BYTES &&
-         crypto_sign_ed25519_verify_detached(bytes_of(change.signature), bytes_of(message), message.size(),
-                                             bytes_of(change.public_key)) == 0;
+  return public_key.size() == crypto_sign_ed25519_PUBLICKEYBYTES && signature.size() == crypto_sign_ed25519_BYTES &&
+         crypto_sign_ed25519_verify_detached(bytes_of(signature), bytes_of(message), message.size(),
+                                             bytes_of(public_key)) == 0;
 }
 
 bool has_usable_keys(std::span<const SessionPiece> pieces) {
@@ -168,7 +166,8 @@ Result<void> adopt_session(Tables& tables, const AdoptSession& change) {
   const std::optional<SessionHead> found = read_head(tables, name);
   if (!found && change.epoch > 0)
     return session_refusal(ErrorCode::not_found, name, "was ended, or its store was restored");
-  if (!is_signed(change) || (found && found->public_key != change.public_key))
+  if (!is_signed(signed_bytes(change), change.signature, change.public_key) ||
+      (found && found->public_key != change.public_key))
     return session_refusal(ErrorCode::denied, name, "can only be adopted with its key");
   SessionHead head = found.value_or(SessionHead{change.public_key});
   if (found && head.owner.lease == change.owner.lease) return {};
@@ -179,6 +178,13 @@ Result<void> adopt_session(Tables& tables, const AdoptSession& change) {
   ++head.epoch;
   write_head(tables, name, std::move(head));
   return {};
+}
+
+Result<SessionHead> head_of_signer(Tables& tables, const NameServices& change) {
+  auto head = head_for(tables, {change.session, change.lease});
+  if (head && !is_signed(signed_bytes(change), change.signature, head->public_key))
+    return session_refusal(ErrorCode::denied, change.session, "has not signed the names of its services");
+  return head;
 }
 
 Result<void> stage_pieces(Tables& tables, const StagePieces& change) {

@@ -12,6 +12,8 @@
 namespace m31::store {
 
 Result<void> adopt_session(Tables& tables, const AdoptSession& change);
+// Returns the head of the session, if its present owner has signed the change.
+Result<SessionHead> head_of_signer(Tables& tables, const NameServices& change);
 Result<void> stage_pieces(Tables& tables, const StagePieces& change);
 // `apply_writes` applies the batches of the change.
 Result<Outcome> commit_checkpoint(Tables& tables, const CommitCheckpoint& change,

@@ -111,4 +111,12 @@ TEST_CASE("The changes and the query of durable sessions have their first bytes"
               "0101700203016101760405060001016b040162016e");
 }
 
+TEST_CASE("The change and the query of services have their first bytes") {
+  const store::NameServices change{"s", 2, {{"n", "q", "a"}}, "x"};
+  check_bytes(store::Change(change), "2001730201016e017101610178");
+  CHECK(store::signed_bytes(change) == "m31 services\1s\2\1\1n\1q\1a");
+  check_bytes(queries::Query(queries::Services{"n"}), "22016e");
+  check_bytes(store::NamedService{{"n", "q", "a"}, "s", "p", "m", 2}, "016e0171016101730170016d02");
+}
+
 }  // namespace m31::runtime::replication

@@ -123,6 +123,11 @@ class RemoteStore final : public store::Store {
   Result<store::SessionPage> session(const std::string& name, const std::optional<std::string>& from) override {
     return connection_.read(queries::Session{name, from}, Consistency::linearizable);
   }
+  Result<std::vector<store::NamedService>> services(const std::string& name) override {
+    auto found = connection_.read(queries::Services{name}, Consistency::linearizable);
+    // While a replica is too old for the query, the store accepts no service.
+    return has_failed_as(found, store::ErrorCode::bad_record) ? std::vector<store::NamedService>() : found;
+  }
   Result<store::Redundancy> redundancy() override { return ask(queries::Redundancy{}); }
   Result<std::uint64_t> count_unindexed(std::uint32_t space) override { return ask(queries::Unindexed{space}); }
   void interrupt() override { connection_.interrupt(); }

@@ -177,12 +177,17 @@ struct Authors {
   auto fields() { return std::tie(record, stamps); }
   auto run(const Sources& from) const { return from.store.authors(record, stamps); }
 };
+struct Services {
+  std::string name;
+  auto fields() { return std::tie(name); }
+  auto run(const Sources& from) const { return from.store.services(name); }
+};
 
 // A new one goes last.
 using Query = std::variant<Defaults, ExistingSpace, Repeated, Get, Search, Page, Count, Explain, History, Tags,
                            Branches, StampAt, WatchFrom, Changes, Labels, Labeled, Unindexed, Spaces, Redundancy,
                            FindFile, ListFiles, Preview, ReadFile, Placements, ChooseHolders, IsConfined, Locate,
-                           ReadChunks, CopiesOn, FactsOf, PlanBlocks, DroppedValues, Session, Authors>;
+                           ReadChunks, CopiesOn, FactsOf, PlanBlocks, DroppedValues, Session, Authors, Services>;
 
 }  // namespace queries
 
