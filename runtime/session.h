@@ -41,7 +41,7 @@ struct NodeOptions {
   std::string store_directory;        // "" : $XDG_DATA_HOME/m31/store
   std::string parse_helper;           // path of m31-parse; "": beside the executable
   std::string plugin_directory;       // where m31_http.so is; "": beside the executable
-  std::size_t fibrils_max = 100'000;  // per session (--fibrils); an error names limit and fibril
+  std::size_t fibrils_max = 0;        // per session (--fibrils); 0: as many as the memory allows
   std::size_t memory_bytes_max = 0;   // of the process; 0: what the machine has left
   std::uint32_t http_silence_ms = 30'000;   // a server that sends nothing for so long is given up
   std::size_t http_body_bytes_max = std::size_t{256} << 20;
@@ -52,6 +52,7 @@ struct NodeOptions {
   // Takes a sentence about the agents for the user, such as why a job is pending. It is called on any thread and must not block.
   std::function<void(const std::string&)> tell;
   bool uses_shared_store = false;     // in place of store_directory
+  std::string store_agent;            // Without `connect`, the shared store is that of the agent with this address.
   bool reads_stale = false;           // Any replica of the shared store may answer a read.
   bool is_durable = false;            // Its session takes checkpoints (docs/durable.md), and therefore has one processor.
 };

@@ -150,7 +150,7 @@ int run(Options options) {
   m31::runtime::NodeOptions node_options;
   node_options.processors = options.processors;
   node_options.trace = options.trace;
-  if (options.fibrils_max > 0) node_options.fibrils_max = options.fibrils_max;
+  node_options.fibrils_max = options.fibrils_max;
   node_options.memory_bytes_max = options.memory_bytes_max;
   if (const auto chosen = m31::runtime::choose_agents(options.connect, options.place, node_options, options.slurm_options); !chosen) {
     std::fprintf(stderr, "m31sh: %s\n", chosen.error().c_str());

@@ -79,7 +79,7 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
   app.add_option("--trace", trace, "log events to standard error; LIST is any of store,fibril,turns,nodes")->type_name("LIST");
   app.add_option("--processors", options.processors, "number of worker threads (default: one per core)")
       ->type_name("N")->check(CLI::Range(1U, 256U).description(""));
-  app.add_option("--fibrils", options.fibrils_max, "maximum number of fibrils that can exist at once (default: 100000)")
+  app.add_option("--fibrils", options.fibrils_max, "maximum number of fibrils that can exist at once (default: by free memory)")
       ->type_name("N")->check(CLI::PositiveNumber.description(""));
   app.add_option("--memory", options.memory_bytes_max, "memory limit, such as 4GB (default: the memory available on the machine)")
       ->type_name("SIZE")->transform(CLI::AsSizeValue(false).description(""))->check(CLI::PositiveNumber.description(""));

@@ -59,7 +59,7 @@ FibrilRecord* FibrilHost::start_callback(FibrilRecord& caller, Callback& callbac
   SessionState& session = *caller.part->session;
   const Sandbox* last = nullptr;
   for (Sandbox* sandbox = caller.sandbox; sandbox && sandbox != callback.sandbox(); sandbox = sandbox->parent()) last = sandbox;
-  if (session.fibrils.fetch_add(1, std::memory_order_relaxed) >= session.fibrils_max ||
+  if (!session.fibril_limit.has_room_beyond(session.fibrils.fetch_add(1, std::memory_order_relaxed)) ||
       (callback.sandbox() && callback.sandbox()->try_charge(Resource::fibrils, 1))) {
     session.fibrils.fetch_sub(1, std::memory_order_relaxed);
     return nullptr;

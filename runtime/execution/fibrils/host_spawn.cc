@@ -60,12 +60,12 @@ std::optional<HostStatus> FibrilHost::admit_child(HostCall& call, Sandbox* sandb
     }
 
   const std::uint64_t number = session.fibrils.fetch_add(1, std::memory_order_relaxed);
-  if (number >= session.fibrils_max) {
+  if (!session.fibril_limit.has_room_beyond(number)) {
     session.fibrils.fetch_sub(1, std::memory_order_relaxed);
     if (sandbox) sandbox->refund(Resource::fibrils, 1);
     // Not for the fibril alone, and not to be caught: its whole cell ends.
     const std::string message =
-        "the limit of " + std::to_string(session.fibrils_max) + " fibrils (--fibrils) was reached: " +
+        "the limit of " + std::to_string(session.fibril_limit.most()) + " fibrils (--fibrils) was reached: " +
         (is_muted(parent) ? "a fibril in a sandbox" : "fibril " + name_of(parent)) + " cannot spawn another";
     processor_.report_trouble(session, {ErrorKind::limit_exceeded, message});
     return call.raise(ErrorKind::limit_exceeded, message);

@@ -18,7 +18,7 @@ constexpr std::size_t planned_functions_max = 10'000;
 
 void start_planner(Processor& processor, const FibrilRecord& cause, Callback& planner, std::uint32_t number) try {
   SessionState& session = *cause.part->session;
-  const bool has_room = session.fibrils.fetch_add(1, std::memory_order_relaxed) < session.fibrils_max;
+  const bool has_room = session.fibril_limit.has_room_beyond(session.fibrils.fetch_add(1, std::memory_order_relaxed));
   Unborn child(session, nullptr);
   if (!has_room) return;
   child.vm = planner.make_call();

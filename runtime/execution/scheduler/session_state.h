@@ -24,6 +24,7 @@
 #include "runtime/execution/liveness/quiescence.h"
 #include "runtime/execution/liveness/reclaim.h"
 #include "runtime/isolation/sandbox/aliases.h"
+#include "runtime/execution/scheduler/fibril_limit.h"
 #include "runtime/execution/scheduler/fibril_moves.h"
 #include "runtime/execution/scheduler/placement_policy.h"
 #include "runtime/isolation/secrets/reveal_log.h"
@@ -40,6 +41,7 @@ struct Flow;
 struct Cell {
   std::uint32_t generation = 0;
   std::string name;                              // that eval was given
+  std::string id;                                // A notebook gives the same one to each run of a cell.
   mutable std::atomic<std::uint64_t> fibrils{0};   // that are alive: its root and all that descend from it
   mutable std::atomic<bool> is_stopped{false};     // It was interrupted, so its fibrils are to end.
   mutable std::atomic<bool> has_live_stream{false};   // It reads a stream that follows a file or the clock.
@@ -75,7 +77,7 @@ struct SessionState {
   std::uint64_t began_ns = 0;
   std::uint64_t ticks_offset_ns = 0;             // clock.ticks adds it to the machine's clock, modulo 2^64, to go on after a restart.
   bool is_durable = false;
-  std::size_t fibrils_max = 0;
+  FibrilLimit fibril_limit;
   std::vector<std::string> capabilities;         // of the session itself; sorted
   std::shared_ptr<SpanRecorder> spans;           // It is null unless every cell is recorded.
   // These two are for a process that runs a function of another session (runtime/sessions/remote/call_server.h).

@@ -10,6 +10,7 @@
 #include "runtime/cluster/offload/code_cache.h"
 #include "runtime/cluster/offload/turn_state.h"
 #include "runtime/cluster/wire/value_codec.h"
+#include "runtime/execution/node/free_memory.h"
 #include "runtime/execution/node/node.h"
 #include "runtime/execution/scheduler/session_state.h"
 #include "runtime/sessions/remote/call_answers.h"
@@ -31,7 +32,7 @@ class CallServer final : private CodeSource, private KeptRoots {
  public:
   CallServer(int socket, NodeOptions options) : socket_(socket), node_(std::move(options)) {
     state_.node = &node_;
-    state_.fibrils_max = node_.options().fibrils_max;
+    state_.fibril_limit.set(node_.options().fibrils_max, free_memory_bytes);
     state_.code = this;
     state_.kept = this;
     state_.home = node_.scheduler().claim_processor();

@@ -50,7 +50,7 @@ NodeOptions node_options_of(const LoginStart& start, const SessionRequest& reque
                    .is_durable = request.is_durable};
   if (start.is_session && is_member)
     node.connect = "local:" + agent_name + (node.connect.empty() ? "" : "\n") + node.connect;
-  if (request.fibrils_max > 0) node.fibrils_max = request.fibrils_max;
+  node.fibrils_max = request.fibrils_max;
   node.memory_bytes_max =
       request.memory_bytes_max ? std::min(request.memory_bytes_max, memory_bytes_max) : memory_bytes_max;
   return node;

@@ -28,6 +28,7 @@
 #include "runtime/drivers/store/fs.h"
 #include "runtime/execution/fibrils/callback.h"
 #include "runtime/execution/inspect/error_report.h"
+#include "runtime/execution/node/free_memory.h"
 #include "runtime/execution/node/node.h"
 #include "runtime/cluster/offload/turn_state.h"
 #include "runtime/drivers/publish/net_driver.h"
@@ -110,7 +111,7 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
     state_.code = this;
     state_.kept = this;
     state_.home = node_->scheduler().claim_processor();
-    state_.fibrils_max = node_->options().fibrils_max;
+    state_.fibril_limit.set(node_->options().fibrils_max, free_memory_bytes);
     if (options_.records_spans) state_.spans = std::make_shared<SpanRecorder>(SpanRecorder::usual_limit, nullptr);
     state_.stdin_fd = options_.stdin_fd;
     state_.open_stdin = options_.open_stdin;
