@@ -31,7 +31,29 @@ std::expected<sockaddr_un, std::string> socket_address(const std::string& name) 
 
 Fd make_local_socket() { return Fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)); }
 
+template <class Use>
+Fd socket_used_at(const std::string& path, Use use) {
+  sockaddr_un address{.sun_family = AF_UNIX};
+  path.copy(address.sun_path, sizeof address.sun_path - 1);
+  Fd socket = make_local_socket();
+  if (use(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) socket.reset();
+  return socket;
+}
+
 }  // namespace
+
+std::string path_in(const Fd& folder, const std::string& name) {
+  return "/proc/self/fd/" + std::to_string(folder.get()) + "/" + name;
+}
+
+Fd connect_in(const Fd& folder, const std::string& name) { return socket_used_at(path_in(folder, name), ::connect); }
+
+Fd listen_in(const Fd& folder, const std::string& name) {
+  ::unlink(path_in(folder, name).c_str());
+  Fd socket = socket_used_at(path_in(folder, name), ::bind);
+  if (socket.is_open() && ::listen(socket.get(), SOMAXCONN) != 0) socket.reset();
+  return socket;
+}
 
 std::expected<std::string, std::string> sockets_folder() {
   const char* runtime = std::getenv("XDG_RUNTIME_DIR");

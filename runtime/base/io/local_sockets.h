@@ -25,4 +25,10 @@ std::expected<Fd, std::string> connect_locally(const std::string& name);
 std::vector<std::string> local_agent_names();  // sorted; also of agents that were killed
 std::string machine_name();                    // the host's, if that can be an agent's
 
+// These three use a path that is short enough for the address of a socket, wherever the folder is. If the result is
+// not open, errno says why.
+std::string path_in(const Fd& folder, const std::string& name);
+Fd connect_in(const Fd& folder, const std::string& name);
+Fd listen_in(const Fd& folder, const std::string& name);  // It replaces a file of that name.
+
 }  // namespace m31::runtime

@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
-#include <sys/un.h>
 
 #include <algorithm>
 #include <csignal>
@@ -20,15 +19,6 @@ namespace m31::runtime {
 namespace {
 
 std::string sessions_folder(const std::string& host = machine_name()) { return state_path("sessions/" + host); }
-
-template <class Use>
-Fd session_socket(const std::string& path, Use use) {
-  sockaddr_un address{.sun_family = AF_UNIX};
-  path.copy(address.sun_path, sizeof address.sun_path - 1);
-  Fd socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-  if (use(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) socket.reset();
-  return socket;
-}
 
 }  // namespace
 
@@ -48,12 +38,9 @@ std::expected<SessionFiles, std::string> SessionFiles::of(const std::string& nam
   return files;
 }
 
-// Short enough for the address of a socket, wherever the folder is.
-std::string SessionFiles::path(std::string_view ending) const {
-  return "/proc/self/fd/" + std::to_string(folder_.get()) + "/" + name_ + std::string(ending);
-}
+std::string SessionFiles::path(std::string_view ending) const { return path_in(folder_, name_ + std::string(ending)); }
 
-Fd SessionFiles::connect() const { return session_socket(path(".socket"), ::connect); }
+Fd SessionFiles::connect() const { return connect_in(folder_, name_ + ".socket"); }
 
 bool SessionFiles::has_process() const { return connect().is_open() || (errno != ENOENT && errno != ECONNREFUSED); }
 
@@ -66,9 +53,7 @@ bool SessionFiles::stop_process() const {
 
 std::expected<Fd, std::string> SessionFiles::listen() const {
   if (!read_ticket()) remove_info();  // A durable session stays in the list while it is being restored.
-  ::unlink(path(".socket").c_str());
-  Fd socket = session_socket(path(".socket"), ::bind);
-  if (socket.is_open() && ::listen(socket.get(), SOMAXCONN) == 0) return socket;
+  if (Fd socket = listen_in(folder_, name_ + ".socket"); socket.is_open()) return socket;
   return std::unexpected(sessions_folder() + ": " + system_message(errno));
 }
 
