@@ -83,6 +83,7 @@ class Agent {
   Served accept_relayed(const runtime::Key& relay, const std::string& from);  // any thread
   Served log_in(const Identity& peer, runtime::Service service, const std::string& argument,
                 std::span<const runtime::Fd> inlets = {});
+  Served serve_questions(const Identity& peer, const std::string& argument);
   runtime::LoginOptions login_options() const { return {options_.name, options_.memory_bytes_max, is_member()}; }
 
   // ---- flow_services.cc

@@ -19,6 +19,7 @@
 //   parcels      members          that exchange's token a connection to that process
 //   store        any role         see protocol.h        a connection to m31-store, which checks the caller's rights
 //   replica      run and work     ReplicaGreeting       a connection to m31-store for another replica
+//   questions    any role         services::Destination a connection to a session's services, which check the caller
 //
 // The services for logins and for flows are refused to a client of another build.
 #include "agent/agent.h"
@@ -26,6 +27,7 @@
 #include "runtime/cluster/launchers/build_id.h"
 #include "runtime/execution/imports/import_messages.h"
 #include "runtime/execution/mappers/split_messages.h"
+#include "runtime/execution/services/sockets.h"
 #include "runtime/execution/top/sockets.h"
 #include "runtime/sessions/remote/session_folder.h"
 
@@ -44,6 +46,7 @@ bool needs_same_build(Service service) {
     case Service::relayed:
     case Service::store:
     case Service::replica:
+    case Service::questions:
       return false;
     case Service::call:
     case Service::attach:
@@ -113,6 +116,9 @@ Agent::Served Agent::serve(const Identity& peer, Service service, const std::str
       return serve_store(peer, argument);
     case Service::replica:
       return serve_replica(peer, argument);
+    case Service::questions:
+      if (access_.roles_of(peer).value_or(0)) return serve_questions(peer, argument);
+      break;
     case Service::parcels:
       if (is_peer) return admit_to_depot(peer.key, argument);
       break;
@@ -148,6 +154,25 @@ Agent::Served Agent::accept_relayed(const Key& relay, const std::string& from) {
     network_.fds().adopt(std::move(socket), {}, peer);
   });
   return std::move(sockets.theirs);
+}
+
+Agent::Served Agent::serve_questions(const Identity& peer, const std::string& argument) {
+  const auto to = codec::decode<services::Destination>(argument);
+  if (!to) return std::unexpected("the request is malformed");
+  services::Visitor visitor;
+  for (const Key& key : {peer.key, peer.relay.value_or(own_key_)}) {
+    const Identity party(key_text(key), own_key_);
+    if (access_.roles_of(party).value_or(0) & login_role) continue;
+    const Member* const member = members_.peer(key);
+    visitor.without_login.push_back(
+        {key_text(key), member ? member->name : key_text(key), caller_of(party).guests.empty()});
+  }
+  if (Fd socket = services::visit(*to, visitor); socket.is_open()) return socket;
+  // An agent that was launched for one shell has the rights of its machine, as for the store.
+  if (store_routes_ && access_.is_owner(peer))
+    if (TunnelEnd end = store_routes_->agents().open(to->agent, Service::questions, argument); end.socket.is_open())
+      return std::move(end.socket);
+  return std::unexpected("its process is not running at " + options_.name);
 }
 
 Agent::Served Agent::log_in(const Identity& peer, Service service, const std::string& argument,

@@ -63,7 +63,7 @@ class Library {
   static constexpr std::size_t first_fallback = 17;
   static bool is_fallback(std::string_view module);
   static constexpr std::size_t open_count = std::size(open_names);
-  static constexpr std::string_view open_type_names[] = {"errors", "shown", "set_words", "heap_words"};
+  static constexpr std::string_view open_type_names[] = {"errors", "shown", "set_words", "heap_words", "service_words"};
   static constexpr std::string_view by_type_names[] = {"range_words", "set_words", "heap_words"};   // nobody names these: their words are found by arguments
 
  private:

@@ -2,15 +2,6 @@
 
 namespace m31::types {
 
-bool means_library_heap(Inference& in, std::string_view name, const Context& where) {
-  if (name != "Heap") return false;
-  const Module& module = *where.module;
-  if (module.is_library) return true;
-  return !in.lookup(name) && !in.checker.globals.contains(name) && !module.constants.contains(name) &&
-         !module.constructors.contains(name) && !module.types.contains(name) &&
-         in.functions_named(name, where, nullptr, {}).empty();
-}
-
 Expr* make_heap(Inference& in, TypeDef& heap, std::vector<Arg> args, const syntax::Node& call, syntax::Span name_span) {
   Expr* items = nullptr;
   if (args.empty() && call.size() == 1 && call[0].size() == 0) {

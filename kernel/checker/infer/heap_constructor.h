@@ -1,15 +1,12 @@
 // The constructor of the library's Heap (share/m31/heap_words.m31), which takes any collection instead of its field.
 #pragma once
 
-#include <string_view>
 #include <vector>
 
 #include "kernel/checker/infer/inference.h"
 
 namespace m31::types {
 
-// Returns whether `name` refers to the library's Heap in `where`. Whatever a program calls `Heap` comes first.
-bool means_library_heap(Inference& in, std::string_view name, const Context& where);
 // Checks `Heap()` or `Heap(xs)`.
 Expr* make_heap(Inference& in, TypeDef& heap, std::vector<Arg> args, const syntax::Node& call, syntax::Span name_span);
 

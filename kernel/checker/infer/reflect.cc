@@ -23,7 +23,7 @@ constexpr std::string_view this_node = "/node/local";
 const Type* text_type() { return basic(TypeKind::string); }
 
 bool is_uri(std::string_view text) {
-  constexpr std::string_view starts[] = {"/fibril", "/chan", "/sandbox", "/node", "/fs/", "/name"};
+  constexpr std::string_view starts[] = {"/fibril", "/chan", "/sandbox", "/node", "/fs/", "/name", "/service"};
   return std::ranges::any_of(starts, [&](std::string_view start) { return text.starts_with(start); });
 }
 

@@ -1,5 +1,4 @@
 // Types as they are written: in type positions, and as expressions.
-#include "kernel/checker/infer/heap_constructor.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/syntax/dotted_name.h"
 
@@ -48,6 +47,17 @@ const Type* plain(const Builtin& type) {
   return type.kind == TypeKind::sandbox ? unary_of(TypeKind::sandbox, basic(TypeKind::any)) : basic(type.kind);
 }
 
+// Heap and Service came after the first release, so whatever else a program means by these names comes first.
+bool may_mean_type_of(Inference& in, std::string_view library, std::string_view name, const Context& where) {
+  if (library != "heap_words" && library != "service_words") return true;
+  if (name != (library == "heap_words" ? "Heap" : "Service")) return false;
+  const Module& module = *where.module;
+  if (module.is_library) return true;
+  return !in.lookup(name) && !in.checker.globals.contains(name) && !module.constants.contains(name) &&
+         !module.constructors.contains(name) && !module.types.contains(name) &&
+         in.functions_named(name, where, nullptr, {}).empty();
+}
+
 }  // namespace
 
 TypeDef* Inference::find_type(std::string_view name, const Context& where) {
@@ -73,7 +83,7 @@ TypeDef* Inference::find_type(std::string_view name, const Context& where) {
   });
   if (open) return note(open);
   for (std::string_view module : Library::open_type_names) {
-    if (module == "heap_words" && !means_library_heap(*this, name, where)) continue;
+    if (!may_mean_type_of(*this, module, name, where)) continue;
     const Module& library = *checker.library.find(module);
     if (auto there = library.types.find(name); there != library.types.end()) return note(there->second);
   }
@@ -89,7 +99,7 @@ bool Inference::find_constructor(std::string_view name, const Context& where, Co
   }
   if (name.empty() || name[0] < 'A' || name[0] > 'Z') return false;
   for (std::string_view each : Library::open_type_names) {
-    if (each == "heap_words" && !means_library_heap(*this, name, where)) continue;
+    if (!may_mean_type_of(*this, each, name, where)) continue;
     Module* library = checker.library.find(each);
     auto there = library->constructors.find(name);
     if (there == library->constructors.end()) continue;

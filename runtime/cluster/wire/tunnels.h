@@ -35,7 +35,8 @@ enum class Service : std::uint8_t {
   kept_sessions,
   depot,
   parcels,
-  last = parcels
+  questions,
+  last = questions
 };
 
 struct TunnelClosing {

@@ -112,10 +112,25 @@ std::optional<HostStatus> name_operation(HostCall& call, std::string_view operat
                         Datum::of_box(types::record_of(names, std::array{text, text, text, text}), alias_row(*row)));
   }
   const auto value = aliases.copy(alias, vm::heap_of(call.fibril), only_data);
+  if (!value && alias.starts_with("/service/"))
+    return call.raise(
+        ErrorKind::not_found,
+        fmt::format("there is no alias `{}`, and a service is looked up as a Service[Question, Answer]", alias));
   if (!value)
     return call.raise(ErrorKind::not_found, fmt::format("there is no alias `{}`{}; net.get(\"/name\") lists them",
                                                         alias, fibril.sandbox ? " in this sandbox" : ""));
   return call.answer(*value);
+}
+
+std::string_view refusal_of_network(const Sandbox* sandbox, std::string_view operation) {
+  if (!sandbox) return {};
+  if (operation.starts_with("net."))
+    return "only the owner of the session can start or control a server, not code in a sandbox";
+  if (operation == "service.open" || operation == "service.stop")
+    return "only the owner of the session can start or stop a service, not code in a sandbox";
+  return sandbox->only_limits() ? ""
+                                : "code in a sandbox cannot use services, which would see the key of this machine: "
+                                  "grant it a function that makes the call, or use POST for a published function";
 }
 
 HostStatus ask_whether_existed(Processor& here, HostCall& call) {

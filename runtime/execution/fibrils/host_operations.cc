@@ -136,8 +136,8 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, Built
     case Builtin::net:
       if (flush_first(call)) return HostStatus::blocked;
       if (const auto status = name_operation(call, name)) return *status;
-      if (record_of(call.fibril).sandbox)
-        return call.raise(ErrorKind::denied, "only the owner of the session can start or control a server, not code in a sandbox");
+      if (const std::string_view why = refusal_of_network(record_of(call.fibril).sandbox, name); !why.empty())
+        return call.raise(ErrorKind::denied, why);
       [[fallthrough]];
     case Builtin::instruction:
     case Builtin::driver: return call_driver(call, name, may_be_stale);

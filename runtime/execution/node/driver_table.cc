@@ -9,6 +9,7 @@
 #include "runtime/drivers/tasks/task_driver.h"
 #include "runtime/execution/node/node.h"
 #include "runtime/drivers/publish/net_driver.h"
+#include "runtime/execution/services/service_driver.h"
 #include "runtime/isolation/sandbox/sandbox.h"
 
 namespace m31::runtime {
@@ -19,6 +20,11 @@ std::unique_ptr<Driver> make_driver(std::string_view name, Node& node) {
   if (name == "jam") return make_jam_driver(node.io(), node.parsers());
   if (name == "fs") return std::make_unique<FsDriver>(node.store_source(), node.traces("store"));
   if (name == "stored") return std::make_unique<StoredDriver>(node.io(), node.store_source());
+  if (name == "service") {
+    auto routes = std::make_unique<replication::Routes>(node.first_agent(), node.constellation());
+    auto local = node.options().uses_shared_store ? nullptr : node.store_source();
+    return services::make_service_driver(node.io(), std::make_unique<services::Registry>(std::move(local), std::move(routes)));
+  }
   if (name == "host") return make_host_driver(node.io());
   if (name == "copy") return make_copy_driver(node.io());
   if (name == "stdin") return make_ask_driver(node.io());

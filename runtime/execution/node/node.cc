@@ -124,8 +124,8 @@ Node::~Node() {
   scheduler_.stop();
   io_.stop();
   if (constellation_) constellation_->log_counts();
-  // The last writes to a shared store may go through a launched agent.
-  if (!options_.uses_shared_store) constellation_.reset();
+  // The last writes to a shared store, and the search for a service, may go through a launched agent.
+  if (!options_.uses_shared_store && !driver_if_made("service")) constellation_.reset();
   drivers_.clear();
   failed_drivers_.clear();
   store_source_.reset();
@@ -176,11 +176,14 @@ std::shared_ptr<ParseClient> Node::parsers() {
 std::shared_ptr<StoreSource> Node::store_source() {
   if (store_source_) return store_source_;
   if (!options_.uses_shared_store) return store_source_ = local_store_source(options_.store_directory);
-  std::optional<Address> first;
-  if (const auto agents = parse_addresses(options_.connect); !options_.connect.empty() && agents && !agents->empty())
-    first = agents->front();
   return store_source_ = replication::shared_store_source(
-             std::make_unique<replication::Routes>(std::move(first), constellation_.get()), options_.reads_stale);
+             std::make_unique<replication::Routes>(first_agent(), constellation_.get()), options_.reads_stale);
+}
+
+std::optional<Address> Node::first_agent() const {
+  const std::string& list = options_.connect.empty() ? options_.store_agent : options_.connect;
+  const auto agents = parse_addresses(list);
+  return !list.empty() && agents && !agents->empty() ? std::optional(agents->front()) : std::nullopt;
 }
 
 void Node::cancel_calls(std::uint64_t fibril) {

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "runtime/base/addresses/address.h"
 #include "runtime/base/io/io_thread.h"
 #include "runtime/drivers/driver.h"
 #include "runtime/execution/node/mapper_threads.h"
@@ -41,6 +42,7 @@ class Node {
   Driver* driver(std::string_view name);   // made at first use, and anew once it has failed; null when there is none
   std::shared_ptr<ParseClient> parsers();  // for driver_table.cc, under the driver's lock
   std::shared_ptr<StoreSource> store_source();  // likewise, or before the node has a session
+  std::optional<Address> first_agent() const;   // The shared store is that of this agent, if there is one.
   Driver* driver_if_made(std::string_view name);
   void cancel_calls(std::uint64_t fibril);  // of all drivers that were made
 

@@ -62,7 +62,7 @@ std::vector<std::string> node_names_and_labels(Node& node) {
 
 std::vector<std::string> session_uris(Node& node, SessionGate& gate, const std::string& typed) {
   if (typed.starts_with("/fibril/")) return fibril_uris(gate, typed);
-  if (!typed.starts_with("/node/")) return {"/chan", "/fibril/", "/fs/", "/name", "/node/", "/sandbox"};
+  if (!typed.starts_with("/node/")) return {"/chan", "/fibril/", "/fs/", "/name", "/node/", "/sandbox", "/service"};
   std::vector<std::string> uris;
   for (const AgentInfo& each : listed_nodes(node)) {
     const std::string uri = "/node/" + each.status.name;
