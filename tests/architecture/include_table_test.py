@@ -29,9 +29,9 @@ RUNTIME_LAYERS = {
     "drivers": ["", "sources", "http", "objects", "sh", "tasks", "python", "store", "parquet", "saving", "publish"],
     "cluster": ["launchers", "wire", "offload", "constellation"],
     "shared_store": ["protocol", "placement", "queries", "client", "replica/raft", "replica/disk", "replica", "replica/process"],
-    "execution": ["depots", "depots/agent", "depots/coordinator", "mappers", "mappers/agent", "mappers/coordinator", "imports", "channels", "fibrils", "fault_injection", "liveness",
+    "execution": ["depots", "depots/agent", "depots/coordinator", "mappers", "mappers/agent", "mappers/coordinator", "imports", "services", "channels", "fibrils", "fault_injection", "liveness",
                   "scheduler", "node", "inspect", "top"],
-    "sessions": ["durable", "session", "remote"],
+    "sessions": ["durable", "services", "session", "remote"],
 }
 # The folders of each part, as its README lists them: a file includes only its own folder and those before it. "" is the part's top.
 ORDER = {

@@ -51,6 +51,12 @@ store::Result<void> CheckpointStore::end(const store::SessionHead& head) {
   return store::without_value(store_->change(store::EndSession{name_, head.public_key}));
 }
 
+store::Result<void> CheckpointStore::name_services(std::vector<store::ServiceOffer> offers) {
+  store::NameServices change{name_, lease_, std::move(offers)};
+  change.signature = key_.sign(store::signed_bytes(change));
+  return store::without_value(store_->change(std::move(change)));
+}
+
 store::Result<void> CheckpointStore::show_life() {
   return store::without_value(store_->change(store::CommitCheckpoint{{name_, lease_, 0}}));
 }

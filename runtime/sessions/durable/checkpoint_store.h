@@ -42,6 +42,8 @@ class CheckpointStore {
   // the failure shows that nothing was written.
   store::Result<std::vector<store::Result<store::BatchResult>>> commit(std::span<const store::Batch> batches);
   store::Result<void> show_life();
+  std::uint64_t lease() const { return lease_; }
+  store::Result<void> name_services(std::vector<store::ServiceOffer> offers);
 
  private:
   void take_row(std::string_view key, std::string_view sealed, Checkpoint& checkpoint);

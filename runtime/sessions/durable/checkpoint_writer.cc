@@ -50,6 +50,12 @@ void CheckpointWriter::commit(Commit commit) {
   changed_.notify_all();
 }
 
+void CheckpointWriter::use_store(std::function<void(CheckpointStore&)> errand) {
+  const std::lock_guard lock(mutex_);
+  errand_ = std::move(errand);
+  changed_.notify_all();
+}
+
 std::string CheckpointWriter::trouble() {
   const std::lock_guard lock(mutex_);
   return trouble_;
@@ -65,15 +71,17 @@ void CheckpointWriter::serve() {
   const bool is_shared = store_->store().is_remote();
   for (;;) {
     std::unique_lock lock(mutex_);
-    const auto has_work = [this] { return is_stopping_ || next_; };
+    const auto has_work = [this] { return is_stopping_ || next_ || errand_; };
     if (is_shared)
       changed_.wait_until(lock, std::chrono::system_clock::now() + show_life_every, has_work);
     else
       changed_.wait(lock, has_work);
     if (is_stopping_) return;
     std::optional<Commit> commit = std::exchange(next_, std::nullopt);
+    const auto errand = std::exchange(errand_, nullptr);
     lock.unlock();
     const std::lock_guard store_lock(store_mutex_);
+    if (errand) errand(*store_);
     if (commit) {
       write(*commit);
     } else if (const auto shown = store_->show_life(); !shown) {

@@ -41,6 +41,9 @@ class CheckpointWriter {
   ~CheckpointWriter();
 
   void commit(Commit commit);  // REQUIRES: the last one is done
+  // Runs the errand on the writer's thread. REQUIRES: the last one has begun.
+  void use_store(std::function<void(CheckpointStore&)> errand);
+  std::uint64_t lease() const { return store_->lease(); }
   // Returns the reply to a write of the checkpoint that was read. It blocks. REQUIRES: nothing was committed yet
   Reply reply_again(const KeptWrite& write, const Checkpoint& checkpoint, const Call& call);
   // Returns why checkpoints have been failing for some time, or an empty string. Any thread.
@@ -60,6 +63,7 @@ class CheckpointWriter {
   std::mutex mutex_;  // guards:
   std::condition_variable changed_;
   std::optional<Commit> next_;
+  std::function<void(CheckpointStore&)> errand_;
   std::string trouble_;
   bool is_stopping_ = false;
   std::thread thread_;

@@ -110,6 +110,7 @@ void Checkpoints::born(FibrilRecord& fibril) {
 
 void Checkpoints::ended(FibrilRecord& fibril) {
   if (fibril.out) channels_.changed(*fibril.out);
+  owner_.fibril_ended(fibril);
   fibrils_.ended(fibril);
 }
 

@@ -22,6 +22,7 @@ class CheckpointOwner {
   virtual void write_changes(StateWriter& writer, Rows& rows) = 0;
   // Adds the rows that each checkpoint has. `has_effects` specifies whether writes or calls wait for it.
   virtual void write_state(StateWriter& writer, Rows& rows, bool has_effects) = 0;
+  virtual void fibril_ended(const FibrilRecord& fibril) = 0;
 
  protected:
   ~CheckpointOwner() = default;

@@ -40,6 +40,7 @@ std::string_view public_name(std::string_view operation) {
   if (operation.starts_with("sh.")) return operation == "sh.python" ? "a Python function" : "sh";
   if (operation.starts_with("remote.") || operation.starts_with("copy.")) return "a call on another node";
   if (operation.starts_with("stored.")) return "a change of stored files";
+  if (operation == "service.call") return "a call of a service";
   if (operation == "http.sendSecret") return "http.send";
   return operation == "host.writePart" ? "host.write" : operation;
 }
@@ -161,6 +162,8 @@ vm::HostStatus DurableHost::operation(vm::HostCall& call, std::string_view name)
   }
   if (kind >= AfterRestart::idempotent && !is_transacting(fibril)) return after_checkpoint(call, name, kind);
   if (kind == AfterRestart::internal && !may_interact(fibril)) return vm::HostStatus::blocked;
+  if (name.starts_with("service.") && !fibril.sandbox && !is_transacting(fibril))
+    if (const auto status = serve_(call, name)) return *status;
   prepare(call, name, kind);
   const vm::HostStatus status = with_children(fibril, [&] { return host_.operation(call, name); });
   if (kind == AfterRestart::internal && fibril.state == FibrilState::calling)

@@ -11,7 +11,10 @@ namespace m31::runtime {
 
 class DurableHost final : public vm::Host {
  public:
-  DurableHost(FibrilHost& host, Checkpoints& checkpoints) : host_(host), checkpoints_(checkpoints) {}
+  // This gets the operations `service.*` first, and returns nothing for those that the host has to answer.
+  using Serve = std::function<std::optional<vm::HostStatus>(vm::HostCall&, std::string_view)>;
+  DurableHost(FibrilHost& host, Checkpoints& checkpoints, Serve serve)
+      : host_(host), checkpoints_(checkpoints), serve_(std::move(serve)) {}
 
   // For tests: stops the session at the first checkpoint after so many calls (Checkpoints::stop_after_next).
   void stop_after(std::uint64_t calls, std::function<void()> then);
@@ -52,6 +55,7 @@ class DurableHost final : public vm::Host {
 
   FibrilHost& host_;
   Checkpoints& checkpoints_;
+  const Serve serve_;
   std::uint64_t calls_before_stop_ = 0;
   std::function<void()> stop_;
 };

@@ -17,6 +17,8 @@ enum class RowKind : char {
   name = 'N',
   index = 'I',
   output = 'O',
+  services = 'V',
+  lane = 'L',
   surroundings = 'e',
   cell = 'c',
   fibril = 'f',

@@ -111,6 +111,8 @@ void SessionServer::run_cells(LocalSession& session) {
   const Outcome resumed = session.catch_up(sink);
   if (durable_ && durable_->session->restored_progress().is_running)
     end_cell(session, durable_->session->restored_progress().number, resumed);
+  if (durable_)
+    durable_->session->restart_services([&](const std::string& cell) { return session.eval("restart", cell, sink); });
   for (;;) {
     std::unique_lock lock(mutex_);
     changed_.wait(lock, [this] { return is_ending_ || next_cell_; });

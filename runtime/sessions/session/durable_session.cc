@@ -93,7 +93,9 @@ DurableSession::DurableSession(const Parts& parts, DurableStart& start)
       cells_(parts.state),
       names_(parts.globals),
       checkpoints_(parts.state, *this, writer_, start.machine),
-      host_(parts.state.home->host(), checkpoints_) {
+      services_(parts.state, checkpoints_, writer_, {name_, agent_, writer_.lease()}),
+      host_(parts.state.home->host(), checkpoints_,
+            [this](vm::HostCall& call, std::string_view name) { return services_.operation(call, name); }) {
   parts_.state.is_durable = true;
   parts_.state.home->set_journal(&checkpoints_, &host_);
 }
@@ -134,6 +136,9 @@ std::expected<std::optional<types::Checked>, std::string> DurableSession::restor
     tell_(fmt::format("{}its fibrils have ended, because {}", progress_.is_running ? "the running cell and " : "",
                       why_ended));
 
+  auto unrestored = services_.restore(checkpoint.rows);
+  if (!unrestored) return std::unexpected(unrestored.error());
+  unrestored_services_ = std::move(*unrestored);
   StateReader& reader = checkpoints_.restore_shared(checkpoint.rows);
   restore_surroundings(checkpoint.rows, reader);
   const auto lost_names = names_.restore(checkpoint.rows, is_same_build ? &reader : nullptr, cells->retyped);
@@ -218,6 +223,19 @@ void DurableSession::restore_surroundings(const Rows& rows, StateReader& reader)
   for (const auto& [space, field] : row->made_up) parts_.state.made_up->note(space, field);
 }
 
+void DurableSession::restart_services(const std::function<Outcome(const std::string&)>& run) {
+  for (const services::Terms& terms : std::exchange(unrestored_services_, {})) {
+    const std::string cell = terms.cell_that_starts_it();
+    const bool has_started = !cell.empty() && run(cell) == Outcome::ok;
+    tell_(fmt::format("the service {} {}", terms.offer.name,
+                      has_started ? "was started again from its function, with its first state"
+                                  : "has ended, and could not be started from its function: call `net.service` again"));
+    checkpoints_.guarded([this, fibril = terms.fibril] { services_.fibril_ended(fibril); })();
+    // The front ends have not sent this cell, so they still hear how their last one has ended.
+    std::ignore = finish_cell(static_cast<Outcome>(restored_progress_.outcome), restored_progress_.exit_status);
+  }
+}
+
 // -------------------------------------------------------------------------------------------- cells
 
 void DurableSession::expect_cell(std::uint64_t number, std::string label) { next_cell_ = {number, std::move(label)}; }
@@ -285,6 +303,7 @@ void DurableSession::write_changes(StateWriter& writer, Rows& rows) {
   if (std::exchange(has_new_names_, false))
     for (const std::string& warning : names_.write_changes(writer, rows)) tell_(warning);
   write_output_(rows);
+  if (services_.write_changes(rows)) good_epoch_ = epoch_;
   if (good_epoch_ != epoch_ && monotonic_ns() - began_ns_ > good_life_ns) write_state(writer, rows, true);
 }
 

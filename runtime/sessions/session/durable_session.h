@@ -3,6 +3,7 @@
 #pragma once
 
 #include "runtime/sessions/durable/durable_host.h"
+#include "runtime/sessions/services/session_services.h"
 #include "runtime/sessions/session/background_driver.h"
 #include "runtime/sessions/session/saved_cells.h"
 #include "runtime/sessions/session/saved_names.h"
@@ -47,12 +48,15 @@ class DurableSession final : private CheckpointOwner {
 
   // ---- These are for whoever calls `eval`, on that thread.
   const CellProgress& restored_progress() const { return restored_progress_; }
+  // Starts the services whose fibrils could not be restored again from their functions. `run` evaluates a cell.
+  void restart_services(const std::function<Outcome(const std::string&)>& run);
   void expect_cell(std::uint64_t number, std::string label);
   // Waits until the cell is saved, or returns why it is not yet.
   std::expected<void, std::string> finish_cell(Outcome outcome, std::optional<int> exit_status);
 
   // ---- any thread
   void save_soon(std::function<void()> then = nullptr);
+  std::vector<services::Summary> services() { return services_.summaries(); }
   void save_before_stop();  // It waits for some seconds at most.
 
  private:
@@ -60,6 +64,7 @@ class DurableSession final : private CheckpointOwner {
   bool may_take_checkpoint() override;
   void write_changes(StateWriter& writer, Rows& rows) override;
   void write_state(StateWriter& writer, Rows& rows, bool has_effects) override;
+  void fibril_ended(const FibrilRecord& fibril) override { services_.fibril_ended(fibril.id); }
   void take_next_cell(std::uint32_t generation);
   void restore_state(const StateRow& state);
   void restore_surroundings(const Rows& rows, StateReader& reader);
@@ -77,7 +82,9 @@ class DurableSession final : private CheckpointOwner {
   SavedCells cells_;
   SavedNames names_;
   Checkpoints checkpoints_;
+  services::SessionServices services_;
   DurableHost host_;
+  std::vector<services::Terms> unrestored_services_;
 
   CellProgress restored_progress_, next_cell_;  // These two and the next belong to the thread in `eval`.
   std::string next_source_;

@@ -1,0 +1,29 @@
+// Terms: what a call of `net.service` has said about a service. This is a stored format.
+#pragma once
+
+#include "kernel/vm/host.h"
+#include "runtime/drivers/driver.h"
+#include "runtime/execution/services/protocol.h"
+
+namespace m31::runtime::services {
+
+struct Terms {
+  static std::expected<Terms, Failure> of(const vm::HostCall& open);  // The call is `service.open`.
+  std::optional<Failure> refusal_of(const Visitor& visitor) const;
+  std::string cell_that_starts_it() const;  // It is empty if the function has no name.
+
+  store::ServiceOffer offer;
+  std::optional<std::vector<std::string>> allowed_keys;  // By default, members that run and work are allowed.
+  std::string arguments;                                 // This is the source code of the function and the first state.
+  std::uint64_t fibril = 0;
+  auto fields() { return std::tie(offer, allowed_keys, arguments, fibril); }
+};
+
+// A service as `m31sh sessions` and `top` show it.
+struct Summary {
+  store::ServiceOffer offer;
+  std::uint64_t calls = 0, errors = 0, waiting = 0;  // The first two count from the start of the process.
+  auto fields() { return std::tie(offer, calls, errors, waiting); }
+};
+
+}  // namespace m31::runtime::services
