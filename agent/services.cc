@@ -6,7 +6,7 @@
 //   log          members          -                     the last lines
 //   relay        members          the key of a member   a connection to its agent
 //   relayed      members          the key of who asked  a connection to this agent
-//   call         logins           -                     a process for `on:`
+//   call         logins           CallStore             a process for `on:`
 //   attach       logins           SessionRequest        the session's socket
 //   sessions     logins           - or only_jobs        SessionInfo of each
 //   end_session  logins           its name              -
@@ -192,7 +192,7 @@ Agent::Served Agent::log_in(const Identity& peer, Service service, const std::st
                        : service == Service::attach ? " attaches a session"
                        : service == Service::top    ? " watches a session"
                                                     : " ends a session"));
-  if (service == Service::call) return logins_.start_for_calls(options);
+  if (service == Service::call) return logins_.start_for_calls(argument, options);
   if (is_import) return logins_.start_for_import(options);
   if (service == Service::map) {
     const auto lender = argument == for_programs_on_held_texts ? lend_blocks(peer) : Fd();

@@ -155,7 +155,7 @@ void RemoteCalls::start_waiting(const std::string& node) {
 std::expected<RemoteCalls::Process*, Failure> RemoteCalls::process_for(const OpenCall& call) {
   for (Process& process : processes_)
     if (!process.job && process.session == call.order.session && process.node == call.node) return &process;
-  TunnelEnd end = constellation_.open(call.node, Service::call, {});
+  TunnelEnd end = constellation_.open(call.node, Service::call, codec::encode(call.order.store));
   if (!end.socket.is_open())
     return std::unexpected(
         Failure{ErrorKind::io_error, "the call was not started: " + end.closing.get().text, EHOSTUNREACH});

@@ -22,10 +22,13 @@ inline constexpr std::size_t call_message_bytes_max = std::size_t{1} << 30;
 
 enum class CallKind : std::uint8_t {
   library,   // It is a part of the library, as for `sh(command, on: node)`.
-  program,   // It is a function of the program, which may print and spawn, and has no store.
+  program,   // It is a function of the program, which may print and spawn.
   resident,  // It is such a function, and the frames that follow are its messages.
   last = resident
 };
+
+// The store that `fs` means in a function of the program. This is the argument of the tunnel.
+enum class CallStore : std::uint8_t { none, shared, shared_and_stale, last = shared_and_stale };
 
 // Each frame to a running call begins with one of these. A message is followed by its encode_value, or by some bytes of
 // standard input. A signal is followed by its number in one byte.
@@ -71,6 +74,7 @@ class RemoteCalls {
     bool has_input = false;
     CallKind kind = CallKind::library;
     const Cell* cell = nullptr;
+    CallStore store = CallStore::none;
   };
   // Returns the name of the node with the fewest calls for its cores, and counts one more call there for `start`.
   std::string choose_node(std::span<const Constellation::Candidate> candidates);

@@ -9,6 +9,7 @@
 #include "runtime/base/io/fd.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/objects/aws_config_file.h"
+#include "runtime/isolation/sandbox/sandbox.h"
 
 namespace m31::runtime {
 namespace {
@@ -131,7 +132,8 @@ bool is_region_name(std::string_view text) {
          std::ranges::all_of(text, [](unsigned char c) { return std::isalnum(c) != 0 || c == '-' || c == '_'; });
 }
 
-std::expected<AwsSettings, Failure> find_aws_settings(bool wants_credentials) {
+std::expected<AwsSettings, Failure> find_aws_settings(const Sandbox* sandbox) {
+  const bool wants_credentials = !sandbox || sandbox->only_slices();
   const auto profiles = read_profiles();
   if (!profiles) return std::unexpected(profiles.error());
   AwsSettings settings;

@@ -23,8 +23,8 @@ struct AwsSettings {
   std::string ca_bundle, ca_bundle_fault;
 };
 
-// It reads files, so it blocks.
-std::expected<AwsSettings, Failure> find_aws_settings(bool wants_credentials);
+// Code in a sandbox other than a slice gets no credentials. It reads files, so it blocks.
+std::expected<AwsSettings, Failure> find_aws_settings(const Sandbox* sandbox);
 
 // A region becomes part of a host name.
 bool is_region_name(std::string_view text);

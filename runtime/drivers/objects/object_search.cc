@@ -198,7 +198,7 @@ std::expected<std::shared_ptr<ObjectSet>, Failure> find_objects(NativeFibril& se
   }
   const auto& [name, key] = *in_bucket;
   std::expected<AwsSettings, Failure> settings = std::unexpected(node_is_stopping());
-  self.run_blocking(io.pool(), [&] { settings = find_aws_settings(!call.sandbox); });
+  self.run_blocking(io.pool(), [&] { settings = find_aws_settings(call.sandbox.get()); });
   if (!settings) return std::unexpected(settings.error());
   auto bucket = S3Bucket::open(name, std::move(*settings));
   if (!bucket) return std::unexpected(bucket.error());

@@ -92,7 +92,7 @@ class ObjectTarget final : public SaveTarget {
     if (!server_) {
       or_throw(address.target("write"));
       AwsSettings settings;
-      context.block([&] { settings = or_throw(find_aws_settings(!context.sandbox)); });
+      context.block([&] { settings = or_throw(find_aws_settings(context.sandbox.get())); });
       server_ = std::make_shared<ObjectServer>(client_, allows_,
                                                or_throw(S3Bucket::open(address.bucket, std::move(settings))));
       if (has_parts()) require_unused(context);

@@ -70,7 +70,8 @@ vm::HostStatus FibrilHost::import_files(vm::HostCall& call) {
                         node.options().place != Place::automatic};
   bool uses_agents = call.types[0]->kind == types::TypeKind::list;
   if (uses_agents) {
-    if (fibril.sandbox) return call.raise(ErrorKind::denied, "fs.import: `on:` cannot be used in a sandbox");
+    if (fibril.sandbox && !fibril.sandbox->only_slices())
+      return call.raise(ErrorKind::denied, "fs.import: `on:` cannot be used in a sandbox");
     add_files_of_nodes(vm::read(call.types[0], call.args[0]), *request);
   } else {
     const auto producer = add_listed_files(call.args[0], *request);

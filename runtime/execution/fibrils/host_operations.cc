@@ -115,7 +115,7 @@ HostStatus FibrilHost::operation(HostCall& call, std::string_view name) {
   const code::HostOperation* const declared = code::find_operation(name);
   if (!declared) return call.raise(ErrorKind::unknown, std::string(name) + ": this operation is not declared");
   if (record_of(call.fibril).part->session->lacks_store && declared->capability == "fs") [[unlikely]]
-    return call.raise(ErrorKind::denied, "`fs` cannot be used on another node, where it would be another store: send the results to the shell, and store them there");
+    return call.raise(ErrorKind::denied, "`fs` cannot be used on another node, where it would be another store: use `--store shared` and a member of its constellation, or store the results in the shell");
   const bool may_be_stale = core::is_local_read(name);
   name = core::without_consistency(name);
   if (record_of(call.fibril).sandbox && !declared->capability.empty()) [[unlikely]] {

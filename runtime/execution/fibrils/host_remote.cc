@@ -11,6 +11,7 @@
 #include "runtime/execution/node/node.h"
 #include "runtime/execution/scheduler/processor.h"
 #include "runtime/execution/scheduler/session_state.h"
+#include "runtime/isolation/sandbox/sandbox.h"
 
 namespace m31::runtime {
 
@@ -105,6 +106,25 @@ class RemoteCallHandle final : public ProgramHandle {
   std::optional<RemoteCalls::Batch> end_;  // the answer from now on
 };
 
+// The shell's shared store is that of its first agent. Another agent has the same one if both are members, or if both
+// were started by `m31d --local`.
+CallStore store_at(Node& node, const std::string& name) {
+  if (!node.options().uses_shared_store) return CallStore::none;
+  const std::vector<AgentInfo> all = node.constellation()->agents();
+  const auto first = std::ranges::find_if(all, &AgentInfo::is_requested);
+  const auto there = std::ranges::find(all, name, [](const AgentInfo& each) { return each.status.name; });
+  if (first == all.end() || there == all.end()) return CallStore::none;
+  const auto is_local = [](const AgentInfo& each) {
+    return !each.member && each.status.address.kind == Address::Kind::local;
+  };
+  // With a plain `--connect local`, a member uses the store of its constellation.
+  const bool is_same =
+      node.first_agent() == Address{} && MemberFile().self()
+          ? there->member.has_value()
+          : first == there || (first->member && there->member) || (is_local(*first) && is_local(*there));
+  return !is_same ? CallStore::none : node.options().reads_stale ? CallStore::shared_and_stale : CallStore::shared;
+}
+
 vm::HostStatus start_remote_call(vm::HostCall& call, CallKind kind) {
   FibrilRecord& fibril = record_of(call.fibril);
   Node& node = node_of(fibril);
@@ -113,8 +133,14 @@ vm::HostStatus start_remote_call(vm::HostCall& call, CallKind kind) {
     return call.raise(ErrorKind::not_found,
                       "no node is called `" + printable(wanted) +
                           "`: `sys.nodes()` lists the nodes that `m31sh --connect` has connected");
-  const auto candidates = node.constellation()->candidates(wanted);
+  auto candidates = node.constellation()->candidates(wanted);
   if (!candidates) return call.raise(ErrorKind::not_found, candidates.error());
+  if (fibril.sandbox) {
+    const std::vector<std::string> inside = node.constellation()->names_in(*fibril.sandbox->slice());
+    std::erase_if(*candidates, [&](const auto& each) { return std::ranges::count(inside, each.name) == 0; });
+  }
+  if (candidates->empty())
+    return call.raise(ErrorKind::not_found, "`" + printable(wanted) + "` is outside this slice: see `sys.nodes()`");
   const std::unique_ptr<vm::Fibril, void (*)(vm::Fibril*)> child(
       Callback(fibril, call.args[1], call.types[1]).make_call(), vm::destroy);
   std::vector<vm::HostObject*> handles;
@@ -133,8 +159,9 @@ vm::HostStatus start_remote_call(vm::HostCall& call, CallKind kind) {
   RemoteCalls& calls = *node.remote_calls();
   const std::string name = calls.choose_node(*candidates);
   const bool has_input = call.arg_count > 3 && call.args[3] != 0;
-  const auto id = calls.start(name, {fibril.part->session->id(), std::move(*state),
-                                     std::chrono::nanoseconds(call.args[2]), has_input, kind, fibril.cell});
+  const auto id =
+      calls.start(name, {fibril.part->session->id(), std::move(*state), std::chrono::nanoseconds(call.args[2]),
+                         has_input, kind, fibril.cell, store_at(node, name)});
   return call.answer(vm::make_handle(vm::heap_of(call.fibril), new RemoteCallHandle(calls, id, name, kind)));
 }
 
@@ -165,7 +192,7 @@ vm::HostObject* make_lost_resident_call(RemoteCalls& calls, const std::string& n
 
 vm::HostStatus FibrilHost::remote(vm::HostCall& call, std::string_view name) {
   FibrilRecord& fibril = record_of(call.fibril);
-  if (fibril.sandbox)
+  if (fibril.sandbox && !fibril.sandbox->only_slices())
     return call.raise(ErrorKind::denied,
                       "`on:` cannot be used in a sandbox: a sandbox cannot grant access to another machine");
   if (name == "remote.isHere") {

@@ -43,9 +43,10 @@ class TaskHold final : public words::CountedSource<> {
 
 // Each row has a name, cores, memory, whether the node is ready or only on its way, and whether tasks use it by
 // default.
-data::Datum nodes_for_tasks(Node& node, bool is_in_sandbox) {
+data::Datum nodes_for_tasks(Node& node, const Sandbox* sandbox) {
+  const bool is_in_sandbox = sandbox && !sandbox->only_slices();
   using data::Datum;
-  const std::vector<AgentInfo> all = nodes_with_facts(node);
+  const std::vector<AgentInfo> all = visible_in(node, sandbox, nodes_with_facts(node));
   const auto working =
       node.constellation() ? node.constellation()->working(nullptr) : std::vector<Constellation::Working>();
   const bool prefers_agents = node.options().place != Place::automatic && !is_in_sandbox;
@@ -77,7 +78,7 @@ vm::HostStatus task_operation(vm::HostCall& call, std::string_view name) {
   if (name == "task.hold") return call.answer(vm::make_handle(heap, new TaskHold(*node_of(fibril).driver("task"))));
   if (name == "task.cwd") return call.answer(vm::make_string(heap, working_folder().value_or("/")));
   if (name == "task.nodes")
-    return call.answer(vm::build(heap, call.result_type, nodes_for_tasks(node_of(fibril), fibril.sandbox != nullptr)));
+    return call.answer(vm::build(heap, call.result_type, nodes_for_tasks(node_of(fibril), fibril.sandbox)));
   if (name == "task.token") {
     const auto* const hold = words::native_object<TaskHold>(call.args[0]);
     return call.answer(vm::make_string(heap, hold ? hold->token : ""));

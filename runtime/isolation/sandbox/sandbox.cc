@@ -158,6 +158,12 @@ bool Sandbox::only_limits() const {
   return true;
 }
 
+bool Sandbox::only_slices() const {
+  for (const Sandbox* sandbox = this; sandbox; sandbox = sandbox->parent_)
+    if (!sandbox->slice_ || (sandbox->parent_ && sandbox->slice_ == sandbox->parent_->slice_)) return false;
+  return only_limits();
+}
+
 bool Sandbox::may_print() const {
   for (const Sandbox* sandbox = this; sandbox; sandbox = sandbox->parent_)
     if (!sandbox->own_refusal("print").empty() || sandbox->callback("print")) return false;

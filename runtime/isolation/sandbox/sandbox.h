@@ -102,6 +102,8 @@ class Sandbox final : public vm::HostObject {
   const std::shared_ptr<Slice>& slice() const { return slice_; }
   // Returns whether it and those around it only set limits, so that no operation is refused, replaced or recorded.
   bool only_limits() const;
+  // Returns whether it and those around it are slices, which have the logins and the credentials of the session.
+  bool only_slices() const;
 
   // Charges this sandbox and those around it, up to and with `last` when that is not null. Gives the innermost that would be over its limit,
   // and charges nothing then.

@@ -6,10 +6,12 @@
 #include <initializer_list>
 
 #include "kernel/data/codec.h"
+#include "runtime/base/concurrency/random.h"
 #include "runtime/cluster/constellation/remote_calls.h"
 #include "runtime/cluster/offload/code_cache.h"
 #include "runtime/cluster/offload/turn_state.h"
 #include "runtime/cluster/wire/value_codec.h"
+#include "runtime/drivers/store/fs.h"
 #include "runtime/execution/node/free_memory.h"
 #include "runtime/execution/node/node.h"
 #include "runtime/execution/scheduler/session_state.h"
@@ -33,6 +35,8 @@ class CallServer final : private CodeSource, private KeptRoots {
   CallServer(int socket, NodeOptions options) : socket_(socket), node_(std::move(options)) {
     state_.node = &node_;
     state_.fibril_limit.set(node_.options().fibrils_max, free_memory_bytes);
+    state_.incarnation_high = random_word();
+    state_.incarnation_low = random_word();
     state_.code = this;
     state_.kept = this;
     state_.home = node_.scheduler().claim_processor();
@@ -42,6 +46,8 @@ class CallServer final : private CodeSource, private KeptRoots {
 
   ~CallServer() {
     state_.errors->close();
+    if (Driver* const fs = node_.driver_if_made("fs"))
+      static_cast<FsDriver*>(fs)->retire(state_.incarnation_high, state_.incarnation_low);
     state_.home->forget_session(state_);
     state_.home->leave();
     node_.scheduler().give_back(*state_.home);
@@ -86,7 +92,7 @@ class CallServer final : private CodeSource, private KeptRoots {
     CallAnswers answers(socket_, kind, state_.inbox);
     const EventSink sink = [&](const Event& event) { answers.add(event); };
     state_.sink = &sink;
-    state_.lacks_store = is_of_program;
+    state_.lacks_store = is_of_program && !node_.options().uses_shared_store;
     cell_.generation = ++state_.generation;
     processor.make_runnable(state_.make_root(vm, cell_));
     const auto is_running = [this] { return state_.root_state == SessionState::Root::running; };
@@ -97,12 +103,20 @@ class CallServer final : private CodeSource, private KeptRoots {
       if (is_running()) processor.idle(earliest({answers.due_ns(), look_ns}));
     }
     vm = state_.root->vm;
-    std::string raised = state_.root_state == SessionState::Root::trapped ? encode_value(vm::error_datum(*vm)) : "";
+    std::string raised = error_of_root(*vm);
     state_.forget_root();
     if (is_of_program || state_.interrupted) end_other_fibrils();
     vm::destroy(vm);
     if (!are_all_jobs_stopped()) answers.send_last(std::move(raised));
     state_.sink = nullptr;
+  }
+
+  // Returns an empty string if the function has succeeded, and its last writes have too.
+  std::string error_of_root(vm::Fibril& vm) const {
+    if (state_.root_state == SessionState::Root::trapped) return encode_value(vm::error_datum(vm));
+    if (state_.root_state != SessionState::Root::unflushed) return {};
+    const vm::Slot error = vm::make_error(vm::heap_of(vm), state_.trouble->kind, state_.trouble->message);
+    return encode_value(vm::read(types::basic(types::TypeKind::any), error));
   }
 
   void end_other_fibrils() {

@@ -10,6 +10,7 @@
 #include "kernel/base/memory.h"
 #include "kernel/data/codec.h"
 #include "runtime/base/processes/spawn_process.h"
+#include "runtime/cluster/constellation/remote_calls.h"
 #include "runtime/cluster/constellation/state_files.h"
 #include "runtime/cluster/launchers/build_id.h"
 #include "runtime/cluster/offload/turn_process.h"
@@ -50,6 +51,8 @@ NodeOptions node_options_of(const LoginStart& start, const SessionRequest& reque
                    .is_durable = request.is_durable};
   if (start.is_session && is_member)
     node.connect = "local:" + agent_name + (node.connect.empty() ? "" : "\n") + node.connect;
+  if (!start.is_session && request.uses_shared_store && std::ranges::count(local_agent_names(), agent_name) > 0)
+    node.store_agent = "local:" + agent_name;
   node.fibrils_max = request.fibrils_max;
   node.memory_bytes_max =
       request.memory_bytes_max ? std::min(request.memory_bytes_max, memory_bytes_max) : memory_bytes_max;
@@ -110,8 +113,11 @@ void LoginProcesses::reap(const Log& log) {
   });
 }
 
-std::expected<Fd, std::string> LoginProcesses::start_for_calls(const LoginOptions& options) {
-  return spawn({options}, {});
+std::expected<Fd, std::string> LoginProcesses::start_for_calls(std::string_view store, const LoginOptions& options) {
+  const CallStore wanted = codec::decode<CallStore>(store).value_or(CallStore::none);
+  const SessionRequest request{.uses_shared_store = wanted != CallStore::none,
+                               .reads_stale = wanted == CallStore::shared_and_stale};
+  return spawn({.options = options, .request = request}, {});
 }
 
 std::expected<Fd, std::string> LoginProcesses::start_for_splits(const LoginOptions& options, const Fd& lender,

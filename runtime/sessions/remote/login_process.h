@@ -27,7 +27,7 @@ struct LoginStart;
 class LoginProcesses {
  public:
   // Each of these returns a socket to it.
-  std::expected<Fd, std::string> start_for_calls(const LoginOptions& options);
+  std::expected<Fd, std::string> start_for_calls(std::string_view store, const LoginOptions& options);
   std::expected<Fd, std::string> start_for_splits(const LoginOptions& options, const Fd& lender,
                                                   std::span<const Fd> inlets);  // The lender may be closed.
   std::expected<Fd, std::string> start_for_import(const LoginOptions& options);
