@@ -13,6 +13,9 @@ namespace {
 
 using data::Datum;
 
+// The fibrils of a restored server may still answer earlier requests, so each epoch has ids of its own.
+constexpr std::uint64_t ids_per_epoch = first_request_id << 12, epochs_with_own_ids = 2000;
+
 std::string text_in(const Datum& value) { return std::string(value.text.view()); }
 
 std::vector<std::string> texts_in(const Datum& list) {
@@ -74,6 +77,9 @@ void report(Server& server, Call& call) {
 NetDriver::~NetDriver() { io_.stop(); }
 
 void NetDriver::call(Call call, Answer answer) {
+  if (const auto to = call.operation == "net.emit" ? static_cast<std::uint64_t>(call.args[1].integer) : 0;
+      ids_after_ > 0 && to >= first_request_id && to - ids_after_ >= ids_per_epoch)
+    return answer(std::unexpected(Failure{ErrorKind::killed, "the client was lost when the session was restarted"}));
   // A fibril does not wait for the I/O thread to take a report. It only waits, by net.drain, after so many bytes.
   if (is_report(call.operation))
     std::exchange(answer,
@@ -86,28 +92,84 @@ void NetDriver::call(Call call, Answer answer) {
 void NetDriver::cancel(std::uint64_t fibril) {
   io_.post([this, fibril] {
     for (auto& [id, entry] : servers_)
-      if (entry.keepers.contains(fibril)) entry.server->process().stop();
+      if (entry.keepers.contains(fibril)) stop(id);
   });
 }
 
 void NetDriver::retire(std::uint64_t session) {
   io_.post([this, session] {
     for (auto& [id, entry] : servers_)
-      if (entry.session == session) entry.server->process().stop();
+      if (entry.session == session) stop(id);
   });
+}
+
+void NetDriver::stop(std::int64_t id) {
+  servers_.at(id).server->process().stop();
+  note_change(id);
+}
+
+void NetDriver::note_change(std::int64_t id) {
+  if (!is_durable_) return;
+  std::optional<ServerPlan> plan;
+  if (const auto found = servers_.find(id); found != servers_.end() && !found->second.server->process().is_stopping()) {
+    const Entry& entry = found->second;
+    plan = {entry.server->process().options(), entry.server->routes(), entry.origin, entry.has_started};
+  }
+  const std::lock_guard lock(mutex_);
+  changed_plans_[id] = std::move(plan);
+}
+
+ChangedPlans NetDriver::take_changed_plans() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(changed_plans_, {});
+}
+
+void NetDriver::restore(std::int64_t id, ServerPlan plan, std::uint64_t session, std::uint64_t epoch, Answer started) {
+  ids_after_ = (epoch % epochs_with_own_ids + 1) * ids_per_epoch;
+  plan.options.is_restored = true;
+  io_.post([this, id, plan = std::move(plan), session, started = std::move(started)]() mutable {
+    const Entry& entry = add(id, std::move(plan), session);
+    if (!entry.has_started) return;
+    entry.server->process().start([this, id, started](const Reply& url) {
+      if (!url) unrestored_[id] = url.error();
+      started(url);
+    });
+  });
+}
+
+Reply NetDriver::end_of(std::int64_t id) const {
+  return unrestored_.contains(id) ? std::unexpected(unrestored_.at(id)) : Reply();
+}
+
+NetDriver::Entry& NetDriver::add(std::int64_t id, ServerPlan plan, std::uint64_t session) {
+  const auto forget = [this, id] {
+    io_.loop().defer([this, id] {
+      const auto gone = servers_.extract(id);
+      note_change(id);
+      if (gone) gone.mapped().server->release_waiters(end_of(id));
+    });
+  };
+  plan.options.ids_after = ids_after_;
+  auto server = std::make_shared<Server>(io_, std::move(plan.options), end_call_, forget);
+  for (Route& route : plan.routes) server->add(std::move(route));
+  return servers_[id] = {std::move(server), session, {}, std::move(plan.origin), plan.has_started};
 }
 
 void NetDriver::create(const Call& call, const Answer& answer) {
   const std::vector<Datum>& given = call.args;
-  ServerOptions options{given[0].integer,  text_in(given[1]), given[2].integer != 0, given[3].integer != 0,
-                        text_in(given[4]), text_in(given[5]), texts_in(given[6])};
+  const ServerOptions options{given[0].integer,  text_in(given[1]), given[2].integer != 0, given[3].integer != 0,
+                              text_in(given[4]), text_in(given[5]), texts_in(given[6])};
+  const ServerOrigin origin{text_in(given[7].items[0]), given[7].items[1].integer};
+  // A cell that is run again takes over the port of its earlier run.
+  for (auto& [id, entry] : servers_)
+    if (entry.session == call.session_high && !origin.cell.empty() && entry.origin.cell == origin.cell &&
+        entry.origin.run < origin.run && entry.server->process().options().port == options.port) {
+      entry.server->await_stop([this, call, answer](const Reply&) { create(call, answer); });
+      return stop(id);
+    }
   const auto id = static_cast<std::int64_t>(random_word() >> 1);
-  const auto forget = [this, id] {
-    io_.loop().defer([this, id] {
-      if (auto gone = servers_.extract(id)) gone.mapped().server->release_waiters();
-    });
-  };
-  servers_[id] = {std::make_shared<Server>(io_, std::move(options), end_call_, forget), call.session_high, {}};
+  add(id, {.options = options, .origin = origin}, call.session_high);
+  note_change(id);
   answer(Datum::of_int(id));
 }
 
@@ -115,11 +177,16 @@ void NetDriver::perform(Call& call, Answer answer) {
   if (call.operation == "net.create") return create(call, answer);
   const auto found = servers_.find(call.args[0].integer);
   const bool exists = found != servers_.end() && found->second.session == call.session_high;
-  if (!answer) return exists ? report(*found->second.server, call) : void();
+  if (!answer && exists) report(*found->second.server, call);
+  // The events of a route have ended.
+  if (call.operation == "net.finish" && std::cmp_less(call.args[1].integer, first_request_id))
+    note_change(call.args[0].integer);
+  if (!answer) return;
   if (call.operation == "net.hasLeft")
     return answer(Datum::of_bool(!exists || !found->second.server->has_client(call.args[1].integer)));
   if (exists) return control(found->second, call, std::move(answer));
   if (call.operation == "net.next") return answer(Datum::of_items({}));
+  if (call.operation == "net.keep" || call.operation == "net.wait") return answer(end_of(call.args[0].integer));
   if (call.result_type->kind == types::TypeKind::none) return answer(Datum());
   answer(std::unexpected(Failure{ErrorKind::stale, "this server has stopped"}));
 }
@@ -127,6 +194,13 @@ void NetDriver::perform(Call& call, Answer answer) {
 void NetDriver::control(Entry& entry, Call& call, Answer answer) {
   Server& server = *entry.server;
   const std::string& operation = call.operation;
+  const std::int64_t id = call.args[0].integer;
+  if (operation == "net.route" || operation == "net.start" || operation == "net.token" || operation == "net.revoke")
+    answer = [this, id, then = std::move(answer)](Reply reply) {
+      note_change(id);
+      then(std::move(reply));
+    };
+  entry.has_started |= operation == "net.start";
   if (operation == "net.next" || operation == "net.keep") entry.keepers.insert(call.fibril);
   if (operation == "net.next") return server.await_requests(call.args[1].integer, std::move(answer));
   if (operation == "net.drain") return server.await_drained(call.args[1].integer, std::move(answer));
@@ -142,7 +216,7 @@ void NetDriver::control(Entry& entry, Call& call, Answer answer) {
     return answer(Datum::of_text(token));
   }
   server.await_stop(std::move(answer));  // net.keep, net.wait and net.stop
-  if (operation == "net.stop") server.process().stop();
+  if (operation == "net.stop") stop(id);
 }
 
 }  // namespace m31::runtime::publish

@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "kernel/data/datum.h"
@@ -15,12 +16,14 @@ struct Parameter {
   const types::Type* type = nullptr;
   std::optional<std::string> fallback;  // the source text of its default
 
+  auto fields() { return std::tie(name, type, fallback); }
+
   bool is_required() const;
   std::optional<data::Datum> constant_fallback() const;
 };
 
 struct Route {
-  enum class Kind : std::uint8_t { value, function, stream, events, messages, store, session };
+  enum class Kind : std::uint8_t { value, function, stream, events, messages, store, session, last = session };
 
   Kind kind = Kind::value;
   std::string name, doc;
@@ -28,6 +31,7 @@ struct Route {
   const types::Type* type = nullptr;         // of the value, the result, an item or a message
   std::shared_ptr<const data::Datum> value;  // as an Any
   std::vector<std::string> links;            // the paths that the index lists
+  bool has_ended = false;                    // of events
 
   bool takes_get() const { return kind != Kind::messages; }
   bool takes_post() const { return kind == Kind::function || kind == Kind::stream || kind == Kind::messages; }

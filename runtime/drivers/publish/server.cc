@@ -46,10 +46,10 @@ Server::Server(IoThread& io, ServerOptions options, EndSandbox end_call, std::fu
       process_(io.loop(), std::move(options),
                {[this](ToSession message) { take(std::move(message)); }, [this] { on_lost(); }, std::move(stopped)}) {}
 
-void Server::release_waiters() {
+void Server::release_waiters(const Reply& end) {
   for (Queue& queue : queues_)
     if (queue.waiter) queue.waiter(Datum::of_items({}));
-  for (Answer& waiter : stop_waiters_) waiter(Datum());
+  for (Answer& waiter : stop_waiters_) waiter(end);
 }
 
 std::size_t Server::add(Route route) {
@@ -111,7 +111,7 @@ std::optional<Response> Server::begin(std::size_t index, Request request) {
     asked.format = *format;
   }
   const bool wants_page = asked.wanted_format() == data::TextFormat::html && !accepts_events(asked.request.accept);
-  if (route.kind == Kind::events && queues_[index].has_ended)
+  if (route.kind == Kind::events && routes_[index].has_ended)
     return problem(id, 410, "Stale", "this channel has ended");
   if (route.kind == Kind::events) return wants_page ? events_page(asked.request) : events_response(id, index + 1);
 
@@ -310,7 +310,7 @@ void Server::emit(std::uint64_t id, data::Typed item) {
 
 void Server::finish(std::uint64_t id, const types::Type* list) {
   if (id < first_request_id) {
-    queues_[id - 1].has_ended = true;
+    routes_[id - 1].has_ended = true;
     return process_.send(Piece{id, ItemWriter({}, false).end(list), Piece::End::complete});
   }
   if (Exchange* const exchange = exchange_of(id))

@@ -23,12 +23,13 @@ class Server : public std::enable_shared_from_this<Server> {
 
   ServerProcess& process() { return process_; }
   std::size_t add(Route route);  // before the process starts
+  const std::vector<Route>& routes() const { return routes_; }
 
   // These answer when there is something to say, and with nothing once the server has stopped.
   void await_requests(std::size_t route, Answer answer);
   void await_drained(std::uint64_t id, Answer answer);
   void await_stop(Answer answer) { stop_waiters_.push_back(std::move(answer)); }
-  void release_waiters();
+  void release_waiters(const Reply& end);
 
   void bind(std::uint64_t id, std::shared_ptr<Sandbox> sandbox);
   void reply(std::uint64_t id, data::Datum value, std::optional<std::string> next);
@@ -46,7 +47,6 @@ class Server : public std::enable_shared_from_this<Server> {
   struct Queue {
     std::vector<data::Datum> requests;
     Answer waiter;
-    bool has_ended = false;  // of events
   };
 
   void on_request(Request request);

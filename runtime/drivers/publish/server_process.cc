@@ -17,6 +17,9 @@ namespace m31::runtime::publish {
 namespace {
 
 constexpr std::chrono::milliseconds kill_after{3000}, certificate_checked_every{1000};
+// After a restart of the session, its earlier m31-serve may still have the port for a moment.
+constexpr std::chrono::milliseconds listen_again_after{50};
+constexpr unsigned listen_attempts_max = 100;
 
 std::unexpected<Failure> wrong_option(const std::string& why) {
   return std::unexpected(Failure{ErrorKind::value_error, "net.serve: " + why});
@@ -66,9 +69,10 @@ std::expected<void, Failure> ServerProcess::listen() {
                             error == EADDRINUSE ? "; stop the server that has the port, or choose another" : ""),
                 error});
   }
+  options_.port = ntohs(bound.sin6_port);
   const bool is_everywhere = host == "0.0.0.0" || host == "::";
   url_ = fmt::format("{}://{}:{}", setup_.certificate ? "https" : "http", is_everywhere ? machine_name() : shown,
-                     ntohs(bound.sin6_port));
+                     options_.port);
   return {};
 }
 
@@ -103,6 +107,12 @@ void ServerProcess::start(Answer started) {
       prepared = std::unexpected(certificate.error());
   }
   if (prepared) prepared = listen();
+  if (!prepared && prepared.error().code == EADDRINUSE && options_.is_restored && ++attempts_ < listen_attempts_max) {
+    loop_.add_timer(deadline_after(listen_again_after), [this, alive = std::weak_ptr(alive_), started] {
+      if (!alive.expired() && !is_stopping_) start(started);
+    });
+    return;
+  }
   if (!prepared) {
     stop();
     return started(std::unexpected(prepared.error()));
@@ -124,7 +134,7 @@ void ServerProcess::launch() {
 }
 
 void ServerProcess::send_setup() {
-  setup_.first_id += first_request_id;
+  setup_.first_id = std::max(setup_.first_id, options_.ids_after) + first_request_id;
   setup_.is_public = options_.is_public;
   setup_.origins = options_.origins;
   setup_.tokens = tokens();
@@ -182,13 +192,13 @@ void ServerProcess::send(const ToServer& message) {
 
 Tokens ServerProcess::tokens() const {
   Tokens all;
-  for (const auto& [name, hash] : token_hashes_) all.hashes.push_back(hash);
+  for (const auto& [name, hash] : options_.token_hashes) all.hashes.push_back(hash);
   return all;
 }
 
 bool ServerProcess::set_token(const std::string& name, std::optional<std::string_view> token) {
-  const bool existed = token_hashes_.erase(name) > 0;
-  if (token) token_hashes_[name] = token_hash(*token);
+  const bool existed = options_.token_hashes.erase(name) > 0;
+  if (token) options_.token_hashes[name] = token_hash(*token);
   send(tokens());
   // The caller may use the token as soon as it has it.
   if (is_running()) outbox_.flush(*helper_.frames());

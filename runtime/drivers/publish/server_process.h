@@ -20,6 +20,9 @@ struct ServerOptions {
   bool is_public = false, waives_tls = false;
   std::string certificate_path, key_path;
   std::vector<std::string> origins;
+  std::map<std::string, std::string> token_hashes;  // by name
+  std::uint64_t ids_after = 0;                      // Its requests get greater ids.
+  bool is_restored = false;
 };
 
 class ServerProcess {
@@ -42,6 +45,8 @@ class ServerProcess {
   // Without a token, the one of that name is revoked. Returns whether there was one.
   bool set_token(const std::string& name, std::optional<std::string_view> token);
   bool is_public() const { return options_.is_public; }
+  const ServerOptions& options() const { return options_; }  // Once it has started, they have its actual port.
+  bool is_stopping() const { return is_stopping_; }
 
  private:
   std::expected<void, Failure> listen();
@@ -62,11 +67,11 @@ class ServerProcess {
   std::string url_;
   Setup setup_;
   std::optional<Certificate> newest_certificate_;  // It may not be usable, unlike that of `setup_`.
-  std::map<std::string, std::string> token_hashes_;
   ChildProcess helper_;
   std::string start_failure_ = "m31-serve did not start; it needs the library of the Debian package libmicrohttpd12";
   Outbox<ToServer> outbox_;
   EventLoop::TimerId certificate_timer_{};
+  unsigned attempts_ = 0;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
   bool is_stopping_ = false;
 };

@@ -90,6 +90,9 @@ std::optional<HostStatus> name_operation(HostCall& call, std::string_view operat
   const auto name = [&] { return std::string(vm::text_of(call.args[0])); };
   if (operation == "net.incarnation")
     return return_value(call, Datum::of_text(fmt::format("{:08x}", session.incarnation_high >> 32)));
+  if (operation == "net.cell")
+    return return_value(call,
+                        Datum::of_items({Datum::of_text(fibril.cell->id), Datum::of_int(fibril.cell->generation)}));
   if (operation == "net.select") return select_rows_for(call);
   if (operation == "net.format") return format_value_for(call);
   if (operation == "net.alias") return set_alias(call, aliases, name());

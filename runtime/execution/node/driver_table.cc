@@ -34,7 +34,7 @@ std::unique_ptr<Driver> make_driver(std::string_view name, Node& node) {
   if (name == "sh") return make_sh_driver(node.io(), beside_executable("m31-jail"), end_for_time);
   if (name == "task") return make_task_driver(node.io(), beside_executable("m31-jail"), end_for_time);
   if (name == "python") return make_python_driver(node.io(), beside_executable("m31-jail"), end_for_time);
-  if (name == "net") return std::make_unique<publish::NetDriver>(node.io(), [&node](Sandbox& sandbox) {
+  if (name == "net") return std::make_unique<publish::NetDriver>(node.io(), node.options().is_durable, [&node](Sandbox& sandbox) {
     node.scheduler().end_sandbox(sandbox, ErrorKind::killed, "the client has left");
   });
   return nullptr;

@@ -40,13 +40,13 @@ std::string_view public_name(std::string_view operation) {
   if (operation.starts_with("sh.")) return operation == "sh.python" ? "a Python function" : "sh";
   if (operation.starts_with("remote.") || operation.starts_with("copy.")) return "a call on another node";
   if (operation.starts_with("stored.")) return "a change of stored files";
+  if (operation.starts_with("net.")) return "the start of a server or a change of its tokens";
   if (operation == "service.call") return "a call of a service";
   if (operation == "http.sendSecret") return "http.send";
   return operation == "host.writePart" ? "host.write" : operation;
 }
 
 std::string interruption_of(std::string_view operation) {
-  if (operation.starts_with("net.")) return "the session was restarted, which ended its server: call `net.serve` again";
   if (operation == "host.follow")
     return "the session was restarted while it followed a file, and its position was not saved";
   return "the session was restarted during " + std::string(public_name(operation)) +
@@ -149,7 +149,9 @@ vm::HostStatus DurableHost::operation(vm::HostCall& call, std::string_view name)
   FibrilTracker::Tracked& tracked = checkpoints_.fibrils().of(fibril);
   if (tracked.step == Step::interrupted) {
     tracked.step = Step::none;
-    return call.raise(ErrorKind::unknown, interruption_of(name));
+    // A server's responses keep their arguments, and an error would end the fibril that serves a whole route.
+    if (!name.starts_with("net.") || kind_of_operation(name, call) != AfterRestart::idempotent)
+      return call.raise(ErrorKind::unknown, interruption_of(name));
   }
   if (tracked.machine != checkpoints_.machine() && uses_own_machine(name))
     return call.raise(ErrorKind::io_error,

@@ -27,6 +27,7 @@ enum class RowKind : char {
   usage = 'u',
   aliases = 'a',
   writes = 'w',
+  server = 'n',
 };
 inline bool is_portable(RowKind kind) { return static_cast<char>(kind) < 'a'; }
 

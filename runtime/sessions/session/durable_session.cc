@@ -10,6 +10,7 @@
 #include "runtime/cluster/launchers/build_id.h"
 #include "runtime/cluster/offload/turn_state.h"
 #include "runtime/drivers/host_files.h"
+#include "runtime/sessions/durable/server_rows.h"
 #include "runtime/sessions/session/processor_scope.h"
 
 namespace m31::runtime {
@@ -129,13 +130,16 @@ std::expected<std::optional<types::Checked>, std::string> DurableSession::restor
   const std::string why_ended = reason_to_end_fibrils(checkpoint, *state);
   const bool keeps_handles = is_same_build && std::ranges::all_of(checkpoint.damaged, is_portable);
   drop_rows(checkpoint, [&](RowKind kind) {
-    return kind == RowKind::fibril ? !why_ended.empty() : !keeps_handles && !is_portable(kind) && kind != RowKind::cell;
+    return kind == RowKind::fibril || kind == RowKind::server
+               ? !why_ended.empty()
+               : !keeps_handles && !is_portable(kind) && kind != RowKind::cell;
   });
   report_restart(*state, had_fibrils && why_ended.empty());
   if (!why_ended.empty() && (had_fibrils || !checkpoint.damaged.empty()))
     tell_(fmt::format("{}its fibrils have ended, because {}", progress_.is_running ? "the running cell and " : "",
                       why_ended));
 
+  restore_servers(parts_.state, checkpoint.rows, epoch_, tell_);
   auto unrestored = services_.restore(checkpoint.rows);
   if (!unrestored) return std::unexpected(unrestored.error());
   unrestored_services_ = std::move(*unrestored);
@@ -303,6 +307,7 @@ void DurableSession::write_changes(StateWriter& writer, Rows& rows) {
   if (std::exchange(has_new_names_, false))
     for (const std::string& warning : names_.write_changes(writer, rows)) tell_(warning);
   write_output_(rows);
+  write_changed_servers(parts_.state, rows);
   if (services_.write_changes(rows)) good_epoch_ = epoch_;
   if (good_epoch_ != epoch_ && monotonic_ns() - began_ns_ > good_life_ns) write_state(writer, rows, true);
 }

@@ -205,7 +205,7 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
   types::Environment environment() override;
   types::Checked check(const syntax::SourcePtr& text, std::string_view cell_id = {});
   void see_environment();                        // what is completed is seen from the place that the next cell runs in
-  Outcome run_cell(const types::Checked& checked, const std::string& name, const EventSink& sink);
+  Outcome run_cell(const types::Checked& checked, const std::string& name, std::string_view cell_id, const EventSink& sink);
   Outcome finish_cell(const types::Checked& checked, const EventSink& sink);
   vm::Fibril* make_root(const types::Checked& checked);
   void run_root(vm::Fibril* vm, const core::FnInstance* instance, Sandbox* sandbox);
@@ -409,12 +409,12 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
     return Outcome::ill_typed;
   }
 
-  const Outcome outcome = run_cell(checked, text->name(), sink);
+  const Outcome outcome = run_cell(checked, text->name(), cell_id, sink);
   sink({.kind = Event::Kind::done, .ok = outcome == Outcome::ok});
   return outcome;
 }
 
-Outcome SessionImplementation::run_cell(const types::Checked& checked, const std::string& name, const EventSink& sink) {
+Outcome SessionImplementation::run_cell(const types::Checked& checked, const std::string& name, std::string_view cell_id, const EventSink& sink) {
   const ProcessorScope scope(state_, background_driver_, sink, options_.interactive);
   while (!state_.unheard.empty()) {
     sink(std::move(state_.unheard.front()));
@@ -433,6 +433,7 @@ Outcome SessionImplementation::run_cell(const types::Checked& checked, const std
     sink(lacks_memory("to copy the names that this cell reads"));
     return Outcome::failed;
   }
+  state_.cells.back()->id = cell_id;
   if (durable_) durable_->begin_root();
   run_root(made, checked.cell, entered_.empty() ? nullptr : entered_.back().sandbox.get());
   return finish_cell(checked, sink);
