@@ -8,7 +8,7 @@
 //   relayed      members          the key of who asked  a connection to this agent
 //   call         logins           CallStore             a process for `on:`
 //   attach       logins           SessionRequest        the session's socket
-//   sessions     logins           - or only_jobs        SessionInfo of each
+//   sessions     logins           - or only_jobs        ListedSession of each
 //   end_session  logins           its name              -
 //   keep_session logins           SessionTicket         the number of this machine, which may now adopt the session
 //   kept_sessions members         -                     KeptSession of each session of the shared store

@@ -1,34 +1,30 @@
 // m31sh sessions: lists the sessions at agents, or ends one.
+#include <algorithm>
 #include <cstdio>
 
 #include "runtime/base/addresses/address.h"
 #include "runtime/base/concurrency/text_columns.h"
 #include "runtime/cluster/wire/address_list.h"
-#include "runtime/sessions/remote/remote_session.h"
 #include "shell/tools/tools.h"
+#include "shell/top/session_tables.h"
 
 namespace m31::shell {
 
 namespace {
 
-std::string rough_time(std::uint64_t seconds) {
-  constexpr std::pair<std::uint64_t, const char*> units[] = {{86'400, "d"}, {3600, "h"}, {60, "min"}};
-  for (const auto& [size, unit] : units)
-    if (seconds >= 2 * size) return std::to_string(seconds / size) + unit;
-  return std::to_string(seconds) + "s";
+std::string columns_of(const runtime::top::Table& table) {
+  std::vector<std::string> heads(table.columns.size());
+  std::ranges::transform(table.columns, heads.begin(), &runtime::top::Column::head);
+  return runtime::text_columns(heads, table.rows);
 }
 
 int print_sessions(const runtime::SessionList& list) {
-  std::vector<std::vector<std::string>> rows;
-  for (const auto& [agent, info] : list.sessions) {
-    rows.push_back({agent + ":" + info.name, info.state, rough_time(info.since_s), info.client,
-                    std::to_string(info.memory_bytes / 1'000'000) + "MB", info.cell});
-    for (std::string& cell : rows.back()) cell = cell.empty() ? "-" : runtime::printable(cell);
-  }
-  std::fputs(runtime::text_columns({"session", "state", "for", "attached", "memory", "cell"}, rows).c_str(), stdout);
+  std::fputs(columns_of(table_of_sessions(list)).c_str(), stdout);
+  if (const auto services = table_of_services(list); !services.rows.empty())
+    std::fputs(("\n" + columns_of(services)).c_str(), stdout);
   std::fflush(stdout);
   for (const std::string& problem : list.problems) complain("warning: " + problem, 0);
-  if (!rows.empty()) return 0;
+  if (!list.sessions.empty()) return 0;
   return complain("no session was found: start one with `m31sh --connect AGENT --attach NAME`", !list.problems.empty());
 }
 
@@ -62,8 +58,8 @@ int run_sessions(const Arguments& given) {
   runtime::NodeOptions options;
   if (const auto chosen = runtime::choose_agents(connect, {}, options); !chosen) return complain(chosen.error(), 2);
   if (lists_jobs && !to_end.empty()) return complain("sessions takes either --end or --jobs", 2);
-  if (lists_jobs) return print_jobs(runtime::find_sessions(options.connect, true));
-  if (to_end.empty()) return print_sessions(runtime::find_sessions(options.connect));
+  if (lists_jobs) return print_jobs(runtime::SessionSurvey(options.connect, true).update());
+  if (to_end.empty()) return print_sessions(runtime::SessionSurvey(options.connect).update());
   const auto ended = runtime::end_found_session(options.connect, to_end);
   return ended ? 0 : complain(ended.error(), 1);
 }

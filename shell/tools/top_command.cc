@@ -5,8 +5,10 @@
 #include <cstdlib>
 
 #include "runtime/base/addresses/address.h"
+#include "runtime/cluster/constellation/constellation.h"
 #include "shell/tools/tools.h"
 #include "shell/top/full_screen.h"
+#include "shell/top/session_tables.h"
 
 namespace m31::shell {
 namespace {
@@ -17,10 +19,15 @@ constexpr const char* top_details = R"(
   --attach NAME     watch this session, on the first of those agents if there are any
   --once            print one frame and exit, which is also what happens in a pipe
 
+Without a PID or SESSION, it also lists the named sessions and the services of
+the constellation.
+
 Keys: the arrows select a row, Enter opens it and Esc goes back. For a fibril,
 i inspects, p pauses or resumes, and k kills it. q quits.
 A program can be watched after it has run for a second, unless M31_TOP is off.
 )";
+
+constexpr std::chrono::milliseconds first_answers_within{2000}, later_answers_within{50};
 
 struct TopOptions {
   std::string which, connect;
@@ -45,6 +52,25 @@ std::expected<TopOptions, std::string> parse_top_options(const Arguments& argume
   return options;
 }
 
+// Returns the member that has this named session, or without a name, any member that answers. It may be empty.
+std::string member_with(const std::string& session) {
+  if (!runtime::MemberFile().self()) return {};
+  runtime::SessionSurvey survey("");
+  for (const auto& [agent, info] : survey.update(first_answers_within).sessions)
+    if (info.name == session && agent != "here") return agent;
+  for (const runtime::AgentInfo& agent : survey.agents().agents())
+    if (session.empty() && agent.status.state == runtime::WorkerStatus::State::ready) return agent.status.name;
+  return {};
+}
+
+Viewer::Extend with_named_sessions(const runtime::top::Source& first) {
+  const auto survey = first.agents() ? std::make_shared<runtime::SessionSurvey>(first.agents(), false)
+                                     : std::make_shared<runtime::SessionSurvey>("");
+  return [survey, patience = first_answers_within](runtime::top::Page& page) mutable {
+    add_sessions(survey->update(std::exchange(patience, later_answers_within)), page);
+  };
+}
+
 std::expected<runtime::top::Sources, std::string> open_sources(const TopOptions& options) {
   if (!options.connect.empty()) {
     auto source = options.which.empty() ? runtime::top::machines_of(options.connect)
@@ -56,6 +82,8 @@ std::expected<runtime::top::Sources, std::string> open_sources(const TopOptions&
   }
   auto sources = runtime::top::local_sessions(options.which);
   if (!sources || !sources->empty()) return sources;
+  if (const std::string member = member_with(options.which); !member.empty())
+    return open_sources({options.which, member});
   return std::unexpected((options.which.empty() ? "none of your sessions on this machine can be watched"
                                                 : runtime::printable(options.which) + " is not a session of yours") +
                          std::string(": a program appears after it has run for a second, unless M31_TOP is off"));
@@ -71,7 +99,8 @@ int run_top(const Arguments& arguments) {
   if (!options) return complain(options.error(), 2);
   auto sources = open_sources(*options);
   if (!sources) return complain(sources.error(), 1);
-  Viewer viewer(std::move(*sources));
+  Viewer::Extend extend = options->which.empty() ? with_named_sessions(*sources->front()) : nullptr;
+  Viewer viewer(std::move(*sources), std::move(extend));
   if (viewer.is_over()) return complain(viewer.why_over(), 1);
   const char* const terminal = std::getenv("TERM");
   const bool has_screen =

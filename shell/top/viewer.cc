@@ -11,7 +11,8 @@ namespace m31::shell {
 using runtime::top::Line;
 using runtime::top::Page;
 
-Viewer::Viewer(runtime::top::Sources sources) : sources_(std::move(sources)) {
+Viewer::Viewer(runtime::top::Sources sources, Extend extend)
+    : sources_(std::move(sources)), extend_(std::move(extend)) {
   screens_.push_back({{sources_.size() == 1 ? Kind::overview : Kind::headline, {}}, {}, {}});
   refresh();
 }
@@ -61,6 +62,7 @@ void Viewer::refresh() {
   if (!page) return is_over_ ? void() : refresh();
   Screen& screen = screens_.back();
   screen.page = std::move(*page);
+  if (extend_ && screens_.size() == 1) extend_(screen.page);
   if (!selected_row()) screen.selected = keys().empty() ? "" : keys()[std::min(row, keys().size() - 1)];
 }
 

@@ -3,6 +3,7 @@
 //   sessions ── Enter ──► overview ── Enter ──► the fibrils of a function ── i ──► the stack of a fibril
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -14,7 +15,9 @@ namespace m31::shell {
 
 class Viewer {
  public:
-  explicit Viewer(runtime::top::Sources sources);  // With several, it begins with a list of them.
+  using Extend = std::function<void(runtime::top::Page&)>;
+  // With several sources, it begins with a list of them. `extend` adds to the first screen.
+  explicit Viewer(runtime::top::Sources sources, Extend extend = nullptr);
 
   void refresh();
   void press(const std::string& key);
@@ -43,6 +46,7 @@ class Viewer {
   std::string footer() const;
 
   runtime::top::Sources sources_;
+  Extend extend_;
   std::size_t chosen_ = 0;
   std::vector<Screen> screens_;
   std::string message_, to_kill_, why_over_;

@@ -72,6 +72,7 @@ class MachinesSource final : public Source {
  public:
   explicit MachinesSource(std::shared_ptr<Node> node) : node_(std::move(node)) {}
   std::expected<Page, std::string> ask(const Request&) override { return machines_page(*node_); }
+  std::shared_ptr<Constellation> agents() const override { return {node_, node_->constellation()}; }
 
  private:
   const std::shared_ptr<Node> node_;

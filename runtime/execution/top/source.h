@@ -9,6 +9,10 @@
 
 #include "runtime/execution/top/page.h"
 
+namespace m31::runtime {
+class Constellation;
+}
+
 namespace m31::runtime::top {
 
 class Source {
@@ -17,6 +21,7 @@ class Source {
   // It waits for about two seconds at most. After an error, the source is of no further use.
   virtual std::expected<Page, std::string> ask(const Request& request) = 0;
   virtual bool is_silent() const { return false; }  // If so, the last page only says that no answer has come.
+  virtual std::shared_ptr<Constellation> agents() const { return nullptr; }  // Only a source of machines has them.
 };
 
 using Sources = std::vector<std::unique_ptr<Source>>;

@@ -57,14 +57,26 @@ std::expected<Fd, std::string> SessionFiles::listen() const {
   return std::unexpected(sessions_folder() + ": " + system_message(errno));
 }
 
-std::optional<SessionInfo> SessionFiles::read_info() const {
-  std::ifstream file(path(".info"));
-  return codec::decode<SessionInfo>(std::string(std::istreambuf_iterator<char>(file), {}));
+std::string SessionFiles::read(std::string_view ending) const {
+  std::ifstream file(path(ending));
+  return {std::istreambuf_iterator<char>(file), {}};
 }
 
-void SessionFiles::write_info(const SessionInfo& info) const {
-  if (std::ofstream(path(".new")) << codec::encode(info) << std::flush)
-    ::rename(path(".new").c_str(), path(".info").c_str());
+void SessionFiles::replace(std::string_view ending, const std::string& bytes) const {
+  if (std::ofstream(path(".new")) << bytes << std::flush) ::rename(path(".new").c_str(), path(ending).c_str());
+}
+
+std::optional<SessionInfo> SessionFiles::read_info() const { return codec::decode<SessionInfo>(read(".info")); }
+
+void SessionFiles::write_info(const SessionInfo& info) const { replace(".info", codec::encode(info)); }
+
+std::vector<services::Summary> SessionFiles::read_services() const {
+  return codec::decode<std::vector<services::Summary>>(read(".services")).value_or(std::vector<services::Summary>());
+}
+
+void SessionFiles::write_services(const std::vector<services::Summary>& all) const {
+  if (const std::string bytes = codec::encode(all); bytes != codec::encode(read_services()))
+    replace(".services", bytes);
 }
 
 Fd SessionFiles::make_spool() const {
@@ -93,17 +105,14 @@ std::string SessionFiles::state_file(std::string_view ending) const {
   return "sessions/" + host_ + "/" + name_ + std::string(ending);
 }
 
-std::optional<SessionTicket> SessionFiles::read_ticket() const {
-  std::ifstream file(path(".ticket"));
-  return SessionTicket::decode(std::string(std::istreambuf_iterator<char>(file), {}));
-}
+std::optional<SessionTicket> SessionFiles::read_ticket() const { return SessionTicket::decode(read(".ticket")); }
 
 std::expected<void, std::string> SessionFiles::write_ticket(const SessionTicket& ticket) const {
   return write_state_file(state_file(".ticket"), codec::encode(ticket));
 }
 
 void SessionFiles::remove_ticket() const {
-  for (const char* ending : {".ticket", ".failure", ".ending"}) ::unlink(path(ending).c_str());
+  for (const char* ending : {".ticket", ".failure", ".ending", ".services"}) ::unlink(path(ending).c_str());
 }
 
 std::string SessionFiles::failure() const { return read_state_file(state_file(".failure")); }
@@ -173,8 +182,8 @@ bool is_handing_over_sessions() {
   return lock.is_open() && ::flock(lock.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
 }
 
-std::vector<SessionInfo> list_sessions(std::string_view which) {
-  std::vector<SessionInfo> all;
+std::vector<ListedSession> list_sessions(std::string_view which) {
+  std::vector<ListedSession> all;
   std::error_code ignored;
   for (const auto& entry : std::filesystem::directory_iterator(sessions_folder(), ignored)) {
     const auto files = SessionFiles::of(entry.path().stem());
@@ -193,7 +202,7 @@ std::vector<SessionInfo> list_sessions(std::string_view which) {
     if (const std::string failure = files->failure(); !failure.empty()) info->cell = failure;
     info->memory_bytes = pages * ::sysconf(_SC_PAGESIZE);
     info->since_s = std::max<std::uint64_t>(std::time(nullptr), info->since_s) - info->since_s;
-    all.push_back(std::move(*info));
+    all.push_back({std::move(*info), files->read_services()});
   }
   std::ranges::sort(all, {}, &SessionInfo::name);
   return all;

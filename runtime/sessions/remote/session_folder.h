@@ -5,6 +5,7 @@
 // A durable session also has these files:
 //   NAME.ticket   on its own machine, and on each that may adopt it
 //   NAME.failure  why it cannot be restored; only an attaching front end tries again
+//   NAME.services what `m31sh sessions` shows of its services
 //   NAME.ending   It has been ended, and its checkpoint has yet to be removed from the store.
 #pragma once
 
@@ -26,6 +27,8 @@ class SessionFiles {
   std::expected<Fd, std::string> listen() const;
   std::optional<SessionInfo> read_info() const;
   void write_info(const SessionInfo& info) const;
+  std::vector<services::Summary> read_services() const;
+  void write_services(const std::vector<services::Summary>& all) const;
   Fd make_spool() const;  // a file without a name
   void remove() const;
   void remove_info() const;
@@ -41,6 +44,8 @@ class SessionFiles {
   void mark_ending() const;
 
  private:
+  std::string read(std::string_view ending) const;
+  void replace(std::string_view ending, const std::string& bytes) const;
   std::string state_file(std::string_view ending) const;
   std::string path(std::string_view ending) const;
 
@@ -68,7 +73,7 @@ bool is_handing_over_sessions();
 
 // With this argument, the list only has the sessions in which a cell or a fibril is running.
 inline constexpr std::string_view only_jobs = "jobs";
-std::vector<SessionInfo> list_sessions(std::string_view which = {});
+std::vector<ListedSession> list_sessions(std::string_view which = {});
 std::expected<std::string, std::string> end_session(const std::string& name);
 
 }  // namespace m31::runtime

@@ -1,9 +1,10 @@
+#include "runtime/sessions/remote/session_list.h"
+
 #include <algorithm>
 
 #include "kernel/data/codec.h"
 #include "runtime/cluster/constellation/constellation.h"
 #include "runtime/cluster/wire/address_list.h"
-#include "runtime/sessions/remote/remote_session.h"
 #include "runtime/sessions/remote/session_claim.h"
 
 namespace m31::runtime {
@@ -15,35 +16,64 @@ DirectoryOptions agents_with_sessions(const std::string& connect) {
   return {parse_addresses(connect).value_or(std::vector<Address>())};
 }
 
+}  // namespace
+
+struct SessionSurvey::AskedAgent {
+  TunnelEnd question;  // Its `closing` is not valid unless an answer is due.
+  TunnelClosing answer{TunnelClosing::Kind::lost, "it has not answered yet"};
+};
+
+SessionSurvey::SessionSurvey(std::shared_ptr<Constellation> agents, bool lists_own, bool only_with_jobs)
+    : agents_(std::move(agents)), lists_own_(lists_own), which_(only_with_jobs ? only_jobs : "") {}
+
+SessionSurvey::SessionSurvey(const std::string& connect, bool only_with_jobs)
+    : SessionSurvey(std::make_shared<Constellation>(agents_with_sessions(connect)), connect.empty(), only_with_jobs) {}
+
+SessionSurvey::~SessionSurvey() = default;
+
+void SessionSurvey::take_answer(const std::string& name, std::chrono::system_clock::time_point until,
+                                SessionList& list) {
+  auto& [question, answer] = *asked_.at(name);
+  if (question.closing.valid() && question.closing.wait_until(until) == std::future_status::ready)
+    answer = std::exchange(question, {}).closing.get();
+  if (answer.kind != TunnelClosing::Kind::done) return list.problems.push_back(name + ": " + printable(answer.text));
+  for (auto& session : codec::decode<std::vector<ListedSession>>(answer.text).value_or(std::vector<ListedSession>()))
+    list.sessions.emplace_back(name, std::move(session));
+}
+
 // Those of this machine need no agent, and are the same at all of its agents.
-SessionList ask_for_sessions(Constellation& agents, bool lists_own, std::string_view which = {}) {
-  SessionList list{.problems = agents.await_agents()};
-  for (const AgentInfo& agent : agents.agents()) {
-    lists_own |= agent.status.address.kind == Address::Kind::local;
-    if (agent.status.state != WorkerStatus::State::ready || agent.status.address.kind == Address::Kind::local) continue;
-    const auto answer = agents.ask(agent.status.name, Service::sessions, which);
-    if (!answer) list.problems.push_back(agent.status.name + ": " + answer.error());
-    for (SessionInfo& info :
-         codec::decode<std::vector<SessionInfo>>(answer.value_or("")).value_or(std::vector<SessionInfo>()))
-      list.sessions.emplace_back(agent.status.name, std::move(info));
+SessionList SessionSurvey::update(std::chrono::milliseconds patience) {
+  SessionList list;
+  const bool is_first = !std::exchange(has_waited_, true);
+  if (is_first) list.problems = agents_->await_agents();
+  bool lists_own = lists_own_;
+  std::vector<std::string> names;
+  for (const AgentInfo& agent : agents_->agents()) {
+    const WorkerStatus& status = agent.status;
+    const bool is_local = status.address.kind == Address::Kind::local,
+               is_ready = status.state == WorkerStatus::State::ready;
+    lists_own |= is_local;
+    if (!is_local && !is_ready && !is_first) list.problems.push_back(status.name + " is " + status.text());
+    if (is_local || !is_ready) continue;
+    std::unique_ptr<AskedAgent>& asked = asked_[names.emplace_back(status.name)];
+    if (!asked) asked = std::make_unique<AskedAgent>();
+    // An agent logs each refusal, so one that has refused is not asked again.
+    if (!asked->question.closing.valid() && asked->answer.kind != TunnelClosing::Kind::refused)
+      asked->question = agents_->open(status.name, Service::sessions, which_);
   }
+  const auto until = std::chrono::system_clock::now() + patience;
+  for (const std::string& name : names) take_answer(name, until, list);
   if (lists_own)
-    for (SessionInfo& info : list_sessions(which)) list.sessions.emplace_back("here", std::move(info));
+    for (ListedSession& session : list_sessions(which_)) list.sessions.emplace_back("here", std::move(session));
   std::ranges::stable_sort(list.sessions, {}, [](const auto& each) { return each.first; });
   return list;
 }
 
-}  // namespace
-
-SessionList find_sessions(const std::string& connect, bool only_with_jobs) {
-  Constellation agents(agents_with_sessions(connect));
-  return ask_for_sessions(agents, connect.empty(), only_with_jobs ? only_jobs : "");
-}
-
 std::expected<void, std::string> end_found_session(const std::string& connect, const std::string& name) {
-  Constellation agents(agents_with_sessions(connect));
+  SessionSurvey survey(connect);
+  Constellation& agents = survey.agents();
   const auto find = [&] {
-    SessionList list = ask_for_sessions(agents, connect.empty());
+    SessionList list = survey.update();
     std::erase_if(list.sessions, [&](const auto& each) {
       return each.second.name != name && each.first + ":" + each.second.name != name;
     });

@@ -11,6 +11,7 @@
 #include "runtime/drivers/driver.h"
 #include "runtime/session.h"
 #include "runtime/sessions/remote/entry_origins.h"
+#include "runtime/sessions/services/summary.h"
 
 namespace m31::runtime {
 
@@ -53,6 +54,12 @@ struct SessionInfo {
   std::uint64_t since_s = 0;  // of its state: in its file the time, in a list how long ago
   std::uint64_t memory_bytes = 0;
   auto fields() { return std::tie(name, state, client, cell, pid, since_s, memory_bytes); }
+};
+
+// An agent sends this to a shell of its own build.
+struct ListedSession : SessionInfo {
+  std::vector<services::Summary> services;
+  auto fields() { return std::tuple_cat(SessionInfo::fields(), std::tie(services)); }
 };
 
 namespace attach {

@@ -174,6 +174,7 @@ void SessionServer::on(attach::Eval& eval) {
 void SessionServer::on_cell_ended(const attach::CellEnded& ended) {
   is_running_ = false;
   place_ = ended.place;
+  if (durable_) files_->write_services(durable_->session->services());
   append(ended);
   if (ended.exits) exited_at_ = log_.position().end;
   if (ended.outcome == static_cast<std::uint8_t>(Outcome::interrupted)) failure_.clear();
@@ -182,6 +183,7 @@ void SessionServer::on_cell_ended(const attach::CellEnded& ended) {
 }
 
 void SessionServer::watch_background() {
+  if (durable_) files_->write_services(durable_->session->services());
   if (!is_running_ && info_.state != "exited") set_resting_state();
   io_.after(std::chrono::seconds(1), [this] { watch_background(); });
 }

@@ -6,6 +6,7 @@
 
 #include "runtime/base/concurrency/guarded.h"
 #include "runtime/sessions/services/question_desk.h"
+#include "runtime/sessions/services/summary.h"
 
 namespace m31::runtime::services {
 

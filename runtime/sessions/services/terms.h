@@ -19,11 +19,4 @@ struct Terms {
   auto fields() { return std::tie(offer, allowed_keys, arguments, fibril); }
 };
 
-// A service as `m31sh sessions` and `top` show it.
-struct Summary {
-  store::ServiceOffer offer;
-  std::uint64_t calls = 0, errors = 0, waiting = 0;  // The first two count from the start of the process.
-  auto fields() { return std::tie(offer, calls, errors, waiting); }
-};
-
 }  // namespace m31::runtime::services
