@@ -46,11 +46,13 @@ print(ask(c, 5))""")
                          r".*ValueError: the main program cannot be moved.*\n"
                          r".*Stale: .*\n5\n")
 
-    def test_a_stream_can_neither_move_nor_be_cloned(self):
+    def test_a_stream_in_a_variable_can_neither_move_nor_be_cloned(self):
         self.write("three.txt", "a\nb\nc\n")
         done = self.steer("""
 fn reader():
+  all = files("three.txt") | lines
   for line in files("three.txt") | lines: PARENT.send(PARENT.recv() + 1)
+  for line in all: print(line)
 c = spawn reader()
 print(ask(c, 1))
 print(refusal(() => sys.migrate(c, "b")))

@@ -1,5 +1,6 @@
 // sys.migrate and sys.anchor change what steers a fibril, and then let the Offloader place its next turn.
 #include "kernel/vm/look.h"
+#include "kernel/vm/loop_streams.h"
 #include "runtime/cluster/constellation/constellation.h"
 #include "runtime/execution/fibrils/host_steering.h"
 #include "runtime/execution/fibrils/offload_record.h"
@@ -14,7 +15,9 @@ namespace {
 
 // Returns why a fibril that is waiting could not leave afterwards, or "".
 std::string_view why_immobile(FibrilRecord& fibril) {
-  if (vm::holds_stream(*fibril.vm)) return describe(TurnEnd::holds_stream);
+  if (vm::holds_stream(*fibril.vm) && !vm::is_reading_stream(*fibril.vm) &&
+      vm::StreamsSetAside(*fibril.vm).leaves_stream())
+    return describe(TurnEnd::holds_stream);
   return vm::used_bytes(*fibril.vm) > movable_heap_bytes_max ? describe(TurnEnd::too_large) : "";
 }
 
@@ -55,6 +58,7 @@ struct Move {
     (is_anchor ? record.wishes.anchor : record.wishes.on) = node;
     record.stays_for_good = false;
     record.stays_for_ns = 0;
+    record.loop_trips = {};
     record.last_end = TurnEnd::ran;
     if (processor.traces())
       processor.trace(fibril,

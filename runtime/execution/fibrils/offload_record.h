@@ -10,6 +10,7 @@
 #include "kernel/vm/value.h"
 #include "runtime/cluster/offload/node_choice.h"
 #include "runtime/execution/fibrils/fibril_record.h"
+#include "runtime/execution/fibrils/loop_trips.h"
 #include "runtime/execution/fibrils/migration.h"
 
 namespace m31::runtime {
@@ -22,12 +23,13 @@ struct OffloadRecord {
   std::size_t sent_bytes = 0;
   std::optional<TurnResult> result;  // taken when the fibril runs next
   std::vector<std::function<void()>> on_return;
-  bool is_killed_on_return = false;
+  bool is_killed_on_return = false, has_left_streams = false;
 
   // ---- for placement
   Steering wishes;                         // It has the anchor and the wishes, and no slice or plan.
   std::uint64_t deadline_ns = UINT64_MAX;  // The earliest gets a slot first.
   std::unique_ptr<Migration> migration;
+  LoopTrips loop_trips;
   std::optional<bool> is_harmless;    // This is as it was last seen. It is checked again for each untrusted turn.
   std::uint64_t busy_at_wait_ns = 0;  // FibrilRecord::busy_ns when it last waited
   std::uint64_t stays_for_ns = 0;     // it has to compute for so long since then before it leaves again

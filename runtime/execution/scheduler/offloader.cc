@@ -5,6 +5,7 @@
 
 #include "kernel/base/cancel.h"
 #include "kernel/vm/look.h"
+#include "kernel/vm/loop_streams.h"
 #include "kernel/vm/verify.h"
 #include "runtime/cluster/constellation/constellation.h"
 #include "runtime/cluster/offload/turn_state.h"
@@ -30,6 +31,20 @@ bool is_anchored_away(const FibrilRecord& fibril) {
   const OffloadRecord* const record = offload_if_any(fibril);
   return record && !record->wishes.anchor.empty() && !record->wishes.stays_here() && !record->stays_for_good &&
          record->last_end == TurnEnd::ran;
+}
+
+// Only a fibril that was sent to a node leaves the streams of its loops behind.
+bool is_sent_away(const FibrilRecord& fibril) {
+  const OffloadRecord* const record = offload_if_any(fibril);
+  return record && !(record->wishes.anchor.empty() && record->wishes.on.empty()) && !record->wishes.stays_here();
+}
+
+// Returns the fuel of a slice that such a fibril has to run beside its stream, or else 0.
+std::int64_t fuel_beside_stream(FibrilRecord& fibril) {
+  if (!is_sent_away(fibril)) return 0;
+  LoopTrips& trips = offload_of(fibril).loop_trips;
+  if (trips.are_suspended(fibril.busy_ns)) return slice_fuel;
+  return vm::is_reading_stream(*fibril.vm) ? trips.fuel_for_reading(slice_fuel) : 0;
 }
 
 bool is_harmless(FibrilRecord& fibril) {
@@ -90,6 +105,11 @@ std::int64_t Offloader::before_slice(FibrilRecord& fibril) {
     if (vm::calls_host_next(*fibril.vm) || (fibril.extra_ && fibril.extra_->pending_message)) {
       if (fibril.extra_) Migration::finish(fibril);  // The call may wait for a long time.
       return (place_ == Place::away || is_anchored_away(fibril)) && !is_logged(fibril) ? 1 : slice_fuel;
+    }
+    if (const std::int64_t fuel = fuel_beside_stream(fibril)) {
+      Migration::finish(fibril);
+      give_back_slot(fibril);
+      return fuel;
     }
     if ((place_ == Place::away && sleeps_on(fibril)) || try_to_leave(fibril)) return 0;
   }
@@ -223,6 +243,8 @@ bool Offloader::leave(FibrilRecord& fibril, const Reservation& slot) {
   record.handles.clear();
   if (order.has_parent) record.handles = {&fibril.out->sender_end, &fibril.in->receiver_end};
   const TurnEnd written = convert_state(fibril, [&] {
+    const vm::StreamsSetAside streams(*fibril.vm, is_sent_away(fibril));
+    record.has_left_streams = !streams.empty();
     const auto done = write_state(*fibril.vm, record.handles, order);
     return done ? TurnEnd::ran : done.error();
   });
@@ -362,10 +384,12 @@ TurnEnd Offloader::apply(FibrilRecord& fibril, const TurnResult& result, WorkerI
   std::unique_ptr<WriteBuffer> writes;
   std::string problem;
   const TurnEnd end = convert_state(fibril, [&] {
+    vm::StreamsSetAside streams(*fibril.vm, extra.offload->has_left_streams);
     vm::Reach earlier(*fibril.vm, fibril.out ? &fibril.out->sender_end : nullptr,
                       fibril.in ? &fibril.in->receiver_end : nullptr);
     const auto state = read_state(result, extra.offload->handles, *fibril.part->session->code, earlier);
     restored.reset(state.value_or(nullptr));
+    if (restored) streams.give_back_to(*restored);
     if (!result.writes.empty()) writes = std::make_unique<WriteBuffer>();
     if (!state)
       problem = state.error();
@@ -393,6 +417,13 @@ void Offloader::learn_costs(FibrilRecord& fibril, const TurnResult& result, cons
   const std::uint64_t computed_here_ns = fibril.busy_ns - record.busy_at_wait_ns,
                       journey_ns = record.away_ns - result.elapsed_ns;
   fibril.busy_ns += result.busy_ns;
+  if (record.has_left_streams) {
+    record.loop_trips.note_trip(result.elapsed_ns, journey_ns, fibril.busy_ns);
+    if (record.loop_trips.are_suspended(fibril.busy_ns))
+      processor_.host_.warn(*fibril.vm,
+                            "a loop over a stream runs here and not on its fibril's node, because each item takes less "
+                            "time than its trip: use `chunk`, or read the files there with `sys.on`");
+  }
   record.crashes = 0;
   record.last_end = TurnEnd::ran;
   if (first_turn_ns_.size() >= known_functions_max) first_turn_ns_.clear();
@@ -444,6 +475,7 @@ std::string_view Offloader::why_stays(const FibrilRecord& fibril) const {
     case TurnEnd::lost:
       break;
   }
+  if (record && record->loop_trips.are_suspended(fibril.busy_ns)) return "holds a stream";
   if (record && record->wishes.stays_here()) return record->wishes.anchor.empty() ? "on: \"here\"" : "anchored here";
   // A large fibril stays here until it has computed for as long as its transfer would take, unless the user has chosen
   // its place. The size of its heap is only an upper bound, because its serialised state is often smaller.
