@@ -3,6 +3,7 @@ with one agent."""
 import contextlib
 import os
 import signal
+import subprocess
 import threading
 
 import agents
@@ -109,6 +110,23 @@ class DurableTest(agents.AgentTest):
         self.own_agent.kill()
         await_end(signal_sessions(self.folder, number))
         self.start_agent()
+
+    def use_other_build(self):
+        self.own_agent.kill()
+        await_end(signal_sessions(self.folder))
+        self.own_agent = self.agent(
+            prefix=("sh", "-c", f'shift; exec {self.other_build("m31d")} "$@"',
+                    "sh"))
+        other_shell = self.other_build("m31sh")
+
+        def run(code):
+            done = subprocess.run(
+                [other_shell, *self.arguments(code)], env=self.environment,
+                stdin=subprocess.DEVNULL, capture_output=True, check=False,
+                timeout=60 * shell.PATIENCE)
+            return shell.Done(done.returncode, done.stdout, done.stderr)
+
+        return run
 
     def finish(self, process):
         out, err = process.communicate(timeout=120 * shell.PATIENCE)

@@ -62,23 +62,6 @@ class Names(durable.DurableTest):
         self.run_shell("sessions", "--end", "plain")
         return transcript
 
-    def use_other_build(self):
-        self.own_agent.kill()
-        durable.await_end(durable.signal_sessions(self.folder))
-        self.own_agent = self.agent(
-            prefix=("sh", "-c", f'shift; exec {self.other_build("m31d")} "$@"',
-                    "sh"))
-        other_shell = self.other_build("m31sh")
-
-        def run(code):
-            done = subprocess.run(
-                [other_shell, *self.arguments(code)], env=self.environment,
-                stdin=subprocess.DEVNULL, capture_output=True, check=False,
-                timeout=60 * shell.PATIENCE)
-            return shell.Done(done.returncode, done.stdout, done.stderr)
-
-        return run
-
     def test_a_kill_after_each_cell_changes_no_output(self):
         def run_and_kill(code):
             done = self.cell(code)

@@ -204,6 +204,7 @@ Expr* Inference::call_qualified(const Qualifier& qualifier, std::string_view nam
     if (Expr* done = call_fs(name, args, node, name_span)) return done;
   Module* module = qualifier.module;
   if (module && module->name == "shell" && is_shell_word(name)) return shell_word(name, std::move(args), node);
+  if (qualifier.capability == "net" && name == "service" && !type_service_function(*this, args)) return poison(node.span);
   if (qualifier.capability == "sys" && name == "resident" && !type_resident_function(*this, args)) return poison(node.span);
   if (module && has_visible_function(*this, *module, name)) {
     Callable callable = functions_named(name, context, module, args);

@@ -36,8 +36,8 @@ Expr* infer_slice_nodes(Inference& in, const Given& nodes) {
                   "write `nodes: 2`, `nodes: \"gpu\"` or `nodes: sys.agents() | map(.name)`");
 }
 
-// A function that never returns has no type of its own, but that is how many residents are written.
-const Type* declared_type_of(Inference& in, const Template& function, syntax::Span span) {
+// A function has no type of its own if it never returns, as many residents do, or hides another. It then gets `result`.
+const Type* declared_type_of(Inference& in, const Template& function, const Type* result, syntax::Span span) {
   if (const Type* const own = in.own_fn_type(function, span)) return own;
   std::vector<const Type*> parameters;
   if (function.kind == Template::Kind::lambda) {
@@ -49,11 +49,38 @@ const Type* declared_type_of(Inference& in, const Template& function, syntax::Sp
   } else if (function.kind == Template::Kind::named) {
     const Callable callable = in.functions_named(function.name, function.context, function.qualifier, {});
     TypeArgs none;
-    if (callable.levels.size() == 1 && callable.levels[0].size() == 1 && callable.levels[0][0]->type_params.empty())
+    if (!callable.levels.empty() && callable.levels[0].size() == 1 && callable.levels[0][0]->type_params.empty())
       parameters = in.param_types(*callable.levels[0][0], none);
   }
   if (parameters.empty() || std::ranges::count(parameters, nullptr) > 0) return nullptr;
-  return fn_of(parameters, basic(TypeKind::none), {});
+  return fn_of(parameters, result, {});
+}
+
+// Returns false if the argument is a function that does not declare the types of its parameters.
+bool give_declared_type(Inference& in, Arg& function, const Type* result) {
+  const Type* const type = in.vars.resolve(in.value_of(function)->type);
+  if (!is_template(type)) return true;
+  const Type* const declared = declared_type_of(in, *template_of(type), result, function.span);
+  if (declared) function.value = in.coerce(function.value, declared, function.span);
+  return declared != nullptr;
+}
+
+// Returns the code by which a later cell can name this function, or an empty string.
+std::string name_for_later_cells(Inference& in, Arg& function) {
+  const Type* const type = in.vars.resolve(in.value_of(function)->type);
+  if (!is_template(type) || !in.context.module->name.empty()) return {};
+  const Template& made = *template_of(type);
+  const std::string written = in.reporter.source_text(function.node ? function.node->span : function.span);
+  const Callable found = in.functions_named(made.name, made.context, made.qualifier, {});
+  if (made.kind != Template::Kind::named || !written.ends_with(made.name) || found.levels.empty()) return {};
+  return found.levels[0][0]->is_nested ? "" : written;
+}
+
+bool can_be_service(Inference& in, const Type* type, bool has_state) {
+  if (type->kind != TypeKind::fn) return true;  // The call reports that.
+  const Type* const result = in.vars.resolve(type->args.back());
+  return has_state ? type->args.size() == 3 && result->kind == TypeKind::tuple && result->args.size() == 2
+                   : type->args.size() == 2;
 }
 
 }  // namespace
@@ -74,15 +101,29 @@ Expr* call_slice(Inference& in, std::vector<Arg>& args, const syntax::Node& call
 
 bool type_resident_function(Inference& in, std::vector<Arg>& args) {
   const auto function = std::ranges::find_if(args, [](const Arg& arg) { return arg.name.empty() || arg.name == "f"; });
-  if (function == args.end()) return true;
-  const Type* const type = in.vars.resolve(in.value_of(*function)->type);
-  if (!is_template(type)) return true;
-  if (const Type* const declared = declared_type_of(in, *template_of(type), function->span)) {
-    function->value = in.coerce(function->value, declared, function->span);
-    return true;
-  }
+  if (function == args.end() || give_declared_type(in, *function, basic(TypeKind::none))) return true;
   in.error(function->span, "the function of a resident must declare the types of its two parameters",
            "write `fn serve(inbox: Receiver[String], outbox: Sender[Int])`");
+  return false;
+}
+
+bool type_service_function(Inference& in, std::vector<Arg>& args) {
+  const auto function =
+      args.size() > 1 && args[1].name.empty() ? args.begin() + 1 : std::ranges::find(args, "f", &Arg::name);
+  if (function == args.end()) return true;
+  const bool has_state = std::ranges::count(args, "state", &Arg::name) > 0;
+  const std::string source = name_for_later_cells(in, *function);
+  if (give_declared_type(in, *function, in.vars.fresh()) &&
+      can_be_service(in, in.vars.resolve(function->value->type), has_state)) {
+    args.push_back({nullptr, in.string_const(source, function->span), "_source", function->span});
+    return true;
+  }
+  in.error(function->span,
+           has_state ? "the function of this service must declare the types of its state and its question, and return "
+                       "the next state and the answer"
+                     : "the function of a service must have one parameter, and declare its type",
+           has_state ? "write `fn add(total: Int, n: Int): (total + n, \"done\")`"
+                     : "write `fn price(item: String)`, or add `state: 0` for a function that also takes a state");
   return false;
 }
 

@@ -13,6 +13,7 @@ Expr* call_slice(Inference& in, std::vector<Arg>& args, const syntax::Node& call
 // Gives the function of `sys.resident` the type that it declares, from which the types of the messages follow.
 // Returns false after an error.
 bool type_resident_function(Inference& in, std::vector<Arg>& args);
+bool type_service_function(Inference& in, std::vector<Arg>& args);  // It does the same for `net.service`.
 // Refuses a call of `sys.resident` or `sys.on` whose messages or result could not pass between two processes.
 Expr* check_remote_values(Inference& in, std::string_view function, Expr* call);
 
