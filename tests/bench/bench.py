@@ -3,7 +3,7 @@
 
     bench.py --build DIR [--rounds N] [start] [words] [fibrils] [calls] [interpreter] [compile] [oneliners]
              [sandbox] [notebook] [bombs] [scaling] [constellation] [compiled] [prompt] [tables] [flows] [strings] [store] [versions]
-             [interrupts] [instructions] [machines] [workflows] [replicas] [serve] [observe] [summaries] [suite] [steering] [durable] [secrets] [join] [blocks] [saving] [exchange] [python]
+             [interrupts] [instructions] [machines] [workflows] [replicas] [serve] [observe] [summaries] [suite] [steering] [durable] [secrets] [join] [blocks] [saving] [exchange] [python] [services]
 
 Without names, all but `join`, `blocks`, `saving` and `exchange` run; those write several gigabytes.
 
@@ -51,6 +51,7 @@ import summaries  # noqa: E402
 import tables  # noqa: E402
 import texts_and_maps  # noqa: E402
 import python_calls  # noqa: E402
+import services  # noqa: E402
 import workflows  # noqa: E402
 import versions  # noqa: E402
 
@@ -330,6 +331,7 @@ def main():
              "exchange": lambda: exchange.measure(bench),
              "suite": lambda: suite.measure(bench),
              "summaries": lambda: summaries.measure(bench),
+             "services": lambda: services.measure(bench),
              "python": lambda: python_calls.measure(bench),
              "workflows": lambda: workflows.measure(bench),
              "machines": lambda: many_machines.measure(bench),
