@@ -174,6 +174,7 @@ m31_test(constellation/store_kills_test_long SCRIPT constellation/store_kills_te
 m31_test(constellation/operator_test_long SCRIPT constellation/operator_test ENVIRONMENT M31_TEST_ROUNDS=5)
 m31_test(constellation/durable_programs_test_long SCRIPT constellation/durable_programs_test ENVIRONMENT M31_WHOLE=1)
 m31_test(constellation/durable_kills_test_long SCRIPT constellation/durable_kills_test ENVIRONMENT M31_TEST_RUNS=100)
+m31_test(constellation/shared_services_test_long SCRIPT constellation/shared_services_test ENVIRONMENT M31_TEST_SECONDS=600)
 m31_test(constellation/durable_moves_test_long SCRIPT constellation/durable_moves_test ENVIRONMENT M31_TEST_SECONDS=600)
 foreach(script fuzz/programs_test jit/compiled_test sim/simulator_test)
   m31_test(${script}_long SCRIPT ${script} ENVIRONMENT M31_TEST_ROUNDS=50000)

@@ -7,7 +7,6 @@ import collections
 import os
 import pathlib
 import re
-import signal
 import subprocess
 import sys
 import threading
@@ -22,14 +21,13 @@ import figure2_test
 import kernel_client
 import machines
 import mirror
+import moving
 import seeds
 import shared_store
 import shell
-import store_group
 
 SECONDS = float(os.environ.get("M31_TEST_SECONDS") or 0)
 BRIDGE = "10.31.0.254"
-DURABLE = ("--attach", "work", "--durable", "--store", "shared")
 # Two owners would send the same number, or send their numbers in turns.
 COUNTER = """fn count():
   for n in 0..10**9:
@@ -67,55 +65,7 @@ class Library(durable.HeldMirror):
 
 
 @shared_store.needs_release
-class Moves(agents.AgentTest):
-    def setUp(self):
-        super().setUp()
-        self.members = [store_group.Member(self, name)
-                        for name in store_group.NAMES[:3]]
-        self.first, *others = self.members
-        self.first.start_agent("--listen", "0.0.0.0")
-        for each in others:
-            each.join(self.first, "--listen", "0.0.0.0", "--allow-login")
-        self.first.output("m31d", "store", "init")
-        self.laptop = machines.Machine(self, "laptop").join_as_shell(
-            self.first, "--login")
-        self.await_voters()
-        self.addCleanup(durable.signal_sessions, self.folder)
-
-    def await_voters(self):
-        shared_store.await_replicas(
-            lambda: self.first.run("m31d", "store", "status")[1], 3)
-
-    def shell_at(self, member, *arguments):
-        return "m31sh", "--connect", member.name, *DURABLE, *arguments
-
-    def stored(self, code):
-        return self.laptop.run("m31sh", "--store", "shared", "--tsv", "-c",
-                               code)[1]
-
-    def signal_all(self, member, number):
-        store_group.send(number, [
-            member.agent.pid, *shared_store.descendants(member.agent.pid)])
-        return durable.signal_sessions(str(member.home), number)
-
-    # Each fault returns the function that repairs it.
-    def kill(self, member):
-        durable.await_end(self.signal_all(member, signal.SIGKILL))
-        member.kill()
-        return member.start_agent
-
-    def stop(self, member):
-        self.signal_all(member, signal.SIGSTOP)
-        return lambda: self.signal_all(member, signal.SIGCONT)
-
-    def cut_off(self, member):
-        others = [each for each in (*self.members, self.laptop)
-                  if each is not member]
-        for each in others:
-            member.cut(each)
-            each.cut(member)
-        return lambda: [each.heal() for each in (member, *others)]
-
+class Moves(moving.MovingTest):
     def owner(self, library):
         address = agents.eventually(lambda: library.counted)[-1][1]
         return next(each for each in self.members if each.ip == address)
@@ -193,7 +143,7 @@ class Moves(agents.AgentTest):
         self.addCleanup(home.remove)
         subprocess.run(
             [kernel_client.KERNEL, "--install", "--connect", "alpha",
-             *DURABLE], env=home.environment, check=True)
+             *moving.DURABLE], env=home.environment, check=True)
         kernel = kernel_client.Kernel(
             home, name="m31-work",
             **{name: value for name, value in self.environment.items()

@@ -144,11 +144,26 @@ print(sys.on("big", () => (print("there"); sys.gather([spawn Int.incr(1)]))))
 print(kind(() => sys.on("a", spin, timeout: 50ms)))
 print(kind(() => sys.on("a", stuck)))
 print(kind(() => sys.on("nowhere", () => 1)))
-print(kind(() => sys.slice(nodes: 1).run(() => sys.on("a", () => 1))))
+print(kind(() => sys.quota().run(() => sys.on("a", () => 1))))
 s, r = chan(Int, 1)
 print(kind(() => sys.on("a", () => s.send(1))))
 print(sys.on("a", () => 6 * 7))""", "there", "[2]", "Timeout", "Deadlock",
                             "NotFound", "Denied", "ValueError", "42")
+
+    def test_a_slice_logs_in_to_its_own_nodes_only(self):
+        self.assert_steered("""
+fn twice(inbox: Receiver[Int], outbox: Sender[Int]):
+  for n in inbox: outbox.send(2 * n)
+fn inside():
+  print(sys.on("big", () => 1), trim(sh("echo 2", on: "b", jail: False)))
+  print(ask(sys.resident(twice, on: "b"), 2))
+  print(sys.slice(nodes: 1).run(() => sys.on("b", () => 5)))
+  print(refusal(() => sh("true", on: "a")))
+  print(kind(() => sandbox({sys}).run(() => sys.on("b", () => 1))))
+sys.slice(nodes: ["b"]).run(inside)
+print(kind(() => sys.quota().run(() => sys.slice(nodes: 2).run(inside))))
+""", "1 2", "4", "5", "NotFound: `a` is outside this slice: see `sys.nodes()`",
+                            "Denied", "Denied")
 
     def test_sys_on_here_stops_a_computation(self):
         self.assert_steered("""

@@ -193,6 +193,9 @@ aws_secret_access_key = s""")
                         AWS_REGION="auto"), ["set", "auto"])
         self.assertIsNone(
             self.signer(f"sandbox({{http}}).run(() => {self.COUNT})"))
+        self.assertEqual(
+            self.signer(f"sys.slice(nodes: 0).run(() => {self.COUNT})"),
+            ["file", "us-east-1"])
 
     def test_wrong_settings_say_what_to_do(self):
         self.write(".aws/config", "[profile sso]\nsso_session = x\n")

@@ -23,6 +23,16 @@ class FrontEnds(KernelCase):
                          "3.0 2\n")
         self.assertIn("still defined", self.run_cell("d", "fn cost(n): 0"))
 
+    def test_a_cell_replaces_its_own_server_only(self):
+        port = self.run_cell(
+            "a", "s = net.serve({n: 1}, public: True)").split(":")[2][:-2]
+        serve = f"s = net.serve({{n: 2}}, public: True, port: {port})"
+        self.assertIn("IoError", self.run_cell(
+            "b", f"try: ({serve})\ncatch e: print(show(e))"))
+        self.assertIn(port, self.run_cell("a", serve))
+        self.assertEqual(self.run_cell(
+            "c", 'print(trim(http.req(s.url + "/n")))'), "2\n")
+
     def test_fibrils_says_how_long_one_sleeps(self):
         self.kernel.run("_ = spawn (() => sys.sleep(300s))()\n"
                         "while not any(fibrils(), f => \"sleeps\" in f.state):"
