@@ -133,7 +133,7 @@ class Running(shell.ShellTest):
     @unittest.skipUnless(shell.RELEASE, "a sanitizer makes each fibril much larger")
     def test_memory_sets_the_default_limit_of_fibrils(self):
         done = self.run_shell("--memory", "600MB", "-c", "while True: _ = spawn sys.sleep(1h)")
-        self.assert_fails(done, "the limit of 200000 fibrils (--fibrils)")
+        self.assertRegex(done.complaint, r"the limit of [234]00000 fibrils \(--fibrils\)")
 
     def test_deadlock_is_no_silent_hang(self):
         done = self.code("s, r = chan(Int)\nr.recv()", timeout_s=20)

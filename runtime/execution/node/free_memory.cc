@@ -20,7 +20,15 @@ constexpr int returned_block_bytes = 4 << 20;
 std::atomic<std::size_t> process_bytes_max{0};  // 0: what the machine has
 std::atomic<bool> limit_heeds_machine{false};
 
+// Returns 0 if that is not known.
+std::size_t own_resident_bytes() {
+  const std::uint64_t pages = SmallFile("/proc/self/statm").number(" ");  // the second
+  return pages == unknown_amount ? 0 : pages * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+}
+
 }  // namespace
+
+bool has_spare_memory() { return own_resident_bytes() <= free_memory_bytes(); }
 
 void limit_memory(std::size_t bytes_max, bool heeds_machine) {
   limit_heeds_machine.store(heeds_machine);
@@ -39,10 +47,7 @@ bool has_free_memory(std::size_t bytes) {
 std::size_t free_memory_bytes() {
   std::uint64_t allowed = SIZE_MAX;
   if (const std::size_t bytes_max = process_bytes_max.load()) {
-    const SmallFile pages("/proc/self/statm");
-    const std::uint64_t resident = pages.number(" ");  // the second
-    const auto page_bytes = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
-    if (resident != unknown_amount) allowed = bytes_max - std::min(bytes_max, resident * page_bytes);
+    allowed = bytes_max - std::min(bytes_max, own_resident_bytes());
     if (!limit_heeds_machine.load()) return allowed;
   }
   static const ControlGroups groups;

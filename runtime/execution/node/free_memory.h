@@ -11,6 +11,8 @@ namespace m31::runtime {
 bool has_free_memory(std::size_t bytes);
 // Returns the most for which that holds.
 std::size_t free_memory_bytes();
+// Returns whether this process could grow to twice its size.
+bool has_spare_memory();
 // From now on it is this process that may have so much in all, whatever the machine has left, unless it
 // `heeds_machine`.
 void limit_memory(std::size_t bytes_max, bool heeds_machine = false);

@@ -1,10 +1,9 @@
-// FibrilLimit: how many fibrils a session may have at once. Without `--fibrils`, that depends on the free memory, which
-// is only measured when a session has many fibrils.
+// FibrilLimit: how many fibrils a session may have at once. Without `--fibrils`, the limit grows in steps while there
+// is memory to spare, so a runaway loop leaves some for the rest of the machine, whatever its fibrils hold.
 //
 // Thread: any, after `set`.
 #pragma once
 
-#include <algorithm>
 #include <atomic>
 #include <cstddef>
 
@@ -12,29 +11,26 @@ namespace m31::runtime {
 
 class FibrilLimit {
  public:
-  using FreeBytes = std::size_t (*)();
   // `given` is 0 for the default.
-  void set(std::size_t given, FreeBytes free_bytes) {
-    most_ = given;
-    free_bytes_ = free_bytes;
+  void set(std::size_t given, bool (*has_spare_memory)()) {
+    most_ = given == 0 ? step : given;
+    has_spare_memory_ = given == 0 ? has_spare_memory : nullptr;
   }
   bool has_room_beyond(std::size_t fibrils) {
-    const std::size_t most = most_.load(std::memory_order_relaxed);
-    return most != 0 ? fibrils < most : fibrils < default_min || fibrils < measure();
+    std::size_t most = most_.load(std::memory_order_relaxed);
+    if (fibrils < most) return true;
+    if (!has_spare_memory_ || fibrils >= default_max || !has_spare_memory_()) return false;
+    most_.compare_exchange_strong(most, most + step);
+    return true;
   }
-  std::size_t most() const { return most_.load(); }  // REQUIRES: it has been reached
+  std::size_t most() const { return most_.load(); }
 
  private:
-  // An idle fibril takes less than half of `bytes_each`, so a runaway loop leaves memory for the rest of the machine.
-  // The upper bound stops such a loop within seconds on a large machine.
-  static constexpr std::size_t default_min = 100'000, default_max = 4'000'000, bytes_each = 2048;
-
-  std::size_t measure() {
-    return most_ = std::clamp(free_bytes_() / bytes_each / default_min * default_min, default_min, default_max);
-  }
+  // The maximum stops a runaway loop within seconds on a large machine.
+  static constexpr std::size_t step = 100'000, default_max = 2'000'000;
 
   std::atomic<std::size_t> most_{0};
-  FreeBytes free_bytes_ = nullptr;
+  bool (*has_spare_memory_)() = nullptr;
 };
 
 }  // namespace m31::runtime

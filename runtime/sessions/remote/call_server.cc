@@ -34,7 +34,7 @@ class CallServer final : private CodeSource, private KeptRoots {
  public:
   CallServer(int socket, NodeOptions options) : socket_(socket), node_(std::move(options)) {
     state_.node = &node_;
-    state_.fibril_limit.set(node_.options().fibrils_max, free_memory_bytes);
+    state_.fibril_limit.set(node_.options().fibrils_max, has_spare_memory);
     state_.incarnation_high = random_word();
     state_.incarnation_low = random_word();
     state_.code = this;

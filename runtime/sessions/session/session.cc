@@ -111,7 +111,7 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
     state_.code = this;
     state_.kept = this;
     state_.home = node_->scheduler().claim_processor();
-    state_.fibril_limit.set(node_->options().fibrils_max, free_memory_bytes);
+    state_.fibril_limit.set(node_->options().fibrils_max, has_spare_memory);
     if (options_.records_spans) state_.spans = std::make_shared<SpanRecorder>(SpanRecorder::usual_limit, nullptr);
     state_.stdin_fd = options_.stdin_fd;
     state_.open_stdin = options_.open_stdin;
