@@ -9,6 +9,7 @@
 //   call         logins           CallStore             a process for `on:`
 //   attach       logins           SessionRequest        the session's socket
 //   sessions     logins           - or only_jobs        ListedSession of each
+//                run and work     only_shared           the same for the sessions of the shared store
 //   end_session  logins           its name              -
 //   keep_session logins           SessionTicket         the number of this machine, which may now adopt the session
 //   kept_sessions members         -                     KeptSession of each session of the shared store
@@ -105,9 +106,11 @@ Agent::Served Agent::serve(const Identity& peer, Service service, const std::str
     case Service::relayed:
       if (is_peer && !peer.relay) return accept_relayed(peer.key, argument);
       break;
+    case Service::sessions:
+      if (argument == only_shared && caller_of(peer).guests.empty()) return codec::encode(list_sessions(argument));
+      [[fallthrough]];
     case Service::call:
     case Service::attach:
-    case Service::sessions:
     case Service::end_session:
     case Service::keep_session:
     case Service::top:

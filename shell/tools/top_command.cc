@@ -66,6 +66,7 @@ std::string member_with(const std::string& session) {
 Viewer::Extend with_named_sessions(const runtime::top::Source& first) {
   const auto survey = first.agents() ? std::make_shared<runtime::SessionSurvey>(first.agents(), false)
                                      : std::make_shared<runtime::SessionSurvey>("");
+  survey->settle_for_shared();
   return [survey, patience = first_answers_within](runtime::top::Page& page) mutable {
     add_sessions(survey->update(std::exchange(patience, later_answers_within)), page);
   };

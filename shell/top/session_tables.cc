@@ -47,13 +47,13 @@ void add_sessions(const runtime::SessionList& list, runtime::top::Page& page) {
   std::size_t failures = 0;
   for (const auto& [agent, info] : list.sessions)
     if ((info.state.starts_with("failed") || info.state.starts_with("died")) && ++failures <= noted_failures_max)
-      page.notes.push_back(
-          fmt::format("{}:{} has {}: {}", agent, info.name, info.state.substr(0, info.state.find(',')), info.cell));
+      page.notes.push_back(fmt::format("{}:{} has {}{}", agent, info.name, info.state.substr(0, info.state.find(',')),
+                                       info.cell.empty() ? "" : ": " + info.cell));
   page.tables.push_back(table_of_sessions(list));
   page.tables.push_back(table_of_services(list));
   if (list.problems.empty()) return;
   page.lines.emplace_back();
-  page.lines.push_back(fmt::format("The sessions of {} are not shown: {}",
+  page.lines.push_back(fmt::format("{} may have more sessions ({})",
                                    runtime::top::counted(list.problems.size(), "agent"), list.problems.front()));
 }
 

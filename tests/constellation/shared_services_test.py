@@ -131,7 +131,7 @@ class OneSystem(moving.MovingTest):
                          "11")
         self.assertEqual(self.laptop.output("m31sh", "-c", CALL), "12")
 
-    def test_top_shows_the_sessions_to_those_who_may_log_in(self):
+    def test_top_shows_each_member_the_sessions_that_it_may_see(self):
         self.in_session(COUNTER)
         self.laptop.complaint("m31sh", "--connect", "beta", "--attach", "job",
                               "--durable", "-c", "[1][2]")
@@ -143,8 +143,11 @@ class OneSystem(moving.MovingTest):
         self.assertRegex(self.laptop.output("m31sh", "top", "work"),
                          r"(?s)^session work .*\ncounter ")
         page = self.members[2].output("m31sh", "top")
-        self.assertNotIn("work", page)
-        self.assertIn("The sessions of 2 agents are not shown", page)
+        self.assertRegex(page, r"(?s)alpha:work +idle.*/service/counter")
+        self.assertNotRegex(page, "beta:job|addSpace")
+        self.assertIn("2 agents may have more sessions", page)
+        guest = self.guest("guest", "--only", "run")
+        self.assertNotIn(":work", guest.output("m31sh", "top"))
 
     def test_a_resident_reads_its_members_blocks_and_shares_records(self):
         beta, lines = self.members[1], 300_000

@@ -200,6 +200,8 @@ std::vector<ListedSession> list_sessions(std::string_view which) {
     }
     if (files->read_ticket()) info->state += ", durable";
     if (const std::string failure = files->failure(); !failure.empty()) info->cell = failure;
+    if (which == only_shared && !files->read_ticket().value_or(SessionTicket()).uses_shared_store) continue;
+    if (which == only_shared) info->cell = info->client = "";
     info->memory_bytes = pages * ::sysconf(_SC_PAGESIZE);
     info->since_s = std::max<std::uint64_t>(std::time(nullptr), info->since_s) - info->since_s;
     all.push_back({std::move(*info), files->read_services()});

@@ -73,6 +73,8 @@ bool is_handing_over_sessions();
 
 // With this argument, the list only has the sessions in which a cell or a fibril is running.
 inline constexpr std::string_view only_jobs = "jobs";
+// With this one, it only has the sessions of the shared store, without their cells and clients. That needs no login.
+inline constexpr std::string_view only_shared = "shared";
 std::vector<ListedSession> list_sessions(std::string_view which = {});
 std::expected<std::string, std::string> end_session(const std::string& name);
 

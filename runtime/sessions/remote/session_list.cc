@@ -21,6 +21,7 @@ DirectoryOptions agents_with_sessions(const std::string& connect) {
 struct SessionSurvey::AskedAgent {
   TunnelEnd question;  // Its `closing` is not valid unless an answer is due.
   TunnelClosing answer{TunnelClosing::Kind::lost, "it has not answered yet"};
+  std::string refusal;  // This is why it is only asked for its sessions of the shared store.
 };
 
 SessionSurvey::SessionSurvey(std::shared_ptr<Constellation> agents, bool lists_own, bool only_with_jobs)
@@ -33,10 +34,16 @@ SessionSurvey::~SessionSurvey() = default;
 
 void SessionSurvey::take_answer(const std::string& name, std::chrono::system_clock::time_point until,
                                 SessionList& list) {
-  auto& [question, answer] = *asked_.at(name);
+  auto& [question, answer, refusal] = *asked_.at(name);
   if (question.closing.valid() && question.closing.wait_until(until) == std::future_status::ready)
     answer = std::exchange(question, {}).closing.get();
+  if (answer.kind == TunnelClosing::Kind::refused && settles_for_shared_ && refusal.empty() && !answer.text.empty()) {
+    refusal = answer.text;
+    question = agents_->open(name, Service::sessions, only_shared);
+    return take_answer(name, until, list);
+  }
   if (answer.kind != TunnelClosing::Kind::done) return list.problems.push_back(name + ": " + printable(answer.text));
+  if (!refusal.empty()) list.problems.push_back(name + ": " + printable(refusal));
   for (auto& session : codec::decode<std::vector<ListedSession>>(answer.text).value_or(std::vector<ListedSession>()))
     list.sessions.emplace_back(name, std::move(session));
 }
@@ -59,7 +66,7 @@ SessionList SessionSurvey::update(std::chrono::milliseconds patience) {
     if (!asked) asked = std::make_unique<AskedAgent>();
     // An agent logs each refusal, so one that has refused is not asked again.
     if (!asked->question.closing.valid() && asked->answer.kind != TunnelClosing::Kind::refused)
-      asked->question = agents_->open(status.name, Service::sessions, which_);
+      asked->question = agents_->open(status.name, Service::sessions, asked->refusal.empty() ? which_ : only_shared);
   }
   const auto until = std::chrono::system_clock::now() + patience;
   for (const std::string& name : names) take_answer(name, until, list);

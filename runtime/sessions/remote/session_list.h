@@ -23,6 +23,8 @@ class SessionSurvey {
   explicit SessionSurvey(const std::string& connect, bool only_with_jobs = false);
   ~SessionSurvey();
 
+  // From now on, an agent that refuses the login is asked for its sessions of the shared store.
+  void settle_for_shared() { settles_for_shared_ = true; }
   SessionList update(std::chrono::milliseconds patience = std::chrono::minutes(1));
   Constellation& agents() { return *agents_; }
 
@@ -34,7 +36,7 @@ class SessionSurvey {
   const bool lists_own_;
   const std::string_view which_;
   std::map<std::string, std::unique_ptr<AskedAgent>> asked_;
-  bool has_waited_ = false;
+  bool has_waited_ = false, settles_for_shared_ = false;
 };
 
 // `name` may begin with its agent: "big:work".
