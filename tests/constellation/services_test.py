@@ -75,6 +75,12 @@ net.service("prices", price)""")
         agents.eventually(lambda: "/service/counter here:work 3 1 0 Int -> Int"
                           in " ".join(self.run_shell("sessions").text.split()))
 
+    def test_an_error_keeps_its_status(self):
+        self.output('net.service("counter", (n: Int) => '
+                    'len(sh("exit \\(n)", jail: False)))')
+        self.assertEqual(self.ask(
+            "try: c.call(3)\ncatch (e: errors.ShellError): e.status"), "3")
+
     def test_it_can_be_called_from_wherever_code_runs(self):
         self.output(COUNTER)
         self.assertEqual(self.output("counter.call(1)"), "1")

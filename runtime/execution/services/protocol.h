@@ -49,7 +49,8 @@ struct Response {
   Kind kind = Kind::value;
   std::string body;        // This is the value in compact form, or the message of the error.
   std::string error_type;  // It is one of the module `errors`.
-  auto fields() { return std::tie(lane, number, kind, body, error_type); }
+  std::int64_t code = 0;   // This is the status or the code of the error, if its type has one.
+  auto fields() { return std::tie(lane, number, kind, body, error_type, code); }
 };
 
 }  // namespace m31::runtime::services

@@ -166,10 +166,11 @@ void ServiceLink::on_frame(std::string_view frame) {
     return;
   }
   free_lanes_.push_back(response->lane);
-  finish(response->lane, response->kind == Response::Kind::value
-                             ? decode_body("answer", call.order.answer_type, response->body)
-                             : std::unexpected(Failure{kind_named(response->error_type),
-                                                       fmt::format("{}{}: {}", uri_prefix, name_, response->body)}));
+  finish(response->lane,
+         response->kind == Response::Kind::value
+             ? decode_body("answer", call.order.answer_type, response->body)
+             : std::unexpected(Failure{kind_named(response->error_type),
+                                       fmt::format("{}{}: {}", uri_prefix, name_, response->body), response->code}));
 }
 
 }  // namespace m31::runtime::services

@@ -147,7 +147,10 @@ vm::HostStatus QuestionDesk::fail(vm::HostCall& call) {
   const data::Datum error = vm::read(call.types[1], call.args[1]);
   if (!error.type || !error.type->decl || !error.type->decl->is_error)
     return complete(call, error_response({ErrorKind::value_error, "it raised " + data::show(call.types[1], error)}));
-  return complete(call, error_response(error.type->decl->name, error.items.at(0).items.at(0).text.view()));
+  const std::vector<data::Datum>& fields = error.items.at(0).items;
+  Response response = error_response(error.type->decl->name, fields.at(0).text.view());
+  if (fields.size() > 1) response.code = fields[1].integer;
+  return complete(call, std::move(response));
 }
 
 vm::HostStatus QuestionDesk::complete(vm::HostCall& call, Response response) {

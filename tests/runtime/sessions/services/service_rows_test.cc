@@ -94,7 +94,7 @@ TEST_CASE("The rows and the messages of services have their first bytes") {
   const std::string key = "\0n"s, row = "\1\1n\1Q\1A\4work\40" + stage.named("n").public_key;
   CHECK(std::string(std::istreambuf_iterator<char>(file), {}).contains(key + row));
   CHECK(codec::encode(Terms{{"n", "Q", "A"}, std::vector{"k"s}, "f", 2}) == "\1n\1Q\1A\1\1\1k\1f\2");
-  CHECK(codec::encode(Lane{2, 3, Response{4, 5, Response::Kind::error, "m", "T"}}) == "\2\3\1\4\5\1\1m\1T");
+  CHECK(codec::encode(Lane{2, 3, Response{4, 5, Response::Kind::error, "m", "T", 6}}) == "\2\3\1\4\5\1\1m\1T\6");
   CHECK(codec::encode(Question{2, 3, "n", 4, "v"}) == "\2\3\1n\4\1v");
   CHECK(codec::encode(Destination{"s", "m", 2}) == "\1s\1m\2");
   CHECK(codec::encode(Visitor{{{"k", "n", true}}}) == "\1\1k\1n\1");
