@@ -34,7 +34,7 @@ TOPICS = {
     "Dates and times": "time duration clock",
     "Plots and notebooks": "drawing plot_words view shown comm",
     "Files, programs and the network":
-        "output script_words host sh python http net fs",
+        "output script_words host sh python http net service_words fs",
     "Concurrency and sandboxes": "parallel_words channels sys sandbox",
     "The language and the prompt": f"{BUILT_IN} errors shell",
 }
