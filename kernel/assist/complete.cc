@@ -16,6 +16,7 @@ namespace {
 
 constexpr std::string_view here = "m31here";     // the name that an expression in question is given
 constexpr std::size_t foreseen_max = 64;
+constexpr std::ptrdiff_t nested_fields_max = 4;   // Each level checks the text again.
 
 char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; }
 
@@ -111,6 +112,11 @@ const Type* Assistant::type_of(std::string_view text, const Place& place, Span l
   if (!found) found = named_at(place.statement, "");
   // A parameter of a lambda is known when what is around it is.
   if (!found) found = type_in(std::string(text.substr(0, left.end)) + place.closers + "\n", left.end, expression);
+  // So are its fields, as in `r => r.at.`.
+  if (const std::size_t dot = expression.rfind('.'); !found && dot != std::string::npos && std::ranges::count(expression, '.') <= nested_fields_max)
+    if (const Type* owner = type_of(text, place, {left.begin, left.begin + static_cast<std::uint32_t>(dot)}, environment))
+      for (const types::Foreseen& field : program_.fields_of(owner))
+        if (field.name == expression.substr(dot + 1)) found = field.type;
   return without_none(found);
 }
 

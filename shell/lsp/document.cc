@@ -197,6 +197,22 @@ std::vector<Candidate> Document::completion(std::uint32_t offset) const {
   return all;
 }
 
+std::vector<assist::Suggestion> Document::fields(std::uint32_t offset, const types::Environment& environment) {
+  const std::uint32_t begin = word_at(offset).begin;
+  if (begin == 0 || source_->text()[begin - 1] != '.') return {};
+  // The assistant loads no module, so the imports become a cell of their own, as if a notebook had run them before.
+  std::string text(source_->text()), imports;
+  for (std::size_t at = 0, end = 0; (end = text.find('\n', at)) < begin; at = end + 1) {
+    if (!std::string_view(text).substr(at).starts_with("import ")) continue;
+    imports.append(text, at, end + 1 - at);
+    text[at] = '#';
+  }
+  if (!imports.empty()) known_->program.check(std::make_shared<const syntax::Source>(source_->name(), imports), environment);
+  std::vector<assist::Suggestion> found = assist::Assistant(known_->program).complete(text, begin, environment).items;
+  std::erase_if(found, [](const assist::Suggestion& each) { return each.kind != "field"; });
+  return found;
+}
+
 TextPosition position_in(const syntax::Source& source, std::uint32_t offset) {
   const std::string_view text = source.text();
   offset = std::min<std::uint32_t>(offset, static_cast<std::uint32_t>(text.size()));

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "kernel/assist/assist.h"
 #include "kernel/checker/program.h"
 #include "kernel/syntax/parser.h"
 
@@ -60,6 +61,7 @@ class Document {
   std::optional<SignatureHelp> signature_help(std::uint32_t offset) const;
   std::vector<Symbol> symbols() const;
   std::vector<Candidate> completion(std::uint32_t offset) const;
+  std::vector<assist::Suggestion> fields(std::uint32_t offset, const types::Environment& environment);   // of the value before a dot
   std::string documentation(const std::string& name);
 
   TextPosition position(std::uint32_t offset) const { return position_in(*source_, offset); }

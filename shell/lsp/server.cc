@@ -8,6 +8,7 @@
 // editor sends is run. What is no message is answered with an error, or ends the server when its length cannot be known.
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <map>
@@ -17,6 +18,7 @@
 #include "kernel/syntax/format.h"
 #include "runtime/session.h"
 #include "shell/lsp/document.h"
+#include "shell/lsp/overlaid.h"
 #include "shell/lsp/place_uri.h"
 #include "shell/lsp/workspace.h"
 #include "shell/tools/tools.h"
@@ -89,6 +91,8 @@ class Server {
   void dispatch(const Json& message);
   std::expected<Json, Refused> answer(const std::string& method, const Json& params);
   void change(const std::string& uri, std::string text);
+  Overlaid open_modules() const;
+  void recheck_importers();
   Document* document(const Json& params);
   std::uint32_t offset_in(const Document& document, const Json& params) const;
 
@@ -108,6 +112,7 @@ class Server {
 
   const types::Environment& environment_;
   std::map<std::string, std::unique_ptr<Document>> documents_;
+  std::map<std::string, std::vector<Overlaid::Import>> imports_;   // What each document has imported, also indirectly.
   std::string folder_;                     // the editor's; empty: it named none
   bool is_initialized_ = false, is_shut_down_ = false, has_ended_ = false;
 };
@@ -145,6 +150,7 @@ void Server::dispatch(const Json& message) {
   } catch (const Json::exception&) {   // a field that is missing or of another type
     result = std::unexpected(Refused{invalid_params, "the parameters of " + method + " do not match the protocol"});
   }
+  if (result && method.contains("/did")) recheck_importers();
   if (!message.contains("id")) return;   // a notification has no answer
   if (result) send({{"jsonrpc", "2.0"}, {"id", message["id"]}, {"result", std::move(*result)}});
   else send({{"jsonrpc", "2.0"}, {"id", message["id"]}, {"error", {{"code", result.error().code}, {"message", result.error().message}}}});
@@ -152,7 +158,7 @@ void Server::dispatch(const Json& message) {
 
 Json Server::capabilities() const {
   return {{"capabilities",
-           {{"textDocumentSync", {{"openClose", true}, {"change", 1}}},
+           {{"textDocumentSync", {{"openClose", true}, {"change", 1}, {"save", true}}},
             {"hoverProvider", true},
             {"completionProvider", {{"triggerCharacters", {"."}}, {"resolveProvider", true}}},
             {"definitionProvider", true},
@@ -191,9 +197,23 @@ Json Server::json_of(const Document& document, const std::string& uri, const Dia
   return json;
 }
 
+Overlaid Server::open_modules() const {
+  std::map<std::string, std::string> texts;
+  for (const auto& [uri, each] : documents_) texts[normal(each->source().name())] = each->source().text();
+  return {environment_.modules, std::move(texts)};
+}
+
+void Server::recheck_importers() {
+  Overlaid modules = open_modules();
+  for (const auto& [uri, each] : documents_)
+    if (!modules.finds_the_same(imports_[uri])) change(uri, std::string(each->source().text()));
+}
+
 void Server::change(const std::string& uri, std::string text) {
+  Overlaid modules = open_modules();
   std::unique_ptr<Document>& held = documents_[uri];
-  held = std::make_unique<Document>(path_of(uri), std::move(text), environment_, std::move(held));
+  held = std::make_unique<Document>(path_of(uri), std::move(text), modules.within(environment_), std::move(held));
+  imports_[uri] = modules.imports();
   Json all = Json::array();
   for (const Diagnostic& each : held->diagnostics()) all.push_back(json_of(*held, uri, each));
   notify("textDocument/publishDiagnostics", {{"uri", uri}, {"diagnostics", std::move(all)}});
@@ -225,7 +245,12 @@ Json Server::signatures(const Document& document, std::uint32_t offset) {
 
 Json Server::completion(Document& document, std::uint32_t offset) const {
   Json all = Json::array();
+  Overlaid modules = open_modules();
+  const std::vector<assist::Suggestion> fields = document.fields(offset, modules.within(environment_));
+  // Editors sort by `sortText`, or else by the label, and a digit comes before any name.
+  for (const assist::Suggestion& each : fields) all.push_back({{"label", each.text}, {"kind", 5}, {"detail", each.signature}, {"sortText", "0" + each.text}});
   for (const Candidate& each : document.completion(offset)) {
+    if (std::ranges::count(fields, each.name, &assist::Suggestion::text) > 0) continue;
     const int kind = each.kind == Symbol::Kind::type       ? 7
                      : each.kind == Symbol::Kind::variable ? 6
                      : each.kind == Symbol::Kind::test     ? 14
@@ -310,7 +335,7 @@ std::expected<Json, Refused> Server::answer(const std::string& method, const Jso
   }
   if (!is_initialized_) return std::unexpected(Refused{not_initialized, "the first request must be initialize"});
   if (is_shut_down_) return std::unexpected(Refused{invalid_request, "only exit is allowed after shutdown"});
-  if (method == "initialized" || method == "textDocument/didSave") return Json();
+  if (method == "initialized" || method == "textDocument/didSave" || method == "workspace/didChangeWatchedFiles") return Json();
   if (method == "shutdown") {
     is_shut_down_ = true;
     return Json();
@@ -328,6 +353,7 @@ std::expected<Json, Refused> Server::answer(const std::string& method, const Jso
   if (method == "textDocument/didClose") {
     const std::string uri = params.at("textDocument").at("uri");
     documents_.erase(uri);
+    imports_.erase(uri);
     notify("textDocument/publishDiagnostics", {{"uri", uri}, {"diagnostics", Json::array()}});
     return Json();
   }

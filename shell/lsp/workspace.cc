@@ -12,6 +12,7 @@
 #include "kernel/checker/module_loader.h"
 #include "kernel/syntax/parser.h"
 #include "kernel/types/core.h"
+#include "shell/lsp/overlaid.h"
 
 namespace m31::shell {
 
@@ -22,7 +23,6 @@ using syntax::SourcePtr;
 
 constexpr std::size_t files_max = 10'000;
 
-std::string normal(const std::string& path) { return std::filesystem::path(path).lexically_normal().string(); }
 std::string module_of(const std::string& path) { return std::filesystem::path(path).stem().string(); }
 std::string name_of(const std::string& key) { return key.substr(key.find_last_of("({.") + 1); }
 bool is_field(const std::string& key) {      // of a type: its constructor is capitalised
@@ -34,22 +34,6 @@ std::string edited(const syntax::Source& source, const std::vector<Edit>& edits)
   for (auto edit = edits.rbegin(); edit != edits.rend(); ++edit) text.replace(edit->span.begin, edit->span.end - edit->span.begin, edit->text);
   return text;
 }
-
-// Modules as they would be with other texts in the place of some files.
-class Overlaid final : public types::ModuleLoader {
- public:
-  Overlaid(types::ModuleLoader* files, std::map<std::string, std::string> texts) : files_(files), texts_(std::move(texts)) {}
-  std::optional<types::ModuleText> load(std::string_view name, std::string_view from) override {
-    std::optional<types::ModuleText> found = files_ ? files_->load(name, from) : std::nullopt;
-    if (found)
-      if (const auto other = texts_.find(normal(found->path)); other != texts_.end()) found->text = other->second;
-    return found;
-  }
-
- private:
-  types::ModuleLoader* files_;
-  const std::map<std::string, std::string> texts_;
-};
 
 struct Checks {
   std::vector<std::string> errors;

@@ -177,6 +177,32 @@ class Lsp(shell.ShellTest):
         self.assertIn("parse", members)
         self.assertNotIn("tally", members)
 
+    def test_fields_are_completed(self):
+        self.write("geo.m31", "type Point = {x: Float, y: Float}\nfn origin(): Point(0, 0)\n")
+        uri = "file://" + self.path("main.m31")
+        head = "import geo\nrows = [{name: \"a\", at: geo.origin()}]\n"
+        for is_new in (True, False):
+            for tail, expected in [("rows[0].", {"name": "String", "at": "geo.Point"}), ("rows | map(.na", {"name": "String", "at": "geo.Point"}),
+                                   ("rows | map(r => r.at.", {"x": "Float", "y": "Float"}),
+                                   ("fn norm(p: geo.Point):\n  2 * p.", {"x": "Float", "y": "Float"}), ("1.5.", {})]:
+                if not is_new:
+                    self.client.open(uri, head)
+                self.client.open(uri, head + tail)
+                items = self.client.result("textDocument/completion", textDocument={"uri": uri}, position={"line": 9, "character": 0})
+                self.assertEqual({each["label"]: each["detail"] for each in items if each["kind"] == 5}, expected, (is_new, tail))
+
+    def test_importers_are_checked_again(self):
+        base = "file://" + self.write("base.m31", "fn one(): 1\n")
+        self.write("middle.m31", "import base\nfn two(): base.one() + 1\n")
+        self.assertEqual(self.client.open("file://" + self.path("main.m31"), "import middle\nprint(middle.two())\n"), [])
+        self.assertEqual(self.client.open(base, "fn uno(): 1\n"), [])
+        self.assertIn("`one`", self.client.diagnostics()[0]["message"])
+        self.client.notify("textDocument/didClose", textDocument={"uri": base})
+        self.assertEqual([self.client.diagnostics(), self.client.diagnostics()], [[], []])
+        self.write("base.m31", "")
+        self.client.notify("workspace/didChangeWatchedFiles", changes=[{"uri": base, "type": 2}])
+        self.assertNotEqual(self.client.diagnostics(), [])
+
     def test_symbols(self):
         self.client.open(URI, TEXT)
         found = self.client.result("textDocument/documentSymbol", textDocument=self.document)
