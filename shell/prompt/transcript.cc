@@ -7,6 +7,7 @@
 #include "kernel/data/markup.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/session.h"
+#include "runtime/sessions/session/connect_command.h"
 
 namespace m31::shell {
 
@@ -68,8 +69,10 @@ std::string Transcript::script() const {
   for (auto cell = cells_.rbegin(); cell != cells_.rend(); ++cell) {
     const std::string own = "result" + std::to_string(values),
                       last = "result" + std::to_string(values -= cell->has_value);
+    const auto agents = runtime::agents_to_connect(cell->code);
+    if (agents) text.insert(0, "# Run this script with `--connect " + std::string(*agents) + "`.\n");
     const syntax::Parsed parsed = syntax::parse(source_of("", cell->code));
-    if (!parsed.ok()) continue;
+    if (agents || !parsed.ok()) continue;
     const Node& root = *parsed.tree->root;
     std::string code = cell->code;
     Mentions places;

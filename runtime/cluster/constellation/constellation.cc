@@ -59,6 +59,20 @@ Constellation::~Constellation() {
   coordinator_.say_bye();
 }
 
+// A launcher must be a child of the thread that outlives it.
+void Constellation::add(std::span<const Address> addresses) {
+  std::unique_lock lock(mutex_);
+  bool is_done = false;
+  loop_.post([&] {
+    directory_.tick();  // This machine may have become a member a moment ago.
+    for (const Address& address : addresses) directory_.add_named(address);
+    directory_.tick();
+    coordinator_.tick();
+    is_done = true;
+  });
+  changed_.wait(lock, [&] { return is_done; });
+}
+
 void Constellation::log_counts() {
   const std::lock_guard lock(mutex_);
   const auto& [ran, held_stream, stayed, lost] = turn_counts;

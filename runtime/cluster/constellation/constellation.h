@@ -36,6 +36,7 @@ class Constellation {
  public:
   explicit Constellation(const DirectoryOptions& options);
   ~Constellation();
+  void add(std::span<const Address> addresses);  // It returns when they are being dialled.
 
   // Waits until each agent was tried once, but at most 10 s after the first has answered, and only for `patience` for
   // members that were not named. Unless one `is_needed`, the 10 s begin now. Returns a sentence for each that is not

@@ -28,6 +28,7 @@ void Directory::add_named(const Address& address) {
   const Member* member = members_.self() ? members_.list().named(address.host) : nullptr;
   if (address == Address{}) {
     discovers_ = true;
+    ticks_ = 0;
   } else if (address.kind != Address::Kind::member) {
     add(address, Entry::Origin::named);
   } else if (member || (address.host.empty() && members_.self())) {

@@ -42,6 +42,7 @@ class Directory {
 
   Directory(EventLoop& loop, Network& network, Coordinator& coordinator, DirectoryOptions options);
 
+  void add_named(const Address& address);
   void tick();
   void settle();  // after each iteration of the loop
 
@@ -57,7 +58,6 @@ class Directory {
 
  private:
   std::optional<WorkerId> add(const Address& address, Entry::Origin origin);
-  void add_named(const Address& address);
   WorkerId add_member(const Member& member);
   bool enable_curve();
   bool on_announcement(WorkerId worker, std::string_view bytes);

@@ -117,10 +117,10 @@ CallStore store_at(Node& node, const std::string& name) {
   const auto is_local = [](const AgentInfo& each) {
     return !each.member && each.status.address.kind == Address::Kind::local;
   };
-  // With a plain `--connect local`, a member uses the store of its constellation.
+  // Unless `--connect` has named an agent, a member uses the store of its constellation.
   const bool is_same =
-      node.first_agent() == Address{} && MemberFile().self()
-          ? there->member.has_value()
+      node.first_agent().value_or(Address()) == Address()
+          ? (MemberFile().self() ? there->member.has_value() : is_local(*there))
           : first == there || (first->member && there->member) || (is_local(*first) && is_local(*there));
   return !is_same ? CallStore::none : node.options().reads_stale ? CallStore::shared_and_stale : CallStore::shared;
 }

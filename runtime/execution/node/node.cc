@@ -24,8 +24,8 @@ namespace {
 constexpr std::size_t failed_drivers_max = 64;  // one that fails on and on is kept as it is
 
 std::unique_ptr<Constellation> connect_to(const NodeOptions& node, bool traces) {
-  if (node.connect.empty()) return nullptr;
-  DirectoryOptions options{parse_addresses(node.connect).value_or(std::vector<Address>())};
+  DirectoryOptions options;
+  if (!node.connect.empty()) options.addresses = parse_addresses(node.connect).value_or(std::vector<Address>());
   options.log = [traces, tell = node.tell](std::string_view category, const std::string& line) {
     if (category == notice && tell) return tell(line);
     if (traces) std::fputs((std::string(category) + ": " + line + "\n").c_str(), stderr);
@@ -97,22 +97,28 @@ SchedulerOptions Node::scheduler_options() {
           .has_no_workers = options_.is_durable,
           .traces_fibrils = traces("fibril"),
           .keeps_loop_stats = traces("turns"),
-          .constellation = constellation_.get(),
           .place = options_.place,
           .cancel_calls = [this](std::uint64_t fibril) { cancel_calls(fibril); },
           .run_after = [this](std::chrono::milliseconds delay,
                               std::function<void()> task) { io_.after(delay, std::move(task)); }};
 }
 
-Node::Node(NodeOptions options)
-    : options_(std::move(options)),
-      constellation_(connect_to(options_, traces("nodes"))),
-      remote_calls_(constellation_ ? std::make_unique<RemoteCalls>(io_, *constellation_) : nullptr),
-      scheduler_(scheduler_options(), slabs_) {
+Node::Node(NodeOptions options) : options_(std::move(options)), scheduler_(scheduler_options(), slabs_) {
+  if (!options_.connect.empty()) need_constellation();
   keep_memory_reserve();
   write_perf_map_if_asked();
   if (options_.memory_bytes_max > 0) limit_memory(options_.memory_bytes_max, !options_.name.empty());
   ask_before_memory(has_free_memory);
+}
+
+Constellation& Node::need_constellation() {
+  const std::lock_guard lock(mutex_);
+  if (constellation_) return *constellation_;
+  constellation_ = connect_to(options_, traces("nodes"));
+  remote_calls_ = std::make_unique<RemoteCalls>(io_, *constellation_);
+  scheduler_.use_agents(*constellation_);
+  is_connected_ = true;
+  return *constellation_;
 }
 
 std::string_view Node::author_name() const {

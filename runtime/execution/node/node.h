@@ -34,8 +34,10 @@ class Node {
   std::string_view author_name() const;
   bool traces(std::string_view category) const;
   Scheduler& scheduler() { return scheduler_; }
-  Constellation* constellation() { return constellation_.get(); }  // null: it connects to nobody
-  RemoteCalls* remote_calls() { return remote_calls_.get(); }      // likewise
+  // Both are null while it connects to nobody.
+  Constellation* constellation() { return is_connected_.load() ? constellation_.get() : nullptr; }
+  RemoteCalls* remote_calls() { return is_connected_.load() ? remote_calls_.get() : nullptr; }
+  Constellation& need_constellation();  // If there is none, it makes one with the agents of its options.
   IoThread& io() { return io_; }
   MachineReader& machine();  // It is made at the first call.
   MapperThreads& mapper_threads() { return mapper_threads_; }
@@ -54,6 +56,7 @@ class Node {
   IoThread io_;
   std::unique_ptr<Constellation> constellation_;
   std::unique_ptr<RemoteCalls> remote_calls_;
+  std::atomic<bool> is_connected_{false};
   Scheduler scheduler_;
   MapperThreads mapper_threads_{scheduler_.cores()};
   std::mutex mutex_;  // guards what follows

@@ -87,6 +87,10 @@ TurnEnd convert_state(FibrilRecord& fibril, Step step) {
 
 }  // namespace
 
+void Offloader::install(Processor& processor, Constellation& agents) {
+  processor.offloader_ = std::make_unique<Offloader>(processor, agents, processor.scheduler().options().place);
+}
+
 std::int64_t Offloader::before_slice(FibrilRecord& fibril) {
   if (OffloadRecord* record = offload_if_any(fibril); record && record->result && record->slot) {
     const TurnResult result = std::move(*record->result);

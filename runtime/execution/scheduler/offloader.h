@@ -25,6 +25,7 @@ struct AwayTurn;
 
 class Offloader {
  public:
+  static void install(Processor& processor, Constellation& agents);
   Offloader(Processor& processor, Constellation& constellation, Place place)
       : processor_(processor), constellation_(constellation), place_(place) {}
 

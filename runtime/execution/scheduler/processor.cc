@@ -49,7 +49,6 @@ Processor::Processor(Scheduler& scheduler, std::uint16_t index, WorkerKind worke
     : ChannelHome(index), scheduler_(scheduler), worker_kind_(worker_kind), traces_(scheduler.options().traces_fibrils), mailbox_(wakeup_),
       host_(*this), replay_host_(*this, host_), records_(scheduler.slabs().fibrils), channels_(scheduler.slabs().channels) {
   if (scheduler.options().keeps_loop_stats) stats_ = std::make_unique<LoopStats>();
-  if (Constellation* agents = scheduler.options().constellation) offloader_ = std::make_unique<Offloader>(*this, *agents, scheduler.options().place);
 }
 
 // One line for each step in a fibril's life:  fibril: processor 0: work#1f2e spawned by main#03a1

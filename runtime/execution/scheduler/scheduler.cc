@@ -7,6 +7,7 @@
 #include <cstdio>
 
 #include "kernel/vm/work.h"
+#include "runtime/execution/scheduler/offloader.h"
 #include "runtime/execution/scheduler/prefault_thread.h"
 #include "runtime/isolation/sandbox/sandbox.h"
 
@@ -50,8 +51,16 @@ Processor* Scheduler::add_processor(WorkerKind worker_kind) {
   const std::uint16_t index = count_.load(std::memory_order_relaxed);
   if (index == processors_max) return nullptr;
   processors_[index] = std::make_unique<Processor>(*this, index, worker_kind);
+  if (agents_) Offloader::install(*processors_[index], *agents_);
   count_.store(static_cast<std::uint16_t>(index + 1), std::memory_order_release);
   return processors_[index].get();
+}
+
+void Scheduler::use_agents(Constellation& agents) {
+  const std::lock_guard lock(mutex_);
+  agents_ = &agents;
+  for (const auto& each : std::span(processors_).first(processor_count()))
+    each->mailbox().post([&processor = *each, &agents] { Offloader::install(processor, agents); });
 }
 
 Processor* Scheduler::claim_processor() {

@@ -31,7 +31,6 @@ struct SchedulerOptions {
   bool has_no_workers = false;  // Fibrils stay on their session's processor. Flows still use all cores.
   bool traces_fibrils = false;
   bool keeps_loop_stats = false;
-  Constellation* constellation = nullptr;  // null: there are no agents
   Place place = Place::automatic;
   // Gives up the calls of drivers that a killed fibril waited for.
   std::function<void(std::uint64_t fibril)> cancel_calls;
@@ -59,6 +58,8 @@ class Scheduler {
   LongRunningFunctions& long_running_functions() { return long_running_functions_; }
   const std::shared_ptr<Activity>& activity() const { return activity_; }
   StallMonitor& stall_monitor() { return stall_monitor_; }
+
+  void use_agents(Constellation& agents);  // From now on, all processors may send turns to them.
 
   // A processor for a session: its own until given back. Null when there are too many sessions.
   Processor* claim_processor();
@@ -91,6 +92,7 @@ class Scheduler {
   std::mutex mutex_;  // guards what follows, but for the atomics
   std::array<std::unique_ptr<Processor>, processors_max> processors_;
   std::atomic<std::uint16_t> count_{0};
+  Constellation* agents_ = nullptr;
   std::vector<Processor*> unclaimed_;
   std::vector<std::thread> threads_;
   std::atomic<unsigned> workers_{0};                        // of both kinds

@@ -25,6 +25,8 @@
 #include "kernel/syntax/parser.h"
 #include "kernel/vm/look.h"
 #include "runtime/cluster/constellation/remote_calls.h"
+#include "runtime/base/io/local_sockets.h"
+#include "runtime/drivers/host_files.h"
 #include "runtime/drivers/store/fs.h"
 #include "runtime/execution/fibrils/callback.h"
 #include "runtime/execution/inspect/error_report.h"
@@ -36,6 +38,7 @@
 #include "runtime/execution/scheduler/session_state.h"
 #include "runtime/sessions/session/background_driver.h"
 #include "runtime/sessions/session/cell_result.h"
+#include "runtime/sessions/session/connect_command.h"
 #include "runtime/sessions/session/durable_session.h"
 #include "runtime/sessions/session/globals.h"
 #include "runtime/sessions/session/ignored_files.h"
@@ -101,6 +104,13 @@ std::string about_failed_item(const FibrilRecord& root, std::string_view what) {
   const auto [error, item] = root.cell->failed_item.get();
   const auto is_parallel = [](const vm::FrameInfo& frame) { return frame.code && frame.code->instance->name == "_inParallel"; };
   return error == what && std::ranges::any_of(vm::trace(*root.vm), is_parallel) ? "  while `parallel` processed " + words::escape_controls(item) + "\n" : "";
+}
+
+// The user of an attached session may be thinking of the files of another machine.
+std::string about_missing_file(Node& node, std::string_view what) {
+  const bool is_missing = what.contains("no file matches ") || what.contains(system_message(ENOENT));
+  if (!is_missing || node.options().name.empty() || what.substr(what.find(':') + 1).starts_with(" on ")) return {};
+  return "  this session runs on " + machine_name() + ", and looks for files there, in " + words::escape_controls(working_folder().value_or(".")) + "\n";
 }
 
 class SessionImplementation final : public LocalSession, private CodeSource, private KeptRoots {
@@ -207,6 +217,7 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
   void see_environment();                        // what is completed is seen from the place that the next cell runs in
   Outcome run_cell(const types::Checked& checked, const std::string& name, std::string_view cell_id, const EventSink& sink);
   Outcome finish_cell(const types::Checked& checked, const EventSink& sink);
+  void share_cells();
   vm::Fibril* make_root(const types::Checked& checked);
   void run_root(vm::Fibril* vm, const core::FnInstance* instance, Sandbox* sandbox);
   bool ask_to_import(const syntax::SourcePtr& text, const EventSink& sink);
@@ -221,6 +232,7 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
   assist::Assistant assistant_{program_};
   types::Environment seen_environment_;          // that of the last cell
   std::vector<std::string> exported_cells_;
+  std::vector<std::string> unshared_cells_;      // Agents that `:connect` adds will need these. Only the thread in eval uses them.
   code::Code code_;
   std::mutex code_mutex_;                        // any processor restores fibrils
   SessionState state_;
@@ -271,10 +283,16 @@ types::Checked SessionImplementation::check(const syntax::SourcePtr& text, std::
   seen_environment_ = environment;
   types::Checked checked = program_.check(text, environment);
   assistant_.forget();
-  if (checked.ok() && node_->constellation()) node_->constellation()->add_cell(state_.id(), program_.export_last_cell());
+  if (checked.ok() && (node_->constellation() || options_.interactive)) unshared_cells_.push_back(program_.export_last_cell());
+  share_cells();
   if (checked.ok() && !node_->scheduler().torment().peer.empty()) exported_cells_.push_back(program_.export_last_cell());
   if (checked.ok() && durable_) durable_->note_checked(program_.export_last_cell(), checked);
   return checked;
+}
+
+void SessionImplementation::share_cells() {
+  if (Constellation* const agents = node_->constellation())
+    for (std::string& cell : std::exchange(unshared_cells_, {})) agents->add_cell(state_.id(), std::move(cell));
 }
 
 std::expected<DurableSession*, std::string> SessionImplementation::make_durable(DurableStart start) {
@@ -284,7 +302,8 @@ std::expected<DurableSession*, std::string> SessionImplementation::make_durable(
     if (!node_->scheduler().torment().peer.empty()) exported_cells_.push_back(exported);
     lock.unlock();
     if (checked) generate(checked->cell);
-    if (checked && node_->constellation()) node_->constellation()->add_cell(state_.id(), exported);
+    if (checked) unshared_cells_.push_back(exported);
+    share_cells();
     return checked;
   };
   {
@@ -331,6 +350,7 @@ std::optional<std::string> SessionImplementation::inspect(std::string_view text,
 }
 
 std::optional<syntax::Diagnostic> SessionImplementation::first_problem(std::string_view text) {
+  if (agents_to_connect(text)) return std::nullopt;
   const auto source = std::make_shared<const syntax::Source>("", std::string(text));
   if (auto columns = data_completion_.misspelt_columns(source); !columns.empty()) return std::move(columns[0]);
   std::unique_lock lock(program_mutex_, std::defer_lock);
@@ -375,6 +395,11 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
     sink(globals_.results().listing());
     sink({.kind = Event::Kind::done});
     return Outcome::ok;
+  }
+  if (const auto agents = agents_to_connect(source)) {
+    const Outcome outcome = connect_session(state_, *agents, !entered_.empty(), [this] { share_cells(); }, sink);
+    sink({.kind = Event::Kind::done, .ok = outcome == Outcome::ok});
+    return outcome;
   }
   // This works in any sandbox, too, and does not wait for a long step of the fibrils that it stops.
   if (is_command(source, ":stop")) {
@@ -469,7 +494,7 @@ Outcome SessionImplementation::finish_cell(const types::Checked& checked, const 
   } else if (ended == SessionState::Root::trapped) {
     const std::string what = headline(vm::error_datum(*root.vm));
     ErrorReport report = report_error(what, vm::trace(*root.vm));
-    report.text += about_failed_row(root, what) + about_failed_item(root, what);
+    report.text += about_failed_row(root, what) + about_failed_item(root, what) + about_missing_file(*node_, what);
     if (state_.trouble) add_details(report, *state_.trouble);
     last = {.kind = Event::Kind::error, .text = std::move(report.text), .diagnostics = std::move(report.places), .ok = false};
     has_last = true;
