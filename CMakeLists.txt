@@ -149,7 +149,12 @@ set(python_worker_files loader worker format moments decode encode pandas arrow)
 list(TRANSFORM python_worker_files REPLACE ".+" "python/m31/_\\0.py")
 set(python_cc ${CMAKE_BINARY_DIR}/generated/python_sources.cc)
 m31_embed_texts(${python_cc} runtime/drivers/python/python_sources.h m31::runtime::python_sources ${python_worker_files})
-# So are the time zones of the tz database.
+# `help` shows the manual, apart from the pages for contributors and the reference that is made from the library.
+file(GLOB manual_pages CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/docs/*.md)
+list(FILTER manual_pages EXCLUDE REGEX "/(architecture|hacking|library|performance|testing)\\.md$")
+set(manual_cc ${CMAKE_BINARY_DIR}/generated/manual_sources.cc)
+m31_embed_texts(${manual_cc} kernel/checker/manual.h m31::types::manual_sources ${manual_pages})
+# The program also has the time zones of the tz database.
 set(zones_cc ${CMAKE_BINARY_DIR}/generated/zones.cc)
 execute_process(COMMAND /usr/bin/python3 ${CMAKE_SOURCE_DIR}/kernel/calendar/pack_zones.py /usr/share/zoneinfo ${zones_cc}
                 COMMAND_ERROR_IS_FATAL ANY)
@@ -165,7 +170,7 @@ endif()
 file(GLOB apart RELATIVE ${CMAKE_SOURCE_DIR} kernel/code/*.cc kernel/code/flows/*.cc)
 m31_batches(kernel_sources ${apart} kernel/vm/interpreter.cc kernel/vm/step.cc
             kernel/words/natives_columnar.cc kernel/words/natives_freq.cc kernel/words/natives_order.cc kernel/words/natives_tokens.cc)
-m31_library(m31_kernel SOURCES ${kernel_sources} ${jit_sources} ${library_cc} ${zones_cc}
+m31_library(m31_kernel SOURCES ${kernel_sources} ${jit_sources} ${library_cc} ${manual_cc} ${zones_cc}
             LINK ${M31_ASMJIT} ${UTF8PROC_ARCHIVE} ${XXHASH_ARCHIVE} m31_re2 ${SODIUM_ARCHIVE}
                  ${ZLIB_ARCHIVE} ${ZSTD_ARCHIVE} ${LZMA_ARCHIVE} ${BZIP2_ARCHIVE} Threads::Threads)
 target_compile_definitions(m31_kernel PUBLIC UTF8PROC_STATIC)

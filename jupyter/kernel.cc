@@ -54,7 +54,7 @@ Json Kernel::kernel_info_request_impl() {
            {{"name", "m31"}, {"version", M31_VERSION}, {"mimetype", "text/x-m31"}, {"file_extension", ".m31"},
             // Front ends find the mode of share/jupyter by its name. JupyterLab without the extension falls back on the MIME type.
             {"codemirror_mode", {{"name", "m31"}, {"mime", "text/x-python"}}}, {"pygments_lexer", "python"}, {"nbconvert_exporter", "script"}}},
-          {"banner", "M31 " M31_VERSION ": a statically typed language with streams, fibrils, channels and a store.\nUse `help()` for an overview of the library, and `x?` to describe x."},
+          {"banner", "M31 " M31_VERSION ": a statically typed language with streams, fibrils, channels and a store.\nUse `help()` to see where to start, and `x?` to describe x."},
           {"debugger", false},
           {"help_links", Json::array()}};
 }

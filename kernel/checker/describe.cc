@@ -233,7 +233,7 @@ Description describe_built_in(std::string_view name) {
   };
   static constexpr BuiltIn all[] = {
       {"print", "print(x, ...)", "Prints its arguments on one line, each formatted by `display`.", true},
-      {"help", "help(x)", "Shows the documentation of a function, type, module or value. `help(\"topic\")` searches the library. At a prompt, `x?` and `:help x` do the same.", true},
+      {"help", "help(x)", "Shows the documentation of a function, type, module or value. `help(\"topic\")` searches the library and the manual. At a prompt, `x?` and `:help x` do the same.", true},
       {"reflect", "reflect(x)", "Returns a record that describes a value (type, fields, methods, size) or a function\n"
                                 "(type, parameters, effects, doc, source, fingerprint, overloads).", false},
       {"explain", "explain(flow, run = False)", "Returns the plan of a pipeline without running it: its source and the size of the source, which stages share\n"
@@ -319,51 +319,6 @@ Description with_module(Description functions, Library& library, std::string_vie
   Description made = describe_module(library, name);
   made.functions = std::move(functions.functions);
   return made;
-}
-
-std::string overview(Library& library) {
-  std::string text;
-  const auto list = [&](bool open) {
-    for (std::string_view name : Library::module_names()) {
-      if (Library::is_open(name) != open) continue;
-      const Description module = describe_module(library, name);
-      if (module.members.empty() || name == "any") continue;   // only the checker calls their functions
-      text += "  " + module.name + std::string(name.size() < 13 ? 13 - name.size() : 1, ' ') + first_sentence(module.doc) + "\n";
-    }
-  };
-  text += "Modules whose functions are always in scope:\n";
-  list(true);
-  text += "Modules and capabilities, used as `name.function`:\n";
-  list(false);
-  text +=
-      "At a prompt:\n"
-      "  :help name  show help for a function, type or module; `name?` does the same\n"
-      "  :help \"..\"  search the library by topic, as in `:help \"sliding window\"`\n"
-      "  name??      show the help and the source of a function or type; :source name does the same\n"
-      "  :names      list your own variables, functions and types\n"
-      "  :results    list the earlier results; `_3` is the result of cell 3\n"
-      "  :edit       edit the previous cell in $EDITOR; Alt-E edits the current one\n"
-      "  :type e     show the type of an expression\n"
-      "  :effects f  show the side effects that a function may have\n"
-      "  :bytecode f show the bytecode of a function\n"
-      "  :forget x   remove a value, a type, or all functions with that name\n"
-      "  :undo       undo the last definition\n"
-      "  :bench e    measure how long an expression takes\n"
-      "  :trace e    show the calls that an expression makes; :profile e shows where its time goes\n"
-      "  :explain e  show the plan of a pipeline without running it\n"
-      "  :tables     set how tables are shown, as in `:tables rows: 50, digits: 2`\n"
-      "  :page       show the whole last result, `_`, in a pager\n"
-      "  :save file  save the session as a script or as an .ipynb notebook\n"
-      "  :keys       list the key bindings; :history lists earlier input\n"
-      "  !command    run an external program; ls, cd, pwd and clear need no `!`\n"
-      "  :top        show what the nodes, fibrils and flows of the session are doing\n"
-      "  :fibrils    list the fibrils; :channels and :sandboxes list those\n"
-      "  :inspect f  show the call stack of a fibril; :pause f, :resume f and :kill f control it\n"
-      "  :stop       stop all fibrils\n"
-      "  :enter box  run further cells in a sandbox, until :exit\n"
-      "  :info       show the version, and whether functions are compiled to machine code\n"
-      "  :exit n     end the session; :quit and Ctrl-D also end it\n";
-  return text;
 }
 
 std::string help_text(const Description& of) {

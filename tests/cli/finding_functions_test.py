@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Users of other tools are led to the function that they need."""
 import os
+import re
 import sys
 import unittest
 
@@ -45,6 +46,33 @@ class Finding(shell.ShellTest):
         self.assertIn("`window(xs, n)`", self.first_line("moving average"))
         for topic in "zzyzx", "":
             self.assertIn("Nothing matches", self.first_line(topic))
+
+    def test_each_task_of_the_first_page_leads_to_its_page(self):
+        first = self.code("help()").text
+        self.assertLess(len(first.splitlines()), 24)
+        self.assertLess(max(map(len, first.splitlines())), 80)
+        tasks = re.findall(r'(?m)^  (.+?)  +(.+?) +(help\(".*"\))$', first)
+        self.assertGreater(len(tasks), 10)
+        for task, example, further in tasks:
+            self.assertIn("Its sections are", self.code(further).text)
+            self.assertIn(further, self.code(f'help("{task}")').text)
+            if not example.startswith((":", "m31sh")):
+                self.assert_ok(self.run_shell("check", self.write(
+                    "example.m31", f"fn price(n: Int): n\n{example}")))
+
+    def test_the_manual_is_searched_and_shown_as_plain_text(self):
+        for question, topic in [("cluster", "constellation"),
+                                ("nohup", "durable"), ("slurm", "machines#")]:
+            self.assertIn(f'In the manual:\n  help("{topic}',
+                          self.code(f'help("{question}")').text)
+        self.assertIn("constellation",
+                      self.run_shell("-i", stdin=b"help cluster\n").text)
+        pages = re.findall(r"(?m)^  (\S+)", self.code('help("manual")').text)
+        text = self.code("\n".join(f'help("{page}")' for page in pages)).text
+        sections = re.findall(r'(?m)^    (help\(".*#.*"\))$', text)
+        text += self.assert_ok(self.code("\n".join(sections))).text
+        self.assertEqual(text.count("lists the other sections"), len(sections))
+        self.assertEqual(re.findall(r".*(?:\]\(\S*\.md|\|---).*", text), [])
 
     def test_a_topic_needs_no_quotes_at_the_prompt(self):
         done = self.run_shell("-i", stdin=b"help sliding window\n")

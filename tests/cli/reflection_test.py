@@ -75,12 +75,12 @@ class Help(shell.ShellTest):
         return self.run_shell("-i", stdin=("\n".join(lines) + "\n").encode())
 
     def test_at_a_prompt(self):
-        text = self.assert_ok(self.prompt("trim?", "x = [1]", "x?", "float.parse?", "help", ":help sort")).text
+        text = self.assert_ok(self.prompt("trim?", "x = [1]", "x?", "float.parse?", "help commands", ":help sort")).text
         for said in ("trim(s: String) -> String", "x: List[Int]", "parse(text: String) -> Float", ":bytecode f", "sort[T](xs: List[T])"):
             self.assertIn(said, text)
 
     def test_help_lists_the_commands(self):
-        text = self.assert_ok(self.prompt("help")).text
+        text = self.assert_ok(self.prompt("help commands")).text
         for command in "tables fibrils enter explain trace profile".split():
             self.assertIn(":" + command, text)
 

@@ -26,7 +26,7 @@ class Help(CommandTest):
     size = (50, 40)
 
     def test_it_is_wrapped_at_words(self):
-        for line in ("help", "top?", "help(time)", ":keys"):
+        for line in ("help", "help modules", "top?", "help(time)", ":keys"):
             lines = self.terminal.run(line)[1]
             self.assertLessEqual(max(map(len, lines)), 50, line)
         self.assertRegex(self.text(), r"\n  channels     Channels, which .*"

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "kernel/checker/describe.h"
+#include "kernel/checker/help_pages.h"
 #include "kernel/checker/help_search.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/own_names.h"
@@ -16,7 +17,7 @@ using syntax::Span;
 
 namespace {
 
-constexpr std::string_view commands[] = {"bench", "bytecode", "effects", "enter", "explain", "help", "names", "profile", "results", "source", "top", "trace", "type"};
+constexpr std::string_view commands[] = {"bench", "bytecode", "connect", "effects", "enter", "explain", "help", "names", "profile", "results", "source", "top", "trace", "type"};
 
 constexpr std::string_view this_node = "/node/local";
 
@@ -255,7 +256,7 @@ Expr* Inference::tell(std::string_view operation, Expr* text, Span span) {
 
 Expr* Inference::help(std::vector<Arg> args, const Node& node) {
   constexpr std::string_view page = "print.page";
-  if (args.empty()) return tell(page, string_const(overview(checker.library), node.span), node.span);
+  if (args.empty()) return tell(page, string_const(first_help_page(), node.span), node.span);
   if (args.size() != 1 || !args[0].name.empty()) return error(node.span, "help takes one name or value", "write `help(x)`");
   if (args[0].node && args[0].node->is(Kind::string_lit) && is_uri(args[0].node->text))
     return call_overloads(functions_named("_printNamed", context, checker.library.find("net"), args), args, node, node.span);
@@ -263,6 +264,9 @@ Expr* Inference::help(std::vector<Arg> args, const Node& node) {
   Description of;
   if (args[0].node) of = described(*args[0].node, nullptr);
   if (of.kind != Description::Kind::nothing) return tell(page, string_const(help_text(of), node.span), node.span);
+  if (const Node* word = args[0].node; word && word->is(Kind::name) && !lookup(word->text) && !checker.globals.contains(word->text) &&
+                                       !context.module->constants.contains(word->text) && is_help_topic(checker.library, word->text))
+    return tell(page, string_const(search_help(checker.library, word->text), node.span), node.span);
   const Flow before = flow_;
   Expr* value = value_of(args[0]);
   const Type* type = known(vars.zonk(value->type), args[0].span);
@@ -288,6 +292,7 @@ Expr* Inference::shell_word(std::string_view name, std::vector<Arg> args, const 
   if (name == "names") return list_own_names(*this, args, node);
   if (name == "results")                            // The session answers it, because only it knows which values are kept.
     return error(span, "`:results` must be the only statement in its cell", "type it on its own at a prompt");
+  if (name == "connect") return error(span, "`:connect` must be the only line of its cell", "type it on its own at a prompt, or run a script with `--connect`");
   if (name == "source") return show_source(*this, std::move(args), node);
   if (name == "top") {
     if (!args.empty()) return error(span, "`:top` takes no argument");
