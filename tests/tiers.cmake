@@ -9,7 +9,7 @@ set(release_distributed demo/demo_test
     "constellation/(backups|durable_(names|kills|programs|streams|golden|jobs))_test$" store/golden_homes)
 set(attached_sample "constellation/attached/cli/(ask|sh_terminal|pipes|scripts|modules|interrupt)_test")
 set(release_all "[^ ]*_long$" jupyter/notebook_test jupyter/lab_test serve/browser_test observe/outside_tools_test tables/pyarrow_test constellation/attached/)
-set(release_ci lint/ architecture/headers constellation/ demo/kill flows/minio jupyter/tools jupyter/conformance packaging/ "python/(clusters|install|notebook|packages)" tables/older_duckdb_test serve/nginx_test)
+set(release_ci lint/ architecture/headers constellation/ demo/kill editors/ flows/minio jupyter/tools jupyter/conformance packaging/ "python/(clusters|install|notebook|packages)" tables/older_duckdb_test serve/nginx_test)
 
 # The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`. The rest of `tsan` has the label `named`, and only
 # runs in `./m31 test tsan NAME`.
@@ -26,7 +26,7 @@ set(aarch64_ci kernel/ lang/)
 set(release_named platforms/)
 
 # These would only repeat the release build's work, or take hours, under a sanitizer.
-set(release_only "[^ ]*_long$" lint/ "architecture/(build|gate|summary|determinism|required)" packaging/ platforms/ "python/(clusters|install)" store/golden store/clock)
+set(release_only "[^ ]*_long$" lint/ "architecture/(build|gate|summary|determinism|required)" editors/ packaging/ platforms/ "python/(clusters|install)" store/golden store/clock)
 
 # These use every core by themselves.
 set(serial lint/lint architecture/headers)
