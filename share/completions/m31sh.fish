@@ -11,7 +11,7 @@ complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions
 complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l dump -x -a 'tokens ast types bytecode asm' -d 'print the output of a compiler stage instead of running the program'
 complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l trace -x -d 'log events to standard error; LIST is any of store,fibril,turns,nodes'
 complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l processors -x -d 'number of worker threads (default: one per core)'
-complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l fibrils -x -d 'maximum number of fibrils that can exist at once (default: 100000)'
+complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l fibrils -x -d 'maximum number of fibrils that can exist at once (default: by free memory)'
 complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l memory -x -d 'memory limit, such as 4GB (default: the memory available on the machine)'
 complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l connect -d 'also run work on agents: a comma-separated list of ssh:HOST, slurm:N, @FILE, MEMBER or exec:NAME=COMMAND (without a list: the agents on this machine)'
 complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l slurm-args -x -d 'extra srun options for each agent started by slurm:N, such as '"'"'-p gpu -c 8'"'"''
