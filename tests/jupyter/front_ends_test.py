@@ -31,7 +31,7 @@ class FrontEnds(KernelCase):
             "b", f"try: ({serve})\ncatch e: print(show(e))"))
         self.assertIn(port, self.run_cell("a", serve))
         self.assertEqual(self.run_cell(
-            "c", 'print(trim(http.req(s.url + "/n")))'), "2\n")
+            "c", 'print(json(text(http.req(s.url + "/n").body)))'), "2\n")
 
     def test_fibrils_says_how_long_one_sleeps(self):
         self.kernel.run("_ = spawn (() => sys.sleep(300s))()\n"

@@ -1,5 +1,6 @@
 #include <catch2/catch.hpp>
 #include <fstream>
+#include <list>
 
 #include "kernel/data/codec.h"
 #include "runtime/execution/services/messages.h"
@@ -18,9 +19,9 @@ using store::ErrorCode;
 constexpr std::uint64_t minute_ns = 60'000'000'000;
 
 struct NamingStage {
-  CheckpointStore owner_of(const std::string& session, char secret) const {
-    CheckpointStore process(tests::opened(directory.path()), session, std::string(SessionKey::secret_bytes, secret),
-                            "");
+  CheckpointStore& owner_of(const std::string& session, char secret) {
+    CheckpointStore& process = processes.emplace_back(tests::opened(directory.path()), session,
+                                                      std::string(SessionKey::secret_bytes, secret), "");
     REQUIRE(process.adopt(process.head()->value_or(store::SessionHead()), 1, "agent"));
     return process;
   }
@@ -28,13 +29,14 @@ struct NamingStage {
 
   const tests::TemporaryDirectory directory;
   const std::unique_ptr<store::Store> reader = tests::opened(directory.path());
+  std::list<CheckpointStore> processes;
 };
 
 }  // namespace
 
 TEST_CASE("A name belongs to one session until that gives it up or ends") {
-  const NamingStage stage;
-  CheckpointStore first = stage.owner_of("first", '1'), second = stage.owner_of("second", '2');
+  NamingStage stage;
+  CheckpointStore &first = stage.owner_of("first", '1'), &second = stage.owner_of("second", '2');
   REQUIRE(first.name_services({{"ab"}, {"b"}}));
   CHECK(stage.reader->services("a")->empty());
   CHECK(second.name_services({{"c"}, {"b"}}).error().code == ErrorCode::conflict);
@@ -49,10 +51,10 @@ TEST_CASE("A name belongs to one session until that gives it up or ends") {
 }
 
 TEST_CASE("Only the present owner of a session can name its services") {
-  const NamingStage stage;
-  CheckpointStore earlier = stage.owner_of("work", 'k');
+  NamingStage stage;
+  CheckpointStore& earlier = stage.owner_of("work", 'k');
   REQUIRE(earlier.name_services({{"a"}}));
-  const CheckpointStore present = stage.owner_of("work", 'k');
+  const CheckpointStore& present = stage.owner_of("work", 'k');
   CHECK(earlier.name_services({}).error().code == ErrorCode::conflict);
   const store::NameServices forged{"work", present.lease(), {}, std::string(64, 'x')};
   CHECK(stage.reader->change(forged).error().code == ErrorCode::denied);
@@ -60,8 +62,8 @@ TEST_CASE("Only the present owner of a session can name its services") {
 }
 
 TEST_CASE("The names of ended services make room for running ones") {
-  const NamingStage stage;
-  CheckpointStore owner = stage.owner_of("work", 'k');
+  NamingStage stage;
+  CheckpointStore& owner = stage.owner_of("work", 'k');
   std::vector<store::ServiceOffer> offers;
   while (offers.size() <= store::service_names_max) offers.push_back({std::to_string(offers.size())});
   CHECK(owner.name_services(offers).error().code == ErrorCode::too_large);
@@ -88,7 +90,7 @@ TEST_CASE("Idle lanes and old large responses are forgotten") {
 }
 
 TEST_CASE("The rows and the messages of services have their first bytes") {
-  const NamingStage stage;
+  NamingStage stage;
   REQUIRE(stage.owner_of("work", 'k').name_services({{"n", "Q", "A"}}));
   std::ifstream file(stage.directory.path() + "/data.mdb");
   const std::string key = "\0n"s, row = "\1\1n\1Q\1A\4work\40" + stage.named("n").public_key;
