@@ -126,7 +126,7 @@ std::vector<ManualSection> manual_sections() {
       else if (!is_code && line.starts_with("##"))
         sections.push_back({fmt::format("{}#{}", page, anchor_of(heading)), title, heading, after});
       else
-        sections.back().markdown = {sections.back().markdown.data(), after.data()};
+        sections.back().markdown = {sections.back().markdown.begin(), line.end()};
     }
   }
   return sections;
