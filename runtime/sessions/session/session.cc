@@ -4,7 +4,6 @@
 #include "kernel/assist/place.h"
 #include "kernel/jit/jit.h"
 #include "runtime/execution/fibrils/fibril_spans.h"
-#include "runtime/execution/inspect/failed_row.h"
 #include "runtime/execution/scheduler/sandbox_accounting.h"
 #include "runtime/session.h"
 
@@ -25,7 +24,6 @@
 #include "kernel/syntax/parser.h"
 #include "kernel/vm/look.h"
 #include "runtime/cluster/constellation/remote_calls.h"
-#include "runtime/base/io/local_sockets.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/store/fs.h"
 #include "runtime/execution/fibrils/callback.h"
@@ -37,6 +35,7 @@
 #include "runtime/isolation/sandbox/sandbox.h"
 #include "runtime/execution/scheduler/session_state.h"
 #include "runtime/sessions/session/background_driver.h"
+#include "runtime/sessions/session/cell_error.h"
 #include "runtime/sessions/session/cell_result.h"
 #include "runtime/sessions/session/connect_command.h"
 #include "runtime/sessions/session/durable_session.h"
@@ -87,30 +86,6 @@ bool is_command(std::string_view source, std::string_view command) {
   while (!source.empty() && is_space(source.back())) source.remove_suffix(1);
   while (!source.empty() && is_space(source.front())) source.remove_prefix(1);
   return source == command;
-}
-
-// The advice and the notes of a trouble follow the source line, and precede the calls.
-void add_details(ErrorReport& report, const Trouble& trouble) {
-  if (report.places.empty() || trouble.advice.empty()) return;
-  syntax::Diagnostic& place = report.places[0];
-  const std::size_t plain_bytes = syntax::render(place, {}).size();
-  place.advice = trouble.advice;
-  place.notes = trouble.notes;
-  report.text.replace(0, plain_bytes, syntax::render(place, {}));
-}
-
-// Returns a line for the report of an error that has come out of `parallel`, or nothing.
-std::string about_failed_item(const FibrilRecord& root, std::string_view what) {
-  const auto [error, item] = root.cell->failed_item.get();
-  const auto is_parallel = [](const vm::FrameInfo& frame) { return frame.code && frame.code->instance->name == "_inParallel"; };
-  return error == what && std::ranges::any_of(vm::trace(*root.vm), is_parallel) ? "  while `parallel` processed " + words::escape_controls(item) + "\n" : "";
-}
-
-// The user of an attached session may be thinking of the files of another machine.
-std::string about_missing_file(Node& node, std::string_view what) {
-  const bool is_missing = what.contains("no file matches ") || what.contains(system_message(ENOENT));
-  if (!is_missing || node.options().name.empty() || what.substr(what.find(':') + 1).starts_with(" on ")) return {};
-  return "  this session runs on " + machine_name() + ", and looks for files there, in " + words::escape_controls(working_folder().value_or(".")) + "\n";
 }
 
 class SessionImplementation final : public LocalSession, private CodeSource, private KeptRoots {
@@ -492,11 +467,7 @@ Outcome SessionImplementation::finish_cell(const types::Checked& checked, const 
       }
     }
   } else if (ended == SessionState::Root::trapped) {
-    const std::string what = headline(vm::error_datum(*root.vm));
-    ErrorReport report = report_error(what, vm::trace(*root.vm));
-    report.text += about_failed_row(root, what) + about_failed_item(root, what) + about_missing_file(*node_, what);
-    if (state_.trouble) add_details(report, *state_.trouble);
-    last = {.kind = Event::Kind::error, .text = std::move(report.text), .diagnostics = std::move(report.places), .ok = false};
+    last = error_of_cell(root, state_);
     has_last = true;
     outcome = Outcome::failed;
   } else if (ended == SessionState::Root::unflushed) {
