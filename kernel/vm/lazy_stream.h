@@ -46,7 +46,7 @@ class LazyStream final : public ChunkSource, public ItemSource {
     if (count_.fetch_sub(1, std::memory_order_acq_rel) == 1) delete this;
   }
   std::uint8_t role() const override { return static_cast<std::uint8_t>(HandleRole::stream); }
-  std::string plan() const override { return "what a function makes, item by item"; }
+  std::string plan() const override { return "a computed stream"; }
 
   ItemSource* items() override { return this; }
   NativeStatus next(NativeCall& call) override;

@@ -75,7 +75,7 @@ class PassWriter {
         lines_ += "\ncores    `map` uses one core here; for a slow function, `parallel` uses them all";
     }
     if (!native_.empty() || !in_vm_.empty()) end_pass("nothing is kept");
-    if (is_streaming_) lines_ += "\nruns     when something takes from it: a loop, a word like count, or to be shown";
+    if (is_streaming_) lines_ += "\nruns     when it is shown, or when a loop or a function such as `count` reads it";
     return lines_;
   }
 
