@@ -73,7 +73,8 @@ class CellOnStack {
 // Null: raised.
 RowStream* rows_of(NativeCall& call, Slot stream) {
   auto* const rows = native_object<RowStream>(stream);
-  if (!rows) call.raise(ErrorKind::type_error, "this is not a stream of rows");
+  if (rows) rows->mark_positions();
+  else call.raise(ErrorKind::type_error, "this is not a stream of rows");
   return rows;
 }
 
@@ -247,7 +248,7 @@ NativeStatus count_like(NativeCall& call) {
 // Whether a stream is one of rows as this file reads them; others are gone through item by item.
 NativeStatus are_rows(NativeCall& call) {
   auto* const rows = native_object<RowStream>(call.args[0]);
-  if (rows) rows->begin_reading(call.fibril);
+  if (rows) rows->begin_use(call.fibril);
   return done(call, rows != nullptr);
 }
 

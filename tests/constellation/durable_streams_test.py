@@ -69,6 +69,21 @@ read()""", name=f"work{number}")
             'files("*.csv") | csv | map(r => r.id) | filter(n => n % 3 > 0)',
             'files("plain.txt") | drop(7) | flatMap(l => [l, l]) | take(999)')
 
+    def test_reductions_of_fields_are_split(self):
+        self.own_agent.kill()
+        self.own_agent = self.agent(
+            "--local", "1", "--cores", "2", M31_SPLIT_BYTES="2000",
+            prefix=("env", "-C", self.folder))
+        # One core reads the first 64 KiB.
+        self.write("t.csv", "k,n,note\n" + f"a,1,{'x' * 200}\nb,2,\n" * 1000)
+        for end in ["countBy(.k)", "sumBy(.k, .n)", "sumBy(.k, .n) | top(1)",
+                    'count({k: "a"})']:
+            with self.subTest(end):
+                flow = f'files("t.csv") | csv | {end}'
+                self.assertEqual(self.output(flow), self.stored(flow))
+                self.assertRegex(self.output(f"explain({flow}, run: True)"),
+                                 r"[1-9]\d* splits")
+
     def test_the_store(self):
         self.assert_ok(self.code(f"""fs.write("/a.txt", host.read("plain.txt"))
 fs.addSpace({{key: {{id: Int}}, value: {{n: Int}}}})

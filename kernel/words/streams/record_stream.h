@@ -67,7 +67,10 @@ class RowStream : public ItemStream {
   void restore_fields(vm::Fibril& fibril);   // Each reader calls this first.
   virtual std::string_view file_name() const = 0;   // Returns the file of the row that was read last, or an empty string.
   virtual std::int64_t line() const = 0;            // That row begins in this line.
-  void begin_reading(vm::Fibril& fibril) final;
+  void begin_reading(vm::Fibril& fibril) final;     // It calls the next two.
+  void begin_use(vm::Fibril& fibril);
+  // In a durable session, it starts to note where a restored reader can resume. No flow can split the stream afterwards.
+  void mark_positions();
   // In the order of `wanted`; they point into the row's text, until the next call.
   virtual std::span<const Cell> cells() const = 0;
 
