@@ -116,7 +116,8 @@ class Reference(unittest.TestCase):
     def test_every_environment_variable_is_listed(self):
         self.assertLessEqual({"M31_PATH", "AWS_REGION", "no_proxy", "HOME"},
                              variables())
-        testing = (ROOT / "docs/testing.md").read_text()
+        testing = "".join((ROOT / page).read_text()
+                          for page in ("docs/testing.md", "tests/README.md"))
         listed = named_in(PAGE) | named_in(testing)
         self.assertEqual(variables() - listed, set())
 
