@@ -118,7 +118,8 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
   State look(vm::Fibril& fibril) override { return noting_end(whole().look(fibril)); }
   data::Text take() override { return whole_->take(); }
   vm::SourceFailure failure() const override { return whole_ ? whole_->failure() : vm::SourceFailure(); }
-  bool is_all_there() const override { return way_ != FileOrder::Way::streamed; }
+  // A streamed file has arrived whole before its first row, but a later one may take any time.
+  bool is_all_there() const override { return way_ != FileOrder::Way::streamed || texts_.size() <= 1; }
   std::function<void()> wake_of(vm::Fibril& fibril) override { return flow_->reader.make_wake(fibril); }
   const data::FolderKinds* folder_kinds() const override { return files().folder_kinds(); }
   std::string plan() const override { return files().plan(); }
