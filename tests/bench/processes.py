@@ -1,6 +1,7 @@
 """Whole processes that take turns: their time, memory and output."""
 import collections
 import os
+import pathlib
 import statistics
 import subprocess
 import time
@@ -10,14 +11,19 @@ Measured = collections.namedtuple(
 
 
 def once(bench, command):
+    """GNU time reports the memory, because the peak of a direct child would
+    start at the size of this process."""
+    peak_file = pathlib.Path(bench.folder, ".peak")
     began = time.perf_counter()
-    with subprocess.Popen(command, cwd=bench.folder, env=bench.environment,
+    with subprocess.Popen(["time", "-f", "%M", "-o", peak_file, *command],
+                          cwd=bench.folder, env=bench.environment,
                           stdout=subprocess.PIPE, text=True) as process:
         output = process.stdout.read()
         _, status, used = os.wait4(process.pid, 0)
+    seconds = time.perf_counter() - began
     if status:
         raise SystemExit(f"failed: {command}")
-    return Measured(time.perf_counter() - began, used.ru_maxrss / 1024, output,
+    return Measured(seconds, int(peak_file.read_text()) / 1024, output,
                     used.ru_utime + used.ru_stime)
 
 

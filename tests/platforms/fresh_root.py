@@ -28,7 +28,8 @@ cd /src
 ./m31 test
 """
 ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin", "HOME": "/var/lib/tester",
-               "LANG": "C.UTF-8", "CCACHE_DIR": "/var/cache/ccache"}
+               "LANG": "C.UTF-8", "CCACHE_DIR": "/var/cache/ccache",
+               "NODE_EXTRA_CA_CERTS": "/etc/machine-certificates.pem"}
 
 
 def run(*command):
@@ -46,6 +47,9 @@ def make_root(suite, root):
     settings = subprocess.check_output(["apt-config", "dump"], text=True)
     (root / "etc/apt/apt.conf.d/50machine").write_text("".join(
         re.findall(r"^Acquire::\S*(?:Proxy|Check-).*\n", settings, re.M)))
+    # npm downloads DuckDB, perhaps through a proxy that this machine trusts.
+    shutil.copy("/etc/ssl/certs/ca-certificates.crt",
+                f"{root}{ENVIRONMENT['NODE_EXTRA_CA_CERTS']}")
     (root / "etc/dpkg/dpkg.cfg.d/scratch").write_text("force-unsafe-io\n")
     for name in ("HOME", "CCACHE_DIR"):
         pathlib.Path(f"{root}{ENVIRONMENT[name]}").mkdir()
