@@ -75,7 +75,7 @@ class RandomSteering(steered.SteeredTest):
             status = process.wait()
             trace.seek(0)
             told = trace.read()
-        self.assertEqual(status, 0, told[-2000:])
+        self.assertEqual(status, 0, told[-40_000:])
         self.assertEqual("".join(lines), alone.text)
         self.assertNotIn("invalid state", told)
         counts = {what: told.count(what) for what in (

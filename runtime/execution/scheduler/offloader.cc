@@ -246,8 +246,10 @@ bool Offloader::leave(FibrilRecord& fibril, const Reservation& slot) {
   TurnOrder order = order_for(fibril, slot);
   record.handles.clear();
   if (order.has_parent) record.handles = {&fibril.out->sender_end, &fibril.in->receiver_end};
+  // While the state is written, another thread may take over the processor and change the fibril's wishes.
+  const bool leaves_streams = is_sent_away(fibril);
   const TurnEnd written = convert_state(fibril, [&] {
-    const vm::StreamsSetAside streams(*fibril.vm, is_sent_away(fibril));
+    const vm::StreamsSetAside streams(*fibril.vm, leaves_streams);
     record.has_left_streams = !streams.empty();
     const auto done = write_state(*fibril.vm, record.handles, order);
     return done ? TurnEnd::ran : done.error();
