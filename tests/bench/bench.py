@@ -3,7 +3,7 @@
 
     bench.py --build DIR [--rounds N] [start] [words] [fibrils] [calls] [interpreter] [compile] [oneliners]
              [sandbox] [notebook] [bombs] [scaling] [constellation] [compiled] [prompt] [tables] [flows] [strings] [store] [versions]
-             [interrupts] [instructions] [machines] [workflows] [replicas] [serve] [observe] [summaries] [suite] [steering] [durable] [secrets] [join] [blocks] [saving] [exchange] [python] [services]
+             [interrupts] [pauses] [instructions] [machines] [workflows] [replicas] [serve] [observe] [summaries] [suite] [steering] [durable] [secrets] [join] [blocks] [saving] [exchange] [python] [services]
 
 Without names, all but `join`, `blocks`, `saving` and `exchange` run; those write several gigabytes.
 
@@ -37,6 +37,7 @@ import notebooks  # noqa: E402
 import observe  # noqa: E402
 import oneliners  # noqa: E402
 import other_build  # noqa: E402
+import pauses  # noqa: E402
 import prompt  # noqa: E402
 import replicas  # noqa: E402
 import saving  # noqa: E402
@@ -346,6 +347,7 @@ def main():
              "secrets": lambda: secret_costs.measure(bench),
              "versions": lambda: versions.measure(bench),
              "interrupts": lambda: interrupts.measure(bench),
+             "pauses": lambda: pauses.measure(bench),
              "instructions": lambda: other_build.measure(bench),
              "bombs": lambda: neighbour.measure(bench)}
     print(f"load of this machine: {os.getloadavg()[0]:.1f} on {os.cpu_count()} processors\n")
