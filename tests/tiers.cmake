@@ -29,9 +29,9 @@ set(release_named platforms/)
 set(release_only "[^ ]*_long$" lint/ "architecture/(build|gate|summary|determinism|required)" editors/ packaging/ platforms/ "python/(clusters|install)" store/golden store/clock)
 
 # These use every core by themselves.
-set(serial lint/lint architecture/headers)
+set(serial lint/lint architecture/headers "constellation/(exchange_scale|same_output)")
 # These start first, so that no core is idle while the last of them runs.
-set(slow "[^ ]*_long$" lang/programs runtime/drivers/parse "cli/(bombs|streams|world)" demo/kill "constellation/(same|sliced)_output" tty/editor jupyter/)
+set(slow "[^ ]*_long$" lang/programs runtime/drivers/parse "cli/(bombs|streams|world)" demo/kill constellation/sliced_output tty/editor jupyter/)
 # These mostly wait, so that more of them can run at a time.
 set(waiting "constellation/(network|sessions|routes|slurm|launchers|store_faults|store_repairs|stored_blocks|backups|maintenance|operator|services|shared_services|durable_(servers|jobs|moves|names|kills|streams))" flows/objects serve/limits store/golden_homes)
 
