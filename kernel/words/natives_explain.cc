@@ -132,7 +132,7 @@ NativeStatus begin_report(NativeCall& call) { return done(call, RunReport::begin
 // args: the report, which is lost if the session has moved meanwhile, and the result of the flow.
 NativeStatus report_text(NativeCall& call) {
   const auto* const report = native_object<RunReport>(call.args[0]);
-  return done(call, vm::make_string(call.heap, report ? report->text(call.fibril.host->insight(call.fibril)) : ""));
+  return done(call, vm::make_string(call.heap, report ? report->text(call.fibril) : ""));
 }
 
 NativeStatus end_report(NativeCall& call) {

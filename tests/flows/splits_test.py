@@ -171,6 +171,14 @@ class Splits(shell.ShellTest):
                              processors)
             self.assertIn("\nsplits   " + line, self.assert_ok(done).text)
 
+    def test_explain_counts_no_splits_for_a_typed_loop_on_one_core(self):
+        self.write("e.csv", "a,b\n" + "1,2\n" * 20_000)
+        done = self.flow(
+            'explain(files("e.csv") | csv | filter(r => r.a > 0) | sumBy(.b),'
+            " run: True)", 1, M31_SPLIT_BYTES="2000")
+        self.assertRegex(self.assert_ok(done).text,
+                         r"\ntyped .*\nnodes    no splits")
+
     def test_nested_json_of_many_shapes_has_the_values_of_python(self):
         rows = [{"n": i, "tags": ["\u00e9\n"] * (i % 7),
                  "user": {"id": i % 5, "x": [i / 3, None, {"y": True}]}}

@@ -44,18 +44,24 @@ void RunReport::add(RowStream& reader) {
     readers_.push_back({retained(reader), reader.use.taken});
 }
 
-std::string RunReport::splits_text(bool with_nodes) const {
+std::string RunReport::splits_text(bool with_nodes, bool has_one_core) const {
   vm::SplitLog::Counts by_node;
   for (const auto& flow : flows_)
-    for (const auto& [node, count] : flow->counts()) by_node[with_nodes ? node : "other cores"] += count;
+    for (const auto& [node, count] : flow->counts()) {
+      has_one_core &= node == "here";  // An agent may have helped before it was lost.
+      by_node[with_nodes ? node : "other cores"] += count;
+    }
+  // A typed loop cuts its input even if there is nobody to share it with.
+  if (has_one_core || by_node.empty()) return "no splits: one core read everything";
   std::string text;
   for (const auto& [node, count] : by_node)
     text += fmt::format("{}{} split{} {}{}", text.empty() ? "" : ", ", count, count == 1 ? "" : "s",
                         node == "here" ? "" : "on ", node);
-  return text.empty() ? "no splits: one core read everything" : text;
+  return text;
 }
 
-std::string RunReport::text(const vm::Insight& insight) const {
+std::string RunReport::text(vm::Fibril& fibril) const {
+  const vm::Insight insight = fibril.host->insight(fibril);
   std::uint64_t rows = 0, disk_bytes = 0;
   for (const Reader& reader : readers_) rows += reader.rows->use.taken - reader.taken_before;
   for (const auto& sort : sorts_) disk_bytes += sort->written_bytes();
@@ -73,7 +79,7 @@ std::string RunReport::text(const vm::Insight& insight) const {
     text += fmt::format("\ntyped    {} rows ran in a loop for the kinds of their columns", typed_rows_);
   for (const auto& sort : sorts_)
     if (sort->stage && insight.has_nodes) text += "\nexchange " + sort->stage->text();
-  return text + "\nnodes    " + splits_text(insight.has_nodes);
+  return text + "\nnodes    " + splits_text(insight.has_nodes, !fibril.host->flow_threads(fibril));
 }
 
 }  // namespace m31::words

@@ -23,10 +23,10 @@ class RunReport final : public NativeObject {
   void add(std::shared_ptr<vm::SplitLog> flow) { flows_.push_back(std::move(flow)); }
   void add(std::shared_ptr<vm::Scratch> sort) { sorts_.push_back(std::move(sort)); }
   void add_typed_rows(std::uint64_t count) { typed_rows_ += count; }
-  std::string text(const vm::Insight& insight) const;  // Each line comes after a line break.
+  std::string text(vm::Fibril& fibril) const;  // Each line comes after a line break.
 
  private:
-  std::string splits_text(bool with_nodes) const;
+  std::string splits_text(bool with_nodes, bool has_one_core) const;
 
   struct Reader {
     Counted<RowStream> rows;
