@@ -8,6 +8,7 @@
 #include "kernel/checker/describe.h"
 #include "kernel/syntax/lexer.h"
 #include "kernel/syntax/targets.h"
+#include "shell/lsp/own_diagnostics.h"
 
 namespace m31::shell {
 
@@ -38,7 +39,7 @@ Document::Document(std::string name, std::string text, const types::Environment&
   tree_ = parsed.ok() ? parsed.tree : before ? before->tree_ : nullptr;
   auto known = std::make_shared<Known>();
   known->checked = known->program.check(source_, environment);
-  diagnostics_ = known->checked.diagnostics;
+  diagnostics_ = own_diagnostics(source_, known->checked.diagnostics, environment);
   const bool use_before = !known->checked.ok() && before && before->known_;
   known_ = use_before ? before->known_ : known;
 }

@@ -98,7 +98,7 @@ class Server {
 
   static Json json_of(const syntax::Source& source, Span span);
   static Json json_of(const Document& document, Span span) { return json_of(document.source(), span); }
-  Json json_of(const Document& document, const std::string& uri, const Diagnostic& diagnostic) const;
+  Json json_of(const Document& document, const Diagnostic& diagnostic) const;
   Json capabilities() const;
   Json symbols(Document& document) const;
   static Json signatures(const Document& document, std::uint32_t offset);
@@ -187,13 +187,13 @@ Json Server::json_of(const syntax::Source& source, Span span) {
   return {{"start", {{"line", begin.line}, {"character", begin.character}}}, {"end", {{"line", end.line}, {"character", end.character}}}};
 }
 
-Json Server::json_of(const Document& document, const std::string& uri, const Diagnostic& diagnostic) const {
+Json Server::json_of(const Document& document, const Diagnostic& diagnostic) const {
   const int severity = diagnostic.severity == syntax::Severity::error ? 1 : diagnostic.severity == syntax::Severity::warning ? 2 : 4;
   Json json = {{"range", json_of(document, diagnostic.span)}, {"severity", severity}, {"source", "m31"},
                {"message", diagnostic.message + (diagnostic.advice.empty() ? "" : "\n" + diagnostic.advice)}};
   for (const syntax::Note& note : diagnostic.notes)
-    if (note.source && note.source->name() == document.source().name())
-      json["relatedInformation"].push_back({{"location", {{"uri", uri}, {"range", json_of(document, note.span)}}}, {"message", note.message}});
+    if (const std::string uri = note.source ? uri_in(*note.source) : ""; !uri.empty())
+      json["relatedInformation"].push_back({{"location", {{"uri", uri}, {"range", json_of(*note.source, note.span)}}}, {"message", note.message}});
   return json;
 }
 
@@ -215,7 +215,7 @@ void Server::change(const std::string& uri, std::string text) {
   held = std::make_unique<Document>(path_of(uri), std::move(text), modules.within(environment_), std::move(held));
   imports_[uri] = modules.imports();
   Json all = Json::array();
-  for (const Diagnostic& each : held->diagnostics()) all.push_back(json_of(*held, uri, each));
+  for (const Diagnostic& each : held->diagnostics()) all.push_back(json_of(*held, each));
   notify("textDocument/publishDiagnostics", {{"uri", uri}, {"diagnostics", std::move(all)}});
 }
 
@@ -271,7 +271,7 @@ Json Server::edits_of(Document& document, const std::string& uri, const Json& ra
     Json edits = Json::array();
     for (const syntax::Edit& edit : each.edits) edits.push_back({{"range", json_of(document, edit.span)}, {"newText", edit.text}});
     all.push_back({{"title", each.advice.empty() ? "apply the edit" : each.advice}, {"kind", "quickfix"},
-                   {"diagnostics", {json_of(document, uri, each)}}, {"edit", {{"changes", {{uri, std::move(edits)}}}}}});
+                   {"diagnostics", {json_of(document, each)}}, {"edit", {{"changes", {{uri, std::move(edits)}}}}}});
   }
   return all;
 }
