@@ -9,6 +9,7 @@
 #include "kernel/syntax/lexer.h"
 #include "kernel/syntax/targets.h"
 #include "shell/lsp/own_diagnostics.h"
+#include "shell/lsp/valid_part.h"
 
 namespace m31::shell {
 
@@ -42,6 +43,20 @@ Document::Document(std::string name, std::string text, const types::Environment&
   diagnostics_ = own_diagnostics(source_, known->checked.diagnostics, environment);
   const bool use_before = !known->checked.ok() && before && before->known_;
   known_ = use_before ? before->known_ : known;
+  if (!before) check_valid_part(environment);
+}
+
+// Removing a statement can break those that use its names, so this takes several rounds.
+void Document::check_valid_part(const types::Environment& environment) {
+  constexpr int rounds_max = 8;
+  syntax::SourcePtr part = source_;
+  for (int round = 0; round < rounds_max && !known_->checked.ok(); ++round) {
+    part = without_failed_statements(*part, own_diagnostics(part, known_->checked.diagnostics, environment));
+    if (!part) return;
+    if (!tree_) tree_ = syntax::parse(part).tree;
+    known_ = std::make_shared<Known>();
+    known_->checked = known_->program.check(part, environment);
+  }
 }
 
 Span Document::word_at(std::uint32_t offset) const { return assist::word_at(source_->text(), offset); }

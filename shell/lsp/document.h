@@ -2,7 +2,7 @@
 // offsets here; the editor's lines and UTF-16 units are turned into them at the edge. Knows no protocol.
 //
 // A text in the middle of being written seldom checks: then its tree, its names and its types are those of the last version
-// that did. Owner: the server; its thread only.
+// that did. If it is opened with errors, they are those of its other statements. Owner: the server; its thread only.
 #pragma once
 
 #include <memory>
@@ -68,6 +68,7 @@ class Document {
   std::uint32_t offset(TextPosition position) const;
 
  private:
+  void check_valid_part(const types::Environment& environment);
   syntax::Span word_at(std::uint32_t offset) const;
   std::string qualified(syntax::Span word) const;        // assist/place.h
   std::optional<syntax::Span> definition_here(std::uint32_t offset) const;

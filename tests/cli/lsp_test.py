@@ -91,6 +91,23 @@ class Lsp(shell.ShellTest):
         self.assertEqual(covered(TEXT, self.at("hover", "len(text)", 1)["range"]), "len")
         self.assertIsNone(self.at("hover", "[\"x\"", 0, TEXT))
 
+    def test_a_file_that_is_opened_with_errors_has_its_other_names(self):
+        self.write("broken.m31", "fn f(): wrods\n")
+        self.document = {"uri": "file://" + self.path("main.m31")}
+        for wrong in ("a = wrods\nb = a + 1\nprint(b)\n", "a = = 1\n", "a = [1,\n", 'a = "é\n', "import missing\n", "import broken\nbroken.f()\n",
+                      "## Fails.\nfn f(n: Int):\n  m = n\n\n  m.wrods\nf(1)\n", "if wrods:\n  1\nelse:\n  2\n", "fn f(x): x.a\nf(1)\n"):
+            for text in (wrong + TEXT, TEXT + wrong):
+                with self.subTest(text=text):
+                    self.assertIn(1, [each["severity"] for each in self.client.open(self.document["uri"], text)])
+                    function, variable, definition = (self.at(method, what, 1, text) for method, what in (
+                        ("hover", "tally(text)"), ("hover", "parts | freq"), ("definition", "tally(text)")))
+                    self.client.notify("textDocument/didClose", textDocument=self.document)
+                    self.client.diagnostics()
+                    self.assertIn("Counts words.", function["contents"]["value"])
+                    self.assertNotIn("Fails.", function["contents"]["value"])
+                    self.assertIn("parts: List[String]", variable["contents"]["value"])
+                    self.assertEqual(definition["range"]["start"], place(text, "tally(book"))
+
     def test_definition(self):
         self.client.open(URI, TEXT)
         for what, after, line, found in (("tally(text)", 2, 1, "tally"), ("text), size", 0, 6, "text"), ("parts | freq", 1, 2, "parts"),
