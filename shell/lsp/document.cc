@@ -43,6 +43,14 @@ Document::Document(std::string name, std::string text, const types::Environment&
   diagnostics_ = own_diagnostics(source_, known->checked.diagnostics, environment);
   const bool use_before = !known->checked.ok() && before && before->known_;
   known_ = use_before ? before->known_ : known;
+  if (before && !parsed.ok()) {
+    since_tree_ = std::move(before->since_tree_);
+    since_tree_.add(before->source_->text(), source_->text());
+  }
+  if (use_before) {
+    since_known_ = std::move(before->since_known_);
+    since_known_.add(before->source_->text(), source_->text());
+  }
   if (!before) check_valid_part(environment);
 }
 
@@ -64,7 +72,7 @@ Span Document::word_at(std::uint32_t offset) const { return assist::word_at(sour
 std::string Document::qualified(Span word) const { return assist::qualified(source_->text(), word); }
 
 std::string Document::type_of_name(std::string_view name, std::uint32_t offset) const {
-  const types::Type* found = known_ ? assist::type_of_name(known_->checked, source_->name(), name, offset) : nullptr;
+  const types::Type* found = known_ ? assist::type_of_name(known_->checked, source_->name(), name, since_known_.earlier_offset(offset)) : nullptr;
   return found ? types::show(found) : std::string();
 }
 
@@ -106,6 +114,15 @@ std::optional<Place> Document::definition(std::uint32_t offset) const {
   return Place{place, {static_cast<std::uint32_t>(at), static_cast<std::uint32_t>(at + name.size())}};
 }
 
+// The node may be from an earlier version, and its name may have been deleted since.
+std::optional<Span> Document::find_name(const Node& node, std::string_view name) const {
+  Node present = node;
+  present.span = since_tree_.present_span(node.span);
+  const Span found = name_in(present, name, source_->text());
+  if (found.end > present.span.end || !source_->text().substr(found.begin, found.end - found.begin).contains(name)) return std::nullopt;
+  return found;
+}
+
 std::optional<Span> Document::definition_here(std::uint32_t offset) const {
   const Span word = word_at(offset);
   if (!tree_ || word.begin == word.end) return std::nullopt;
@@ -115,16 +132,16 @@ std::optional<Span> Document::definition_here(std::uint32_t offset) const {
   const auto first_in = [&](const Node& node) {
     std::optional<Span> found;
     each_binding(node, [&](std::string_view bound, const Node& at, Bound::Kind) {
-      if (bound == name && !found) found = name_in(at, name, text);
+      if (bound == name && !found) found = find_name(at, name);
     });
     return found;
   };
   for (const Node* statement : tree_->root->kids)
-    if ((statement->is(Kind::fn) || statement->is(Kind::test)) && holds(statement->span, offset))
+    if ((statement->is(Kind::fn) || statement->is(Kind::test)) && holds(statement->span, since_tree_.earlier_offset(offset)))
       if (auto found = first_in(*statement)) return found;
   for (const Node* statement : tree_->root->kids) {
     if (statement->is(Kind::fn) || statement->is(Kind::test)) {
-      if (statement->text == name && statement->is(Kind::fn)) return name_in(*statement, name, text);
+      if (statement->text == name && statement->is(Kind::fn)) return find_name(*statement, name);
     } else if (auto found = first_in(*statement)) {
       return found;
     }
@@ -170,19 +187,19 @@ std::optional<SignatureHelp> Document::signature_help(std::uint32_t offset) cons
 std::vector<Symbol> Document::symbols() const {
   std::vector<Symbol> all;
   if (!tree_) return all;
-  const std::string_view text = source_->text();
   std::set<std::string_view> variables;
   for (const Node* statement : tree_->root->kids) {
-    if (statement->span.end > text.size()) break;
+    const Span whole = since_tree_.present_span(statement->span);
+    if (whole.begin == whole.end) continue;
     if (statement->is(Kind::test)) {
-      all.push_back({Symbol::Kind::test, "test \"" + std::string(statement->text) + "\"", statement->span, statement->span});
+      all.push_back({Symbol::Kind::test, "test \"" + std::string(statement->text) + "\"", whole, whole});
     } else if (statement->is(Kind::fn) || statement->is(Kind::type_decl)) {
-      all.push_back({statement->is(Kind::fn) ? Symbol::Kind::function : Symbol::Kind::type, std::string(statement->text), statement->span,
-                     name_in(*statement, statement->text, text)});
+      if (const auto name = find_name(*statement, statement->text))
+        all.push_back({statement->is(Kind::fn) ? Symbol::Kind::function : Symbol::Kind::type, std::string(statement->text), whole, *name});
     } else if (statement->is(Kind::assign) || statement->is(Kind::typed_assign) || statement->is(Kind::multi_assign)) {
       syntax::each_assigned_place(*statement, [&](const Node& target) {
         if (target.is(Kind::name) && variables.insert(target.text).second)
-          all.push_back({Symbol::Kind::variable, std::string(target.text), statement->span, target.span});
+          if (const auto name = find_name(target, target.text)) all.push_back({Symbol::Kind::variable, std::string(target.text), whole, *name});
       });
     }
   }

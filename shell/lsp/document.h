@@ -14,6 +14,7 @@
 #include "kernel/assist/assist.h"
 #include "kernel/checker/program.h"
 #include "kernel/syntax/parser.h"
+#include "shell/lsp/text_changes.h"
 
 namespace m31::shell {
 
@@ -72,6 +73,7 @@ class Document {
   syntax::Span word_at(std::uint32_t offset) const;
   std::string qualified(syntax::Span word) const;        // assist/place.h
   std::optional<syntax::Span> definition_here(std::uint32_t offset) const;
+  std::optional<syntax::Span> find_name(const syntax::Node& node, std::string_view name) const;
   types::Description described(syntax::Span word) const;
   std::string type_of_name(std::string_view name, std::uint32_t offset) const;
 
@@ -83,6 +85,7 @@ class Document {
     types::Checked checked;
   };
   std::shared_ptr<Known> known_;
+  TextChanges since_tree_, since_known_;
 };
 
 }  // namespace m31::shell

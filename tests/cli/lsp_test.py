@@ -108,6 +108,19 @@ class Lsp(shell.ShellTest):
                     self.assertIn("parts: List[String]", variable["contents"]["value"])
                     self.assertEqual(definition["range"]["start"], place(text, "tally(book"))
 
+    def test_answers_follow_the_edits_of_a_text_that_has_errors(self):
+        text = 'fn gone(): 1\nfn number(x: Int):\n  y = x\n  y + 1\nfn word(x: String):\n  y = x # second\n  y + "a"\nprint(number(1), word("a"))\n'
+        self.assertEqual(self.client.open(URI, text), [])
+        for old, new in (("fn gone", "print(a_long_name_that_is_not_defined)\nfn gone"), ("defined)", "defined, and_another_long_name"),
+                         ("print(number", "# a comment\nprint(number"), ("fn gone(): 1\n", ""), ("fn word", "fn wo(\nfn word")):
+            text = text.replace(old, new)
+            self.assertNotEqual(self.client.change(URI, text), [])
+            for use, hover, definition in (("y + 1", "y: Int", "y = x"), ('y + "a"', "y: String", "y = x # second"), ('word("a")', "word(x", "word(x")):
+                self.assertIn(hover, self.at("hover", use, 0, text)["contents"]["value"], text)
+                self.assertEqual(self.at("definition", use, 0, text)["range"]["start"], place(text, definition), text)
+            symbols = self.client.result("textDocument/documentSymbol", textDocument=self.document)
+            self.assertEqual([covered(text, each["selectionRange"]) for each in symbols], [name for name in ("gone", "number", "word") if name in text])
+
     def test_definition(self):
         self.client.open(URI, TEXT)
         for what, after, line, found in (("tally(text)", 2, 1, "tally"), ("text), size", 0, 6, "text"), ("parts | freq", 1, 2, "parts"),
