@@ -1,8 +1,9 @@
 #!/usr/bin/python3
 """The members of a shared store are upgraded one at a time, and programs keep
 working on all of them. M31_OTHER_SHELL names the m31sh of release 551ca8e,
-which has no blocks."""
+which has no blocks, or that of eb6beea, which has no services."""
 import os
+import subprocess
 import unittest
 
 import agents
@@ -19,6 +20,20 @@ n = fs.get({k: "runs"})?.n ?? 0
 fs.write("/small\\(n)", "one\\n")
 fs.write("/large\\(n)", repeat("word\\n", 100_000))
 print(n, fs.files("/*") | words | count, len(fs.read("/large1")))"""
+SERVICE = """fn double(n: Int): 2 * n
+service = net.service("double", double)"""
+CALL = 'net.lookup("/service/double", Service[Int, Int]).call(21)'
+
+
+def needs_version(version):
+    printed = RELEASED and subprocess.check_output(
+        [f"{RELEASED}/m31sh", "-V"], text=True)
+    return unittest.skipUnless(
+        version in printed, f"M31_OTHER_SHELL is not version {version}")
+
+
+def in_session(name, code):
+    return *shared(code)[:-2], "--attach", name, "--durable", "-c", code
 
 
 class Member(block_holders.Holder):
@@ -40,7 +55,6 @@ class Member(block_holders.Holder):
 
 
 @shared_store.needs_release
-@unittest.skipUnless(RELEASED, "M31_OTHER_SHELL is not set")
 class Upgrade(agents.AgentTest):
     def setUp(self):
         super().setUp()
@@ -68,7 +82,8 @@ class Upgrade(agents.AgentTest):
             self.assertIn("is sound", each.output(*store("check")))
             each.output(*store("backup", "--replace", "backup.mdb"))
 
-    def test_one_member_at_a_time(self):
+    def upgrade_all_but_one(self):
+        """Returns the members, with the one that has the old build last."""
         self.work_everywhere()
         last = self.await_leader()
         first, second = [each for each in self.members.values()
@@ -80,6 +95,16 @@ class Upgrade(agents.AgentTest):
         while self.await_leader() is last:
             last.restart()
         self.work_everywhere()
+        return first, second, last
+
+    def tearDown(self):
+        for each in self.members.values():
+            self.assertNotRegex(str(each.agent), "malformed|has stopped")
+        super().tearDown()
+
+    @needs_version("0.1.0")
+    def test_blocks_wait_for_the_last_member(self):
+        first, second, last = self.upgrade_all_but_one()
         self.assertIn(f"upgrade {last.name}", first.complaint(
             *shared('fs.place("/**", {failures: 1})')))
         self.assertEqual(first.block_files() + second.block_files(), [])
@@ -92,8 +117,46 @@ class Upgrade(agents.AgentTest):
         self.work_everywhere()
         self.assertIn("upgrade m31 on this machine", first.complaint(
             f"{RELEASED}/m31sh", *shared('fs.read("/large1")')[1:]))
+
+    @needs_version("0.4.0")
+    def test_services_wait_for_the_last_member(self):
+        first, second, last = self.upgrade_all_but_one()
+        first.output(*in_session("work", "kept = 31"))
+        self.assertIn(f"upgrade {last.name}",
+                      first.complaint(*in_session("work", SERVICE)))
+        self.assertIn("NotFound", second.complaint(*shared(CALL)))
+        self.work_everywhere()
+
+        last.upgrade()
+        self.work_everywhere()
+        self.assertEqual(first.output(*in_session("work", "kept")), "31")
+        first.output(*in_session("work", SERVICE))
         for each in self.members.values():
-            self.assertNotRegex(str(each.agent), "malformed|has stopped")
+            self.assertEqual(each.output(*shared(CALL)), "42")
+        self.work_everywhere()
+
+    @needs_version("0.4.0")
+    def test_each_build_restores_a_backup_during_the_upgrade(self):
+        first, _, last = self.upgrade_all_but_one()
+        for each in (first, last):
+            each.output(*store("backup", "--replace", "backup.mdb"))
+            each.output(*shared(WORK))
+            status, _, errors = each.run(
+                *store("restore", "--replace", "backup.mdb"))
+            self.assertEqual(status, 0, errors)
+            self.assertEqual("has an older build" in errors, each is first)
+            self.work_everywhere()
+
+    @needs_version("0.4.0")
+    def test_a_durable_session_keeps_its_data(self):
+        self.await_leader()
+        first = self.members["a"]
+        first.output(*in_session("work", 'kept = ["a": [1, 2]]'))
+        for each in self.members.values():
+            each.upgrade()
+            self.work_everywhere()
+        self.assertEqual(
+            first.output(*in_session("work", 'sum(kept["a"])')), "3")
 
 
 if __name__ == "__main__":
