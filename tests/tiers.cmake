@@ -6,10 +6,10 @@ set(release_quick constellation/local)
 # Every change has to pass these, so they must not need a downloaded server or a fast machine.
 set(release_distributed demo/demo_test
     "constellation/(boundaries|turns|remote_calls|steering|slices|residents|agent_cuts|node_flows|store_kills|linearizable|secrets|services)_test$"
-    "constellation/(backups|durable_(names|kills|programs|streams|golden|jobs))_test$" store/golden_homes)
+    "constellation/(backups|durable_(names|kills|programs|streams|golden|jobs))_test$" "store/golden_(homes|services)")
 set(attached_sample "constellation/attached/cli/(ask|sh_terminal|pipes|scripts|modules|interrupt)_test")
 set(release_all "[^ ]*_long$" jupyter/notebook_test jupyter/lab_test serve/browser_test observe/outside_tools_test tables/pyarrow_test constellation/attached/)
-set(release_ci lint/ architecture/headers constellation/ demo/kill editors/ flows/minio jupyter/tools jupyter/conformance packaging/ "python/(clusters|install|notebook|packages)" tables/older_duckdb_test serve/nginx_test)
+set(release_ci lint/ architecture/headers constellation/ demo/kill editors/ flows/minio jupyter/tools jupyter/conformance packaging/ "python/(clusters|install|notebook|packages)" tables/older_duckdb_test serve/nginx_test store/golden_shared_services)
 
 # The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`. The rest of `tsan` has the label `named`, and only
 # runs in `./m31 test tsan NAME`.
@@ -33,7 +33,7 @@ set(serial lint/lint architecture/headers "constellation/(exchange_scale|same_ou
 # These start first, so that no core is idle while the last of them runs.
 set(slow "[^ ]*_long$" lang/programs runtime/drivers/parse "cli/(bombs|streams|world)" demo/kill constellation/sliced_output tty/editor jupyter/)
 # These mostly wait, so that more of them can run at a time.
-set(waiting "constellation/(network|sessions|routes|slurm|launchers|store_faults|store_repairs|stored_blocks|backups|maintenance|operator|services|shared_services|durable_(servers|jobs|moves|names|kills|streams))" flows/objects serve/limits store/golden_homes)
+set(waiting "constellation/(network|sessions|routes|slurm|launchers|store_faults|store_repairs|stored_blocks|backups|maintenance|operator|services|shared_services|durable_(servers|jobs|moves|names|kills|streams))" flows/objects serve/limits "store/golden_(homes|services|shared_services)")
 
 set(test_environment
     M31_BUILD_DIR=${CMAKE_BINARY_DIR} M31_SOURCE_DIR=${CMAKE_SOURCE_DIR}

@@ -1,0 +1,98 @@
+"""A test case for the stores and sessions that release 15f4807 has written.
+
+In every store, make.m31 saved folders of parts and results of `parallel`, and
+tasks.m31 recorded three tasks. session.m31 started the services and the server
+of each session, and buy.m31 then ran twice. Never replace the archive. Its
+keys and its token protect nothing.
+
+  solo        a home with a local store and the durable session `shop`
+  a, b, c     the homes of three killed members, with the session `shop`;
+              b has the session only in its log, and c may not log in
+  backup.mdb  a full backup of their store
+  project     the files of the tasks, which ran in /mnt
+  build       the output of `m31d -V`"""
+import contextlib
+import http.client
+import pathlib
+import subprocess
+import unittest
+
+import golden_homes
+import agents
+import shell
+
+GOLDEN = golden_homes.RELEASES / "15f4807"
+# The record of a task contains the absolute paths of its files.
+IN_PROJECT = ["unshare", "--mount", "sh", "-ec",
+              'mount --bind project /mnt; cd /mnt; exec "$@"', "sh"]
+# buy.m31 prints the stock in the service's state and the sales in the store.
+SALE_WITH_SAVED_STATE = "91 9\n"
+SALE_WITH_FIRST_STATE = "97 9\n"
+
+
+def call_server(token):
+    """Returns the status and the body, or None if no server answers."""
+    connection = http.client.HTTPConnection("127.31.6.9", 31316,
+                                            timeout=30 * shell.PATIENCE)
+    with contextlib.closing(connection), contextlib.suppress(ConnectionError):
+        connection.request("GET", f"/twice?n=4&token={token}")
+        response = connection.getresponse()
+        return response.status, response.read().strip()
+    return None
+
+
+@unittest.skipUnless(shell.HAS_DUCKDB, "needs duckdb")
+class ServicesTest(golden_homes.HomesTest):
+    golden = GOLDEN
+    address = "127.31.6.{}:31316"
+
+    def setUp(self):
+        super().setUp()
+        if any(pathlib.Path(each).resolve().is_relative_to("/mnt")
+               for each in (GOLDEN, shell.SHELL, self.folder)):
+            self.skipTest("a mount on /mnt would hide the test's own files")
+
+    def script(self, home, store, name, *options):
+        return self.m31sh(home, "--store", store, *options, GOLDEN / name)
+
+    def run_tasks(self, home, store):
+        return subprocess.check_output(
+            [*IN_PROJECT, shell.SHELL, "--store", store, GOLDEN / "tasks.m31"],
+            cwd=self.folder, env={**self.environment, **self.of(home)},
+            stdin=subprocess.DEVNULL, text=True, timeout=60 * shell.PATIENCE)
+
+    def assert_whole(self, home, store, *options):
+        """All tasks are reused, and two run again when their input changes."""
+        self.m31sh(home, "store", "check", "--store", store)
+        printed = self.script(home, store, "look.m31", *options)
+        printed += self.run_tasks(home, store)
+        with open(self.root / "project/fruit.txt", "ab") as fruit:
+            fruit.write(b"apple\n")
+        printed += self.run_tasks(home, store)
+        printed += (self.root / "project/first").read_text()
+        self.assertEqual(printed, (GOLDEN / "expected.txt").read_text())
+        self.m31sh(home, "store", "check", "--store", store)
+
+    def assert_session_is_back(self, home, store, agent):
+        """The build that wrote the archive resumes the services and the
+        server. Any other build restarts the services and ends the server."""
+        def cell(code):
+            return self.assert_ok(self.run_shell(
+                "--connect", agent, "--attach", "shop", "-c", code,
+                **self.of(home)))
+
+        first = cell("print(prices, twice(2), sales.name)")
+        self.assertEqual(first.text + self.script(home, store, "services.m31"),
+                         (GOLDEN / "expected-session.txt").read_text())
+        sale = self.script(home, store, "buy.m31")
+        if self.m31d("-V").stdout == (self.root / "build").read_text():
+            self.assertEqual(sale, SALE_WITH_SAVED_STATE)
+        else:
+            self.assertEqual(sale, SALE_WITH_FIRST_STATE)
+            self.assertIn("sales", first.complaint)
+            lines = (GOLDEN / "session.m31").read_text().splitlines()
+            cell(next(line for line in lines if "net.serve(" in line))
+        agents.eventually(
+            lambda: call_server("the-token-of-this-archive") == (200, b"8"),
+            "the server answers")
+        self.assertEqual(call_server("another")[0], 401)
