@@ -39,7 +39,7 @@ struct Walk {
       return;
     }
     if (header & (flag_static | flag_large)) [[unlikely]] {
-      if (header & flag_large) mark(o);
+      if (!(header & flag_static)) mark(o);
       return;
     }
     std::size_t bytes = size_bytes(o);

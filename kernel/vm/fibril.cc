@@ -13,6 +13,7 @@
 #include "kernel/code/symbols.h"
 #include "kernel/vm/block.h"
 #include "kernel/vm/frames.h"
+#include "kernel/vm/frozen.h"
 #include "kernel/vm/ops.h"
 #include "kernel/vm/raise.h"
 #include "kernel/vm/unwind.h"
@@ -179,7 +180,9 @@ void set_memory_max(Fibril& fibril, std::size_t bytes, std::string_view message)
   fibril.rare_parts().memory_message = message;
 }
 
-std::size_t used_bytes(const Fibril& fibril) {
+std::size_t used_bytes(const Fibril& fibril) { return own_bytes(fibril) + (fibril.rare ? fibril.rare->borrowed_bytes : 0); }
+
+std::size_t own_bytes(const Fibril& fibril) {
   std::size_t bytes = static_cast<std::size_t>(fibril.heap.bump - fibril.heap.begin) + fibril.heap.outside_bytes;
   if (!fibril.stack_in_block) bytes += 8 * static_cast<std::size_t>(fibril.stack_end - fibril.stack);
   return bytes;

@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "kernel/base/memory.h"
+#include "kernel/vm/frozen.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/short_text.h"
 #include "kernel/vm/work.h"
@@ -53,6 +54,7 @@ Object* allocate_large(Heap& heap, std::size_t bytes, bool zeroed) {
   large->next = heap.large;
   large->bytes = bytes;
   large->marked = false;
+  large->object()->header = 0;         // Its maker may be cancelled, and garbage must not look frozen.
   heap.large = large;
   note_work(bytes);                    // whoever asked for it will fill it
   heap.outside_bytes += bytes;
@@ -268,6 +270,7 @@ Slot view_list(Heap& heap, const types::Type* type, Slot list, std::size_t from,
   const Root whole(heap, list);
   auto* view = static_cast<List*>(allocate(heap, sizeof(List)));
   *view = *whole.as<List>();
+  view->header &= ~flags_frozen;
   view->set_first(view->high() + from);
   view->count = count;
   return slot_of(view);

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "kernel/vm/frozen.h"
 #include "kernel/vm/raise.h"
 
 namespace m31::vm {
@@ -13,7 +14,7 @@ using code::Op;
 
 HostStatus call_host(Fibril& f, Host& host, Op op, const FnCode::CallSite& site) {
   // It may be about to wait, and once it does, a collection would keep others waiting.
-  if (f.collects_first || (used_bytes(f) > f.heap.bytes_max && f.collected_bytes == 0)) [[unlikely]] {
+  if (f.collects_first || (own_bytes(f) > f.heap.bytes_max && f.collected_bytes == 0)) [[unlikely]] {
     f.collects_first = false;
     collect(f.heap);
     f.collected_bytes = used_bytes(f);

@@ -39,7 +39,7 @@ MapEntry* found_before(Slot map, const types::Type* key_type, Slot key) {
 MapEntry* found(Slot map, MapEntry* entry) {
   if (!entry) return nullptr;
   Map* const m = as<Map>(map);
-  m->header = static_cast<std::uint32_t>(m->header) | static_cast<std::uint64_t>(entry - entries_of(map).data()) << 32;
+  if (!(m->header & flag_static)) m->header = static_cast<std::uint32_t>(m->header) | static_cast<std::uint64_t>(entry - entries_of(map).data()) << 32;
   return entry;
 }
 

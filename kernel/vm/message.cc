@@ -4,6 +4,7 @@
 
 #include "kernel/base/memory.h"
 #include "kernel/vm/brought_variables.h"
+#include "kernel/vm/frozen.h"
 #include "kernel/vm/hand_over.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/look.h"
@@ -99,7 +100,8 @@ Slot value_in(Message& message) {
 bool is_large(const Message* message) { return message->bytes > large_message_bytes; }
 
 bool is_large(Heap& heap, Slot value) {
-  if (static_cast<std::size_t>(heap.bump - heap.begin) + heap.outside_bytes < large_message_bytes) [[likely]] return false;
+  const std::size_t borrowed_bytes = fibril_of(heap).rare ? fibril_of(heap).rare->borrowed_bytes : 0;
+  if (static_cast<std::size_t>(heap.bump - heap.begin) + heap.outside_bytes + borrowed_bytes < large_message_bytes) [[likely]] return false;
   Slot found[few_objects] = {value};
   std::size_t count = 1, bytes = 0;
   for (std::size_t at = 0; at < count && bytes <= large_message_bytes && count < few_objects; ++at) {
@@ -178,7 +180,7 @@ void visit_handles(const Message& message, const std::function<void(HostObject*)
   }
 }
 
-static Slot copy_lending(Heap& to, Slot value, VariableLender* lender) {
+static Slot copy_lending(Heap& to, Slot value, VariableLender* lender, ObjectCopy::Frozen frozen = ObjectCopy::Frozen::copied) {
   Object* root = object(value);
   if (is_leaf(root)) {
     char* memory = take(to, size_bytes(root));
@@ -187,7 +189,7 @@ static Slot copy_lending(Heap& to, Slot value, VariableLender* lender) {
     if (is_external(copy)) note_outside(to, static_cast<External*>(copy), outside_of(static_cast<External*>(copy)));
     return slot_of(copy);
   }
-  ObjectCopy copy(root, lender);
+  ObjectCopy copy(root, lender, frozen);
   char* memory = take(to, copy.bytes());
   copy.write_to(memory, [&to](External* e) { note_outside(to, e, outside_of(e)); });
   for (char* at = memory; copy.has_closures() && at < memory + copy.bytes(); at += size_bytes(reinterpret_cast<Object*>(at)))
@@ -196,6 +198,11 @@ static Slot copy_lending(Heap& to, Slot value, VariableLender* lender) {
 }
 
 Slot copy_to(Heap& to, Slot value, bool is_ref) { return is_ref && value ? copy_lending(to, value, nullptr) : value; }
+
+Slot copy_unfrozen(Heap& to, Slot reference) {
+  ENSURE(!is_frozen(object(reference)->header), object(reference)->header);
+  return copy_lending(to, reference, nullptr, ObjectCopy::Frozen::shared);
+}
 
 Slot send_to(Heap& to, Heap& from, Slot value) {
   VariableLender lender(fibril_of(from));

@@ -6,11 +6,14 @@
 //
 // In between the source's headers are in use as marks: nothing may look at it. Without the second step the source is left as it was, too.
 // Constants (flag_static) are copied as well, but never marked: other threads read them. One that is met often may come out several times.
+// Frozen objects (frozen.h) are not marked either, but a table has their numbers, so each comes out once.
 #pragma once
 
 #include <bit>
 #include <cstdint>
+#include <memory>
 
+#include "kernel/vm/object_numbers.h"
 #include "kernel/vm/object_walk.h"
 
 namespace m31::vm {
@@ -19,7 +22,8 @@ class VariableLender;
 
 class ObjectCopy {
  public:
-  explicit ObjectCopy(Object* root, VariableLender* lender = nullptr);   // The lender must outlive the copy.
+  enum class Frozen : std::uint8_t { copied, shared };
+  explicit ObjectCopy(Object* root, VariableLender* lender = nullptr, Frozen frozen = Frozen::copied);   // The lender must outlive the copy.
   ~ObjectCopy() { give_up(); }
   ObjectCopy(const ObjectCopy&) = delete;
   std::size_t bytes() const { return bytes_; }
@@ -44,6 +48,7 @@ class ObjectCopy {
     static std::size_t place_of(const Object* o) { return (reinterpret_cast<std::uintptr_t>(o) >> 4) % count; }
   };
   void find(Slot slot);
+  void find_frozen(Object* o);
   void add(const Found& found);
   std::size_t number_of(const Object* o, Constants& met);
   void copy_objects(char* memory);
@@ -63,6 +68,8 @@ class ObjectCopy {
   std::size_t count_ = 0;
   std::size_t bytes_ = 0;
   Constants constants_;
+  std::unique_ptr<ObjectNumbers> frozen_numbers_;   // Each is one more than the object's index.
+  const Frozen frozen_;
   bool marks_ = true, has_closures_ = false;
 };
 

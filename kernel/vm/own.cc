@@ -1,6 +1,7 @@
 // Copies made because a value is about to change in one of its places only: shallow, children marked shared.
 #include <algorithm>
 
+#include "kernel/vm/frozen.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/work.h"
 
@@ -23,8 +24,8 @@ Slot clone(Heap& heap, Slot slot) {
   for (std::size_t at = 0; at < bytes; at += copied_at_once) {
     if (at > 0) cancellation_point();
     std::memcpy(reinterpret_cast<char*>(copy) + at, from + at, std::min(copied_at_once, bytes - at));
+    copy->header &= ~(flag_shared | flags_frozen);
   }
-  copy->header &= ~(flag_shared | flag_static | flag_large);
   if (bytes > large_bytes) copy->header |= flag_large;
   return slot_of(copy);
 }
@@ -35,12 +36,13 @@ std::uint64_t bytes_copied_before_changes() { return copied_bytes; }
 
 Slot own(Heap& heap, Slot container) {
   if (!object(container)->shared()) return container;
-  share_items(container);
+  const bool has_shared_items = is_frozen(object(container)->header);
+  if (!has_shared_items) share_items(container);
   switch (object(container)->kind()) {
     case ObjectKind::list: {
       Slot items_now = as<List>(container)->items;
       const bool was_viewed = items_now && object(items_now)->shared();
-      if (items_now) visit_slots(object(items_now), [](Slot& item) { share(item); });
+      if (items_now && !has_shared_items) visit_slots(object(items_now), [](Slot& item) { share(item); });
       Root copy(heap, clone(heap, container));
       Slot items = clone(heap, copy.as<List>()->items);   // the copy's items slot is a root of the walk
       List* const list = copy.as<List>();

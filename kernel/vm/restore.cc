@@ -53,6 +53,7 @@ class Reader {
       : bytes_(bytes), find_code_(find_code), context_(context), handles_(handles), writer_(writer) {}
 
   void accept_streams() { accepts_streams_ = true; }
+  void find_variables_with(FindVariable find) { find_variable_ = std::move(find); }
   std::expected<Fibril*, std::string> restore(const Limits& limits);
 
  private:
@@ -104,6 +105,7 @@ class Reader {
   void write_frames(char* memory, Fibril& fibril);
   void write_object(char* memory, const ReadObject& o, Heap& heap);
   Slot reference(char* memory, std::uint64_t n) {
+    if (n && objects_[n - 1].kind == SerialKind::saved_part) return objects_[n - 1].word;
     return n ? reinterpret_cast<Slot>(memory + objects_[n - 1].offset) : 0;
   }
 
@@ -113,6 +115,7 @@ class Reader {
   const std::vector<HostObject*>& handles_;
   const types::Writer writer_;
   bool accepts_streams_ = false;
+  FindVariable find_variable_;
   std::string problem_;
   std::uint64_t state_ = 0, completed_ = 0, select_arm_ = 0, error_ = 0, completion_ = 0;
   bool completion_is_ref_ = false;
@@ -155,7 +158,7 @@ bool Reader::read_codes() {
 
 bool Reader::read_object(ReadObject& o) {
   std::uint64_t kind, n;
-  if (!number_below(kind, static_cast<std::uint64_t>(accepts_streams_ ? SerialKind::lazy_handle : SerialKind::handle) + 1) || !flag(o.shared)) return false;
+  if (!number_below(kind, static_cast<std::uint64_t>(accepts_streams_ ? SerialKind::saved_part : SerialKind::handle) + 1) || !flag(o.shared)) return false;
   o.kind = static_cast<SerialKind>(kind);
   switch (o.kind) {
     case SerialKind::fixed: {
@@ -187,6 +190,9 @@ bool Reader::read_object(ReadObject& o) {
     case SerialKind::map: return flag(o.refs) && flag(o.ref_values) && count(n) && slots(o.slots, 3 * n);
     case SerialKind::str: return number_below(o.number, 2) && (data::read_sized(bytes_, o.text) || fail("the data is truncated"));
     case SerialKind::handle: return number_below(o.number, handles_.size()) && number(o.word);
+    case SerialKind::saved_part:
+      o.word = data::read_sized(bytes_, o.text) ? find_saved_part(o.text, find_variable_) : 0;
+      return o.word != 0 || fail("a variable that was not restored");
     case SerialKind::lazy_handle:   // The slots are the frame, its code and its pc.
       return number_below(o.number, handles_.size()) && slots(o.slots, 3) &&
              ((o.slots[0] > 0 && o.slots[1] < codes_.size() && o.slots[2] < codes_[o.slots[1]]->instructions.size()) || fail("a malformed stream"));
@@ -212,6 +218,7 @@ bool Reader::check_references(const ReadObject& o) {
         break;
       case SerialKind::lazy_handle: is_ref = i == 0; break;
       case SerialKind::str:
+      case SerialKind::saved_part:
       case SerialKind::handle: break;
     }
     if (is_ref && !is_object(o.slots[i])) return false;
@@ -326,6 +333,7 @@ void Reader::lay_out() {
       case SerialKind::str: own = o.text.size() > outside_min_bytes ? sizeof(StrExt) : sizeof(Str) + round8(o.text.size()); break;
       case SerialKind::lazy_handle:
       case SerialKind::handle: own = sizeof(Handle); break;
+      case SerialKind::saved_part: break;
     }
     std::size_t more = o.more, index = o.index;
     if (more) o.more = heap_bytes_ + own;
@@ -418,6 +426,7 @@ void Reader::write_object(char* memory, const ReadObject& o, Heap& heap) {
       }
       break;
     }
+    case SerialKind::saved_part: break;
     case SerialKind::lazy_handle:
     case SerialKind::handle: {
       header(ObjectKind::handle, o.slots.empty() ? 0 : flag_ref_items);
@@ -518,9 +527,11 @@ std::expected<Fibril*, std::string> restore(std::string_view bytes, FindCode fin
   return Reader(bytes, find_code, context, handles, writer).restore(limits);
 }
 
-std::expected<Fibril*, std::string> restore_saved(std::string_view bytes, FindCode find_code, void* context, const std::vector<HostObject*>& handles) {
+std::expected<Fibril*, std::string> restore_saved(std::string_view bytes, FindCode find_code, void* context, const std::vector<HostObject*>& handles,
+                                                  const FindVariable& find_variable) {
   Reader reader(bytes, find_code, context, handles, types::Writer::trusted);
   reader.accept_streams();
+  reader.find_variables_with(find_variable);
   return reader.restore({});
 }
 

@@ -6,6 +6,7 @@
 #include <span>
 
 #include "kernel/vm/fibril.h"
+#include "kernel/vm/saved_parts.h"
 
 namespace m31::vm {
 
@@ -16,7 +17,8 @@ std::expected<std::string, Immobile> save_state(Fibril& fibril, std::vector<Host
 std::expected<std::string, Immobile> save_values(std::span<const Slot> references, std::vector<HostObject*>& handles,
                                                  std::size_t bytes_max);
 std::expected<Fibril*, std::string> restore_saved(std::string_view bytes, FindCode find_code, void* context,
-                                                  const std::vector<HostObject*>& handles);
+                                                  const std::vector<HostObject*>& handles,
+                                                  const FindVariable& find_variable = nullptr);
 
 // Returns a fibril without code, whose heap and globals can hold values.
 Fibril* make_holder();

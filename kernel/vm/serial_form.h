@@ -14,6 +14,7 @@
 //             map:     ref keys, ref values, n (hash key value)*
 //             str:     is bytes, text                     handle: number in `handles`, word
 //             lazy handle (only in saved_state.h): number in `handles`, its resting frame, code number, pc
+//             saved part (only in saved_state.h): its name (saved_parts.h)
 //   slot    = a number: an object's, where the pointer map, type or flag says reference, else the bits
 //
 // A register that is not live is written as 0.
@@ -25,6 +26,6 @@ namespace m31::vm {
 
 inline constexpr std::uint64_t serial_version = 3;
 inline constexpr std::uint64_t serial_empty_table = 2;
-enum class SerialKind : std::uint8_t { fixed, box, closure, list, map, str, handle, lazy_handle };
+enum class SerialKind : std::uint8_t { fixed, box, closure, list, map, str, handle, lazy_handle, saved_part };
 
 }  // namespace m31::vm

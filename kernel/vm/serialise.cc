@@ -6,6 +6,7 @@
 #include "kernel/data/varint.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/empty_table.h"
+#include "kernel/vm/frozen.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/lazy_stream.h"
 #include "kernel/vm/map_ops.h"
@@ -34,6 +35,7 @@ struct Writer {
   std::unordered_map<const code::FnCode*, std::uint64_t> code_numbers;
   std::vector<const code::FnCode*> codes;
   std::unordered_map<HostObject*, std::uint64_t> handle_numbers;
+  const SavedParts* saved_parts = nullptr;
 
   std::uint64_t type_number(const types::Type* type) {
     auto [at, is_new] = type_numbers.try_emplace(type, types.size());
@@ -68,6 +70,10 @@ struct Writer {
       write_varint(static_cast<std::uint64_t>(kind), to);
       write_varint(o->shared(), to);
     };
+    if (saved_parts && is_frozen(o->header) && saved_parts->names.contains(o)) {
+      begin(SerialKind::saved_part);
+      return write_sized(saved_parts->names.at(o), to);
+    }
     switch (o->kind()) {
       case ObjectKind::fixed: {
         begin(SerialKind::fixed);
@@ -187,6 +193,7 @@ std::expected<std::string, Immobile> write_fibril(Fibril& fibril, std::vector<Ho
     return purpose != Purpose::this_process && is_of_stream(o) && (purpose == Purpose::migration || o->kind() != ObjectKind::handle);
   };
   Writer writer{handles, purpose, {}, {}, {}, {}, {}, {}, {}};
+  if (purpose == Purpose::checkpoint && fibril.rare) writer.saved_parts = fibril.rare->saved_parts.get();
 
   // Roots first: they number the objects in an order that depends on the fibril alone.
   std::string roots;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "kernel/base/cancel.h"
+#include "kernel/vm/frozen.h"
 #include "kernel/vm/raise.h"
 
 namespace m31::vm {
@@ -15,7 +16,7 @@ using code::Instruction;
 void name_trace(Fibril& f) {
   RareParts& rare = f.rare_parts();
   Object* box = f.error ? object(f.error) : nullptr;
-  if (!box || box->header & flag_static) {       // a constant is of all fibrils
+  if (!box || is_constant(box->header)) {        // a constant is of all fibrils
     rare.trace_number = 0;
     return;
   }

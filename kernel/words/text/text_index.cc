@@ -1,6 +1,8 @@
 #include "kernel/words/text/text_index.h"
 
+#include "kernel/base/memory.h"
 #include "kernel/base/utf8.h"
+#include "kernel/vm/frozen.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/work.h"
 
@@ -20,7 +22,13 @@ vm::StrExt* long_string(vm::Slot string) {
 vm::StrExt* with_offsets(vm::Heap& heap, vm::Slot string) {
   const vm::Root kept(heap, string);
   const std::size_t count = code_points(string) / index_stride + 1;
-  const vm::Slot table = vm::make_raw(heap, count);
+  // A frozen string outlives this heap. Its table is a constant, which its region frees.
+  vm::Space constant;
+  if (vm::is_frozen(vm::object(string)->header)) {
+    constant.reset(static_cast<char*>(take_memory(sizeof(vm::Raw) + sizeof(vm::Slot) * count)));
+    reinterpret_cast<vm::Raw*>(constant.get())->header = vm::header_of(vm::ObjectKind::raw, vm::flag_static, 0, count);
+  }
+  const vm::Slot table = constant ? reinterpret_cast<vm::Slot>(constant.get()) : vm::make_raw(heap, count);
   const std::string_view text = vm::text_of(kept.get());
   vm::expect_work(text.size());
   for (std::size_t i = 0, at = 0; i < count; ++i) {
@@ -28,7 +36,7 @@ vm::StrExt* with_offsets(vm::Heap& heap, vm::Slot string) {
     vm::as<vm::Raw>(table)->words[i] = at;
     at += offset_of(text.substr(at), index_stride).value_or(0);
   }
-  kept.as<vm::StrExt>()->offsets = table;
+  kept.as<vm::StrExt>()->offsets = constant ? reinterpret_cast<vm::Slot>(constant.release()) : table;
   return kept.as<vm::StrExt>();
 }
 

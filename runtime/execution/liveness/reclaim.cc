@@ -5,6 +5,7 @@
 #include <unordered_map>
 #include <unordered_set>
 
+#include "kernel/vm/frozen.h"
 #include "kernel/vm/look.h"
 #include "runtime/execution/inspect/holdings.h"
 #include "runtime/execution/inspect/inspect.h"
@@ -63,7 +64,7 @@ void collect_where_few(Processor& processor, SessionState& session) {
     if (fibril->is_detached || fibril->state == FibrilState::runnable || fibril->state == FibrilState::held || fibril->state == FibrilState::ending) continue;
     std::uint32_t& at = fibril->extra().collected_at_slice;
     if (at == fibril->slices || vm::is_collected(*fibril->vm) || !vm::holds_handles(*fibril->vm)) continue;
-    const std::size_t bytes = vm::used_bytes(*fibril->vm);
+    const std::size_t bytes = vm::own_bytes(*fibril->vm);
     if (bytes > left_bytes && bytes <= collected_bytes_max) continue;   // at the next look
     at = fibril->slices;
     if (bytes <= left_bytes) {

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "kernel/vm/frozen.h"
 #include "runtime/execution/fibrils/fibril_host.h"
 #include "runtime/execution/scheduler/processor_lock.h"
 #include "runtime/execution/scheduler/scheduler.h"
@@ -105,7 +106,7 @@ void SandboxAccounting::enforce_memory_limit(vm::RunStatus status) {
 }
 
 void SandboxAccounting::charge_memory() {
-  const std::size_t bytes = vm::used_bytes(*fibril_.vm);
+  const std::size_t bytes = vm::own_bytes(*fibril_.vm);
   fibril_.sandbox->charge(Resource::memory,
                           static_cast<std::int64_t>(bytes) - static_cast<std::int64_t>(fibril_.charged_bytes));
   fibril_.charged_bytes = bytes;

@@ -255,7 +255,8 @@ OwnedState StateReader::read(const SavedState& state, const Channel* on) {
     objects.push_back(held.emplace_back(read_handle(handle, on)).get());
     if (!objects.back()) return nullptr;
   }
-  return OwnedState(vm::restore_saved(state.bytes, CodeSource::find_in, session_.code, objects).value_or(nullptr));
+  return OwnedState(
+      vm::restore_saved(state.bytes, CodeSource::find_in, session_.code, objects, find_variable_).value_or(nullptr));
 }
 
 }  // namespace m31::runtime

@@ -9,6 +9,7 @@
 #include <unordered_map>
 
 #include "kernel/vm/fibril.h"
+#include "kernel/vm/saved_parts.h"
 #include "runtime/isolation/sandbox/sandbox.h"
 #include "runtime/sessions/durable/host_streams.h"
 
@@ -93,6 +94,8 @@ class StateReader {
   // Returns null if it cannot be read. For values, the fibril's result is a list of them. `on` is the channel in which
   // they are queued.
   OwnedState read(const SavedState& state, const Channel* on = nullptr);
+  // The state of a running cell refers to the variables that it reads.
+  void find_variables_with(vm::FindVariable find) { find_variable_ = std::move(find); }
   const Cell* cell(std::uint32_t generation) const;  // Returns null if no cell has this generation.
 
   Channel& add_channel(std::uint64_t id, std::uint32_t capacity, bool carries_references);
@@ -113,6 +116,7 @@ class StateReader {
 
   SessionState& session_;
   HostStreams& streams_;
+  vm::FindVariable find_variable_;
   std::map<std::uint64_t, Channel*> channels_;
   std::unordered_map<std::uint64_t, words::Counted<Sandbox>> sandboxes_;
   std::map<std::pair<std::uint64_t, std::string>, words::Counted<vm::HostObject>> secrets_;

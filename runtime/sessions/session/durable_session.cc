@@ -147,11 +147,13 @@ std::expected<std::optional<types::Checked>, std::string> DurableSession::restor
   restore_surroundings(checkpoint.rows, reader);
   const auto lost_names = names_.restore(checkpoint.rows, is_same_build ? &reader : nullptr, cells->retyped);
   if (!lost_names.empty()) tell_("these names were not restored: " + listed_losses(lost_names));
+  reader.find_variables_with([this](std::string_view name) { return parts_.globals.lend_to_restored(name); });
   const auto lost_fibrils = checkpoints_.restore_fibrils(checkpoint, [&](const Cell& cell) {
     vm::Fibril* const root = vm::make_fibril(parts_.state.code->find(cells->last.cell->identity), {});
-    parts_.globals.copy_into(*root, cells->last, cell.generation);
+    parts_.globals.lend_to(*root, cells->last, cell.generation);
     return root;
   });
+  if (parts_.state.root) parts_.globals.resume(*parts_.state.root->vm);
   if (!lost_fibrils.empty()) tell_("these could not be saved, and end with `Unknown`: " + listed_losses(lost_fibrils));
   if (progress_.is_running && !parts_.state.root) {
     progress_.is_running = false;
@@ -255,7 +257,8 @@ void DurableSession::take_next_cell(std::uint32_t generation) {
   has_new_names_ = true;
 }
 
-void DurableSession::begin_root() {
+void DurableSession::begin_root(vm::Fibril& root) {
+  parts_.globals.note_saved_variables(root);
   take_next_cell(parts_.state.cells.back()->generation);
   progress_.is_running = true;
   checkpoints_.fibrils().set_saves_root(true);

@@ -43,7 +43,7 @@ class DurableSession final : private CheckpointOwner {
   ~DurableSession();
   // Returns the cell that was running, if it can go on.
   std::expected<std::optional<types::Checked>, std::string> restore(Checkpoint checkpoint, const ImportCell& import);
-  void begin_root();
+  void begin_root(vm::Fibril& root);
   void note_checked(std::string exported, const types::Checked& checked);  // It needs no processor.
 
   // ---- These are for whoever calls `eval`, on that thread.

@@ -1,45 +1,74 @@
 #include "runtime/sessions/session/globals.h"
 
 #include <algorithm>
+#include <ranges>
 #include <unordered_set>
 
 #include "kernel/checker/numbered_results.h"
 #include "kernel/vm/environment.h"
 #include "kernel/vm/look.h"
-#include "runtime/execution/channels/message_copy.h"
+#include "kernel/vm/saved_parts.h"
 
 namespace m31::runtime {
+namespace {
 
-void Globals::set(const std::string& name, const Value& value) {
+constexpr std::size_t undo_bytes_max = 64'000'000;
+// A smaller variable is simply saved again with the cell that reads it.
+constexpr std::size_t referred_bytes_min = std::size_t{16} << 10;
+
+bool has_stream(const vm::KeptValue& value) {
+  bool found = false;
+  if (value.holder())
+    vm::visit_handles(*value.holder(), [&](const vm::HostObject* each) {
+      found |= each->role() == static_cast<std::uint8_t>(vm::HandleRole::stream);
+    });
+  return found;
+}
+
+}  // namespace
+
+Globals::Kept Globals::find(std::string_view name) const {
+  const auto known = values_.find(name);
+  return known == values_.end() ? nullptr : known->second.kept;
+}
+
+void Globals::set(const std::string& name, const Kept& value) {
   results_.forget(name);
-  if (value.holder)
-    values_[name] = {value.type, value.holder, ++last_version_};
+  if (value)
+    values_[name] = {value, ++last_version_};
   else
     values_.erase(name);
-  if (is_interactive_) completion_.note_value(name, value.type, value.holder ? vm::get_global(*value.holder, name) : 0);
+  if (is_interactive_) completion_.note_value(name, value ? value->type() : nullptr, value ? value->slot() : 0);
 }
 
 void Globals::begin_cell(const types::Checked& checked, const std::string& name) {
-  constexpr std::size_t kept_bytes_max = 64'000'000;
+  lent_.clear();
   if (!checked.changed.empty()) steps_.push_back({name});
-  for (const std::string& changed : checked.changed) {
-    Value& before = steps_.back().before[changed];
-    const auto known = values_.find(changed);
-    if (known == values_.end()) continue;
-    before = known->second;
-    // An end that is kept would hold its channel open.
-    steps_.back().bytes += vm::holds_handles(*before.holder) ? kept_bytes_max + 1 : vm::used_bytes(*before.holder);
+  for (const std::string& changed : checked.changed) steps_.back().before[changed] = find(changed);
+  for (const std::string_view forgotten : checked.forgotten) set(std::string(forgotten), nullptr);
+  limit_steps();
+}
+
+// Returns whether it has dropped any.
+bool Globals::limit_steps() {
+  std::size_t bytes = 0, count = 0;
+  for (auto step = steps_.rbegin(); step != steps_.rend() && count < types::undo_steps_max; ++step, ++count) {
+    for (const auto& [name, value] : step->before) {
+      // An end that is kept would hold its channel open.
+      if (value && value->holds_handles()) bytes += undo_bytes_max + 1;
+      if (value && value != find(name)) bytes += value->owned_bytes();
+    }
+    if (bytes > undo_bytes_max) break;
   }
-  std::size_t bytes = 0;
-  for (const Step& step : steps_) bytes += step.bytes;
-  for (; bytes > kept_bytes_max || steps_.size() > types::undo_steps_max; steps_.pop_front())
-    bytes -= steps_.front().bytes;
-  for (const std::string_view forgotten : checked.forgotten) set(std::string(forgotten), {});
+  const bool drops = count < steps_.size();
+  while (count < steps_.size()) steps_.pop_front();
+  return drops;
 }
 
 Globals::Undone Globals::undo() {
   Undone undone{steps_.back().cell};
   for (const auto& [name, value] : steps_.back().before) {
+    if (const Kept later = find(name); value && later && value != later) value->inherit_from(*later);
     set(name, value);
     undone.names += (undone.names.empty() ? "" : ", ") + name;
   }
@@ -47,80 +76,128 @@ Globals::Undone Globals::undo() {
   return undone;
 }
 
-void Globals::copy_into(vm::Fibril& root, const types::Checked& checked, std::uint32_t cell) {
+void Globals::lend_to(vm::Fibril& root, const types::Checked& checked, std::uint32_t cell) {
   vm::mark_as_main(root, cell);
-  const auto copy = [&](std::string_view symbol) {
-    const auto known = values_.find(symbol);
-    if (known == values_.end()) return results_.copy_into(root, symbol);
-    const types::Type* const type = known->second.type;
-    const Holder& holder = known->second.holder;
-    vm::set_global(root, symbol, type, copy_across(vm::heap_of(root), vm::get_global(*holder, symbol), type->is_ref));
+  const auto lend = [&](std::string_view symbol) {
+    const Kept value = values_.contains(symbol) ? find(symbol) : results_.find(symbol);
+    if (!value) return;
+    lent_.emplace(symbol, value);
+    value->lend(root, symbol);
   };
-  std::ranges::for_each(checked.cell->globals, copy);
-  vm::supply_held_functions(root, [&](std::string_view symbol, vm::HeldAs) { copy(symbol); });
+  std::ranges::for_each(checked.cell->globals, lend);
+  vm::supply_held_functions(root, [&](std::string_view symbol, vm::HeldAs) { lend(symbol); });
 }
 
-void Globals::keep(const types::Checked& checked, const Holder& root) {
+void Globals::keep(const types::Checked& checked, Holder root) {
   for (const std::string& name : checked.changed) results_.forget(name);
+  take_changes(checked, root);
+  lent_.clear();
+  if (checked.cell->is_last_cell && !checked.defined.empty()) last_root_ = root;
+  root.reset();
+  free_old_values();
+}
+
+void Globals::take_changes(const types::Checked& checked, const Holder& root) {
+  std::vector<std::string_view> names;
+  std::string_view result;
+  const bool has_result = vm::status_of(*root) == vm::RunStatus::done && vm::global_type(*root, "_");
   for (const auto& [symbol, type] : checked.defined) {
+    const Kept known = find(symbol);
+    const bool has_same_type = known && known->type() == type;
     if (is_interactive_ && types::result_number(symbol) > 0 && !std::ranges::count(checked.changed, symbol)) {
-      results_.add(symbol, *root, checked.cell->source->text());
+      result = symbol;
+    } else if (vm::global_type(*root, symbol) != type) {
+      // A cell that failed may not have come to it. An older value stays if it has the type that the name has now.
+      if (known && !has_same_type) set(std::string(symbol), nullptr);
+    } else if (!has_same_type || known->slot() != vm::get_global(*root, symbol)) {
+      names.push_back(symbol);
+    }
+  }
+  const std::size_t assigned_count = names.size();
+  // Without assigning a variable, a cell can close an end or advance a stream in it.
+  for (const auto& [symbol, type] : vm::global_types(*root)) {
+    const Kept known = find(symbol);
+    if (known && known->type() == type && known->holds_handles() && !std::ranges::count(names, symbol))
+      names.push_back(symbol);
+  }
+
+  const auto lent = std::views::values(lent_);
+  const std::vector<Kept> taken =
+      vm::KeptValue::take(root, names, std::vector<Kept>(lent.begin(), lent.end()), checked.cell->is_last_cell);
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    if (const Kept known = find(names[i])) taken[i]->inherit_from(*known);
+    if (i < assigned_count) {
+      set(std::string(names[i]), taken[i]);
       continue;
     }
-    // A cell that failed may not have come to it. An older value stays if it has the type that the name has now.
-    const auto known = values_.find(symbol);
-    if (vm::global_type(*root, symbol) == type)
-      set(std::string(symbol), {type, root});
-    else if (known != values_.end() && known->second.type != type)
-      set(std::string(symbol), {});
+    Value& read = values_.find(names[i])->second;
+    read.kept = taken[i];
+    ++read.read_version;
   }
-  for (const auto& [symbol, type] : vm::global_types(*root)) {
-    const auto known = values_.find(symbol);
-    if (known == values_.end() || known->second.type != type) continue;
-    known->second.holder = root;
-    ++known->second.read_version;
+  if (!result.empty()) results_.add(result, has_result ? find("_") : nullptr, checked.cell->source->text());
+}
+
+// When a value is dropped, an old one that shared its parts becomes their owner, and may then exceed its limit.
+void Globals::free_old_values() {
+  limit_steps();
+  for (bool has_dropped = true; has_dropped;) {
+    std::vector<vm::KeptValue*> all;
+    for (const auto& [name, value] : values_)
+      if (name != "_") all.push_back(value.kept.get());
+    if (const Kept last = find("_")) all.push_back(last.get());
+    for (const Step& step : std::views::reverse(steps_))
+      for (const auto& [name, value] : step.before)
+        if (value) all.push_back(value.get());
+    results_.append_values(all);
+    vm::free_unreachable(all);
+    has_dropped = limit_steps();
+    has_dropped |= results_.limit();
   }
-  if (!is_interactive_) return;
-  if (vm::holds_handles(*root)) vm::collect(vm::heap_of(*root));  // ends that the cell does not hold any more
-  forget_old_values();
 }
 
 void Globals::each_value(const std::function<void(const NamedValue&)>& visit) const {
   for (const auto& [name, value] : values_)
-    visit({name, value.type, vm::get_global(*value.holder, name), value.version, value.read_version});
+    visit({name, value.kept->type(), value.kept->slot(), value.version, value.read_version});
   results_.each(visit);
 }
 
 void Globals::restore(const NamedValue& value, const Holder& holder) {
-  vm::set_global(*holder, value.code.empty() ? value.name : "_", value.type, value.value);
+  vm::set_global(*holder, value.name, value.type, value.value);
+  const Kept kept = vm::KeptValue::take(holder, {&value.name, 1}, {})[0];
   if (value.code.empty())
-    set(std::string(value.name), {value.type, holder});
+    set(std::string(value.name), kept);
   else
-    results_.add(value.name, *holder, value.code);
+    results_.add(value.name, kept, value.code);
+}
+
+// A checkpoint leaves out large results, and variables with a stream.
+void Globals::note_saved_variables(vm::Fibril& root) const {
+  for (const auto& [name, value] : lent_)
+    if (value->estimated_bytes() >= referred_bytes_min && name != "_" && values_.contains(name) && !has_stream(*value))
+      vm::note_saved_variable(root, name, value->slot());
+}
+
+vm::Slot Globals::lend_to_restored(std::string_view name) {
+  const Kept value = find(name);
+  if (!value || !value->type()->is_ref) return 0;
+  lent_.emplace(name, value);
+  return value->slot();
+}
+
+void Globals::resume(vm::Fibril& root) const {
+  for (const auto& [name, value] : lent_) vm::note_borrowed(root, *value);
+  note_saved_variables(root);
 }
 
 void Globals::each_holder(const std::function<void(vm::Fibril&)>& visit) const {
-  std::unordered_set<const vm::Fibril*> seen;
+  std::unordered_set<const vm::Fibril*> seen{nullptr};
   for (const auto& [symbol, value] : values_)
-    if (seen.insert(value.holder.get()).second) visit(*value.holder);
-}
-
-// What a root has left behind and nobody can name any more must not keep channels open: a result, the old value of a
-// name.
-void Globals::forget_old_values() {
-  each_holder([this](vm::Fibril& holder) {
-    if (!vm::holds_handles(holder)) return;
-    auto keeps = [&](std::string_view symbol) {
-      const auto known = values_.find(symbol);
-      return known != values_.end() && known->second.holder.get() == &holder;
-    };
-    vm::forget_all_but(
-        holder, [](void* test, std::string_view symbol) { return (*static_cast<decltype(keeps)*>(test))(symbol); },
-        &keeps);
-  });
+    if (seen.insert(value.kept->holder()).second) visit(*value.kept->holder());
 }
 
 void Globals::clear() {
+  last_root_.reset();
+  lent_.clear();
   values_.clear();
   steps_.clear();
   results_ = {};

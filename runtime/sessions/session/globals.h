@@ -1,4 +1,4 @@
-// Globals: the values of a session's names. Each lives on in the ended root fibril that last touched it. Earlier values
+// Globals: the values of a session's names. Cells borrow them (kernel/vm/kept_value.h), and earlier values
 // are kept for `:undo`. Used on the session's processor.
 #pragma once
 
@@ -16,8 +16,8 @@ class Globals {
   Globals(bool is_interactive, DataCompletion& completion) : is_interactive_(is_interactive), completion_(completion) {}
 
   void begin_cell(const types::Checked& checked, const std::string& name);  // what it forgets, and what it may replace
-  void copy_into(vm::Fibril& root, const types::Checked& checked, std::uint32_t cell);
-  void keep(const types::Checked& checked, const Holder& root);
+  void lend_to(vm::Fibril& root, const types::Checked& checked, std::uint32_t cell);
+  void keep(const types::Checked& checked, Holder root);
   void each_holder(const std::function<void(vm::Fibril&)>& visit) const;
   void clear();
   const KeptResults& results() const { return results_; }
@@ -26,6 +26,11 @@ class Globals {
   void each_value(const std::function<void(const NamedValue&)>& visit) const;  // It includes the numbered results.
   // Takes the value out of the heap of `holder`. Only a numbered result has `code`.
   void restore(const NamedValue& value, const Holder& holder);
+  // Lets the saved states of the root refer to the large variables that it was lent, instead of containing them.
+  void note_saved_variables(vm::Fibril& root) const;
+  // Returns the value of such a variable, or null. `resume` has to be called once the root is restored.
+  vm::Slot lend_to_restored(std::string_view name);
+  void resume(vm::Fibril& root) const;
 
   struct Undone {
     std::string cell, names;
@@ -34,23 +39,27 @@ class Globals {
   Undone undo();  // REQUIRES: can_undo
 
  private:
+  using Kept = vm::KeptValue::Ptr;
+  using KeptByName = std::map<std::string, Kept, std::less<>>;
   struct Value {
-    const types::Type* type = nullptr;
-    Holder holder;  // null: there was none
+    Kept kept;
     std::uint64_t version = 0, read_version = 0;
   };
-  using Values = std::map<std::string, Value, std::less<>>;
   struct Step {
     std::string cell;
-    Values before;
-    std::size_t bytes = 0;
+    KeptByName before;  // A name that had no value has null.
   };
-  void set(const std::string& name, const Value& value);
-  void forget_old_values();
+  void set(const std::string& name, const Kept& value);
+  Kept find(std::string_view name) const;
+  void take_changes(const types::Checked& checked, const Holder& root);
+  bool limit_steps();
+  void free_old_values();
 
   const bool is_interactive_;
   DataCompletion& completion_;
-  Values values_;
+  std::map<std::string, Value, std::less<>> values_;
+  KeptByName lent_;   // The running cell refers to these.
+  Holder last_root_;  // The process may end without taking the time to free it.
   std::uint64_t last_version_ = 0;
   KeptResults results_;
   std::deque<Step> steps_;  // the latest last; the Program has the same, and perhaps older ones

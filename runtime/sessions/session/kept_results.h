@@ -1,11 +1,11 @@
-// KeptResults: the values of `_1`, `_2` and so on (kernel/checker/numbered_results.h). Each is a copy outside of all
-// heaps, because the heap of a cell also holds everything that the cell has read. Used on the session's processor.
+// KeptResults: the values of `_1`, `_2` and so on (kernel/checker/numbered_results.h). What a result shares
+// with a variable does not count towards their limit. Used on the session's processor.
 #pragma once
 
 #include <deque>
 #include <memory>
 
-#include "kernel/vm/fibril.h"
+#include "kernel/vm/kept_value.h"
 #include "runtime/session.h"
 
 namespace m31::runtime {
@@ -22,25 +22,20 @@ struct NamedValue {
 
 class KeptResults {
  public:
-  // Keeps the `_` of an ended cell under `name`, if it fits, and drops other results to make room.
-  void add(std::string_view name, vm::Fibril& root, std::string_view code);
+  // Keeps the result of a cell, if it fits, and drops other results to make room. A cell that has failed has null.
+  void add(std::string_view name, vm::KeptValue::Ptr value, std::string_view code);
   void forget(std::string_view name);
-  // Sets the global `name` of a new fibril, if there is such a result.
-  void copy_into(vm::Fibril& root, std::string_view name);
+  bool limit();  // Drops results until the rest fit, and returns whether it has dropped any.
+  vm::KeptValue::Ptr find(std::string_view name) const;
+  void append_values(std::vector<vm::KeptValue*>& to) const;
   // Calls `visit` for each, the oldest first. The value may only be read.
   void each(const std::function<void(const NamedValue&)>& visit) const;
   Event listing() const;  // what `:results` shows
 
  private:
-  struct Discard {
-    void operator()(vm::Message* message) const;
-  };
   struct Result {
     std::string name, code, glimpse;
-    const types::Type* type = nullptr;
-    std::unique_ptr<vm::Message, Discard> message;  // null for a scalar and for None
-    vm::Slot scalar = 0;
-    std::size_t bytes = 0;
+    vm::KeptValue::Ptr value;
     std::uint64_t version = 0;
   };
 

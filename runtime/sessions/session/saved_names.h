@@ -1,5 +1,5 @@
-// SavedNames: the rows of a durable session's names and numbered results. Each is saved by itself, because names share
-// the heaps of ended cells, which also hold much else. Plain data has a form that later builds can read, too.
+// SavedNames: the rows of a durable session's names and numbered results. Each is saved by itself, and only when it has
+// changed. Plain data has a form that later builds can read, too.
 //
 // Used on the session's processor.
 #pragma once

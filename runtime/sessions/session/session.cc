@@ -1,6 +1,6 @@
 // Session::eval, step by step: check the text → generate code → a root fibril with the globals it reads → drive
 // this session's processor until the root has ended → stop what it left behind (a program) or let it be (a
-// prompt) → tell value or error. Globals live on in the root fibril that last touched them.
+// prompt) → tell value or error. The variables that it has set are kept (globals.h).
 #include "kernel/assist/place.h"
 #include "kernel/jit/jit.h"
 #include "runtime/execution/fibrils/fibril_spans.h"
@@ -434,7 +434,7 @@ Outcome SessionImplementation::run_cell(const types::Checked& checked, const std
     return Outcome::failed;
   }
   state_.cells.back()->id = cell_id;
-  if (durable_) durable_->begin_root();
+  if (durable_) durable_->begin_root(*made);
   run_root(made, checked.cell, entered_.empty() ? nullptr : entered_.back().sandbox.get());
   return finish_cell(checked, sink);
 }
@@ -511,7 +511,7 @@ vm::Fibril* SessionImplementation::make_root(const types::Checked& checked) {
   auto cell = std::make_unique<Cell>();
   cell->generation = state_.generation.fetch_add(1) + 1;
   cell->name = checked.cell->source ? checked.cell->source->name() : std::string();
-  globals_.copy_into(*vm, checked, cell->generation);
+  globals_.lend_to(*vm, checked, cell->generation);
   state_.made_up->add_cell(cell->generation, *checked.cell);
   state_.cells.push_back(std::move(cell));
   return made.release();
