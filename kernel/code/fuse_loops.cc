@@ -9,6 +9,7 @@
 #include <algorithm>
 
 #include "kernel/code/inliner.h"
+#include "kernel/code/invariants.h"
 #include "kernel/code/purity.h"
 
 namespace m31::code {
@@ -32,7 +33,7 @@ bool is_word(const Expr& expr) {
 bool is_plain_call(const Expr& call) {
   const FnInstance& callee = *call.callee;
   if (!callee.body || callee.capture_count > 0 || call.kids.size() != callee.parameter_count) return false;
-  if (call.type != callee.result || callee.body->type != callee.result) return false;
+  if (call.type != callee.result || callee.body->type != callee.result || !invariants_of(callee).empty()) return false;
   return std::find(callee.is_var.begin(), callee.is_var.end(), true) == callee.is_var.end();
 }
 
@@ -50,7 +51,7 @@ bool Inliner::keeps_its_variables(const Expr& part, const Expr& comprehension) {
     all.resize(function.locals.size());
     count_uses(*function.body, all);
   }
-  auto is_own = [&](std::uint32_t local) { return uses_of(comprehension, local) == all[local]; };
+  auto is_own = [&](std::uint32_t local) { return local < all.size() && uses_of(comprehension, local) == all[local]; };
   switch (part.op) {
     case Op::for_map:
       if (part.integer >= 0 && !is_own(static_cast<std::uint32_t>(part.integer))) return false;

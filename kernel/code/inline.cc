@@ -7,6 +7,7 @@
 #include "kernel/code/copies.h"
 #include "kernel/code/flows/flow_rules.h"
 #include "kernel/code/fold.h"
+#include "kernel/code/invariants.h"
 #include "kernel/code/purity.h"
 #include "kernel/code/small_values.h"
 
@@ -211,6 +212,7 @@ const Expr* Inliner::inlined(const Expr& call, std::uint32_t site) {
   std::uint32_t nodes = nodes_of(*callee.body);
   if (nodes > body_nodes_max || added_ + nodes > added_nodes_max) return nullptr;
   if (to_.function.locals.size() + callee.locals.size() > original_.locals.size() + locals_max) return nullptr;
+  if (!invariants_of(callee).empty()) return nullptr;
   added_ += nodes;
 
   Frame frame;
@@ -245,6 +247,7 @@ const Expr* Inliner::inlined(const Expr& call, std::uint32_t site) {
 
 Inlined::Inlined(const FnInstance& original, FlowRules& flows) : function(original) {
   flows.apply(function, arena);
+  remember_invariants(function, arena);
   Inliner(*this, original).run(*function.body);
   split_small_values(function, arena);
   forget_copies(function, arena);

@@ -9,6 +9,7 @@
 #include "kernel/base/prefault.h"
 #include "kernel/vm/heap_history.h"
 #include "kernel/vm/layout.h"
+#include "kernel/vm/memos.h"
 #include "kernel/vm/spare_space.h"
 #include "kernel/vm/work.h"
 
@@ -59,6 +60,13 @@ struct Walk {
     visit_slots(o, [this](Slot& slot) { forward(slot); });
   }
 };
+
+// Returns where an object is after the walk, or null if it was not reached.
+Slot survivor(Slot slot) {
+  const std::uint64_t header = object(slot)->header;
+  if (header & 1) return header & ~std::uint64_t{1};
+  return header & flag_static || (header & flag_large && LargeObject::of(object(slot))->marked) ? slot : 0;
+}
 
 std::size_t sweep_large(Heap& heap) {
   std::size_t live = 0;
@@ -161,6 +169,8 @@ void collect_for(Heap& heap, std::size_t request) {
   if (fibril.globals)
     for (Global& global : fibril.globals->table)
       if (global.symbol && global.type->is_ref) walk.forward(global.value);
+  Memos* const memos = Memos::if_any(fibril);
+  if (memos) memos->visit_results([&](Slot& slot) { walk.forward(slot); });
 
   char* scan = to;
   while (scan < walk.bump || walk.to_visit) {
@@ -175,6 +185,8 @@ void collect_for(Heap& heap, std::size_t request) {
     }
   }
 
+  const bool had_large_results = memos && memos->has_large_results();
+  if (memos) memos->update_inputs(survivor);
   External* dead = nullptr;
   std::size_t outside = sweep_externals(heap, dead) + sweep_large(heap);
   char* from = heap.in_block ? nullptr : heap.begin;
@@ -194,7 +206,8 @@ void collect_for(Heap& heap, std::size_t request) {
   heap.limit = to + std::min(capacity, round8(room));
   heap.outside_bytes = outside;
   heap.collect_at_bytes = std::max(std::size_t{1} << 20, 2 * outside + live);
-  if (live + outside > heap.bytes_max) {
+  const bool is_over_limit = live + outside > heap.bytes_max;
+  if (is_over_limit && !had_large_results) {
     fibril.over_memory = true;
     fibril.interrupt.store(true, std::memory_order_relaxed);
   }
@@ -210,6 +223,9 @@ void collect_for(Heap& heap, std::size_t request) {
   if (request == 0) keep_spare_space(nullptr);
   keep_memory_reserve();
   hold_back(heap, request);
+  if (!is_over_limit || !had_large_results) return;
+  memos->drop_large_results();
+  collect_for(heap, request);
 }
 
 }  // namespace
@@ -224,6 +240,11 @@ const std::uint64_t* live_bitmap(const code::FnCode& code, std::uint32_t pc, boo
 }
 
 void collect(Heap& heap) {
+  if (Memos* const memos = Memos::if_any(fibril_of(heap))) memos->drop_large_results();
+  collect_keeping_memos(heap);
+}
+
+void collect_keeping_memos(Heap& heap) {
   try {
     collect_for(heap, 0);
   } catch (const std::bad_alloc&) {    // there is no room for what lives

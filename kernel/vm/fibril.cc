@@ -14,6 +14,7 @@
 #include "kernel/vm/block.h"
 #include "kernel/vm/frames.h"
 #include "kernel/vm/frozen.h"
+#include "kernel/vm/memos.h"
 #include "kernel/vm/ops.h"
 #include "kernel/vm/raise.h"
 #include "kernel/vm/unwind.h"
@@ -83,6 +84,7 @@ void restart(Fibril& fibril, const code::FnCode* code) {
   std::fill_n(fibril.base, code->parameter_count + code->capture_count, 0);
   fibril.error = fibril.completion = 0;
   fibril.wanted = nullptr;
+  if (const Memos* const memos = Memos::if_any(fibril); memos && memos->has_warned) fibril.rare->memos.reset();
   fibril.state = State::runnable;
 }
 
@@ -287,6 +289,7 @@ std::size_t memory_bytes(const Fibril& fibril) {
 void* host_data(const Fibril& fibril) { return fibril.host_data; }
 void set_host_data(Fibril& fibril, void* data) { fibril.host_data = data; }
 void warn(Fibril& fibril, std::string_view message) {
+  if (Memos* const memos = Memos::if_any(fibril)) memos->has_warned = true;
   const Slot handle = get_global(fibril, WarningHold::symbol);
   const bool is_handle = handle && global_type(fibril, WarningHold::symbol)->is_ref && object(handle)->kind() == ObjectKind::handle;
   if (auto* const hold = is_handle ? dynamic_cast<WarningHold*>(as<Handle>(handle)->object) : nullptr) return hold->hold(message);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "kernel/vm/layout.h"
+#include "kernel/vm/memos.h"
 #include "kernel/vm/message.h"
 
 namespace m31::vm {
@@ -50,6 +51,7 @@ std::vector<Slot> other_roots(Fibril& fibril, const Slot& value) {
   if (fibril.globals && fibril.state != State::done)
     for (const Global& global : fibril.globals->table)
       if (global.symbol && global.type->is_ref) roots.push_back(global.value);
+  if (Memos* const memos = Memos::if_any(fibril)) memos->visit_results([&](Slot& slot) { roots.push_back(slot); });
   std::erase(roots, 0);
   return roots;
 }

@@ -8,6 +8,7 @@
 #include "kernel/base/memory.h"
 #include "kernel/vm/frozen.h"
 #include "kernel/vm/layout.h"
+#include "kernel/vm/memos.h"
 #include "kernel/vm/short_text.h"
 #include "kernel/vm/work.h"
 
@@ -42,7 +43,7 @@ void note_over_memory(Heap& heap) {
 
 Object* allocate_large(Heap& heap, std::size_t bytes, bool zeroed) {
   if (heap.outside_bytes + bytes > std::min(heap.collect_at_bytes, heap.bytes_max)) {
-    collect(heap);
+    heap.outside_bytes + bytes > heap.bytes_max ? collect(heap) : collect_keeping_memos(heap);
     heap.collect_at_bytes = std::max(heap.collect_at_bytes, heap.outside_bytes + bytes);
     if (heap.outside_bytes + bytes > heap.bytes_max) {
       note_over_memory(heap);
@@ -106,7 +107,7 @@ Object* allocate_slow(Heap& heap, std::size_t bytes, bool zeroed) {
 #ifdef M31_TORMENT
   // At each allocation while little lives, else at every 64th: a torment that ends.
   static thread_local unsigned tick = 0;
-  if (!lives_little(heap) && ++tick % 64 == 0) collect(heap);
+  if (!lives_little(heap) && ++tick % 64 == 0) collect_keeping_memos(heap);
   if (bytes <= large_bytes && lives_little(heap)) make_room(heap, bytes);
 #endif
   if (bytes > large_bytes) return allocate_large(heap, bytes, zeroed);

@@ -43,6 +43,7 @@ struct LargeObject {                 // the Object follows
 static_assert(sizeof(LargeObject) % 8 == 0);
 
 class LazyStream;
+class Memos;
 struct SavedParts;
 
 enum class State : std::uint8_t { runnable, blocked, done, trapped };
@@ -72,6 +73,7 @@ struct RareParts {                   // what most fibrils never have
   std::size_t held_back_bytes = 0;   // of a large space, behind its limit: opened in parts, each faulted in ahead
   std::size_t borrowed_bytes = 0;    // This is an estimate of the frozen objects that it was lent (frozen.h).
   std::shared_ptr<SavedParts> saved_parts;
+  std::shared_ptr<Memos> memos;
   ErrorKind kill_kind = ErrorKind::killed;
   std::string kill_message;
   std::string_view memory_message;   // why it ends when it needs too much; empty: its own limit

@@ -17,6 +17,7 @@
 #include "kernel/vm/held_errors.h"
 #include "kernel/vm/http_reply.h"
 #include "kernel/vm/layout.h"
+#include "kernel/vm/list_index.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/moment_ops.h"
 #include "kernel/vm/outlier.h"
@@ -329,8 +330,13 @@ NativeStatus membership(NativeCall& call, Slot item, Held in) {
   switch (in.type->kind) {
     case TypeKind::list: {
       const Type* const item_type = in.type->args[0];
+      const Root kept_item(call.heap, item), kept_list(call.heap, in.value);
+      const auto known = look_up_in_list(call.heap, in.type, in.value, types::basic(TypeKind::any), item);
+      item = kept_item.get();
+      in.value = kept_list.get();
+      found = known.value_or(false);
       const Held wanted = held(item).type == item_type ? held(item) : Held{types::basic(TypeKind::any), item};
-      for (std::size_t i = 0; i < list_count(in.value) && !found; ++i) {
+      for (std::size_t i = 0; i < list_count(in.value) && !found && !known; ++i) {
         cancellable_work(sizeof(Slot));
         found = wanted.type == item_type ? equal(item_type, list_at(in.value, i), wanted.value)
                                          : equal(item_type, list_at(in.value, i), wanted.type, wanted.value);

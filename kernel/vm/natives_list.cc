@@ -4,6 +4,7 @@
 
 #include "kernel/base/cancel.h"
 #include "kernel/vm/layout.h"
+#include "kernel/vm/memos.h"
 #include "kernel/vm/native.h"
 #include "kernel/vm/ops.h"
 #include "kernel/vm/raise.h"
@@ -39,6 +40,7 @@ void copy_items(const Slot* from, std::size_t count, Slot* to, bool marked) {
 NativeStatus extend(NativeCall& call) {
   const std::size_t before = list_count(call.args[0]), more = list_count(call.args[1]);
   const bool refs = has_refs(call.args[0]), is_shared = object(call.args[0])->shared();
+  if (is_shared) note_copy_before_change(call.heap, call.args[0]);
   if (is_shared || more > as<List>(call.args[0])->room()) {
     const Slot grown = make_list(call.heap, refs, is_shared ? before + more : std::max(before + more, before * 2));
     copy_items(items_of(call.args[0]), before, items_of(grown), refs && is_shared);

@@ -3,6 +3,7 @@
 
 #include "kernel/vm/frozen.h"
 #include "kernel/vm/layout.h"
+#include "kernel/vm/memos.h"
 #include "kernel/vm/work.h"
 
 namespace m31::vm {
@@ -36,6 +37,7 @@ std::uint64_t bytes_copied_before_changes() { return copied_bytes; }
 
 Slot own(Heap& heap, Slot container) {
   if (!object(container)->shared()) return container;
+  note_copy_before_change(heap, container);
   const bool has_shared_items = is_frozen(object(container)->header);
   if (!has_shared_items) share_items(container);
   switch (object(container)->kind()) {

@@ -7,6 +7,7 @@
 #include "kernel/data/moment.h"
 #include "kernel/base/cancel.h"
 #include "kernel/vm/cell_box.h"
+#include "kernel/vm/list_index.h"
 #include "kernel/vm/outlier.h"
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/held.h"
@@ -163,6 +164,8 @@ NativeStatus is_preferred(NativeCall& call) {
 
 NativeStatus contains(NativeCall& call) {
   const types::Type* const type = call.types[0]->args[0];
+  if (!resumed(call))
+    if (const auto known = vm::look_up_in_list(call.heap, call.types[0], call.args[0], type, call.args[1])) return done(call, *known);
   Slot found = 0;
   const bool pause = walk(call, found, [&](const Slot* items, std::size_t from, std::size_t to) {
     for (std::size_t i = from; i < to && !found; ++i) found = vm::equal(type, items[i], call.args[1]);

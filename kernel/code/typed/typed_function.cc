@@ -4,6 +4,7 @@
 #include <unordered_map>
 
 #include "kernel/code/flows/flow_shape.h"
+#include "kernel/code/invariants.h"
 #include "kernel/code/loop_shape.h"
 #include "kernel/code/purity.h"
 #include "kernel/code/typed/body_facts.h"
@@ -59,6 +60,7 @@ class Specializer {
     std::unordered_map<std::uint32_t, LoopValue> variables;
     const Taker* taker = nullptr;         // It gets the items that the function gives.
     std::optional<std::uint32_t> result;  // A `return` of a copied function sets this local.
+    std::vector<Invariant> invariants = invariants_of(function);
   };
 
   const BodyFacts& facts_of(const FnInstance& function) {
@@ -104,9 +106,19 @@ class Specializer {
   LoopValue visit(const Expr& expr, Frame& frame) {
     if (++visited_ > visited_nodes_max || ++depth_ > visit_depth_max) throw NoTypedLoop();
     const Expr* const own = part_for_mapper(expr);
-    LoopValue value = own ? evaluate(*own, frame) : nothing();
+    const auto evaluated = [&] { return own ? evaluate(*own, frame) : nothing(); };
+    LoopValue value =
+        is_same_for_all_rows(expr, frame) ? build_.once(build_.code_of(build_.apart(evaluated))) : evaluated();
     --depth_;
     return value;
+  }
+
+  bool is_same_for_all_rows(const Expr& expr, const Frame& frame) const {
+    const auto found = std::ranges::find(frame.invariants, &expr, &Invariant::expr);
+    return found != frame.invariants.end() && build_.is_in_row_loop() &&
+           std::ranges::all_of(found->locals, [&](std::uint32_t local) {
+             return frame.variables.contains(local) && frame.variables.at(local).is_invariant;
+           });
   }
 
   LoopValue evaluate(const Expr& expr, Frame& frame) {

@@ -234,6 +234,8 @@ const std::set<std::string_view> short_words = {
     "brought.enter",
     "brought.innermost",
     "brought.leave",
+    "memo.find",
+    "memo.keep",
     "sum.rounded",
     "sum.spill",
     "sum.start",
