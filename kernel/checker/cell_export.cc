@@ -1,12 +1,14 @@
-// Code shipping: a cell with all that it was checked against.
+// The stored form of a cell of a durable session, with all that it was checked against.
 //
-//   sent   = 'p' cell | 'z' zstd(cell)          a short cell is sent plain
+//   saved  = 'p' cell | 'z' zstd(cell)          a short cell is not compressed
 //   cell   = source n capability* n space* n (name source)* n (function type)* stream_value flags sandbox id
 //   flags  = at_prompt + 2 * is_last
 //   source = name text                          of the cell; of its modules, in the order in which they need each other
 //   space  = name key type n (attribute type)*  type: encode_type
 //
-// Texts are sized, numbers are varints. The text travels, not the tree, because code quotes it: `assert` and `help`.
+// Texts are sized, numbers are varints.
+#include "kernel/checker/cell_export.h"
+
 #include "kernel/checker/program_state.h"
 #include "kernel/data/compression.h"
 #include "kernel/data/varint.h"
@@ -22,7 +24,6 @@ namespace {
 
 constexpr std::uint64_t items_max = 10'000;
 constexpr char plain_mark = 'p', compressed_mark = 'z';
-// Compressing a shorter cell would save no packet.
 constexpr std::size_t compressed_bytes_min = 1024;
 // No message to an agent is as large as this.
 constexpr std::size_t cell_bytes_max = std::size_t{320} << 20;
@@ -107,19 +108,13 @@ struct Reader {
   }
 };
 
-}  // namespace
-
-std::string Program::export_last_cell() const {
-  const Cell& cell = implementation_->last_cell;
-  const Environment& environment = cell.environment;
-  std::string bytes;
-  write_source(*cell.source, bytes);
+void write_environment(const Environment& environment, std::span<const UserModule> modules, std::string& bytes) {
   write_varint(environment.capabilities.size(), bytes);
   for (const std::string& each : environment.capabilities) write_sized(each, bytes);
   write_varint(environment.spaces.size(), bytes);
   for (const SpaceShape& each : environment.spaces) write_space(each, bytes);
-  write_varint(cell.modules.size(), bytes);
-  for (const UserModule& each : cell.modules) {
+  write_varint(modules.size(), bytes);
+  for (const UserModule& each : modules) {
     write_sized(each.name, bytes);
     write_source(*each.source, bytes);
   }
@@ -132,18 +127,13 @@ std::string Program::export_last_cell() const {
   write_varint(environment.at_prompt + 2 * environment.is_last, bytes);
   write_sized(environment.sandbox, bytes);
   write_sized(environment.cell_id, bytes);
-  return pack_cell(bytes);
 }
 
-std::expected<Checked, std::string> Program::import_cell(std::string_view exported) {
-  const std::string cell = unpack_cell(exported);
-  Reader reader{cell};
+Environment read_environment(Reader& reader, std::vector<UserModule>& modules) {
   const auto repeat = [&](auto read_one) {
     for (std::uint64_t n = reader.count(items_max); n > 0 && !reader.bad; --n) read_one();
   };
-  const syntax::SourcePtr source = reader.source();
   Environment environment;
-  std::vector<UserModule> modules;
   repeat([&] { environment.capabilities.emplace_back(reader.text()); });
   repeat([&] { environment.spaces.push_back(reader.space()); });
   repeat([&] { modules.push_back(reader.module()); });
@@ -157,6 +147,39 @@ std::expected<Checked, std::string> Program::import_cell(std::string_view export
   environment.is_last = (flags & 2) != 0;
   environment.sandbox = reader.text();
   environment.cell_id = reader.text();
+  return environment;
+}
+
+}  // namespace
+
+std::string encode_environment(const Environment& environment) {
+  std::string bytes;
+  write_environment(environment, {}, bytes);
+  return bytes;
+}
+
+std::optional<Environment> decode_environment(std::string_view bytes) {
+  Reader reader{bytes};
+  std::vector<UserModule> modules;
+  Environment environment = read_environment(reader, modules);
+  if (reader.bad || !reader.rest.empty()) return std::nullopt;
+  return environment;
+}
+
+std::string Program::export_last_cell() const {
+  const Cell& cell = implementation_->last_cell;
+  std::string bytes;
+  write_source(*cell.source, bytes);
+  write_environment(cell.environment, cell.modules, bytes);
+  return pack_cell(bytes);
+}
+
+std::expected<Checked, std::string> Program::import_cell(std::string_view exported) {
+  const std::string cell = unpack_cell(exported);
+  Reader reader{cell};
+  const syntax::SourcePtr source = reader.source();
+  std::vector<UserModule> modules;
+  const Environment environment = read_environment(reader, modules);
   if (reader.bad || !reader.rest.empty()) return std::unexpected("the cell is malformed");
   Checked checked = implementation_->check(source, environment, std::move(modules));
   if (!checked.ok()) return std::unexpected("the cell does not type-check");

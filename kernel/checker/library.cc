@@ -152,12 +152,12 @@ bool Library::is_standard(std::string_view name) { return source_of(name) != nul
 bool Library::yields_to_file(std::string_view name) { return name == "duck" || name == "python" || name == "python_calls"; }
 bool Library::has(std::string_view name) const { return is_standard(name) || user_.find(name) != user_.end(); }
 
-Module& Library::add(std::string name, std::shared_ptr<const syntax::Tree> tree, syntax::SourcePtr source) {
+Module& Library::add(std::string name, std::shared_ptr<const syntax::Tree> tree, syntax::SourcePtr source, std::optional<syntax::Fingerprint> fingerprint) {
   Module& module = user_store_.emplace_back();
   module.name = std::move(name);
   module.source = std::move(source);
   module.tree = std::move(tree);
-  module.fingerprint = syntax::hash_bytes(syntax::encode(*module.tree->root));
+  module.fingerprint = fingerprint ? *fingerprint : syntax::hash_bytes(syntax::encode(*module.tree->root));
   for (const Node* statement : module.tree->root->kids) define(module, *statement, module.source, {fns_, types_});
   for (const syntax::Import& import : syntax::imports_in(*module.tree->root)) module.imports[import.name] = import;
   user_[module.name] = &module;
@@ -184,6 +184,7 @@ Module* Library::named(const Module& scope, std::string_view name) {
   const auto import = scope.imports.find(name.substr(name.rfind('.') + 1));
   const bool is_imported = import != scope.imports.end() && (name == import->second.name || name == import->second.path);
   Module* const module = is_imported ? imported(scope, import->second) : is_open(name) ? nullptr : find(name);
+  if (module && !module->is_library) lookups.modules.insert(module);
   return module && !is_open(module->name) ? module : nullptr;
 }
 
@@ -201,6 +202,7 @@ std::bitset<Library::open_count> Library::modules_holding(std::string_view name)
 const std::vector<FnDef*>& Library::fns_of(Module& module, std::string_view name) {
   static const std::vector<FnDef*> nothing;
   auto known = module.fns.find(name);
+  if (known != module.fns.end() && module.name.empty()) lookups.functions.insert(known->first);
   if (known != module.fns.end()) return known->second;
   if (!module.is_library || !is_open(module.name)) return nothing;
   const Passage* const found = index().first(name);

@@ -7,16 +7,27 @@
 #include <bitset>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string_view>
 
 #include "kernel/checker/definitions.h"
 
 namespace m31::types {
 
+// What a check has used that the names in its cell do not lead to (kernel/shipping/README.md).
+struct Lookups {
+  std::set<std::string_view> functions;               // These are functions of the session.
+  std::set<const Module*> modules;
+  std::set<std::string, std::less<>> assignments;     // It has looked at the code that assigned these variables.
+  bool has_all_types = false, has_all_names = false, has_source_text = false;
+};
+
 class Library {
  public:
   Library();
   ~Library();
+  Lookups lookups;
   Module* find(std::string_view name);                       // null when there is no such module
   const std::vector<FnDef*>& fns_of(Module& module, std::string_view name);   // parses them when they are first asked for
   // Adds a function that the checker has written to an open module, unless that has one of this name already.
@@ -42,7 +53,8 @@ class Library {
   }
   // Modules of users, by the names they were imported by. A new one takes the place of an old one of the same name, which stays alive.
   using UserModules = std::map<std::string, Module*, std::less<>>;
-  Module& add(std::string name, std::shared_ptr<const syntax::Tree> tree, syntax::SourcePtr source);
+  Module& add(std::string name, std::shared_ptr<const syntax::Tree> tree, syntax::SourcePtr source,
+              std::optional<syntax::Fingerprint> fingerprint = {});   // It is given for a tree that has lost its doc comments.
   const UserModules& user_modules() const { return user_; }
   void restore(UserModules before) { user_ = std::move(before); }
   std::vector<std::string_view> names() const;               // of open modules, and the modules themselves

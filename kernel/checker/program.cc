@@ -118,6 +118,8 @@ Checked Program::Implementation::check_tree(std::shared_ptr<const syntax::Tree> 
     checker.environment_functions = &environment_functions;
     checker.new_modules = std::move(new_modules);
     checker.redefines |= changes.replaces;
+    auto functions_before = environment_functions;
+    library.lookups = {};
     Instance* cell = checker.check_cell(root, source);
     checked.diagnostics = checker.diagnostics();
     checked.why_no_spaces = checker.why_no_spaces();
@@ -148,7 +150,7 @@ Checked Program::Implementation::check_tree(std::shared_ptr<const syntax::Tree> 
       // Variables end with the check.
       for (auto& [name, global] : globals)
         global.type = checker.vars.settled(global.type);
-      last_cell = {source, environment, changes.modules};
+      last_cell = {source, environment, changes.modules, &root, std::move(functions_before)};
       last_cell.environment.spaces = checker.spaces_before_cell();
     }
     keep(checker);
@@ -167,6 +169,10 @@ Checked Program::Implementation::check_tree(std::shared_ptr<const syntax::Tree> 
     if (!changed.empty()) undo_steps.push_back({std::move(change)});
     for (const std::string& name : checked.changed) undo_steps.back().globals.emplace_back(name, globals_before[name]);
     if (undo_steps.size() > undo_steps_max) undo_steps.pop_front();
+  }
+  if (ok) {
+    for (const std::string_view name : checked.forgotten) globals_before.erase(std::string(name));
+    last_cell.globals = std::move(globals_before);
   }
   if (environment.at_prompt) number_result(*this, root, *source, checked);
   checked.diagnostics.insert(checked.diagnostics.begin(), changes.diagnostics.begin(), changes.diagnostics.end());

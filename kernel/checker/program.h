@@ -96,7 +96,7 @@ class Program {
   // Parses and checks `source` as the next cell. Commits its definitions only if it is right.
   Checked check(syntax::SourcePtr source, const Environment& environment);
 
-  // Code shipping. Another Program that imports every cell that was right, in order, has the same instances.
+  // For durable sessions. Another Program that imports every cell that was right, in order, has the same instances.
   std::string export_last_cell() const;             // REQUIRES: there was one
   // Checks it as the next cell, and gives the result; a message when it is malformed or ill-typed.
   std::expected<Checked, std::string> import_cell(std::string_view exported);
@@ -123,6 +123,7 @@ class Program {
   std::vector<const core::FnInstance*> instances_named(std::string_view name) const;
 
  struct Implementation;
+  Implementation& implementation() { return *implementation_; }   // See program_state.h.
 
  private:
   std::unique_ptr<Implementation> implementation_;

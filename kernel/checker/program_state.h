@@ -33,6 +33,10 @@ struct Cell {                              // as it was given: what another node
   syntax::SourcePtr source;
   Environment environment;                 // with the spaces that were known before it
   std::vector<UserModule> modules;         // loaded for it
+  const syntax::Node* root = nullptr;
+  // These two are as they were when its check began.
+  std::map<std::string, const Type*, std::less<>> environment_functions;
+  std::map<std::string, Global, std::less<>> globals;
 };
 
 struct UndoStep {

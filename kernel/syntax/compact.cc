@@ -8,12 +8,16 @@
 // LEB128 varints; number is one, zigzag; real is 8 bytes, little endian. Of text, number, real and
 // doc only those are written that the kind has, the child count only where it varies
 // (node_shapes.def). Nothing follows the root.
+//
+// In the placed form, each kind but `none` is followed by the distance of the node's beginning from that of the node
+// before it, and by its length. Both are zigzag varints.
 #include <cstring>
 #include <unordered_map>
 
 #include "kernel/base/ensure.h"
 #include "kernel/syntax/fingerprint.h"
 #include "kernel/syntax/parser.h"
+#include "kernel/syntax/placed_tree.h"
 #include "kernel/syntax/shape.h"
 
 namespace m31::syntax {
@@ -29,8 +33,12 @@ void put_varint(std::string& to, std::uint64_t value) {
   to += static_cast<char>(value);
 }
 
+void put_signed(std::string& to, std::int64_t value) { put_varint(to, (static_cast<std::uint64_t>(value) << 1) ^ (value < 0 ? ~0ull : 0)); }
+
 class Encoder {
  public:
+  bool is_placed = false, keeps_docs = true;
+
   std::string encode(const Node& root) {
     node(root, 1);
     std::string out{magic, version};
@@ -54,22 +62,25 @@ class Encoder {
     ENSURE(height <= 2 * height_max, height);
     const Shape& shape = shape_of(node_.kind);
     nodes_ += static_cast<char>(node_.kind);
-    if (shape.has('t')) string(node_.text);
-    if (shape.has('n')) {
-      std::uint64_t bits = static_cast<std::uint64_t>(node_.number);
-      put_varint(nodes_, (bits << 1) ^ (node_.number < 0 ? ~0ull : 0));
+    if (is_placed && node_) {
+      put_signed(nodes_, node_.span.begin - last_begin_);
+      last_begin_ = node_.span.begin;
+      put_signed(nodes_, node_.span.end - last_begin_);
     }
+    if (shape.has('t')) string(node_.text);
+    if (shape.has('n')) put_signed(nodes_, node_.number);
     if (shape.has('r')) {
       std::uint64_t bits = 0;
       std::memcpy(&bits, &node_.real, sizeof bits);
       for (int i = 0; i < 8; ++i) nodes_ += static_cast<char>(bits >> (8 * i));
     }
-    if (shape.has('d')) string(node_.doc);
+    if (shape.has('d')) string(keeps_docs ? node_.doc : "");
     if (shape.varies()) put_varint(nodes_, node_.size());
     for (const Node* kid : node_.kids) node(*kid, height + 1);
   }
 
   std::string nodes_;
+  std::int64_t last_begin_ = 0;
   std::vector<std::string_view> strings_;
   std::unordered_map<std::string_view, std::size_t> indices_;
 };
@@ -79,7 +90,7 @@ class Decoder {
   Decoder(std::string_view bytes, Tree& tree) : bytes_(bytes), tree_(tree) {}
 
   std::expected<const Node*, std::string> decode() {
-    if (bytes_.size() > tree_bytes_max) return std::unexpected("the syntax tree is larger than 4 MiB");
+    if (!tree_.source && bytes_.size() > tree_bytes_max) return std::unexpected("the syntax tree is larger than 4 MiB");
     if (bytes_.size() < 2 || bytes_[0] != magic) return std::unexpected("not a syntax tree");
     if (bytes_[1] != version) return std::unexpected("the syntax tree has an unsupported version");
     at_ = 2;
@@ -108,6 +119,18 @@ class Decoder {
     return 0;
   }
 
+  std::uint64_t signed_bits() {
+    const std::uint64_t zigzag = varint();
+    return (zigzag >> 1) ^ (~(zigzag & 1) + 1);
+  }
+
+  Span span() {
+    last_begin_ += signed_bits();
+    const std::uint64_t end = last_begin_ + signed_bits();
+    if (std::max(last_begin_, end) > tree_.source->text().size()) fail("a position beyond the end of the source");
+    return {static_cast<std::uint32_t>(last_begin_), static_cast<std::uint32_t>(end)};
+  }
+
   void strings() {
     std::uint64_t count = varint();
     if (count > bytes_.size()) return fail("too many strings in the syntax tree");
@@ -129,7 +152,7 @@ class Decoder {
   }
 
   const Node* node(unsigned height) {
-    if (height > height_max) fail("the syntax tree is nested too deeply");
+    if (height > (tree_.source ? 2 : 1) * height_max) fail("the syntax tree is nested too deeply");
     if (!error_ && at_ >= bytes_.size()) fail("the syntax tree ends early");
     if (error_) return nullptr;
     unsigned kind = static_cast<unsigned char>(bytes_[at_++]);
@@ -142,11 +165,9 @@ class Decoder {
     made->kind = static_cast<Kind>(kind);
     made->id = tree_.node_count++;
     const Shape& shape = shape_of(made->kind);
+    if (tree_.source && *made) made->span = span();
     if (shape.has('t')) made->text = string();
-    if (shape.has('n')) {
-      std::uint64_t zigzag = varint();
-      made->number = static_cast<std::int64_t>((zigzag >> 1) ^ (~(zigzag & 1) + 1));
-    }
+    if (shape.has('n')) made->number = static_cast<std::int64_t>(signed_bits());
     if (shape.has('r')) {
       std::uint64_t bits = 0;
       if (bytes_.size() - at_ < 8) {
@@ -174,6 +195,7 @@ class Decoder {
   std::string_view bytes_;
   Tree& tree_;
   std::size_t at_ = 0;
+  std::uint64_t last_begin_ = 0;
   const char* error_ = nullptr;
   const Node* none_ = nullptr;
   std::vector<std::string_view> strings_;
@@ -183,8 +205,19 @@ class Decoder {
 
 std::string encode(const Node& node) { return Encoder().encode(node); }
 
-std::expected<std::shared_ptr<const Tree>, std::string> decode(std::string_view bytes) {
+std::string encode_placed(const Node& node, bool keeps_docs) {
+  Encoder encoder;
+  encoder.is_placed = true;
+  encoder.keeps_docs = keeps_docs;
+  return encoder.encode(node);
+}
+
+std::expected<std::shared_ptr<const Tree>, std::string> decode(std::string_view bytes) { return decode_placed(bytes, nullptr); }
+
+// A placed tree may be as large as any cell, so only the size of its message limits it.
+std::expected<std::shared_ptr<const Tree>, std::string> decode_placed(std::string_view bytes, SourcePtr source) {
   auto tree = std::make_shared<Tree>();
+  tree->source = std::move(source);
   auto root = Decoder(bytes, *tree).decode();
   if (!root) return std::unexpected(root.error());
   tree->root = *root;

@@ -31,6 +31,7 @@ class DepotProxies {
   // Calls `wake` once, on any thread and perhaps at once, when there are events or a fraction of a second has passed.
   virtual void await(std::function<void()> wake) = 0;
   virtual void send(DepotId depot, std::string order) = 0;
+  virtual std::string code_for(std::string_view state) = 0;  // Returns the bundle that a serialised fibril needs.
   virtual void dismiss(DepotId depot, std::string why) = 0;  // An event reports it as lost.
   // Has the depot here answer a lookup. Any thread may call this, and `answered` is called on another one. The answer
   // is empty if that depot is lost.

@@ -135,8 +135,8 @@ class Exchanges(MembersTest):
         ours, theirs = map(self.enterContext, socket.socketpair())
         machine.start("sh", "-c", "exec m31d --depot 1 1000000 0 port 0 3<&0",
                       stdin=theirs)
-        # This is a depot::Setup with the number 1, the key, and no cells.
-        setup = b"\1\x40" + z85.decode(keys[1]).hex().encode() + b"\0\0"
+        # This is a depot::Setup with the number 1 and the key.
+        setup = b"\1\x40" + z85.decode(keys[1]).hex().encode() + b"\0"
         ours.sendall(struct.pack("<I", len(setup)) + setup)
         port, = agents.eventually(lambda: ports_of_depots(machine))
         context = self.enterContext(zmq.Context())

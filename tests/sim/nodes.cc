@@ -30,8 +30,9 @@ class CountingExecutor final : public Executor {
   ~CountingExecutor() override { running_->clear(); }
 
   void handle(ToWorker message) override {
-    if (const auto* added = std::get_if<AddCell>(&message))
-      require(added->cell == std::to_string(cells_++), "a cell came twice, or out of order");
+    if (const auto* added = std::get_if<AddCode>(&message))
+      for (const std::string& cell : shipping::pieces_in(added->bundle).value_or(std::vector<std::string>()))
+        require(cell == std::to_string(cells_++), "a cell came twice, or out of order");
     if (const auto* withdrawal = std::get_if<WithdrawTurn>(&message)) running_->erase(withdrawal->id);
     if (const auto* order = std::get_if<TurnOrder>(&message)) run(order->id, CountingState::read(order->state));
   }
@@ -89,7 +90,13 @@ Shell::Shell(World& world, Machine& machine, const EndpointOptions& options, con
   add_cell();
 }
 
-void Shell::add_cell() { coordinator_.dispatcher().add_cell(session, std::to_string(cells_++)); }
+// Each cell needs the one before it.
+void Shell::add_cell() {
+  std::vector<shipping::Piece::Ptr> needs;
+  if (last_cell_) needs.push_back(last_cell_);
+  last_cell_ = shipping::Piece::make(std::to_string(cells_++), std::move(needs));
+  coordinator_.dispatcher().add_cell(session, {last_cell_, {last_cell_->bytes}});
+}
 
 void Shell::hand_out() {
   for (; !runnable_.empty(); runnable_.pop_front()) {
@@ -100,7 +107,7 @@ void Shell::hand_out() {
     ++away_;
     const CountingState state{fibril.state, cells_, std::string(world_.below(workload_.state_bytes_max), 'x')};
     coordinator_.dispatcher().start(
-        {slot->turn, session, codec::encode(state)},
+        {slot->turn, session, codec::encode(state)}, {&last_cell_->bytes, 1},
         [this, &fibril](const TurnResult& result) { take(fibril, result); }, world_.now_ns());
   }
 }

@@ -54,6 +54,7 @@ class Shell {
   std::vector<Fibril> fibrils_;
   std::deque<Fibril*> runnable_;
   std::size_t away_ = 0;
+  shipping::Piece::Ptr last_cell_;
   std::uint64_t cells_ = 0, turns_taken_ = 0;
 };
 

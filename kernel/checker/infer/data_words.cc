@@ -16,6 +16,7 @@ const Type* Inference::constructing_types() {
       // What a parameter stands for is not said in the text: Any, until the value is given a type.
       if (def->decl) named.emplace_back(def->shown, instance_of(*def, std::vector<const Type*>(def->params.size(), basic(TypeKind::any))));
   };
+  checker.library.lookups.has_all_types = true;
   take(checker.session);
   if (context.module != &checker.session && !context.module->is_library) take(*context.module);
   for (const auto& [name, module] : checker.library.user_modules())

@@ -131,7 +131,9 @@ Expr* assigned_change(Inference& in, syntax::Span target, const syntax::Node& va
   const bool is_call = value.is(syntax::Kind::call) && value.size() > 1 && value[0].is(syntax::Kind::name);
   if (type->kind != TypeKind::none || (!is_call && !value.is(syntax::Kind::method_call))) return nullptr;
   const std::string place = in.reporter.source_text(target), function(is_call ? value[0].text : value.text);
-  if (place.empty() || in.reporter.source_text(value[is_call ? 1 : 0].span) != place) return nullptr;
+  // On an agent, the source is blank (kernel/shipping).
+  if (place.empty() || place.starts_with(' ') || in.reporter.source_text(value[is_call ? 1 : 0].span) != place)
+    return nullptr;
   const std::string rest =
       is_call && value.size() > 2 ? in.reporter.source_text({value[2].span.begin, value.kids.back()->span.end}) : "";
   const syntax::Span whole{target.begin, value.span.end};

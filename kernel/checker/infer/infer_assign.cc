@@ -54,6 +54,7 @@ std::vector<const Node*> Inference::values_assigned(std::string_view name) {
   const auto global = checker.globals.find(name);
   const Node* where = lookup(name) || global == checker.globals.end() ? context.root : global->second.cell;
   std::vector<const Node*> values;
+  if (where != context.root) checker.library.lookups.assignments.emplace(name);
   if (where) collect_assigned(*where, name, values);
   return values;
 }

@@ -8,6 +8,7 @@
 #include "kernel/checker/infer/store_calls.h"
 #include "kernel/checker/infer/pattern_checker.h"
 #include "kernel/checker/infer/written_rows.h"
+#include "kernel/syntax/parser.h"
 
 namespace m31::types {
 
@@ -331,7 +332,7 @@ Expr* Inference::infer_try(const Node& node, const Type* expected, bool wanted) 
     for (std::size_t i = handlers.size(); i-- > 0;)
       handler = handlers[i].test ? if_expr(handlers[i].test, handlers[i].body, handler, type, node.span) : handlers[i].body;
     // Buffered writes fail when they are flushed. Any other `try` leaves them, for a flush in a loop costs an fsync each time round.
-    if (std::ranges::any_of(node.kids, [&](const Node* each) { return each->is(Kind::catch_) && reporter.source_text((*each)[0].span).contains("StoreError"); }))
+    if (std::ranges::any_of(node.kids, [&](const Node* each) { return each->is(Kind::catch_) && syntax::dump((*each)[0]).contains("StoreError"); }))
       body = make(Op::finally_, body->type, body->span, {body, host("fs.flush", basic(TypeKind::none), body->span, {})});
     whole = make(Op::try_, type, node.span, {body, handler});
     whole->index = local;

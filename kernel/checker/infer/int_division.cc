@@ -43,7 +43,8 @@ bool refuse_int_division(Inference& in, syntax::Span target, const Type* held, c
     return false;
   const std::string place = in.reporter.source_text(target);
   const auto divides_it = [&](const Expr* each) { return reads_place(in.reporter, *each->kids[0], place); };
-  if (place.empty() || std::ranges::none_of(divisions, divides_it)) return false;
+  // On an agent, the source is blank (kernel/shipping).
+  if (place.empty() || place.starts_with(' ') || std::ranges::none_of(divisions, divides_it)) return false;
 
   std::string code = in.reporter.source_text(span);
   std::ranges::sort(divisions, std::greater(), [](const Expr* each) { return each->kids[1]->span.begin; });

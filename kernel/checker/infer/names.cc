@@ -464,7 +464,9 @@ void Inference::run_cell(const Node& root) {
   }
   check_defined_twice(definitions_in(root));
   for (Module* module : checker.new_modules) check_module(*module);
+  const Lookups of_cell = checker.library.lookups;
   check_again(root);
+  checker.library.lookups = of_cell;
   check_cell_reach();
   if (checker.environment.stream_value >= StreamValue::rows && !checker.environment.at_prompt) {
     // The rows of a stream are printed by the program, and those of a list by the front end.

@@ -37,6 +37,7 @@ auto PublishedFunction::of(Inference& in, const Type* type) -> std::expected<Pub
   const Template* const made = is_template(type) ? template_of(type) : nullptr;
   if (!made || (made->kind != Template::Kind::named && made->kind != Template::Kind::lambda))
     return refused("the names of its parameters are not known");
+  in.checker.library.lookups.has_source_text = true;
   PublishedFunction function;
   if (made->kind == Template::Kind::named) {
     const Callable callable = in.functions_named(made->name, made->context, made->qualifier, {});

@@ -51,6 +51,7 @@ bool Inference::is_shell_word(std::string_view name) {
 
 // The functions, type or module that an expression names; nothing when it is a value.
 Description Inference::described(const Node& node, std::vector<const FnDef*>* defs) {
+  checker.library.lookups.has_source_text = true;
   std::vector<const FnDef*> found;
   std::vector<Arg> none;
   Description made;
@@ -103,6 +104,7 @@ Description Inference::described(const Node& node, std::vector<const FnDef*>* de
 // Functions whose first parameter takes a value of this type. In the library's collections a parameter `xs` without a type
 // stands for everything that a `for` can walk through.
 std::vector<std::string> Inference::methods_of(const Type* type) {
+  checker.library.lookups.has_all_names = true;
   std::set<std::string> names;
   const bool can_walk = type->kind == TypeKind::list || type->kind == TypeKind::map || type->kind == TypeKind::range ||
                         type->kind == TypeKind::stream || type->kind == TypeKind::receiver;
@@ -255,6 +257,7 @@ Expr* Inference::tell(std::string_view operation, Expr* text, Span span) {
 }
 
 Expr* Inference::help(std::vector<Arg> args, const Node& node) {
+  checker.library.lookups.has_source_text = true;
   constexpr std::string_view page = "print.page";
   if (args.empty()) return tell(page, string_const(first_help_page(), node.span), node.span);
   if (args.size() != 1 || !args[0].name.empty()) return error(node.span, "help takes one name or value", "write `help(x)`");
@@ -289,6 +292,7 @@ Expr* Inference::shell_word(std::string_view name, std::vector<Arg> args, const 
     Expr* plan = explain(std::move(args), node);
     return vars.resolve(plan->type)->kind == TypeKind::never ? poison(span) : tell("print", plan, span);
   }
+  if (name == "names" || name == "source") checker.library.lookups.has_all_names = checker.library.lookups.has_source_text = true;
   if (name == "names") return list_own_names(*this, args, node);
   if (name == "results")                            // The session answers it, because only it knows which values are kept.
     return error(span, "`:results` must be the only statement in its cell", "type it on its own at a prompt");

@@ -139,6 +139,7 @@ Expr* Inference::enter_sandbox(std::vector<Arg>& args, const Node& node) {
     return error(args[0].span, "only a sandbox can be entered, but this value has type " + show(type), "create one: `box = sandbox({print})`");
   if (!checker.environment.at_prompt || !is_cell_ || lambda_depth_ > 0)
     return error(node.span, "a sandbox can only be entered directly from the prompt", "to run code in the sandbox, write `box.run(f, [x])`");
+  checker.library.lookups.has_source_text = true;
   const std::string text = reporter.source_text(args[0].span);
   return host("sandbox.enter", basic(TypeKind::none), node.span, {box, string_const(text.size() > 24 ? "sandbox" : text, args[0].span)});
 }

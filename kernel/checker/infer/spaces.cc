@@ -127,6 +127,7 @@ const Node* Inference::constant_of(const Node& node, syntax::SourcePtr& source) 
     auto global = checker.globals.find(node.text);
     if (global == checker.globals.end() || !global->second.constant || !global->second.constant->is(Kind::record)) return nullptr;
     source = global->second.source;
+    checker.library.lookups.assignments.insert(global->first);
     return global->second.constant;
   }
   return nullptr;

@@ -70,6 +70,7 @@ std::string name_for_later_cells(Inference& in, Arg& function) {
   const Type* const type = in.vars.resolve(in.value_of(function)->type);
   if (!is_template(type) || !in.context.module->name.empty()) return {};
   const Template& made = *template_of(type);
+  in.checker.library.lookups.has_source_text = true;
   const std::string written = in.reporter.source_text(function.node ? function.node->span : function.span);
   const Callable found = in.functions_named(made.name, made.context, made.qualifier, {});
   if (made.kind != Template::Kind::named || !written.ends_with(made.name) || found.levels.empty()) return {};

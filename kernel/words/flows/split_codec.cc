@@ -5,6 +5,7 @@
 #include "kernel/data/codec.h"
 #include "kernel/data/compression.h"
 #include "kernel/vm/layout.h"
+#include "kernel/vm/state_code.h"
 #include "kernel/vm/verify.h"
 #include "kernel/words/csv/table_state.h"
 #include "kernel/words/flows/counted_texts.h"
@@ -169,6 +170,15 @@ vm::Slot copy_part(vm::Fibril& decoded, const types::Type* type, vm::Heap& to) {
   const vm::Slot part = vm::get_global(decoded, part_symbol);
   if (!type->is_ref || vm::global_type(decoded, part_symbol) != type) return 0;
   return vm::verify_value(decoded, type, part).empty() ? vm::copy_to(to, part, true) : 0;
+}
+
+// The tables of a job may be large, so only its first two fields are read.
+std::vector<std::string> identities_in_job(std::string_view job) {
+  std::string_view identity, mapper;
+  if (!codec::read(job, identity) || !codec::read(job, mapper)) return {};
+  std::vector<std::string> identities = vm::identities_in_state(mapper);
+  identities.emplace_back(identity);
+  return identities;
 }
 
 }  // namespace m31::words

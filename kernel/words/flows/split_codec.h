@@ -28,6 +28,9 @@ struct SentJob {
   }
 };
 
+// Returns the identities of the functions that an encoded SentJob needs.
+std::vector<std::string> identities_in_job(std::string_view job);
+
 // What a reader may ask about the source of a split.
 struct SentTexts {
   std::vector<std::string> names;

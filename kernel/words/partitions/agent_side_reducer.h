@@ -13,10 +13,11 @@
 namespace m31::words {
 
 struct ReducerJob {
+  std::string code;                    // It comes first, because the process reads it before it makes the reducer.
   std::string reducer;                 // See Reducer::encode.
   std::vector<std::string> summaries;  // They name the types of the records.
   std::size_t heap_bytes_max = 0, stack_bytes_max = 0;
-  auto fields() { return std::tie(reducer, summaries, heap_bytes_max, stack_bytes_max); }
+  auto fields() { return std::tie(code, reducer, summaries, heap_bytes_max, stack_bytes_max); }
 };
 
 class AgentSideReducer final : public DepotJob {

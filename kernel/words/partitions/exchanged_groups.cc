@@ -41,8 +41,10 @@ void ExchangedGroups::start_reducers(vm::Fibril& owner, vm::Held function) {
   const std::size_t heap_bytes =
       shuffle_->exchange()->budget() ? shuffle_->scratch().free_bytes() / 4 * 3 : SIZE_MAX / 4;
   const auto& summaries = shuffle_->summaries();
-  shuffle_->assign(codec::encode(
-      ReducerJob{reducer.encode(), {summaries.begin(), summaries.end()}, heap_bytes, owner.stack_bytes_max}));
+  std::string state = reducer.encode();
+  std::string code = shuffle_->exchange()->depots().code_for(state);
+  shuffle_->assign(codec::encode(ReducerJob{
+      std::move(code), std::move(state), {summaries.begin(), summaries.end()}, heap_bytes, owner.stack_bytes_max}));
   const std::uint64_t width = depot::all_hashes.to / task_count_;
   for (std::uint64_t from = 0; from < depot::all_hashes.to; from += width) shuffle_->add_work({{from, from + width}});
 }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "kernel/vm/state_code.h"
 #include "runtime/base/concurrency/event_count.h"
 #include "runtime/base/concurrency/random.h"
 #include "runtime/base/io/blocking_pool.h"
@@ -335,10 +336,9 @@ TunnelEnd Constellation::open(WorkerId worker, Service service, std::string_view
   return directory_.open(worker, service, argument);
 }
 
-std::vector<std::string> Constellation::cells(SessionId session, std::size_t from) {
-  Update dispatcher(*this);
-  const std::vector<std::string>& all = dispatcher->cells(session);
-  return {all.begin() + static_cast<std::ptrdiff_t>(std::min(from, all.size())), all.end()};
+std::string Constellation::code_for(SessionId session, std::span<const std::string> identities,
+                                    shipping::SentPieces& sent) {
+  return Update(*this)->code_for(session, identities, sent);
 }
 
 std::size_t Constellation::working_agents() {
@@ -350,7 +350,9 @@ std::string Constellation::name_of(WorkerId worker) {
   return coordinator_.status(worker).name;
 }
 
-void Constellation::add_cell(SessionId session, std::string cell) { Update(*this)->add_cell(session, std::move(cell)); }
+void Constellation::add_cell(SessionId session, shipping::PackedCell cell) {
+  Update(*this)->add_cell(session, std::move(cell));
+}
 
 void Constellation::forget(SessionId session) {
   Update dispatcher(*this);
@@ -377,7 +379,8 @@ void Constellation::release_requests(SessionId session) {
 }
 
 void Constellation::start(TurnOrder order, Dispatcher::Done done) {
-  Update(*this)->start(std::move(order), std::move(done), monotonic_ns());
+  const std::vector<std::string> identities = vm::identities_in_state(order.state);
+  Update(*this)->start(std::move(order), identities, std::move(done), monotonic_ns());
 }
 std::optional<TurnId> Constellation::hold(SessionId session, WorkerId worker, Dispatcher::Done lost) {
   return Update(*this)->hold(session, worker, std::move(lost));

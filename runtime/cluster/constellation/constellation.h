@@ -81,8 +81,9 @@ class Constellation {
   void log(std::string_view category, const std::string& line) const { log_(category, line); }
 
   // As the Dispatcher's.
-  std::vector<std::string> cells(SessionId session, std::size_t from);
-  void add_cell(SessionId session, std::string cell);
+  // Returns the code that a process which has `sent` lacks for these functions.
+  std::string code_for(SessionId session, std::span<const std::string> identities, shipping::SentPieces& sent);
+  void add_cell(SessionId session, shipping::PackedCell cell);
   void forget(SessionId session);
   std::optional<Reservation> reserve(SessionId session, const TurnCost& cost, std::span<const WorkerId> among);
   void start(TurnOrder order, Dispatcher::Done done);

@@ -291,7 +291,7 @@ void Coordinator::close_connection(Peer& peer) {
 }
 
 void Coordinator::end_link(Peer& peer) {
-  dispatcher_.forget_cells(peer.id);
+  dispatcher_.forget_code(peer.id);
   peer.link = make_link();
   peer.offer.reset();
   peer.watch.link_ended();

@@ -4,6 +4,7 @@
 #include <csignal>
 
 #include "kernel/data/codec.h"
+#include "kernel/vm/state_code.h"
 #include "runtime/base/io/descriptor_limit.h"
 
 namespace m31::runtime {
@@ -137,14 +138,14 @@ void RemoteCalls::start_waiting(const std::string& node) {
     OpenCall& call = calls_[queue.front()];
     if (const auto found = process_for(call)) {
       Process& process = *(call.process = *found);
-      const CallRequest request{constellation_.cells(call.order.session, process.cells), std::move(call.order.state),
-                                call.order.has_input, call.order.kind};
+      const std::vector<std::string> identities = vm::identities_in_state(call.order.state);
+      const CallRequest request{constellation_.code_for(call.order.session, identities, process.code),
+                                std::move(call.order.state), call.order.has_input, call.order.kind};
       io_.loop().cancel_timer(process.timer);
       process.call = queue.front();
       process.job = std::make_unique<Job>(io_.jobs(), call.order.cell,
                                           [this, &process](int signal) { on_stop(process, signal); });
       process.has_answered = false;
-      process.cells += request.cells.size();
       process.stream->send(codec::encode(request));
     } else {
       fail(call, found.error(), SIGHUP);

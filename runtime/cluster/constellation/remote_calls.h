@@ -12,6 +12,7 @@
 #include <list>
 
 #include "kernel/data/datum.h"
+#include "kernel/shipping/piece.h"
 #include "runtime/base/io/io_thread.h"
 #include "runtime/cluster/constellation/constellation.h"
 #include "runtime/drivers/driver.h"
@@ -37,12 +38,12 @@ enum class CallFrame : char { message = 'm', end = 'e', pause = 'p', resume = 'r
 inline constexpr std::size_t resident_messages_max = 64;
 
 struct CallRequest {
-  std::vector<std::string> cells;  // that this process has not had
-  std::string state;               // of a fibril that has not begun
+  std::string code;   // that this process has not had
+  std::string state;  // of a fibril that has not begun
   // The frames that follow are its standard input. The process then serves no other call.
   bool has_input = false;
   CallKind kind = CallKind::library;
-  auto fields() { return std::tie(cells, state, has_input, kind); }
+  auto fields() { return std::tie(code, state, has_input, kind); }
 };
 
 struct CallBatch {
@@ -94,7 +95,7 @@ class RemoteCalls {
     std::shared_future<TunnelClosing> closing;
     std::function<bool(std::string_view)> send_now;
     std::unique_ptr<FrameStream> stream;
-    std::size_t cells = 0;
+    shipping::SentPieces code;
     CallId call = 0;  // 0: it is idle
     bool has_answered = false;
     EventLoop::TimerId timer;

@@ -9,24 +9,28 @@ namespace {
 constexpr std::size_t small_state_bytes = 4096;  // its journey is a round trip and no more
 }
 
-void Dispatcher::add_cell(SessionId session, std::string cell) {
-  cells_[session].push_back(std::move(cell));
+void Dispatcher::add_cell(SessionId session, shipping::PackedCell cell) {
+  code_[session].add(std::move(cell));
   for (WorkerId worker = 0; worker < loads_.size(); ++worker)
-    if (loads_[worker].slots > 0) send_cells(worker, session);
+    if (loads_[worker].slots > 0) announce(worker, session);
 }
 
-void Dispatcher::send_cells(WorkerId worker, SessionId session) {
-  const std::vector<std::string>& cells = cells_[session];
-  for (std::size_t& sent = workers_[worker].cells[session]; sent < cells.size(); ++sent)
-    send_(worker, AddCell{session, cells[sent]});
+void Dispatcher::announce(WorkerId worker, SessionId session) {
+  if (workers_[worker].code.try_emplace(session).second) send_(worker, AddCode{session});
+}
+
+std::string Dispatcher::code_for(SessionId session, std::span<const std::string> identities,
+                                 shipping::SentPieces& sent) const {
+  const auto index = code_.find(session);
+  return index == code_.end() ? "" : index->second.bundle_for(identities, sent);
 }
 
 void Dispatcher::forget(SessionId session) {
   for (auto next = turns_.begin(); next != turns_.end();)
     if (const auto turn = next++; turn->second.session == session) cancel(turn);
   for (WorkerId worker = 0; worker < workers_.size(); ++worker)
-    if (workers_[worker].cells.erase(session)) send_(worker, ForgetSession{session});
-  cells_.erase(session);
+    if (workers_[worker].code.erase(session)) send_(worker, ForgetSession{session});
+  code_.erase(session);
 }
 
 std::optional<Reservation> Dispatcher::reserve(SessionId session, const TurnCost& cost,
@@ -42,14 +46,16 @@ std::optional<Reservation> Dispatcher::reserve(SessionId session, const TurnCost
   return Reservation{last_turn_, *worker, checkpoint_after_ns(cost, load, turns_.size()), load.round_trip_ns};
 }
 
-void Dispatcher::start(TurnOrder order, Done done, std::uint64_t now_ns) {
+void Dispatcher::start(TurnOrder order, std::span<const std::string> identities, Done done, std::uint64_t now_ns) {
   const auto found = turns_.find(order.id);
   if (found == turns_.end()) return done({order.id, TurnEnd::lost});
   Turn& turn = found->second;
   turn.done = std::move(done);
   turn.started_ns = now_ns;
   turn.state_bytes = order.state.size();
-  send_cells(turn.worker, turn.session);
+  std::string bundle = code_for(turn.session, identities, workers_[turn.worker].code[turn.session]);
+  turn.has_new_code = !bundle.empty();
+  if (turn.has_new_code) send_(turn.worker, AddCode{turn.session, std::move(bundle)});
   send_(turn.worker, std::move(order));
 }
 
@@ -89,7 +95,7 @@ void Dispatcher::set_slots(WorkerId worker, const OfferSlots& offer) {
   if (workers_[worker].is_refused) return;
   WorkerLoad& load = loads_[worker];
   if (load.slots == 0 && offer.slots > 0)
-    for (const auto& [session, cells] : cells_) send_cells(worker, session);
+    for (const auto& [session, index] : code_) announce(worker, session);
   slots_ = slots_ - load.slots + offer.slots;
   load.slots = offer.slots;
   load.cores = offer.cores;
@@ -112,7 +118,7 @@ void Dispatcher::came(WorkerId worker, TurnResult result, std::uint64_t now_ns) 
     ++workers_[worker].turns_run;
     // Falls at once and rises slowly: a late result mostly tells of a busy machine, not of a far one.
     std::uint64_t& round_trip_ns = loads_[worker].round_trip_ns;
-    if (turn.state_bytes + result.state.size() <= small_state_bytes)
+    if (!turn.has_new_code && turn.state_bytes + result.state.size() <= small_state_bytes)
       round_trip_ns = std::min(away_ns - result.elapsed_ns, round_trip_ns + round_trip_ns / 8 + 1000);
   }
   turn.done(std::move(result));

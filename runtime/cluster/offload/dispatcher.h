@@ -1,4 +1,4 @@
-// Dispatcher: which turn is with which worker, and which cells each worker has. Pure.
+// Dispatcher: which turn is with which worker, and which code each worker has. Pure.
 //
 //   reserve ──► start ──► a result comes, or the worker is lost: `done`, once
 //      └──────────┴─────► withdraw: never `done`
@@ -11,6 +11,7 @@
 #include <map>
 #include <vector>
 
+#include "kernel/shipping/code_index.h"
 #include "runtime/cluster/offload/messages.h"
 #include "runtime/cluster/offload/placement.h"
 
@@ -32,12 +33,13 @@ class Dispatcher {
 
   explicit Dispatcher(Send send) : send_(std::move(send)) {}
 
-  void add_cell(SessionId session, std::string cell);  // sent at once, so that workers check it before it is needed
-  void forget(SessionId session);                      // withdraws its turns
+  void add_cell(SessionId session, shipping::PackedCell cell);
+  void forget(SessionId session);  // withdraws its turns
 
   std::optional<Reservation> reserve(SessionId session, const TurnCost& cost,
                                      std::span<const WorkerId> among = {});  // empty: all
-  void start(TurnOrder order, Done done, std::uint64_t now_ns);
+  // The worker first gets the code that it lacks for the functions with these identities.
+  void start(TurnOrder order, std::span<const std::string> identities, Done done, std::uint64_t now_ns);
   // Keeps a slot for work that is not a turn, if the worker has an idle core. `lost` is called as for a turn.
   std::optional<TurnId> hold(SessionId session, WorkerId worker, Done lost);
   void recall(TurnId id);
@@ -48,12 +50,12 @@ class Dispatcher {
   void refuse(WorkerId worker);  // It has no slots from now on, whatever it offers.
   void set_round_trip(WorkerId worker, std::uint64_t ns) { loads_[worker].round_trip_ns = ns; }
   void came(WorkerId worker, TurnResult result, std::uint64_t now_ns);
-  void give_up_turns(WorkerId worker);                                    // it may be alive, and is told to stop them
-  void forget_cells(WorkerId worker) { workers_[worker].cells.clear(); }  // it has none any more
+  void give_up_turns(WorkerId worker);                                  // it may be alive, and is told to stop them
+  void forget_code(WorkerId worker) { workers_[worker].code.clear(); }  // it has none any more
 
   const WorkerLoad& load(WorkerId worker) const { return loads_[worker]; }
   std::uint64_t turns_run(WorkerId worker) const { return workers_[worker].turns_run; }
-  const std::vector<std::string>& cells(SessionId session) { return cells_[session]; }
+  std::string code_for(SessionId session, std::span<const std::string> identities, shipping::SentPieces& sent) const;
   std::size_t slots() const { return slots_; }
   std::size_t open_turns() const { return turns_.size(); }
 
@@ -64,20 +66,21 @@ class Dispatcher {
     Done done;  // empty until it has started
     std::uint64_t started_ns = 0;
     std::size_t state_bytes = 0;
+    bool has_new_code = false;  // The worker has to compile that first.
   };
   struct WorkerState {
-    std::map<SessionId, std::size_t> cells;  // how many it was sent
+    std::map<SessionId, shipping::SentPieces> code;
     std::uint64_t turns_run = 0;
     bool is_refused = false;
   };
   using Turns = std::map<TurnId, Turn>;
 
-  void send_cells(WorkerId worker, SessionId session);
+  void announce(WorkerId worker, SessionId session);
   Turn close(Turns::iterator turn);
   Done cancel(Turns::iterator turn);
 
   Send send_;
-  std::map<SessionId, std::vector<std::string>> cells_;
+  std::map<SessionId, shipping::CodeIndex> code_;
   std::vector<WorkerLoad> loads_;
   std::vector<WorkerState> workers_;
   Turns turns_;

@@ -27,10 +27,10 @@ inline constexpr std::size_t movable_heap_bytes_max = 2 * state_bytes_max;  // w
 
 // ---- from the coordinator
 
-struct AddCell {  // the next one of the session, as Program::export_last_cell gave it
+struct AddCode {  // The first one of a session is empty, and announces that turns may follow.
   SessionId session = 0;
-  std::string cell;
-  auto fields() { return std::tie(session, cell); }
+  std::string bundle;  // See kernel/shipping/piece.h.
+  auto fields() { return std::tie(session, bundle); }
 };
 
 struct ForgetSession {
@@ -139,7 +139,7 @@ struct TurnResult {
   }
 };
 
-using ToWorker = std::variant<AddCell, ForgetSession, TurnOrder, RecallTurn, WithdrawTurn, AskReport>;
+using ToWorker = std::variant<AddCode, ForgetSession, TurnOrder, RecallTurn, WithdrawTurn, AskReport>;
 using FromWorker = std::variant<OfferSlots, TurnResult, Echo, MachineReport, TurnTerms>;
 
 std::string encode(const ToWorker& message);

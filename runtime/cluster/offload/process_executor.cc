@@ -6,7 +6,7 @@ namespace m31::runtime {
 
 namespace {
 constexpr auto withdrawal_grace = std::chrono::milliseconds(50), warm_up_delay = std::chrono::milliseconds(1000);
-constexpr std::size_t cell_overhead_bytes = 256;
+constexpr std::size_t bundle_overhead_bytes = 256;
 }  // namespace
 
 ProcessExecutor::~ProcessExecutor() { loop_.cancel_timer(warm_up_timer_); }
@@ -21,29 +21,29 @@ std::size_t ProcessExecutor::turns() const {
 }
 
 std::size_t ProcessExecutor::held_bytes() const {
-  std::size_t bytes = cell_bytes_;
+  std::size_t bytes = bundle_bytes_;
   for (const TurnOrder& order : waiting_) bytes += order.state.size();
   for (const Process& process : processes_)
     if (const FrameStream* frames = process.child.frames()) bytes += frames->held_bytes();
   return bytes;
 }
 
-void ProcessExecutor::on(AddCell& added) {
-  std::vector<std::string>& cells = cells_[added.session];
-  cell_bytes_ += cells.emplace_back(encode(std::move(added))).size() + cell_overhead_bytes;
+void ProcessExecutor::on(AddCode& added) {
+  std::vector<std::string>& bundles = bundles_[added.session];
+  bundle_bytes_ += bundles.emplace_back(encode(std::move(added))).size() + bundle_overhead_bytes;
   // A process is made ready for turns, but not for a short program that only makes calls on many nodes.
   if (processes_.empty() && warm_up_timer_.second == 0)
     warm_up_timer_ = loop_.add_timer(deadline_after(warm_up_delay), [this] {
       warm_up_timer_ = {};
       if (processes_.empty()) start_process();
     });
-  for (Process& process : processes_) send_cells(process);
+  for (Process& process : processes_) send_bundles(process);
 }
 
 void ProcessExecutor::on(ForgetSession& ended) {
-  for (const std::string& cell : cells_[ended.session]) cell_bytes_ -= cell.size() + cell_overhead_bytes;
-  cells_.erase(ended.session);
-  for (Process& process : processes_) send_cells(process);
+  for (const std::string& bundle : bundles_[ended.session]) bundle_bytes_ -= bundle.size() + bundle_overhead_bytes;
+  bundles_.erase(ended.session);
+  for (Process& process : processes_) send_bundles(process);
 }
 
 void ProcessExecutor::on(TurnOrder& order) {
@@ -82,19 +82,19 @@ ProcessExecutor::Process* ProcessExecutor::start_process() {
     processes_.pop_back();
     return nullptr;
   }
-  send_cells(process);
+  send_bundles(process);
   return &process;
 }
 
-void ProcessExecutor::send_cells(Process& process) {
+void ProcessExecutor::send_bundles(Process& process) {
   if (process.is_busy) return;
-  std::erase_if(process.cells, [&](const auto& each) {
-    if (!cells_.contains(each.first)) process.child.frames()->send(encode(ForgetSession{each.first}));
-    return !cells_.contains(each.first);
+  std::erase_if(process.bundles, [&](const auto& each) {
+    if (!bundles_.contains(each.first)) process.child.frames()->send(encode(ForgetSession{each.first}));
+    return !bundles_.contains(each.first);
   });
-  for (const auto& [session, cells] : cells_)
-    for (std::size_t& sent = process.cells[session]; sent < cells.size(); ++sent)
-      process.child.frames()->send(cells[sent]);
+  for (const auto& [session, bundles] : bundles_)
+    for (std::size_t& sent = process.bundles[session]; sent < bundles.size(); ++sent)
+      process.child.frames()->send(bundles[sent]);
 }
 
 void ProcessExecutor::start_turns() {
@@ -119,7 +119,7 @@ void ProcessExecutor::on_frame(Process& process, std::string_view frame) {
   process.child.cancel_timer();
   process.is_busy = process.is_recalled = false;
   if (!std::exchange(process.is_withdrawn, false)) done_(std::move(*result));
-  send_cells(process);
+  send_bundles(process);
   start_turns();
 }
 

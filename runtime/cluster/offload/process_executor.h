@@ -32,12 +32,12 @@ class ProcessExecutor final : public Executor {
  private:
   struct Process {
     ChildProcess child;
-    std::map<SessionId, std::size_t> cells;  // how many it was sent
+    std::map<SessionId, std::size_t> bundles;  // how many it was sent
     bool is_busy = false, is_withdrawn = false, is_recalled = false;
     TurnId turn = 0;
   };
 
-  void on(AddCell& added);
+  void on(AddCode& added);
   void on(ForgetSession& ended);
   void on(TurnOrder& order);
   void on(RecallTurn& recall);
@@ -45,7 +45,7 @@ class ProcessExecutor final : public Executor {
   void on(AskReport&) {}  // The Worker answers it.
   Process* running(TurnId turn);
   Process* start_process();
-  void send_cells(Process& process);
+  void send_bundles(Process& process);
   void start_turns();
   void on_frame(Process& process, std::string_view frame);
   void remove(Process& process, int wait_status);
@@ -53,8 +53,8 @@ class ProcessExecutor final : public Executor {
   EventLoop& loop_;
   const ExecutorOptions options_;
   const Done done_;
-  std::map<SessionId, std::vector<std::string>> cells_;  // as messages
-  std::size_t cell_bytes_ = 0;
+  std::map<SessionId, std::vector<std::string>> bundles_;  // as messages
+  std::size_t bundle_bytes_ = 0;
   std::deque<TurnOrder> waiting_;  // for a process whose turn was withdrawn
   std::list<Process> processes_;
   EventLoop::TimerId warm_up_timer_;

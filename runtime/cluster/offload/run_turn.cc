@@ -25,8 +25,8 @@ class RunningTurn {
     if (fibril_) vm::destroy(fibril_);
   }
 
-  TurnEnd run(CodeCache& code, TurnResult& result) {
-    fibril_ = vm::restore(order_.state, CodeCache::find_in, &code, host_.handles(), {}).value_or(nullptr);
+  TurnEnd run(shipping::ReceivedCode& code, TurnResult& result) {
+    fibril_ = vm::restore(order_.state, shipping::ReceivedCode::find_in, &code, host_.handles(), {}).value_or(nullptr);
     if (!fibril_ || !vm::can_run(*fibril_)) return TurnEnd::unreadable;
     if (order_.memory_bytes_max) vm::set_memory_max(*fibril_, order_.memory_bytes_max, over_limit);
     if (order_.stack_bytes_max && !vm::set_stack_max(*fibril_, order_.stack_bytes_max, over_limit))
@@ -112,7 +112,7 @@ class RunningTurn {
 
 }  // namespace
 
-TurnResult run_turn(const TurnOrder& order, CodeCache& code, const std::function<TurnRequest()>& poll) {
+TurnResult run_turn(const TurnOrder& order, shipping::ReceivedCode& code, const std::function<TurnRequest()>& poll) {
   TurnResult result{order.id};
   result.end = RunningTurn(order, poll).run(code, result);
   return result;

@@ -4,7 +4,7 @@
 
 #include <functional>
 
-#include "runtime/cluster/offload/code_cache.h"
+#include "kernel/shipping/received_code.h"
 #include "runtime/cluster/offload/messages.h"
 
 namespace m31::runtime {
@@ -12,6 +12,6 @@ namespace m31::runtime {
 enum class TurnRequest : std::uint8_t { none, recall, withdraw };
 
 // `poll` is asked about every millisecond for what the coordinator has said since.
-TurnResult run_turn(const TurnOrder& order, CodeCache& code, const std::function<TurnRequest()>& poll);
+TurnResult run_turn(const TurnOrder& order, shipping::ReceivedCode& code, const std::function<TurnRequest()>& poll);
 
 }  // namespace m31::runtime

@@ -22,7 +22,7 @@ class TurnServer {
   [[noreturn]] void serve() {
     for (;;) {
       const ToWorker message = await_message();
-      if (const auto* added = std::get_if<AddCell>(&message)) code_[added->session].add(added->cell);
+      if (const auto* added = std::get_if<AddCode>(&message)) code_[added->session].add(added->bundle);
       if (const auto* ended = std::get_if<ForgetSession>(&message)) code_.erase(ended->session);
       if (const auto* order = std::get_if<TurnOrder>(&message)) answer(*order);
     }
@@ -58,7 +58,7 @@ class TurnServer {
   }
 
   FrameReader reader_{turn_message_bytes_max};
-  std::map<SessionId, CodeCache> code_;
+  std::map<SessionId, shipping::ReceivedCode> code_;
 };
 
 }  // namespace

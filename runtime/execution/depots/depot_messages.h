@@ -96,9 +96,8 @@ struct Fetched {
 struct Setup {
   vm::DepotId id = 0;
   std::string secret;  // All ports of the exchange have this key.
-  std::vector<std::string> cells;
   bool is_beside_shell = false;
-  auto fields() { return std::tie(id, secret, cells, is_beside_shell); }
+  auto fields() { return std::tie(id, secret, is_beside_shell); }
 };
 
 struct Letter {

@@ -23,7 +23,7 @@ bool SlicePeer::run(vm::Fibril*& fibril, SessionId session, CodeSource& code) {
   std::vector<vm::HostObject*> handles;
   if (!write_state(*fibril, handles, order)) return false;
   for (std::size_t& sent = cells_sent_[session]; auto cell = code.exported_cell(sent); ++sent)
-    write_frame(socket_.get(), encode(AddCell{session, std::move(*cell)}));
+    write_frame(socket_.get(), encode(AddCode{session, std::move(*cell)}));
   write_frame(socket_.get(), encode(std::move(order)));
   const TurnResult result =
       decode_result(await_frame(socket_.get(), reader_).value_or("")).value_or(TurnResult{.end = TurnEnd::crashed});

@@ -32,11 +32,11 @@ struct StartMapper {
   // The agent shares the flow's files if it finds this one, and its first `sample_bytes` have this hash.
   std::optional<TextAddress> sample;
   std::string sample_hash;
-  std::vector<std::string> cells;
+  std::string code;
   std::string job;  // If it is empty, the shell only wants to know about the sample.
   bool needs_decoder = false;
   std::uint64_t duckdb_bytes = 0;  // The shell offers a library of this size (runtime/cluster/launchers/duckdb_copy.h).
-  auto fields() { return std::tie(sample, sample_hash, cells, job, needs_decoder, duckdb_bytes); }
+  auto fields() { return std::tie(sample, sample_hash, code, job, needs_decoder, duckdb_bytes); }
 };
 
 struct MapperReady {

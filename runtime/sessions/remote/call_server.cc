@@ -6,9 +6,9 @@
 #include <initializer_list>
 
 #include "kernel/data/codec.h"
+#include "kernel/shipping/received_code.h"
 #include "runtime/base/concurrency/random.h"
 #include "runtime/cluster/constellation/remote_calls.h"
-#include "runtime/cluster/offload/code_cache.h"
 #include "runtime/cluster/offload/turn_state.h"
 #include "runtime/cluster/wire/value_codec.h"
 #include "runtime/drivers/store/fs.h"
@@ -56,8 +56,9 @@ class CallServer final : private CodeSource, private KeptRoots {
   void serve() {
     CallReader reader(socket_, state_);
     while (const auto request = reader.next_request()) {
-      for (const std::string& cell : request->cells) code_.add(cell);
-      const auto restored = vm::restore(request->state, CodeCache::find_in, &code_, {}, {});
+      code_.add(request->code);
+      code_.compile_all();
+      const auto restored = vm::restore(request->state, shipping::ReceivedCode::find_in, &code_, {}, {});
       if (!restored) return;
       // A call may have waited for a slow login until the shell gave it up.
       if (pollfd hangup{.fd = socket_, .events = POLLRDHUP}; ::poll(&hangup, 1, 0) > 0) return vm::destroy(*restored);
@@ -72,7 +73,7 @@ class CallServer final : private CodeSource, private KeptRoots {
   }
 
  private:
-  const code::FnCode* find(std::string_view identity) override { return CodeCache::find_in(&code_, identity, 0); }
+  const code::FnCode* find(std::string_view identity) override { return code_.find(identity); }
   std::string listing(std::string_view) override { return {}; }
   std::optional<std::string> exported_cell(std::size_t) override { return std::nullopt; }
   void each_kept(const std::function<void(vm::Fibril&)>&) override {}
@@ -129,7 +130,7 @@ class CallServer final : private CodeSource, private KeptRoots {
 
   const int socket_;
   Node node_;
-  CodeCache code_;
+  shipping::ReceivedCode code_;
   Cell cell_;
   SessionState state_;
   DeadlockWatch deadlocks_;

@@ -20,6 +20,8 @@
 #include "kernel/base/utf8.h"
 #include "kernel/checker/program.h"
 #include "kernel/code/code.h"
+#include "kernel/shipping/code_index.h"
+#include "kernel/shipping/packer.h"
 #include "kernel/syntax/imports.h"
 #include "kernel/syntax/parser.h"
 #include "kernel/vm/look.h"
@@ -192,6 +194,8 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
   void see_environment();                        // what is completed is seen from the place that the next cell runs in
   Outcome run_cell(const types::Checked& checked, const std::string& name, std::string_view cell_id, const EventSink& sink);
   Outcome finish_cell(const types::Checked& checked, const EventSink& sink);
+  void pack_cell(const types::Checked& checked);
+  const code::FnCode* compile_cell(const types::Checked& checked);
   void share_cells();
   vm::Fibril* make_root(const types::Checked& checked);
   void run_root(vm::Fibril* vm, const core::FnInstance* instance, Sandbox* sandbox);
@@ -206,8 +210,10 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
   types::Program program_;
   assist::Assistant assistant_{program_};
   types::Environment seen_environment_;          // that of the last cell
+  shipping::Packer packer_{program_};
+  shipping::Piece::Ptr packed_cell_;             // It has been checked, but not compiled yet.
   std::vector<std::string> exported_cells_;
-  std::vector<std::string> unshared_cells_;      // Agents that `:connect` adds will need these. Only the thread in eval uses them.
+  std::vector<shipping::PackedCell> unshared_cells_;   // Agents that `:connect` adds will need these. Only the thread in eval uses them.
   code::Code code_;
   std::mutex code_mutex_;                        // any processor restores fibrils
   SessionState state_;
@@ -258,27 +264,38 @@ types::Checked SessionImplementation::check(const syntax::SourcePtr& text, std::
   seen_environment_ = environment;
   types::Checked checked = program_.check(text, environment);
   assistant_.forget();
-  if (checked.ok() && (node_->constellation() || options_.interactive)) unshared_cells_.push_back(program_.export_last_cell());
-  share_cells();
-  if (checked.ok() && !node_->scheduler().torment().peer.empty()) exported_cells_.push_back(program_.export_last_cell());
+  if (checked.ok()) pack_cell(checked);
   if (checked.ok() && durable_) durable_->note_checked(program_.export_last_cell(), checked);
   return checked;
 }
 
+// REQUIRES: program_mutex_ has been held since the check.
+void SessionImplementation::pack_cell(const types::Checked& checked) {
+  const bool has_peer = !node_->scheduler().torment().peer.empty();
+  if (!node_->constellation() && !options_.interactive && !durable_ && !has_peer) return;
+  packed_cell_ = packer_.pack(checked);
+  if (shipping::SentPieces none; has_peer) exported_cells_.push_back(shipping::bundle_of({&packed_cell_, 1}, none));
+}
+
+const code::FnCode* SessionImplementation::compile_cell(const types::Checked& checked) {
+  const code::FnCode* const code = generate(checked.cell);
+  if (packed_cell_) unshared_cells_.push_back(shipping::PackedCell::of(std::exchange(packed_cell_, nullptr), *code));
+  share_cells();
+  return code;
+}
+
 void SessionImplementation::share_cells() {
   if (Constellation* const agents = node_->constellation())
-    for (std::string& cell : std::exchange(unshared_cells_, {})) agents->add_cell(state_.id(), std::move(cell));
+    for (shipping::PackedCell& cell : std::exchange(unshared_cells_, {})) agents->add_cell(state_.id(), std::move(cell));
 }
 
 std::expected<DurableSession*, std::string> SessionImplementation::make_durable(DurableStart start) {
   const auto import = [this](const std::string& exported) {
     std::unique_lock lock(program_mutex_);
     auto checked = program_.import_cell(exported);
-    if (!node_->scheduler().torment().peer.empty()) exported_cells_.push_back(exported);
+    if (checked) pack_cell(*checked);
     lock.unlock();
-    if (checked) generate(checked->cell);
-    if (checked) unshared_cells_.push_back(exported);
-    share_cells();
+    if (checked) compile_cell(*checked);
     return checked;
   };
   {
@@ -506,7 +523,7 @@ Outcome SessionImplementation::finish_cell(const types::Checked& checked, const 
 }
 
 vm::Fibril* SessionImplementation::make_root(const types::Checked& checked) {
-  std::unique_ptr<vm::Fibril, void (*)(vm::Fibril*)> made(vm::make_fibril(generate(checked.cell), {}), &vm::destroy);
+  std::unique_ptr<vm::Fibril, void (*)(vm::Fibril*)> made(vm::make_fibril(compile_cell(checked), {}), &vm::destroy);
   vm::Fibril* const vm = made.get();
   auto cell = std::make_unique<Cell>();
   cell->generation = state_.generation.fetch_add(1) + 1;

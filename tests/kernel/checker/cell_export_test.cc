@@ -1,4 +1,4 @@
-// The form in which a cell travels to agents.
+// The form in which a durable session stores a cell.
 #include <catch2/catch.hpp>
 #include <string>
 
@@ -17,7 +17,7 @@ std::string source_with_many_functions() {
 
 }  // namespace
 
-TEST_CASE("A long cell travels compressed, and is checked to the same code") {
+TEST_CASE("A long cell is stored compressed, and is checked to the same code") {
   types::Program shell, agent;
   const std::string source = source_with_many_functions();
   const types::Checked checked = test::check(shell, source);

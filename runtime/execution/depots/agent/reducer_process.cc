@@ -4,9 +4,9 @@
 
 #include "kernel/base/memory.h"
 #include "kernel/data/codec.h"
+#include "kernel/shipping/received_code.h"
 #include "kernel/words/part_files/sorted_rows_job.h"
 #include "kernel/words/partitions/agent_side_reducer.h"
-#include "runtime/cluster/offload/code_cache.h"
 #include "runtime/cluster/offload/turn_process.h"
 #include "runtime/drivers/json_loader.h"
 
@@ -15,13 +15,12 @@ namespace {
 
 struct ReducerOrder {
   enum class Kind : std::uint8_t {
-    cell,
     job,        // It is answered.
     rows_job,   // It is answered.
     partition,  // Frames with blocks of so many bytes follow.
     findings,   // It is answered.
     last = findings
-  } kind = Kind::cell;
+  } kind = Kind::job;
   std::string_view text;
   std::uint64_t bytes = 0;
   auto fields() { return std::tie(kind, text, bytes); }
@@ -45,12 +44,10 @@ class ReducerServer {
 
   bool carry_out(const ReducerOrder& order) {
     switch (order.kind) {
-      case ReducerOrder::Kind::cell:
-        code_.add(order.text);
-        return true;
       case ReducerOrder::Kind::job:
         reducer_.reset();
-        reducer_ = words::AgentSideReducer::make(order.text, CodeCache::find_in, &code_, make_json_parser);
+        if (std::string_view job = order.text, bundle; codec::read(job, bundle)) code_.add(bundle);
+        reducer_ = words::AgentSideReducer::make(order.text, shipping::ReceivedCode::find_in, &code_, make_json_parser);
         return reducer_ && write_frame(socket_, "ready");
       case ReducerOrder::Kind::rows_job:
         reducer_ = words::make_sorted_rows_job(order.text);
@@ -78,7 +75,7 @@ class ReducerServer {
 
   const int socket_;
   FrameReader reader_{message_bytes_max};
-  CodeCache code_;
+  shipping::ReceivedCode code_;
   std::unique_ptr<words::DepotJob> reducer_;
   std::uint64_t unread_bytes_ = 0;
 };
@@ -103,12 +100,8 @@ void reducer_main(int parent_pid, std::size_t memory_bytes_max) {
 bool ReducerProcess::prepare(const std::shared_ptr<const std::string>& job, Arrangement::Kind kind) {
   const bool reduces = kind == Arrangement::Kind::groups;
   if (!job || (reduces && job == job_)) return job != nullptr;
-  if (!socket_.is_open()) {
+  if (!socket_.is_open())
     socket_ = process_.start(turn_command("/proc/self/exe", memory_bytes_max_, true, reducer_flag)).value_or(Fd());
-    has_cells_ = false;
-  }
-  if (reduces && !std::exchange(has_cells_, true))
-    for (const std::string& cell : setup_.cells) order_of_reducer(socket_, {ReducerOrder::Kind::cell, cell});
   job_ = job;
   order_of_reducer(socket_, {reduces ? ReducerOrder::Kind::job : ReducerOrder::Kind::rows_job, *job});
   return !await_answer().empty();

@@ -14,8 +14,7 @@ inline constexpr const char* reducer_flag = "--reducer";  // Its arguments are t
 
 class ReducerProcess {
  public:
-  ReducerProcess(const Setup& setup, std::size_t memory_bytes_max)
-      : setup_(setup), memory_bytes_max_(memory_bytes_max) {}
+  explicit ReducerProcess(std::size_t memory_bytes_max) : memory_bytes_max_(memory_bytes_max) {}
 
   // Starts the process unless it runs, and gives it this words::ReducerJob, or a fresh words::SortedRowsJob. Returns
   // false if it cannot do that.
@@ -28,11 +27,9 @@ class ReducerProcess {
  private:
   std::string await_answer();
 
-  const Setup& setup_;
   const std::size_t memory_bytes_max_;
   ChildProcess process_;
   Fd socket_;
-  bool has_cells_ = false;
   std::shared_ptr<const std::string> job_;
 };
 

@@ -19,7 +19,7 @@ constexpr std::size_t reducer_bytes_min = std::size_t{128} << 20;
 TaskRunner::TaskRunner(Depot& depot)
     : depot_(depot),
       store_(depot.holdings.room_for_tasks()),
-      reducer_(depot.setup, std::max(depot.means.memory_bytes / 4 * 3 / depot.means.cores, reducer_bytes_min)) {}
+      reducer_(std::max(depot.means.memory_bytes / 4 * 3 / depot.means.cores, reducer_bytes_min)) {}
 
 void TaskRunner::run() {
   for (;;) {

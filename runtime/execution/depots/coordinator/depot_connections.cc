@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kernel/data/codec.h"
+#include "kernel/vm/state_code.h"
 #include "runtime/base/concurrency/random.h"
 #include "runtime/base/processes/beside.h"
 #include "runtime/cluster/constellation/key_files.h"
@@ -40,6 +41,10 @@ class DepotConnections::Proxies final : public vm::DepotProxies {
   }
   void send(vm::DepotId depot, std::string order) override {
     all_->io_.post([all = all_, depot, order = std::move(order)] { all->send(depot, {LetterKind::owner, order}); });
+  }
+  std::string code_for(std::string_view state) override {
+    shipping::SentPieces none;
+    return all_->constellation_.code_for(all_->session_, vm::identities_in_state(state), none);
   }
   void dismiss(vm::DepotId depot, std::string why) override {
     all_->io_.post([all = all_, depot, why = std::move(why)] { all->remove(depot, why); });
@@ -134,8 +139,7 @@ void DepotConnections::connect(vm::DepotId id, Fd socket, const Constellation::W
       [this, id](const std::string&) { remove(id, "the process that kept the partitions has ended"); }};
   auto stream =
       std::make_unique<FrameStream>(io_.loop(), std::move(socket), Fd(), depot::message_bytes_max, std::move(handlers));
-  stream->send(codec::encode(
-      depot::Setup{id, key_text(keys_.secret_key), constellation_.cells(session_, 0), agent.is_on_this_machine}));
+  stream->send(codec::encode(depot::Setup{id, key_text(keys_.secret_key), agent.is_on_this_machine}));
   depots_[id] = {agent, std::move(stream)};
 }
 

@@ -8,13 +8,13 @@
 
 #include "kernel/base/memory.h"
 #include "kernel/data/codec.h"
+#include "kernel/shipping/received_code.h"
 #include "kernel/words/flows/agent_side_mapper.h"
 #include "kernel/words/flows/split_codec.h"
 #include "runtime/base/concurrency/event_count.h"
 #include "runtime/base/io/frame_stream.h"
 #include "runtime/base/processes/beside.h"
 #include "runtime/cluster/launchers/duckdb_copy.h"
-#include "runtime/cluster/offload/code_cache.h"
 #include "runtime/cluster/offload/turn_process.h"
 #include "runtime/drivers/drivers.h"
 #include "runtime/drivers/json_loader.h"
@@ -106,8 +106,8 @@ class SplitServer {
     const auto job = codec::decode<words::SentJob>(request.job);
     if (job && job->identity.empty()) serve_blocks(make_program(job->program));
     if (texts_ && request.needs_decoder) start_decoder(request.duckdb_bytes);
-    for (const std::string& cell : request.cells) code_.add(cell);
-    mapper_ = words::AgentSideMapper::make(request.job, CodeCache::find_in, &code_, make_json_parser,
+    code_.add(request.code);
+    mapper_ = words::AgentSideMapper::make(request.job, shipping::ReceivedCode::find_in, &code_, make_json_parser,
                                            std::bind_front(&SplitServer::make_program, this));
     if (!mapper_ && !request.job.empty()) leave(1);
     const bool shares_files =
@@ -199,7 +199,7 @@ class SplitServer {
   std::unique_ptr<Driver> programs_;
   std::unique_ptr<PrivateFolder> sent_files_;
   FrameReader reader_{split_message_bytes_max};
-  CodeCache code_;
+  shipping::ReceivedCode code_;
   std::unique_ptr<words::AgentSideMapper> mapper_;
   std::counting_semaphore<> has_text_{0};
   std::uint64_t looked_ns_ = 0;

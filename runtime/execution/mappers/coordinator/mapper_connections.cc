@@ -4,6 +4,7 @@
 #include <set>
 
 #include "kernel/data/codec.h"
+#include "kernel/words/flows/split_codec.h"
 #include "runtime/base/concurrency/event_count.h"
 #include "runtime/base/io/descriptor_limit.h"
 #include "runtime/cluster/launchers/duckdb_copy.h"
@@ -21,7 +22,8 @@ constexpr std::size_t descriptors_per_mapper = 8, unanswered_fetches_max = 64;
 void MapperConnections::begin(std::string job, std::weak_ptr<vm::MapperProxies::Events> events) {
   job_ = std::move(job);
   events_ = std::move(events);
-  cells_ = constellation_.cells(session_, 0);
+  shipping::SentPieces none;
+  code_ = constellation_.code_for(session_, words::identities_in_job(job_), none);
   ++pending_;
   sharing_->take_sample([self = shared_from_this()] {
     self->has_sample_ = true;
@@ -107,7 +109,7 @@ bool MapperConnections::launch(const Constellation::Working& agent, StartMapper 
                                  [this, id](const std::string&) { replace(id); }};
   process.stream = std::make_unique<FrameStream>(io_.loop(), std::move(end.socket), Fd(), split_message_bytes_max,
                                                  std::move(handlers));
-  request.cells = cells_;
+  request.code = code_;
   request.job = job_;
   process.stream->send(codec::encode(request));
   provide_tables(id, agent);

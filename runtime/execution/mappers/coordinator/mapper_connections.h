@@ -96,7 +96,7 @@ class MapperConnections : public std::enable_shared_from_this<MapperConnections>
 
   std::vector<std::shared_ptr<DepotConnections>> tables_;
   std::string job_;
-  std::vector<std::string> cells_;
+  std::string code_;
   std::weak_ptr<vm::MapperProxies::Events> events_;
   std::size_t wanted_ = 0;
   bool sends_blocks_ = false, has_sample_ = false, is_ticking_ = false;

@@ -1,5 +1,6 @@
 // A suspended fibril goes on in a separately started process, which gets its cells, checks them and
 // compiles them again.
+#include "kernel/shipping/packer.h"
 #include "runtime/execution/fault_injection/slice_peer.h"
 
 #include <catch2/catch.hpp>
@@ -22,17 +23,20 @@ struct Compiled final : CodeSource {
   types::Program program;
   code::Code code;
   const core::FnInstance* cell = nullptr;
+  shipping::Piece::Ptr piece;
   int exports = 0;
 
   explicit Compiled(std::string text) {
     auto checked = program.check(std::make_shared<const syntax::Source>("<test>", std::move(text)), {});
     REQUIRE(checked.ok());
     cell = checked.cell;
+    piece = shipping::Packer(program).pack(checked);
   }
   std::optional<std::string> exported_cell(std::size_t index) override {
     if (index > 0) return std::nullopt;
     ++exports;
-    return program.export_last_cell();
+    shipping::SentPieces none;
+    return shipping::bundle_of({&piece, 1}, none);
   }
   const code::FnCode* find(std::string_view identity) override { return code.find(identity); }
   std::string listing(std::string_view) override { return {}; }
