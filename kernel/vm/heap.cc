@@ -310,6 +310,7 @@ Slot make_closure(Heap& heap, const code::FnCode* code, std::uint32_t capture_co
 }
 
 void share_items(Slot container) {
+  if (object(container)->kind() == ObjectKind::list && as<List>(container)->items) container = as<List>(container)->items;
   visit_slots(object(container), [](Slot& slot) {
     if (!slot) return;
     ObjectKind kind = object(slot)->kind();

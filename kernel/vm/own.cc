@@ -38,13 +38,11 @@ std::uint64_t bytes_copied_before_changes() { return copied_bytes; }
 Slot own(Heap& heap, Slot container) {
   if (!object(container)->shared()) return container;
   note_copy_before_change(heap, container);
-  const bool has_shared_items = is_frozen(object(container)->header);
-  if (!has_shared_items) share_items(container);
+  if (!is_frozen(object(container)->header)) share_items(container);
   switch (object(container)->kind()) {
     case ObjectKind::list: {
       Slot items_now = as<List>(container)->items;
       const bool was_viewed = items_now && object(items_now)->shared();
-      if (items_now && !has_shared_items) visit_slots(object(items_now), [](Slot& item) { share(item); });
       Root copy(heap, clone(heap, container));
       Slot items = clone(heap, copy.as<List>()->items);   // the copy's items slot is a root of the walk
       List* const list = copy.as<List>();

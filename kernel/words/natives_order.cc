@@ -25,7 +25,8 @@ Slot picked(NativeCall& call, const std::vector<std::uint32_t>& order, std::size
     cancellable_work(sizeof(Slot));
     to[i] = from[order[i]];
   }
-  if (references) vm::share_items(list.get());   // in their own order, which the cache likes
+  // If all items are picked, they are marked in their original order, which causes fewer cache misses.
+  if (references) std::for_each_n(count == vm::list_count(list.get()) ? from : to, count, vm::share);
   vm::as<vm::List>(made)->count = count;
   return made;
 }
