@@ -4,6 +4,7 @@
     bench.py --build DIR [--rounds N] [start] [words] [fibrils] [calls] [interpreter] [compile] [oneliners]
              [sandbox] [notebook] [bombs] [scaling] [constellation] [compiled] [prompt] [tables] [flows] [strings] [store] [versions]
              [interrupts] [pauses] [instructions] [machines] [workflows] [replicas] [serve] [observe] [summaries] [suite] [steering] [durable] [secrets] [join] [blocks] [saving] [exchange] [python] [services]
+             [session]
 
 Without names, all but `join`, `blocks`, `saving` and `exchange` run; those write several gigabytes.
 
@@ -44,6 +45,7 @@ import saving  # noqa: E402
 import scaling  # noqa: E402
 import secret_costs  # noqa: E402
 import serve  # noqa: E402
+import session  # noqa: E402
 import steering  # noqa: E402
 import store  # noqa: E402
 import stored_flows  # noqa: E402
@@ -332,6 +334,7 @@ def main():
              "exchange": lambda: exchange.measure(bench),
              "suite": lambda: suite.measure(bench),
              "summaries": lambda: summaries.measure(bench),
+             "session": lambda: session.measure(bench),
              "services": lambda: services.measure(bench),
              "python": lambda: python_calls.measure(bench),
              "workflows": lambda: workflows.measure(bench),
