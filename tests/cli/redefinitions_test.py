@@ -64,6 +64,20 @@ class Prompt(ShellTest):
         done = self.cells("fn f(x: Int): 1", "fn f(x: String): 2")
         self.assertNotIn("warning", done.complaint)
 
+    def test_a_loop_reads_a_variable_to_which_it_gives_another_type(self):
+        for first, loop, expected in [
+                ("0", 'for r in csv("n\\n1\\n2.5"): x = x + r.n', "3.5"),
+                ("1", "for _ in 0..3: x = [x]", "[[[1]]]"),
+                ('json("1")', "for _ in 0..2: x = [x, x]", "[[1, 1], [1, 1]]"),
+                ("0.5", "for _ in 0..3: x = floor(x) + 1", "3.0"),
+                ("1", 'while len(show(x)) < 5: x = "a\\(x)"', "aa1"),
+                ("1", 'for _ in 0..2: x = "a\\(old())"', "aa1"),
+                ("1", 'for _ in 0..2: x, y = "a\\(x)", 0', "aa1"),
+                ("2.5", "for i in 0..ceil(x): x = i", "2")]:
+            done = self.cells(f"x = {first}", "fn old(): x", loop,
+                              'print("<\\(x)>")')
+            self.assertIn(f"<{expected}>", done.text, done.complaint)
+
     def test_a_refused_cell_changes_nothing(self):
         done = self.cells("fn f(): 4711", "x = 42",
                           ":forget x; (fn f(): 1); (fn g(): 2); unknown",

@@ -4,6 +4,7 @@
 #include "kernel/checker/infer/destructure.h"
 #include "kernel/checker/infer/foreign_calls.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/loop_globals.h"
 #include "kernel/checker/infer/part_conversions.h"
 #include "kernel/checker/infer/int_division.h"
 #include "kernel/checker/infer/iterables.h"
@@ -79,6 +80,7 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
       if (is_annotated) type = old.type;
       else widen_place(*this, {.root = &old, .type = old.type}, type, span);
     }
+    if (is_cell_ && !loops_.empty()) type = type_assigned_in_loop(*this, name, type, loops_.front(), {span.begin, std::max(span.end, (value_node ? value_node->span : value->span).end)});
     var = is_cell_ && lambda_depth_ == 0 ? declare_global(name, type, span) : declare(name, type, span, Var::Origin::plain);
     var->is_annotated = is_annotated;
     var->is_created_here = true;

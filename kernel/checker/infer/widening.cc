@@ -157,6 +157,7 @@ bool is_wider(const Type* from, const Type* to) {
 
 Expr* as_wider(Inference& in, Expr* value, const Type* to) {
   to = in.vars.zonk(to);
+  if (to->kind == TypeKind::any) return in.coerce(value, to, value->span);
   return is_wider(in.vars.zonk(value->type), to) ? Widener(in, value->span).convert(value, to) : nullptr;
 }
 
