@@ -36,6 +36,22 @@ bool cast_values(Heap& heap, Held map, const types::Type* value, Slot& made, uns
   return true;
 }
 
+// Returns a Map[Any, Any]. The keys are hashed again, because a string in an Any may hash as a number.
+Slot with_boxed_entries(Heap& heap, Held map) {
+  const Root from(heap, map.value);
+  Root to(heap, make_map(heap, true, true, from.as<Map>()->live));
+  for (std::size_t i = 0; i < from.as<Map>()->used; ++i) {
+    note_cancellable_work(2 * sizeof(Box));
+    if (entries_of(from.get())[i].hash == 0) continue;
+    const Root key(heap, boxed_part(heap, map.type->args[0], entries_of(from.get())[i].key));
+    const Slot value = boxed_part(heap, map.type->args[1], entries_of(from.get())[i].value);
+    share(key.get());
+    share(value);
+    map_set(heap, to, types::basic(types::TypeKind::any), key.get(), value);
+  }
+  return to.get();
+}
+
 bool cast_entries(Heap& heap, Held map, const types::Type* record, Slot& made, unsigned levels_left) {
   const auto names = types::field_names(record);
   const Root from(heap, map.value), to(heap, make_record(heap, record, 0));
@@ -72,6 +88,11 @@ bool cast_directly(Heap& heap, Held from, const types::Type* to, Slot& made, uns
     return cast_items(heap, x, to->args[0], made, levels_left - 1);
   if (x.type->kind == TypeKind::map && to->kind == TypeKind::map && x.type->args[0] == to->args[0])
     return cast_values(heap, x, to->args[1], made, levels_left - 1);
+  if (x.type->kind == TypeKind::map && to->kind == TypeKind::map && to->args[0]->kind == TypeKind::any &&
+      to->args[1]->kind == TypeKind::any) {
+    made = with_boxed_entries(heap, x);
+    return true;
+  }
   const bool is_own_record =
       to->kind == TypeKind::record || (to->kind == TypeKind::named && !to->decl->is_sum && to->decl->module.empty());
   return is_own_record && x.type->kind == TypeKind::map && x.type->args[0]->kind == TypeKind::string &&

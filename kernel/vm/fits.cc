@@ -35,8 +35,10 @@ bool fits(NativeCall& call, Slot boxed, const Type* to, std::string* misfit) {
   if (type == to || to->kind == TypeKind::any) return true;
   if (!cell_format(boxed) && !is_of_form(type, to)) return false;
   // A column of a table is not copied to be looked at.
-  if (type->kind == TypeKind::list && to->kind == TypeKind::list && to->args[0]->kind == TypeKind::any) return true;
-  if (type->kind == TypeKind::map && to->kind == TypeKind::map && type->args[0] == to->args[0] && to->args[1]->kind == TypeKind::any) return true;
+  if ((type->kind == TypeKind::list || types::is_set(type)) && to->kind == TypeKind::list && to->args[0]->kind == TypeKind::any) return true;
+  if (type->kind == TypeKind::map && to->kind == TypeKind::map && to->args[1]->kind == TypeKind::any &&
+      (type->args[0] == to->args[0] || to->args[0]->kind == TypeKind::any))
+    return true;
   if (!misfit && type->kind == TypeKind::list && to->kind == TypeKind::list && is_boxed(type->args[0]) && !types::without_none(to->args[0])->is_ref) {
     const Slot list = held(boxed).value;
     for (std::size_t i = 0; i < list_count(list); ++i) {

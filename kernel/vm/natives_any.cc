@@ -250,6 +250,7 @@ NativeStatus count(NativeCall& call) {
     case TypeKind::tuple: return done(call, x.type->args.size());
     case TypeKind::string:
     case TypeKind::bytes: {
+      if (x.type->kind == TypeKind::bytes || object(x.value)->header & flag_ascii) return done(call, text_of(x.value).size());
       std::size_t points = 0;
       for (char c : text_of(x.value)) {
         cancellable_work(1);

@@ -7,6 +7,7 @@
 #include "kernel/data/moment_spelling.h"
 #include "kernel/data/secret_text.h"
 #include "kernel/vm/cell_box.h"
+#include "kernel/vm/excerpts.h"
 #include "kernel/vm/fits.h"
 #include "kernel/vm/held_errors.h"
 #include "kernel/vm/map_ops.h"
@@ -218,6 +219,13 @@ constexpr NativeEntry dynamic_entries[] = {
     {"any.entries", any_entries},
     {"any.merge", any_merge},
     {"any.has", any_has},
+    {"excerpt.check", excerpt_check},
+    {"excerpt.entry", excerpt_entry},
+    {"excerpt.head", excerpt_head},
+    {"excerpt.item", excerpt_item},
+    {"excerpt.length", excerpt_length},
+    {"excerpt.slice", excerpt_slice},
+    {"excerpt.tail", excerpt_tail},
 };
 
 }  // namespace

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "kernel/checker/infer/carried.h"
+#include "kernel/checker/infer/excerpt_calls.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/narrowed_place.h"
 #include "kernel/checker/infer/own_order.h"
@@ -82,6 +83,7 @@ Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const No
                            : arg.value;
     }
   fill_defaults(def, types, values, before, node);
+  pass_entry_of_any(*this, def, values, before);
   // A parameter marked var changes the place that is given.
   std::vector<std::pair<PlaceUse, std::uint32_t>> holes;
   std::vector<std::function<Expr*()>> put_back;
@@ -153,6 +155,7 @@ Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const No
 
 Expr* Inference::emit_call(const FnDef& def, const std::vector<Expr*>& values, const TypeArgs& type_args, const Node& node,
                            Span name_span) {
+  if (Expr* length = length_of_any(*this, def, values, node.span)) return length;
   const Type* result = nullptr;
   if (def.result) {
     TypeArgs all = def.context.type_args;

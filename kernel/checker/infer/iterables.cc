@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kernel/checker/infer/excerpt_calls.h"
 #include "kernel/checker/infer/program_warnings.h"
 
 namespace m31::types {
@@ -155,6 +156,7 @@ void allow_iterable_in_any(Inference& in, const Callable& callable, std::vector<
   const bool has_own_meaning = callable.name == "join" || callable.name == "indexOf";
   const Conversion of_string = has_own_meaning ? Conversion::none : conversion_in_any(in, callable, args, string);
   const Conversion of_map = conversion_in_any(in, callable, args, map_of(string, basic(TypeKind::any)));
+  pass_end_of_any(in, callable, args);
   Expr*& value = args[0].value;
   if (of_string == Conversion::list) value = in.call_word("_walked", {value}, value->span, "any");
   // `drop` keeps the values of a map, which its form for lists cannot do.

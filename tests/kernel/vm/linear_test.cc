@@ -72,7 +72,12 @@ TEST_CASE("linear: four times the items take less than six times the fuel") {
                                     "s = repeat(\"€\", 2 * n)\nwhile len(s) > n: s = s[1..]",
                                     "fn walk(xs: List[Int]) -> Int: match xs: [] => 0; [x, ...rest] => walk(rest)\nwalk(list(0..n))",
                                     "xs = list(0..n)\nfor i in 0..n: xs = xs.drop(1); xs.append(i)",
-                                    "xs = [0]\nfor i in 0..n: xs += [i]");
+                                    "xs = [0]\nfor i in 0..n: xs += [i]",
+                                    "x = json(toJson([show(i): i for i in 0..n]))\nfor k in x: y = (x.get(k, 0), x.contains(k), len(x), first(x))",
+                                    "x: Any = [show(i): i for i in 0..n]\nfor i in 0..n: y = (x.get(show(i)), isEmpty(x), take(x, 2), last(x, 2))",
+                                    "x: Any = list(0..n)\nfor i in 0..n: y = (x.get(i), count(x), first(x), last(x), take(x, 2), x[i..i + 1])",
+                                    "x: Any = Set(0..n)\nfor i in 0..n: y = (x.contains(i), len(x), last(x))",
+                                    "x: Any = repeat(\"ä\", n)\nfor i in 0..n: y = (first(x), last(x, 2))");
   const auto slices = [&](int n) {
     int count = 1;
     const auto counts = [](void* counter, vm::Fibril* fibril, vm::RunStatus) { return ++*static_cast<int*>(counter), fibril; };
