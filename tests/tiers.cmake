@@ -5,7 +5,7 @@
 set(release_quick constellation/local)
 # Every change has to pass these, so they must not need a downloaded server or a fast machine.
 set(release_distributed demo/demo_test
-    "constellation/(boundaries|turns|remote_calls|steering|slices|residents|agent_cuts|node_flows|store_kills|linearizable|secrets|services)_test$"
+    "constellation/(boundaries|earlier_cells|turns|remote_calls|steering|slices|residents|agent_cuts|node_flows|store_kills|linearizable|secrets|services)_test$"
     "constellation/(backups|durable_(names|kills|programs|streams|golden|jobs))_test$" "store/golden_(homes|services)")
 set(attached_sample "constellation/attached/cli/(ask|sh_terminal|pipes|scripts|modules|interrupt)_test")
 set(release_all "[^ ]*_long$" jupyter/notebook_test jupyter/lab_test serve/browser_test observe/outside_tools_test tables/pyarrow_test constellation/attached/)
@@ -13,7 +13,7 @@ set(release_ci lint/ architecture/headers constellation/ demo/kill editors/ flow
 
 # The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`. The rest of `tsan` has the label `named`, and only
 # runs in `./m31 test tsan NAME`.
-set(torment_ci allocations/ kernel/ store/ runtime/ "replica/(damaged_logs|full_store|fuzz|raft_log|restores|scenarios|voters)" shell/ lang/ "flows/(cuts|partitions|scratch|sorting|spellings|summaries|text_tools|programs|typed)" tables/saving tables/windows fuzz/ jit/ sim/ states/ demo/figure2 "cli/(parallel|tasks)" "python/(functions|session|values)" "constellation/(mapped_programs|turns|remote_calls|parquet_flows|exchange(_saving|_joins)?_test|many_nodes|steering|random_steering|residents|secrets|services|moved_loops|durable_(names|kills|streams|jobs|servers))")
+set(torment_ci allocations/ kernel/ store/ runtime/ "replica/(damaged_logs|full_store|fuzz|raft_log|restores|scenarios|voters)" shell/ lang/ "flows/(cuts|partitions|scratch|sorting|spellings|summaries|text_tools|programs|typed)" tables/saving tables/windows fuzz/ jit/ sim/ states/ demo/figure2 "cli/(list_index|long_session|parallel|session_model|tasks)" "python/(functions|session|values)" "constellation/(mapped_programs|turns|remote_calls|parquet_flows|exchange(_saving|_joins)?_test|many_nodes|steering|random_steering|residents|secrets|services|moved_loops|durable_(names|kills|streams|jobs|servers))")
 # This one takes minutes, and `ci` has the same programs interpreted, and the tests of jit/, in that build.
 set(torment_all lang/programs_test_compiled)
 set(tsan_ci runtime/ store/ "flows/(cuts|objects|partitions|sandboxes|scratch|sorting|summaries|programs|typed_flows)" tables/decoder tables/fetched_parquet tables/saving cli/tasks "python/(functions|session)" "constellation/(mapped_programs|turns|remote_calls|agent_flows|parquet_flows|exchange(_saving|_joins)?_test|random_steering|residents|services)" "constellation/attached/cli/(ask|sh_terminal)_test")

@@ -122,6 +122,40 @@ print("end")"""))
         self.assertEqual(self.output("").removeprefix("on").split(),
                          [*map(str, range(1000)), "end"])
 
+    def test_a_cell_is_saved_without_the_variables_that_it_reads(self):
+        self.read_large_variable(beside="0")
+
+    def test_that_also_holds_for_a_variable_with_a_channel(self):
+        self.read_large_variable(beside="chan(Int)")
+
+    def read_large_variable(self, beside):
+        def written_bytes():
+            pid, = durable.session_processes(self.folder)
+            counts = pathlib.Path(f"/proc/{pid}/io").read_text()
+            return int(re.search(r"wchar: (\d+)", counts)[1])
+
+        count = 100_000 // shell.SLOW ** 2
+        self.output(f"""d = {{other: {beside}, by: ["gone": [], "kept":
+  [{{id: i, key: sha256(show(i))}} for i in 0..{count}]]}}
+d.by.remove("gone")""")
+        once = written_bytes()
+        self.assertEqual(self.output("len(d.by)"), "1")
+        process = self.start(*self.arguments("""total = 0
+for row in d.by["kept"]:
+  total += row.id
+  if row.id < 4:
+    try: host.write("row\\(row.id)", "")
+    catch (e: errors.Unknown): None
+  while row.id == 3 and not host.exists("go"): sys.sleep(5ms)
+print(total)"""))
+        agents.eventually(lambda: os.path.exists(self.path("row3")))
+        if shell.RELEASE:
+            self.assertLess(written_bytes() - once, once / 4)
+        self.kill_session()
+        self.write("go", "")
+        self.assertEqual(self.finish(process)[0], f"{sum(range(count))}\n")
+        self.assertEqual(self.output('len(d.by["kept"])'), str(count))
+
     def test_a_shell_attaches_while_the_process_dies(self):
         self.output("x = 7")
         durable.signal_sessions(self.folder, signal.SIGSTOP)

@@ -30,6 +30,17 @@ std::size_t own_resident_bytes() {
 
 bool has_spare_memory() { return own_resident_bytes() <= free_memory_bytes(); }
 
+void MemoryTrimmer::trim_if_grown(std::size_t kept_bytes) {
+  constexpr std::ptrdiff_t growth_bytes_min = 48 << 20;
+  const auto unexplained = [&] { return static_cast<std::ptrdiff_t>(own_resident_bytes() - kept_bytes); };
+  if (const std::ptrdiff_t now = unexplained(); now < unexplained_bytes_ + growth_bytes_min) {
+    unexplained_bytes_ = std::min(unexplained_bytes_, now);
+    return;
+  }
+  ::malloc_trim(0);
+  unexplained_bytes_ = unexplained();
+}
+
 void limit_memory(std::size_t bytes_max, bool heeds_machine) {
   limit_heeds_machine.store(heeds_machine);
   process_bytes_max.store(bytes_max);

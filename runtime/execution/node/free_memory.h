@@ -17,4 +17,14 @@ bool has_spare_memory();
 // `heeds_machine`.
 void limit_memory(std::size_t bytes_max, bool heeds_machine = false);
 
+// malloc keeps much of what is freed. This returns it to the system, but only after the process has grown by more than
+// `kept_bytes` explain, because that takes milliseconds.
+class MemoryTrimmer {
+ public:
+  void trim_if_grown(std::size_t kept_bytes);
+
+ private:
+  std::ptrdiff_t unexplained_bytes_ = 0;
+};
+
 }  // namespace m31::runtime

@@ -5,6 +5,7 @@
 #include <unordered_set>
 
 #include "kernel/checker/numbered_results.h"
+#include "kernel/code/aliased_globals.h"
 #include "kernel/vm/environment.h"
 #include "kernel/vm/look.h"
 #include "kernel/vm/saved_parts.h"
@@ -16,13 +17,15 @@ constexpr std::size_t undo_bytes_max = 64'000'000;
 // A smaller variable is simply saved again with the cell that reads it.
 constexpr std::size_t referred_bytes_min = std::size_t{16} << 10;
 
+std::vector<const vm::HostObject*> handles_of(const vm::KeptValue& value) {
+  std::vector<const vm::HostObject*> all;
+  if (value.holder()) vm::visit_handles(*value.holder(), [&](const vm::HostObject* each) { all.push_back(each); });
+  return all;
+}
+
 bool has_stream(const vm::KeptValue& value) {
-  bool found = false;
-  if (value.holder())
-    vm::visit_handles(*value.holder(), [&](const vm::HostObject* each) {
-      found |= each->role() == static_cast<std::uint8_t>(vm::HandleRole::stream);
-    });
-  return found;
+  return std::ranges::count(handles_of(value), static_cast<std::uint8_t>(vm::HandleRole::stream),
+                            &vm::HostObject::role) > 0;
 }
 
 }  // namespace
@@ -78,9 +81,12 @@ Globals::Undone Globals::undo() {
 
 void Globals::lend_to(vm::Fibril& root, const types::Checked& checked, std::uint32_t cell) {
   vm::mark_as_main(root, cell);
+  const std::set<std::string_view> aliased = code::aliased_globals(*checked.cell);
   const auto lend = [&](std::string_view symbol) {
     const Kept value = values_.contains(symbol) ? find(symbol) : results_.find(symbol);
     if (!value) return;
+    if (const types::Type* const type = value->type(); aliased.contains(symbol))
+      return vm::set_global(root, symbol, type, vm::copy_to(vm::heap_of(root), value->slot(), type->is_ref));
     lent_.emplace(symbol, value);
     value->lend(root, symbol);
   };
@@ -131,8 +137,8 @@ void Globals::take_changes(const types::Checked& checked, const Holder& root) {
       continue;
     }
     Value& read = values_.find(names[i])->second;
+    if (has_stream(*read.kept) || handles_of(*read.kept) != handles_of(*taken[i])) ++read.read_version;
     read.kept = taken[i];
-    ++read.read_version;
   }
   if (!result.empty()) results_.add(result, has_result ? find("_") : nullptr, checked.cell->source->text());
 }
@@ -193,6 +199,12 @@ void Globals::each_holder(const std::function<void(vm::Fibril&)>& visit) const {
   std::unordered_set<const vm::Fibril*> seen{nullptr};
   for (const auto& [symbol, value] : values_)
     if (seen.insert(value.kept->holder()).second) visit(*value.kept->holder());
+}
+
+std::size_t Globals::bytes() const {
+  std::size_t all = 0;
+  for (const auto& [name, value] : values_) all += value.kept->owned_bytes();
+  return all;
 }
 
 void Globals::clear() {

@@ -20,6 +20,7 @@ class Globals {
   void keep(const types::Checked& checked, Holder root);
   void each_holder(const std::function<void(vm::Fibril&)>& visit) const;
   void clear();
+  std::size_t bytes() const;  // These are the current values alone.
   const KeptResults& results() const { return results_; }
 
   // ---- for checkpoints

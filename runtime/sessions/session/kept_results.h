@@ -16,7 +16,7 @@ struct NamedValue {
   const types::Type* type = nullptr;
   vm::Slot value = 0;
   std::uint64_t version = 0;       // It differs whenever the name is assigned.
-  std::uint64_t read_version = 0;  // It also differs when a cell has read the name, and may have closed an end in it.
+  std::uint64_t read_version = 0;  // It also differs when a cell has closed an end or read a stream in the value.
   std::string_view code;           // of a result
 };
 

@@ -222,6 +222,7 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
   Watchable watchable_{state_};
   DataCompletion data_completion_{*node_, watchable_.gate()};
   Globals globals_{options_.interactive, data_completion_};
+  MemoryTrimmer trimmer_;
   RootDriver root_driver_{state_, watchable_};
   BackgroundDriver background_driver_{state_};
   std::unique_ptr<DurableSession> durable_;
@@ -427,6 +428,7 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
   }
 
   const Outcome outcome = run_cell(checked, text->name(), cell_id, sink);
+  if (!options_.is_script) trimmer_.trim_if_grown(globals_.bytes());
   sink({.kind = Event::Kind::done, .ok = outcome == Outcome::ok});
   return outcome;
 }
