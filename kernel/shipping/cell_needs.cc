@@ -17,6 +17,8 @@ CellNeeds::CellNeeds(types::Program::Implementation& program) : program_(program
     if (assigns) assigned_.insert((*statement)[0].text);
   }
   for (const std::string_view name : lookups.functions) add_name(name);
+  for (const types::UserModule& each : program.last_cell.modules)
+    add_module(program.library.user_modules().at(each.name));
   for (const types::Module* module : lookups.modules) add_module(module);
   for (const auto& [name, type] : program.last_cell.environment.functions) add_type(type);
   for (const types::SpaceShape& space : program.last_cell.environment.spaces)

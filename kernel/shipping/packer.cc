@@ -44,6 +44,7 @@ class Packer::CellPacker {
     for (const types::TypeDef* type : needs.declared_types) add_type(*type);
     for (const auto& [name, module] : needs.modules)
       piece_.modules.push_back({module->name, tree(*module->tree->root, *module->source), module->fingerprint});
+    for (const types::UserModule& each : cell_.modules) piece_.new_modules.push_back(each.name);
     for (const auto& [name, global] : needs.variables) add_variable(name, *global);
     return Piece::make(codec::encode(AnyPiece(std::move(piece_))), std::move(needs_));
   }

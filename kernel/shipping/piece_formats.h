@@ -78,13 +78,14 @@ struct CellPiece {
   std::vector<Definition> functions;
   std::vector<DeclaredType> declared_types;
   std::vector<Module> modules;
+  std::vector<std::string> new_modules;  // The cell has loaded these, and their check is a part of its own.
   std::vector<Import> imports;
   std::vector<Variable> variables;
   std::vector<Function> granted_functions;
   std::vector<std::string> forgotten;
   auto fields() {
-    return std::tie(tree, environment, earlier_cells, functions, declared_types, modules, imports, variables,
-                    granted_functions, forgotten);
+    return std::tie(tree, environment, earlier_cells, functions, declared_types, modules, new_modules, imports,
+                    variables, granted_functions, forgotten);
   }
 };
 

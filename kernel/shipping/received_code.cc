@@ -99,6 +99,9 @@ class ReceivedCode::Implementation {
                            program_.templates, program_.template_store, *environment);
     checker.load_errors();
     checker.forgotten.assign(piece.forgotten.begin(), piece.forgotten.end());
+    const types::Library::UserModules& modules = program_.library.user_modules();
+    for (const std::string& name : piece.new_modules)
+      if (modules.contains(name)) checker.new_modules.push_back(modules.at(name));
     checker.environment_functions = &program_.environment_functions;
     types::Instance& checked = *checker.check_cell(*tree->root, tree->source);
     if (std::ranges::count(checker.diagnostics(), syntax::Severity::error, &syntax::Diagnostic::severity) == 0) {

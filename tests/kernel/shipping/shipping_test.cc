@@ -148,13 +148,13 @@ TEST_CASE("Received code has the lines of its source") {
 TEST_CASE("A cell gets what it depends on without naming it") {
   const std::vector<std::vector<std::string_view>> sessions = {
       {"type P = {x: Int}", "fn <(a: P, b: P): a.x > b.x", "ps = [P(x: 1)]", "sort(ps)"},
-      {"type P = {x: Int}", "fn +(a: P, b: P): a", "ps = [P(x: 1)]", "ps | reduce((+))", "p = ps[0]", "p += p"},
+      {"type P = {x: Int}", "fn +(a: P, b: P): a", "ps = [P(x: 1)]", "ps | fold(ps[0], (+))", "p = ps[0]", "p += p"},
       {"type A = {x: Int}", "fn parsed(s): data(s)", "parsed(\"1\")", "type B = {y: Int}", "parsed(\"2\")"},
       {"fn g(x): x", "k = 2", "f = x => g(x) * k", "h = {f, n: 1}", "fn g(x): -x", "f = 0", "h.f(2)"},
       {"f = x => x + 1", "f(1)", "g = f", "f = x => x + 1", "g(2)", ":undo", "f(3)"},
       {"fn maker(n):\n  fn add(x): x + n\n  y => add(y)", "f = maker(1)", ":forget maker", "f(2)"},
       {"r = 10..=1", "list(r.step(-1))", "shape = {key: \"k\", value: {n: Int}}", "fs.addSpace(shape)"},
-      {"type S = A(x: Int) | B", "old = A(1)", "type S = B | C", "(old, B, C)"},
+      {"type S = A(x: Int) | B", "old = A(1)", "type S = B() | C()", "(old, B(), C())"},
       {"fn f(x: Int): 1", "fn f(x: String): 2", "a: Any = 1", "fn f(x: Int): 3\nf(a)"},
       {"xs = []", "xs.append(1)", "n = 1", "m = 3", "if m > 1: n = m / 2", "_ = 0", "n", "_7"},
       {"## Doubles.\nfn f(x: Int, by: Int = 2): x * by", "reflect(f)", "f?", ":names", ":source f", "reflect(1)"},
