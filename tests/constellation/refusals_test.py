@@ -181,7 +181,8 @@ class Refusals(agents.AgentTest):
 
     def test_mutated_frames(self):
         rng = seeds.generator(1)
-        messages = self.record(protocol.Link(self.local(), self.build))[:2]
+        # These announce the session, bring its code, and order a turn.
+        messages = self.record(protocol.Link(self.local(), self.build))[:3]
         for _ in range(1000 // shell.SLOW):
             frames = [protocol.hello(self.build)] + [
                 encode(2, i, 1, 0, each) for i, each in enumerate(messages)]
@@ -195,7 +196,8 @@ class Refusals(agents.AgentTest):
     def test_mutated_states(self):
         rng = seeds.generator(2)
         link = protocol.Link(self.local(), self.build)
-        orders = self.record(link)[1:]
+        orders = [each for each in self.record(link)
+                  if each[0] == protocol.ORDER]
         link.socket.settimeout(0.3)
         ends = collections.Counter()
         count = int(os.environ.get("M31_TEST_STATES", 4000 // shell.SLOW))
