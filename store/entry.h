@@ -186,6 +186,13 @@ struct Change : std::variant<Writes, RetireSessions, AddSpace, AlterSpace, SetDe
                              DropChunks, AbandonUploads, KeepDeadUploads, AdoptSession, StagePieces, CommitCheckpoint,
                              EndSession, NameAuthors, NameServices> {
   using variant::variant;
+  // These are compiled once, in entry.cc, because each has a branch for every alternative.
+  Change();
+  Change(const Change& other);
+  Change(Change&& other) noexcept;
+  Change& operator=(const Change& other);
+  Change& operator=(Change&& other) noexcept;
+  ~Change();
 };
 
 // A shared store applies merges and alterations as release 551ca8e did until all its replicas know better, because they

@@ -167,15 +167,14 @@ NativeStatus top_map(NativeCall& call) {
   const std::size_t limit = limit_of(call.args[1]);
   const std::size_t count = vm::entries_of(first_argument(call)).size();
   const CellOrder cells = resumed(call) ? native_object<CellJob>(state_slot(call, 1))->cells : order_of_values(value_type, call.args[0]);
-  const auto* const order = with_less(key_type, [&](auto key_less) {
-    return with_less(value_type, cells, [&](auto value_less) {
-      return first_by(call, count, limit, cells, [&, key_less, value_less](std::uint32_t a, std::uint32_t b) {
-        const auto entries = vm::entries_of(first_argument(call));
-        const vm::MapEntry &x = entries[a], &y = entries[b];
-        if (x.hash == 0 || y.hash == 0) return x.hash != 0 && y.hash == 0;  // removed entries come last
-        if (value_less(y.value, x.value)) return true;
-        return !value_less(x.value, y.value) && key_less(x.key, y.key);
-      });
+  const bool has_text_keys = vm::key_kind(key_type) == vm::KeyKind::text;
+  const auto* const order = with_less(value_type, cells, [&](auto value_less) {
+    return first_by(call, count, limit, cells, [&, value_less](std::uint32_t a, std::uint32_t b) {
+      const auto entries = vm::entries_of(first_argument(call));
+      const vm::MapEntry &x = entries[a], &y = entries[b];
+      if (x.hash == 0 || y.hash == 0) return x.hash != 0 && y.hash == 0;  // removed entries come last
+      if (value_less(y.value, x.value)) return true;
+      return !value_less(x.value, y.value) && (has_text_keys ? vm::text_of(x.key) < vm::text_of(y.key) : vm::compare(key_type, x.key, y.key) < 0);
     });
   });
   if (!order) return NativeStatus::again;
