@@ -17,7 +17,7 @@ constexpr std::string_view delimiter = "<IDS|MSG>";
 constexpr std::size_t signed_parts = 4;
 
 // Bytes that are not UTF-8 must not keep a message from being sent.
-std::string text_of(const nlohmann::json& part) {
+std::string serialised(const nlohmann::json& part) {
   return part.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
@@ -56,8 +56,8 @@ std::string MessageCodec::sign(std::span<const std::string_view> parts) const {
 }
 
 std::vector<std::string> MessageCodec::encode(const xeus::xmessage& message) const {
-  std::array parts{text_of(message.header()), text_of(message.parent_header()), text_of(message.metadata()),
-                   text_of(message.content())};
+  std::array parts{serialised(message.header()), serialised(message.parent_header()), serialised(message.metadata()),
+                   serialised(message.content())};
   std::vector<std::string> frames = message.identities();
   frames.emplace_back(delimiter);
   frames.push_back(sign(std::array<std::string_view, signed_parts>{parts[0], parts[1], parts[2], parts[3]}));

@@ -11,6 +11,8 @@
 
 namespace m31 {
 
+inline bool is_ascii_digit(char c) { return c >= '0' && c <= '9'; }
+
 inline std::string_view without_blanks(std::string_view text) {
   while (text.starts_with(' ')) text.remove_prefix(1);
   while (text.ends_with(' ')) text.remove_suffix(1);

@@ -24,6 +24,9 @@
 
 namespace m31::code {
 
+// Returns the operand for a number that fits into an instruction.
+inline std::uint32_t imm(std::int64_t value) { return static_cast<std::uint16_t>(static_cast<std::int16_t>(value)); }
+
 enum class Use : std::uint8_t { borrow, own };
 
 class Codegen {

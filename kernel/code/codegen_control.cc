@@ -61,8 +61,6 @@ bool is_remainder(const core::Expr& expr) {
          expr.kids[1]->op == CoreOp::integer && expr.kids[1]->integer > 0;
 }
 
-std::uint32_t imm(std::int64_t value) { return static_cast<std::uint16_t>(static_cast<std::int16_t>(value)); }
-
 }  // namespace
 
 void Codegen::branch_prim(const Expr& condition, bool sense, Label to) {

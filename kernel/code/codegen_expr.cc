@@ -23,8 +23,6 @@ bool fits_immediate(const core::Expr& expr) {
   return expr.op == CoreOp::integer && expr.integer >= INT16_MIN && expr.integer <= INT16_MAX;
 }
 
-std::uint32_t imm(std::int64_t value) { return static_cast<std::uint16_t>(static_cast<std::int16_t>(value)); }
-
 // The leading words of wide values differ by constructor: where a field lies is then known only at run time.
 bool has_wide_constructor(const types::Type* type) {
   return std::any_of(type->constructors.begin(), type->constructors.end(),

@@ -24,11 +24,9 @@ constexpr unsigned exponent_digits_of(CellFormat format) { return format >> 9 & 
 constexpr std::size_t exact_digits = 15;
 constexpr double tens[] = {1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15};
 
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
-
 std::size_t digits_at(std::string_view text, std::size_t at) {
   std::size_t count = 0;
-  while (at + count < text.size() && is_digit(text[at + count])) ++count;
+  while (at + count < text.size() && is_ascii_digit(text[at + count])) ++count;
   return count;
 }
 

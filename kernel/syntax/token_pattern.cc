@@ -14,7 +14,7 @@ constexpr std::pair<std::string_view, std::string_view> foreign_basic_types[] = 
     {"number", "Float"}, {"string", "String"}, {"rune", "String"}, {"str", "String"},    {"bool", "Bool"},
     {"boolean", "Bool"}, {"any", "Any"},       {"void", "None"},   {"Array", "List"},    {"Record", "Map"}};
 
-bool is_literal(Tok kind) { return kind == Tok::string || kind == Tok::int_number || kind == Tok::float_number; }
+bool is_literal_token(Tok kind) { return kind == Tok::string || kind == Tok::int_number || kind == Tok::float_number; }
 
 }  // namespace
 
@@ -43,7 +43,7 @@ bool TokenPattern::rest(std::string_view pattern, Index at, int depth) {
     return rest(pattern, at, depth);
   }
   const bool is_parenthesis = token(at).kind == Tok::open_paren;
-  if ((element == "L" && !is_literal(token(at).kind) && !is_parenthesis) || (element == "C" && is_parenthesis))
+  if ((element == "L" && !is_literal_token(token(at).kind) && !is_parenthesis) || (element == "C" && is_parenthesis))
     return false;
   if (element.size() == 1 && std::string_view("EOALC").contains(element[0])) return run(element[0], pattern, at, depth);
   if (at > first_ && depth == 0 && token(at).line_first) return false;
@@ -105,7 +105,7 @@ bool TokenPattern::literal(std::string_view word, Index& at) const {
 }
 
 bool TokenPattern::operand(std::string_view pattern, Index at, int depth) {
-  if (token(at).kind != Tok::name && !is_literal(token(at).kind)) return false;
+  if (token(at).kind != Tok::name && !is_literal_token(token(at).kind)) return false;
   for (Index next = at + 1; steps_left_ > 0;) {
     const Token& each = token(next);
     const bool is_field = each.kind == Tok::dot && token(next + 1).kind == Tok::name;
@@ -205,7 +205,7 @@ bool TokenPattern::begins_statement(Index at) const {
 bool TokenPattern::begins_expression(Index at) const {
   if (at == 0 || token(at).line_first) return true;
   const Tok before = token(at - 1).kind;
-  return before != Tok::name && before != Tok::dot && !is_literal(before) &&
+  return before != Tok::name && before != Tok::dot && !is_literal_token(before) &&
          (!is_closer(before) || before == Tok::string_middle);
 }
 

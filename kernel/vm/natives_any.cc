@@ -83,7 +83,7 @@ NativeStatus cannot(NativeCall& call, const Type* type, std::string_view what) {
   return call.raise(ErrorKind::type_error, fmt::format("a value of type {} {}", types::show(type), what));
 }
 
-bool is_number(Held x) { return x.type->kind == TypeKind::int_ || x.type->kind == TypeKind::float_; }
+bool holds_number(Held x) { return x.type->kind == TypeKind::int_ || x.type->kind == TypeKind::float_; }
 
 // The entry of a map whose key equals what an Any holds, whatever the type of either.
 const MapEntry* entry_at(Held map, Slot boxed_key) {
@@ -365,7 +365,7 @@ std::string about_one(const NativeCall& call) {
       return cell_format(one.type == held(a).type ? b : a) ? "; `typed` converts a column of dates" + about_origin(one.type == held(a).type ? b : a)
                                                            : "; write a date as time.date(2026, 1, 31), and a time as time.at(2026, 1, 31, 12, 30)";
   if ((data::is_moment(held(a).type) && !b) || (!a && data::is_moment(held(b).type))) return "; a value is missing: leave such rows out with `filter`";
-  return is_number(held(a)) ? about_text(b) : is_number(held(b)) ? about_text(a) : "";
+  return holds_number(held(a)) ? about_text(b) : holds_number(held(b)) ? about_text(a) : "";
 }
 
 NativeStatus any_binary(NativeCall& call);
@@ -402,10 +402,10 @@ NativeStatus duration_binary(NativeCall& call, std::string_view op, Held a, Held
     if (op == "/") return float_binary(call, op, as_float(a), as_float(b));
     if (op == "//") return int_binary(call, op, a.value, b.value);
     if (op == "+" || op == "-" || op == "%") return as_duration(int_binary(call, op, a.value, b.value));
-  } else if (op == "*" && (is_a ? is_number(b) : is_number(a))) {
+  } else if (op == "*" && (is_a ? holds_number(b) : holds_number(a))) {
     if ((is_a ? b : a).type->kind == TypeKind::int_) return as_duration(int_binary(call, op, a.value, b.value));
     return scaled(as_float(a) * as_float(b));
-  } else if (is_a && is_number(b)) {
+  } else if (is_a && holds_number(b)) {
     if (op == "//" && b.type->kind == TypeKind::int_) return as_duration(int_binary(call, op, a.value, b.value));
     if (op == "/" && as_float(b) == 0) return call.raise(ErrorKind::divide_by_zero, data::show(duration, read(duration, a.value)) + " / 0");
     if (op == "/") return scaled(as_float(a) / as_float(b));
@@ -431,11 +431,11 @@ NativeStatus joined_lists(NativeCall& call, const Type* type) {
 
 bool is_nan(Held number) { return number.type->kind == TypeKind::float_ && std::isnan(float_of(number.value)); }
 
-bool is_quantity(Held x) { return is_number(x) || x.type->kind == TypeKind::duration || data::is_moment(x.type); }
+bool is_quantity(Held x) { return holds_number(x) || x.type->kind == TypeKind::duration || data::is_moment(x.type); }
 
 bool is_gap(Slot boxed) { return !boxed || is_missing_cell(boxed); }
 
-NativeStatus is_scalar(NativeCall& call) { return done(call, is_number(held(call.args[0])) || data::is_moment(held(call.args[0]).type)); }
+NativeStatus is_scalar(NativeCall& call) { return done(call, holds_number(held(call.args[0])) || data::is_moment(held(call.args[0]).type)); }
 
 NativeStatus is_map(NativeCall& call) { return done(call, held(call.args[0]).type->kind == TypeKind::map); }
 
@@ -489,7 +489,7 @@ NativeStatus binary(NativeCall& call) {
   std::string op(text_of(call.args[0]));
   Held a = held(call.args[1]), b = held(call.args[2]);
   if (op == "in") return membership(call, call.args[1], unless_set(b));
-  const bool numbers = is_number(a) && is_number(b);
+  const bool numbers = holds_number(a) && holds_number(b);
   Texts texts;
   if (op[0] == '<' || op[0] == '>') {
     int order;

@@ -365,7 +365,7 @@ bool mix_small(std::uint64_t& hash, Held x, int& parts_left) {
   return true;
 }
 
-int run(const Pair& first, bool ordering) {
+int compare_deeply(const Pair& first, bool ordering) {
   int parts_left = small_parts;
   if (const int order = first.type_b ? is_not_small : small_order(first.type, first.a, first.b, ordering, parts_left); order != is_not_small) return order;
   Pair pair = first;
@@ -423,7 +423,7 @@ bool equal(const Type* type, Slot a, Slot b) {
     if (!a || !b || as<Box>(a)->type_id != as<Box>(b)->type_id) {
       const Held x = held(type, a), y = held(type, b);
       if (x.type != y.type && is_number(x.type) && is_number(y.type)) return compare_mixed(x, y) == 0 && !are_different_labels(a, b);
-      return run({type, a, b}, false) == 0;
+      return compare_deeply({type, a, b}, false) == 0;
     }
     if (are_different_labels(a, b)) [[unlikely]] return false;
     // Keys are nearly always of one type, which is looked up once.
@@ -439,16 +439,16 @@ bool equal(const Type* type, Slot a, Slot b) {
     note_work(x.size());
     return x == y;
   }
-  return run({type, a, b}, false) == 0;
+  return compare_deeply({type, a, b}, false) == 0;
 }
 
-bool equal(const Type* type_a, Slot a, const Type* type_b, Slot b) { return run({type_a, a, b, 0, type_b}, false) == 0; }
+bool equal(const Type* type_a, Slot a, const Type* type_b, Slot b) { return compare_deeply({type_a, a, b, 0, type_b}, false) == 0; }
 
 bool is_same_key(const Type* type, Slot a, Slot b) { return equal(type, a, b) || (!equal(type, b, b) && compare(type, a, b) == 0); }
 
 int compare(const Type* type, Slot a, Slot b) {
   if (type->kind == TypeKind::string || type->kind == TypeKind::bytes) return compare_texts(text_of(a), text_of(b));
-  return run({type, a, b}, true);
+  return compare_deeply({type, a, b}, true);
 }
 
 std::uint64_t hash_text(std::string_view text) {

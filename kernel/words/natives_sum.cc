@@ -146,7 +146,7 @@ NativeStatus sum_values(NativeCall& call) {
 }
 
 // `sum` and `mean` of cells leave out what is missing. An overflow is only an error if no Float follows.
-NativeStatus add_cell(NativeCall& call, Slot cell) {
+NativeStatus add_summand(NativeCall& call, Slot cell) {
   if (!cell || vm::is_missing_cell(cell)) return done(call, 0);
   const vm::Held x = vm::held(cell);
   const RunningSum::Added added = RunningSum::add(call.heap, call.args[0], x);
@@ -169,7 +169,7 @@ NativeStatus add_cell(NativeCall& call, Slot cell) {
 // args: a sum (var), a cell, the name of the function.
 NativeStatus sum_add_cell(NativeCall& call) {
   if (vm::object(call.args[0])->shared()) call.args[0] = vm::own(call.heap, call.args[0]);
-  return add_cell(call, call.args[1]);
+  return add_summand(call, call.args[1]);
 }
 
 // args: a sum (var), a list of cells, the name of the function.
@@ -179,7 +179,7 @@ NativeStatus sum_add_cells(NativeCall& call) {
   call.fuel -= static_cast<std::int64_t>(count / 4);
   for (std::size_t i = 0; i < count; ++i) {
     cancellable_work(sizeof(vm::Box));
-    if (const NativeStatus status = add_cell(call, vm::list_at(call.args[1], i)); status != NativeStatus::done)
+    if (const NativeStatus status = add_summand(call, vm::list_at(call.args[1], i)); status != NativeStatus::done)
       return status;
   }
   return done(call, 0);

@@ -93,7 +93,7 @@ bool has_rows(const NativeCall& call) {
   return type->kind == TypeKind::list || type->kind == TypeKind::map;
 }
 
-NativeStatus table(NativeCall& call) {
+NativeStatus table_as_text(NativeCall& call) {
   if (!has_rows(call)) return table_of_row(call);
   return run_text_job(call, [&](TextJob& job) {
     if (!job.more) job.more = std::make_shared<TableWork>();
@@ -151,7 +151,7 @@ vm::NativeStatus plain_row(vm::NativeCall& call) {
   return vm::done(call, vm::make_string(call.heap, is_plain ? line : std::string_view()));
 }
 
-constexpr vm::NativeEntry table_entries[] = {{"table.plainRow", plain_row}, {"table.grid", table_as_grid}, {"table", table}};
+constexpr vm::NativeEntry table_entries[] = {{"table.plainRow", plain_row}, {"table.grid", table_as_grid}, {"table", table_as_text}};
 
 }  // namespace
 }  // namespace m31::words

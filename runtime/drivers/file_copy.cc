@@ -17,7 +17,7 @@ namespace fs = std::filesystem;
 using Done = std::expected<void, Failure>;
 using Kind = CopyStep::Kind;
 
-constexpr std::int64_t batch_bytes = std::int64_t{4} << 20, step_bytes = 4096;
+constexpr std::int64_t copy_batch_bytes = std::int64_t{4} << 20, step_bytes = 4096;
 constexpr std::size_t steps_max = 1'000'000;
 // Set-user-ID bits are left out, because the copy belongs to somebody else.
 constexpr unsigned kept_mode = 01777;
@@ -36,7 +36,7 @@ class Planner {
     struct stat status {};
     if ((below.empty() ? ::stat : ::lstat)(path.c_str(), &status) != 0)
       return std::unexpected(file_failure("copy", path, errno));
-    if (steps_ + static_cast<std::size_t>(status.st_size / batch_bytes) > steps_max)
+    if (steps_ + static_cast<std::size_t>(status.st_size / copy_batch_bytes) > steps_max)
       return std::unexpected(
           Failure{ErrorKind::limit_exceeded,
                   "cannot copy " + source_ + ": it has over a million files, or over 4 TB; copy it in parts"});
@@ -76,7 +76,7 @@ class Planner {
   Done add_file(CopyStep step, std::int64_t size) {
     plan.bytes += size;
     for (step.kind = Kind::write_part; !step.ends_file; step.offset += step.size_bytes) {
-      step.size_bytes = std::min(batch_bytes, size - step.offset);
+      step.size_bytes = std::min(copy_batch_bytes, size - step.offset);
       step.ends_file = step.offset + step.size_bytes == size;
       append(step);
     }
@@ -84,7 +84,7 @@ class Planner {
   }
 
   void append(const CopyStep& step) {
-    if (plan.batches.empty() || filled_bytes_ + step.size_bytes > batch_bytes) {
+    if (plan.batches.empty() || filled_bytes_ + step.size_bytes > copy_batch_bytes) {
       plan.batches.emplace_back();
       filled_bytes_ = 0;
     }
@@ -168,7 +168,7 @@ std::expected<std::string, Failure> read_step(const std::string& source, const C
   if (step.kind != Kind::write_part) return {};
   const std::string path = path_of(source, step.path);
   const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
-  std::string data(static_cast<std::size_t>(std::clamp<std::int64_t>(step.size_bytes, 0, batch_bytes)), '\0');
+  std::string data(static_cast<std::size_t>(std::clamp<std::int64_t>(step.size_bytes, 0, copy_batch_bytes)), '\0');
   std::size_t size = 0;
   for (ssize_t count = 1; count > 0 && size < data.size(); size += static_cast<std::size_t>(count)) {
     const off_t offset = step.offset + static_cast<off_t>(size);

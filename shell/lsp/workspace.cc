@@ -24,7 +24,7 @@ using syntax::SourcePtr;
 constexpr std::size_t files_max = 10'000;
 
 std::string module_of(const std::string& path) { return std::filesystem::path(path).stem().string(); }
-std::string name_of(const std::string& key) { return key.substr(key.find_last_of("({.") + 1); }
+std::string name_in_key(const std::string& key) { return key.substr(key.find_last_of("({.") + 1); }
 bool is_field(const std::string& key) {      // of a type: its constructor is capitalised
   return key[0] == '.' || key[0] == '{' || (key[0] >= 'A' && key[0] <= 'Z' && key.find('(') != std::string::npos);
 }
@@ -90,7 +90,7 @@ Workspace::Meant Workspace::field_meant(const std::shared_ptr<const Text>& in, c
   std::vector<std::string> owners;
   bool is_clear = true;
   for (const Named& each : in->names.all) {
-    if (name_of(each.key) != name || !is_field(each.key)) continue;
+    if (name_in_key(each.key) != name || !is_field(each.key)) continue;
     if (each.key[0] == '{') is_clear = false;
     if (each.is_definition && std::find(owners.begin(), owners.end(), each.key) == owners.end()) owners.push_back(each.key);
   }
@@ -104,17 +104,17 @@ Workspace::Meant Workspace::field_meant(const std::shared_ptr<const Text>& in, c
 Workspace::Meant Workspace::meant(const std::shared_ptr<const Text>& in, const Named& place) const {
   const std::string& key = place.key;
   if (key[0] == '#') return {in, {key}, {}};
-  if (is_field(key)) return field_meant(in, name_of(key));
+  if (is_field(key)) return field_meant(in, name_in_key(key));
   if (const std::size_t dot = key.find('.'); dot != std::string::npos) {
     const std::string module = key.substr(0, dot), path = in->names.imports.contains(module) ? module_path(in->names.imports.at(module), in->source->name()) : std::string();
     if (const auto other = path.empty() ? nullptr : text_at(path)) {
       const std::string inner = key.substr(dot + 1);
-      if (is_field(inner)) return field_meant(other, name_of(inner));
+      if (is_field(inner)) return field_meant(other, name_in_key(inner));
       return {other, {inner}, other->names.definition(inner) ? "" : fmt::format("`{}` is not defined in {}", inner, path)};
     }
     return {in, {key}, fmt::format("`{}` belongs to the standard library", key)};
   }
-  return {in, {key}, in->names.definition(key) ? "" : fmt::format("`{}` belongs to the standard library", name_of(key))};
+  return {in, {key}, in->names.definition(key) ? "" : fmt::format("`{}` belongs to the standard library", name_in_key(key))};
 }
 
 std::vector<Workspace::Uses> Workspace::uses_of(const Meant& meant) const {

@@ -11,7 +11,7 @@ namespace m31::shell {
 
 namespace {
 
-using Json = nlohmann::ordered_json;
+using OrderedJson = nlohmann::ordered_json;
 using syntax::Diagnostic;
 using syntax::Severity;
 
@@ -24,16 +24,16 @@ std::string_view name_of(Severity severity) {
   return "";
 }
 
-Json json_of(const syntax::Source& source, syntax::Span span) {
+OrderedJson json_of(const syntax::Source& source, syntax::Span span) {
   const auto place = [&](std::uint32_t offset) {
     const syntax::LineColumn at = source.position(offset);
-    return Json{{"line", at.line}, {"column", at.column}, {"offset", offset}};
+    return OrderedJson{{"line", at.line}, {"column", at.column}, {"offset", offset}};
   };
   return {{"begin", place(span.begin)}, {"end", place(span.end)}};
 }
 
-Json json_of(const Diagnostic& diagnostic) {
-  Json json = {{"severity", name_of(diagnostic.severity)}, {"message", diagnostic.message}};
+OrderedJson json_of(const Diagnostic& diagnostic) {
+  OrderedJson json = {{"severity", name_of(diagnostic.severity)}, {"message", diagnostic.message}};
   if (diagnostic.source) {
     json["file"] = diagnostic.source->name();
     json["span"] = json_of(*diagnostic.source, diagnostic.span);
@@ -42,7 +42,7 @@ Json json_of(const Diagnostic& diagnostic) {
   for (const syntax::Edit& edit : diagnostic.edits)
     if (diagnostic.source) json["edits"].push_back({{"span", json_of(*diagnostic.source, edit.span)}, {"text", edit.text}});
   for (const syntax::Note& note : diagnostic.notes) {
-    Json each = {{"message", note.message}};
+    OrderedJson each = {{"message", note.message}};
     if (note.source) {
       each["file"] = note.source->name();
       each["span"] = json_of(*note.source, note.span);
@@ -70,7 +70,7 @@ int run_check(const Arguments& arguments) {
   const types::Environment environment = session->environment();
   Face face({}, false);
   int code = 0;
-  Json all = Json::array();
+  OrderedJson all = OrderedJson::array();
   for (const std::string& file : files) {
     auto text = read_text_file(file);
     if (!text) {
@@ -87,7 +87,7 @@ int run_check(const Arguments& arguments) {
       else face.report(diagnostic);
     }
   }
-  if (as_json) std::puts(all.dump(1, ' ', false, Json::error_handler_t::replace).c_str());
+  if (as_json) std::puts(all.dump(1, ' ', false, OrderedJson::error_handler_t::replace).c_str());
   return code;
 }
 

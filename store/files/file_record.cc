@@ -34,7 +34,7 @@ std::uint64_t sum_of_file(std::string_view record) {
   return XXH64(record.data() + file_summed_at, record.size() - file_summed_at, static_cast<unsigned char>(record[1]));
 }
 
-bool read_labels(std::string_view& bytes, FileRecord& record) {
+bool read_file_labels(std::string_view& bytes, FileRecord& record) {
   std::uint64_t count = 0;
   if (!data::read_varint(bytes, count) || count > labels_max) return false;
   record.labels.clear();
@@ -86,7 +86,7 @@ const char* read_file_record(std::string_view bytes, FileRecord& record) {
   std::string_view origin;
   const bool whole = data::read_varint(bytes, record.version) && read_u64_le(bytes, record.stamp) &&
                      data::read_varint(bytes, record.size_bytes) && read_16(bytes, record.hash) && read_16(bytes, record.upload) &&
-                     read_labels(bytes, record) && data::read_sized(bytes, origin) &&
+                     read_file_labels(bytes, record) && data::read_sized(bytes, origin) &&
                      read_u64_le(bytes, record.provenance.session_high) && read_u64_le(bytes, record.provenance.session_low) &&
                      read_u64_le(bytes, record.provenance.fibril) && bytes.empty();
   if (!whole || record.size_bytes > std::uint64_t{chunk_bytes_max} * UINT32_MAX) return "a stored file's record is malformed";

@@ -17,7 +17,7 @@
 namespace m31::store {
 namespace {
 
-Error damaged(const char* what, std::string_view path, const std::string& directory) {
+Error damaged_file(const char* what, std::string_view path, const std::string& directory) {
   return {ErrorCode::damaged, std::string(what) + (path.empty() ? "" : " (" + std::string(path) + ")") + " in the store in " + directory};
 }
 
@@ -48,7 +48,7 @@ Result<std::optional<FileRecord>> Files::find(std::string_view path) {
   if (code == lmdb::not_found) return std::nullopt;
   if (code) return std::unexpected(lmdb::error_of(code, "cannot read", environment_->directory()));
   FileRecord record;
-  if (const char* fault = read_file_record(bytes, record)) return std::unexpected(damaged(fault, path, environment_->directory()));
+  if (const char* fault = read_file_record(bytes, record)) return std::unexpected(damaged_file(fault, path, environment_->directory()));
   if (record.path() != path) return std::nullopt;   // another long path with the same hash
   return record;
 }
@@ -64,7 +64,7 @@ Result<std::vector<FileRecord>> Files::list(std::string_view path_prefix, const 
     int code = cursor->seek_at_least(range);
     for (; code == 0 && cursor->key().starts_with(range); code = cursor->next()) {
       FileRecord record;
-      if (const char* fault = read_file_record(cursor->value(), record)) return std::unexpected(damaged(fault, {}, environment_->directory()));
+      if (const char* fault = read_file_record(cursor->value(), record)) return std::unexpected(damaged_file(fault, {}, environment_->directory()));
       if (record.path().starts_with(path_prefix) && wants(record.path())) found.push_back(std::move(record));
     }
     if (code != 0 && code != lmdb::not_found) return std::unexpected(lmdb::error_of(code, "cannot read", environment_->directory()));
@@ -143,12 +143,12 @@ Result<std::size_t> Files::read(const FileRecord& file, std::uint64_t at, std::s
     if (code == lmdb::not_found)
       return std::unexpected(Error{ErrorCode::stale, std::string(file.path()) + " was replaced or removed while it was read; read it again"});
     if (code) return std::unexpected(lmdb::error_of(code, "cannot read", environment_->directory()));
-    if (bytes.size() != chunk_head_bytes + expected) return std::unexpected(damaged("a chunk of a stored file has the wrong length", file.path(), environment_->directory()));
+    if (bytes.size() != chunk_head_bytes + expected) return std::unexpected(damaged_file("a chunk of a stored file has the wrong length", file.path(), environment_->directory()));
     std::uint64_t sum = 0;
     std::memcpy(&sum, bytes.data(), sizeof sum);
     bytes.remove_prefix(chunk_head_bytes);
     if (sum != chunk_sum(bytes))
-      return std::unexpected(damaged("a chunk of a stored file does not match its checksum", file.path(), environment_->directory()));
+      return std::unexpected(damaged_file("a chunk of a stored file does not match its checksum", file.path(), environment_->directory()));
     const std::size_t size = std::min(expected - skipped, to.size() - done);
     std::memcpy(to.data() + done, bytes.data() + skipped, size);
     if (file.size_bytes > mapped_file_bytes_max) release_pages(bytes);

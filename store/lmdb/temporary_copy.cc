@@ -11,7 +11,7 @@ namespace m31::store {
 namespace {
 
 // Equal twice, so that no write went on meanwhile.
-bool read_head(int fd, std::string& head) {
+bool read_copy_head(int fd, std::string& head) {
   constexpr int attempts_max = 100;
   const auto read_once = [&](std::string& to) {
     return pread(fd, to.data(), to.size(), 0) == static_cast<ssize_t>(to.size());
@@ -24,7 +24,7 @@ bool read_head(int fd, std::string& head) {
 
 int copy(int from, int to, std::size_t head_bytes) {
   std::string head(head_bytes, '\0');
-  if (!read_head(from, head)) return EIO;
+  if (!read_copy_head(from, head)) return EIO;
   if (write(to, head.data(), head.size()) != static_cast<ssize_t>(head.size())) return errno ? errno : ENOSPC;
   auto at = static_cast<off_t>(head_bytes);
   for (;;) {

@@ -109,7 +109,7 @@ std::shared_ptr<const KnownSpace> read_space(Tables& tables, std::uint32_t id) {
   return std::make_shared<KnownSpace>(id, static_cast<std::uint32_t>(first_partition), std::move(definitions), versioned_since);
 }
 
-Error damaged(std::string_view what, const std::string& directory) {
+Error damaged_catalogue(std::string_view what, const std::string& directory) {
   return {ErrorCode::damaged, "the store in " + directory + " is damaged: " + std::string(what)};
 }
 
@@ -140,7 +140,7 @@ Result<std::uint64_t> read_number(const lmdb::Transaction& txn, std::string_view
   int code = txn.get(lmdb::Database::meta, key, bytes);
   if (code == lmdb::not_found) return 0;
   if (code) return std::unexpected(lmdb::error_of(code, "cannot read", directory));
-  if (bytes.size() != 8) return std::unexpected(damaged("a number has the wrong size", directory));
+  if (bytes.size() != 8) return std::unexpected(damaged_catalogue("a number has the wrong size", directory));
   return read_u64(bytes);
 }
 

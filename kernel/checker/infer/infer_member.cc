@@ -124,7 +124,7 @@ Expr* Inference::infer_member(const Node& node) {
 namespace {
 
 // Null: a record without it.
-const Type* field_of(const Type* record, std::string_view name) {
+const Type* type_of_field(const Type* record, std::string_view name) {
   const int index = field_index(record, name);
   if (index < 0) return nullptr;
   return record->kind == TypeKind::named ? record->constructors[0].types[static_cast<std::size_t>(index)] : record->args[static_cast<std::size_t>(index)];
@@ -137,7 +137,7 @@ const Type* Inference::field_of_either(const Type* type, std::string_view name) 
   std::vector<const Type*> types;
   bool is_there = false;
   for (const Type* member : type->args) {
-    const Type* field = member->kind == TypeKind::record || !field_names(member).empty() ? field_of(member, name) : nullptr;
+    const Type* field = member->kind == TypeKind::record || !field_names(member).empty() ? type_of_field(member, name) : nullptr;
     if (!field && member->kind != TypeKind::record) return nullptr;
     is_there |= field != nullptr;
     types.push_back(field ? field : basic(TypeKind::none));
@@ -151,7 +151,7 @@ Expr* Inference::part_of_either(Expr* object, std::string_view name, Span span) 
   Expr* keep = copy_to_temp(object, local);
   const Views views = views_of({type, [=, this] { return read_local(local, type, span); }}, {type->args.begin(), type->args.end()}, span);
   const auto type_of = [name](const Type* of) {
-    const Type* field = field_of(of, name);
+    const Type* field = type_of_field(of, name);
     return field ? field : basic(TypeKind::none);
   };
   const auto make_part = [=, this](const std::function<Expr*()>& whole, const Type* of, const Type* part) {

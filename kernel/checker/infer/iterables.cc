@@ -20,24 +20,24 @@ const Type* item_type_of(const Type* type) {
   return has_items ? type->args[0] : nullptr;
 }
 
-enum class Conversion { none, list, pairs, stream };
+enum class Adaptation { none, list, pairs, stream };
 
 // Returns how an argument of this type becomes what the parameter declares.
-Conversion conversion_for(const FnDef& def, const ParamDef& param, const Type* type) {
+Adaptation conversion_for(const FnDef& def, const ParamDef& param, const Type* type) {
   if (param.is_var || !param.type || !param.type->is(Kind::type_name) || param.type->size() != 1 || !item_type_of(type))
-    return Conversion::none;
-  if (param.type->text == "Stream") return type->kind == TypeKind::receiver ? Conversion::stream : Conversion::none;
-  if (param.type->text != "List") return Conversion::none;
+    return Adaptation::none;
+  if (param.type->text == "Stream") return type->kind == TypeKind::receiver ? Adaptation::stream : Adaptation::none;
+  if (param.type->text != "List") return Adaptation::none;
   const Node& item = (*param.type)[0];
-  if (type->kind == TypeKind::map && item.is(Kind::type_tuple)) return Conversion::pairs;
+  if (type->kind == TypeKind::map && item.is(Kind::type_tuple)) return Adaptation::pairs;
   // A parameter of type List[String] takes lines or names, for which nobody means the characters of one string.
   const bool takes_characters = std::ranges::count(def.type_params, item.text) || def.name == "join";
-  return type->kind != TypeKind::string || takes_characters ? Conversion::list : Conversion::none;
+  return type->kind != TypeKind::string || takes_characters ? Adaptation::list : Adaptation::none;
 }
 
 // Returns the conversion of each argument, or nothing if `def` cannot be called with them.
-std::vector<Conversion> conversions_for(Inference& in, const FnDef& def, std::vector<Arg> args) {
-  std::vector<Conversion> all(args.size(), Conversion::none);
+std::vector<Adaptation> conversions_for(Inference& in, const FnDef& def, std::vector<Arg> args) {
+  std::vector<Adaptation> all(args.size(), Adaptation::none);
   for (std::size_t i = 0; i < args.size(); ++i) {
     const auto param = args[i].name.empty()
                            ? def.params.begin() + static_cast<std::ptrdiff_t>(std::min(i, def.params.size()))
@@ -45,13 +45,13 @@ std::vector<Conversion> conversions_for(Inference& in, const FnDef& def, std::ve
     if (param == def.params.end()) return {};
     const Type* type = in.vars.zonk(args[i].value->type);
     all[i] = conversion_for(def, *param, type);
-    if (all[i] == Conversion::none) continue;
-    const Type* item = all[i] == Conversion::pairs ? tuple_of(type->args) : item_type_of(type);
-    args[i].value = in.make(Op::none, all[i] == Conversion::stream ? unary_of(TypeKind::stream, item) : list_of(item),
+    if (all[i] == Adaptation::none) continue;
+    const Type* item = all[i] == Adaptation::pairs ? tuple_of(type->args) : item_type_of(type);
+    args[i].value = in.make(Op::none, all[i] == Adaptation::stream ? unary_of(TypeKind::stream, item) : list_of(item),
                             args[i].span);
   }
-  const bool converts = std::ranges::any_of(all, [](Conversion each) { return each != Conversion::none; });
-  return converts && in.match(def, args, nullptr, true) ? all : std::vector<Conversion>{};
+  const bool converts = std::ranges::any_of(all, [](Adaptation each) { return each != Adaptation::none; });
+  return converts && in.match(def, args, nullptr, true) ? all : std::vector<Adaptation>{};
 }
 
 // A function with a form of its own for maps never takes their keys instead: `m.get(0)` is not the first key.
@@ -66,17 +66,17 @@ bool has_form_for_maps(const Callable& callable, std::size_t arg_count) {
 }
 
 // Returns how the first argument, an Any, has to be converted if it holds a value of the type `held`.
-Conversion conversion_in_any(Inference& in, const Callable& callable, std::vector<Arg> args, const Type* held) {
+Adaptation conversion_in_any(Inference& in, const Callable& callable, std::vector<Arg> args, const Type* held) {
   args[0].value = in.make(Op::none, held, args[0].span);
-  Conversion conversion = Conversion::none;
+  Adaptation conversion = Adaptation::none;
   for (const auto& level : callable.levels)
     for (const FnDef* def : level) {
-      if (!def->context.module->is_library || in.match(*def, args, nullptr, true)) return Conversion::none;
-      const std::vector<Conversion> found = conversions_for(in, *def, args);
+      if (!def->context.module->is_library || in.match(*def, args, nullptr, true)) return Adaptation::none;
+      const std::vector<Adaptation> found = conversions_for(in, *def, args);
       if (found.empty()) continue;
       // Where rows or names are required, a JSON object is a mistake that its keys would only hide.
-      const bool takes_any_items = conversion_for(*def, def->params[0], basic(TypeKind::string)) == Conversion::list;
-      if (found[0] == Conversion::pairs || (found[0] == Conversion::list && takes_any_items)) conversion = found[0];
+      const bool takes_any_items = conversion_for(*def, def->params[0], basic(TypeKind::string)) == Adaptation::list;
+      if (found[0] == Adaptation::pairs || (found[0] == Adaptation::list && takes_any_items)) conversion = found[0];
     }
   return conversion;
 }
@@ -110,18 +110,18 @@ Expr* call_with_iterables(Inference& in, const Callable& callable, const std::ve
     return nullptr;
   if (!args.empty() && kind_of(0) == TypeKind::map && has_form_for_maps(callable, args.size())) return nullptr;
   const FnDef* chosen = nullptr;
-  std::vector<Conversion> conversions;
+  std::vector<Adaptation> conversions;
   for (const auto& level : callable.levels)
     for (const FnDef* def : level) {
       if (!def->context.module->is_library) continue;
-      std::vector<Conversion> found = conversions_for(in, *def, args);
+      std::vector<Adaptation> found = conversions_for(in, *def, args);
       // A stream is better than a list, because it does not wait until the channel is closed.
-      if (found.empty() || (chosen && std::ranges::count(found, Conversion::stream) == 0)) continue;
+      if (found.empty() || (chosen && std::ranges::count(found, Adaptation::stream) == 0)) continue;
       chosen = def;
       conversions = std::move(found);
     }
   if (!chosen) return nullptr;
-  if (callable.name == "sh" && conversions[0] == Conversion::list)
+  if (callable.name == "sh" && conversions[0] == Adaptation::list)
     warn_of_converted_input(in, in.vars.resolve(args[0].value->type), name_span);
   // Among the characters, a part that is longer than one of them would never be found.
   if (is_on_string && callable.name == "indexOf")
@@ -135,10 +135,10 @@ Expr* call_with_iterables(Inference& in, const Callable& callable, const std::ve
   std::vector<Arg> converted = args;
   for (std::size_t i = 0; i < args.size(); ++i) {
     Expr*& value = converted[i].value;
-    if (conversions[i] == Conversion::none) continue;
-    value = conversions[i] == Conversion::list
+    if (conversions[i] == Adaptation::none) continue;
+    value = conversions[i] == Adaptation::list
                 ? as_list(in, value)
-                : in.call_word(conversions[i] == Conversion::pairs ? "pairs" : "_oneByOne", {value}, value->span,
+                : in.call_word(conversions[i] == Adaptation::pairs ? "pairs" : "_oneByOne", {value}, value->span,
                                "collections");
     converted[i].node = nullptr;
   }
@@ -154,14 +154,14 @@ void allow_iterable_in_any(Inference& in, const Callable& callable, std::vector<
     return;
   const Type* string = basic(TypeKind::string);
   const bool has_own_meaning = callable.name == "join" || callable.name == "indexOf";
-  const Conversion of_string = has_own_meaning ? Conversion::none : conversion_in_any(in, callable, args, string);
-  const Conversion of_map = conversion_in_any(in, callable, args, map_of(string, basic(TypeKind::any)));
+  const Adaptation of_string = has_own_meaning ? Adaptation::none : conversion_in_any(in, callable, args, string);
+  const Adaptation of_map = conversion_in_any(in, callable, args, map_of(string, basic(TypeKind::any)));
   pass_end_of_any(in, callable, args);
   Expr*& value = args[0].value;
-  if (of_string == Conversion::list) value = in.call_word("_walked", {value}, value->span, "any");
+  if (of_string == Adaptation::list) value = in.call_word("_walked", {value}, value->span, "any");
   // `drop` keeps the values of a map, which its form for lists cannot do.
-  if (of_map != Conversion::none && callable.name != "drop" && !has_form_for_maps(callable, args.size()))
-    value = in.call_word(of_map == Conversion::pairs ? "_pairsIfMap" : "_keysIfMap", {value}, value->span, "any");
+  if (of_map != Adaptation::none && callable.name != "drop" && !has_form_for_maps(callable, args.size()))
+    value = in.call_word(of_map == Adaptation::pairs ? "_pairsIfMap" : "_keysIfMap", {value}, value->span, "any");
 }
 
 }  // namespace m31::types

@@ -12,9 +12,7 @@ using core::Expr;
 using core::FnInstance;
 using core::Op;
 
-const types::Type* bool_type() { return types::basic(types::TypeKind::boolean); }
-
-std::string identity_of(const FnInstance& stage, std::string_view variant, const types::Type* flow) {
+std::string variant_identity(const FnInstance& stage, std::string_view variant, const types::Type* flow) {
   return stage.identity + std::string(variant) + syntax::hash_bytes(types::encode_type(flow)).hex();
 }
 
@@ -29,7 +27,7 @@ const Expr* with_paired_argument(const ExprBuilder& build, const Expr& expr) {
 // Returns a copy of the stage that begins with the carried state. What follows its loop only runs at the very end.
 const FnInstance& CarryingStages::resuming(const FnInstance& stage, const types::Type* flow) {
   FnInstance& function = functions_.emplace_back(stage);
-  function.identity = identity_of(stage, "-resuming-", flow);
+  function.identity = variant_identity(stage, "-resuming-", flow);
   function.locals[1].type = types::tuple_of(std::vector{stage.locals[1].type, flow});
   const ExprBuilder build(arena_, function, *stage.body);
   const auto body = with_paired_argument(build, *stage.body)->kids;
@@ -43,7 +41,8 @@ const FnInstance& CarryingStages::resuming(const FnInstance& stage, const types:
   ExprBuilder::Kids statements(body.begin(), loop), rest(loop + 1, body.end());
   rest.push_back(build.none());
   statements.insert(statements.end(), {build.set(state, pass("carry.in", function.locals[state].type)), *loop,
-                                       build.if_else(pass("carry.out", bool_type()), build.block(rest), build.none())});
+                                       build.if_else(pass("carry.out", types::basic(types::TypeKind::boolean)),
+                                                     build.block(rest), build.none())});
   function.body = build.block(statements);
   return function;
 }
@@ -52,7 +51,7 @@ const FnInstance& CarryingStages::resuming(const FnInstance& stage, const types:
 const FnInstance& CarryingStages::spreading(const FnInstance& stage, const types::Type* flow, bool notes_places) {
   const types::Type *const stream = stage.locals[0].type, *const none = ExprBuilder::none_type();
   FnInstance& function = functions_.emplace_back(
-      stage_function("_held", identity_of(stage, notes_places ? "-placing-" : "-spreading-", flow),
+      stage_function("_held", variant_identity(stage, notes_places ? "-placing-" : "-spreading-", flow),
                      {types::list_of(stream->args[0]), flow}, stream));
   const ExprBuilder build(arena_, function, Expr());
   const std::uint32_t item = build.add_local(stream->args[0]);
@@ -81,8 +80,9 @@ const Expr* CarryingStages::held_input(const ExprBuilder& build, const FnInstanc
 const Expr* CarryingStages::apply(const ExprBuilder& build, const Expr& stage, const Operands& operands,
                                   ExprBuilder::Kids& before) {
   const std::uint32_t local = build.add_local(operands.input->type);
-  const Expr* const input = build.if_else(build.native("carry.isMapper", bool_type(), {operands.flow()}),
-                                          held_input(build, *stage.callee, operands), operands.input);
+  const Expr* const input =
+      build.if_else(build.native("carry.isMapper", types::basic(types::TypeKind::boolean), {operands.flow()}),
+                    held_input(build, *stage.callee, operands), operands.input);
   const FnInstance& function = resuming(*stage.callee, operands.flow()->type);
   before.push_back(build.set(local, input));
   return build.call(function, {build.read(local), build.make(Op::make_tuple, function.locals[1].type,

@@ -42,18 +42,18 @@ bool has_lines(const Expr& stream) {
   return is_stream(stream) && stream.type->args[0]->kind == types::TypeKind::string;
 }
 
-bool leads_to_end(const FnInstance& function, unsigned calls_left);
+bool ends_within(const FnInstance& function, unsigned calls_left);
 
 // It must be evaluated once at most, so the bodies of loops are not looked into.
 bool hands_stream_to_end(const Expr& expr, unsigned calls_left) {
   if (expr.op == Op::while_) return false;
   if (expr.op > Op::while_ && expr.op <= Op::for_receiver) return hands_stream_to_end(*expr.kids[0], calls_left);
   if (expr.op == Op::call && !expr.kids.empty() && is_first_parameter(*FlowChain::of(*expr.kids[0]).head))
-    return leads_to_end(*expr.callee, calls_left);
+    return ends_within(*expr.callee, calls_left);
   return std::ranges::any_of(expr.kids, [&](const Expr* kid) { return hands_stream_to_end(*kid, calls_left); });
 }
 
-bool leads_to_end(const FnInstance& function, unsigned calls_left) {
+bool ends_within(const FnInstance& function, unsigned calls_left) {
   if (!function.body || function.parameter_count == 0 || function.locals[0].type->kind != types::TypeKind::stream)
     return false;
   if (expects_streams(function)) return false;
@@ -171,7 +171,7 @@ bool is_end(const FnInstance& function) {
          std::ranges::any_of(function.body->kids, [](const Expr* kid) { return is_parts_loop(*kid); });
 }
 
-bool leads_to_end(const FnInstance& function) { return leads_to_end(function, calls_to_end_max); }
+bool leads_to_end(const FnInstance& function) { return ends_within(function, calls_to_end_max); }
 
 bool is_split_call(const Expr& expr) {
   return expr.op == Op::call && !expr.kids.empty() && is_stream(*expr.kids[0]) &&

@@ -19,11 +19,11 @@ using core::Op;
 constexpr unsigned expecting_depth_max = 6, expecting_copies_max = 200;
 
 // Unlike its pattern, this also says where other code can read the stream.
-std::string identity_of(const OriginPtr& origin) {
+std::string origin_identity(const OriginPtr& origin) {
   if (!origin) return "_";
   std::string identity = std::string(origin->maker) + (origin->is_in_variable ? "$(" : "(");
   if (origin->step->op == Op::call) identity += origin->step->callee->name;
-  for (const OriginPtr& input : origin->inputs) identity += identity_of(input);
+  for (const OriginPtr& input : origin->inputs) identity += origin_identity(input);
   return identity + types::encode_type(origin->step->type) + ")";
 }
 
@@ -172,7 +172,7 @@ const Expr* FollowedStreams::rewrite(FnInstance& function, Arena& arena) {
 
 const FnInstance* FollowedStreams::expecting(const FnInstance& function, std::span<const OriginPtr> arguments) {
   std::string all;
-  for (const OriginPtr& argument : arguments) all += identity_of(argument);
+  for (const OriginPtr& argument : arguments) all += origin_identity(argument);
   const std::string identity = function.identity + std::string(expecting_mark) + syntax::hash_bytes(all).hex();
   if (const auto known = by_identity_.find(identity); known != by_identity_.end()) return known->second;
   if (!function.body || std::ranges::count(function.is_var, true) > 0) return nullptr;

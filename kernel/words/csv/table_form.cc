@@ -5,6 +5,7 @@
 #include <span>
 #include <vector>
 
+#include "kernel/base/strings.h"
 #include "kernel/base/utf8.h"
 #include "kernel/data/cell_format.h"
 #include "kernel/data/figures.h"
@@ -17,7 +18,6 @@ constexpr std::size_t rows_max = 1000;     // that are looked at
 constexpr std::size_t names_row_max = 40;  // the names stand above it
 constexpr std::string_view fence = "```";
 
-bool is_digit(char c) { return static_cast<unsigned char>(c - '0') <= 9; }
 std::string_view without_end(std::string_view line) {
   if (line.ends_with('\n')) line.remove_suffix(1);
   if (line.ends_with('\r')) line.remove_suffix(1);
@@ -245,7 +245,8 @@ Candidate candidate_of(std::string_view text, bool is_whole, std::size_t from, s
 bool has_commas_in_numbers_only(const Candidate& made, std::string_view text) {
   if (made.names + 1 >= made.grid.rows.size()) return false;
   for (std::size_t at = made.grid.rows[made.names + 1].begin; (at = text.find(',', at)) != std::string_view::npos; ++at)
-    if (at == 0 || at + 1 >= text.size() || !is_digit(text[at - 1]) || !is_digit(text[at + 1])) return false;
+    if (at == 0 || at + 1 >= text.size() || !is_ascii_digit(text[at - 1]) || !is_ascii_digit(text[at + 1]))
+      return false;
   return true;
 }
 
@@ -269,17 +270,18 @@ bool is_usual(std::string_view text, char usual) {
     const char c = names[i];
     if (c == usual) {
       const char next = i + 1 < names.size() ? names[i + 1] : '\n';
-      if (next == usual || next == '\n' || next == '\r' || next == ' ' || next == '-' || is_digit(next)) return false;
+      if (next == usual || next == '\n' || next == '\r' || next == ' ' || next == '-' || is_ascii_digit(next))
+        return false;
       ++count;
     } else if (c == '"' || separators.find(c) != std::string_view::npos) {
       return false;
     }
   }
-  if (count == 0 || is_digit(names[0]) || names[0] == '-') return false;
+  if (count == 0 || is_ascii_digit(names[0]) || names[0] == '-') return false;
   const std::string_view row = line_at(text, names.size());
   if (row.find('"') != std::string_view::npos || static_cast<std::size_t>(std::ranges::count(row, usual)) != count)
     return false;
-  if (std::ranges::none_of(row, is_digit)) return false;  // perhaps units
+  if (std::ranges::none_of(row, is_ascii_digit)) return false;  // perhaps units
   // Notes above the names have an empty line below them.
   const std::string_view above = text.substr(0, std::size_t{2} << 10);
   return above.find("\n\n") == std::string_view::npos && above.find("\n\r\n") == std::string_view::npos;
@@ -317,7 +319,7 @@ void find_decimal(const Candidate& made, bool is_said, TableForm& form) {
 bool has_quoted_figure(std::string_view text) {
   for (std::size_t at = 0; (at = text.find('"', at)) != std::string_view::npos; ++at) {
     std::size_t end = at + 1;
-    while (end < text.size() && (is_digit(text[end]) || text[end] == '-' || text[end] == '.' || text[end] == ','))
+    while (end < text.size() && (is_ascii_digit(text[end]) || text[end] == '-' || text[end] == '.' || text[end] == ','))
       ++end;
     if (end > at + 3 && end < text.size() && text[end] == '"') return true;
   }

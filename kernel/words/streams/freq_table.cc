@@ -30,7 +30,7 @@ alignas(32) constexpr std::array<unsigned char, 32> mask_bytes = {255, 255, 255,
                                                                   255, 255, 255, 255, 255, 255, 255, 255};
 
 // REQUIRES: size <= 16.
-const char* mask_of(size_t size) { return reinterpret_cast<const char*>(mask_bytes.data()) + (16 - size); }
+const char* prefix_mask(size_t size) { return reinterpret_cast<const char*>(mask_bytes.data()) + (16 - size); }
 
 uint64_t hash_short(uint64_t low, uint64_t high) { return fold_multiply(low ^ secret_0, high ^ secret_1); }
 
@@ -238,7 +238,7 @@ size_t FreqTable::try_add_tokens(const char* text, const uint16_t* edges, size_t
     for (size_t i = 0; i < count; ++i) {
       const size_t begin = e[2 * i], size = static_cast<size_t>(e[2 * i + 1]) - begin;
       // Of a long word this makes the key of its beginning, which nobody uses.
-      const char* const mask = mask_of(size < inline_max ? size : inline_max);
+      const char* const mask = prefix_mask(size < inline_max ? size : inline_max);
       const uint64_t low = load64(text + begin) & load64(mask);
       const uint64_t high = load64(text + begin + 8) & load64(mask + 8);
       const uint64_t hash = hash_short(low, high);

@@ -31,7 +31,7 @@ std::string_view take(std::string_view& text, std::size_t end) {
   return taken;
 }
 
-std::optional<std::size_t> number_in(std::string_view digits) { return whole_number<std::uint32_t>(digits); }
+std::optional<std::size_t> range_bound(std::string_view digits) { return whole_number<std::uint32_t>(digits); }
 
 // Returns where the first address of a line ends.
 std::size_t end_of_address(std::string_view line) {
@@ -76,7 +76,7 @@ void share_job(std::vector<Address>& addresses) {
   // Such a job has chosen the size of its tasks, or may not use all the hardware threads that it holds.
   for (const char* variable : {"SLURM_CPUS_PER_TASK", "SLURM_THREADS_PER_CORE", "SLURM_HINT"})
     if (std::getenv(variable)) return;
-  if (number_in(tasks_of_job()) != agents) return;
+  if (range_bound(tasks_of_job()) != agents) return;
   for (Address& address : addresses)
     if (address.kind == Address::Kind::slurm) address.job_shares = agents;
 }
@@ -134,7 +134,7 @@ class ListParser {
       std::string_view last = take(ranges, ranges.find(','));
       const bool is_single = !last.contains('-');
       const std::string_view first = is_single ? last : take(last, last.find('-'));
-      const auto from = number_in(first), to = number_in(last);
+      const auto from = range_bound(first), to = range_bound(last);
       if (!from || !to || *from > *to)
         return std::unexpected("`" + printable(item) +
                                "` has an invalid range: write one like web[1-20] or node[01-04,07]");
@@ -169,8 +169,8 @@ class ListParser {
           "`slurm:` alone only works inside an allocation: write the number of agents, as in slurm:4");
     const bool is_numbered = count.starts_with('[') && count.ends_with(']');
     std::string_view numbers = is_numbered ? count.substr(1, count.size() - 2) : count;
-    const auto number = number_in(is_numbered ? take(numbers, numbers.find('/')) : count);
-    const std::size_t shares = is_numbered ? std::min(number_in(numbers).value_or(0), addresses_max) : 0;
+    const auto number = range_bound(is_numbered ? take(numbers, numbers.find('/')) : count);
+    const std::size_t shares = is_numbered ? std::min(range_bound(numbers).value_or(0), addresses_max) : 0;
     has_numbered_agents |= is_numbered;
     if (!number || *number == 0)
       return std::unexpected("`slurm:" + printable(count) + "` has no number of agents: write one, as in slurm:4");

@@ -27,7 +27,7 @@ std::string text_of(const sockaddr* address) {
   return "[" + std::string(text) + "]";
 }
 
-bool is_loopback(const std::string& address) { return address.starts_with("127.") || address == "[::1]"; }
+bool is_loopback_address(const std::string& address) { return address.starts_with("127.") || address == "[::1]"; }
 
 // It prefers IPv4, as dialling does.
 std::string resolve_host(const std::string& host) {
@@ -72,7 +72,7 @@ std::string advice_on_host(const std::string& host) {
   if (host.starts_with('[') || host == "localhost") return {};
   const std::string address = resolve_host(host);
   if (address.empty()) return "`" + host + "` cannot be resolved on this machine: write its IP address";
-  if (address == host || !is_loopback(address)) return {};
+  if (address == host || !is_loopback_address(address)) return {};
   return "`" + host + "` resolves to " + address +
          ", this machine's loopback address (/etc/hosts): write its IP address";
 }

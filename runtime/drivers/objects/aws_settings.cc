@@ -21,7 +21,7 @@ std::string variable(const char* name, const std::string& otherwise = {}) {
   return value && !words::trim(value).empty() ? std::string(words::trim(value)) : otherwise;
 }
 
-std::string setting(const AwsSection& profile, const char* name, const std::string& otherwise = {}) {
+std::string aws_setting(const AwsSection& profile, const char* name, const std::string& otherwise = {}) {
   const auto found = profile.find(name);
   return found == profile.end() || found->second.empty() ? otherwise : found->second;
 }
@@ -45,8 +45,8 @@ std::expected<std::string, Failure> read_settings_file(const std::string& path) 
 }
 
 AwsCredentials credentials_in(const AwsSection& profile) {
-  return {setting(profile, "aws_access_key_id"), setting(profile, "aws_secret_access_key"),
-          setting(profile, "aws_session_token", setting(profile, "aws_security_token"))};
+  return {aws_setting(profile, "aws_access_key_id"), aws_setting(profile, "aws_secret_access_key"),
+          aws_setting(profile, "aws_session_token", aws_setting(profile, "aws_security_token"))};
 }
 
 struct Profiles {
@@ -74,7 +74,7 @@ std::expected<Profiles, Failure> read_profiles() {
   profiles.config = config.value_or(AwsSection());
   profiles.merged.insert(profiles.config.begin(), profiles.config.end());
   profiles.services =
-      find_aws_section(*config_text, "services", setting(profiles.merged, "services")).value_or(AwsSection());
+      find_aws_section(*config_text, "services", aws_setting(profiles.merged, "services")).value_or(AwsSection());
   return profiles;
 }
 
@@ -90,7 +90,7 @@ const char* unsupported_source(const Profiles& profiles) {
 
 // A bundle that cannot be read is only reported if the connection fails, since the server may not need it.
 void choose_ca_bundle(const Profiles& profiles, AwsSettings& settings) {
-  const std::string path = with_home(variable("AWS_CA_BUNDLE", setting(profiles.merged, "ca_bundle")));
+  const std::string path = with_home(variable("AWS_CA_BUNDLE", aws_setting(profiles.merged, "ca_bundle")));
   if (path.empty()) return;
   const auto text = read_settings_file(path);
   if (text && text->contains("CERTIFICATE-----"))
@@ -138,11 +138,11 @@ std::expected<AwsSettings, Failure> find_aws_settings(const Sandbox* sandbox) {
   if (!profiles) return std::unexpected(profiles.error());
   AwsSettings settings;
   settings.region =
-      variable("AWS_REGION", variable("AWS_DEFAULT_REGION", setting(profiles->merged, "region", "us-east-1")));
+      variable("AWS_REGION", variable("AWS_DEFAULT_REGION", aws_setting(profiles->merged, "region", "us-east-1")));
   if (!is_region_name(settings.region))
     return bad_settings("`" + settings.region + "` is not the name of a region: set AWS_REGION to one like eu-west-1");
   const std::string configured =
-      setting(profiles->services, "s3.endpoint_url", setting(profiles->merged, "endpoint_url"));
+      aws_setting(profiles->services, "s3.endpoint_url", aws_setting(profiles->merged, "endpoint_url"));
   settings.endpoint = variable("AWS_ENDPOINT_URL_S3", variable("AWS_ENDPOINT_URL", configured));
   choose_ca_bundle(*profiles, settings);
   settings.origin = "code in a sandbox gets no credentials";

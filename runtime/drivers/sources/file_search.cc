@@ -18,7 +18,7 @@ std::string as_literal(std::string_view text) {
   return data::show(types::basic(types::TypeKind::string), data::Datum::of_text(text));
 }
 
-std::string_view name_of(std::string_view path) {
+std::string_view last_component(std::string_view path) {
   if (path.ends_with('/')) path.remove_suffix(1);
   return path.substr(path.rfind('/') + 1);
 }
@@ -26,11 +26,11 @@ std::string_view name_of(std::string_view path) {
 // Spark and Hadoop put files such as _SUCCESS next to the folders that have the data.
 bool is_marker(const std::string& path) {
   struct stat status {};
-  return name_of(path).starts_with('_') ||
+  return last_component(path).starts_with('_') ||
          (stat(path.c_str(), &status) == 0 && S_ISREG(status.st_mode) && status.st_size == 0);
 }
 
-bool is_partition(const std::string& folder) { return name_of(folder).contains('='); }
+bool is_partition(const std::string& folder) { return last_component(folder).contains('='); }
 
 std::string about_folders(const std::string& pattern, const std::vector<std::string>& folders) {
   return fmt::format("it matches {} {}, which `files` does not enter; {} matches the files in {}",

@@ -38,7 +38,7 @@ store::Result<std::int64_t> stamp_of_time(store::Store& store, std::int64_t time
   });
 }
 
-store::Result<std::int64_t> stamp_of(store::Store& store, const data::Datum& tag_or_time) {
+store::Result<std::int64_t> stamp_of_mark(store::Store& store, const data::Datum& tag_or_time) {
   if (tag_or_time.kind != data::DatumKind::text) return stamp_of_time(store, tag_or_time.integer);
   const std::string name(tag_or_time.text.view());
   const auto tags = store.tags();
@@ -83,7 +83,7 @@ Reply mark_operation(store::Store& store, const Call& call) {
   if (call.operation == "fs.branches") return marks_reply(store.branches());
   if (call.args.size() != (call.operation == "fs.merge" ? 2 : 1)) return wrong_arguments(call);
   if (call.operation == "fs.stampOf") {
-    const auto stamp = stamp_of(store, call.args[0]);
+    const auto stamp = stamp_of_mark(store, call.args[0]);
     return stamp ? Reply(data::Datum::of_int(*stamp)) : std::unexpected(failure_of(stamp.error()));
   }
   const std::string name(call.args[0].text.view());
