@@ -21,11 +21,12 @@ set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g")
 
 find_program(CCACHE ccache)
 if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-  # What one checkout has compiled serves the others.
-  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${CCACHE})
+  # What one checkout has compiled serves the others. Without CCACHE_DEPEND, each miss would run the preprocessor twice.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1 ${CCACHE})
 endif()
 
 include(cmake/batches.cmake)
+include(cmake/batch_groups.cmake)
 
 # -Wrestrict misfires on std::string concatenation in g++ 12 (PR105651), -Wdangling-pointer on vm::Root, which unlinks itself.
 # Designated initialisers leave out what has a zero to begin with, on purpose.
@@ -166,10 +167,9 @@ if(M31_HAS_MACHINE_CODE)
   m31_sources(jit_sources IN kernel/jit EXCLUDE "/interpreted_only\\.cc$")
   m31_batches(jit_sources)
 endif()
-# In kernel/code two vocabularies of operations meet; three words name the parts of their states alike.
-file(GLOB apart RELATIVE ${CMAKE_SOURCE_DIR} kernel/code/*.cc kernel/code/flows/*.cc)
-m31_batches(kernel_sources ${apart} kernel/vm/interpreter.cc kernel/vm/step.cc
-            kernel/words/natives_columnar.cc kernel/words/natives_freq.cc kernel/words/natives_order.cc kernel/words/natives_tokens.cc)
+# The interpreter is compiled alone, so that no other file changes what is inlined into it.
+# natives_tokens.cc names the slots of its state as natives_order.cc does.
+m31_batches(kernel_sources kernel/vm/interpreter.cc kernel/vm/step.cc kernel/words/natives_tokens.cc)
 m31_library(m31_kernel SOURCES ${kernel_sources} ${jit_sources} ${library_cc} ${manual_cc} ${zones_cc}
             LINK ${M31_ASMJIT} ${UTF8PROC_ARCHIVE} ${XXHASH_ARCHIVE} m31_re2 ${SODIUM_ARCHIVE}
                  ${ZLIB_ARCHIVE} ${ZSTD_ARCHIVE} ${LZMA_ARCHIVE} ${BZIP2_ARCHIVE} Threads::Threads)
@@ -203,10 +203,9 @@ m31_library(m31_runtime SOURCES ${runtime_sources} ${build_id_cc} ${python_cc} r
             LINK m31_store m31_kernel ${BOOST_CONTEXT_ARCHIVE} Threads::Threads ${CMAKE_DL_LIBS})
 target_compile_options(m31_runtime PRIVATE -Wno-maybe-uninitialized) # g++ 12 misreads the moves of std::expected
 
-m31_sources(shell_sources RECURSE IN shell EXCLUDE "/main\\.cc$" "_main\\.cc$" "/shell/(editor|prompt)/")
-m31_sources(prompt_sources IN shell/editor shell/prompt)
-m31_batches(prompt_sources)
-m31_library(m31_shell SOURCES ${shell_sources} ${prompt_sources} LINK m31_runtime)
+m31_sources(shell_sources RECURSE IN shell EXCLUDE "/main\\.cc$" "_main\\.cc$")
+m31_batches(shell_sources)
+m31_library(m31_shell SOURCES ${shell_sources} LINK m31_runtime)
 
 m31_sources(shell_main IN shell)
 list(FILTER shell_main INCLUDE REGEX "main\\.cc$")
@@ -214,7 +213,7 @@ m31_executable(m31sh SOURCES ${shell_main} LINK m31_shell)
 
 # The node agent. It needs nothing but libc, for `m31sh --connect ssh:HOST` copies it.
 m31_sources(agent_sources IN agent)
-m31_batches(agent_sources agent/arguments.cc)
+m31_batches(agent_sources)
 m31_executable(m31d SOURCES ${agent_sources} LINK m31_runtime)
 
 include(cmake/replica.cmake)
@@ -222,6 +221,7 @@ include(cmake/replica.cmake)
 # The Jupyter kernel: the same session behind the protocol's messages.
 if(M31_HAS_JUPYTER)
   m31_sources(jupyter_sources RECURSE IN jupyter EXCLUDE "/main\\.cc$")
+  m31_batches(jupyter_sources)
   set(spec_cc ${CMAKE_BINARY_DIR}/generated/spec_files.cc)
   execute_process(COMMAND /usr/bin/python3 ${CMAKE_SOURCE_DIR}/jupyter/pack_spec.py ${CMAKE_SOURCE_DIR}/share/jupyter ${spec_cc}
                   COMMAND_ERROR_IS_FATAL ANY)
@@ -234,10 +234,12 @@ endif()
 # Parses hostile input (HTML, zip, gzip, xlsx, SQL) on behalf of a node, in a process of its own.
 if(M31_HAS_PARSE)
   m31_sources(parse_sources RECURSE IN runtime/sidecars/parse)
+  m31_batches(parse_sources)
   list(APPEND parse_sources runtime/base/addresses/url.cc runtime/base/processes/confine.cc)
   m31_executable(m31-parse SOURCES ${parse_sources} LINK m31_kernel PkgConfig::ZIP PkgConfig::GUMBO PkgConfig::TABLES ${XLSXWRITER} ZLIB::ZLIB)
 endif()
 m31_sources(duck_sources IN runtime/sidecars/plugins/duck)
+m31_batches(duck_sources runtime/sidecars/plugins/duck/batch_writer.cc)
 m31_executable(m31-duck SOURCES ${duck_sources} runtime/base/processes/confine.cc LINK ${CMAKE_DL_LIBS} Threads::Threads)
 # Its loops over columns need vector instructions.
 set_source_files_properties(runtime/sidecars/plugins/duck/batch_writer.cc PROPERTIES COMPILE_OPTIONS -O3)
@@ -252,6 +254,7 @@ endif()
 
 # Runs programs of the machine for `sh`, in a jail; static, for it starts with each of them.
 m31_sources(jail_sources RECURSE IN runtime/sidecars/jail)
+m31_batches(jail_sources)
 m31_executable(m31-jail SOURCES ${jail_sources})
 if(SANITIZE) # what it takes from a program, addresses among them, a sanitizer in itself could not do without
   foreach(jailed m31-jail m31-duck)

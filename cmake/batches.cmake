@@ -1,13 +1,34 @@
-# Compiles several files of one folder as one translation unit, which takes a third of the time. The files of a folder therefore share
-# their file-local names. The debug preset compiles each file alone, which reveals missing includes.
+# Compiles the files of a folder, or of a group of folders, as one translation unit. Their headers and templates are then compiled once,
+# and those take most of a small file's time. The files of a group therefore share their file-local names. The debug preset compiles each
+# file alone, which reveals missing includes.
 #
-# A folder with too many files is divided by the hashes of their names, not by their positions in a sorted list. A new file thus changes
+# A group with too many files is divided by the hashes of their names, not by their positions in a sorted list. A new file thus changes
 # exactly one batch, and the results that ccache and the linter have kept for all others remain valid.
 option(M31_BATCHES "Compile several files at a time" ON)
-set(M31_BATCH_FILES_MAX 12)
+set(M31_BATCH_FILES_MAX 80)
 set(M31_BATCH_FOLDER ${CMAKE_BINARY_DIR}/generated/batches)
 
-# Appends the translation units for the given files to VAR. LEVEL is the number of times that their folder has been divided.
+# m31_batch_group(NAME KIND PATTERN...) declares a group. All of its files have to belong to one library or program.
+function(m31_batch_group name kind)
+  list(JOIN ARGN "|" alternatives)
+  set(M31_GROUPS ${M31_GROUPS} ${name} PARENT_SCOPE)
+  set(M31_PATTERN_OF_${name} "^(${alternatives})" PARENT_SCOPE)
+  set(M31_OPTIMISATION_OF_${name} ${M31_OPTIONS_FOR_${kind}} PARENT_SCOPE)
+endfunction()
+
+function(m31_group_of var path)
+  foreach(group ${M31_GROUPS})
+    if(path MATCHES "${M31_PATTERN_OF_${group}}")
+      set(${var} ${group} PARENT_SCOPE)
+      return()
+    endif()
+  endforeach()
+  get_filename_component(folder ${path} DIRECTORY)
+  string(REPLACE / - folder ${folder})
+  set(${var} ${folder} PARENT_SCOPE)
+endfunction()
+
+# Appends the translation units for the given files to VAR. LEVEL is the number of times that their group has been divided.
 function(m31_divide_batch var name level)
   set(units ${${var}})
   list(LENGTH ARGN count)
@@ -38,23 +59,25 @@ function(m31_batches var)
   if(NOT M31_BATCHES)
     return()
   endif()
-  set(sources ${${var}})
-  set(units)
-  set(folders)
-  foreach(source ${sources})
+  set(groups)
+  foreach(source ${${var}})
     file(RELATIVE_PATH relative ${CMAKE_SOURCE_DIR} ${source})
+    m31_group_of(group ${relative})
+    list(APPEND groups ${group})
     if(relative IN_LIST ARGN)
-      list(APPEND units ${source})
-      continue()
+      list(APPEND units_of_${group} ${source})
+    else()
+      list(APPEND files_of_${group} ${relative})
     endif()
-    get_filename_component(folder ${relative} DIRECTORY)
-    string(REPLACE / - folder ${folder})
-    list(APPEND folders ${folder})
-    list(APPEND files_in_${folder} ${relative})
   endforeach()
-  list(REMOVE_DUPLICATES folders)
-  foreach(folder ${folders})
-    m31_divide_batch(units ${folder} 0 ${files_in_${folder}})
+  list(REMOVE_DUPLICATES groups)
+  set(units)
+  foreach(group ${groups})
+    m31_divide_batch(units_of_${group} ${group} 0 ${files_of_${group}})
+    if(CMAKE_BUILD_TYPE STREQUAL "Release")
+      set_property(SOURCE ${units_of_${group}} APPEND PROPERTY COMPILE_OPTIONS ${M31_OPTIMISATION_OF_${group}})
+    endif()
+    list(APPEND units ${units_of_${group}})
   endforeach()
   set(${var} ${units} PARENT_SCOPE)
 endfunction()

@@ -13,6 +13,7 @@ from selection import ROOT
 
 CLANG_TIDY = ["clang-tidy-19", "--quiet"]
 FLAGS = ["-std=gnu++23", "-I.", '-DM31_VERSION="0"', "-DUTF8PROC_STATIC", "-w"]
+BATCH_FILES_MAX = 16
 
 
 def batches(paths):
@@ -28,7 +29,10 @@ def batches(paths):
         return sorted(taken)
 
     for unit in sorted(pathlib.Path(build).glob("generated/batches/*.cc")):
-        yield take(re.findall('"(.*)"', unit.read_text()))
+        sources = re.findall('"(.*)"', unit.read_text())
+        # Some checks see one file of a batch, so these are smaller.
+        for start in range(0, len(sources), BATCH_FILES_MAX):
+            yield take(sources[start:start + BATCH_FILES_MAX])
     for source in linters.ending_in(sorted(left), ".cc"):
         yield take([source])
     for folder in sorted({os.path.dirname(each) for each in left}):
