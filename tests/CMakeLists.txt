@@ -6,6 +6,7 @@ set(python /usr/bin/python3)
 add_library(m31_catch_main STATIC support/catch_main.cc support/places.cc)
 set_source_files_properties(support/places.cc PROPERTIES COMPILE_DEFINITIONS
                             "M31_SOURCE_DIR=\"${CMAKE_SOURCE_DIR}\";M31_BUILD_DIR=\"${CMAKE_BINARY_DIR}\"")
+set_source_files_properties(support/catch_main.cc PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-Og>)
 target_link_libraries(m31_catch_main PUBLIC m31_catch)
 m31_fixed_address(m31_catch_main)
 
@@ -56,6 +57,7 @@ endif()
 # The fuzzers; each has a test that runs it for a moment.
 m31_sources(fuzz_programs_sources IN tests/fuzz)
 list(FILTER fuzz_programs_sources EXCLUDE REGEX "planted\\.cc$")
+m31_batches(fuzz_programs_sources)
 m31_executable(m31_fuzz_programs SOURCES ${fuzz_programs_sources} LINK m31_runtime)
 if(TORMENT)
   m31_executable(m31_fuzz_planted SOURCES ${fuzz_programs_sources} ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/planted.cc LINK m31_runtime)
@@ -67,9 +69,17 @@ if(TORMENT)
 endif()
 
 m31_sources(fuzz_states_sources IN tests/states)
+m31_batches(fuzz_states_sources)
 m31_executable(m31_fuzz_states SOURCES ${fuzz_states_sources} LINK m31_runtime)
 
 m31_executable(m31_session_face SOURCES ${CMAKE_CURRENT_SOURCE_DIR}/lang/session_face.cc LINK m31_runtime)
+
+# A program with planted bugs is only built for its test. Its sources replace the libraries' definitions of the same functions.
+function(m31_planted_executable name)
+  m31_executable(${name} ${ARGN})
+  target_link_options(${name} PRIVATE LINKER:--allow-multiple-definition)
+  set_target_properties(${name} PROPERTIES EXCLUDE_FROM_ALL ON)
+endfunction()
 
 # m31_with_planted(NAME FOLDER SCRIPT SOURCE..): the program of a folder, and NAME_planted, with the bugs that SCRIPT puts into the sources.
 function(m31_with_planted name folder script)
@@ -83,8 +93,7 @@ function(m31_with_planted name folder script)
   add_custom_command(OUTPUT ${planted_cc} DEPENDS ${folder}/${script} ${planted_in}
                      COMMAND ${python} -B ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/${script} ${planted_cc} ${planted_in})
   set_source_files_properties(${planted_cc} PROPERTIES COMPILE_OPTIONS -w)
-  m31_executable(${name}_planted SOURCES $<TARGET_OBJECTS:${name}_objects> ${planted_cc} LINK m31_runtime)
-  target_link_options(${name}_planted PRIVATE LINKER:--allow-multiple-definition) # the first counts
+  m31_planted_executable(${name}_planted SOURCES $<TARGET_OBJECTS:${name}_objects> ${planted_cc} LINK m31_runtime)
 endfunction()
 m31_with_planted(m31_sim sim plant.py runtime/cluster/wire/link.cc runtime/cluster/offload/dispatcher.cc)
 if(M31_HAS_MACHINE_CODE)
@@ -97,17 +106,14 @@ if(M31_STATIC)
   set(planted_in ${CMAKE_SOURCE_DIR}/kernel/words/flows/flow_run.cc)
   add_custom_command(OUTPUT ${planted_cc} DEPENDS flows/bugs.py ${planted_in}
                      COMMAND ${python} -B ${CMAKE_CURRENT_SOURCE_DIR}/flows/bugs.py ${planted_cc} ${planted_in})
-  m31_executable(m31sh_planted SOURCES ${shell_main} ${planted_cc} LINK m31_shell)
-  target_link_options(m31sh_planted PRIVATE LINKER:--allow-multiple-definition)
+  m31_planted_executable(m31sh_planted SOURCES ${shell_main} ${planted_cc} LINK m31_shell)
 
   set(planted_cc ${CMAKE_BINARY_DIR}/generated/m31d_planted.cc)
   set(planted_in runtime/execution/fibrils/flush.cc runtime/sessions/durable/durable_host.cc)
   list(TRANSFORM planted_in PREPEND ${CMAKE_SOURCE_DIR}/)
   add_custom_command(OUTPUT ${planted_cc} DEPENDS constellation/durable_bugs.py ${planted_in}
                      COMMAND ${python} -B ${CMAKE_CURRENT_SOURCE_DIR}/constellation/durable_bugs.py ${planted_cc} ${planted_in})
-  m31_executable(m31d_planted SOURCES ${agent_sources} ${planted_cc} LINK m31_runtime)
-  target_link_options(m31d_planted PRIVATE LINKER:--allow-multiple-definition)
-  set_target_properties(m31d_planted PROPERTIES EXCLUDE_FROM_ALL ON)
+  m31_planted_executable(m31d_planted SOURCES ${agent_sources} ${planted_cc} LINK m31_runtime)
 endif()
 
 # The replica's tests share their simulator with a copy that has planted bugs.
@@ -135,8 +141,7 @@ if(TARGET m31_replica)
     add_custom_command(OUTPUT ${planted_cc} DEPENDS replica/plant.py ${planted_in}
                        COMMAND ${python} -B ${CMAKE_CURRENT_SOURCE_DIR}/replica/plant.py ${planted_cc} ${planted_in})
     set_source_files_properties(${planted_cc} PROPERTIES COMPILE_OPTIONS -w)
-    m31_executable(m31_replica_planted SOURCES $<TARGET_OBJECTS:m31_replica_objects> ${planted_cc} LINK m31_replica m31_catch_main)
-    target_link_options(m31_replica_planted PRIVATE LINKER:--allow-multiple-definition)
+    m31_planted_executable(m31_replica_planted SOURCES $<TARGET_OBJECTS:m31_replica_objects> ${planted_cc} LINK m31_replica m31_catch_main)
     m31_test(replica/planted_test SCRIPT replica/planted_test)
   endif()
 endif()
@@ -151,6 +156,15 @@ foreach(area architecture cli constellation demo editors flows fuzz jit jupyter 
       m31_test(constellation/attached/${script} SCRIPT ${script} THROUGH constellation/attached_test)
     endif()
   endforeach()
+endforeach()
+
+# Every change has to pass one case of each of these.
+foreach(sample exchange:Groups.test_agents_reduce_all_kinds_of_groups parquet_flows:ParquetFlows.test_agents_read_nearly_all_of_shared_files
+        tasks:Tasks.test_a_job_of_three_steps python:Agents.test_only_parallel_and_pure_calls_leave_the_shell)
+  string(REGEX MATCH "(.*):(.*)" sample ${sample})
+  if(M31_STATIC)
+    m31_test(constellation/sample_of_${CMAKE_MATCH_1} SCRIPT constellation/${CMAKE_MATCH_1}_test ARGUMENTS ${CMAKE_MATCH_2})
+  endif()
 endforeach()
 
 # With every function compiled from its first instruction on.

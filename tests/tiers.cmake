@@ -4,12 +4,28 @@
 # In the release build, the first of these lists that matches decides.
 set(release_quick constellation/local)
 # Every change has to pass these, so they must not need a downloaded server or a fast machine.
-set(release_distributed demo/demo_test
+set(release_distributed demo/demo_test constellation/sample_of_
     "constellation/(boundaries|earlier_cells|turns|remote_calls|steering|slices|residents|agent_cuts|node_flows|store_kills|linearizable|secrets|services)_test$"
     "constellation/(backups|durable_(names|kills|programs|streams|golden|jobs))_test$" "store/golden_(homes|services)")
 set(attached_sample "constellation/attached/cli/(ask|sh_terminal|pipes|scripts|modules|interrupt)_test")
 set(release_all "[^ ]*_long$" jupyter/notebook_test jupyter/lab_test serve/browser_test observe/outside_tools_test tables/pyarrow_test constellation/attached/)
-set(release_ci lint/ architecture/headers constellation/ demo/kill editors/ flows/minio jupyter/tools jupyter/conformance packaging/ "python/(clusters|install|notebook|packages)" tables/older_duckdb_test serve/nginx_test store/golden_shared_services)
+set(release_ci "[^ ]*(_full|/planted_test)$" lint/ architecture/headers constellation/ demo/kill editors/ flows/minio jupyter/tools jupyter/conformance packaging/ "python/(clusters|install|notebook|packages)" tables/older_duckdb_test serve/nginx_test store/golden_shared_services)
+
+# In the release build, these tests run with a setting that shortens them. `ci` runs each without it, as NAME_full.
+set(shortened
+    lang/programs_test_compiled M31_SCRIPTS_ONLY=1
+    constellation/agent_cuts_test M31_TEST_ROUNDS=80
+    flows/cuts_test M31_TEST_ROUNDS=400
+    flows/partitions_test M31_TEST_ROUNDS=60
+    flows/spellings_test M31_TEST_ROUNDS=9
+    flows/summaries_test M31_TEST_ROUNDS=60
+    flows/typed_flows_test M31_TEST_ROUNDS=6
+    flows/typed_operators_test M31_TEST_ROUNDS=30
+    flows/typed_skipping_test M31_TEST_ROUNDS=40
+    jit/compiled_test M31_TEST_ROUNDS=1500
+    replica/block_simulation_test M31_TEST_ROUNDS=20
+    replica/simulation_test M31_TEST_ROUNDS=60
+    states/forged_test M31_TEST_ROUNDS=30)
 
 # The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`. The rest of `tsan` has the label `named`, and only
 # runs in `./m31 test tsan NAME`.
@@ -103,6 +119,13 @@ function(m31_test name)
   m31_tier(tier ${name})
   if(NOT tier)
     return()
+  endif()
+  list(FIND shortened ${name} at)
+  if(at GREATER_EQUAL 0 AND tier MATCHES "quick|distributed" AND NOT DEFINED ENV{M31_TEST_ROUNDS})
+    m31_test(${name}_full ${ARGN})
+    math(EXPR at "${at} + 1")
+    list(GET shortened ${at} setting)
+    list(APPEND A_ENVIRONMENT ${setting})
   endif()
   if(A_SCRIPT)
     set(A_COMMAND ${python} tests/${A_SCRIPT}.py)

@@ -16,6 +16,8 @@ import targets  # noqa: E402
 PROJECT = f"""cmake_minimum_required(VERSION 3.25)
 project(batches LANGUAGES NONE)
 include({shell.SOURCE_DIR}/cmake/batches.cmake)
+m31_batch_group(joined cold c/ d/)
+set(M31_BATCH_FILES_MAX 12)
 file(GLOB sources */*.cc)
 m31_batches(sources)
 m31_remove_stale_batches()
@@ -57,6 +59,12 @@ class Batches(unittest.TestCase):
                 self.assertEqual(len(set(map(os.path.dirname, names))), 1)
                 self.assertLessEqual(len(names), 12)
             before = after
+
+    def test_the_folders_of_a_group_are_one_batch(self):
+        for name in ("a/x.cc", "c/x.cc", "d/y.cc"):
+            self.add(name)
+        self.assertEqual(dict(self.batches()), {
+            "a.cc": {"a/x.cc"}, "joined.cc": {"c/x.cc", "d/y.cc"}})
 
 
 class BuildId(unittest.TestCase):
@@ -114,14 +122,15 @@ class Targets(unittest.TestCase):
                 "^store/together_test": {"m31sh", "m31_tests_store"}}.items():
             self.assertEqual(targets.needed(self.build, "-R", name), expected)
 
-    def test_the_quick_tier_builds_every_program(self):
+    def test_the_quick_tier_builds_every_program_without_planted_bugs(self):
         def links(*names):
             commands = output_of("ninja", "-t", "commands", *names,
                                  cwd=self.build)
             return set(re.findall(r" -o (\S+)", commands))
 
-        self.assertEqual(links(*targets.needed(self.build, "-L", "quick")),
-                         links("all"))
+        built = links(*targets.needed(self.build, "-L", "quick"))
+        self.assertEqual(built, links("all"))
+        self.assertEqual([each for each in built if "planted" in each], [])
 
     def test_every_test_file_is_registered(self):
         names = output_of("ctest", "-N", cwd=self.build).split()

@@ -9,7 +9,6 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
-import bugs  # noqa: E402
 import seeds  # noqa: E402
 import shell  # noqa: E402
 import untidy  # noqa: E402
@@ -19,7 +18,6 @@ ROUNDS = int(os.environ.get("M31_TEST_ROUNDS")
 # In the first case an odd cell follows a commit, while a column is not read.
 # In the others the numbers of a column become labels within a split.
 KNOWN_HARD = [504, 34057, 34522]
-PLANTED = os.path.join(shell.BUILD_DIR, "m31sh_planted")
 
 
 def run(folder, case, processors, program=shell.SHELL, **environment):
@@ -81,12 +79,6 @@ class Cuts(unittest.TestCase):
         with ThreadPoolExecutor(2) as pool:
             found = [each for each in pool.map(difference, numbers) if each]
         self.assertFalse(len(found), "\n\n".join(found[:5]))
-
-    @unittest.skipUnless(shell.RELEASE, "only the release build has bugs")
-    def test_planted_bugs_are_found(self):
-        for name in bugs.BUGS:
-            self.assertTrue(any(difference(number, PLANTED, M31_PLANTED=name)
-                                for number in range(3000)), name)
 
 
 if __name__ == "__main__":

@@ -10,8 +10,6 @@ import subprocess
 import sys
 import unittest
 
-import bugs
-
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import seeds  # noqa: E402
 import shell  # noqa: E402
@@ -50,15 +48,6 @@ class Compiled(shell.ShellTest):
         count = os.environ.get("M31_TEST_ROUNDS") or usual
         done = fuzz("m31_fuzz_jit", count, seeds.SEED)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-
-    @unittest.skipUnless(shell.RELEASE, "takes too long")
-    def test_planted_bugs_are_found(self):
-        self.assertEqual(
-            fuzz("m31_fuzz_jit_planted", 200, M31_PLANTED="").returncode, 0)
-        for name in bugs.BUGS:
-            done = fuzz("m31_fuzz_jit_planted", 10_000, M31_PLANTED=name)
-            print(name, done.stdout.split(":")[0], sep=": ")
-            self.assertEqual(done.returncode, 1, name)
 
     def test_no_page_is_writable_and_executable(self):
         text = self.assert_ok(self.code(

@@ -155,7 +155,7 @@ def check(m31sh, path):
         done = run(m31sh, 'file', path, text, stdin)
         refused = jail.REFUSAL.encode() in done.stdout + done.stderr
         return [] if refused else [f'file: there is no jail, and it was not refused\n{done.stderr.decode(errors="replace")}']
-    ways = ['file'] if TORMENTED or is_instrumented(os.path.dirname(m31sh)) else ['file', 'code'] if stdin else ['file', 'code', 'stdin']
+    ways = ['file'] if TORMENTED or 'M31_SCRIPTS_ONLY' in os.environ or is_instrumented(os.path.dirname(m31sh)) else ['file', 'code'] if stdin else ['file', 'code', 'stdin']
     for how in ways:
         try:
             done = run(m31sh, how, path, text, stdin)

@@ -1,23 +1,20 @@
 #!/usr/bin/python3
-"""The protocol holds under simulated faults, and the simulator would tell."""
+"""The protocol holds under simulated faults."""
 import os
 import re
 import subprocess
 import sys
 import unittest
 
-import plant
-
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import seeds  # noqa: E402
 import shell  # noqa: E402
 
 
-def simulate(*arguments, planted=None):
-    program = "m31_sim_planted" if planted else "m31_sim"
+def simulate(*arguments, program="m31_sim", **environment):
     return subprocess.run(
         [os.path.join(shell.BUILD_DIR, program), *arguments],
-        env={**os.environ, "M31_PLANTED": planted or ""},
+        env={**os.environ, **environment},
         stdout=subprocess.PIPE, text=True, check=False)
 
 
@@ -46,20 +43,6 @@ class Simulator(unittest.TestCase):
     def test_an_exchange_ends_however_many_nodes_die(self):
         for seed in range(100 // shell.SLOW):
             self.repeated_work(1 + seed % 9, 1 + seed % 7, 1 + seed % 4, seed)
-
-    def test_planted_bugs_are_found_and_replay(self):
-        self.assertEqual(
-            simulate("--seeds", "20", planted="none").returncode, 0)
-        for bug in plant.BUGS:
-            with self.subTest(bug):
-                found = simulate("--seeds", "1000", planted=bug)
-                self.assertEqual(found.returncode, 1)
-                print(f"{bug}: {found.stdout}", end="")
-                first, second = (
-                    simulate(*found.stdout.split()[-2:], planted=bug).stdout
-                    for _ in range(2))
-                self.assertTrue(first.endswith(found.stdout))
-                self.assertEqual(first, second)
 
 
 if __name__ == "__main__":
