@@ -119,8 +119,10 @@ void* connect(Threads threads) {
   const Result settings(connection,
                         "set autoinstall_known_extensions = false; set autoload_known_extensions = false; "
                         "set memory_limit = '2GB'; set temp_directory = '~/spill'");
-  // Queries that were written for DuckDB 1 may have lambdas such as `x -> x + 1`.
-  if (version == Version{2, 0}) const Result lambdas(connection, "set lambda_syntax = 'ENABLE_SINGLE_ARROW'");
+  // Queries that were written for DuckDB 1 may have lambdas such as `x -> x + 1`, and expect `x // 0` to be null.
+  if (version == Version{2, 0})
+    const Result earlier(connection,
+                         "set lambda_syntax = 'ENABLE_SINGLE_ARROW'; set error_on_division_by_zero = false");
   return connection;
 }
 

@@ -32,6 +32,12 @@ void configure_duckdb(void* connection, bool is_fetched) {
           : "reset read_ahead_depth; set disable_parquet_prefetching = false; set parquet_metadata_cache = false");
 }
 
+// DuckDB can read some files that it cannot describe, as when a text in the footer is not UTF-8.
+bool is_about_footer(const Error& error) {
+  const std::string_view message = error.what();
+  return message.starts_with("Invalid Input Error") || message.starts_with("Conversion Error");
+}
+
 }  // namespace
 
 ParquetFile::ParquetFile(runtime::FileOrder order)
@@ -70,14 +76,24 @@ void ParquetFile::open(void* connection) {
   if (fetched_) find_groups(connection);
 }
 
-// DuckDB can read some files that it cannot describe, as when a text in the footer is not UTF-8. All readers of a file
-// have to agree on whether its groups are known, so a passing failure must not count as that.
+// All readers of a file have to agree on whether its groups are known, so a passing failure must not count as that.
 void ParquetFile::find_groups(void* connection) {
   try {
     groups_.emplace(connection, path_, order_.size_bytes);
   } catch (const Error& error) {
-    const std::string_view message = error.what();
-    if (!message.starts_with("Invalid Input Error") && !message.starts_with("Conversion Error")) throw;
+    if (!is_about_footer(error)) throw;
+  }
+}
+
+bool ParquetFile::has_old_statistics(void* connection) {
+  if (has_old_statistics_) return *has_old_statistics_;
+  try {
+    Result rows(connection, "select 1 from parquet_metadata('" + path_ +
+                                "') where stats_min is not null and stats_min_value is null limit 1");
+    return has_old_statistics_.emplace(Owned(rows.next_chunk(), "duckdb_destroy_data_chunk").get() != nullptr);
+  } catch (const Error& error) {
+    if (!is_about_footer(error)) throw;
+    return has_old_statistics_.emplace(true);
   }
 }
 

@@ -26,6 +26,8 @@ class ParquetFile {
   Result& columns() { return *columns_; }  // It has no rows.
   const SchemaNode& schema() const { return schema_; }
   bool has_row_numbers() const { return has_row_numbers_; }  // A query can use `file_row_number`.
+  // Returns whether a column has only the deprecated bounds, which old writers found by comparing signed bytes.
+  bool has_old_statistics(void* connection);
 
   // The rest only matters for a file that is fetched.
   runtime::FileLayout layout() const { return {groups_ ? groups_->largest_bytes() : 0}; }
@@ -45,6 +47,7 @@ class ParquetFile {
   std::unique_ptr<Result> columns_;
   SchemaNode schema_;
   std::optional<RowGroups> groups_;
+  std::optional<bool> has_old_statistics_;
   bool has_row_numbers_ = false;
 };
 

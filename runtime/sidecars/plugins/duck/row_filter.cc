@@ -87,7 +87,7 @@ bool RowFilter::has_row(const std::string& test) const {
 bool RowFilter::may_warn(const Column& column) const {
   if (!column.schema->has_long_decimal) return false;
   const Owned type = file_.columns().type(column.number);
-  if (id_of(type.get()) != TypeId::decimal) return true;
+  if (id_of(type.get()) != TypeId::decimal || file_.has_old_statistics(connection_)) return true;
   const auto limit = std::llround(std::pow(10, exact_decimal_digits));
   const int scale = scale_of(type.get());
   return scale > 0 && (has_row(column.sql + " >= " + decimal_literal(limit, scale)) ||
@@ -102,6 +102,8 @@ std::optional<std::string> RowFilter::test_for(const RowCondition& condition, co
   if (condition.values.empty()) return std::nullopt;
   const Owned type = file_.columns().type(column.number);
   const TypeId id = id_of(type.get());
+  const bool is_signed_word = (id >= int8 && id <= int64) || id == float32 || id == float64 || id == date;
+  if (!is_signed_word && file_.has_old_statistics(connection_)) return std::nullopt;
   const bool is_order = condition.test < Test::equal;
   // None is neither ordered against a string, nor looked up in a list.
   if ((condition.test == Test::among || (is_order && id == varchar)) && has_row(cell + " is null")) return std::nullopt;
