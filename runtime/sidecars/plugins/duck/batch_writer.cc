@@ -34,6 +34,15 @@ std::string uuid_text(DuckHuge id) {
   return text;
 }
 
+// Returns the Float that has the same shortest decimal. The exact value of the cell 0.7 is less than the literal 0.7.
+double widened(float narrow) {
+  double wide = narrow;
+  if (!std::isfinite(narrow) || std::trunc(narrow) == narrow) return wide;
+  char digits[32];
+  std::from_chars(digits, std::to_chars(digits, std::end(digits), narrow).ptr, wide);
+  return wide;
+}
+
 class ColumnWriter {
  public:
   ColumnWriter(void* vector, const SchemaNode& schema, SentColumn& column, Rows rows, bool is_run, std::string& to)
@@ -74,7 +83,7 @@ class ColumnWriter {
       case int128:
         return begin(ColumnKind::integer).huge_integers();
       case float32:
-        return begin(ColumnKind::real).numbers<float, double>();
+        return begin(ColumnKind::real).fill<double>([&](std::uint64_t row) { return widened(at<float>(row)); });
       case float64:
         begin(ColumnKind::real);
         return schema_.is_wide_decimal ? wide_decimals() : numbers<double, double>();

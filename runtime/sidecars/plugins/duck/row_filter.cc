@@ -64,6 +64,11 @@ std::string test_of_number(const RowCondition& condition, const std::string& col
   const double limit =
       std::pow(10, std::min(id == TypeId::decimal ? digits_of(type) : exact_decimal_digits, exact_decimal_digits));
   if (!(std::abs(scaled) + 3 < limit) || condition.test == Test::unequal) return "";
+  if (id == TypeId::float32) {
+    // A cell is read as its shortest decimal, which may lie on either side of its exact value.
+    const std::string nearest = "'" + condition.values[0] + "'::double::float";
+    return loose_test(condition.test, column, nearest, nearest);
+  }
   if (is_float) return exact_test(condition, column, [](const std::string& text) { return "'" + text + "'::double"; });
   const auto literal = [&](std::int64_t digits) {
     return id == TypeId::decimal ? decimal_literal(digits, scale_of(type)) : std::to_string(digits);
