@@ -241,6 +241,14 @@ Candidate candidate_of(std::string_view text, bool is_whole, std::size_t from, s
   return made;
 }
 
+// Returns whether the rows are divided as the names are, although some leave out their last cells.
+bool has_only_short_rows(const Candidate& made) {
+  const auto rows = std::span(made.grid.rows).subspan(made.names);
+  return made.width > 2 && std::ranges::all_of(rows, [&](const Grid::Row& row) {
+           return row.is_comment || (row.count > 1 && row.used <= made.width);
+         });
+}
+
 // Does each comma of the rows stand between two digits, as a decimal mark does?
 bool has_commas_in_numbers_only(const Candidate& made, std::string_view text) {
   if (made.names + 1 >= made.grid.rows.size()) return false;
@@ -411,8 +419,9 @@ std::optional<TableForm> form_of(std::string_view text, bool is_whole, char usua
     for (const char separator : separators) {
       if (separator == form.separator) continue;
       Candidate other = candidate_of(text, is_whole, at, line, separator);
-      if (other.width < 2 || other.fit.others * 20 > other.fit.fitting) continue;
-      if (other.fit.fitting < 2 && !is_whole) {
+      const bool is_ragged = other.fit.others * 20 > other.fit.fitting;
+      if (other.width < 2 || (is_ragged && (best.width > 1 || !has_only_short_rows(other)))) continue;
+      if (other.fit.fitting < 2 && !is_ragged && !is_whole) {
         may_change = true;
         continue;
       }
