@@ -10,14 +10,6 @@
 namespace m31::data {
 namespace {
 
-std::string digits_that_count(std::string_view number) {
-  std::string digits;
-  for (const char c : number.substr(0, number.find_first_of("eE")))
-    if ((c >= '1' && c <= '9') || (c == '0' && !digits.empty())) digits += c;
-  digits.erase(digits.find_last_not_of('0') + 1);
-  return digits;
-}
-
 bool is_rounded(std::string_view number) {
   if (number.size() <= std::numeric_limits<double>::digits10 || !number.contains('.')) return false;
   double value = 0;
@@ -36,6 +28,14 @@ std::size_t closing_quote(std::string_view text, std::size_t at) {
 }
 
 }  // namespace
+
+std::string digits_that_count(std::string_view number) {
+  std::string digits;
+  for (const char c : number.substr(0, number.find_first_of("eE")))
+    if ((c >= '1' && c <= '9') || (c == '0' && !digits.empty())) digits += c;
+  digits.erase(digits.find_last_not_of('0') + 1);
+  return digits;
+}
 
 std::vector<std::string_view> fields_with_rounded_numbers(std::string_view row) {
   std::vector<std::string_view> names;

@@ -5,6 +5,7 @@
 #include "kernel/data/moment.h"
 #include "kernel/data/moment_spelling.h"
 #include "kernel/vm/cell_box.h"
+#include "kernel/vm/key_rules.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/value_ops.h"
 
@@ -85,16 +86,6 @@ std::string why_never_equal(Unboxed cell, Unboxed other) {
 
 bool has_text_form(const Type* type) { return type->kind == TypeKind::boolean || data::is_moment(type); }
 
-Unboxed unboxed(const Type* type, Slot value) {
-  Slot box = 0;
-  while (value && is_boxed(type)) {
-    box = value;
-    type = types::by_id(static_cast<std::uint32_t>(as<Box>(value)->type_id));
-    value = as<Box>(value)->value;
-  }
-  return {held(type, value), box};
-}
-
 bool equals_text(Unboxed other, Unboxed text) {
   // A date from Parquet, or one that was computed from a cell, has no format.
   const bool has_cell = cell_format(other.box) || cell_format(text.box);
@@ -113,7 +104,7 @@ MapEntry* find_in_other_form(Slot map, Slot boxed_key) {
   constexpr std::size_t looked_at = 3;
   const auto entries = entries_of(map);
   for (const MapEntry& entry : entries.first(std::min(entries.size(), looked_at))) {
-    if (!entry.hash || !entry.key || is_missing_cell(entry.key)) continue;
+    if (!entry.hash || is_missing_number(entry.key)) continue;
     for (const std::uint64_t hash : hashes_in_other_form(entry.key, boxed_key))
       if (MapEntry* const found = hash ? map_find_hashed(map, types::basic(TypeKind::any), hash, boxed_key) : nullptr)
         return found;
@@ -135,12 +126,11 @@ std::array<std::uint64_t, 3> hashes_in_other_form(Slot sample, Slot boxed_key) {
 }
 
 bool counts_as_none(Fibril& fibril, Slot boxed) {
-  const data::CellFormat format = cell_format(boxed);
-  if (format == data::missing_cell)
+  if (cell_format(boxed) == data::missing_cell)
     warn(fibril,
          "a missing cell is treated as None, but its column has had no values so far and may hold strings, among "
          "which it is not None; add `| typed`, or specify the type of the column, as in `csv({tip: Float?})`");
-  return !boxed || format == data::missing_cell || format == data::missing_value_cell;
+  return is_null(boxed);
 }
 
 void warn_if_never_equal(Fibril& fibril, Unboxed a, Unboxed b) {

@@ -1,5 +1,5 @@
 // Where cells of tables are equal to values of another type: a date to a string that spells it, and a Bool to "true".
-// The numbers among them are in value_ops.cc, because they also share their hashes.
+// The numbers among them are in key_rules.cc, because they also share their hashes.
 #pragma once
 
 #include <array>
@@ -12,7 +12,15 @@ namespace m31::vm {
 struct Unboxed : Held {
   Slot box;
 };
-Unboxed unboxed(const types::Type* type, Slot value);
+inline Unboxed unboxed(const types::Type* type, Slot value) {
+  Slot box = 0;
+  while (value && is_boxed(type)) {
+    box = value;
+    type = types::by_id(static_cast<std::uint32_t>(as<Box>(value)->type_id));
+    value = as<Box>(value)->value;
+  }
+  return {held(type, value), box};
+}
 
 bool has_text_form(const types::Type* type);  // It is a date, a time or a Bool.
 // `text` is a String, and `other` is anything but a number.

@@ -6,6 +6,7 @@
 
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/cell_equality.h"
+#include "kernel/vm/key_rules.h"
 #include "kernel/vm/memos.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
@@ -31,10 +32,8 @@ class SearchKey {
   static constexpr std::uint32_t number_form = 1, string_form = 2, form_bits = 2, fields_max = 16, depth_max = 2;
 
   static std::uint64_t hash_of_spelling(std::string_view text) {
-    data::CellNumber number;
-    if (!data::may_be_number(text) || !data::read_number(text, number)) return hash_text(text);
-    return number.is_float ? hash_value(types::basic(TypeKind::float_), slot_of_float(number.real))
-                           : hash_scalar(static_cast<Slot>(number.integer));
+    const std::optional<Slot> bits = hashed_bits_of_text(text);
+    return bits ? hash_scalar(*bits) : hash_text(text);
   }
 
   // Collections add nothing to the hash.
@@ -46,7 +45,7 @@ class SearchKey {
       if (!is_missing_cell(x.box)) forms |= string_form << shift;
       if (cell_format(x.box) == data::typed_code_cell) rivals |= number_form << shift;
     } else if (kind == TypeKind::int_ || kind == TypeKind::float_ || kind == TypeKind::duration) {
-      own = hash_value(x.type, x.value);
+      own = hash_scalar(hashed_bits_of_scalar(x));
       forms |= number_form << shift;
       if (CellText room; cell_format(x.box) && hash_of_spelling(text_of_cell(x.box, room)) != own)
         rivals |= string_form << shift;

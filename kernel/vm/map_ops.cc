@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kernel/vm/cell_equality.h"
+#include "kernel/vm/key_rules.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/map_probe.h"
 #include "kernel/vm/short_text.h"
@@ -29,7 +30,7 @@ MapEntry* found_before(Slot map, const types::Type* key_type, Slot key) {
   MapEntry& entry = entries_of(map)[m->high()];
   if (!entry.hash) return nullptr;
   if (key_type->kind != types::TypeKind::string)
-    return equal(key_type, entry.key, key) && is_first_with_its_hash(map, entry) ? &entry : nullptr;
+    return is_same_key(key_type, entry.key, key) && is_first_with_its_hash(map, entry) ? &entry : nullptr;
   // Texts of a kind tend to differ at their ends.
   std::string_view known = text_of(entry.key), text = text_of(key);
   if (known.size() != text.size() || (!text.empty() && known.back() != text.back())) return nullptr;
@@ -123,14 +124,14 @@ MapEntry* map_find_hashed(Slot map, const types::Type* key_type, std::uint64_t h
 }
 
 MapEntry* map_find_across(Slot map, const types::Type* key_type, std::uint64_t hash, const types::Type* type, Slot key) {
-  return probe::find(map, hash, [&](Slot other) { return equal(key_type, other, type, key); });
+  return probe::find(map, hash, [&](Slot other) { return is_same_key(key_type, other, type, key); });
 }
 
 // Most keys of rows are strings that start with a letter. Those are hashed as plain strings, and mostly found as such.
 static MapEntry* find_word(Slot map, const Box& key) {
   if (key.type_id != types::basic(types::TypeKind::string)->id) return nullptr;
   const std::string_view text = text_of(key.value);
-  if (text.empty() || text[0] <= '9' || !ShortText::fits(text.size())) return nullptr;
+  if (!has_own_hash(text) || !ShortText::fits(text.size())) return nullptr;
   const ShortText word = ShortText::of(text);
   return probe::find(map, word.hash(), [&](Slot other) {
     if (!other || as<Box>(other)->type_id != key.type_id) return false;

@@ -16,6 +16,7 @@
 #include "kernel/vm/held.h"
 #include "kernel/vm/held_errors.h"
 #include "kernel/vm/http_reply.h"
+#include "kernel/vm/key_rules.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/list_index.h"
 #include "kernel/vm/map_ops.h"
@@ -433,8 +434,6 @@ bool is_nan(Held number) { return number.type->kind == TypeKind::float_ && std::
 
 bool is_quantity(Held x) { return holds_number(x) || x.type->kind == TypeKind::duration || data::is_moment(x.type); }
 
-bool is_gap(Slot boxed) { return !boxed || is_missing_cell(boxed); }
-
 NativeStatus is_scalar(NativeCall& call) { return done(call, holds_number(held(call.args[0])) || data::is_moment(held(call.args[0]).type)); }
 
 NativeStatus is_map(NativeCall& call) { return done(call, held(call.args[0]).type->kind == TypeKind::map); }
@@ -495,11 +494,11 @@ NativeStatus binary(NativeCall& call) {
     int order;
     if (numbers && (is_nan(a) || is_nan(b))) return result_of(call, types::basic(TypeKind::boolean), false);
     const bool has_outlier = is_outlier(call.args[1]) || is_outlier(call.args[2]);
-    if (has_outlier && (is_gap(call.args[1]) || is_gap(call.args[2]) || is_nan(a) || is_nan(b))) return result_of(call, types::basic(TypeKind::boolean), false);
+    if (has_outlier && (is_missing_number(call.args[1]) || is_missing_number(call.args[2]) || is_nan(a) || is_nan(b))) return result_of(call, types::basic(TypeKind::boolean), false);
     if (const auto by_value = has_outlier ? compare_outlier_values({a, call.args[1]}, {b, call.args[2]}) : std::nullopt) order = *by_value;
     else if (a.type == b.type) order = compare(a.type, a.value, b.value);
     else if (numbers) order = compare(types::basic(TypeKind::any), call.args[1], call.args[2]);
-    else if ((is_quantity(a) && is_gap(call.args[2])) || (is_quantity(b) && is_gap(call.args[1])))
+    else if ((is_quantity(a) && is_missing_number(call.args[2])) || (is_quantity(b) && is_missing_number(call.args[1])))
       return result_of(call, types::basic(TypeKind::boolean), false);          // neither less nor greater
     else if (const auto across = order_across(call.args[1], call.args[2])) order = *across;
     else if (has_replaced_operands(call)) return any_binary(call);

@@ -10,6 +10,7 @@
 #include "kernel/vm/excerpts.h"
 #include "kernel/vm/fits.h"
 #include "kernel/vm/held_errors.h"
+#include "kernel/vm/key_rules.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/ops.h"
 #include "kernel/vm/raise.h"
@@ -72,7 +73,7 @@ NativeStatus any_about(NativeCall& call) { return done(call, make_string(call.he
 NativeStatus any_summand(NativeCall& call) {
   const Slot boxed = call.args[0];
   const Held x = held(boxed);
-  if (!boxed || is_missing_cell(boxed)) return done(call, make_box(call.heap, types::basic(TypeKind::int_)->id, 0, false));
+  if (is_missing_number(boxed)) return done(call, make_box(call.heap, types::basic(TypeKind::int_)->id, 0, false));
   if (x.type->kind == TypeKind::string)
     return replace_with_number(call.heap, call.args[0]) ? done(call, call.args[0]) : call.raise(ErrorKind::type_error, refused_in_sum(boxed));
   return done(call, cell_format(boxed) ? make_box(call.heap, x.type->id, x.value, false) : boxed);

@@ -13,6 +13,7 @@
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/cell_equality.h"
 #include "kernel/vm/held.h"
+#include "kernel/vm/key_rules.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/moment_ops.h"
 #include "kernel/vm/outlier.h"
@@ -29,71 +30,36 @@ namespace {
 
 bool is_number(const Type* type) { return type->kind == TypeKind::int_ || type->kind == TypeKind::float_; }
 
-// By exact value: above 2^53 a Float cannot tell neighbouring Ints apart.
-int compare_int_float(std::int64_t a, double b) {
-  if (std::isnan(b) || b >= 0x1p63) return -1;
-  if (b < -0x1p63) return 1;
-  const auto whole = static_cast<std::int64_t>(b);
-  return a != whole ? three_way(a, whole) : three_way(0.0, b - static_cast<double>(whole));
+// What a comparison asks. The first two only tell zero from other results.
+enum class Asked : std::uint8_t { equality, same_key, plain_order, nulls_last, nulls_first };
+
+// Returns nothing unless one of the rules for cells decides.
+[[gnu::noinline]] std::optional<int> compare_by_rules(Unboxed a, Unboxed b, Asked asked) {
+  if (asked > Asked::plain_order)
+    if (const auto order = compare_ranked(a, b, asked == Asked::nulls_last ? KeyOrder::nulls_last : KeyOrder::nulls_first)) return order;
+  if (asked >= Asked::plain_order) return is_outlier(a.box) || is_outlier(b.box) ? compare_outliers(a, b) : std::nullopt;
+  if (asked == Asked::same_key && is_null(a) && is_null(b)) return 0;
+  if (a.type->kind == TypeKind::string) std::swap(a, b);
+  if (b.type->kind == TypeKind::string && a.type != b.type) return !equals_string(a, b, asked == Asked::same_key);
+  const std::optional<bool> are_equal = are_equal_by_digits(a, b);
+  return are_equal ? std::optional<int>(!*are_equal) : std::nullopt;
 }
 
-// REQUIRES: an Int and a Float, in whichever order.
-int compare_mixed(Held a, Held b) {
-  if (a.type->kind == TypeKind::int_) return compare_int_float(static_cast<std::int64_t>(a.value), float_of(b.value));
-  return -compare_int_float(static_cast<std::int64_t>(b.value), float_of(a.value));
+// If two boxes hold the same type, no rule applies unless one of them is missing, keeps its text, or is an outlier.
+bool may_need_rules(Slot a, Slot b) {
+  constexpr std::uint64_t bits = (data::missing_cell | data::ambiguous_cell) & ~data::plain_cell;
+  static_assert((data::kept_text & bits) != 0 && (data::outlier_cell & bits) != 0);
+  return ((object(a)->header | object(b)->header) & bits << 16) != 0;
 }
 
-// The bits that a number is hashed by: equal ones have the same, an Int its own.
-Slot hashed_bits(double value) {
-  if (value >= -0x1p63 && value < 0x1p63)
-    if (const auto whole = static_cast<std::int64_t>(value); static_cast<double>(whole) == value) return static_cast<Slot>(whole);
-  return slot_of_float(std::isnan(value) ? NAN : value);
-}
-
-Slot box_of(const Type* type, Slot value) { return unboxed(type, value).box; }
-
-// Two cells with one number are different keys if one is a label and they are spelt differently: 3.1 and 3.10.
-[[gnu::noinline]] bool are_spelt_differently(Slot a, Slot b) {
-  CellText of_a, of_b;
-  return cell_format(a) && cell_format(b) && text_of_cell(a, of_a) != text_of_cell(b, of_b);
-}
-bool are_different_labels(Slot a, Slot b) {
-  constexpr std::uint64_t label_bit = std::uint64_t{data::label_cell & ~data::kept_text} << 16;
-  return ((object(a)->header | object(b)->header) & label_bit) != 0 && are_spelt_differently(a, b);
-}
-
-bool number_in(std::string_view text, Held& found) {
-  data::CellNumber number;
-  if (!data::may_be_number(text) || !data::read_number(text, number)) return false;
-  found = {types::basic(number.is_float ? TypeKind::float_ : TypeKind::int_), number.is_float ? slot_of_float(number.real) : static_cast<Slot>(number.integer)};
-  return true;
-}
-
-// Does a number equal a text? A cell equals the text that stood there, and a text that stood in a cell the number that it says.
-bool is_equal_text(Held number, Slot number_box, std::string_view text, Slot text_box) {
-  if (cell_format(number_box)) {
-    CellText room;
-    if (text_of_cell(number_box, room) == text) return true;
-  }
-  if (cell_format(text_box) == data::typed_code_cell)
-    return !cell_format(number_box) && data::code_equals(text, number.type->kind == TypeKind::int_ ? static_cast<double>(static_cast<std::int64_t>(number.value)) : float_of(number.value));
-  if (cell_format(number_box) == data::label_cell && cell_format(text_box)) return false;
-  Held other;
-  if (!cell_format(text_box) || !number_in(text, other)) return false;
-  if (number.type != other.type) return compare_mixed(number, other) == 0;
-  return number.type->kind == TypeKind::int_ ? number.value == other.value : float_of(number.value) == float_of(other.value);
-}
-
-// A text in an Any may equal a number: it is hashed as the number that it says.
-bool number_bits(std::string_view text, Slot& bits) {
-  Held number;
-  if (!number_in(text, number)) return false;
-  bits = number.type->kind == TypeKind::int_ ? number.value : hashed_bits(float_of(number.value));
-  return true;
-}
 std::uint64_t hash_text_in_any(std::string_view text) {
-  Slot bits = 0;
-  return number_bits(text, bits) ? hash_scalar(bits) : hash_text(text);
+  const std::optional<Slot> bits = has_own_hash(text) ? std::nullopt : hashed_bits_of_text(text);
+  return bits ? hash_scalar(*bits) : hash_text(text);
+}
+Slot hashed_bits_of_string(Slot string) {
+  const std::string_view text = text_of(string);
+  const std::optional<Slot> bits = has_own_hash(text) ? std::nullopt : hashed_bits_of_text(text);
+  return bits ? *bits : hash_text(text);
 }
 
 // A key's hash in a map with keys of another type: only Strings are not hashed as the number that they may equal.
@@ -102,7 +68,7 @@ std::uint64_t hash_across(const MapEntry& entry, const Type* from, const Type* t
   const bool is_text = key.type->kind == TypeKind::string;
   if (to->kind != TypeKind::string) return is_text ? hash_text_in_any(text_of(key.value)) : entry.hash;
   if (is_text) return hash_text(text_of(key.value));
-  const Slot box = box_of(from, entry.key);
+  const Slot box = unboxed(from, entry.key).box;
   CellText room;
   return is_number(key.type) && cell_format(box) ? hash_text(text_of_cell(box, room)) : entry.hash;
 }
@@ -142,6 +108,17 @@ std::vector<const MapEntry*> entries_by_key(const Type* type, Slot map) {
   return sorted;
 }
 
+// Maps are ordered as the lists of their entries, sorted by key.
+int push_entries(Held a, Held b, std::vector<Pair>& pending) {
+  const auto x = entries_by_key(a.type, a.value), y = entries_by_key(b.type, b.value);
+  pending.push_back({types::basic(TypeKind::int_), x.size(), y.size()});
+  for (std::size_t i = std::min(x.size(), y.size()); i-- > 0;) {
+    pending.push_back({a.type->args[1], x[i]->value, y[i]->value, 0, b.type->args[1]});
+    pending.push_back({a.type->args[0], x[i]->key, y[i]->key, 0, b.type->args[0]});
+  }
+  return 0;
+}
+
 int compare_types(const Type* a, const Type* b) {
   const int order = compare_texts(order_text(a), order_text(b));
   return order ? order : three_way(a->id, b->id);
@@ -149,24 +126,17 @@ int compare_types(const Type* a, const Type* b) {
 
 // The order of values of two types: what JSON calls a list of numbers is a List[Any] here, and equals the List[Int] that holds the same. As
 // `step`: 0 with the pairs of their parts pushed on `pending`.
-int step_across(Pair pair, bool ordering, std::vector<Pair>& pending) {
+int step_across(Pair pair, Asked asked, std::vector<Pair>& pending) {
+  const bool ordering = asked >= Asked::plain_order;
+  if (const auto order = compare_by_rules(unboxed(pair.type, pair.a), unboxed(pair.type_b, pair.b), asked)) return *order;
   const auto [type, a] = held(pair.type, pair.a);
   const auto [other, b] = held(pair.type_b, pair.b);
-  if (!ordering && is_boxed(pair.type) && is_boxed(pair.type_b) && pair.a && pair.b && are_different_labels(pair.a, pair.b) && is_number(type) && is_number(other)) return 1;
-  if (ordering && ((is_boxed(pair.type) && is_outlier(pair.a)) || (is_boxed(pair.type_b) && is_outlier(pair.b)))) [[unlikely]]
-    if (const auto order = compare_outliers(unboxed(pair.type, pair.a), unboxed(pair.type_b, pair.b))) return *order;
   if (type == other) {
     pending.push_back({type, a, b});
     return 0;
   }
-  if (is_number(type) && is_number(other)) return compare_mixed({type, a}, {other, b});
-  if (!ordering && is_number(type) && other->kind == TypeKind::string)
-    return is_equal_text({type, a}, box_of(pair.type, pair.a), text_of(b), box_of(pair.type_b, pair.b)) ? 0 : 1;
-  if (!ordering && is_number(other) && type->kind == TypeKind::string)
-    return is_equal_text({other, b}, box_of(pair.type_b, pair.b), text_of(a), box_of(pair.type, pair.a)) ? 0 : 1;
+  if (is_number(type) && is_number(other)) return compare_int_with_float({type, a}, {other, b});
   if (type->kind == TypeKind::none || other->kind == TypeKind::none) return type->kind == TypeKind::none ? -1 : 1;
-  if (!ordering && other->kind == TypeKind::string) return equals_text(unboxed(pair.type, pair.a), unboxed(pair.type_b, pair.b)) ? 0 : 1;
-  if (!ordering && type->kind == TypeKind::string) return equals_text(unboxed(pair.type_b, pair.b), unboxed(pair.type, pair.a)) ? 0 : 1;
   if (ordering && data::is_moment(type) && data::is_moment(other))
     if (const int order = compare_moments_in_utc({type, a}, {other, b})) return order;
   if (type->kind != other->kind) return ordering ? compare_types(type, other) : 1;
@@ -179,15 +149,7 @@ int step_across(Pair pair, bool ordering, std::vector<Pair>& pending) {
       return 0;
     }
     case TypeKind::map: {
-      if (ordering) {
-        const auto x = entries_by_key(type, a), y = entries_by_key(other, b);
-        pending.push_back({types::basic(TypeKind::int_), x.size(), y.size()});
-        for (std::size_t i = std::min(x.size(), y.size()); i-- > 0;) {
-          pending.push_back({type->args[1], x[i]->value, y[i]->value, 0, other->args[1]});
-          pending.push_back({type->args[0], x[i]->key, y[i]->key, 0, other->args[0]});
-        }
-        return 0;
-      }
+      if (ordering) return push_entries({type, a}, {other, b}, pending);
       if (as<Map>(a)->live != as<Map>(b)->live) return 1;
       for (const MapEntry& entry : entries_of(a)) {
         if (entry.hash == 0) continue;
@@ -221,8 +183,9 @@ int step_across(Pair pair, bool ordering, std::vector<Pair>& pending) {
 }
 
 // The order of one pair, or 0 with the pairs of its parts pushed on `pending`, the first on top.
-int step(Pair pair, bool ordering, std::vector<Pair>& pending) {
-  if (pair.type_b && pair.type_b != pair.type) return step_across(pair, ordering, pending);
+int step(Pair pair, Asked asked, std::vector<Pair>& pending) {
+  const bool ordering = asked >= Asked::plain_order;
+  if (pair.type_b && pair.type_b != pair.type) return step_across(pair, asked, pending);
   auto [type, a, b, next, same] = pair;
   switch (type->kind) {
     case TypeKind::never:
@@ -236,20 +199,12 @@ int step(Pair pair, bool ordering, std::vector<Pair>& pending) {
     case TypeKind::int_:
     case TypeKind::duration: return three_way(static_cast<std::int64_t>(a), static_cast<std::int64_t>(b));
     case TypeKind::float_:
-      if (ordering) return data::compare_floats(float_of(a), float_of(b));
+      if (asked != Asked::equality) return data::compare_floats(float_of(a), float_of(b));
       return float_of(a) == float_of(b) ? 0 : 1;
     case TypeKind::string:
     case TypeKind::bytes: return a == b ? 0 : compare_texts(text_of(a), text_of(b));
     case TypeKind::any:
-    case TypeKind::union_: {
-      if (!a || !b) return three_way(a != 0, b != 0);
-      const Box* x = as<Box>(a);
-      const Box* y = as<Box>(b);
-      if (x->type_id != y->type_id || (ordering && (is_outlier(a) || is_outlier(b)))) return step_across({type, a, b, 0, type}, ordering, pending);
-      if (!ordering && are_different_labels(a, b)) return 1;
-      pending.push_back({types::by_id(static_cast<std::uint32_t>(x->type_id)), x->value, y->value});
-      return 0;
-    }
+    case TypeKind::union_: return step_across({type, a, b, 0, type}, asked, pending);
     case TypeKind::list: {
       if (a == b && ordering) return 0;
       std::uint64_t in_a = list_count(a), in_b = list_count(b);
@@ -259,7 +214,7 @@ int step(Pair pair, bool ordering, std::vector<Pair>& pending) {
         note_work(both * sizeof(Slot));
         for (; next < both; ++next) {
           if (next % scalars_between_looks == 0) [[unlikely]] cancellation_point();
-          if (int order = step({type->args[0], list_at(a, next), list_at(b, next)}, ordering, pending)) return order;
+          if (int order = step({type->args[0], list_at(a, next), list_at(b, next)}, asked, pending)) return order;
         }
         return three_way(in_a, in_b);
       }
@@ -268,24 +223,7 @@ int step(Pair pair, bool ordering, std::vector<Pair>& pending) {
       pending.push_back({type->args[0], list_at(a, next), list_at(b, next)});
       return 0;
     }
-    case TypeKind::map: {
-      if (!ordering) return is_map_pair_equal(type, a, b, pending) ? 0 : 1;
-      auto x = entries_by_key(type, a), y = entries_by_key(type, b);
-      std::size_t both = std::min(x.size(), y.size());
-      for (std::size_t i = 0; i < both; ++i) {      // keys first: an early difference in keys hides later values
-        if (int order = compare(type->args[0], x[i]->key, y[i]->key)) {
-          for (std::size_t j = i; j-- > 0;) pending.push_back({type->args[1], x[j]->value, y[j]->value});
-          // The values before the differing key decide first; then the keys do.
-          pending.insert(pending.end() - static_cast<std::ptrdiff_t>(i),
-                         {type->args[0], x[i]->key, y[i]->key});
-          return i ? 0 : order;
-        }
-      }
-      if (x.size() != y.size())
-        pending.push_back({types::basic(TypeKind::int_), x.size(), y.size()});
-      for (std::size_t j = both; j-- > 0;) pending.push_back({type->args[1], x[j]->value, y[j]->value});
-      return 0;
-    }
+    case TypeKind::map: return ordering ? push_entries({type, a}, {type, b}, pending) : !is_map_pair_equal(type, a, b, pending);
     case TypeKind::range:
     case TypeKind::tuple:
     case TypeKind::record:
@@ -329,20 +267,20 @@ bool is_record(const Type* type) { return type->kind == TypeKind::tuple || type-
 // Keys are mostly numbers, texts and a few records of such, which need no list of what is pending.
 constexpr int small_parts = 16, is_not_small = 2;
 
-int small_order(const Type* type, Slot a, Slot b, bool ordering, int& parts_left) {
+int small_order(const Type* type, Slot a, Slot b, Asked asked, int& parts_left) {
   if (is_boxed(type)) {
     if (!a || !b || as<Box>(a)->type_id != as<Box>(b)->type_id) return is_not_small;
-    if (!ordering && are_different_labels(a, b)) return 1;
-    if (ordering && (is_outlier(a) || is_outlier(b))) return is_not_small;
+    if (may_need_rules(a, b)) [[unlikely]]
+      if (const auto order = compare_by_rules({held(a), a}, {held(b), b}, asked)) return three_way(*order, 0);
     type = held(a).type, a = as<Box>(a)->value, b = as<Box>(b)->value;
   }
   if (type->kind == TypeKind::int_ || type->kind == TypeKind::duration) return three_way(static_cast<std::int64_t>(a), static_cast<std::int64_t>(b));
-  if (type->kind == TypeKind::float_) return ordering ? data::compare_floats(float_of(a), float_of(b)) : float_of(a) != float_of(b);
+  if (type->kind == TypeKind::float_) return asked != Asked::equality ? data::compare_floats(float_of(a), float_of(b)) : float_of(a) != float_of(b);
   if (type->kind == TypeKind::string) return a == b ? 0 : three_way(compare_texts(text_of(a), text_of(b)), 0);
   if (!is_record(type) || --parts_left < 0) return is_not_small;
   for (std::uint32_t i = 0; const Type* field : compared_fields(type, 0)) {
     const Slot x = field_slot(a, i), y = field_slot(b, i);
-    if (const int order = field->kind == TypeKind::int_ && x == y ? 0 : small_order(field, x, y, ordering, parts_left)) return order;
+    if (const int order = field->kind == TypeKind::int_ && x == y ? 0 : small_order(field, x, y, asked, parts_left)) return order;
     ++i;
   }
   return 0;
@@ -351,31 +289,30 @@ int small_order(const Type* type, Slot a, Slot b, bool ordering, int& parts_left
 void mix_into(std::uint64_t& hash, std::uint64_t word) { hash = (hash ^ hash_scalar(word)) * 0x9fb21c651e98df25u + (hash >> 31); }
 
 // As hash_value; false: it is not small.
-bool mix_small(std::uint64_t& hash, Held x, int& parts_left) {
+bool mix_small(std::uint64_t& hash, Unboxed x, int& parts_left) {
   if (x.type->kind == TypeKind::string) {
-    Slot bits = 0;
-    mix_into(hash, number_bits(text_of(x.value), bits) ? bits : hash_text(text_of(x.value)));
+    mix_into(hash, hashed_bits_of_string(x.value));
   } else if (key_kind(x.type) == KeyKind::scalar) {
-    mix_into(hash, x.type->kind == TypeKind::float_ ? hashed_bits(float_of(x.value)) : x.value);
+    mix_into(hash, x.type->kind == TypeKind::int_ ? x.value : hashed_bits_of_scalar(x));
   } else {
     if (!is_record(x.type) || --parts_left < 0) return false;
     for (std::uint32_t i = 0; const Type* field : compared_fields(x.type, 0))
-      if (!mix_small(hash, held(field, field_slot(x.value, i++)), parts_left)) return false;
+      if (!mix_small(hash, unboxed(field, field_slot(x.value, i++)), parts_left)) return false;
   }
   return true;
 }
 
-int compare_deeply(const Pair& first, bool ordering) {
+int compare_deeply(const Pair& first, Asked asked) {
   int parts_left = small_parts;
-  if (const int order = first.type_b ? is_not_small : small_order(first.type, first.a, first.b, ordering, parts_left); order != is_not_small) return order;
+  if (const int order = first.type_b ? is_not_small : small_order(first.type, first.a, first.b, asked, parts_left); order != is_not_small) return order;
   Pair pair = first;
   std::vector<Pair> pending;
-  if (int order = step(pair, ordering, pending)) return order;
+  if (int order = step(pair, asked, pending)) return order;
   while (!pending.empty()) {
     note_cancellable_work(pair_bytes);
     pair = pending.back();
     pending.pop_back();
-    if (int order = step(pair, ordering, pending)) return order;
+    if (int order = step(pair, asked, pending)) return order;
   }
   return 0;
 }
@@ -417,15 +354,14 @@ std::span<const Type* const> compared_fields(const Type* type, std::uint32_t tag
   return fields.size() == 2 && fields[0]->kind == TypeKind::duration && data::is_time(type) ? fields.first(1) : fields;
 }
 
-bool equal(const Type* type, Slot a, Slot b) {
+[[gnu::always_inline]] static inline bool are_alike(const Type* type, Slot a, Slot b, Asked asked) {
   // Texts and numbers in boxes, the keys of rows whose types are not known, need no list of pairs.
   while (type->kind == TypeKind::any || type->kind == TypeKind::union_) {
-    if (!a || !b || as<Box>(a)->type_id != as<Box>(b)->type_id) {
-      const Held x = held(type, a), y = held(type, b);
-      if (x.type != y.type && is_number(x.type) && is_number(y.type)) return compare_mixed(x, y) == 0 && !are_different_labels(a, b);
-      return compare_deeply({type, a, b}, false) == 0;
+    if (!a || !b || may_need_rules(a, b)) [[unlikely]] return compare_deeply({type, a, b}, asked) == 0;
+    if (as<Box>(a)->type_id != as<Box>(b)->type_id) {
+      const Held x = held(a), y = held(b);
+      return (is_number(x.type) && is_number(y.type) ? compare_int_with_float(x, y) : compare_deeply({type, a, b}, asked)) == 0;
     }
-    if (are_different_labels(a, b)) [[unlikely]] return false;
     // Keys are nearly always of one type, which is looked up once.
     type = types::by_id(static_cast<std::uint32_t>(as<Box>(a)->type_id));
     a = as<Box>(a)->value;
@@ -439,16 +375,37 @@ bool equal(const Type* type, Slot a, Slot b) {
     note_work(x.size());
     return x == y;
   }
-  return compare_deeply({type, a, b}, false) == 0;
+  return compare_deeply({type, a, b}, asked) == 0;
 }
 
-bool equal(const Type* type_a, Slot a, const Type* type_b, Slot b) { return compare_deeply({type_a, a, b, 0, type_b}, false) == 0; }
+bool equal(const Type* type, Slot a, Slot b) { return are_alike(type, a, b, Asked::equality); }
 
-bool is_same_key(const Type* type, Slot a, Slot b) { return equal(type, a, b) || (!equal(type, b, b) && compare(type, a, b) == 0); }
+bool equal(const Type* type_a, Slot a, const Type* type_b, Slot b) { return compare_deeply({type_a, a, b, 0, type_b}, Asked::equality) == 0; }
+
+// Only a whole key is also looked up in its other form (find_in_other_form).
+static bool is_other_form(Unboxed a, Unboxed b) {
+  if (a.type->kind == TypeKind::string) std::swap(a, b);
+  return b.type->kind == TypeKind::string && has_text_form(a.type) && equals_text(a, b);
+}
+
+bool is_same_key(const Type* type, Slot a, Slot b) {
+  if (are_alike(type, a, b, Asked::same_key)) return true;
+  return is_boxed(type) && a && b && as<Box>(a)->type_id != as<Box>(b)->type_id && is_other_form({held(a), a}, {held(b), b});
+}
+
+bool is_same_key(const Type* type_a, Slot a, const Type* type_b, Slot b) {
+  if (type_a == type_b) return is_same_key(type_a, a, b);
+  return compare_deeply({type_a, a, b, 0, type_b}, Asked::same_key) == 0 || is_other_form(unboxed(type_a, a), unboxed(type_b, b));
+}
 
 int compare(const Type* type, Slot a, Slot b) {
   if (type->kind == TypeKind::string || type->kind == TypeKind::bytes) return compare_texts(text_of(a), text_of(b));
-  return compare_deeply({type, a, b}, true);
+  return compare_deeply({type, a, b}, Asked::plain_order);
+}
+
+int compare_keys(const Type* type, Slot a, Slot b, KeyOrder order) {
+  if (order == KeyOrder::plain) return compare(type, a, b);
+  return compare_deeply({type, a, b}, order == KeyOrder::nulls_last ? Asked::nulls_last : Asked::nulls_first);
 }
 
 std::uint64_t hash_text(std::string_view text) {
@@ -459,12 +416,10 @@ std::uint64_t hash_text(std::string_view text) {
 
 std::uint64_t hash_value(const Type* boxed_type, Slot boxed) {
   // A value has the same hash in a box and out of it, as it may be equal to one that is in another.
-  const auto [type, plain] = held(boxed_type, boxed);
-  Slot value = plain;
+  const Unboxed whole = unboxed(boxed_type, boxed);
+  const auto [type, value] = Held(whole);
   switch (key_kind(type)) {
-    case KeyKind::scalar:
-      if (type->kind == TypeKind::float_) value = hashed_bits(float_of(value));
-      return hash_scalar(value);
+    case KeyKind::scalar: return hash_scalar(hashed_bits_of_scalar(whole));
     case KeyKind::text: return type->kind == TypeKind::string && is_boxed(boxed_type) ? hash_text_in_any(text_of(value)) : hash_text(text_of(value));
     case KeyKind::structural: break;
   }
@@ -475,26 +430,19 @@ std::uint64_t hash_value(const Type* boxed_type, Slot boxed) {
   };
   std::uint64_t hash = 0x2545f4914f6cdd1du;
   int parts_left = small_parts;
-  if (std::uint64_t small = hash; mix_small(small, {type, value}, parts_left)) return small | 1;
+  if (std::uint64_t small = hash; mix_small(small, whole, parts_left)) return small | 1;
   auto mix = [&](std::uint64_t word) { mix_into(hash, word); };
   std::vector<Part> pending{{type, value}};
   while (!pending.empty()) {
     Part part = pending.back();
     pending.pop_back();
     note_cancellable_work(pair_bytes);
-    const Type* t = part.type;
+    const Unboxed x = unboxed(part.type, part.value);
+    const Type* t = x.type;
+    part.value = x.value;
     switch (t->kind) {
-      case TypeKind::string: {
-        Slot bits = 0;
-        mix(number_bits(text_of(part.value), bits) ? bits : hash_text(text_of(part.value)));
-        break;
-      }
+      case TypeKind::string: mix(hashed_bits_of_string(part.value)); break;
       case TypeKind::bytes: mix(hash_text(text_of(part.value))); break;
-      case TypeKind::float_: mix(hashed_bits(float_of(part.value))); break;
-      case TypeKind::any:
-      case TypeKind::union_:
-        pending.push_back({held(t, part.value).type, held(t, part.value).value});
-        break;
       case TypeKind::list:
         if (part.next == 0) mix(list_count(part.value));
         if (part.next < list_count(part.value)) {
@@ -526,7 +474,7 @@ std::uint64_t hash_value(const Type* boxed_type, Slot boxed) {
       case TypeKind::sandbox: mix(as<Handle>(part.value)->object->identity()); break;
       case TypeKind::map: mix(as<Map>(part.value)->live); break;
       case TypeKind::fn: mix(2); break;
-      default: mix(part.value); break;
+      default: mix(hashed_bits_of_scalar(x)); break;
     }
   }
   return hash | 1;

@@ -18,9 +18,12 @@ namespace m31::vm {
 bool equal(const types::Type* type, Slot a, Slot b);
 // Of values of two types, which may be equal where one says Any: [1] as a List[Any] and as a List[Int].
 bool equal(const types::Type* type_a, Slot a, const types::Type* type_b, Slot b);
-// As `equal`, but all NaNs are one key.
+// As `equal`, but all NaNs are one key, and so are all nulls (key_rules.h).
 bool is_same_key(const types::Type* type, Slot a, Slot b);
+bool is_same_key(const types::Type* type_a, Slot a, const types::Type* type_b, Slot b);
 int compare(const types::Type* type, Slot a, Slot b);       // negative, zero, positive
+enum class KeyOrder : std::uint8_t;
+int compare_keys(const types::Type* type, Slot a, Slot b, KeyOrder order);
 std::uint64_t hash_text(std::string_view text);             // never 0: the hashes that maps store
 inline std::uint64_t hash_scalar(std::uint64_t word) {
   word ^= word >> 32;

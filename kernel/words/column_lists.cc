@@ -3,6 +3,7 @@
 #include "kernel/data/moment_spelling.h"
 #include "kernel/data/packed_table.h"
 #include "kernel/vm/cell_box.h"
+#include "kernel/vm/key_rules.h"
 #include "kernel/vm/work.h"
 
 namespace m31::words {
@@ -28,7 +29,7 @@ bool are_words_missing_in(vm::Slot column) {
   for (std::size_t i = 0; i < vm::list_count(column); ++i) {
     vm::note_cancellable_work(sizeof(vm::Box));
     const vm::Slot cell = vm::list_at(column, i);
-    if (!cell || vm::is_missing_cell(cell)) continue;
+    if (vm::is_missing_number(cell)) continue;
     const vm::Held x = vm::held(cell);
     if (x.type->kind != types::TypeKind::string) return true;
     const std::string_view text = vm::text_of(x.value);

@@ -11,6 +11,7 @@
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/held.h"
+#include "kernel/vm/key_rules.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/ops.h"
 #include "kernel/vm/value_ops.h"
@@ -237,7 +238,7 @@ NativeStatus read_columns(NativeCall& call) {
   return NativeStatus::again;
 }
 
-NativeStatus is_missing(NativeCall& call) { return done(call, !call.args[0] || vm::is_missing_cell(call.args[0])); }
+NativeStatus is_missing(NativeCall& call) { return done(call, vm::is_missing_number(call.args[0])); }
 
 // args: a List[Any].
 NativeStatus are_words_missing(NativeCall& call) { return done(call, are_words_missing_in(call.args[0])); }

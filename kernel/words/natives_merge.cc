@@ -2,6 +2,7 @@
 #include <vector>
 
 #include "kernel/vm/cell_box.h"
+#include "kernel/vm/key_rules.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/map_probe.h"
 #include "kernel/vm/value_ops.h"
@@ -162,7 +163,7 @@ NativeStatus merge_sums(NativeCall& call) {
 // args: an Any. Values with the same result other than 0 have a total order among themselves and beside missing ones.
 NativeStatus order_kind(NativeCall& call) {
   const Slot x = call.args[0];
-  if (!x || vm::is_missing_cell(x)) return done(call, 0);
+  if (vm::is_missing_number(x)) return done(call, 0);
   const types::Type* const type = vm::held(x).type;
   return done(call, 1 + (type->kind == types::TypeKind::float_ ? types::basic(types::TypeKind::int_) : type)->id);
 }

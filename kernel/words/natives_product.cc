@@ -7,6 +7,7 @@
 #include "kernel/vm/convert.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/held_errors.h"
+#include "kernel/vm/key_rules.h"
 #include "kernel/vm/spelt_number.h"
 #include "kernel/words/streams/native_state.h"
 
@@ -22,7 +23,7 @@ enum TallyKind : std::uint8_t { ints, numbers };
 // args: the tally (var, owned).
 NativeStatus multiply(NativeCall& call, Slot item) {
   const auto field = [&](TallyField which) -> Slot& { return vm::field_slot(call.args[0], which); };
-  if (!item || vm::is_missing_cell(item)) return done(call, 0);
+  if (vm::is_missing_number(item)) return done(call, 0);
   vm::Held x = vm::held(item);
   if (x.type->kind == TypeKind::string) x = vm::held_as_number(item);
   const std::size_t number = field(count_field)++;

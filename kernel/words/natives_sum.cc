@@ -5,6 +5,7 @@
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/convert.h"
 #include "kernel/vm/held_errors.h"
+#include "kernel/vm/key_rules.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/ops.h"
 #include "kernel/vm/spelt_number.h"
@@ -147,7 +148,7 @@ NativeStatus sum_values(NativeCall& call) {
 
 // `sum` and `mean` of cells leave out what is missing. An overflow is only an error if no Float follows.
 NativeStatus add_summand(NativeCall& call, Slot cell) {
-  if (!cell || vm::is_missing_cell(cell)) return done(call, 0);
+  if (vm::is_missing_number(cell)) return done(call, 0);
   const vm::Held x = vm::held(cell);
   const RunningSum::Added added = RunningSum::add(call.heap, call.args[0], x);
   if (added == RunningSum::Added::overflow && x.type->kind == TypeKind::duration)

@@ -5,6 +5,7 @@
 
 #include "kernel/data/moment_spelling.h"
 #include "kernel/vm/cell_box.h"
+#include "kernel/vm/key_rules.h"
 #include "kernel/vm/spelt_number.h"
 
 namespace m31::words {
@@ -36,7 +37,7 @@ Instant instant_of_text(vm::Slot boxed, std::string_view text) {
 }  // namespace
 
 Instant Instant::of(vm::Slot boxed) {
-  if (!boxed || vm::is_missing_cell(boxed)) return {};
+  if (vm::is_missing_number(boxed)) return {};
   const vm::Held x = vm::held(boxed);
   const types::Type* const integer = types::basic(TypeKind::int_);
   if (x.type->kind == TypeKind::float_ && std::isnan(vm::float_of(x.value))) return {};

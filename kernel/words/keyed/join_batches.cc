@@ -7,6 +7,7 @@
 
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/cell_equality.h"
+#include "kernel/vm/key_rules.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/ops.h"
 #include "kernel/vm/value_ops.h"
@@ -119,7 +120,7 @@ class BatchPacker {
   }
 
   void note_key(Slot key) {
-    if (!key || vm::is_missing_cell(key)) return;
+    if (vm::is_missing_number(key)) return;
     if (!batch().sample) vm::share(batch().sample = key);
     const TypeKind kind = vm::held(key).type->kind;
     batch().has_non_strings |= kind != TypeKind::string ? 1 : 0;

@@ -4,6 +4,7 @@
 #include <bit>
 
 #include "kernel/vm/cell_equality.h"
+#include "kernel/vm/key_rules.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
 #include "kernel/words/keyed/word_lists.h"
@@ -45,7 +46,7 @@ bool has_label_for_number(const types::Type* type, Slot a, Slot b) {
   const auto is_label = [](Slot x) {
     return vm::cell_format(x) == data::label_cell || vm::held(x).type->kind == types::TypeKind::string;
   };
-  if (vm::is_boxed(type)) return is_label(a) != is_label(b);
+  if (vm::is_boxed(type)) return is_label(a) != is_label(b) && !(vm::is_null(a) && vm::is_null(b));
   if (type->kind != types::TypeKind::tuple && type->kind != types::TypeKind::record) return false;
   for (std::uint32_t i = 0; i < type->args.size(); ++i)
     if (has_label_for_number(type->args[i], vm::field_slot(a, i), vm::field_slot(b, i))) return true;
@@ -53,7 +54,7 @@ bool has_label_for_number(const types::Type* type, Slot a, Slot b) {
 }
 
 bool is_hashed_as_text(Slot box, std::string_view text) {
-  return !box || ((vm::object(box)->header & vm::flag_wide) == 0 && !data::may_be_number(text));
+  return !box || ((vm::object(box)->header & vm::flag_wide) == 0 && vm::has_own_hash(text));
 }
 
 // The entries may move whenever something is allocated, so a key is copied before that.

@@ -6,6 +6,7 @@
 #include "kernel/data/moment.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/held.h"
+#include "kernel/vm/key_rules.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/words/keyed/word_lists.h"
 
@@ -29,7 +30,7 @@ struct Leaders : vm::Object {
 };
 
 [[gnu::always_inline]] inline MarkKind kind_of_mark(const types::Type* type, Slot mark, Wanted wanted) {
-  if (vm::is_boxed(type) && (!mark || vm::is_missing_cell(mark))) return MarkKind::missing;
+  if (vm::is_boxed(type) && (vm::is_missing_number(mark))) return MarkKind::missing;
   const vm::Held x = vm::held(type, mark);
   switch (x.type->kind) {
     case TypeKind::float_:

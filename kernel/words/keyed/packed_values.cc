@@ -8,6 +8,7 @@
 #include "kernel/code/typed/cell_words.h"
 #include "kernel/data/moment.h"
 #include "kernel/vm/cell_box.h"
+#include "kernel/vm/key_rules.h"
 #include "kernel/vm/ops.h"
 #include "kernel/vm/value_ops.h"
 
@@ -75,11 +76,12 @@ bool has_room_for(Slot string, const Slot* to, const Slot* end) {
 }
 
 // Returns the hash that the value has in an Any.
-[[gnu::always_inline]] inline std::uint64_t hash_of_cell(vm::Held x) {
+[[gnu::always_inline]] inline std::uint64_t hash_of_cell(vm::Held x, Slot box) {
   if (x.type->kind == TypeKind::int_) return vm::hash_scalar(x.value);
-  if (x.type->kind == TypeKind::string && !data::may_be_number(vm::text_of(x.value))) return hash_of_string(x.value);
-  const vm::Box box{{vm::header_of(vm::ObjectKind::box, 0)}, x.type->id, x.value};
-  return vm::hash_value(types::basic(TypeKind::any), vm::slot_of(&box));
+  if (x.type->kind != TypeKind::string) return vm::hash_scalar(vm::hashed_bits_of_scalar({x, box}));
+  const std::string_view text = vm::text_of(x.value);
+  const std::optional<Slot> bits = vm::has_own_hash(text) ? std::nullopt : vm::hashed_bits_of_text(text);
+  return bits ? vm::hash_scalar(*bits) : hash_of_string(x.value);
 }
 
 bool is_nan_value(vm::Held x) { return x.type->kind == TypeKind::float_ && std::isnan(vm::float_of(x.value)); }
@@ -97,7 +99,7 @@ inline void PackedKey::mix(std::uint64_t hash) {
   const Slot* const end = is_nan_value(x) ? nullptr : put_cell(x, box, words_.data() + size_, words_.end());
   if (!end) return false;
   size_ = static_cast<std::size_t>(end - words_.data());
-  mix(is_any || x.type->kind != TypeKind::string ? hash_of_cell(x) : hash_of_string(x.value));
+  mix(is_any || x.type->kind != TypeKind::string ? hash_of_cell(x, box) : hash_of_string(x.value));
   return true;
 }
 
@@ -153,11 +155,10 @@ bool PackedKey::pack_any(Slot boxed_key) {
   return true;
 }
 
-// A string that spells a number has the hash of that number, and is left to the ordinary way.
 [[gnu::always_inline]] inline bool PackedKey::add_text_word(Slot word) {
   const std::string_view text = code::TextWord::text(word);
   if (word == code::odd_word || size_ + text.size() / sizeof(Slot) + 4 > words_.size()) return false;
-  if (data::CellNumber number; data::may_be_number(text) && data::read_number(text, number)) return false;
+  const std::optional<Slot> bits = vm::has_own_hash(text) ? std::nullopt : vm::hashed_bits_of_text(text);
   Slot* const to = words_.data() + size_;
   size_ += 1 + words_of_text(text.size());
   to[0] = first_word(PackedTag::string, text.size(), code::TextWord::format(word));
@@ -165,11 +166,11 @@ bool PackedKey::pack_any(Slot boxed_key) {
     const vm::ShortText short_text = vm::ShortText::of(text);
     to[1] = short_text.low;
     to[2] = short_text.high;
-    mix(short_text.hash());
+    mix(bits ? vm::hash_scalar(*bits) : short_text.hash());
   } else {
     to[1 + text.size() / sizeof(Slot)] = 0;
     std::ranges::copy(text, reinterpret_cast<char*>(to + 1));
-    mix(vm::hash_text(text));
+    mix(bits ? vm::hash_scalar(*bits) : vm::hash_text(text));
   }
   return true;
 }
