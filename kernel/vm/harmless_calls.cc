@@ -51,19 +51,19 @@ constexpr std::string_view harmless_natives[] = {"acos.float",        "any.binar
                                                  "round.float",       "scientific.float", "show",
                                                  "sin.float",         "sinh.float",       "slice.bytes",
                                                  "slice.string",      "sort.keys",        "sort.list",
-                                                 "split.list",        "split.separator",  "split.stream",
-                                                 "split.string",      "sqrt.float",       "startsWith.string",
-                                                 "stream.begin",      "stream.next",      "sum.float",
-                                                 "sum.int",           "sum.rounded",      "sum.spill",
-                                                 "take.list",         "tan.float",        "tanh.float",
-                                                 "text.bytes",        "text.codes",       "text.interpolate",
-                                                 "title.string",      "top.list",         "top.map",
-                                                 "trim.list",         "trim.stream",      "trim.string",
-                                                 "trimEnd.string",    "trimStart.string", "trunc.float",
-                                                 "uniq.list",         "upper.list",       "upper.stream",
-                                                 "upper.string",      "url.decode",       "url.encode",
-                                                 "vm.too_large",      "words.list",       "words.stream",
-                                                 "words.string",      "words.text"};
+                                                 "sort.plain",        "split.list",       "split.separator",
+                                                 "split.stream",      "split.string",     "sqrt.float",
+                                                 "startsWith.string", "stream.begin",     "stream.next",
+                                                 "sum.float",         "sum.int",          "sum.rounded",
+                                                 "sum.spill",         "take.list",        "tan.float",
+                                                 "tanh.float",        "text.bytes",       "text.codes",
+                                                 "text.interpolate",  "title.string",     "top.list",
+                                                 "top.map",           "trim.list",        "trim.stream",
+                                                 "trim.string",       "trimEnd.string",   "trimStart.string",
+                                                 "trunc.float",       "uniq.list",        "upper.list",
+                                                 "upper.stream",      "upper.string",     "url.decode",
+                                                 "url.encode",        "vm.too_large",     "words.list",
+                                                 "words.stream",      "words.string",     "words.text"};
 static_assert(std::ranges::is_sorted(harmless_natives));
 
 }  // namespace

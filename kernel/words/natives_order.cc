@@ -35,52 +35,45 @@ Slot picked(NativeCall& call, const std::vector<std::uint32_t>& order, std::size
 // What a word's argument number `arg` says, if it has so many.
 bool is_missing_first(const NativeCall& call, std::uint32_t arg) { return call.arg_count > arg && call.args[arg]; }
 
-bool puts_none_last(const NativeCall& call) {
-  const types::Type* const type = call.types[0]->args[0];
-  return type->kind == types::TypeKind::any && !is_missing_first(call, 1) && !CellOrder(type, items_of(call.args[0]), vm::list_count(call.args[0]), false).is_plain();
+std::span<Slot> slots_of(Slot list) { return {items_of(list), vm::list_count(list)}; }
+
+// Returns the order for the list in argument `keys`. A call that is resumed has it in its job.
+CellOrder order_of_list(NativeCall& call, std::uint32_t keys, CellOrder::Of what, bool is_mirrored) {
+  if (resumed(call)) return native_object<CellJob>(state_slot(call, 1))->cells;
+  return {call.types[keys]->args[0], what, is_mirrored, slots_of(call.args[keys])};
+}
+
+// Sorts the first argument by the list in argument `keys`.
+NativeStatus sort_by_list(NativeCall& call, std::uint32_t keys, const CellOrder& cells) {
+  const std::size_t count = vm::list_count(first_argument(call));
+  if (!resumed(call) && cells.follows_key_order())
+    if (const auto order = radix_order(cells.type(), slots_of(call.args[keys]), cells.key_order())) return done(call, picked(call, *order, count));
+  OrderJob& job = job_of<OrderJob>(call, [&] { return new OrderJob(count, cells); });
+  const bool sorted = with_less(cells.type(), cells, [&](auto less) {
+    const Slot* const items = items_of(keys == 0 ? first_argument(call) : call.args[keys]);
+    return job.run(call, [&](std::uint32_t a, std::uint32_t b) { return less(items[a], items[b]); });
+  });
+  return sorted ? done(call, picked(call, job.order(), count)) : NativeStatus::again;
 }
 
 // args: the list, whether what stands for a missing number comes first.
-NativeStatus sort_list(NativeCall& call) {
-  const types::Type* const type = call.types[0]->args[0];
+NativeStatus sort_items(NativeCall& call, CellOrder::Of what) {
   if (!resumed(call) && vm::list_count(call.args[0]) == 0) return done(call, picked(call, {}, 0));
-  if (!resumed(call) && vm::list_count(call.args[0]) <= quantum_items) {
-    const Slot list = vm::own(call.heap, call.args[0]);
-    Slot* const items = items_of(list);
-    const std::size_t count = vm::list_count(list);
-    with_less(type, CellOrder(type, items, count, is_missing_first(call, 1)), [&](auto less) { std::stable_sort(items, items + count, less); });
-    spent(call, 16 * count);
-    return done(call, list);
-  }
-  if (const auto order = resumed(call) ? std::nullopt : radix_order(type, {items_of(call.args[0]), vm::list_count(call.args[0])}, puts_none_last(call)))
-    return done(call, picked(call, *order, order->size()));
-  OrderJob& job = job_of<OrderJob>(call, [&] {
-    const Slot list = first_argument(call);
-    return new OrderJob(vm::list_count(list), CellOrder(type, items_of(list), vm::list_count(list), is_missing_first(call, 1)));
-  });
-  const bool sorted = with_less(type, job.cells, [&](auto less) {
-    const Slot* const items = items_of(first_argument(call));
-    return job.run(call, [&](std::uint32_t a, std::uint32_t b) { return less(items[a], items[b]); });
-  });
-  if (!sorted) return NativeStatus::again;
-  return done(call, picked(call, job.order(), job.order().size()));
+  const CellOrder cells = order_of_list(call, 0, what, is_missing_first(call, 1));
+  if (resumed(call) || vm::list_count(call.args[0]) > quantum_items) return sort_by_list(call, 0, cells);
+  const Slot list = vm::own(call.heap, call.args[0]);
+  with_less(cells.type(), cells, [&](auto less) { std::stable_sort(items_of(list), items_of(list) + vm::list_count(list), less); });
+  spent(call, 16 * vm::list_count(list));
+  return done(call, list);
 }
+NativeStatus sort_list(NativeCall& call) { return sort_items(call, CellOrder::Of::items); }
+NativeStatus sort_plainly(NativeCall& call) { return sort_items(call, CellOrder::Of::plain_values); }
 
 // args: the list, a key for each of its items, whether what stands for a missing number comes first.
 NativeStatus sort_keys(NativeCall& call) {
-  const std::size_t count = vm::list_count(first_argument(call));
-  if (vm::list_count(call.args[1]) != count) return call.raise(ErrorKind::value_error, "the number of keys must equal the number of items");
-  const types::Type* const type = call.types[1]->args[0];
-  const bool none_is_last = vm::is_boxed(type) && !is_missing_first(call, 2);
-  if (const auto order = resumed(call) ? std::nullopt : radix_order(type, {items_of(call.args[1]), count}, none_is_last))
-    return done(call, picked(call, *order, count));
-  OrderJob& job = job_of<OrderJob>(call, [&] { return new OrderJob(count, CellOrder(type, items_of(call.args[1]), count, is_missing_first(call, 2))); });
-  const bool sorted = with_less(type, job.cells, [&](auto less) {
-    const Slot* const keys = items_of(call.args[1]);
-    return job.run(call, [&](std::uint32_t a, std::uint32_t b) { return none_is_last && !(keys[a] && keys[b]) ? keys[a] != 0 : less(keys[a], keys[b]); });
-  });
-  if (!sorted) return NativeStatus::again;
-  return done(call, picked(call, job.order(), job.order().size()));
+  if (vm::list_count(call.args[1]) != vm::list_count(first_argument(call)))
+    return call.raise(ErrorKind::value_error, "the number of keys must equal the number of items");
+  return sort_by_list(call, 1, order_of_list(call, 1, CellOrder::Of::keys, is_missing_first(call, 2)));
 }
 
 // ------------------------------------------------------------------------------------------------- top
@@ -140,7 +133,7 @@ NativeStatus top_list(NativeCall& call) {
   const std::size_t count = vm::list_count(first_argument(call));
   const types::Type* const type = call.types[0]->args[0];
   // Between two calls the first argument may have moved: what the comparison reads is fetched by it each time.
-  const CellOrder cells = resumed(call) ? native_object<CellJob>(state_slot(call, 1))->cells : CellOrder(type, items_of(call.args[0]), count, true);
+  const CellOrder cells = order_of_list(call, 0, CellOrder::Of::items, true);
   const auto* const order = with_less(type, cells, [&](auto less) {
     return first_by(call, count, limit, cells, [&, less](std::uint32_t a, std::uint32_t b) {
       const Slot* const items = items_of(first_argument(call));
@@ -153,11 +146,11 @@ NativeStatus top_list(NativeCall& call) {
 }
 
 CellOrder order_of_values(const types::Type* type, Slot map) {
-  if (type->kind != types::TypeKind::any) return {};
+  if (type->kind != types::TypeKind::any) return {type, CellOrder::Of::items, true};
   std::vector<Slot> values;
   for (const vm::MapEntry& entry : vm::entries_of(map))
     if (entry.hash) values.push_back(entry.value);
-  return {type, values.data(), values.size(), true};
+  return {type, CellOrder::Of::items, true, values};
 }
 
 // args: the map, n. Pairs of key and value, the largest values first, then by key.
@@ -228,7 +221,7 @@ NativeStatus uniq_list(NativeCall& call) {
 
 constexpr vm::NativeEntry order_entries[] = {
     {"sort.list", sort_list, 1}, {"sort.keys", sort_keys}, {"top.list", top_list},
-    {"top.map", top_map},        {"uniq.list", uniq_list},
+    {"top.map", top_map},        {"uniq.list", uniq_list}, {"sort.plain", sort_plainly, 1},
 };
 
 }  // namespace

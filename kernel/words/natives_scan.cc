@@ -69,6 +69,7 @@ struct Search {
   const types::Type* type;
   int sign;
   bool only_cells = false;                 // of Anys that have no order only those that stood in a table are refused
+  vm::KeyOrder key_order = vm::key_order_for(type, !only_cells, sign > 0);
   Slot refused[2] = {};
   bool met_spelt_number = false;           // A number was compared with a String cell that spells one.
 
@@ -80,17 +81,18 @@ struct Search {
       if (vm::is_outlier(x) || vm::is_outlier(best)) [[unlikely]]
         if (const auto order = vm::compare_outlier_values({a, x}, {b, best})) return sign * *order > 0;
       if (a.type != b.type && !(is_number(a) && is_number(b)) && !(data::is_moment(a.type) && data::is_moment(b.type))) return prefers_across(x, best);
-      if (a.type->kind == types::TypeKind::string && is_empty_cell(x) != is_empty_cell(best)) return is_empty_cell(best);
+      if (a.type->kind == types::TypeKind::string && is_skipped(x) != is_skipped(best)) return is_skipped(best);
     }
     // In the order of `compare`, NaN is the largest number already.
     if (sign < 0 && (is_nan(x) || is_nan(best))) return !is_nan(best);
-    return sign * vm::compare(type, x, best) > 0;
+    const bool has_string = vm::is_boxed(type) && (vm::held(x).type->kind == types::TypeKind::string || vm::held(best).type->kind == types::TypeKind::string);
+    return sign * vm::compare_keys(type, x, best, has_string ? vm::KeyOrder::plain : key_order) > 0;
   }
   bool is_nan(Slot item) const {
     const vm::Held x = vm::held(type, item);
     return x.type->kind == types::TypeKind::float_ && std::isnan(vm::float_of(x.value));
   }
-  static bool is_empty_cell(Slot cell) { return vm::is_missing_cell(cell) && vm::text_of(vm::held(cell).value).empty(); }
+  static bool is_skipped(Slot string) { return vm::is_empty_cell(string) || vm::cell_format(string) == data::missing_value_cell; }
   // A string never wins against a number.
   bool prefers_across(Slot x, Slot best) {
     const types::Type *const a = vm::held(x).type, *const b = vm::held(best).type;

@@ -69,12 +69,8 @@ NativeStatus keeps_equals(NativeCall& call) { return done(call, sorter_in(call.a
 
 // args: a key. Returns Bytes that have the opposite order.
 NativeStatus descending_key(NativeCall& call) {
-  const bool is_missing =
-      vm::is_boxed(call.types[0]) && (!call.args[0] || vm::cell_format(call.args[0]) == data::missing_value_cell ||
-                                      vm::cell_format(call.args[0]) == data::missing_cell);
   RecordBytes ascending;
-  ascending.add_byte(is_missing ? 0 : 1);
-  KeyBytes().append({call.types[0], call.args[0]}, ascending);
+  KeyBytes().append({call.types[0], call.args[0]}, ascending, vm::key_order_for(call.types[0], true, true));
   std::string bytes(ascending.view());
   for (char& byte : bytes) byte = static_cast<char>(~byte);
   spent(call, bytes.size());

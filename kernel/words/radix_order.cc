@@ -71,19 +71,20 @@ void rank_texts(Words& texts) {
 // when they are full.
 class RadixSort {
  public:
-  explicit RadixSort(std::size_t count) : items_(count), number_bits_(std::bit_width(count)), used_bits_(number_bits_) {
+  RadixSort(std::size_t count, vm::KeyOrder order)
+      : order_(order), items_(count), number_bits_(std::bit_width(count)), used_bits_(number_bits_) {
     std::iota(items_.begin(), items_.end(), 0);
   }
 
   // More significant than all before.
-  bool add(const types::Type* type, Words values, bool none_is_last) {
+  bool add(const types::Type* type, Words values) {
     constexpr unsigned parts_max = 24;
     if (++parts_ > parts_max) return false;
     vm::note_cancellable_work(values.size() * 32);
     switch (type->kind) {
       case TypeKind::any:
       case TypeKind::union_:
-        return add_boxed(std::move(values), none_is_last);
+        return add_boxed(std::move(values));
       case TypeKind::tuple:
       case TypeKind::record:
       case TypeKind::named:
@@ -116,23 +117,30 @@ class RadixSort {
     for (std::uint32_t f = fields.size(); f-- > 0;) {
       Words values = records;
       for (std::uint64_t& each : values) each = vm::field_slot(each, f);
-      if (!add(fields[f], std::move(values), false)) return false;
+      if (!add(fields[f], std::move(values))) return false;
     }
     return true;
   }
 
-  bool add_boxed(Words values, bool none_is_last) {
-    const auto first = std::ranges::find_if(values, std::identity());
+  bool add_boxed(Words values) {
+    const bool has_ranks = order_ != vm::KeyOrder::plain, is_null_last = order_ == vm::KeyOrder::nulls_last;
+    const auto is_null = [&](Slot cell) { return has_ranks ? vm::is_null(cell) : !cell; };
+    const auto first = std::ranges::find_if_not(values, is_null);
     if (first == values.end()) return true;
     const vm::Box some = *vm::as<vm::Box>(*first);
-    Words is_last(std::ranges::count(values, 0) ? values.size() : 0, !none_is_last);
+    Words is_last;
     for (std::size_t i = 0; i < values.size(); ++i) {
-      const vm::Box& box = values[i] ? *vm::as<vm::Box>(values[i]) : some;
-      if (box.type_id != some.type_id || vm::is_outlier(values[i])) return false;
-      if (!values[i]) is_last[i] = none_is_last;
-      values[i] = box.value;
+      const Slot cell = values[i];
+      if (is_null(cell)) {
+        is_last.resize(values.size(), !is_null_last);
+        is_last[i] = is_null_last;
+        values[i] = some.value;
+        continue;
+      }
+      if (vm::as<vm::Box>(cell)->type_id != some.type_id || vm::is_outlier(cell) || vm::exact_whole(cell)) return false;
+      values[i] = vm::as<vm::Box>(cell)->value;
     }
-    if (!add(types::by_id(some.type_id), std::move(values), false)) return false;
+    if (!add(types::by_id(some.type_id), std::move(values))) return false;
     if (!is_last.empty()) add_numbers(is_last);
     return true;
   }
@@ -168,6 +176,7 @@ class RadixSort {
 
   std::uint64_t number_mask() const { return (std::uint64_t{1} << number_bits_) - 1; }
 
+  const vm::KeyOrder order_;
   Words items_, other_;
   const unsigned number_bits_;
   unsigned used_bits_, parts_ = 0;
@@ -176,13 +185,13 @@ class RadixSort {
 }  // namespace
 
 std::optional<std::vector<std::uint32_t>> radix_order(const types::Type* type, std::span<const Slot> keys,
-                                                      bool none_is_last) {
+                                                      vm::KeyOrder order) {
   // Of more, one pass between two cancellation points would take longer than Ctrl-C may.
   constexpr std::size_t keys_min = 512, keys_max = std::size_t{1} << 22;
   if (keys.size() < keys_min || keys.size() > keys_max) return std::nullopt;
   vm::expect_work(keys.size() * 256);
-  RadixSort sort(keys.size());
-  return sort.add(type, {keys.begin(), keys.end()}, none_is_last) ? std::optional(sort.finish()) : std::nullopt;
+  RadixSort sort(keys.size(), order);
+  return sort.add(type, {keys.begin(), keys.end()}) ? std::optional(sort.finish()) : std::nullopt;
 }
 
 }  // namespace m31::words

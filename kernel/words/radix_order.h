@@ -7,13 +7,13 @@
 #include <vector>
 
 #include "kernel/types/type.h"
-#include "kernel/vm/value.h"
+#include "kernel/vm/key_rules.h"
 
 namespace m31::words {
 
-// Nothing: there are few, or they are not all numbers, texts, or tuples and records of such. Else as vm::compare has
-// them, but for where None stands.
+// Returns the order of vm::compare_keys. Returns nothing if there are few keys, or unless they are all numbers,
+// strings, or tuples and records of those.
 std::optional<std::vector<std::uint32_t>> radix_order(const types::Type* type, std::span<const vm::Slot> keys,
-                                                      bool none_is_last = false);
+                                                      vm::KeyOrder order = vm::KeyOrder::plain);
 
 }  // namespace m31::words

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "kernel/vm/value_ops.h"
+#include "kernel/words/cell_order.h"
 #include "kernel/words/streams/native_state.h"
 #include "kernel/words/streams/step_sort.h"
 
@@ -27,27 +28,9 @@ auto with_less(const types::Type* type, Use use) {
   }
 }
 
-bool is_quantity(const types::Type* type);  // It is a number, a duration, a date or a time.
-
-// The order of a list of Anys, which is decided once for the whole list. Strings follow numbers, dates and times, and missing values follow
-// both. With `missing_first` all of that is mirrored, for a caller that reverses the list. Beside a code, numbers are ordered by their texts.
-class CellOrder {
- public:
-  CellOrder() = default;
-  CellOrder(const types::Type* type, const Slot* items, std::size_t count, bool missing_first);
-
-  bool is_plain() const { return !ranks_ && !texts_; }
-  bool less(Slot a, Slot b) const;
-
- private:
-  int rank(Slot item) const;
-
-  bool ranks_ = false, texts_ = false, missing_first_ = false;
-};
-
 template <class Use>
 auto with_less(const types::Type* type, const CellOrder& order, Use use) {
-  if (order.is_plain()) return with_less(type, use);
+  if (order.key_order() == vm::KeyOrder::plain) return with_less(type, use);
   return use([order](Slot a, Slot b) { return order.less(a, b); });
 }
 

@@ -16,8 +16,13 @@ constexpr OrderedCall ordered_calls[] = {
     {"sort.list", 0, "_sortRanked"},  {"sort.keys", 1, "_sortByRanked"}, {"top.list", 0, "_topRanked"},
     {"top.map", 0, "_topRanked"},     {"min.list", 0, "_minRanked"},     {"max.list", 0, "_maxRanked"},
     {"min.place", 0, "_leastRanked"}, {"max.place", 0, "_mostRanked"},   {"_least", 0, "_leastRanked"},
-    {"_most", 0, "_mostRanked"},
+    {"_most", 0, "_mostRanked"},      {"sort.plain", 0, "_sortRanked"},
 };
+// These use `<`, which a key of several cells does not have.
+constexpr OrderedCall calls_for_cells[] = {{"_least", 0, "_placeOfLeast"},
+                                           {"_most", 0, "_placeOfMost"},
+                                           {"_isSmaller", 1, "_isSmallerKey"},
+                                           {"_isLarger", 1, "_isLargerKey"}};
 constexpr std::size_t ranked_tuple_max = 4;
 
 bool defines_less(Inference& in, const Type* type, syntax::Span span) {
@@ -39,6 +44,13 @@ bool has_own_order(Inference& in, const Type* type, syntax::Span span) {
   return defines_less(in, type, span);
 }
 
+bool has_cells_as_parts(const Type* type) {
+  if (type->kind != TypeKind::tuple && type->kind != TypeKind::record && type->kind != TypeKind::list) return false;
+  return std::ranges::any_of(type->args, [](const Type* part) {
+    return part->kind == TypeKind::any || without_none(part) != part || has_cells_as_parts(part);
+  });
+}
+
 }  // namespace
 
 Expr* call_with_own_order(Inference& in, const Match& match, const std::vector<Arg>& args, syntax::Span span) {
@@ -54,8 +66,11 @@ Expr* call_with_own_order(Inference& in, const Match& match, const std::vector<A
   if (function == "sort.descending" && has_own_order(in, in.vars.zonk(args[0].value->type), span))
     return in.error(span, "`desc` cannot reverse the order of a type that defines `<`",
                     "apply it to the fields that `<` compares");
-  const auto* const call = std::ranges::find(ordered_calls, function, &OrderedCall::function);
-  if (call == std::end(ordered_calls) || !has_own_order(in, item_of(call->keys), span)) return nullptr;
+  const auto* call = std::ranges::find(ordered_calls, function, &OrderedCall::function);
+  if (call == std::end(ordered_calls) || !has_own_order(in, item_of(call->keys), span)) {
+    call = std::ranges::find(calls_for_cells, function, &OrderedCall::function);
+    if (call == std::end(calls_for_cells) || !has_cells_as_parts(item_of(call->keys))) return nullptr;
+  }
   std::vector<Expr*> values;
   for (const int at : match.arg_of_param)
     if (at >= 0) values.push_back(args[at].value);

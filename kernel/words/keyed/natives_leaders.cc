@@ -34,7 +34,8 @@ struct Leaders : vm::Object {
   const vm::Held x = vm::held(type, mark);
   switch (x.type->kind) {
     case TypeKind::float_:
-      return std::isnan(vm::float_of(x.value)) ? MarkKind::unordered : MarkKind::number;
+      return std::isnan(vm::float_of(x.value)) || (vm::is_boxed(type) && vm::exact_whole(mark)) ? MarkKind::unordered
+                                                                                                : MarkKind::number;
     case TypeKind::int_:
       return MarkKind::number;
     case TypeKind::string:
@@ -42,7 +43,10 @@ struct Leaders : vm::Object {
     case TypeKind::duration:
       return MarkKind::duration;
     case TypeKind::tuple:
-      return wanted == Wanted::top && !vm::is_boxed(type) ? MarkKind::tuple : MarkKind::unordered;
+      if (vm::is_boxed(type)) return MarkKind::unordered;
+      return wanted == Wanted::top || vm::key_order_for(type, false, false) != vm::KeyOrder::plain
+                 ? MarkKind::tuple
+                 : MarkKind::unordered;
     default:
       return !data::is_moment(x.type) ? MarkKind::unordered : data::is_time(x.type) ? MarkKind::time : MarkKind::date;
   }
@@ -52,7 +56,8 @@ struct Leaders : vm::Object {
   if (wanted == Wanted::smallest) std::swap(mark, other);
   const vm::Held a = vm::held(type, mark), b = vm::held(type, other);
   if (a.type == b.type && a.type->kind == TypeKind::float_) return vm::float_of(a.value) > vm::float_of(b.value);
-  return vm::compare(type, mark, other) > 0;
+  if (type->kind != TypeKind::tuple) return vm::compare(type, mark, other) > 0;
+  return vm::compare_keys(type, mark, other, vm::key_order_for(type, false, wanted != Wanted::smallest)) > 0;
 }
 
 // Inserts argument `argument` into the list of a group, and keeps at most `limit` items there. May collect.

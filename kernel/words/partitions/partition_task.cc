@@ -116,7 +116,7 @@ NativeStatus PartitionTask::deliver(NativeCall& call, vm::Held items, vm::Held m
   if (items.type->args[0]->kind == types::TypeKind::any) findings_->add_columns(vm::row_type_of_empty(items.value));
   const std::size_t first = std::min<std::size_t>(repeated_count_, vm::list_count(items.value));
   const std::size_t count = vm::list_count(items.value) - first, bytes_max = flat_bytes_max_of(call.fibril);
-  ItemRecords records(items.type->args[0], marks.type->args[0], false);
+  ItemRecords records(items.type->args[0], marks.type->args[0], false, CellOrder::Of::plain_values);
   std::string block;
   for (std::size_t i = first; i < vm::list_count(marks.value); ++i) {
     const std::size_t before = block.size();

@@ -31,14 +31,12 @@ bool has_one_form(const types::Type* type) {
 
 }  // namespace
 
-// `sortBy` keeps equal items in their order both ways, and puts None last. A descending `sort` reverses the ascending
-// one.
-ItemRecords::ItemRecords(const types::Type* item, const types::Type* key, bool is_descending)
+ItemRecords::ItemRecords(const types::Type* item, const types::Type* key, bool is_descending, CellOrder::Of keys)
     : has_keys_(key != nullptr),
       is_descending_(is_descending),
       item_type_(item),
       key_type_(key ? key : item),
-      places_(has_keys_ && is_descending, has_keys_ && !is_descending) {}
+      places_(key_type_, key ? keys : CellOrder::Of::items, is_descending) {}
 
 std::string ItemRecords::encode() const {
   return codec::encode(
@@ -56,6 +54,7 @@ bool ItemRecords::keeps_equals_together() const {
   return guesses_places() ? places_.keeps_equals_together() : has_one_form(key_type_);
 }
 
+// `sortBy` keeps equal items in their order both ways, whereas a descending `sort` reverses them.
 SortOrder ItemRecords::order() const {
   return !is_descending_ ? SortOrder::ascending : has_keys_ ? SortOrder::descending : SortOrder::backwards;
 }
@@ -63,13 +62,18 @@ SortOrder ItemRecords::order() const {
 std::string_view ItemRecords::key_of(vm::Slot key) {
   if (has_text_keys()) return vm::text_of(key);
   key_.clear();
-  if (guesses_places())
-    places_.append_guess(key, key_bytes_, key_);
-  else if (vm::is_boxed(key_type_))
-    places_.append_optional({key_type_, key}, key_bytes_, key_);
+  if (guesses_places()) places_.note(key);
+  if (places_.has_places())
+    append_placed(key, places_.guess_place(key));
   else
-    key_bytes_.append({key_type_, key}, key_);
+    key_bytes_.append({key_type_, key}, key_, places_.key_order());
   return key_.view();
+}
+
+void ItemRecords::append_placed(vm::Slot key, CellOrder::Place place) {
+  constexpr int middle_place = 4;
+  key_.add_byte(middle_place + place.number);
+  if (place.within) key_bytes_.append({key_type_, key}, key_, *place.within);
 }
 
 // A new key is made from the value. Only cells, strings and None can get another place, so other keys are not kept.
@@ -117,10 +121,13 @@ void ItemRecords::append_with_new_key(SortRecord numbered, vm::Heap& heap, const
   std::string_view cell = value;
   take_item(cell, heap, kept);
   key_.clear();
+  vm::CellText room;
   if (cell.empty())
     key_.add_text(numbered.key);
+  else if (const vm::Slot key = read_flat(heap, key_type_, types_, cell); places_.goes_by_texts())
+    append_key_text(vm::text_of_cell(key, room), key_);
   else
-    places_.append_final(read_flat(heap, key_type_, types_, cell), key_bytes_, key_);
+    append_placed(key, places_.place(key));
   for (const char byte : numbered.value.substr(value.size()))
     key_.add(order() == SortOrder::descending ? static_cast<char>(~byte) : byte);
   SortRecord{key_.view(), value}.append_to(block);

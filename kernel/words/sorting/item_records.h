@@ -1,5 +1,8 @@
 // ItemRecords: turns the items of a stream and their keys into the records of an external sort, and back. An item that
 // cannot leave the heap stays in a list, and its record has its index there.
+//
+// The place of a cell depends on all keys together, and a sort on disk has written most of them before it has seen the
+// last. So each key is placed by a guess. If that proves wrong, which is rare, the items are sorted once more.
 #pragma once
 
 #include <cstddef>
@@ -7,8 +10,9 @@
 #include <string>
 #include <string_view>
 
-#include "kernel/words/sorting/cell_places.h"
+#include "kernel/words/cell_order.h"
 #include "kernel/words/sorting/flat_values.h"
+#include "kernel/words/sorting/key_bytes.h"
 #include "kernel/words/sorting/sort_record.h"
 
 namespace m31::words {
@@ -16,7 +20,8 @@ namespace m31::words {
 class ItemRecords {
  public:
   // `key` is null if the items are their own keys.
-  ItemRecords(const types::Type* item, const types::Type* key, bool is_descending);
+  ItemRecords(const types::Type* item, const types::Type* key, bool is_descending,
+              CellOrder::Of keys = CellOrder::Of::keys);
 
   // With these, another process can turn the records back into items.
   std::string encode() const;
@@ -44,12 +49,13 @@ class ItemRecords {
  private:
   bool is_text_its_key() const { return !has_keys_ && item_type_->kind == types::TypeKind::string; }
   std::string_view key_of(vm::Slot key);
+  void append_placed(vm::Slot key, CellOrder::Place place);
   void append_key_cell(vm::Slot key);
   vm::Slot take_item(std::string_view& value, vm::Heap& heap, const vm::Root& kept);
 
   const bool has_keys_, is_descending_;
   const types::Type *const item_type_, *const key_type_;
-  CellPlaces places_;
+  CellOrder places_;
   KeyBytes key_bytes_;
   FlatTypes types_;
   RecordBytes key_, value_;

@@ -147,11 +147,29 @@ void KeyBytes::push_parts(vm::Held x, bool is_in_any, RecordBytes& to) {
   }
 }
 
+// Returns false if the value has the same bytes as in the plain order. Those begin with a kind from 1 to 15.
+bool KeyBytes::append_ranked(vm::Unboxed x, RecordBytes& to) const {
+  const vm::KeyRank rank = vm::rank_of(x);
+  if (rank == vm::KeyRank::value) {
+    const auto whole = vm::exact_whole(x.box);
+    if (whole) append_key_outlier({false, *whole}, to);
+    return whole.has_value();
+  }
+  const bool is_string = rank == vm::KeyRank::string;
+  if (order_ == vm::KeyOrder::nulls_last)
+    to.add_byte(is_string ? 0xfe : 0xff);
+  else
+    append_big_endian(is_string ? 1 : 0, 2, to);
+  if (is_string) append_key_text(vm::text_of(x.value), to);
+  return true;
+}
+
 void KeyBytes::append_outermost(vm::Held declared, bool is_in_any, RecordBytes& to) {
   if (vm::is_boxed(declared.type) && vm::is_outlier(declared.value)) [[unlikely]]
     if (const auto outlier = vm::Outlier::in(declared.value)) return append_key_outlier(*outlier, to);
   is_in_any |= vm::is_boxed(declared.type);
-  const vm::Held x = vm::held(declared.type, declared.value);
+  const vm::Unboxed x = vm::unboxed(declared.type, declared.value);
+  if (is_in_any && order_ != vm::KeyOrder::plain && append_ranked(x, to)) return;
   if (is_in_any) append_kind(x.type, to);
   switch (x.type->kind) {
     case TypeKind::int_:
@@ -178,7 +196,8 @@ void KeyBytes::append_outermost(vm::Held declared, bool is_in_any, RecordBytes& 
   }
 }
 
-void KeyBytes::append(vm::Held key, RecordBytes& to) {
+void KeyBytes::append(vm::Held key, RecordBytes& to, vm::KeyOrder order) {
+  order_ = order;
   pending_.clear();
   append_outermost(key, false, to);
   while (!pending_.empty()) {

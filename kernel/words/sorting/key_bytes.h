@@ -1,18 +1,18 @@
-// KeyBytes: turns a key into bytes that compare as vm::compare compares the keys. No key's bytes are the beginning of
-// another one's, so more can be appended to them.
+// KeyBytes: turns a key into bytes that compare as vm::compare_keys compares the keys. No key's bytes are the beginning
+// of another one's, so more can be appended to them.
 #pragma once
 
 #include <string_view>
 #include <vector>
 
-#include "kernel/vm/held.h"
+#include "kernel/vm/key_rules.h"
 #include "kernel/words/sorting/record_bytes.h"
 
 namespace m31::words {
 
 class KeyBytes {
  public:
-  void append(vm::Held key, RecordBytes& to);
+  void append(vm::Held key, RecordBytes& to, vm::KeyOrder order = vm::KeyOrder::plain);
 
  private:
   struct Pending {
@@ -20,9 +20,11 @@ class KeyBytes {
     bool is_in_any;  // Then it may be compared with a value of any other type.
   };
   void append_outermost(vm::Held declared, bool is_in_any, RecordBytes& to);
+  bool append_ranked(vm::Unboxed x, RecordBytes& to) const;
   void append_kind(const types::Type* type, RecordBytes& to);
   void push_parts(vm::Held x, bool is_in_any, RecordBytes& to);
 
+  vm::KeyOrder order_ = vm::KeyOrder::plain;
   std::vector<Pending> pending_;  // A key may be deeper than the C++ stack.
   const types::Type* last_type_ = nullptr;
   RecordBytes last_kind_;
