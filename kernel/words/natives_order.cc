@@ -5,6 +5,7 @@
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/map_ops.h"
+#include "kernel/words/order_warnings.h"
 #include "kernel/words/radix_order.h"
 #include "kernel/words/slot_order.h"
 
@@ -40,6 +41,7 @@ std::span<Slot> slots_of(Slot list) { return {items_of(list), vm::list_count(lis
 // Returns the order for the list in argument `keys`. A call that is resumed has it in its job.
 CellOrder order_of_list(NativeCall& call, std::uint32_t keys, CellOrder::Of what, bool is_mirrored) {
   if (resumed(call)) return native_object<CellJob>(state_slot(call, 1))->cells;
+  if (what != CellOrder::Of::plain_values) OrderWarnings().check_all(call.fibril, call.types[keys]->args[0], slots_of(call.args[keys]));
   return {call.types[keys]->args[0], what, is_mirrored, slots_of(call.args[keys])};
 }
 

@@ -14,6 +14,7 @@
 #include "kernel/vm/held_errors.h"
 #include "kernel/vm/spelt_number.h"
 #include "kernel/vm/value_ops.h"
+#include "kernel/words/order_warnings.h"
 #include "kernel/words/slot_order.h"
 #include "kernel/words/streams/native_state.h"
 
@@ -139,6 +140,7 @@ NativeStatus extreme(NativeCall& call, int sign, bool only_place) {
   if (vm::list_count(first_argument(call)) == 0)
     return call.raise(ErrorKind::value_error, sign > 0 ? "max of an empty list" : "min of an empty list");
   Search search{call.types[0]->args[0], sign, !only_place};
+  if (!resumed(call)) OrderWarnings().check_all(call.fibril, search.type, {items_of(call.args[0]), vm::list_count(call.args[0])});
   Slot best = 0;
   const bool pause = walk(call, best, [&](const Slot* items, std::size_t from, std::size_t to) {
     for (std::size_t i = std::max<std::size_t>(from, 1); i < to && !search.failed(); ++i)

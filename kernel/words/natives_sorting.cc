@@ -69,6 +69,7 @@ NativeStatus keeps_equals(NativeCall& call) { return done(call, sorter_in(call.a
 
 // args: a key. Returns Bytes that have the opposite order.
 NativeStatus descending_key(NativeCall& call) {
+  OrderWarnings().check(call.fibril, {call.types[0], call.args[0]});
   RecordBytes ascending;
   KeyBytes().append({call.types[0], call.args[0]}, ascending, vm::key_order_for(call.types[0], true, true));
   std::string bytes(ascending.view());

@@ -28,6 +28,7 @@ class ItemRecords {
   static std::optional<ItemRecords> decode(std::string_view bytes);
 
   const types::Type* item_type() const { return item_type_; }
+  vm::Held sorted_by(vm::Slot item, vm::Slot key) const { return {key_type_, has_keys_ ? key : item}; }
   SortOrder order() const;
   bool has_text_keys() const { return key_type_->kind == types::TypeKind::string; }  // They are not encoded.
   // Only then may the records have to be sorted again, which needs their positions.

@@ -91,6 +91,7 @@ NativeStatus StreamSorter::pass_block_on(NativeCall& call) {
 }
 
 NativeStatus StreamSorter::add(NativeCall& call, Slot& kept, Slot item, Slot key) {
+  warnings_.check(call.fibril, records_.sorted_by(item, key));
   if (!is_in_mapper_ && is_block_full())
     if (const NativeStatus status = pass_block_on(call); status != NativeStatus::done) return status;
   const std::size_t before = block_.size();

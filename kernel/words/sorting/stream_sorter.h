@@ -10,6 +10,7 @@
 #include <string>
 
 #include "kernel/words/exchange/early_parts.h"
+#include "kernel/words/order_warnings.h"
 #include "kernel/words/sorting/external_sort.h"
 #include "kernel/words/sorting/item_records.h"
 #include "kernel/words/streams/native_state.h"
@@ -50,6 +51,7 @@ class StreamSorter final : public NativeObject {
   bool is_block_full() const;
 
   ItemRecords records_;
+  OrderWarnings warnings_;
   const bool is_in_mapper_;
   std::string block_;  // These records have not been passed on yet.
   std::size_t block_count_ = 0;
