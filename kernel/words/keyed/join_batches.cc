@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <bit>
-#include <charconv>
 #include <vector>
 
 #include "kernel/vm/cell_box.h"
@@ -20,24 +19,11 @@ using types::TypeKind;
 
 constexpr std::size_t packed_cell_work_bytes = 64;
 
-bool is_gap_key(vm::Fibril& fibril, Slot key) {
-  if (!key) return true;
-  const vm::Held x = vm::held(key);
-  if (vm::is_missing_cell(key)) return vm::text_of(x.value).empty();
-  for (std::uint32_t i = 0; x.type->kind == TypeKind::tuple && i < x.type->args.size(); ++i) {
-    const types::Type* const part = x.type->args[i];
-    if (part->kind == TypeKind::none || (vm::is_boxed(part) && vm::counts_as_none(fibril, vm::field_slot(x.value, i))))
-      return true;
-  }
-  return false;
-}
-
 // Packs rows into one batch for as long as their offsets fit.
 class BatchPacker {
  public:
   BatchPacker(vm::Fibril& fibril, const types::Type* type, const Slot& keys, const Slot& table)
-      : fibril_(fibril),
-        heap_(fibril.heap),
+      : heap_(fibril.heap),
         keys_(keys),
         table_(table),
         batch_(heap_, vm::make_record(heap_, type, 0)),
@@ -58,8 +44,10 @@ class BatchPacker {
 
   bool is_full() const { return words_.size() >> RowSummary::offset_bits != 0; }
 
-  void add(std::size_t row) {
+  void add(std::size_t row, bool keeps_gaps) {
     vm::note_cancellable_work(packed_cell_work_bytes * (2 + stored_.size()));
+    const bool is_gap = is_gap_key(vm::list_at(keys_, row));
+    if (is_gap && !keeps_gaps) return;
     const std::size_t offset = words_.size();
     words_.push_back(0);
     PackedKey key;
@@ -77,10 +65,10 @@ class BatchPacker {
     }
     words_[offset] = std::bit_cast<Slot>(
         RowHead{.size = words_.size() - offset - 1, .key_size = std::max<Slot>(key.words().size(), 1), .batch = 0});
-    note_key(vm::list_at(keys_, row));
+    if (!is_gap) note_key(vm::list_at(keys_, row));
     const Slot value = vm::list_at(keys_, row);
     row_words_.push_back(std::bit_cast<Slot>(RowSummary{.offset = offset,
-                                                        .is_gap = is_gap_key(fibril_, value),
+                                                        .is_gap = is_gap,
                                                         .is_missing_word = vm::is_missing_cell(value),
                                                         .hash = key.hash() >> (64 - RowSummary::hash_bits)}));
   }
@@ -132,7 +120,6 @@ class BatchPacker {
     }
   }
 
-  vm::Fibril& fibril_;
   vm::Heap& heap_;
   const Slot &keys_, &table_;
   const vm::Root batch_;
@@ -142,36 +129,12 @@ class BatchPacker {
 
 }  // namespace
 
-std::uint64_t types_of_join_key(Slot boxed_key) {
-  const vm::Held key = vm::held(boxed_key);
-  Slot mixed = key.type->id;
-  for (std::uint32_t i = 0; key.type->kind == TypeKind::tuple && i < key.type->args.size(); ++i)
-    mixed = vm::hash_scalar(mixed) + vm::held(key.type->args[i], vm::field_slot(key.value, i)).type->id;
-  return mixed;
-}
-
-std::optional<std::uint64_t> hash_of_code(std::string_view text) {
-  constexpr std::size_t digits_max = 64;  // Such a key is still packed into words.
-  if (!text.starts_with('0') || text.size() > digits_max) return std::nullopt;
-  std::int64_t number = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
-  return end == text.end() && error == std::errc() ? std::optional(vm::hash_scalar(number)) : std::nullopt;
-}
-
-std::uint64_t hash_of_join_key(Slot boxed_key) {
-  if (const vm::Held x = vm::held(boxed_key); x.type->kind == TypeKind::string)
-    if (const auto hash = hash_of_code(vm::text_of(x.value))) return *hash;
-  PackedKey packed;
-  packed.pack_any(boxed_key);
-  return packed.hash();
-}
-
-void pack_batches(vm::Fibril& fibril, const types::Type* batch_type, Slot& batches, const Slot& keys,
-                  const Slot& table) {
+void pack_batches(vm::Fibril& fibril, const types::Type* batch_type, Slot& batches, const Slot& keys, const Slot& table,
+                  bool keeps_gaps) {
   batches = vm::own(fibril.heap, batches);
   for (std::size_t row = 0; row < vm::list_count(keys);) {
     BatchPacker packer(fibril, batch_type, keys, table);
-    while (row < vm::list_count(keys) && !packer.is_full()) packer.add(row++);
+    while (row < vm::list_count(keys) && !packer.is_full()) packer.add(row++, keeps_gaps);
     const Slot batch = packer.finish();
     vm::Root list(fibril.heap, batches);
     vm::list_append(fibril.heap, list, batch);

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 
+#include "kernel/words/keyed/join_keys.h"
 #include "kernel/words/keyed/packed_values.h"
 
 namespace m31::words {
@@ -35,17 +36,10 @@ struct JoinBatch : vm::Object {
   Slot key_kinds;  // This has the first key for each result of types_of_join_key.
 };
 
-// Keys with the same result have the same types in the same places.
-std::uint64_t types_of_join_key(Slot boxed_key);
-// The code 007 has to meet the number 7, so that a join can warn that they do not match. These return hashes that agree
-// for both. The first returns nothing unless the string is such a code.
-std::optional<std::uint64_t> hash_of_code(std::string_view text);
-std::uint64_t hash_of_join_key(Slot boxed_key);
-
 // Appends batches with these rows to the list `batches`. `table` has a list of cells for each column, and `keys` a key
-// for each row. All three are roots. May collect.
-void pack_batches(vm::Fibril& fibril, const types::Type* batch_type, Slot& batches, const Slot& keys,
-                  const Slot& table);
+// for each row. All three are roots. Only a full join has to keep the rows whose keys have gaps. May collect.
+void pack_batches(vm::Fibril& fibril, const types::Type* batch_type, Slot& batches, const Slot& keys, const Slot& table,
+                  bool keeps_gaps);
 
 Slot bytes_of_words(vm::Heap& heap, std::span<const Slot> words);
 

@@ -138,9 +138,14 @@ class JoinIndex::SlotFiller {
     if (!is_reference(words[0]) &&
         has_key_words(address_in(index_.fields().rows, known), {words.data(), head_at(at).key_size}))
       return true;
-    const Slot key = RowReader(index_, row).cells.next_any();
-    vm::Root kept(index_.heap_, key);
-    return index_.has_key(known, vm::Heap::slot(&kept));
+    RowReader reader(index_, row);  // It has a root, which must outlive the next one.
+    const vm::Root key(index_.heap_, reader.cells.next_any());
+    const Slot other = RowReader(index_, known).cells.next_any();
+    Fields& fields = index_.fields();
+    if (do_keys_match(key.get(), other, {UINT32_MAX, fields.kinds.parsed})) return true;
+    const bool is_same = do_keys_match(key.get(), other, fields.kinds);
+    fields.mixes_spellings |= is_same ? 1 : 0;
+    return is_same;
   }
 
   JoinIndex& index_;
@@ -173,6 +178,8 @@ void JoinIndex::gather_rows(const Slot& batches) {
 void JoinIndex::build(const Slot& batches, bool are_words_missing) {
   constexpr std::size_t distance = 12;
   gather_rows(batches);
+  fields().are_words_missing = are_words_missing;
+  fields().has_text_forms = has_part_with_text_form(fields().sample);
   std::size_t row_count = 0, batch_start = word_count_of(fields().rows);
   for (std::size_t i = 0; i < vm::list_count(batches); ++i) row_count += batch_at(batches, i).count;
   SlotFiller filler(*this, row_count);
@@ -189,9 +196,25 @@ void JoinIndex::build(const Slot& batches, bool are_words_missing) {
   filler.finish();
 }
 
-[[gnu::noinline]] bool JoinIndex::has_key(Slot row, const Slot& boxed_key) {
-  const Slot known = RowReader(*this, row).cells.next_any();
-  return vm::is_same_key(types::basic(types::TypeKind::any), known, boxed_key);
+std::uint64_t JoinIndex::hash_of(Slot boxed_key, PackedKey& packed) const {
+  packed.pack_any(boxed_key);
+  return fields().kinds.parsed != 0 ? hash_of_join_key(boxed_key) : packed.hash();
+}
+
+void JoinIndex::index_again(KeyKinds kinds) {
+  fields().kinds = kinds;
+  fields().mixes_spellings = 0;
+  const vm::Root rows(heap_, all_rows());
+  SlotFiller filler(*this, vm::list_count(rows.get()));
+  for (std::size_t i = vm::list_count(rows.get()); i-- > 0;) {
+    vm::note_cancellable_work(joined_row_bytes);
+    const Slot row = vm::list_at(rows.get(), i), key = RowReader(*this, row).cells.next_any();
+    if (is_gap_key(key) || (fields().are_words_missing && vm::is_missing_cell(key))) continue;
+    PackedKey packed;
+    filler.add(hash_of(key, packed) >> (64 - RowSummary::hash_bits), row);
+  }
+  filler.finish();
+  if (word_count_of(fields().timeline) > 0) order_by_time();
 }
 
 template <class HasKey>
@@ -213,12 +236,22 @@ template <class HasKey>
 
 JoinIndex::Cursor JoinIndex::find(const Slot& boxed_key) {
   PackedKey packed;
-  packed.pack_any(boxed_key);
-  const auto has_this_key = [&](Slot row) { return has_key(row, boxed_key); };
-  Cursor found = find_hashed(table_, packed.hash(), packed.words(), has_this_key);
-  if (found == no_row && boxed_key && fields().sample)
-    for (const std::uint64_t hash : vm::hashes_in_other_form(fields().sample, boxed_key))
-      if (found == no_row && hash != 0) found = find_hashed(table_, hash, {}, has_this_key);
+  const std::uint64_t hash = hash_of(boxed_key, packed);
+  const char* warning = nullptr;
+  const Cursor found = find_hashed(table_, hash, packed.words(), [&](Slot row) {
+    const Slot known = RowReader(*this, row).cells.next_any();
+    if (do_keys_match(known, boxed_key, fields().kinds)) return true;
+    if (!warning) warning = about_near_miss(known, boxed_key);
+    return false;
+  });
+  KeyKinds kinds = fields().kinds;
+  if (fields().mixes_spellings) kinds.spelt |= parts_with_labels(boxed_key);
+  if (found == no_row) kinds.parsed |= parts_to_parse(boxed_key, fields().sample);
+  if (kinds != fields().kinds) [[unlikely]] {
+    index_again(kinds);
+    return find(boxed_key);
+  }
+  if (found == no_row && warning) vm::warn(vm::fibril_of(heap_), warning);
   return found;
 }
 
@@ -233,7 +266,8 @@ std::optional<JoinIndex::Cursor> JoinIndex::find_quickly(Slot table, Slot boxed_
 bool JoinIndex::may_have(Slot table, std::uint64_t hash) {
   hash >>= 64 - RowSummary::hash_bits;
   const Slot filter = vm::as<Fields>(table)->filter;
-  return (~word_in(filter, first_join_slot(hash, word_count_of(filter))) & filter_bits_of(hash)) == 0;
+  return (~word_in(filter, first_join_slot(hash, word_count_of(filter))) & filter_bits_of(hash)) == 0 ||
+         vm::as<Fields>(table)->kinds.parsed != 0;
 }
 
 bool JoinIndex::has_string_keys(Slot table) {
@@ -243,12 +277,9 @@ bool JoinIndex::has_string_keys(Slot table) {
 std::optional<JoinIndex::Cursor> JoinIndex::find_words(Slot table, const PackedKey& key) {
   bool is_in_doubt = false;
   const Cursor found = find_hashed(table, key.hash(), key.words(), [&](Slot) { return is_in_doubt = true; });
+  const Fields& fields = *vm::as<Fields>(table);
+  if (found == no_row && (fields.has_text_forms || fields.kinds.parsed != 0)) return std::nullopt;
   return is_in_doubt ? std::nullopt : std::optional(found);
-}
-
-bool JoinIndex::has_other_form(Slot table, Slot boxed_key) {
-  const Slot sample = vm::as<Fields>(table)->sample;
-  return boxed_key && sample && std::ranges::max(vm::hashes_in_other_form(sample, boxed_key)) != 0;
 }
 
 JoinIndex::Cursor JoinIndex::after(Slot table, Cursor cursor) {

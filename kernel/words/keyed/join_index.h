@@ -28,13 +28,14 @@ class JoinIndex {
   // `are_words_missing`. `batches` must be a root. May collect.
   void build(const Slot& batches, bool are_words_missing);
 
-  Cursor find(const Slot& boxed_key);  // The key must be a root. May collect.
+  // If the key shows that the first table reads its cells differently, the rows are indexed again, and earlier cursors
+  // become invalid. The key must be a root. May collect.
+  Cursor find(const Slot& boxed_key);
   // This neither allocates nor throws. It returns nothing unless the words of the key decide.
   static std::optional<Cursor> find_quickly(Slot table, Slot boxed_key);
-  static std::optional<Cursor> find_words(Slot table, const PackedKey& key);  // This ignores other forms of the key.
+  static std::optional<Cursor> find_words(Slot table, const PackedKey& key);
   static bool may_have(Slot table, std::uint64_t hash);
   static bool has_string_keys(Slot table);
-  static bool has_other_form(Slot table, Slot boxed_key);  // `find` would also look under another hash.
   static Cursor after(Slot table, Cursor cursor);
   // Puts the cells of the row into a record. `places` has the field for each column, or -1. May collect.
   void fill(Cursor cursor, const vm::Root& record, const vm::Root& places);
@@ -61,12 +62,16 @@ class JoinIndex {
     std::uint64_t width;
     Slot timeline;  // It is empty unless the rows are ordered by time.
     Slot filter;    // This Bloom filter has a byte for each slot. It answers most misses from a cache, with one branch.
+    KeyKinds kinds;
+    std::uint64_t are_words_missing, has_text_forms;
+    std::uint64_t mixes_spellings;  // The rows of one key have numbers such as 3.1 and 3.10.
   };
   class RowReader;
   class SlotFiller;
   Fields& fields() const { return *vm::as<Fields>(table_); }
   void gather_rows(const Slot& batches);
-  bool has_key(Slot row, const Slot& boxed_key);
+  void index_again(KeyKinds kinds);
+  std::uint64_t hash_of(Slot boxed_key, PackedKey& packed) const;
   // has_key(row) is called where the words differ. It may collect.
   template <class HasKey>
   static Cursor find_hashed(const Slot& table, std::uint64_t hash, std::span<const Slot> words, HasKey has_key);

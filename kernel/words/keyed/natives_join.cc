@@ -49,9 +49,9 @@ const JoinState& state_of_join(const vm::NativeCall& call) {
   return *vm::as<JoinState>(vm::as<Join>(call.args[0])->state);
 }
 
-// args: a List[rows._JoinBatch] (var), the keys, the columns.
+// args: a List[rows._JoinBatch] (var), the keys, the columns, whether to keep rows whose keys have gaps.
 vm::NativeStatus pack_join_rows(vm::NativeCall& call) {
-  pack_batches(call.fibril, call.types[0]->args[0], call.args[0], call.args[1], call.args[2]);
+  pack_batches(call.fibril, call.types[0]->args[0], call.args[0], call.args[1], call.args[2], call.args[3] != 0);
   return done(call, 0);
 }
 
@@ -78,7 +78,8 @@ vm::NativeStatus cells_of_join(vm::NativeCall& call) {
   return done(call, JoinIndex(call.heap, call.args[0]).cells_at(static_cast<JoinIndex::Cursor>(call.args[1])));
 }
 
-// args: a key.
+// The argument of these two is a key.
+vm::NativeStatus key_has_gap(vm::NativeCall& call) { return done(call, is_gap_key(call.args[0])); }
 vm::NativeStatus types_of_key(vm::NativeCall& call) { return done(call, types_of_join_key(call.args[0])); }
 
 // args: a time.
@@ -138,9 +139,6 @@ Slot is_join_late(Slot join, Slot) {
 }
 Slot join_reads_ahead(Slot join, Slot) {
   return is_join_late(join, 0) || vm::list_count(vm::as<Join>(join)->shards) > 0;
-}
-vm::NativeStatus key_has_other_form(vm::NativeCall& call) {
-  return done(call, JoinIndex::has_other_form(vm::as<Join>(call.args[0])->table, call.args[1]));
 }
 Slot own_cursor(Slot join, Slot cursor) {
   return JoinIndex::row_at(vm::as<Join>(join)->table, static_cast<JoinIndex::Cursor>(cursor));
@@ -304,7 +302,7 @@ constexpr vm::NativeEntry join_entries[] = {{"join.pack", pack_join_rows, 0, 1},
                                             {"join.instant", number_of_instant},
                                             {"join.kindOfInstant", kind_of_instant},
                                             {"join.typesOfKey", types_of_key},
-                                            {"join.hasOtherForm", key_has_other_form},
+                                            {"join.isGapKey", key_has_gap},
                                             quick_entry<is_join_late>("join.isLate"),
                                             quick_entry<join_reads_ahead>("join.readsAhead"),
                                             quick_entry<own_cursor>("join.ownCursor"),

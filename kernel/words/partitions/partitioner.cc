@@ -73,8 +73,11 @@ bool Partitioner::write_records(NativeCall& call) {
     return is_flat;
   };
   if (call.types[1]->kind == types::TypeKind::list) {
-    for (std::size_t i = 0; i < vm::list_count(call.args[1]); ++i)
-      if (const Slot key = vm::list_at(call.args[1], i); !write(hash_of_join_key(key), key, i)) return false;
+    for (std::size_t i = 0; i < vm::list_count(call.args[1]); ++i) {
+      // Keys with gaps need not meet, and are often the majority.
+      const Slot key = vm::list_at(call.args[1], i);
+      if (!write(is_gap_key(key) ? vm::hash_scalar(++gap_count_) : hash_of_join_key(key), key, i)) return false;
+    }
     return true;
   }
   KeyTable keys(call.heap, call.args[1], call.types[1]);

@@ -59,6 +59,7 @@ class Partitioner final : public NativeObject {
   EarlyParts early_parts_;
   std::shared_ptr<Shuffle> shuffle_;  // If there is one, it has all records, and `set_` is empty.
   std::unique_ptr<Reduction> reduction_;
+  std::uint64_t gap_count_ = 0;
 };
 
 }  // namespace m31::words

@@ -110,16 +110,10 @@ class RowFetch final : public NativeObject {
   std::shared_ptr<PendingAnswer> answer_;
 };
 
-// A date also finds the string that spells it.
-std::vector<std::uint32_t> shard_hashes_of(Slot keys, Slot sample) {
+std::vector<std::uint32_t> shard_hashes_of(Slot keys) {
   std::vector<std::uint32_t> hashes;
-  for (const Slot key : std::span(vm::items_of(keys), vm::list_count(keys))) {
-    if (!key) continue;
-    hashes.push_back(shard_hash(hash_of_join_key(key)));
-    if (!sample) continue;
-    for (const std::uint64_t hash : vm::hashes_in_other_form(sample, key))
-      if (hash != 0) hashes.push_back(shard_hash(hash));
-  }
+  for (const Slot key : std::span(vm::items_of(keys), vm::list_count(keys)))
+    if (key) hashes.push_back(shard_hash(hash_of_join_key(key)));
   return hashes;
 }
 
@@ -129,7 +123,7 @@ NativeStatus fetch_rows_of_keys(NativeCall& call) {
   RowFetch& fetch = RowFetch::of(call);
   fetch.prepare_for_keys();
   return fetch.run(call, [&](const ShardMap& map) {
-    std::vector<std::uint32_t> hashes = shard_hashes_of(call.args[2], call.args[3]);
+    std::vector<std::uint32_t> hashes = shard_hashes_of(call.args[2]);
     return map.lookup_of_hashes(std::move(hashes),
                                 vm::list_count(call.args[2]) > 1 ? SentTable::answer_bytes_max : undivided_bytes_max);
   });

@@ -19,7 +19,7 @@ struct [[gnu::packed]] RowPrefix {
   std::uint64_t shape;
   std::uint8_t low_hash;  // A RowSummary has these bits below the 32 of the record.
   std::uint8_t key_size;
-  std::uint8_t is_missing_word : 1, is_code : 7;  // The hash of a code's record is that of its number.
+  std::uint8_t is_missing_word : 1, has_other_hash : 7;  // The index does not use the hash of the record.
 };
 constexpr unsigned low_hash_bits = RowSummary::hash_bits - KeyedRecord::hash_bits;
 
@@ -51,7 +51,8 @@ class RowRecordWriter {
     bytes.copy(reinterpret_cast<char*>(words_.data()), bytes.size());
     const std::uint64_t shape = shape_of_names(fields.stored_names);
     for (const Slot word : std::span(words_).last(fields.count))
-      if (const auto summary = std::bit_cast<RowSummary>(word); !summary.is_gap) add_row(shape, summary);
+      if (const auto summary = std::bit_cast<RowSummary>(word); !summary.is_gap)
+        add_row(shape, summary, batch.as<JoinBatch>()->unpacked);
     vm::note_cancellable_work(4 * bytes.size());
   }
 
@@ -79,13 +80,10 @@ class RowRecordWriter {
     }
   }
 
-  void add_row(std::uint64_t shape, RowSummary summary) {
+  void add_row(std::uint64_t shape, RowSummary summary, Slot unpacked) {
     const auto head = std::bit_cast<RowHead>(words_[summary.offset]);
     const std::span row = std::span(words_).subspan(summary.offset + 1, head.size);
-    const std::optional<std::uint64_t> code =
-        tag_in_first_word(row[0]) == PackedTag::string
-            ? hash_of_code({reinterpret_cast<const char*>(row.data() + 1), row[0] >> packed_number_shift})
-            : std::nullopt;
+    const std::uint32_t hash = shard_hash(hash_of_join_key(ValueUnpacker(heap_, row.data(), unpacked).next_any()));
     const auto high_hash = static_cast<std::uint32_t>(summary.hash >> low_hash_bits);
     used_values_.clear();
     if (!values_.empty())
@@ -93,12 +91,12 @@ class RowRecordWriter {
                           [&](std::size_t index) { return used_values_.add_text(values_[index]), 0; });
     record_.clear();
     record_.add(RowPrefix{shape, static_cast<std::uint8_t>(summary.hash), static_cast<std::uint8_t>(head.key_size),
-                          summary.is_missing_word != 0, code.has_value()});
-    if (code) record_.add_varint(high_hash);
+                          summary.is_missing_word != 0, hash != high_hash});
+    if (hash != high_hash) record_.add_varint(high_hash);
     record_.add_varint(row.size());
     for (const Slot word : row) record_.add_varint(word);
     record_.add_text(used_values_.view());
-    KeyedRecord{code ? shard_hash(*code) : high_hash, 0, record_.view()}.append_to(records_);
+    KeyedRecord{hash, 0, record_.view()}.append_to(records_);
   }
 
   vm::Heap& heap_;
@@ -156,7 +154,7 @@ class RowRecordReader {
     RowPrefix prefix{};
     if (record.bytes.copy(reinterpret_cast<char*>(&prefix), sizeof prefix) < sizeof prefix) refuse_rows();
     std::string_view rest = record.bytes.substr(sizeof prefix);
-    const std::uint64_t high_hash = prefix.is_code ? take_number(rest) : record.hash, size = take_number(rest);
+    const std::uint64_t high_hash = prefix.has_other_hash ? take_number(rest) : record.hash, size = take_number(rest);
     if (size > rest.size() || prefix.key_size == 0 || prefix.key_size > std::min(size, packed_words_max)) refuse_rows();
     const std::size_t offset = words_.size();
     words_.resize(offset + 1 + size);
