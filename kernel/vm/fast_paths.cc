@@ -4,6 +4,7 @@
 #include "kernel/code/opcodes.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/held.h"
+#include "kernel/vm/key_rules.h"
 #include "kernel/vm/map_probe.h"
 #include "kernel/vm/outlier.h"
 
@@ -174,7 +175,7 @@ std::int64_t fast_binary(Stepper& stepper, Slot& result, Slot name, Slot left, S
   if (op[0] == '<' || op[0] == '>') {
     if (!are_numbers) {
       if (a.type->kind != TypeKind::string || b.type != a.type || !ShortText::is_one(a.value) || is_outlier(left) ||
-          is_outlier(right))
+          is_outlier(right) || is_unordered(left) || is_unordered(right))
         return 0;
       x = text_of(a.value).compare(text_of(b.value));
       y = 0;
@@ -238,6 +239,12 @@ std::int64_t fast_contains(Stepper&, Slot& result, Slot list, Slot wanted, Slot)
   return 1;
 }
 
+template <types::TypeKind kind>
+std::int64_t fast_contains_cell(Stepper& stepper, Slot& result, Slot list, Slot cell, Slot) noexcept {
+  if (!cell || as<Box>(cell)->type_id != types::basic(kind)->id) return 0;
+  return fast_contains<kind == types::TypeKind::string>(stepper, result, list, as<Box>(cell)->value, 0);
+}
+
 std::int64_t fast_is_none(Stepper&, Slot& result, Slot boxed, Slot, Slot) noexcept {
   if (is_missing_cell(boxed)) return 0;
   result = boxed == 0;
@@ -257,8 +264,15 @@ FastPath fast_path_by_type(const code::FnCode& code, const code::Instruction* at
     if (kind == TypeKind::int_) return fast_cast<TypeKind::int_>;
     return kind == TypeKind::string ? fast_cast<TypeKind::string> : nullptr;
   }
-  if (op != code::Op::native || code.call_sites[at->b].name != "contains.list") return nullptr;
-  const TypeKind kind = code.call_sites[at->b].types[0]->args[0]->kind;
+  if (op != code::Op::native) return nullptr;
+  const code::FnCode::CallSite& site = code.call_sites[at->b];
+  if ((site.name != "contains.list" && site.name != "contains.cell") || site.types[0]->kind != TypeKind::list)
+    return nullptr;
+  const TypeKind kind = site.types[0]->args[0]->kind;
+  if (site.name == "contains.cell")
+    return kind == TypeKind::string ? fast_contains_cell<TypeKind::string>
+           : kind == TypeKind::int_ ? fast_contains_cell<TypeKind::int_>
+                                    : nullptr;
   return kind == TypeKind::string ? fast_contains<true> : kind == TypeKind::int_ ? fast_contains<false> : nullptr;
 }
 

@@ -40,6 +40,9 @@ bool equals_string(Unboxed other, Unboxed string, bool as_keys);
 
 // ---- ordered
 
+// `<` and its like are False for such a cell, whatever the other operand is.
+inline bool is_unordered(Slot boxed) { return !boxed || cell_format(boxed) == data::missing_value_cell; }
+
 enum class KeyOrder : std::uint8_t {
   plain,       // Cells are ordered by their types and values, and None comes first.
   nulls_last,  // Strings follow all other values, and nulls follow the strings. All nulls are equal.

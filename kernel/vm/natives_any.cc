@@ -351,6 +351,7 @@ NativeStatus membership(NativeCall& call, Slot item, Held in) {
     default: {
       Texts texts;
       if (texts.of(item, call.args[2])) found = texts.b.contains(texts.a);
+      else if (!call.args[2] || (!item && in.type->kind == TypeKind::string)) found = false;
       else if (in.type->kind == TypeKind::string) return cannot(call, held(item).type, "cannot be searched for in a String");
       else return cannot(call, in.type, "cannot be searched with `in`");
     }
@@ -492,7 +493,7 @@ NativeStatus binary(NativeCall& call) {
   Texts texts;
   if (op[0] == '<' || op[0] == '>') {
     int order;
-    if (numbers && (is_nan(a) || is_nan(b))) return result_of(call, types::basic(TypeKind::boolean), false);
+    if (is_unordered(call.args[1]) || is_unordered(call.args[2]) || (numbers && (is_nan(a) || is_nan(b)))) return result_of(call, types::basic(TypeKind::boolean), false);
     const bool has_outlier = is_outlier(call.args[1]) || is_outlier(call.args[2]);
     if (has_outlier && (is_missing_number(call.args[1]) || is_missing_number(call.args[2]) || is_nan(a) || is_nan(b))) return result_of(call, types::basic(TypeKind::boolean), false);
     if (const auto by_value = has_outlier ? compare_outlier_values({a, call.args[1]}, {b, call.args[2]}) : std::nullopt) order = *by_value;

@@ -42,7 +42,7 @@ void CellOrder::note(vm::Slot cell) {
 
 inline CellOrder::Place CellOrder::place_by(vm::Slot cell, bool do_strings_follow, bool are_words_missing) const {
   const int sign = key_order_ == vm::KeyOrder::nulls_last ? 1 : -1;
-  if (!cell || vm::cell_format(cell) == data::missing_value_cell || (are_words_missing && vm::is_missing_cell(cell)))
+  if (vm::is_unordered(cell) || (are_words_missing && vm::is_missing_cell(cell)))
     return cell && what_ == Of::items ? Place{3 * sign, vm::KeyOrder::plain} : Place{2 * sign, std::nullopt};
   if (vm::held(cell).type->kind != TypeKind::string || vm::is_outlier(cell)) return {0, key_order_};
   return {do_strings_follow ? sign : 0, vm::KeyOrder::plain};

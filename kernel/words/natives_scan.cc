@@ -93,7 +93,7 @@ struct Search {
     const vm::Held x = vm::held(type, item);
     return x.type->kind == types::TypeKind::float_ && std::isnan(vm::float_of(x.value));
   }
-  static bool is_skipped(Slot string) { return vm::is_empty_cell(string) || vm::cell_format(string) == data::missing_value_cell; }
+  static bool is_skipped(Slot string) { return vm::is_empty_cell(string) || vm::is_unordered(string); }
   // A string never wins against a number.
   bool prefers_across(Slot x, Slot best) {
     const types::Type *const a = vm::held(x).type, *const b = vm::held(best).type;

@@ -28,4 +28,18 @@ Expr* compare_any_with_none(Inference& in, bool is_equal, Expr* left, Expr* righ
   return in.block_of({keep, none, in.read_local(result, boolean, span)}, span);
 }
 
+Expr* test_cell_in(Inference& in, Expr* item, Expr* container, syntax::Span span) {
+  const Type *const wanted = in.vars.zonk(item->type), *const all = in.vars.zonk(container->type);
+  if (all->kind != TypeKind::list && all->kind != TypeKind::map && all->kind != TypeKind::range) return nullptr;
+  const Type* const each = all->kind == TypeKind::range ? basic(TypeKind::int_) : all->args[0];
+  const bool has_cells =
+      wanted->kind == TypeKind::any || (wanted->kind == TypeKind::tuple && each->kind == TypeKind::tuple &&
+                                        wanted->args.size() == each->args.size() && Inference::holds_any(wanted));
+  if (!has_cells || Inference::holds_any(each) || in.vars.is_open(each) || in.vars.is_open(wanted) ||
+      each->kind == TypeKind::never)
+    return nullptr;
+  return in.native("contains.cell", basic(TypeKind::boolean), span,
+                   {container, in.coerce(item, basic(TypeKind::any), item->span)});
+}
+
 }  // namespace m31::types

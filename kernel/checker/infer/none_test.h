@@ -13,4 +13,7 @@ Expr* test_for_none(Inference& in, Expr* value, syntax::Span span);
 // returns null.
 Expr* compare_any_with_none(Inference& in, bool is_equal, Expr* left, Expr* right, syntax::Span span);
 
+// Returns `item in container` if the item has cells, which may be missing, and the container has none. Otherwise null.
+Expr* test_cell_in(Inference& in, Expr* item, Expr* container, syntax::Span span);
+
 }  // namespace m31::types

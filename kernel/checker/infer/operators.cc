@@ -524,6 +524,7 @@ Expr* Inference::contains(Expr* item, Expr* container, Span span) {
       type = container->type;
     }
   }
+  if (Expr* test = test_cell_in(*this, item, container, span)) return test;
   switch (type->kind) {
     case TypeKind::never: return block_of({item, container, poison(span)}, span);
     case TypeKind::list:

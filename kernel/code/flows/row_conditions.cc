@@ -97,8 +97,8 @@ class ConditionFinder {
   }
 
   bool add_native(const Expr& expr, const Scope& scope) {
-    if (expr.text == "contains.list" && expr.kids[1]->op == Op::cast) {
-      const std::optional<Term> list = term_of(*expr.kids[0], &scope), cell = term_of(*expr.kids[1]->kids[0], &scope);
+    if (expr.text == "contains.cell") {
+      const std::optional<Term> list = term_of(*expr.kids[0], &scope), cell = term_of(*expr.kids[1], &scope);
       return list && cell && list->value && cell->field && add(*cell->field, Test::among, list->value);
     }
     if (expr.text != "any.binary") return false;

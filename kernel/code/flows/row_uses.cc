@@ -49,6 +49,7 @@ struct Move {
 constexpr auto into_first = Move::Target::first_argument, nowhere = Move::Target::nowhere;
 constexpr Move moves[] = {
     {"any.merge", 0, "[]", ""},
+    {"contains.cell", 0, "", "", nowhere},
     {"contains.map", 0, "", "", nowhere},
     {"count.list", 0, "", "", nowhere},
     {"count.map", 0, "", "", nowhere},

@@ -194,6 +194,20 @@ std::optional<LoopValue> replace_cast(const LoopOperation& operation) {
   return operation.unless_odd({word}, value_of_word(operation.build, word, type));
 }
 
+std::optional<LoopValue> replace_contains(const LoopOperation& operation) {
+  LoopBuilder& build = operation.build;
+  const LoopValue &all = operation.operands[0], &any = operation.operands[1];
+  const types::Type* const item = all.type->kind == TypeKind::range ? LoopBuilder::int_type() : all.type->args[0];
+  const auto kind = any.has_word() ? kind_for(item, any.kind) : std::nullopt;
+  if (!kind) return std::nullopt;
+  const Word word = build.word_of(any, *kind);
+  const std::string_view native = all.type->kind == TypeKind::range ? "contains.range"
+                                  : all.type->kind == TypeKind::map ? "contains.map"
+                                                                    : "contains.list";
+  return operation.unless_odd(
+      {word}, build.native(native, LoopBuilder::bool_type(), {build.code_of(all), value_of_word(build, word, item)}));
+}
+
 LoopValue answer_for_usual(const LoopOperation& operation, CellKind kind, bool answer) {
   return operation.unless_odd({operation.build.word_of(operation.operands[0], kind)}, operation.build.boolean(answer));
 }
@@ -232,6 +246,7 @@ Replacement cell_replacement(const Expr& expr) {
            : prim == Prim::is_none                        ? replace_none_test
                                                           : nullptr;
   if (expr.op != Op::native) return nullptr;
+  if (expr.text == "contains.cell") return replace_contains;
   if (expr.text.starts_with("any.fits")) return replace_fits;
   return expr.text == "any.binary" ? replace_binary : expr.text == "any.isNone" ? replace_none_test : nullptr;
 }

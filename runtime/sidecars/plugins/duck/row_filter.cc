@@ -110,8 +110,6 @@ std::optional<std::string> RowFilter::test_for(const RowCondition& condition, co
   const bool is_signed_word = (id >= int8 && id <= int64) || id == float32 || id == float64 || id == date;
   if (!is_signed_word && file_.has_old_statistics(connection_)) return std::nullopt;
   const bool is_order = condition.test < Test::equal;
-  // None is neither ordered against a string, nor looked up in a list.
-  if ((condition.test == Test::among || (is_order && id == varchar)) && has_row(cell + " is null")) return std::nullopt;
   if (condition.kind == Kind::text)
     return id == varchar ? std::optional(exact_test(condition, cell + "::varchar", text_literal)) : std::nullopt;
   if (condition.kind <= Kind::real) {
