@@ -29,7 +29,8 @@ TOPICS = {
         "collections streams live_words flow_ends set_words heap_words "
         "range_words line_words",
     "Numbers": "numbers int float statistics sums random chance",
-    "Tables": "table_words cell_words summary_words window_words rows",
+    "Tables": "table_words cell_words gap_words summary_words window_words "
+              "rows",
     "Data formats": "interchange format_words duck jam",
     "Dates and times": "time duration clock",
     "Plots and notebooks": "drawing plot_words view shown comm",

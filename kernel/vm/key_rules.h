@@ -18,6 +18,10 @@ inline bool is_null(Slot boxed) {
 }
 inline bool is_null(Unboxed x) { return x.box ? is_null(x.box) : x.type->kind == types::TypeKind::none; }
 inline bool is_empty_cell(Slot boxed) { return is_missing_cell(boxed) && text_of(as<Box>(boxed)->value).empty(); }
+// This is what `describe` counts, and what `isMissing` returns.
+inline bool is_null_or_empty(Unboxed x) {
+  return is_null(x) || (x.type->kind == types::TypeKind::string && text_of(x.value).empty());
+}
 // Where a number is expected, NA is missing whatever the rest of its column holds.
 inline bool is_missing_number(Slot boxed) { return !boxed || is_missing_cell(boxed); }
 

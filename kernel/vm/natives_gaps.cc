@@ -1,6 +1,7 @@
 // The native functions that let a program test cells which may be missing.
 #include <algorithm>
 
+#include "kernel/data/rows.h"
 #include "kernel/vm/key_rules.h"
 #include "kernel/vm/list_index.h"
 #include "kernel/vm/map_ops.h"
@@ -60,7 +61,38 @@ NativeStatus contains_cell(NativeCall& call) {
               kind == TypeKind::map ? map_find(call.args[0], item, wanted) != nullptr : list_has(call, item, wanted));
 }
 
-constexpr NativeEntry gap_entries[] = {{"contains.cell", contains_cell}};
+// The argument of the others is an Any.
+NativeStatus is_missing_value(NativeCall& call) {
+  return done(call, is_null_or_empty({held(call.args[0]), call.args[0]}));
+}
+
+NativeStatus has_missing_cell(NativeCall& call) {
+  const Held row = held(call.args[0]);
+  const auto is_missing = [](const types::Type* type, Slot cell) {
+    note_cancellable_work(sizeof(Box));
+    return is_null_or_empty(unboxed(type, cell));
+  };
+  if (row.type->kind == TypeKind::map)
+    return done(call, std::ranges::any_of(entries_of(row.value), [&](const MapEntry& entry) {
+                  return entry.hash && is_missing(row.type->args[1], entry.value);
+                }));
+  if (!data::has_cells(row.type)) return is_missing_value(call);
+  const auto fields = field_types(row.type, 0);
+  for (std::uint32_t i = 0; i < fields.size(); ++i)
+    if (is_missing(fields[i], field_slot(row.value, i))) return done(call, 1);
+  return done(call, 0);
+}
+
+NativeStatus equals_none(NativeCall& call) {
+  if (cell_format(call.args[0]) == data::missing_string_cell && is_empty_cell(call.args[0]))
+    warn(call.fibril, "an empty cell in a column of strings is not None; use `isMissing` or `dropMissing` to find it");
+  return done(call, counts_as_none(call.fibril, call.args[0]));
+}
+
+constexpr NativeEntry gap_entries[] = {{"any.isMissing", is_missing_value},
+                                       {"any.hasMissing", has_missing_cell},
+                                       {"any.equalsNone", equals_none},
+                                       {"contains.cell", contains_cell}};
 
 }  // namespace
 

@@ -120,6 +120,8 @@ Expr* Inference::call_name(std::string_view name, std::vector<Arg> args, const N
     return call_environment(name, function, args, node, name_span);
   }
   if (is_reflection(name)) return reflection(name, std::move(args), node);
+  if (name == "orNone" && args.size() == 1 && args[0].node && !var && !is_global && functions_named(name, context, nullptr, {}).is_fallback)
+    return infer_or_none(*args[0].node, node.span);
   if (name == "_keyFields" && context.module->is_library) return key_fields(value_of(args[0])->type, node.span);
   if (Expr* said = missing_lambda(name, args)) return said;
   // Arguments are read once, before the functions of their types are sought.

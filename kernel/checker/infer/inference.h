@@ -108,6 +108,7 @@ class Inference {
   Expr* infer_binary(const Node& node);
   Expr* infer_unary(const Node& node);
   Expr* infer_chain(const Node& node);
+  Expr* infer_or_none(const syntax::Node& expression, syntax::Span span);
   Expr* infer_coalesce(const Node& node);
   Expr* binary(std::string_view op, Expr* left, Expr* right, const Node& node, Span span);
   Expr* field_fn_operand(std::string_view op, Expr* left, Expr* right, Span span);   // null: there is none

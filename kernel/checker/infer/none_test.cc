@@ -1,6 +1,18 @@
 #include "kernel/checker/infer/none_test.h"
 
 namespace m31::types {
+namespace {
+
+// Returns whether the code around a test for None also compares the value with an empty string.
+bool is_also_tested_for_empty(Inference& in, const Expr& value) {
+  constexpr std::uint32_t reach = 120;
+  const std::string name = in.reporter.source_text(value.span);
+  const std::string around =
+      in.reporter.source_text({value.span.begin - std::min(value.span.begin, reach), value.span.end + reach});
+  return around.contains(name + " != \"\"") || around.contains(name + " == \"\"");
+}
+
+}  // namespace
 
 Expr* test_for_none(Inference& in, Expr* value, syntax::Span span) {
   const Type* const boolean = basic(TypeKind::boolean);
@@ -19,6 +31,7 @@ Expr* compare_any_with_none(Inference& in, bool is_equal, Expr* left, Expr* righ
   if (!is_of(none, TypeKind::none) || !is_of(value, TypeKind::any)) return nullptr;
   const Type* const boolean = basic(TypeKind::boolean);
   Expr* const same = test_for_none(in, value, span);
+  if (same->op == Op::native && !is_also_tested_for_empty(in, *value)) same->text = "any.equalsNone";
   Expr* const test = is_equal ? same : in.prim(Prim::not_, boolean, span, {same});
   if (none->op == Op::none) return test;
   // The other operand may have effects, which keep their order.

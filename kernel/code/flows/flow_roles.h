@@ -55,6 +55,8 @@ inline constexpr FlowRoles flow_roles[] = {
     with_roles("words", Role::text_stage),
 
     with_roles("compact", Role::lazy_stage, Role::drops_items, Role::also_for_lists),
+    with_roles("dropMissing", Role::lazy_stage, Role::drops_items),
+    with_roles("fillMissing", Role::lazy_stage),
     with_roles("filter", Role::lazy_stage, Role::drops_items, Role::also_for_lists),
     with_roles("flatMap", Role::lazy_stage),
     with_roles("flatten", Role::lazy_stage),

@@ -225,6 +225,19 @@ std::optional<LoopValue> replace_none_test(const LoopOperation& operation) {
   return answer_for_usual(operation, is_text(any.kind) ? CellKind::text : any.kind, false);
 }
 
+// These tests also look at an empty string.
+std::optional<LoopValue> replace_gap_test(const LoopOperation& operation) {
+  LoopBuilder& build = operation.build;
+  const LoopValue& any = operation.operands[0];
+  if (!any.has_word() || !is_text(any.kind)) return replace_none_test(operation);
+  const Word word = build.word_of(any, CellKind::text);
+  const Expr* const differs =
+      build.native("word.differs", LoopBuilder::int_type(), {build.use(word), build.string("")});
+  const Expr* const has_text = apply_to_words(build, "!=", LoopBuilder::bool_type(), differs, build.integer(0));
+  return LoopValue::of(
+      build.if_else(build.both(build.are_usual({word}), has_text), build.boolean(false), operation.ordinary()));
+}
+
 // This decides which of several functions of one name takes an Any.
 std::optional<LoopValue> replace_fits(const LoopOperation& operation) {
   const LoopValue& any = operation.operands[0];
@@ -246,6 +259,7 @@ Replacement cell_replacement(const Expr& expr) {
            : prim == Prim::is_none                        ? replace_none_test
                                                           : nullptr;
   if (expr.op != Op::native) return nullptr;
+  if (expr.text == "any.equalsNone" || expr.text == "any.isMissing") return replace_gap_test;
   if (expr.text == "contains.cell") return replace_contains;
   if (expr.text.starts_with("any.fits")) return replace_fits;
   return expr.text == "any.binary" ? replace_binary : expr.text == "any.isNone" ? replace_none_test : nullptr;
