@@ -2,6 +2,7 @@
 
 #include "kernel/code/call_site.h"
 #include "kernel/code/opcodes.h"
+#include "kernel/types/any_operator.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/key_rules.h"
@@ -166,7 +167,7 @@ bool compute_ints(char op, Slot a, Slot b, Slot& value) {
 // This has the comparisons of numbers and of strings in Anys, and `+`, `-` and `*` of numbers.
 std::int64_t fast_binary(Stepper& stepper, Slot& result, Slot name, Slot left, Slot right) noexcept {
   using types::TypeKind;
-  const std::string_view op = text_of(name);
+  const std::string_view op = core::without_columns(text_of(name));
   const Held a = held(left), b = held(right);
   double x = 0, y = 0;
   const bool are_numbers = read_as_float(a, x) && read_as_float(b, y);

@@ -10,9 +10,11 @@
 #include "kernel/data/moment_spelling.h"
 #include "kernel/data/order.h"
 #include "kernel/data/secret_text.h"
+#include "kernel/types/any_operator.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/cell_equality.h"
 #include "kernel/vm/empty_table.h"
+#include "kernel/vm/gap_errors.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/held_errors.h"
 #include "kernel/vm/http_reply.h"
@@ -366,7 +368,6 @@ std::string about_one(const NativeCall& call) {
     if (data::is_moment(one.type) && other.type->kind == TypeKind::string)
       return cell_format(one.type == held(a).type ? b : a) ? "; `typed` converts a column of dates" + about_origin(one.type == held(a).type ? b : a)
                                                            : "; write a date as time.date(2026, 1, 31), and a time as time.at(2026, 1, 31, 12, 30)";
-  if ((data::is_moment(held(a).type) && !b) || (!a && data::is_moment(held(b).type))) return "; a value is missing: leave such rows out with `filter`";
   return holds_number(held(a)) ? about_text(b) : holds_number(held(b)) ? about_text(a) : "";
 }
 
@@ -383,7 +384,10 @@ NativeStatus no_such(NativeCall& call, std::string_view op, Held a, Held b) {
   for (const Held operand : {a, b})
     if (operand.type->kind == TypeKind::secret)
       return call.raise(ErrorKind::denied, data::refusal_of_secret(read(operand.type, operand.value), fmt::format("an operand of `{}`", op)));
-  return call.raise(ErrorKind::type_error, fmt::format("{} {} {}: there is no such operation{}", types::show(a.type), op, types::show(b.type), about_one(call)));
+  std::string about = about_one(call);
+  if (const bool is_left = is_null(call.args[1]); is_left || is_null(call.args[2]))
+    about += about_missing_operand(call.fibril, core::column_of_operand(text_of(call.args[0]), is_left));
+  return call.raise(ErrorKind::type_error, fmt::format("{} {} {}: there is no such operation{}", types::show(a.type), op, types::show(b.type), about));
 }
 
 double as_float(Held h) { return h.type->kind == TypeKind::float_ ? float_of(h.value) : static_cast<double>(static_cast<std::int64_t>(h.value)); }
@@ -475,7 +479,7 @@ bool is_exact_as_float(Held x) { return x.type->kind == TypeKind::float_ || (x.t
 
 // Filters and sums over rows mostly compare or scale numbers.
 NativeStatus binary(NativeCall& call) {
-  const std::string_view op = text_of(call.args[0]);
+  const std::string_view op = core::without_columns(text_of(call.args[0]));
   const Held a = held(call.args[1]), b = held(call.args[2]);
   if (!is_exact_as_float(a) || !is_exact_as_float(b)) return any_binary(call);
   const double x = as_float(a), y = as_float(b);
@@ -486,7 +490,7 @@ NativeStatus binary(NativeCall& call) {
 }
 
 [[gnu::noinline]] NativeStatus any_binary(NativeCall& call) {
-  std::string op(text_of(call.args[0]));
+  std::string op(core::without_columns(text_of(call.args[0])));
   Held a = held(call.args[1]), b = held(call.args[2]);
   if (op == "in") return membership(call, call.args[1], unless_set(b));
   const bool numbers = holds_number(a) && holds_number(b);

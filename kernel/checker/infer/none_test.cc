@@ -1,5 +1,7 @@
 #include "kernel/checker/infer/none_test.h"
 
+#include "kernel/types/any_operator.h"
+
 namespace m31::types {
 namespace {
 
@@ -7,8 +9,10 @@ namespace {
 bool is_also_tested_for_empty(Inference& in, const Expr& value) {
   constexpr std::uint32_t reach = 120;
   const std::string name = in.reporter.source_text(value.span);
-  const std::string around =
-      in.reporter.source_text({value.span.begin - std::min(value.span.begin, reach), value.span.end + reach});
+  if (name.empty()) return false;
+  const std::string_view around =
+      std::string_view(in.context.source->text())
+          .substr(value.span.begin - std::min(value.span.begin, reach), std::size_t{2} * reach);
   return around.contains(name + " != \"\"") || around.contains(name + " == \"\"");
 }
 
@@ -53,6 +57,17 @@ Expr* test_cell_in(Inference& in, Expr* item, Expr* container, syntax::Span span
     return nullptr;
   return in.native("contains.cell", basic(TypeKind::boolean), span,
                    {container, in.coerce(item, basic(TypeKind::any), item->span)});
+}
+
+std::string operator_text(std::string_view name, const Expr& left, const Expr& right) {
+  const auto column_of = [](const Expr& operand) -> std::string_view {
+    if (operand.op != Op::native || (operand.text != "any.field" && operand.text != "any.index")) return {};
+    const Expr& key = operand.kids[1]->op == Op::box ? *operand.kids[1]->kids[0] : *operand.kids[1];
+    return key.op == Op::string ? key.text : "";
+  };
+  if (name[0] == '<' || name[0] == '>' || (column_of(left).empty() && column_of(right).empty()))
+    return std::string(name);
+  return core::with_columns(name, column_of(left), column_of(right));
 }
 
 }  // namespace m31::types

@@ -16,4 +16,7 @@ Expr* compare_any_with_none(Inference& in, bool is_equal, Expr* left, Expr* righ
 // Returns `item in container` if the item has cells, which may be missing, and the container has none. Otherwise null.
 Expr* test_cell_in(Inference& in, Expr* item, Expr* container, syntax::Span span);
 
+// Returns the first argument of `any.binary` (kernel/types/any_operator.h).
+std::string operator_text(std::string_view name, const Expr& left, const Expr& right);
+
 }  // namespace m31::types

@@ -125,7 +125,7 @@ Expr* Inference::infer_unary(const Node& node) {
         return value;
       }
       return prim(Prim::float_neg, type, node.span, {value});
-    case TypeKind::any: return any_word("any.binary", type, node.span, {string_const("-", node.span), coerce(int_const(0, node.span), type, node.span), value});
+    case TypeKind::any: return any_word("any.binary", type, node.span, {string_const(operator_text("-", *value, *value), node.span), coerce(int_const(0, node.span), type, node.span), value});
     default: break;
   }
   if (Expr* done = binary_of_either("*", value, int_const(-1, node.span), node, node.span)) return done;
@@ -322,7 +322,7 @@ Expr* Inference::field_fn_operand(std::string_view op, Expr* left, Expr* right, 
 Expr* Inference::binary_any(std::string_view op, Expr* left, Expr* right, const Node& node, Span span) {
   const Type* any = basic(TypeKind::any);
   const auto built_in = [&](Expr* a, Expr* b) {
-    return any_word("any.binary", any, span, {string_const(op, span), coerce(a, any, span), coerce(b, any, span)});
+    return any_word("any.binary", any, span, {string_const(operator_text(op, *left, *right), span), coerce(a, any, span), coerce(b, any, span)});
   };
   std::vector<Arg> args(2);
   Expr* sides[] = {left, right};

@@ -4,6 +4,7 @@
 
 #include "kernel/code/typed/operators.h"
 #include "kernel/data/moment.h"
+#include "kernel/types/any_operator.h"
 
 namespace m31::code {
 namespace {
@@ -142,7 +143,7 @@ std::optional<LoopValue> computed(const LoopOperation& operation, std::string_vi
 
 std::optional<LoopValue> replace_binary(const LoopOperation& operation) {
   LoopBuilder& build = operation.build;
-  const std::string_view name = operation.original.kids[0]->text;
+  const std::string_view name = core::without_columns(operation.original.kids[0]->text);
   if (operation.original.kids[0]->op != Op::string) return std::nullopt;
   if (name[0] != '<' && name[0] != '>' && name != "in")
     return std::ranges::count(word_operators, name, &WordOperator::name) > 0 ? computed(operation, name) : std::nullopt;
