@@ -28,6 +28,9 @@ class ColumnSource : public ChunkSource {
   // Returns a source with one count that has all columns of the same files, from their first row on.
   // REQUIRES: the files have inputs.
   virtual ColumnSource* reopen() const = 0;
+  // Returns a source with one count that has a batch without rows for each file of a sample (surveyed_inputs).
+  // Returns null if there is only one file, or if its footer cannot be read alone.
+  virtual ColumnSource* open_survey() const = 0;
 
   // From now on the source itself is empty, its inputs are the files, and their rows are read in ranges. Returns false
   // if something was polled, or the files cannot be read in parts.

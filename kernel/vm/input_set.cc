@@ -19,4 +19,11 @@ const InputSet& InputSet::empty() {
   return set;
 }
 
+std::vector<std::size_t> surveyed_inputs(std::size_t count) {
+  constexpr std::size_t surveyed_max = 32;
+  std::vector<std::size_t> numbers(std::min(count, surveyed_max));
+  for (std::size_t i = 1; i < numbers.size(); ++i) numbers[i] = i * (count - 1) / (numbers.size() - 1);
+  return numbers;
+}
+
 }  // namespace m31::vm

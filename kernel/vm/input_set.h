@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <string_view>
+#include <vector>
 
 namespace m31::vm {
 
@@ -36,5 +37,9 @@ class InputSet {
  protected:
   ~InputSet() = default;
 };
+
+// Returns the numbers of the files whose columns a reader looks at in advance. Of many files, these are evenly spaced
+// from the first to the last, so that the first row does not wait for thousands of requests.
+std::vector<std::size_t> surveyed_inputs(std::size_t count);
 
 }  // namespace m31::vm

@@ -32,6 +32,14 @@ class BatchColumn {
   const std::vector<std::string>& names() const { return names_; }
   const BatchColumn& field(std::size_t number) const { return parts_[number]; }
 
+  data::ColumnKind kind() const { return kind_; }
+  // Writers give a column without values an arbitrary type, which is mostly that of strings.
+  bool shows_kind() const {
+    if (is_blank() || rows_ == 0) return !is_blank() && kind_ != data::ColumnKind::text;
+    for (std::size_t row = 0; row < rows_; ++row)
+      if (!is_null(row)) return true;
+    return false;
+  }
   bool is_blank() const { return kind_ == data::ColumnKind::none; }
   // Returns false unless the value is None, a Bool, a string, or a number that needs no text.
   bool read_cell(std::size_t row, Cell& cell) const;

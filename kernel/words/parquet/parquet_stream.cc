@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "kernel/data/codec.h"
@@ -13,7 +14,8 @@ namespace m31::words {
 struct ParquetStream::State final : ReaderState {
   bool equals(const ReaderState& other, bool before_text) const override {
     const auto& state = static_cast<const State&>(other);
-    return warnings == state.warnings && (before_text || is_in_text == state.is_in_text);
+    return warnings == state.warnings && all_columns == state.all_columns &&
+           (before_text || is_in_text == state.is_in_text);
   }
   ParquetStream* open_at_start(ChunkReader input) const override {
     return new ParquetStream(std::move(input), nullptr, moments);
@@ -30,7 +32,8 @@ struct ParquetStream::State final : ReaderState {
   MomentTypes moments;
   bool is_in_text = false;
   std::vector<std::string> warnings, found_columns;
-  auto fields() { return std::tie(moments, is_in_text, warnings, found_columns); }
+  FileColumns all_columns;
+  auto fields() { return std::tie(moments, is_in_text, warnings, found_columns, all_columns); }
 };
 
 ParquetStream::ParquetStream(ChunkReader reader, vm::ColumnSource* columns, MomentTypes moments)
@@ -49,6 +52,7 @@ SharedState ParquetStream::state() const {
   auto state = std::make_shared<State>();
   state->moments = moments_;
   state->is_in_text = is_in_text_;
+  state->all_columns = all_columns_;
   state->warnings = warnings_;
   state->found_columns = found_columns_;
   return state;
@@ -58,6 +62,7 @@ void ParquetStream::take_over(const ReaderState& state, const ReadCounts&) {
   const auto& taken = static_cast<const State&>(state);
   is_in_text_ = taken.is_in_text;
   warnings_ = taken.warnings;
+  all_columns_ = taken.all_columns;
   for (const std::string& column : taken.found_columns) note_found(column);
 }
 
@@ -110,7 +115,9 @@ NativeStatus ParquetStream::read_type(NativeCall& call, const types::Type*& row,
 void ParquetStream::find_columns() {
   std::vector<std::string> names = rows_.names();
   keys_ = data::folder_keys_of(file_);
-  std::erase_if(keys_, [&](const data::FolderKey& key) { return std::ranges::count(rows_.names(), key.name) > 0; });
+  for (const std::string& name : all_columns_.names()) keys_.push_back({name});
+  std::set<std::string> known(names.begin(), names.end());
+  std::erase_if(keys_, [&](const data::FolderKey& key) { return !known.insert(key.name).second; });
   key_cells_.clear();
   for (const data::FolderKey& key : keys_) {
     names.push_back(key.name);
@@ -168,6 +175,9 @@ NativeStatus ParquetStream::read_batch(NativeCall& call) {
                       fmt::format("parquet: cannot read {}: DuckDB has sent rows that cannot be decoded",
                                   file_.empty() ? "the input" : file_));
   }
+  for (const std::uint32_t i : filled_)
+    if (const std::string change = all_columns_.add_kind(rows_.names()[i], rows_.field(i)); !change.empty())
+      vm::warn(call.fibril, fmt::format("parquet: {}: {}", file_, change));
   for (std::size_t i = 0; i < rows_.names().size(); ++i)
     if (rows_.field(i).has_long_decimals())
       vm::warn(call.fibril,
@@ -185,9 +195,24 @@ NativeStatus ParquetStream::answer_to(NativeCall& call, vm::ChunkSource::State s
   return state == wait ? NativeStatus::blocked : NativeStatus::done;
 }
 
+// A file that cannot be read ends the survey. Its error is raised when the rows before it have been read.
+NativeStatus ParquetStream::survey_files(NativeCall& call) {
+  using Source = vm::ChunkSource::State;
+  for (Source state{}; (state = survey_->poll(call.fibril)) != Source::end && state != Source::failed;) {
+    if (state != Source::ready) return state == Source::wait ? NativeStatus::blocked : NativeStatus::again;
+    all_columns_.add_names(survey_->take().view());
+  }
+  survey_.reset();
+  return NativeStatus::done;
+}
+
 NativeStatus ParquetStream::find_row(NativeCall& call, bool& found) {
   using Source = vm::ChunkSource::State;
+  // If only some columns are selected, the decoder itself supplies those that a file lacks.
+  if (is_unread_ && (!has_selected_ || sparse_)) survey_.reset(columns_->open_survey());
   is_unread_ = false;
+  if (survey_) [[unlikely]]
+    if (const NativeStatus status = survey_files(call); status != NativeStatus::done) return status;
   while (next_row_ == row_count_) {
     if (call.fuel < 0) return NativeStatus::again;
     const Source state = is_in_text_ ? texts_->poll(call.fibril) : texts_->begin(call.fibril);

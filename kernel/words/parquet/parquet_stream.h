@@ -1,5 +1,6 @@
 // ParquetStream: the rows of Parquet files, made from the batches of columns that the host's DuckDB sends
-// (kernel/data/column_batch.h). The keys in the folders of a file are further columns.
+// (kernel/data/column_batch.h). The keys in the folders of a file are further columns, and those that only other files
+// have are None.
 #pragma once
 
 #include <cstddef>
@@ -12,6 +13,7 @@
 
 #include "kernel/vm/column_source.h"
 #include "kernel/words/parquet/batch_column.h"
+#include "kernel/words/parquet/file_columns.h"
 #include "kernel/words/saving/folder_keys.h"
 #include "kernel/words/streams/record_stream.h"
 
@@ -49,6 +51,7 @@ class ParquetStream final : public RowStream, private ColumnBlock {
     return is_unread_ && !has_selected_ && columns_->files().inputs().count() > 0;
   }
   void read_all() override;
+  NativeStatus survey_files(NativeCall& call);
   NativeStatus find_row(NativeCall& call, bool& found);
   NativeStatus answer_to(NativeCall& call, vm::ChunkSource::State state);
   NativeStatus read_batch(NativeCall& call);
@@ -66,7 +69,7 @@ class ParquetStream final : public RowStream, private ColumnBlock {
   Slot make_row(vm::Heap& heap, std::size_t row) const override;
   Slot make_cell(vm::Heap& heap, std::size_t field, std::size_t row) const override;
   bool is_small(std::size_t field, std::size_t row) const override;
-  // Returns null unless the field is a key in the file's folders.
+  // Returns null unless the field is a key in the file's folders, or a column of other files.
   const Cell* key_at(std::size_t field) const {
     return field < rows_.names().size() ? nullptr : &key_cells_[field - rows_.names().size()];
   }
@@ -76,6 +79,8 @@ class ParquetStream final : public RowStream, private ColumnBlock {
   std::uint64_t repeated_rows_ = 0;    // After read_all, so many rows come that have been read already.
   std::optional<std::vector<std::string>> sparse_;
   const MomentTypes moments_;
+  Counted<vm::ColumnSource> survey_;
+  FileColumns all_columns_;
   bool is_unread_, is_in_text_ = false, has_selected_ = false;
   // The decoder of a range does not know what those of the earlier ranges have said.
   std::vector<std::string> warnings_, found_columns_;

@@ -112,6 +112,15 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
   void add_condition(const data::RowCondition& condition) override { flow_->selection.conditions.push_back(condition); }
   FlowSource& files() const override { return *flow_->files; }
   ColumnSource* reopen() const override { return new ParquetSource(files(), flow_->reader, true); }
+  ColumnSource* open_survey() const override {
+    if (texts_.size() < 2 || way_ == FileOrder::Way::streamed) return nullptr;
+    Counted<ParquetSource> survey(new ParquetSource(files(), flow_->reader, true));
+    survey->select({}, true);
+    survey->flow_->selection.has_rows = false;
+    survey->texts_.clear();
+    for (const std::size_t number : vm::surveyed_inputs(texts_.size())) survey->texts_.push_back(texts_[number]);
+    return survey.release();
+  }
 
   State poll(vm::Fibril& fibril) override { return noting_end(whole().poll(fibril)); }
   bool can_look() const override { return true; }
@@ -186,12 +195,12 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
 
   // The progress bar would otherwise wait for the bytes that are never fetched.
   State noting_end(State state) const {
-    if (state == State::end && !is_divided_) files().flow()->has_ended = true;
+    if (state == State::end && !is_divided_ && flow_->selection.has_rows) files().flow()->has_ended = true;
     return state;
   }
 
   const std::shared_ptr<ParquetFlow> flow_;
-  const std::deque<std::size_t> texts_;
+  std::deque<std::size_t> texts_;
   FileOrder::Way way_;
   const bool reads_again_;
   bool is_divided_ = false;

@@ -22,11 +22,12 @@ struct ColumnSelection {
   enum class Columns : std::uint8_t { all, named, sparse, last = sparse } columns = Columns::all;
   std::vector<std::string> names;
   std::vector<data::RowCondition> conditions;
+  bool has_rows = true;  // Otherwise, each file yields one batch, which only names its columns.
 
   // The rest is for a flow that is read in ranges. A mapper may not know yet all that the earlier ranges have found.
   enum class Reader : std::uint8_t { only_one, owner, mapper, last = mapper } reader = Reader::only_one;
   std::vector<std::string> found;  // Earlier files have had these of the named columns.
-  auto fields() { return std::tie(columns, names, conditions, reader, found); }
+  auto fields() { return std::tie(columns, names, conditions, has_rows, reader, found); }
 };
 
 struct FileOrder {

@@ -74,6 +74,7 @@ class FileReader {
       if (frame.tag == DuckFrame::selection) {
         selection_ = contents_of<ColumnSelection>(frame);
         warnings_.clear();
+        is_filtered_ = false;
       }
       if (frame.tag == DuckFrame::file) read_file(contents_of<runtime::FileOrder>(frame));
       return true;
@@ -162,8 +163,7 @@ class FileReader {
     }
     for (const std::string& name : missing.value_or(std::vector<std::string>())) {
       warn_once("there is no column `" + name + "`, so its cells are None here, and in other files without it");
-      columns_.push_back({name, &schema});
-      selected += "null, ";
+      columns_.push_back({name});
     }
     return selected.empty() ? "null" : selected;
   }
@@ -171,6 +171,7 @@ class FileReader {
   void send_rows() {
     RowFilter filter(connection_, *file_);
     const std::string selected = select_columns(filter);
+    if (!selection_.has_rows) return send_batch(nullptr, {});
     const RowSpan span = file_->begin_reading(order_, wanted_leaves_);
     filter.keep_only(span);
     is_filtered_ = filter.add(selection_.conditions);
