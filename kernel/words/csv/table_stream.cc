@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "kernel/data/folder_names.h"
 #include "kernel/words/csv/escaped_quotes.h"
 #include "kernel/words/csv/table_spacing.h"
 #include "kernel/words/csv/table_state.h"
@@ -37,12 +38,14 @@ NativeStatus TableStream::next_row(NativeCall& call, std::span<const std::string
 }
 
 void TableStream::read_sparse(std::vector<std::string> names) {
+  if (!header_.is_known() && options_.said.has_names != false) survey_.emplace(texts_->source().inputs(), names);
   options_.filled = std::move(names);
   if (header_.is_known()) scanner_.bind_columns();
 }
 
 void TableStream::read_all() {
   options_.only = options_.filled = std::nullopt;
+  survey_.reset();
   if (header_.is_known()) scanner_.bind_columns();
 }
 
@@ -221,11 +224,13 @@ NativeStatus TableStream::look_ahead(NativeCall& call) {
 NativeStatus TableStream::sort_record(NativeCall& call, std::string_view record, bool& found) {
   if (std::exchange(is_first_row_, false)) {
     bool is_data = false;
-    if (!header_.is_known() && !texts_->is_single())
-      header_.expect_later_texts(options_.only.value_or(std::vector<std::string>()));
+    const bool is_first_text = !header_.is_known();
+    if (is_first_text && !texts_->is_single())
+      header_.expect_later_texts(survey_ ? survey_->found() : options_.only.value_or(std::vector<std::string>()));
     const bool is_read = header_.read_first_row(call.fibril, report_, scanner_.cutter(), record, is_data);
     scanner_.bind_columns();
     if (!is_read) return call.raise(ErrorKind::bad_data, report_.fault());
+    if (is_first_text) warn_of_folder_keys(call.fibril);
     scanner_.find_kinds(call.fibril, is_data ? record : std::string_view(), ahead_, has_seen_whole_table());
     if (!is_data) return NativeStatus::done;
     if (wants_type_) {
@@ -241,6 +246,16 @@ NativeStatus TableStream::sort_record(NativeCall& call, std::string_view record,
   if (empty_rows_ == 0) return read_record(call, record, found);
   held_record_ = record;
   return NativeStatus::done;
+}
+
+// A program that only reads some fields gets an error if one of them is a key. One that names a single file knows its
+// key.
+void TableStream::warn_of_folder_keys(vm::Fibril& fibril) const {
+  if (was_asked_for_file || texts_->is_single() || !header_.is_dynamic() || options_.only || options_.filled) return;
+  for (const data::FolderKey& key : data::folder_keys_of(file_name()))
+    if (header_.shape().find(key.name) < 0)
+      return report_.warn_of_text(
+          fibril, "the rows lack the key `" + key.name + "` of their folders; add `| withKeys` to make it a column");
 }
 
 NativeStatus TableStream::read_held(NativeCall& call, bool& found) {
@@ -285,6 +300,8 @@ NativeStatus TableStream::answer_to(NativeCall& call, vm::ChunkSource::State sta
 
 NativeStatus TableStream::begin_text(NativeCall& call, bool& has_text) {
   using State = vm::ChunkSource::State;
+  if (const State state = survey_ ? survey_->run(call.fibril) : State::ready; state != State::ready)
+    return state == State::wait ? NativeStatus::blocked : NativeStatus::again;
   if (!is_begun_) {
     const State state = texts_->begin(call.fibril);
     if (state == State::end) return refuse_end(call);

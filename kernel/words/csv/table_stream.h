@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "kernel/words/csv/header_survey.h"
 #include "kernel/words/csv/row_places.h"
 #include "kernel/words/csv/row_scanner.h"
 #include "kernel/words/streams/each_text.h"
@@ -69,6 +70,7 @@ class TableStream final : public RowStream {
   bool can_read_usual_rows() const;
   NativeStatus begin_text(NativeCall& call, bool& has_text);
   NativeStatus find_form(NativeCall& call);
+  void warn_of_folder_keys(vm::Fibril& fibril) const;
   void find_spacing();
   void take_form(vm::Fibril& fibril, const TableForm& found);
   void begin_records(bool is_at_start = true);
@@ -85,6 +87,7 @@ class TableStream final : public RowStream {
 
   Counted<EachText> texts_;
   TableOptions options_;
+  std::optional<HeaderSurvey> survey_;
   TableReport report_{*texts_, options_};
   TableHeader header_{options_.row};
   RowScanner scanner_{options_, header_, report_};
