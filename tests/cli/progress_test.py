@@ -65,11 +65,11 @@ class Progress(shell.ShellTest):
 
 
 class Jobs(shell.ShellTest):
-    def test_each_job_has_a_gibibyte(self):
+    def test_each_job_has_enough_memory(self):
         os.makedirs(self.path("sys/fs/cgroup"))
         os.makedirs(self.path("proc"))
-        for free_gib, limit, expected in [(64, "max", 8), (3, "max", 3),
-                                          (64, 2 << 30, 2), (0, "max", 1)]:
+        for free_gib, limit, expected in [(64, "max", 8), (5, "max", 3),
+                                          (64, 3 << 30, 2), (0, "max", 1)]:
             self.write("proc/meminfo", f"MemAvailable: {free_gib << 20} kB\n")
             self.write("sys/fs/cgroup/memory.max", f"{limit}\n")
             jobs = subprocess.check_output(
