@@ -25,11 +25,12 @@ set(shortened
     jit/compiled_test M31_TEST_ROUNDS=1500
     replica/block_simulation_test M31_TEST_ROUNDS=20
     replica/simulation_test M31_TEST_ROUNDS=60
-    states/forged_test M31_TEST_ROUNDS=30)
+    states/forged_test M31_TEST_ROUNDS=30
+    tables/oracle_test M31_TEST_ROUNDS=180)
 
 # The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`. The rest of `tsan` has the label `named`, and only
 # runs in `./m31 test tsan NAME`.
-set(torment_ci allocations/ kernel/ store/ runtime/ "replica/(damaged_logs|full_store|fuzz|raft_log|restores|scenarios|voters)" shell/ lang/ "flows/(cuts|partitions|scratch|sorting|spellings|summaries|text_tools|programs|typed)" tables/saving tables/windows fuzz/ jit/ sim/ states/ demo/figure2 "cli/(list_index|long_session|parallel|session_model|tasks)" "python/(functions|session|values)" "constellation/(mapped_programs|turns|remote_calls|parquet_flows|exchange(_saving|_joins)?_test|many_nodes|steering|random_steering|residents|secrets|services|moved_loops|durable_(names|kills|streams|jobs|servers))")
+set(torment_ci allocations/ kernel/ store/ runtime/ "replica/(damaged_logs|full_store|fuzz|raft_log|restores|scenarios|voters)" shell/ lang/ "flows/(cuts|partitions|scratch|sorting|spellings|summaries|text_tools|programs|typed)" tables/answers tables/oracle tables/saving tables/windows fuzz/ jit/ sim/ states/ demo/figure2 "cli/(list_index|long_session|parallel|session_model|tasks)" "python/(functions|session|values)" "constellation/(mapped_programs|turns|remote_calls|parquet_flows|exchange(_saving|_joins)?_test|many_nodes|steering|random_steering|residents|secrets|services|moved_loops|durable_(names|kills|streams|jobs|servers))")
 # This one takes minutes, and `ci` has the same programs interpreted, and the tests of jit/, in that build.
 set(torment_all lang/programs_test_compiled)
 set(tsan_ci runtime/ store/ "flows/(cuts|objects|partitions|sandboxes|scratch|sorting|summaries|programs|typed_flows)" tables/decoder tables/fetched_parquet tables/saving cli/tasks "python/(functions|session)" "constellation/(mapped_programs|turns|remote_calls|agent_flows|parquet_flows|exchange(_saving|_joins)?_test|random_steering|residents|services)" "constellation/attached/cli/(ask|sh_terminal)_test")
