@@ -262,8 +262,8 @@ class Sentences(shell.ShellTest):
     def test_an_error_has_no_false_consequences(self):
         self.advises({
             "fs = [1]\nfs[0]": "use a different name",
-            "k = missing\nn = [1: 2].get(k) or 0\nprint(n + 1)": "assign",
-            "m = [:]\nkey = None\nfor x in missing:\n  key = x.name\n"
+            "k = absent\nn = [1: 2].get(k) or 0\nprint(n + 1)": "assign",
+            "m = [:]\nkey = None\nfor x in absent:\n  key = x.name\n"
             '  m[key] = 1\nprint(m["a"])': "assign"})
 
     def test_a_wrong_argument_does_not_select_a_rewrite(self):

@@ -34,7 +34,7 @@ def comparisons(source, keys):
             (f"{items} | sort", f"{items} | list | sort"),
             (f"{items} | sort | uniq", f"{items} | list | sort | uniq"),
             (f"{items} | sort(descending: True)",
-             f"{items} | list | sort | reverse")]
+             f"{items} | list | sort(descending: True)")]
         lines += [f"check(r'{flow}', [shown(x) for x in {flow}], "
                   f"[shown(x) for x in {other}])" for flow, other in pairs]
     return "\n".join(lines) + '\nprint("done")'

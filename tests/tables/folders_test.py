@@ -88,7 +88,7 @@ for path in host.list("t/**"): fs.write(path, host.readBytes(path))"""))
         self.assert_prints(rows + " | sumBy(.b)", "7")
         self.assert_prints(rows + " | toCsv", "a,b\n1,\n2,3\n,4")
         whole = " | filter(r => r.b > 3) | toCsv"
-        self.assert_fails(self.code(rows + whole), "add `| typed`")
+        self.assert_prints(rows + whole, "b,a\n4,")
         self.assert_prints(rows + " | typed" + whole, "a,b\n,4")
         self.assert_fails(self.code(rows + " | sumBy(.c)"), "TypeError")
 

@@ -12,6 +12,8 @@ READ = 'files("a.csv") | csv'
 TINY = {"M31_SPLIT_BYTES": "200"}
 ROUNDS = int(os.environ.get("M31_TEST_ROUNDS", 24 // shell.SLOW + 1))
 SEED = int(os.environ.get("M31_SEED", 1))
+EMPTY_STRING = ("warning: an empty cell in a column of strings is not None; "
+                "use `isMissing` or `dropMissing` to find it\n")
 GAPS = ["", "", "NA", "N/A", "null"]
 KINDS = {
     "ints": lambda r: str(r.randint(-3, 9)),
@@ -78,9 +80,13 @@ class Property(shell.ShellTest):
                 self.assertEqual((split.text, split.complaint),
                                  (stream.text, stream.complaint))
                 for done in stream, self.answers(" | list"):
+                    # This warning is no reason for a different answer.
+                    said = done.complaint.replace(EMPTY_STRING, "")
                     if is_uniform:
-                        self.assertEqual(done.complaint, "")
-                    if "warning" not in done.complaint:
+                        self.assertEqual(said, "")
+                        self.assertEqual(EMPTY_STRING in done.complaint,
+                                         EMPTY_STRING in typed.complaint)
+                    if "warning" not in said:
                         self.assertEqual(done.text, typed.text)
 
 
@@ -104,7 +110,7 @@ class Examples(shell.ShellTest):
     def test_among_strings_it_is_a_string(self):
         self.assertEqual(
             self.result("id,land\n1,SE\n2,\n3,NA\n",
-                        "count(r => r.land == None)"), ("0", ""))
+                        "count(r => r.land == None)"), ("0", EMPTY_STRING))
 
     def test_a_column_that_begins_without_values_causes_a_warning(self):
         text = "id,tip\n" + "1,\n" * 30000 + "2,5\n3,\n"
