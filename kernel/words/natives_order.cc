@@ -5,7 +5,7 @@
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/map_ops.h"
-#include "kernel/words/order_warnings.h"
+#include "kernel/words/sorting/order_warnings.h"
 #include "kernel/words/radix_order.h"
 #include "kernel/words/slot_order.h"
 

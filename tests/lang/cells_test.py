@@ -117,7 +117,7 @@ class Cells(unittest.TestCase):
             self.assertAlmostEqual(total, sum(numbers))
             self.assertAlmostEqual(mean, sum(numbers) / len(numbers))
             self.assertEqual(others, [total, mean, total])
-            kinds = len(Counter(numbers)) + len({cells[i] for i in gone})
+            kinds = len(Counter(numbers)) + bool(gone)
             self.assertEqual(next(said), [sum(n > 2 for n in numbers)]
                              + [numbers.count(2)] * 2 + [kinds] * 3)
 

@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "kernel/words/cell_order.h"
+#include "kernel/words/sorting/cell_order.h"
 #include "kernel/words/sorting/flat_values.h"
 #include "kernel/words/sorting/key_bytes.h"
 #include "kernel/words/sorting/sort_record.h"

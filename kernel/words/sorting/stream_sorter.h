@@ -10,9 +10,9 @@
 #include <string>
 
 #include "kernel/words/exchange/early_parts.h"
-#include "kernel/words/order_warnings.h"
 #include "kernel/words/sorting/external_sort.h"
 #include "kernel/words/sorting/item_records.h"
+#include "kernel/words/sorting/order_warnings.h"
 #include "kernel/words/streams/native_state.h"
 
 namespace m31::words {

@@ -1,4 +1,4 @@
-#include "kernel/words/order_warnings.h"
+#include "kernel/words/sorting/order_warnings.h"
 
 #include "kernel/base/strings.h"
 #include "kernel/data/moment_spelling.h"

@@ -1,4 +1,4 @@
-#include "kernel/words/cell_order.h"
+#include "kernel/words/sorting/cell_order.h"
 
 #include "kernel/base/cancel.h"
 #include "kernel/data/moment.h"
