@@ -74,14 +74,16 @@ class Pipeline:
         test = self.chance.choice(["<", ">=", "==", "!=", "in", "not in"])
         if kind == "date" and "json" in (self.first.form, self.second.form):
             test = "=="  # A string of JSON is not ordered against a date.
+        # A computed column of this kind may hold Ints.
+        column = f'"{name}"' + "::double" * (kind == "float")
         if test.endswith("in"):
             return (f"r.{name} {test} [{', '.join(ours)}]",
-                    f'coalesce("{name}" {test} {tuple(cells)}, '
+                    f'coalesce({column} {test} {tuple(cells)}, '
                     f'{test != "in"})')
         theirs = "is distinct from" if test == "!=" else test
         no_nan = f' and not isnan("{name}")' * (kind == "nan" and test == ">=")
         return (f"r.{name} {test} {ours[0]}",
-                f"(\"{name}\" {theirs} '{cells[0]}'{no_nan})")
+                f"({column} {theirs} '{cells[0]}'{no_nan})")
 
     def filter(self):
         tests = [self.condition() for _ in range(self.chance.randint(1, 2))]
