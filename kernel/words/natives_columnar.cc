@@ -30,9 +30,9 @@ using vm::Root;
 
 constexpr std::size_t discarded_cells = 1 << 18;
 
-void add_empty_columns(vm::Heap& heap, Root& table, const Type* row) {
+void add_empty_columns(vm::Heap& heap, Root& table, const Type* row, std::size_t count = 0) {
   if (!row) return;
-  for (const std::string_view name : types::field_names(row)) column_named(heap, table, name, 0);
+  for (const std::string_view name : types::field_names(row)) column_named(heap, table, name, count);
 }
 
 // Returns the type of the rows if they are records of Anys that all have it, and otherwise null.
@@ -219,7 +219,8 @@ NativeStatus read_columns(NativeCall& call) {
     if (const NativeStatus status = stream->read_next(call, found); status != NativeStatus::done) return status;
     stream->use.note(found);
     if (!found) {
-      if (state_slot(call, of_count) == 0) add_empty_columns(call.heap, table, stream->row_type());
+      // A file without rows has columns too.
+      add_empty_columns(call.heap, table, stream->row_type(), state_slot(call, of_count));
       return done(call, table.get());
     }
     const std::size_t before = state_slot(call, of_count)++;

@@ -3,7 +3,7 @@
 #include "kernel/code/flows/flow_roles.h"
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/held.h"
-#include "kernel/words/streams/record_stream.h"
+#include "kernel/words/csv/table_stream.h"
 
 namespace m31::words {
 namespace {
@@ -100,13 +100,23 @@ NativeStatus inputs_of_lines(NativeCall& call) {
   return done(call, vm::build(call.heap, call.result_type, data::Datum::of_items(std::move(files))));
 }
 
+std::vector<std::string> fields_named_in(const NativeCall& call) {
+  std::vector<std::string> names;
+  for (std::uint32_t i = 1; i < call.arg_count; ++i) names.emplace_back(vm::text_of(call.args[i]));
+  return names;
+}
+
 // args: a reader's stream, and the names of the fields that the program looks at (kernel/code/flows/used_fields.h).
 template <void (RowStream::*read)(std::vector<std::string>)>
 NativeStatus narrow_rows(NativeCall& call) {
-  std::vector<std::string> names;
-  for (std::uint32_t i = 1; i < call.arg_count; ++i) names.emplace_back(vm::text_of(call.args[i]));
   if (auto* const rows = native_object<RowStream>(call.args[0]); rows->begin_narrowing())
-    (rows->*read)(std::move(names));
+    (rows->*read)(fields_named_in(call));
+  return done(call, call.args[0]);
+}
+
+// It has the same arguments, but the program also uses the rows as a whole.
+NativeStatus expect_fields(NativeCall& call) {
+  if (auto* const table = native_object<TableStream>(call.args[0])) table->expect_columns(fields_named_in(call));
   return done(call, call.args[0]);
 }
 
@@ -138,6 +148,7 @@ constexpr vm::NativeEntry row_source_entries[] = {{"rows.source", row_source},
                                                   {"rows.orColumns", rows_or_columns},
                                                   {"rows.only", narrow_rows<&RowStream::read_only>, 1},
                                                   {"rows.sparse", narrow_rows<&RowStream::read_sparse>, 1},
+                                                  {"rows.expect", expect_fields, 1},
                                                   {"rows.file", source_file},
                                                   {"lines.inputs", inputs_of_lines},
                                                   {"rows.extended", note_extended_row},

@@ -30,6 +30,7 @@ class Uneven(shell.ShellTest):
                 (" | sumBy(.Tip)", "180"), (" | count({Tip: 2})", "90"),
                 (" | sumBy(.cab, .Tip)", "x\t180\ny\t0"),
                 (" | count(r => r.Tip == 2 and r.fare > 0)", "90"),
+                (" | topBy(.Tip, 1) | toCsv", "cab,fare,Tip\nx,20,2"),
                 ("({Tip: Int?}) | count(r => r.Tip == None)", "180")]:
             for done in self.runs(ALL + ending):
                 self.assertEqual(self.assert_ok(done).text.strip(), printed)
@@ -45,7 +46,7 @@ class Uneven(shell.ShellTest):
                 self.assert_fails(done, error, "`top`: the columns are cab, "
                                   "fare, Tip")
         self.assert_fails(self.code(f"{ALL} | sumBy(.Fare)"), "letter case")
-        self.assert_fails(self.code(f"{ALL} | filter(r => r.Tip > 0)"),
+        self.assert_fails(self.code(f"{ALL} | filter(r => r.top > 0)"),
                           "add `| typed`")
         self.assert_prints(f"{ALL} | typed | filter(r => r.Tip == 2) | len",
                            "90")

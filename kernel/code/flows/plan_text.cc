@@ -74,7 +74,7 @@ bool can_open(const Expr& source) {
 
 std::string fields_read_by(Steps steps) {
   const auto narrowing = std::ranges::find_if(steps, [](const Expr* step) { return is_narrowing(*step); });
-  if (narrowing == steps.end()) return {};
+  if (narrowing == steps.end() || (*narrowing)->text == "rows.expect") return {};
   std::vector<std::string_view> names;
   for (const Expr* name : (*narrowing)->kids.subspan(1)) names.push_back(name->text);
   return "; read: " + (names.empty() ? "no field" : listed(names));

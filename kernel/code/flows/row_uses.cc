@@ -113,7 +113,7 @@ class RowTracker {
     for (std::size_t i = 0; i < function.is_var.size(); ++i)
       if (function.is_var[i]) escape(frame.locals[i]);
     escape(frame.result);
-    uses_.is_whole |= frame.hands_on;
+    uses_.is_whole |= frame.hands_on || has_given_up_;
     return uses_;
   }
 
@@ -123,14 +123,14 @@ class RowTracker {
       const Frame before = frame;
       const Paths value = visit(*function.body, frame);
       add(frame.result, value);
-      if (frame == before || uses_.is_whole) return frame;
+      if (frame == before || has_given_up_) return frame;
     }
   }
 
   void escape(const Paths& paths) { uses_.is_whole |= !paths.empty(); }
 
   void add(Paths& to, const Paths& more) {
-    uses_.is_whole |= std::ranges::any_of(more, [](const Path& path) { return path.size() > path_bytes_max; });
+    has_given_up_ |= std::ranges::any_of(more, [](const Path& path) { return path.size() > path_bytes_max; });
     to.insert(more.begin(), more.end());
   }
 
@@ -317,6 +317,7 @@ class RowTracker {
 
   const Expr& reader_;
   RowUses uses_;
+  bool has_given_up_ = false;  // Rows are nested so deeply that their paths might grow without end.
   std::map<std::tuple<const FnInstance*, std::size_t, Path>, std::optional<Frame>> calls_;
 };
 

@@ -30,9 +30,12 @@ const Expr* narrowed(const Expr& expr, FnInstance& function, Arena& arena) {
   const Expr* const copy = build.with_kids(expr, [&](const Expr& kid) { return narrowed(kid, function, arena); });
   if (!is_dynamic_reader(expr)) return copy;
   const RowUses uses = uses_of_rows(function, expr);
-  if (uses.is_whole || (uses.needs_names && is_json_reader(expr))) return copy;
+  if (uses.is_whole ? !is_table_reader(expr) || uses.fields.empty() : uses.needs_names && is_json_reader(expr))
+    return copy;
   ExprBuilder::Kids arguments{copy};
   for (const std::string_view name : uses.fields) arguments.push_back(build.string(name));
+  // Whole rows keep all their columns, but a field that they are asked for may only be a column of later files.
+  if (uses.is_whole) return build.native("rows.expect", expr.type, arguments);
   // With `rows.only`, it is an error if no file has a used column. A row that is stored may never be asked for it.
   // Rows from elsewhere must have the same columns whether or not their stream can be followed.
   const bool is_sparse =
@@ -53,7 +56,8 @@ bool is_reader(const Expr& expr) {
 }
 
 bool is_narrowing(const Expr& expr) {
-  return expr.op == Op::native && (expr.text == "rows.only" || expr.text == "rows.sparse");
+  return expr.op == Op::native &&
+         (expr.text == "rows.only" || expr.text == "rows.sparse" || expr.text == "rows.expect");
 }
 
 const Expr* with_used_fields(FnInstance& function, Arena& arena) { return narrowed(*function.body, function, arena); }

@@ -10,10 +10,10 @@ namespace m31::code {
 // Returns whether this native word reads the rows of a table or the values of JSON from a stream of text.
 bool is_reader(const core::Expr& expr);
 bool is_table_reader(const core::Expr& expr);
-// Returns whether this is one of the two calls that with_used_fields puts around a reader.
+// Returns whether this is one of the calls that with_used_fields puts around a reader.
 bool is_narrowing(const core::Expr& expr);
 
-// Returns the body of `function` with the native word `rows.only` or `rows.sparse` around each such reader.
+// Returns the body of `function` with the native word `rows.only`, `rows.sparse` or `rows.expect` around its readers.
 const core::Expr* with_used_fields(core::FnInstance& function, Arena& arena);
 
 }  // namespace m31::code

@@ -37,8 +37,13 @@ NativeStatus TableStream::next_row(NativeCall& call, std::span<const std::string
   return NativeStatus::done;
 }
 
+void TableStream::expect_columns(std::vector<std::string> names) {
+  if (!header_.is_known() && options_.said.has_names != false)
+    survey_.emplace(texts_->source().inputs(), std::move(names));
+}
+
 void TableStream::read_sparse(std::vector<std::string> names) {
-  if (!header_.is_known() && options_.said.has_names != false) survey_.emplace(texts_->source().inputs(), names);
+  expect_columns(names);
   options_.filled = std::move(names);
   if (header_.is_known()) scanner_.bind_columns();
 }
@@ -226,7 +231,7 @@ NativeStatus TableStream::sort_record(NativeCall& call, std::string_view record,
     bool is_data = false;
     const bool is_first_text = !header_.is_known();
     if (is_first_text && !texts_->is_single())
-      header_.expect_later_texts(survey_ ? survey_->found() : options_.only.value_or(std::vector<std::string>()));
+      header_.expect_later_texts(options_.only.value_or(survey_ ? survey_->found() : std::vector<std::string>()));
     const bool is_read = header_.read_first_row(call.fibril, report_, scanner_.cutter(), record, is_data);
     scanner_.bind_columns();
     if (!is_read) return call.raise(ErrorKind::bad_data, report_.fault());

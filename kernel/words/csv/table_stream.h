@@ -33,6 +33,7 @@ class TableStream final : public RowStream {
   std::string_view file_name() const override { return texts_->name(); }
   std::int64_t line() const override { return report_.line(); }
   void expect_typed() { scanner_.expect_typed(); }
+  void expect_columns(std::vector<std::string> names);  // All rows get those of them that a later file has.
   void read_only(std::vector<std::string> names) override { options_.only = std::move(names); }
   void read_sparse(std::vector<std::string> names) override;
   const std::vector<std::string>* sparse_fields() const override {

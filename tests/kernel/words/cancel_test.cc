@@ -211,6 +211,7 @@ const std::set<std::string_view> short_words = {
     "join.state",
     "keys.numberOf",
     "rows.sparse",
+    "rows.expect",
     "rows.used",
     "rows.isAtCut",
     "sums.add",
