@@ -97,6 +97,10 @@ class Gaps(Answers):
         self.check(f"{A} | columns(t => {{n: sort(t.grams, descending: True)}}"
                    ") | take(2) | map(.n)", "[5000, 3000]")
 
+    def test_a_group_without_numbers_has_no_ranks(self):
+        self.check(A + " | columnsBy(.id, t => {n: rank(t.grams)}) | map(.n)",
+                   "[1, None, None, 1]")
+
     def test_counts_find_their_gaps_by_none_and_by_the_spelling(self):
         self.check(f'(n = {A} | countBy(.grams); (len(n), n[None], n["NA"]))',
                    "(3, 2, 2)")
@@ -113,6 +117,13 @@ class Gaps(Answers):
 
 
 class Keys(Answers):
+    def test_a_join_of_dates_with_strings_may_find_nothing(self):
+        self.write("a.csv", "day,n\n2026-01-02,1\n")
+        self.write("b.csv", "day,n\n2026-01-31,1\n")
+        for rows in FORMS:
+            self.check(f"{rows} | joinBy({B} | typed, r => (r.day, r.n), "
+                       "inner: True) | len", "0")
+
     def test_dates_that_are_ordered_as_strings_are_reported(self):
         self.write("a.csv", "k,day,iso\na,9/30/2025,2025-09-30\n"
                    "a,10/15/2025,2025-10-15\n")
@@ -194,7 +205,8 @@ class Parquet(Answers, WithDuckDB):
 
     def test_whole_rows_have_the_columns_of_all_files(self):
         self.save("1 a", "2 a, 3 b", "4 b")
-        self.check(self.ALL, "[{a: 1, b: None}, {a: 2, b: 3}, {b: 4, a: None}]")
+        self.check(self.ALL,
+                   "[{a: 1, b: None}, {a: 2, b: 3}, {b: 4, a: None}]")
         self.assert_fails(self.code(
             self.ALL + " | joinBy([{a: 1}], .a) | sumBy(.c)"), "no field c")
 

@@ -108,6 +108,10 @@ class Pipeline:
 
     def join(self):
         shared = [each for each in self.second.columns if each in self.columns]
+        # If only 3.9.2 is left, all versions of `t` are strings and all of `u`
+        # are numbers, and M31 refuses such a join.
+        if "v" in shared and {"filter", "top"} & set(self.stages):
+            shared.remove("v")
         if not shared:
             return
         keys = self.chance.sample(shared, min(len(shared),

@@ -158,6 +158,18 @@ bool do_keys_match(Slot a, Slot b, KeyKinds kinds) {
   return is_match;
 }
 
+bool are_comparable_keys(Slot a, Slot b) {
+  bool are_comparable = true;
+  each_key_part(a, b, [&](Unboxed x, Unboxed y, std::uint32_t) {
+    if (x.type == y.type || (is_number_part(x) && is_number_part(y))) return;
+    if (is_string_part(y)) std::swap(x, y);
+    const std::string_view text = is_string_part(x) ? vm::text_of(x.value) : "";
+    are_comparable &= data::is_moment(y.type) ? nanoseconds_spelt_by(text, data::DayOrder::unknown).has_value()
+                                              : y.type->kind == TypeKind::boolean && data::read_bool(text).has_value();
+  });
+  return are_comparable;
+}
+
 const char* about_near_miss(Slot a, Slot b) {
   const char* warning = nullptr;
   each_key_part(a, b, [&](Unboxed x, Unboxed y, std::uint32_t) {

@@ -21,6 +21,8 @@ bool has_part_with_text_form(vm::Slot key);
 // Returns whether a part is missing, so that the key matches nothing. NA may be a code until its column has a value.
 bool is_gap_key(vm::Slot key);
 bool do_keys_match(vm::Slot a, vm::Slot b, KeyKinds kinds);
+// Returns whether keys like these could match, as a date and a string that spells another date could.
+bool are_comparable_keys(vm::Slot a, vm::Slot b);
 // Returns a warning if two keys that do not match are probably meant to, and otherwise null.
 const char* about_near_miss(vm::Slot a, vm::Slot b);
 

@@ -78,7 +78,10 @@ vm::NativeStatus cells_of_join(vm::NativeCall& call) {
   return done(call, JoinIndex(call.heap, call.args[0]).cells_at(static_cast<JoinIndex::Cursor>(call.args[1])));
 }
 
-// The argument of these two is a key.
+// The arguments of these three are keys.
+vm::NativeStatus keys_are_comparable(vm::NativeCall& call) {
+  return done(call, are_comparable_keys(call.args[0], call.args[1]));
+}
 vm::NativeStatus key_has_gap(vm::NativeCall& call) { return done(call, is_gap_key(call.args[0])); }
 vm::NativeStatus types_of_key(vm::NativeCall& call) { return done(call, types_of_join_key(call.args[0])); }
 
@@ -302,6 +305,7 @@ constexpr vm::NativeEntry join_entries[] = {{"join.pack", pack_join_rows, 0, 1},
                                             {"join.instant", number_of_instant},
                                             {"join.kindOfInstant", kind_of_instant},
                                             {"join.typesOfKey", types_of_key},
+                                            {"join.areComparable", keys_are_comparable},
                                             {"join.isGapKey", key_has_gap},
                                             quick_entry<is_join_late>("join.isLate"),
                                             quick_entry<join_reads_ahead>("join.readsAhead"),

@@ -79,6 +79,7 @@ const std::set<std::string_view> short_words = {
     "join.ownCursor",
     "join.cells",
     "join.isGapKey",
+    "join.areComparable",
     "join.typesOfKey",
     "partitioner.start",
     "partitioner.review",
