@@ -31,7 +31,8 @@ class Uneven(shell.ShellTest):
                 (" | sumBy(.cab, .Tip)", "x\t180\ny\t0"),
                 (" | count(r => r.Tip == 2 and r.fare > 0)", "90"),
                 (" | topBy(.Tip, 1) | toCsv", "cab,fare,Tip\nx,20,2"),
-                (" | take(300) | sumBy(.cab, .Tip)", "x\t180\ny\t0"),
+                (" | dropMissing(.cab) | sumBy(.cab, .Tip)", "x\t180\ny\t0"),
+                (" | sortBy(.cab) | sumBy(.cab, .Tip)", "x\t180\ny\t0"),
                 ("({Tip: Int?}) | count(r => r.Tip == None)", "180")]:
             for done in self.runs(ALL + ending):
                 self.assertEqual(self.assert_ok(done).text.strip(), printed)

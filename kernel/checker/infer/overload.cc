@@ -235,7 +235,7 @@ std::optional<Match> Inference::match(const FnDef& def, std::vector<Arg>& args, 
     // Behind a function such as `filter` no reader can be asked for a field, so there `.name` stays a function.
     const bool is_behind_function = i > 0 && is_row_argument(vars.resolve(value->type), bound) && is_template(vars.resolve(value->type)) &&
                                     args[0].value && args[0].value->op == Op::call &&
-                                    (args[0].value->callee->gives_items || args[0].value->callee->name == "joinBy");
+                                    (args[0].value->callee->gives_items || is_stage_of_rows(*this, *args[0].value));
     int score = is_other || is_behind_function ? -1 : match_arg(value, types[i], generic, mixes && !def.params[i].is_var);
     if (score < 0) {
       std::string text = "expected " + show(types[i]) + ", found " + show(value->type);

@@ -50,6 +50,12 @@ Expr* as_typed_later(Inference& in, Expr* rows) {
   return has_columns ? in.call_word("_typedLater", kids, rows->span) : rows;
 }
 
+bool is_stage_of_rows(Inference& in, const Expr& call) {
+  if (library_callee(call).empty() || call.kids.empty()) return false;
+  const Type* const input = in.vars.zonk(call.kids[0]->type);
+  return call.callee->name == "joinBy" || (input->kind == TypeKind::stream && input->args[0]->kind == TypeKind::any);
+}
+
 Expr* sum_by_fields(Inference& in, const Callable& callable, const std::vector<Arg>& args, syntax::Span span) {
   if (callable.name != "sumBy" || args.size() != 3 || in.context.module->is_library) return nullptr;
   const Expr& rows = *args[0].value;

@@ -93,14 +93,6 @@ const Expr* field_read_by(const Expr& native) {
   return name->op == Op::string ? name : nullptr;
 }
 
-// Returns the name in an argument `.name` that was converted to a rows.Field, or null.
-const Expr* field_passed_as(const Expr& argument) {
-  const Expr& value = argument.op == Op::block && !argument.kids.empty() ? *argument.kids.back() : argument;
-  const bool is_field = value.op == Op::make_record && value.type->kind == types::TypeKind::named &&
-                        value.type->decl->module == "rows" && value.type->decl->name == "Field";
-  return is_field && value.kids[0]->op == Op::string ? value.kids[0] : nullptr;
-}
-
 // This is where rows are in one call of a function. The order of its statements is ignored.
 struct Frame {
   std::vector<Paths> locals;
@@ -174,10 +166,6 @@ class RowTracker {
 
   Paths after_call(const Expr& call, const std::vector<Paths>& arguments, Frame& frame) {
     const FnInstance& callee = *call.callee;
-    // A function that gets the reader itself passes these names on to it.
-    for (const Expr* argument : call.kids)
-      if (const Expr* const name = field_passed_as(*argument); name && call.kids[0] != &reader_)
-        uses_.fields.insert(name->text);
     if (callee.is_of_library && (callee.name == "_byColumn" || callee.name == "_byRow")) {
       const bool is_by_row = callee.name == "_byRow";
       // The reader of a stream would be asked for all of its columns.

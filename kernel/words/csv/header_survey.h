@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "kernel/words/streams/counted_source.h"
+#include "kernel/words/streams/text_stream.h"
 
 namespace m31::words {
 
