@@ -117,10 +117,10 @@ NativeStatus sum_first(NativeCall& call) {
   return done(call, sum.get());
 }
 
-// For an Any, a sum of nothing is None. May collect.
+// May collect.
 Slot value_as(vm::Heap& heap, const types::Type* type, const RunningSum& sum) {
   if (!vm::is_boxed(type)) return sum.value().value;
-  if (sum.kind == RunningSum::Kind::nothing || sum.kind == RunningSum::Kind::other) return sum.other;
+  if (sum.kind == RunningSum::Kind::other) return sum.other;
   const vm::Held value = sum.value();
   return vm::make_box(heap, value.type->id, value.value, false);
 }

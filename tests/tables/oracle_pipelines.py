@@ -205,7 +205,7 @@ class Pipeline:
         self.columns = {key: self.columns[key]}
         name = self.fresh("int")
         self.add(f"sumBy(.{key}, .{number})"
-                 f" | map((key, n) => {{{key}: key, {name}: n ?? 0}})",
+                 f" | map((key, total) => {{{key}: key, {name}: total}})",
                  f'"{key}", coalesce(sum({number}), 0) {name}, '
                  "min(place) place", "group by all")
 
