@@ -1,5 +1,7 @@
 #include "kernel/checker/infer/written_rows.h"
 
+#include <algorithm>
+
 #include <utility>
 
 #include "kernel/code/flows/flow_roles.h"
