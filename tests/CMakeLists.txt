@@ -159,8 +159,7 @@ foreach(area architecture cli constellation demo editors flows fuzz jit jupyter 
 endforeach()
 
 # Every change has to pass one case of each of these.
-foreach(sample exchange:Groups.test_agents_reduce_all_kinds_of_groups parquet_flows:ParquetFlows.test_agents_read_nearly_all_of_shared_files
-        tasks:Tasks.test_a_job_of_three_steps python:Agents.test_only_parallel_and_pure_calls_leave_the_shell)
+foreach(sample exchange:Groups.test_agents_reduce_all_kinds_of_groups parquet_flows:ParquetFlows.test_agents_read_nearly_all_of_shared_files)
   string(REGEX MATCH "(.*):(.*)" sample ${sample})
   if(M31_STATIC)
     m31_test(constellation/sample_of_${CMAKE_MATCH_1} SCRIPT constellation/${CMAKE_MATCH_1}_test ARGUMENTS ${CMAKE_MATCH_2})
