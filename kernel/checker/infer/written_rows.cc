@@ -1,7 +1,6 @@
 #include "kernel/checker/infer/written_rows.h"
 
 #include <algorithm>
-
 #include <utility>
 
 #include "kernel/code/flows/flow_roles.h"

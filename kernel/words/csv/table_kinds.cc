@@ -51,12 +51,13 @@ void RowScanner::find_kinds(vm::Fibril& fibril, std::string_view first_row, std:
     const bool is_watched = (survey.has_numbers || !survey.has_strings) && is_used(column);
     column.watched_gaps = is_watched && has_file ? origins_max : 0;
     column.watched_strings = is_watched ? origins_max : 0;
+    const bool had_values = is_later && column.holds != Column::Holds::nothing;
     // `typed` converts a column without any value to None.
     const bool is_empty = is_whole_table && survey.holds == Column::Holds::nothing;
     if (add_holds(column, is_empty ? Column::Holds::numbers : survey.holds) && !survey.has_codes)
       report_.warn_of_text(fibril, "there are strings in `" + std::string(column.name) +
                                        "`, whose cells in earlier files were read as numbers" + advice_on_strings);
-    if (survey.has_codes && !std::exchange(column.is_code, true) && is_later)
+    if (survey.has_codes && !std::exchange(column.is_code, true) && had_values)
       report_.warn_of_text(fibril, "there are codes like 01001 in `" + std::string(column.name) +
                                        "`, whose cells in earlier files were read as numbers" +
                                        advice_on_codes(column));
