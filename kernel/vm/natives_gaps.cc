@@ -61,7 +61,7 @@ NativeStatus contains_cell(NativeCall& call) {
               kind == TypeKind::map ? map_find(call.args[0], item, wanted) != nullptr : list_has(call, item, wanted));
 }
 
-// The argument of the others is an Any.
+// The arguments of the others are Anys.
 NativeStatus is_missing_value(NativeCall& call) {
   return done(call, is_null_or_empty({held(call.args[0]), call.args[0]}));
 }
@@ -83,6 +83,17 @@ NativeStatus has_missing_cell(NativeCall& call) {
   return done(call, 0);
 }
 
+// It may return false for rows that have the same columns.
+NativeStatus has_same_columns(NativeCall& call) {
+  const Held row = held(call.args[0]), other = held(call.args[1]);
+  if (row.type != other.type || row.type->kind != TypeKind::map) return done(call, row.type == other.type);
+  const auto is_same_key = [&](const MapEntry& a, const MapEntry& b) {
+    note_cancellable_work(sizeof(Box));
+    return a.hash && a.hash == b.hash && equal(row.type->args[0], a.key, b.key);
+  };
+  return done(call, std::ranges::equal(entries_of(row.value), entries_of(other.value), is_same_key));
+}
+
 NativeStatus equals_none(NativeCall& call) {
   if (cell_format(call.args[0]) == data::missing_string_cell && is_empty_cell(call.args[0]))
     warn(call.fibril, "an empty cell in a column of strings is not None; use `isMissing` or `dropMissing` to find it");
@@ -91,6 +102,7 @@ NativeStatus equals_none(NativeCall& call) {
 
 constexpr NativeEntry gap_entries[] = {{"any.isMissing", is_missing_value},
                                        {"any.hasMissing", has_missing_cell},
+                                       {"any.hasSameColumns", has_same_columns},
                                        {"any.equalsNone", equals_none},
                                        {"contains.cell", contains_cell}};
 

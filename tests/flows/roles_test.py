@@ -24,7 +24,7 @@ SPLIT = {
     **{name: f"{LINES} | {name} | freq" for name in
        ("lines", "lower", "split", "trim", "upper", "words")},
     "compact": NUMBERS + " | compact | sum",
-    "dropMissing": ROWS + " | dropMissing | count",
+    "dropMissing": ROWS + " | dropMissing(.n) | count",
     "fillMissing": ROWS + " | fillMissing({n: 0}) | sumBy(.n)",
     "filter": NUMBERS + " | filter(n => n > 0) | sum",
     "flatMap": NUMBERS + " | flatMap(n => [n]) | sum",

@@ -51,6 +51,23 @@ class Gaps(Answers):
         self.check(rows + ' | dropMissing(["b"]) | map(.a)', "[1]")
         self.check(rows + " | fillMissing({b: 5}) | map(.b)", "[2, 5]")
 
+    def test_a_row_is_incomplete_if_another_has_more_columns(self):
+        self.write("a.jsonl", '{"a":0}\n{"a":1,"b":2}\n{"a":3}\nnull\n'
+                   '{"b":5,"a":4}\n{"b":6}\n')
+        self.check('files("a.jsonl") | json | dropMissing | map(.a)', "[1, 4]")
+        self.write("b.csv", "id,sex,grams,age\n5,M,1,2\n")
+        self.check('files("?.csv") | csv | dropMissing | map(.id)', "[5]")
+        self.write("a.jsonl", '{"a":0}\n' * 10_001)
+        self.check('files("a.jsonl") | json | dropMissing | count', "10001")
+        self.write("b.jsonl", '{"a":1,"b":2}\n')
+        self.assert_fails(self.code('files("*.jsonl") | json | dropMissing'),
+                          "the new column `b`")
+
+    def test_codes_after_a_file_without_rows_cause_no_warning(self):
+        self.write("a.csv", "zip\n")
+        self.write("b.csv", "zip\n01001\n")
+        self.check('files("?.csv") | csv | map(.zip)', '["01001"]')
+
     def test_or_none_passes_gaps_on(self):
         for rows in (*FORMS, A + "({id: Int, grams: Int?})"):
             self.check(rows + " | map(r => orNone(r.id + abs(r.grams) / 1e3))",

@@ -138,6 +138,8 @@ bool is_carrying(const Expr& call) {
 
 bool is_lazy_stage(const Expr& stage) {
   if (stage.op != Op::call) return false;
+  // Whether a whole row is complete depends on the columns of the other rows.
+  if (stage.kids.size() == 1 && stage_name(stage) == "dropMissing") return false;
   if (has_role(stage_name(stage), Role::asks_reader))
     return stage.integer == known_stage || has_table_rows(*stage.kids[0]) || has_lines(*stage.kids[0]);
   return has_role(stage_name(stage), Role::lazy_stage) || is_join(stage) || is_probe(stage);

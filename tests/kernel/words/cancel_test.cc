@@ -428,6 +428,7 @@ const std::map<std::string_view, std::string_view> long_words = {
     {"sort.list", "count(sort([(i * 7919) % 100003 for i in 0..100000]))"},
     {"sort.plain", "count(_sortPlainly([(i * 7919) % 100003 for i in 0..100000]))"},
     {"contains.cell", "_cell(-1) in list(0..300000)"},
+    {"any.hasSameColumns", "m = [i: i for i in 0..100000]; _hasSameColumns(m, m)"},
     {"any.hasMissing", "_hasMissingCell([i: i for i in 0..100000])"},
     {"keys.areSame", "_isSameKey([[i] for i in 0..100000], [[i] for i in 0..100000])"},
     {"columns.markMissing", "len(_withMissingCells([\"a\": _cells(0..100000)]))"},
