@@ -141,8 +141,8 @@ tried("removing", lambda: os.remove(here + "/a.txt"))
 tried("chmod", lambda: os.chmod(here + "/a.txt", 0o777))
 for folder in "/", "/tmp", "/var/tmp", "/dev", "/run", "/etc", os.path.expanduser("~"):
     tried("writing into " + folder, lambda: open(folder + "/m31-jail-test", "w"))
-for family in socket.AF_INET, socket.AF_INET6, socket.AF_UNIX, socket.AF_NETLINK:
-    tried("a socket of family %d" % family, lambda: socket.socket(family))
+for family in socket.AF_PACKET, socket.AF_VSOCK, socket.AF_NETLINK:
+    tried("a socket of family %d" % family, lambda: socket.socket(family, socket.SOCK_STREAM if family == socket.AF_VSOCK else socket.SOCK_RAW))
 tried("killing", lambda: os.kill(int(sys.argv[1]), 0))
 libc = ctypes.CDLL(None, use_errno=True)
 def call(f, *arguments):

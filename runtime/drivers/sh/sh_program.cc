@@ -277,7 +277,7 @@ std::string advice_for(const ShCommand& command, std::string_view said) {
   if (!command.options.task_folder.empty() && says_any(said, {"No such file"})) return " (a task only sees the files in its `reads`)";
   if (!command.options.task_folder.empty() && command.in_jail && says_any(said, {"Read-only file system", "resource busy"}))
     return " (a task cannot change its inputs, or any file outside its own folder)";
-  if (command.in_jail && says_any(said, {"Read-only file system", "Operation not permitted", "resolve", "Network is unreachable"}))
+  if (command.in_jail && says_any(said, {"Read-only file system", "Operation not permitted", "resolve", "Network is unreachable", "connect", "Connection refused"}))
     return " (it ran in a jail: it can write only in $TMPDIR and has no network; `jail: False` runs it without a jail)";
   return {};
 }

@@ -3,11 +3,14 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/capability.h>
+#include <net/if.h>
 #include <sched.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -46,7 +49,8 @@ bool set_recursively(const char* path, std::uint64_t attributes) {
 }
 
 // A read-only mount does not keep anybody from writing to a device, or from opening one that should not be seen: so /dev is made anew.
-std::optional<JailTrouble> make_files_read_only(std::uint64_t scratch_bytes, const char* task_folder) {
+std::optional<JailTrouble> make_files_read_only(std::uint64_t scratch_bytes, JailTask task, std::vector<std::string>& writable_folders) {
+  const char* const task_folder = task.folder;
   if (mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0) return trouble("make its mounts private");
   int kept[std::size(devices)];
   for (std::size_t i = 0; i < std::size(devices); ++i)
@@ -74,8 +78,20 @@ std::optional<JailTrouble> make_files_read_only(std::uint64_t scratch_bytes, con
   // Of root RLIMIT_NPROC says nothing; newer kernels (6.14) have this for each jail.
   write_file("/proc/sys/kernel/pid_max", std::to_string(processes_max));
   if (mount_setattr(AT_FDCWD, "/proc", 0, &read_only, sizeof read_only) != 0) return trouble("make /proc read-only");
+  writable_folders = mount_private_layers(task);
+  if (task_folder) writable_folders.emplace_back(task_folder);
   // Before this point, an input in /proc or /dev would be that of the machine.
   return task_folder ? mount_task_folder(writable, task_folder) : std::nullopt;
+}
+
+// Most programs do not need it, so a failure is ignored.
+void start_loopback() {
+  const int any = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+  ifreq request{};
+  memcpy(request.ifr_name, "lo", sizeof "lo");
+  request.ifr_flags = IFF_UP;
+  ioctl(any, SIOCSIFFLAGS, &request);
+  close(any);
 }
 
 void limit(int resource, rlim_t value) {
@@ -127,11 +143,13 @@ std::optional<JailTrouble> leave_namespaces() {
 }
 
 std::optional<JailTrouble> confine_jail(std::uint64_t memory_bytes, JailTask task) {
-  if (auto failed = make_files_read_only(memory_bytes == 0 ? scratch_bytes_max : std::min(scratch_bytes_max, memory_bytes), task.folder)) return failed;
+  std::vector<std::string> writable_folders;
+  if (auto failed = make_files_read_only(memory_bytes == 0 ? scratch_bytes_max : std::min(scratch_bytes_max, memory_bytes), task, writable_folders)) return failed;
+  start_loopback();
   set_limits(memory_bytes, task);
   if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) return trouble("refuse new privileges");
   if (!give_up_rights(geteuid() == 0 && !is_in_own_user_namespace)) return trouble("drop its privileges");
-  if (const int error = refuse_writes_elsewhere(task.folder)) return JailTrouble{"refuse writes", error};
+  if (const int error = refuse_writes_elsewhere(writable_folders)) return JailTrouble{"refuse writes", error};
   if (const int error = refuse_calls_that_reach_out(memory_bytes != 0 && memory_bytes < jail_memory_unlimited)) return JailTrouble{"filter system calls", error};
   return {};
 }

@@ -3,7 +3,7 @@
 //   files      all that its user may read; nothing can be written but the scratch directory, which is memory, bounded, and goes with the jail
 //   devices    null, zero, full, random, urandom, tty
 //   processes  its own
-//   network    none: no interface, and no sockets, so that no service of the machine is asked for help either
+//   network    a loopback interface of its own; Unix sockets only if Landlock can keep it from those of the machine
 //   rights     none, whoever the user is; root still reads what root reads
 //   limits     of each process: memory, size of a file, time; and how many there are
 //   terminal   none
@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace m31::runtime {
 
@@ -36,8 +37,13 @@ std::optional<JailTrouble> confine_jail(std::uint64_t memory_bytes, JailTask tas
 
 // Of confine_jail: every system call that reaches out of a jail fails; so does opening anything for writing outside of /dev. errno, or 0.
 int refuse_calls_that_reach_out(bool counts_memory);      // counts_memory: also those that take memory which no process is seen to have
-int refuse_writes_elsewhere(const char* task_folder);
+int refuse_writes_elsewhere(const std::vector<std::string>& writable_folders);
+// Returns whether refuse_writes_elsewhere also refuses the Unix sockets that were made outside of the jail.
+bool can_refuse_foreign_sockets();
 // `writable_mount` is a copy of the folder from before all mounts became read-only.
 std::optional<JailTrouble> mount_task_folder(int writable_mount, const char* folder);
+// Lets a task write to /tmp, and a task or a worker to the user's cache, without changing them for anybody else.
+// Returns the folders for which that was possible. The others stay read-only.
+std::vector<std::string> mount_private_layers(JailTask task);
 
 }  // namespace m31::runtime

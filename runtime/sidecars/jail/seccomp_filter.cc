@@ -1,7 +1,8 @@
 // Which system calls a program in a jail may not make: those that reach what is in no namespace (keys, BPF, modules, the clock), those with
-// which a jail could be left or another be made inside, and sockets.
+// which a jail could be left or another be made inside, and sockets that its network namespace does not confine.
 #include <sched.h>
 #include <sys/ioctl.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 
 #include "runtime/base/processes/seccomp_program.h"
@@ -34,6 +35,13 @@ constexpr unsigned new_namespaces = CLONE_NEWNS | CLONE_NEWUSER | CLONE_NEWPID |
 
 int refuse_calls_that_reach_out(bool counts_memory) {
   SeccompProgram program;
+  for (int family : {AF_INET, AF_INET6}) program.add(SYS_socket, 0, SeccompProgram::equals, family, SeccompProgram::allow);
+  if (can_refuse_foreign_sockets()) {
+    program.add(SYS_socket, 0, SeccompProgram::equals, AF_UNIX, SeccompProgram::allow);
+  } else {
+    // One of a pair of datagram sockets can send to any path. SOCK_RAW, which is the same there, also has this bit.
+    program.add(SYS_socketpair, 1, SeccompProgram::has_any_bit, SOCK_DGRAM, SeccompProgram::refuse);
+  }
   for (int call : refused) program.add(call, SeccompProgram::refuse);
   if (counts_memory)
     for (int call : unseen_memory) program.add(call, SeccompProgram::unknown);

@@ -13,11 +13,15 @@
 namespace m31::runtime {
 namespace {
 
-// Many programs, such as gzip and tar, do not treat a link like its file. The new mount is as read-only as the old one.
+// Many programs, such as gzip and tar, do not treat a link like its file.
 bool replace_link_by_mount(const std::filesystem::path& link) {
   const int source = open_tree(AT_FDCWD, link.c_str(), OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE);
+  if (source < 0) return false;
   struct stat status {};
-  if (source < 0 || fstat(source, &status) != 0 || unlink(link.c_str()) != 0) return false;
+  mount_attr read_only{};
+  read_only.attr_set = MOUNT_ATTR_RDONLY;
+  if (mount_setattr(source, "", AT_EMPTY_PATH, &read_only, sizeof read_only) != 0) return false;
+  if (fstat(source, &status) != 0 || unlink(link.c_str()) != 0) return false;
   const bool has_place =
       S_ISDIR(status.st_mode) ? mkdir(link.c_str(), 0700) == 0 : close(creat(link.c_str(), 0600)) == 0;
   if (!has_place || move_mount(source, "", AT_FDCWD, link.c_str(), MOVE_MOUNT_F_EMPTY_PATH) != 0) return false;
