@@ -62,6 +62,54 @@ class MappedProgramsTest(shell.ShellTest):
             'files("*.csv") | sh.map("awk -F, -f n.awk", header: True, '
             "block: 50) | csv | sumBy(.n)", "150")
 
+    def test_only_a_repeated_header_is_dropped(self):
+        self.write("r", "id,one,kind\n" + "".join(
+            f"r{n},1,{'ab'[n // 150]}\n" for n in range(300)))
+        for program in ["NR > 1 {print $1}", "NR > 1 {print $2}",
+                        "NR > 1 {print $3}", "{print $3}", "1",
+                        "NR == 1 || /r299/ {print $3, $1}",
+                        'NR == 1 {print "new"} NR > 1 {print $1}']:
+            with self.subTest(program):
+                self.write("p.awk", program)
+                self.assertEqual(
+                    self.printed('files("r") | sh.map("awk -F, -f p.awk", '
+                                 "header: True, block: 400)"),
+                    self.printed('sh("awk -F, -f p.awk r")'))
+
+    def test_a_doubt_about_a_header_is_reported(self):
+        self.write("r", "k\n" + "".join(
+            f"{kind}\nr{n}\n" for n, kind in enumerate("aab")))
+        blocks = ('files("r") | sh.map("%s", header: True, lines: 2, block: 3)'
+                  " | count")
+        self.assert_fails(self.code(blocks % "sed 1d"), "dropped as a header")
+        done = self.code(blocks % "echo seen")
+        self.assertEqual(done.text, "3\n")
+        self.assertIn("may be a header", done.complaint)
+        self.write("s", "other\nx\n")
+        self.assertIn("dropped the header `other`", self.code(
+            'files(["r", "s"]) | sh.map("cat", header: True)').complaint)
+
+    def test_a_record_may_begin_with_a_marker(self):
+        self.write("f", "".join(f">>s{n}\n" + "AC\n>\n\n" * (n % 4)
+                                for n in range(20)) + ">")
+        self.write("p.awk", "/^>>/ {name = $0} {print name, $0}")
+        for block in 1, 37:
+            self.assertEqual(
+                self.printed('files("f") | sh.map("awk -f p.awk", '
+                             f'marker: ">>", block: {block})'),
+                self.printed('sh("awk -f p.awk f")'))
+        self.assert_prints(
+            'files("f") | sh.map("echo", marker: ">>", block: 1) | len', "20")
+
+    def test_a_header_may_have_several_lines(self):
+        self.write("v", "##format\n##source\n#name\n" + "a\nb\n" * 9)
+        self.write("p.awk", "/^#/ {n++; print; next} {print n, NR % 2, $0}")
+        for header in "3", '"#"':
+            self.assertEqual(
+                self.printed('files("v") | sh.map("awk -f p.awk", lines: 2, '
+                             f"header: {header}, block: 5)"),
+                self.printed('sh("awk -f p.awk v")'))
+
     def test_copies_run_at_the_same_time(self):
         os.mkfifo(self.path("meeting"))
         self.assertEqual(self.printed(
@@ -110,6 +158,8 @@ class MappedProgramsTest(shell.ShellTest):
     def test_mistakes_are_named(self):
         for arguments, message in {
                 '"cat", block: 0': "`block`", '"cat", lines: 0': "`lines`",
+                '"cat", header: -1': "`header`",
+                '"cat", marker: ">", lines: 2': "`marker`",
                 '"cat", jobs: -1': "`jobs`", '"gzip"': "binary output",
                 '"cat", reads: ["nope"]': "cannot read nope",
                 '"cat", reads: ["../t"]': "inside the working folder",

@@ -83,8 +83,8 @@ std::string fields_read_by(Steps steps) {
 std::string why_not_split(Steps steps) {
   if (std::ranges::any_of(steps, [](const Expr* step) { return is_mapped_program(*step); }))
     return "sh.map hands out blocks, and all of its output comes to the shell; later stages only run beside the "
-           "program if it "
-           "follows files directly, has no `jail`, `jobs`, `lines` or `header`, and no reader such as csv follows it";
+           "program if it follows files directly, has no `jail`, `jobs`, `lines`, `marker` or `header`, and no reader "
+           "such as csv follows it";
   for (const Expr* step : steps.subspan(1)) {
     if (has_blank_runs(*step)) return "a table that is separated by blanks cannot be cut";
     if (is_hidden(*step) || (is_reader(*step) && may_be_source(*step))) continue;
@@ -105,13 +105,18 @@ std::string why_not_split(Steps steps) {
 // Other arguments than constants are only known when the program runs.
 bool may_run_in_splits(const Expr& step) {
   if (!is_mapped_program(step)) return false;
-  const auto has = [&](std::string_view name, std::int64_t value) {
+  const auto argument = [&](std::string_view name) -> const Expr& {
     const auto& locals = step.callee->locals;
     const Expr& given =
         *step.kids[std::ranges::find_if(locals, [&](const auto& each) { return each.name == name; }) - locals.begin()];
+    return given.op == Op::box ? *given.kids[0] : given;
+  };
+  const auto has = [&](std::string_view name, std::int64_t value) {
+    const Expr& given = argument(name);
     return (given.op == Op::integer || given.op == Op::boolean) && given.integer == value;
   };
-  return has("jail", 1) && has("jobs", 0) && has("lines", 1) && has("header", 0) && step.kids[0]->text != "stdin";
+  return has("jail", 1) && has("jobs", 0) && has("lines", 1) && has("header", 0) &&
+         argument("marker").op == Op::string && argument("marker").text.empty() && step.kids[0]->text != "stdin";
 }
 
 // Returns what the mappers run, or nothing if the plan begins at a stream that turns out to be no source.

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,15 +16,20 @@ namespace m31::words {
 struct BlockShape {
   std::uint64_t bytes = 0;
   std::uint64_t lines_per_record = 1;
-  bool has_header = false;  // Each block begins with the first line of its file.
+  // Each block begins with so many of the first lines of its file, or with those that have the prefix.
+  std::uint64_t header_lines = 0;
+  std::string header_prefix;
+  std::string marker;  // Unless it is empty, the first line of each record begins with it.
 
-  bool can_begin_anywhere() const { return lines_per_record == 1 && !has_header; }
+  bool has_header() const { return header_lines > 0 || !header_prefix.empty(); }
+  bool can_begin_anywhere() const { return lines_per_record == 1 && !has_header() && marker.empty(); }
+  std::string_view header_of(std::string_view lines) const;
 };
 
 class BlockCutter {
  public:
   // The text begins at `offset` of its file, where a block begins.
-  explicit BlockCutter(BlockShape shape, std::uint64_t offset = 0) : shape_(shape) { begin_text(offset); }
+  explicit BlockCutter(BlockShape shape, std::uint64_t offset = 0) : shape_(std::move(shape)) { begin_text(offset); }
 
   // Replaces the next pieces of the input by the blocks that they complete. Each block ends with a newline.
   void cut(std::vector<Piece>& pieces, bool is_last);
@@ -31,6 +37,8 @@ class BlockCutter {
  private:
   void begin_text(std::uint64_t offset);
   void add(std::string_view bytes, std::vector<Piece>& blocks);
+  void append(std::string_view part);
+  bool ends_with_record() const;
   void end_block(std::vector<Piece>& blocks);
 
   const BlockShape shape_;
@@ -38,6 +46,8 @@ class BlockCutter {
   BlockPlace place_;  // This is about the open block, without a repeated header.
   GrowingBytes open_;
   std::string header_;
+  // While a full block waits to see whether a record follows, this has the beginning of the next line.
+  std::optional<std::string> next_line_;
 };
 
 }  // namespace m31::words

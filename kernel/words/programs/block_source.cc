@@ -9,7 +9,7 @@ class StreamBlocks final : public BlockSource {
  public:
   using State = vm::ChunkSource::State;
 
-  StreamBlocks(TextStream& stream, BlockShape shape)
+  StreamBlocks(TextStream& stream, const BlockShape& shape)
       : is_plain_(stream.is_plain_text()), lines_(stream.use(), stream.stages()), cutter_(shape) {}
 
   State next(vm::Fibril& fibril, bool may_wait, Piece& block) override {
@@ -54,7 +54,7 @@ class StreamBlocks final : public BlockSource {
 
 }  // namespace
 
-std::unique_ptr<BlockSource> BlockSource::of(TextStream& stream, BlockShape shape) {
+std::unique_ptr<BlockSource> BlockSource::of(TextStream& stream, const BlockShape& shape) {
   return std::make_unique<StreamBlocks>(stream, shape);
 }
 

@@ -11,7 +11,7 @@ namespace m31::words {
 class BlockSource {
  public:
   // Takes over an unused stream.
-  static std::unique_ptr<BlockSource> of(TextStream& stream, BlockShape shape);
+  static std::unique_ptr<BlockSource> of(TextStream& stream, const BlockShape& shape);
   virtual ~BlockSource() = default;
 
   // It sets `block` if it returns `ready`. Without `may_wait`, it is like ChunkSource::look.

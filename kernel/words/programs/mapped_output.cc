@@ -29,7 +29,9 @@ void MappedOutput::feed(vm::Fibril& fibril, bool may_wait) {
   for (input_ = State::ready; input_ == State::ready && runs_->has_room();) {
     Piece block;
     input_ = blocks_->next(fibril, may_wait, block);
-    if (input_ == State::ready) runs_->add(std::move(block));
+    if (input_ != State::ready) break;
+    if (program_->settings.shape.has_header()) headers_.note_input(block);
+    runs_->add(std::move(block));
   }
 }
 
@@ -60,10 +62,13 @@ void MappedOutput::accept(vm::Fibril& fibril, BlockRuns::Run run) {
                ErrorKind::value_error};
   if (failure) return void(failure_ = with_place(run.block, std::move(*failure)));
   if (!errors.empty()) wake_ ? void(errors_ += errors) : program_->show_errors(fibril, errors);
-  if (output.view().empty()) return;
-  output_ = output.view().ends_with('\n') ? std::move(output) : data::Text(std::string(output.view()) + '\n');
-  if (program_->settings.shape.has_header && std::exchange(has_had_output_, true))
-    output_ = output_.slice(output_.view().find('\n') + 1);
+  const bool has_whole_lines = output.view().empty() || output.view().ends_with('\n');
+  output_ = has_whole_lines ? std::move(output) : data::Text(std::string(output.view()) + '\n');
+  if (!program_->settings.shape.has_header()) return;
+  const RepeatedHeaders::Verdict verdict = headers_.judge(run.block.place, output_.view());
+  if (!verdict.warning.empty()) vm::warn(fibril, verdict.warning);
+  if (!verdict.error.empty()) failure_ = with_place(run.block, {verdict.error, ErrorKind::value_error});
+  if (verdict.dropped_bytes > 0) output_ = output_.slice(verdict.dropped_bytes);
 }
 
 BlockProgram::Fault MappedOutput::with_place(const Piece& block, BlockProgram::Fault failure) const {

@@ -5,6 +5,7 @@
 
 #include "kernel/words/programs/block_runs.h"
 #include "kernel/words/programs/block_source.h"
+#include "kernel/words/programs/repeated_headers.h"
 #include "kernel/words/streams/counted_source.h"
 
 namespace m31::words {
@@ -45,7 +46,8 @@ class MappedOutput final : public CountedSource<> {
   const std::function<void()> wake_;
   const std::shared_ptr<BlockRuns> runs_;
   State input_ = State::ready;  // This is what the blocks have answered last.
-  bool has_begun_ = false, has_had_output_ = false;
+  bool has_begun_ = false;
+  RepeatedHeaders headers_{program_->settings.shape};
   data::Text output_;
   std::string errors_;
   std::optional<BlockProgram::Fault> failure_;

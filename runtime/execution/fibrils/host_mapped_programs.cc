@@ -21,8 +21,13 @@ constexpr std::uint64_t mapped_block_bytes_max = std::uint64_t{64} << 20, mapped
 }  // namespace
 
 vm::HostStatus map_through_program(vm::HostCall& call, std::shared_ptr<Sandbox> sandbox) {
-  enum Argument : std::uint8_t { input, command, block, lines, header, jobs, reads, options, jail };
-  const words::BlockShape shape{call.args[block], call.args[lines], call.args[header] != 0};
+  enum Argument : std::uint8_t { input, command, block, lines, header, prefix, marker, jobs, reads, options, jail };
+  const words::BlockShape shape{call.args[block], call.args[lines], call.args[header],
+                                std::string(vm::text_of(call.args[prefix])),
+                                std::string(vm::text_of(call.args[marker]))};
+  if (shape.marker.contains('\n') || (!shape.marker.empty() && shape.lines_per_record != 1))
+    return call.raise(ErrorKind::value_error,
+                      "sh.map: `marker` is the beginning of one line, and cannot be combined with `lines`");
   if (shape.bytes == 0 || shape.bytes > mapped_block_bytes_max)
     return call.raise(ErrorKind::value_error, "sh.map: `block` must be from 1 byte to 64 MiB");
   if (static_cast<std::int64_t>(shape.lines_per_record) < 1)
