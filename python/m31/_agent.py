@@ -74,6 +74,9 @@ class Agent:
             os.killpg(self._process.pid, signal.SIGKILL)
             self._process.wait()
 
+    def await_stop(self) -> None:
+        self._stopped.wait()
+
     def _stop_when_abandoned(self) -> None:
         while not self._stopped.wait(1):
             if time.monotonic() - self._last_read > ABANDONED_AFTER_S:

@@ -6,6 +6,7 @@ by value, and the worker does not have to import this package.
 from __future__ import annotations
 
 import asyncio
+import os
 import secrets
 from contextlib import ExitStack, contextmanager, suppress
 from functools import partial
@@ -18,6 +19,7 @@ from ._relay import Relay, Remote, Start
 
 AGENT_SOURCE = (Path(__file__).parent / "_agent.py").read_text()
 RAY_PATIENCE_S = 20
+DASK_PRIORITY = 1 << 30
 
 
 def limits(cores: int, memory_bytes: float | None) -> dict[str, str]:
@@ -26,13 +28,25 @@ def limits(cores: int, memory_bytes: float | None) -> dict[str, str]:
 
 
 @contextmanager
-def agent_on_ray(node: Any, cores: int, closing: Event,
+def agent_on_ray(node: Any, cores: int, gpus: float, closing: Event,
                  command: list[str]) -> Iterator[Remote]:
     import ray
     from ray.util.scheduling_strategies import NodeAffinitySchedulingStrategy
 
+    def threads_of_user() -> str:
+        """Unless the user has set OMP_NUM_THREADS, Ray sets it to the CPUs of
+        the actor, and to 1 for a task without CPUs."""
+        here = NodeAffinitySchedulingStrategy(
+            ray.get_runtime_context().get_node_id(), soft=False)
+        task = ray.remote(lambda: os.environ.get("OMP_NUM_THREADS", "1"))
+        return str(ray.get(
+            task.options(num_cpus=0, scheduling_strategy=here).remote()))
+
     class M31Agent:
         def start(self, *arguments: Any) -> None:
+            if cores > 1 and os.environ.get("OMP_NUM_THREADS") == str(cores):
+                if threads_of_user() != str(cores):
+                    del os.environ["OMP_NUM_THREADS"]
             scope: dict[str, Any] = {}
             exec(AGENT_SOURCE, scope)
             self.agent = scope["Agent"](*arguments)
@@ -42,7 +56,7 @@ def agent_on_ray(node: Any, cores: int, closing: Event,
 
     # If the node is gone, Ray chooses another one, or has one started.
     actor = ray.remote(M31Agent).options(
-        num_cpus=cores, max_concurrency=3,
+        num_cpus=cores, num_gpus=gpus, max_concurrency=3,
         scheduling_strategy=NodeAffinitySchedulingStrategy(
             node["NodeID"], soft=True)).remote()
     try:
@@ -53,7 +67,8 @@ def agent_on_ray(node: Any, cores: int, closing: Event,
             if closing.is_set() or ray.wait([started], timeout=0.1)[0]:
                 break
         if not ray.wait([started], timeout=0)[0]:
-            raise TimeoutError(f"Ray has not granted its CPUs ({cores}): wait "
+            asked = f"CPUs ({cores})" + (f" and GPUs ({gpus})" if gpus else "")
+            raise TimeoutError(f"Ray has not granted its {asked}: wait "
                                "for other jobs, or pass a smaller `cores`")
         ray.get(started)
         yield lambda *words: ray.get(actor.call.remote(*words))
@@ -61,8 +76,8 @@ def agent_on_ray(node: Any, cores: int, closing: Event,
         ray.kill(actor)
 
 
-def ray_starts(address: bool | str, cores: int | None, closing: Event,
-               resources: ExitStack) -> list[Start]:
+def ray_starts(address: bool | str, cores: int | None, gpus: float,
+               closing: Event, resources: ExitStack) -> list[Start]:
     import ray
     if isinstance(address, str) and ray.is_initialized():
         raise ValueError("this process is already connected to Ray: pass "
@@ -70,9 +85,13 @@ def ray_starts(address: bool | str, cores: int | None, closing: Event,
     if not ray.is_initialized():
         ray.init(address=address if isinstance(address, str) else "auto")
         resources.callback(ray.shutdown)
-    return [partial(agent_on_ray, node, min(own, cores or own), closing)
-            for node in ray.nodes()
-            if node["Alive"] and (own := int(node["Resources"].get("CPU", 0)))]
+    nodes = [node for node in ray.nodes()
+             if node["Alive"] and node["Resources"].get("GPU", 0) >= gpus]
+    if gpus and not nodes:
+        raise SessionEnded(f"no node of Ray has enough GPUs ({gpus}): add "
+                           "one, or pass a smaller `gpus`")
+    return [partial(agent_on_ray, node, min(own, cores or own), gpus, closing)
+            for node in nodes if (own := int(node["Resources"].get("CPU", 0)))]
 
 
 class DaskWorkers:
@@ -103,7 +122,19 @@ class DaskWorkers:
             cores = min(threads[worker], self._cores or threads[worker])
             self._start(worker, name, command, limits(cores, None))
             stack.callback(self._release, worker, name)
+            stack.callback(self._occupy(worker, name).release)
             yield partial(self._call, worker, name)
+
+    def _occupy(self, worker: str, name: str) -> Any:
+        """Submits a task that lasts as long as the agent. Dask does not retire
+        a worker with a task that has seceded, and keeps using its threads."""
+        def occupy() -> None:
+            from distributed import get_worker, secede
+            secede()
+            if handle := get_worker().handlers.get(name):
+                handle.await_stop()
+        return self._client.submit(occupy, key=name, workers=[worker],
+                                   priority=DASK_PRIORITY)
 
     def _start(self, worker: str, name: str, command: list[str],
                granted: dict[str, str]) -> None:
@@ -121,6 +152,7 @@ class DaskWorkers:
                     method = "stop"
                 return await asyncio.to_thread(getattr(agent, method),
                                                *arguments)
+            setattr(handle, "await_stop", agent.await_stop)
             dask_worker.handlers[name] = handle
         self._client.run(start, workers=[worker])
 
@@ -136,12 +168,12 @@ class DaskWorkers:
                 self._call(worker, name, "release")
 
 
-def addresses_on(ray: bool | str, dask: Any, cores: int | None,
+def addresses_on(ray: bool | str, dask: Any, cores: int | None, gpus: float,
                  resources: ExitStack) -> list[str]:
     """Returns an address for each worker, until `resources` is closed."""
     closing = Event()
     clusters = {
-        "ray": ray_starts(ray, cores, closing, resources) if ray else [],
+        "ray": ray_starts(ray, cores, gpus, closing, resources) if ray else [],
         "dask": [] if dask is None else DaskWorkers(dask, cores).starts()}
     if not any(clusters.values()):
         raise SessionEnded("the cluster has no worker with a core: start "

@@ -125,7 +125,7 @@ def show(events: Iterable[Event], display: Display) -> list[Event]:
 
 def connect(agents: str | Iterable[str] = (), *, table: Table | None = None,
             ray: bool | str = False, dask: Any = None,
-            cores: int | None = None,
+            cores: int | None = None, gpus: float = 0,
             shell: str | os.PathLike[str] | None = None,
             **options: object) -> Session:
     """Starts m31sh, and returns its session.
@@ -137,6 +137,8 @@ def connect(agents: str | Iterable[str] = (), *, table: Table | None = None,
              agent runs on each of its nodes.
     dask     A `distributed.Client`. An agent runs on each of its workers.
     cores    The most cores that each of those agents takes.
+    gpus     The GPUs that each agent on Ray reserves. Nodes that have fewer
+             get no agent.
     shell    The path of m31sh, if it is not $M31_SHELL or on the PATH.
     options  Other options of m31sh, as in `memory="4GB"` or `durable=True`.
     """
@@ -146,6 +148,9 @@ def connect(agents: str | Iterable[str] = (), *, table: Table | None = None,
     if cores is not None and (cores < 1 or not ray and dask is None):
         raise ValueError("`cores` must be at least 1, and needs `ray` or "
                          "`dask`; `processors` limits m31sh itself")
+    if gpus < 0 or gpus > 1 and gpus % 1 or gpus and not ray:
+        raise ValueError("`gpus` must be a whole number or a fraction of one "
+                         "GPU, and needs `ray`")
     command = [os.fspath(shell or find_shell())]
     command += ["--python-tables"] if table != "records" else []
     for name, value in options.items():
@@ -156,7 +161,7 @@ def connect(agents: str | Iterable[str] = (), *, table: Table | None = None,
     with ExitStack() as resources:
         if ray or dask is not None:
             from ._clusters import addresses_on
-            addresses += addresses_on(ray, dask, cores, resources)
+            addresses += addresses_on(ray, dask, cores, gpus, resources)
         child = Shell(command + [f"--connect={each}" for each in addresses])
         resources.callback(child.close)
         sys.stderr.write(child.await_start())

@@ -18,6 +18,8 @@ ISOLATED = ["unshare", "--map-root-user", "--net", "--pid", "--mount-proc",
 LINES = 1_500_000
 FLOW = """fn slow(n: Int): (for _ in 0..200: n = (n * n + 1) % 1000003); n % 5
 files("numbers") | lines | countBy(l => slow(Int.parse(l)))"""
+VARIABLE = '''python.function("os", "getenv", pure: True, jail: False,
+  on: sys.agents())("%s")'''
 
 
 def parent_of(pid):
@@ -74,7 +76,8 @@ class Clusters(python_case.PythonTest):
         cluster = ray.cluster_utils.Cluster()
         self.addCleanup(cluster.shutdown)
         for cores in 0, 2, 2, 2:
-            cluster.add_node(num_cpus=cores, node_ip_address="127.0.0.1",
+            cluster.add_node(num_cpus=cores, num_gpus=cores,
+                             node_ip_address="127.0.0.1",
                              include_dashboard=False)
         ray.init(address=cluster.address)
         self.addCleanup(ray.shutdown)
@@ -84,9 +87,18 @@ class Clusters(python_case.PythonTest):
             parent_of(parent_of(agent)), signal.SIGKILL))  # a whole node
         shell.eventually(lambda: ray.available_resources().get("CPU") == 4)
         ray.shutdown()
-        with m31.connect(ray=cluster.address) as session:
+        with m31.connect(ray=cluster.address, gpus=1) as session:
             self.assertEqual(session.run("sys.agents() | map(.cores)"), [2, 2])
+            self.assertEqual(session.run(VARIABLE % "OMP_NUM_THREADS"), "1")
+            self.assertIn(session.run(VARIABLE % "CUDA_VISIBLE_DEVICES"),
+                          ["0", "1"])
         self.assertFalse(ray.is_initialized())
+        ray.init(address=cluster.address,
+                 runtime_env={"env_vars": {"OMP_NUM_THREADS": "2"}})
+        with m31.connect(ray=True) as session:
+            self.assertEqual(session.run(VARIABLE % "OMP_NUM_THREADS"), "2")
+        with self.assertRaisesRegex(m31.SessionEnded, "enough GPUs"):
+            m31.connect(ray=True, gpus=3)
 
     def test_dask(self):
         import distributed
@@ -95,9 +107,15 @@ class Clusters(python_case.PythonTest):
         client = self.enterContext(distributed.Client(
             n_workers=3, threads_per_worker=1, host="127.0.0.1",
             dashboard_address=None, silence_logs=logging.CRITICAL))
+        session = self.connect(dask=client, place="agents")
+
+        def retirable():
+            return client.sync(client.scheduler.workers_to_close, n=3)
+        shell.eventually(lambda: not retirable(), "all workers count as busy")
+        self.assertEqual(client.submit(abs, -2).result(), 2)
         self.assert_works_and_survives(
-            self.connect(dask=client, place="agents"),
-            lambda agent: os.kill(parent_of(agent), signal.SIGKILL))
+            session, lambda agent: os.kill(parent_of(agent), signal.SIGKILL))
+        shell.eventually(lambda: len(retirable()) == 3, "all workers are free")
         self.assertNotIn("m31", str(client.run(
             lambda dask_worker: list(dask_worker.handlers))))
         self.assertEqual(client.submit(abs, -1).result(), 1)
