@@ -4,6 +4,7 @@
 
 #include "kernel/vm/held.h"
 #include "kernel/vm/object_walk.h"
+#include "kernel/vm/table_schema.h"
 
 namespace m31::vm {
 
@@ -38,7 +39,7 @@ Slot make_cell_with_origin(Heap& heap, Slot string, data::CellFormat format, std
 
 std::string_view origin_of_cell(Slot boxed) {
   const bool has_origin = boxed && (object(boxed)->header & flag_wide) != 0 && !data::keeps_text(cell_format(boxed));
-  return has_origin ? text_of(kept_text_slot(as<Box>(boxed))) : std::string_view();
+  return has_origin && !schema_of(boxed) ? text_of(kept_text_slot(as<Box>(boxed))) : std::string_view();
 }
 
 std::string_view text_of_cell(Slot boxed, CellText& room) {

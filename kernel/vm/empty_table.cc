@@ -5,6 +5,7 @@
 #include "kernel/data/rows.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/map_ops.h"
+#include "kernel/vm/table_schema.h"
 
 namespace m31::vm {
 namespace {
@@ -45,7 +46,12 @@ const types::Type* row_type_of_empty(Slot list) {
 }
 
 Slot empty_table_like(Heap& heap, Slot list) {
-  return make_empty_table(heap, list_count(list) == 0 ? row_type_of_empty(list) : record_like(held(list_at(list, 0))));
+  const bool is_empty = list_count(list) == 0;
+  const types::Type* const row = is_empty ? row_type_of_empty(list) : record_like(held(list_at(list, 0)));
+  const Root schema(heap, schema_of(is_empty ? columns_mark(list) : list_at(list, 0)));
+  const Root table(heap, make_empty_table(heap, row));
+  if (row && schema.get()) set_schema_of_empty(heap, table, schema);
+  return table.get();
 }
 
 }  // namespace m31::vm

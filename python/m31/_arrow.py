@@ -1,6 +1,7 @@
 """Tables of pyarrow and Polars, whose buffers have the layout of a column."""
 from __future__ import annotations
 
+from contextlib import suppress
 from typing import Any
 
 import pyarrow
@@ -12,6 +13,7 @@ from ._format import (BOOLEAN, BYTES, DATE, DURATION, INTEGER, LIST, MAP,
                       MIXED, NONE, REAL, RECORD, STRING_MAP, TEXT,
                       UNITS_PER_SECOND, ZONED_TIME, Buffer, Chunks, Column,
                       Prepared, head, list_head, sized, table_head, varint)
+from ._schema import schema_bytes, schema_of
 
 ARROW_TYPES = {
     BOOLEAN: pyarrow.bool_(), REAL: pyarrow.float64(),
@@ -34,6 +36,8 @@ def mixed_array_of(column: Column) -> Any:
     found = {part.type for part in parts} - {pyarrow.null()}
     if len(found) == 1:
         (common,) = found
+    elif kinds == {INTEGER}:
+        common = pyarrow.decimal128(38, 0)
     elif kinds <= {INTEGER, REAL}:
         common = pyarrow.float64()
     elif kinds == {ZONED_TIME}:
@@ -43,15 +47,24 @@ def mixed_array_of(column: Column) -> Any:
         return pyarrow.array(values_of(column))
     else:
         raise ValueError("it mixes " + " and ".join(sorted(map(str, found))))
-    if "null" in str(common):  # `take` loses the items of a list of nulls.
+    if "null" in str(common):
         return pyarrow.array(values_of(column), common)
+    return interleaved(column, [
+        pyarrow.nulls(len(part), common) if types.is_null(part.type)
+        else part.cast(common, safe=False) for part in parts])
+
+
+def interleaved(column: Column, parts: list[Any]) -> Any:
+    """Joins the parts of a mixed column, which have the same type."""
     from pyarrow.compute import sort_indices
     part_of_row = pyarrow.Array.from_buffers(
         pyarrow.uint32(), column.rows, [None, aligned(column.numbers)])
-    return pyarrow.concat_arrays([
-        pyarrow.nulls(len(part), common) if types.is_null(part.type)
-        else part.cast(common, safe=False) for part in parts
-    ]).take(sort_indices(sort_indices(part_of_row)))
+    joined = pyarrow.concat_arrays(parts)
+    places = sort_indices(sort_indices(part_of_row))
+    if ": null" in str(joined.type):  # `take` loses the nulls in a list.
+        return pyarrow.concat_arrays(
+            [joined.slice(place, 1) for place in places.to_pylist()])
+    return joined.take(places)
 
 
 def array_of(column: Column) -> Any:
@@ -88,15 +101,36 @@ def array_of(column: Column) -> Any:
     return array
 
 
-def to_arrow(rows: Column) -> Any:
-    arrays = {}
-    for name, column in zip(rows.names, rows.parts):
-        try:
-            arrays[name] = array_of(column)
-        except (ValueError, TypeError) as error:
-            raise TypeError(f"Arrow cannot hold the column `{name}` ({error}):"
-                            ' convert it, or use "pandas"') from None
-    return pyarrow.table(arrays)
+def field_of(name: str, column: Column, description: str | None,
+             is_whole: bool) -> tuple[Any, Any]:
+    """Returns the field and its array. The numbers of a derived table have 64
+    bits, as they do in M31."""
+    from ._arrow_schema import array_like, field_and_example, is_narrow
+    if description:
+        # A type to which Arrow cannot convert is replaced by the usual one.
+        with suppress(ValueError, TypeError, NotImplementedError):
+            field, example = field_and_example(description)
+            if is_whole or not is_narrow(field.type):
+                return (field if is_whole else field.with_name(name),
+                        array_like(example, column))
+            wide = ARROW_TYPES[INTEGER if types.is_integer(field.type)
+                               else REAL]
+            return pyarrow.field(name, wide), array_of(column).cast(wide)
+    try:
+        array = array_of(column)
+    except (ValueError, TypeError) as error:
+        raise TypeError(f"Arrow cannot hold the column `{name}` ({error}):"
+                        ' convert it, or use "pandas"') from None
+    return pyarrow.field(name, array.type), array
+
+
+def to_arrow(table: Column, library: str = "arrow") -> Any:
+    rows, schema = table.parts[0], schema_of(table, library)
+    pairs = [field_of(*each, bool(schema.whole))
+             for each in zip(rows.names, rows.parts, schema.types)]
+    return pyarrow.Table.from_arrays(
+        [array for _, array in pairs],
+        schema=pyarrow.schema([field for field, _ in pairs]))
 
 
 def drop_offsets(column: Column) -> None:
@@ -107,10 +141,14 @@ def drop_offsets(column: Column) -> None:
         drop_offsets(part)
 
 
-def to_polars(rows: Column) -> Any:
+def to_polars(table: Column) -> Any:
     import polars
-    drop_offsets(rows)
-    return polars.from_arrow(to_arrow(rows))
+    drop_offsets(table)
+    arrow = to_arrow(table, "polars")
+    frame = polars.from_arrow(arrow)
+    if "" in arrow.schema.names and schema_of(table, "polars").whole:
+        frame.columns = arrow.schema.names  # Polars has replaced that name.
+    return frame
 
 
 def buffer_of(array: Any, number: int, size: int) -> Buffer:
@@ -124,7 +162,12 @@ def simplified(array: Any) -> tuple[Any, int]:
     if types.is_dictionary(array.type):
         return simplified(array.dictionary_decode())
     if types.is_large_list(array.type):
-        return array.cast(pyarrow.list_(array.type.value_type)), NONE
+        # `cast` would damage a list of lists of nulls.
+        ends = array.offsets.cast(pyarrow.int32())
+        return pyarrow.Array.from_buffers(
+            pyarrow.list_(array.type.value_type), len(array),
+            [array.buffers()[0], ends.buffers()[1]],
+            children=[array.values]), NONE
     for prefix, kind in KINDS.items():
         if str(array.type).removeprefix("large_").startswith(prefix):
             try:
@@ -175,11 +218,15 @@ def write_named(out: Chunks, names: list[str], arrays: list[Any],
         write_arrow(out, array, level + 1)
 
 
-def from_arrow(value: Any) -> Any:
+def from_arrow(value: Any, library: str = "arrow") -> Any:
     """Returns the value itself if its type is not known here."""
     def write_table(out: Chunks, level: int) -> None:
+        from ._arrow_schema import describe_arrow
         out.append(table_head(value.num_rows, value.num_columns))
         write_named(out, value.schema.names, value.columns, level)
+        out.append(schema_bytes(
+            library, value.num_rows, value.schema.names,
+            list(map(describe_arrow, value.schema, value.columns))))
 
     def write_list(out: Chunks, level: int) -> None:
         out.append(list_head(len(value)))
@@ -189,7 +236,9 @@ def from_arrow(value: Any) -> Any:
         return Prepared(write_table)
     if isinstance(value, (pyarrow.Array, pyarrow.ChunkedArray)):
         return Prepared(write_list)
-    for method in "as_py", "read_all", "to_arrow", "collect":
+    if hasattr(value, "to_arrow"):
+        return from_arrow(value.to_arrow(), "polars")
+    for method in "as_py", "read_all", "collect":
         if hasattr(value, method):
             return getattr(value, method)()
     return value

@@ -4,8 +4,8 @@ from __future__ import annotations
 from datetime import date
 from typing import Any, Iterable
 
-from ._format import (BOOLEAN, BYTES, DATE, DURATION, INTEGER, LIST, MAP,
-                      MIXED, NONE, RANGE, REAL, RECORD, SET, TEXT, TUPLE,
+from ._format import (BOOLEAN, BYTES, DATE, DECIMAL, DURATION, INTEGER, LIST,
+                      MAP, MIXED, NONE, RANGE, REAL, RECORD, SET, TEXT, TUPLE,
                       ZONED_TIME, Buffer, Column, Reader, Record, unpack_bits)
 from ._moments import EPOCH_DAY, duration_of, time_of, zone_named
 
@@ -68,12 +68,24 @@ def rows_of(column: Column, table: str) -> Iterable[tuple[Any, ...]]:
     return zip(*fields) if fields else [()] * column.rows
 
 
-def table_of(rows: Column, table: str) -> Any:
+def table_of(column: Column, table: str) -> Any:
     if table == "pandas":
         from ._pandas import to_pandas
-        return to_pandas(rows)
+        return to_pandas(column)
     from ._arrow import to_arrow, to_polars
-    return to_arrow(rows) if table == "arrow" else to_polars(rows)
+    return to_arrow(column) if table == "arrow" else to_polars(column)
+
+
+def decimals_of(column: Column) -> list[Any]:
+    from decimal import Decimal
+    if column.kind == DECIMAL:
+        return [Decimal(f"{each}e-{column.units}")
+                for each in integers_of(column)]
+    found = map(Decimal, str(column.note, "ascii").split())
+    if not column.valid:
+        return list(found)
+    return [is_valid and next(found)
+            for is_valid in unpack_bits(column.valid, column.rows)]
 
 
 def scalars_of(column: Column) -> list[Any]:
@@ -81,6 +93,8 @@ def scalars_of(column: Column) -> list[Any]:
     kind = column.kind
     if kind == INTEGER:
         return integers_of(column)
+    if kind == DECIMAL or column.is_exact and column.note:
+        return decimals_of(column)
     if kind == REAL:
         return column.numbers.cast("d").tolist()
     if kind == TEXT:
@@ -126,9 +140,18 @@ def values_of(column: Column, table: str = "records") -> list[Any]:
     if kind == MIXED:
         sources = [iter(values_of(part, table)) for part in parts]
         return [next(sources[part]) for part in column.numbers]
-    return [table_of(parts[0], table)]
+    return [table_of(column, table)]
+
+
+def exact_values_of(column: Column) -> list[Any]:
+    """The Floats that were decimals in Python are decimals again."""
+    columns = [column]
+    for each in columns:
+        each.is_exact = True
+        columns.extend(each.parts)
+    return values_of(column)
 
 
 def decode(frame: Buffer, table: str) -> list[Any]:
     reader = Reader(frame)
-    return values_of(reader.column(reader.count()), table)
+    return values_of(reader.column_with_notes(reader.count()), table)

@@ -29,9 +29,10 @@ class Prepared(NamedTuple):
 
 class Column:
     """A column that has been read. It points into its frame."""
-    valid = numbers = text = NO_BYTES
+    valid = numbers = text = note = NO_BYTES
     width = 8
-    units = 0
+    units = 0  # For a decimal, this is its scale.
+    is_exact = False  # Floats that were decimals are to be decimals again.
     zone = ""
     names: Sequence[str] = ()
     parts: Sequence[Column] = ()
@@ -43,6 +44,7 @@ class Column:
 class Reader:
     def __init__(self, frame: Buffer) -> None:
         self.frame, self.at = memoryview(frame), 0
+        self.columns: dict[int, Column] = {}  # by their positions
 
     def take(self, size: int) -> memoryview:
         self.at += size
@@ -56,18 +58,28 @@ class Reader:
     def name(self) -> str:
         return str(self.take(self.count()), "utf-8", "surrogateescape")
 
+    def column_with_notes(self, rows: int) -> Column:
+        """See kernel/words/python/column_builder.h for the notes."""
+        start, column = self.at, self.column(rows)
+        while self.at < len(self.frame):
+            noted = self.columns[start + self.count()]
+            noted.note = self.take(self.count())
+        return column
+
     def column(self, rows: int) -> Column:
         kind, has_nulls = self.take(2)
-        column = Column(kind, rows)
+        column = self.columns[self.at - 2] = Column(kind, rows)
         if has_nulls:
             column.valid = self.take((rows + 7) // 8)
         if kind in (RECORD, TUPLE, RANGE):
             if count := self.count():
                 column.names, column.parts = zip(
                     *[(self.name(), self.column(rows)) for _ in range(count)])
-        elif kind in (INTEGER, DURATION, DATE, ZONED_TIME):
+        elif kind in (INTEGER, DURATION, DATE, ZONED_TIME, DECIMAL):
             if kind == ZONED_TIME:
                 column.zone, column.units = self.name(), self.count()
+            elif kind == DECIMAL:
+                column.units = self.count()
             column.width = self.count()
             column.numbers = self.take(rows * column.width)
         elif kind == REAL:
@@ -115,17 +127,18 @@ def head(kind: int, valid: Buffer = b"") -> bytes:
     return bytes((kind, len(valid) > 0)) + valid
 
 
-def list_head(items: int, kind: int = LIST) -> bytes:
+def list_head(items: int, kind: int = LIST, valid: bytes = b"") -> bytes:
     """Begins a column with one list, whose items have to follow."""
     if items > 64 << 20:
         raise ValueError("a list or a table for M31 can have at most "
                          "67,108,864 rows: pass it in parts")
-    return head(kind) + bytes(4) + items.to_bytes(4, "little")
+    return head(kind, valid) + bytes(4) + items.to_bytes(4, "little")
 
 
 def table_head(rows: int, columns: int) -> bytes:
-    """Begins a column with one table, whose named columns have to follow."""
-    return list_head(rows, TABLE) + record_head(rows, columns)
+    """Begins a column with one table, whose named columns have to follow.
+    The bitmap announces that its schema (_schema.py) comes after those."""
+    return list_head(rows, TABLE, b"\1") + record_head(rows, columns)
 
 
 def record_head(rows: int, fields: int) -> bytes:

@@ -1,7 +1,9 @@
 """Tables as DataFrames, and NumPy's arrays. Neither needs pyarrow."""
 from __future__ import annotations
 
+import sys
 from datetime import timezone
+from functools import cache
 from typing import Any
 
 import numpy
@@ -12,6 +14,7 @@ from ._format import (BOOLEAN, DATE, DURATION, INTEGER, MIXED, NONE, REAL,
                       TEXT, UNITS_PER_SECOND, ZONED_TIME, Chunks, Column,
                       Prepared, head, list_head, sized, table_head, varint)
 from ._moments import name_of_zone, zone_named
+from ._schema import schema_bytes, schema_of
 
 SAMPLE_ROWS = 2000
 SHORT_BYTES = 24
@@ -133,16 +136,20 @@ def series_of(column: Column) -> Any:
     if kind == MIXED and all(part.kind in (NONE, INTEGER, REAL)
                              and part.width == 8 for part in column.parts):
         return merged(column, "f8", numpy.nan)
-    objects = numpy.empty(rows, object)
-    for row, value in enumerate(values_of(column)):
+    return pandas.Series(objects_of(values_of(column)), dtype=object,
+                         copy=False)
+
+
+def objects_of(values: list[Any]) -> Any:
+    objects = numpy.empty(len(values), object)
+    for row, value in enumerate(values):
         objects[row] = value
-    return pandas.Series(objects, dtype=object, copy=False)
+    return objects
 
 
-def to_pandas(rows: Column) -> Any:
-    import pandas
-    return pandas.DataFrame(dict(zip(rows.names, map(series_of, rows.parts))),
-                            index=pandas.RangeIndex(rows.rows), copy=False)
+def to_pandas(table: Column) -> Any:
+    from ._pandas_schema import frame_of
+    return frame_of(table.parts[0], schema_of(table, "pandas"))
 
 
 def bits_of(flags: Any) -> bytes:
@@ -178,7 +185,8 @@ def write_array(out: Chunks, array: Any, level: int, gaps: Any = None,
     out.append(memoryview(numbers.view("u1")))
 
 
-def write_series(out: Chunks, series: Any, level: int) -> None:
+def write_series(out: Chunks, series: Any, level: int) -> Any:
+    """Returns which rows are gaps, if it had to find that out."""
     dtype = series.dtype
     if getattr(dtype, "storage", "").startswith("pyarrow"):
         from ._arrow import write_arrow
@@ -188,15 +196,37 @@ def write_series(out: Chunks, series: Any, level: int) -> None:
                            zone=name_of_zone(dtype.tz))
     if hasattr(dtype, "numpy_dtype"):
         values = series.to_numpy(dtype.numpy_dtype, na_value=0)
+    elif dtype.name == "category":
+        # pandas would convert integers with gaps through floats.
+        values = objects_of([*dtype.categories, None])[series.array.codes]
     else:
         values = series.to_numpy(
             None if isinstance(dtype, numpy.dtype) else object)
-    write_array(out, values, level, numpy.asarray(series.isna()))
+    gaps = numpy.asarray(series.isna())
+    write_array(out, values, level, gaps)
+    return gaps
 
 
 def has_labels(index: Any) -> bool:
     """Row numbers, such as those that a filter leaves, are not data."""
     return index.names != [None] or len(index) > 0 and index.dtype.kind != "i"
+
+
+def is_tally(series: Any) -> bool:
+    """These are the names that `value_counts` gives to its result. A column
+    of a DataFrame may have them too, but is a view of a 2-D array."""
+    return (isinstance(series.name, str)
+            and (series.name, series.dtype.kind) in (("count", "i"),
+                                                     ("proportion", "f"))
+            and type(series.index).__name__ != "RangeIndex"
+            and getattr(series.to_numpy().base, "ndim", 1) == 1)
+
+
+@cache
+def warn_of_dropped_labels() -> None:
+    print("warning: the integer labels of a Series were taken for row numbers "
+          'and dropped: keep them with `.rename_axis("key")`, or drop them '
+          "with `.to_list()`", file=sys.stderr)
 
 
 def name_of_column(label: Any) -> str:
@@ -206,13 +236,19 @@ def name_of_column(label: Any) -> str:
 
 
 def write_frame(out: Chunks, frame: Any, level: int) -> None:
-    labels = frame.index.names if has_labels(frame.index) else []
-    columns = [(name, frame.index.get_level_values(number))
-               for number, name in enumerate(labels)] + list(frame.items())
+    from ._pandas_schema import describe_dtype, describe_labels, levels_of
+    index = frame.index
+    levels = levels_of(index) if has_labels(index) else []
+    columns = [*zip(index.names, levels), *frame.items()]
+    names, dtypes = [name_of_column(label) for label, _ in columns], []
     out.append(table_head(len(frame), len(columns)))
-    for label, series in columns:
-        out.append(sized(name_of_column(label)))
-        write_series(out, series, level)
+    for name, (_, series) in zip(names, columns):
+        out.append(sized(name))
+        dtypes.append(describe_dtype(series, write_series(out, series, level)))
+    out.append(schema_bytes(
+        "pandas", len(frame), names, dtypes, levels=len(levels),
+        index=describe_labels(index, are_columns=bool(levels)),
+        columns=describe_labels(frame.columns)))
 
 
 def from_pandas(value: Any) -> Any:
@@ -237,7 +273,9 @@ def from_pandas(value: Any) -> Any:
     if isinstance(value, pandas.DataFrame):
         return Prepared(lambda out, level: write_frame(out, value, level))
     if isinstance(value, pandas.Series):
-        if not has_labels(value.index):
+        if not has_labels(value.index) and not is_tally(value):
+            if not value.index.equals(pandas.RangeIndex(len(value))):
+                warn_of_dropped_labels()
             return Prepared(write_list)
         if not value.index.is_unique:
             return value.to_frame(value.name or "value")

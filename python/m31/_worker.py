@@ -1,10 +1,11 @@
 """The process behind `python.function`, which calls one module's functions.
 
 Each frame begins with its length in four bytes. The first describes the
-module. Each later one has a line with the function's name and the type of its
-tables, and then a record of arguments for each call. A reply begins with `v`
-if the results follow, with `e` for an exception, and with `l` for an exception
-while the module was loaded.
+module. Each later one has a line with the function's name, the type of its
+tables and the stamp of its `python.function`, and then a record of arguments
+for each call. A reply begins with `v` if the results follow, with `e` for an
+exception, and with `l` for an exception while the module was loaded. It is `o`
+if nothing was called, because an imported file is out of date.
 """
 from __future__ import annotations
 
@@ -23,6 +24,7 @@ from typing import TYPE_CHECKING, Any, Callable
 from ._decode import decode
 from ._encode import encode
 from ._format import Chunks, frame_of
+from ._imports import ImportWatch
 
 if TYPE_CHECKING:
     from ._loader import SourceFinder
@@ -97,9 +99,11 @@ def call(function: Callable[..., Any], named: dict[str, Any] | None) -> Any:
     return result
 
 
-def answer(module: Any, request: bytes) -> Chunks:
+def answer(module: Any, request: bytes, imports: ImportWatch) -> Chunks:
     head = request[:request.index(b"\n") + 1]
-    name, table = head.decode().split()
+    if imports.are_outdated(head):
+        return frame_of(b"o", [])
+    name, table = head.decode().split()[:2]
     function = reduce(getattr, name.split("."), module)
     calls = decode(memoryview(request)[len(head):], table)
     return frame_of(b"v", encode([call(function, each) for each in calls]))
@@ -144,10 +148,11 @@ def serve(requests: BufferedReader, finder: SourceFinder) -> None:
     with suppress(Stopped, BrokenPipeError):
         prepare_process(requests)
         setup = read_frame(requests)
+        imports = ImportWatch()
         while request := read_frame(requests):
             try:
                 module = module or load(setup, finder)
-                reply = answer(module, request)
+                reply = answer(module, request, imports)
             except Stopped:
                 raise
             except BaseException as error:

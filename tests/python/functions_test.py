@@ -34,6 +34,16 @@ class Calls(PythonTest):
         self.assertEqual(session.run("f()"), 6)
         self.assertEqual(session.run(make + "; f()"), "new")
 
+    def test_an_edited_import_is_loaded_again(self):
+        self.write("model.py", "import rates\ndef f(_): return rates.RATE")
+        session = self.connect()
+        # Without the jail, Python also caches the bytecode.
+        for rate, jail in enumerate([True, True, False, False]):
+            self.write("rates.py", f"RATE = {rate}")
+            self.assertEqual(session.run(
+                "f = " + function("f", f"jail: {jail}")
+                + "; (f(0), [0] | parallel(x => f(x)))"), (rate, [rate]))
+
     def test_nothing_that_is_printed_reaches_the_protocol(self):
         os.chmod(self.write(
             "my python", '#!/bin/sh\necho a; exec "$M31_PYTHON" "$@"'), 0o755)

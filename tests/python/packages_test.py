@@ -4,13 +4,43 @@ import subprocess
 import sys
 import unittest
 
+import frames_test
 import python_case
+import python_frames
 import site_models
 import values_test
 
 
 @unittest.skipUnless(python_case.HAS_PACKAGES, "needs python-packages")
-class Packages(values_test.Pandas):
+class Packages(values_test.Pandas, frames_test.Frames):
+    def test_random_frames_of_polars(self):
+        from polars.testing import assert_frame_equal
+        self.assert_frames_return(
+            "polars", python_frames.polars_frame,
+            lambda *pair: assert_frame_equal(*pair, check_exact=True))
+
+    def test_random_frames_of_arrow(self):
+        self.assert_frames_return(
+            "arrow", lambda rng: python_frames.polars_frame(rng).to_arrow(),
+            lambda *pair: self.assertEqual(
+                *[(each.schema, each.to_pylist()) for each in pair]))
+
+    def test_large_integers_stay_exact_in_new_rows(self):
+        self.open("polars")
+        keys = [7, 2**63 + 1, None, 2**63 + 2]
+        frame = self.session.run("[{k} for k in keys]", keys=keys)
+        self.assertEqual(frame["k"].to_list(), keys)
+
+    def test_counts_of_integers_keep_their_labels(self):
+        import pandas
+        self.open()
+        self.assert_arrives(
+            (pandas.Series([404, 200, 404]).value_counts(),
+             "[404: 2, 200: 1]"),
+            (pandas.Series([0, 0, 1]).value_counts(), "[0: 2, 1: 1]"),
+            (pandas.DataFrame({"count": [2, 3, 1]}).sort_values("count")[
+                "count"], "[1, 2, 3]"))
+
     def test_random_tables_of_arrow(self):
         self.assert_tables_survive("arrow")
 

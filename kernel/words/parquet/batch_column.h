@@ -73,6 +73,7 @@ class BatchColumn {
   bool read_tuple(std::string_view& bytes, unsigned level);
   bool read_mixed(std::string_view& bytes, unsigned level);
   vm::Slot make_python_kind(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;
+  vm::Slot make_table(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;
   vm::Slot make_set(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;
   vm::Slot make_string_map(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;
   template <class Number>
@@ -99,7 +100,7 @@ class BatchColumn {
   std::size_t rows_ = 0;
   std::uint64_t scale_ = 0;                  // For a time, these are the units in a second.
   std::uint64_t width_ = 0;                  // Each of its integers has so many bytes.
-  std::string_view valid_, numbers_, text_;  // The text of a time is its zone.
+  std::string_view valid_, numbers_, text_;  // The text of a time is its zone, and that of a table is its schema.
   std::vector<std::uint32_t> places_;        // For a mixed column, these are the numbers of the rows in their parts.
   std::vector<std::string> names_;
   std::vector<BatchColumn> parts_;

@@ -7,6 +7,7 @@
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/ops.h"
+#include "kernel/vm/table_schema.h"
 #include "kernel/words/parquet/batch_column.h"
 
 namespace m31::words {
@@ -35,7 +36,10 @@ bool BatchColumn::read_python_kind(std::string_view& bytes, unsigned level) {
     case ColumnKind::string_map:
       return read_items(bytes, level) && (parts_[0].rows_ == 0 || is_full(parts_[0].field(0), ColumnKind::text));
     case ColumnKind::table:
-      return read_items(bytes, level) && parts_[0].is_record();
+      text_ = {};
+      if (!read_items(bytes, level) || !parts_[0].is_record()) return false;
+      // A table with a bitmap is followed by its schema.
+      return valid_.empty() || data::read_sized(bytes, text_);
     default:
       return read_mixed(bytes, level);
   }
@@ -82,9 +86,27 @@ Slot BatchColumn::make_python_kind(vm::Heap& heap, std::size_t row, const Moment
   }
   if (kind_ == ColumnKind::tuple) return vm::make_box(heap, type_->id, make_record(heap, row, moments), true);
   if (kind_ == ColumnKind::string_map) return vm::make_box(heap, type_->id, make_string_map(heap, row, moments), true);
+  if (kind_ == ColumnKind::table && !text_.empty())
+    return vm::make_box(heap, type_->id, make_table(heap, row, moments), true);
   const bool is_empty_table = kind_ == ColumnKind::table && begin_of(row) == end_of(row) && !parts_[0].names_.empty();
   const Slot list = is_empty_table ? vm::make_empty_table(heap, parts_[0].type_) : make_list(heap, row, moments);
   return vm::make_box(heap, type_->id, list, true);
+}
+
+Slot BatchColumn::make_table(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const {
+  const BatchColumn& rows = parts_[0];
+  const std::uint32_t first = begin_of(row), count = end_of(row) - first;
+  if (count == 0 && rows.names_.empty()) return vm::make_list(heap, true, 0);
+  const vm::Root schema(heap, vm::make_string(heap, text_, true));
+  vm::Root table(heap, count == 0 ? vm::make_empty_table(heap, rows.type_) : vm::make_list(heap, true, count));
+  if (count == 0) vm::set_schema_of_empty(heap, table, schema);
+  for (std::uint32_t number = 0; number < count; ++number) {
+    cancellable_work(sizeof(vm::Box));
+    const Slot record = rows.make_record(heap, first + number, moments);
+    vm::list_append(heap, table, vm::make_box_with_schema(heap, rows.type_->id, record, schema, number));
+  }
+  vm::object(table.get())->header |= vm::flag_original_table | vm::flag_shared;
+  return table.get();
 }
 
 Slot BatchColumn::make_set(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const {

@@ -50,15 +50,25 @@ void append_scalars(const BuiltPart& part, std::string_view numbers, GrowingByte
   to.append(part.text.view());
 }
 
-void append_part(const BuiltPart& part, GrowingBytes& to) {
+}  // namespace
+
+void ColumnBuilder::Notes::add(const Part& part, std::size_t position) {
+  if (part.note.empty()) return;
+  append_count(position - start, bytes);
+  append_count(part.note.size(), bytes);
+  bytes.append(part.note.view());
+}
+
+void ColumnBuilder::write_part(const Part& part, GrowingBytes& to, Notes& notes) {
   cancellable_work(part.numbers.size() + part.text.size(), to.size());
   if (part.is_null()) return append_nulls(part.rows, to);
+  notes.add(part, to.size());
   append_head(part.kind, false, to);
   if (is_scalar_kind(part.kind)) return append_scalars(part, part.numbers.view(), to);
   if (!part.numbers.empty()) {
     to.append(first_offset);
     to.append(part.numbers.view());
-    if (part.kind == ColumnKind::list || part.kind == ColumnKind::set) return part.fields[0].write(to);
+    if (part.kind == ColumnKind::list || part.kind == ColumnKind::set) return part.fields[0].write(to, notes);
     append_head(ColumnKind::record, false, to);
   }
   append_count(part.fields.size(), to);
@@ -66,11 +76,9 @@ void append_part(const BuiltPart& part, GrowingBytes& to) {
     const std::string_view name = part.names.empty() ? std::string_view() : part.names[i];
     append_count(name.size(), to);
     to.append(name);
-    part.fields[i].write(to);
+    part.fields[i].write(to, notes);
   }
 }
-
-}  // namespace
 
 void append_count(std::uint64_t count, GrowingBytes& to) {
   std::array<char, data::varint_bytes_max> bytes{};
@@ -103,16 +111,25 @@ void ColumnBuilder::write_with_nulls(const Part& part, GrowingBytes& to) const {
 }
 
 void ColumnBuilder::write(GrowingBytes& to) const {
+  Notes notes;
+  notes.start = to.size();
+  write(to, notes);
+  if (!notes.bytes.empty()) to.append(notes.bytes.view());
+}
+
+void ColumnBuilder::write(GrowingBytes& to, Notes& notes) const {
   const auto first = std::ranges::find_if_not(parts_, &Part::is_null);
   if (first == parts_.end()) return append_nulls(rows_, to);
-  if (parts_.size() == 1) return append_part(*first, to);
-  if (is_scalar_kind(first->kind) && std::ranges::all_of(first + 1, parts_.end(), &Part::is_null))
+  if (parts_.size() == 1) return write_part(*first, to, notes);
+  if (is_scalar_kind(first->kind) && std::ranges::all_of(first + 1, parts_.end(), &Part::is_null)) {
+    notes.add(*first, to.size());
     return write_with_nulls(*first, to);
+  }
   append_head(ColumnKind::mixed, false, to);
   append_count(parts_.size(), to);
   append_count(sizeof last_, to);
   to.append(reinterpret_cast<const char*>(part_of_row_.data()), rows_ * sizeof last_);
-  for (const Part& part : parts_) append_part(part, to);
+  for (const Part& part : parts_) write_part(part, to, notes);
 }
 
 }  // namespace m31::words

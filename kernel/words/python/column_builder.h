@@ -1,5 +1,11 @@
 // ColumnBuilder: collects values of any kinds, and writes them as one column (kernel/data/column_batch.h). Values of
 // the same kind and shape share a part, so that the reader can convert them all at once.
+//
+// A part may have a note. The notes follow the outermost column, where a reader that does not know them ignores them:
+//
+//   note         the offset of its part's column from the start of the outermost one, the size, and the bytes
+//   of a table   a byte that says whether it is whole and unchanged, and the sized schemas of its rows
+//   of Floats    the digits of each as a decimal, followed by a space
 #pragma once
 
 #include <cstdint>
@@ -22,6 +28,7 @@ class ColumnBuilder {
     std::size_t gaps = 0;  // So many strings are empty cells or NA. If all are, they become nulls.
     GrowingBytes numbers;  // A Bool has a byte here, and text or a list has the offset of its end.
     GrowingBytes text;
+    GrowingBytes note;
     std::vector<std::string> names;
     std::vector<ColumnBuilder> fields;  // A list has one for its items, and a map has two.
 
@@ -45,9 +52,17 @@ class ColumnBuilder {
     return parts_[last_];
   }
   std::size_t rows() const { return rows_; }
-  void write(GrowingBytes& to) const;
+  void write(GrowingBytes& to) const;  // Writes it as the outermost column.
 
  private:
+  struct Notes {
+    std::size_t start = 0;
+    GrowingBytes bytes;
+    void add(const Part& part, std::size_t position);
+  };
+
+  void write(GrowingBytes& to, Notes& notes) const;
+  static void write_part(const Part& part, GrowingBytes& to, Notes& notes);
   static bool fits(const Part& part, data::ColumnKind kind, std::uint64_t shape, std::string_view zone) {
     return part.kind == kind && part.shape == shape && kind != data::ColumnKind::table &&
            (kind != data::ColumnKind::zoned_time || part.zone == zone);

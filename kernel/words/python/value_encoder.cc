@@ -1,10 +1,13 @@
 #include "kernel/words/python/value_encoder.h"
 
+#include <set>
 #include <unordered_map>
+#include <unordered_set>
 
 #include "kernel/data/secret_text.h"
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/outlier.h"
+#include "kernel/vm/table_schema.h"
 #include "kernel/vm/work.h"
 #include "kernel/words/saving/row_fields.h"
 
@@ -59,6 +62,37 @@ void add_moment(ColumnBuilder& to, vm::Held x) {
   to.add_row(ColumnKind::date).add(static_cast<std::int32_t>(day.number()));
 }
 
+// Collects the schemas of a table's rows for its note (column_builder.h).
+class RowSchemas {
+ public:
+  explicit RowSchemas(vm::Slot list) : is_whole_((vm::object(list)->header & vm::flag_original_table) != 0) {}
+
+  // Returns whether all rows so far have a schema.
+  bool add(vm::Slot boxed, std::size_t number) {
+    const vm::Slot schema = is_complete_ ? vm::schema_of(boxed) : 0;
+    if (!schema) return is_complete_ = false;
+    is_whole_ = is_whole_ && vm::number_in_table(boxed) == number;
+    if (std::exchange(last_, schema) != schema && seen_.insert(vm::text_of(schema).data()).second)
+      schemas_.insert(vm::text_of(schema));
+    return true;
+  }
+
+  void write(GrowingBytes& note) const {
+    if (!is_complete_ || schemas_.empty()) return;
+    note.append(static_cast<char>(is_whole_ && schemas_.size() == 1));
+    for (const std::string_view schema : schemas_) {
+      append_count(schema.size(), note);
+      note.append(schema);
+    }
+  }
+
+ private:
+  bool is_whole_, is_complete_ = true;
+  vm::Slot last_ = 0;
+  std::unordered_set<const void*> seen_;  // It saves comparing a long schema for each row.
+  std::set<std::string_view> schemas_;
+};
+
 }  // namespace
 
 void ValueEncoder::count(std::size_t bytes) {
@@ -77,13 +111,15 @@ void ValueEncoder::add(ColumnBuilder& to, vm::Held declared, Place place) {
   if (kind == TypeKind::string) return add_string(to, x);
   if ((kind != TypeKind::int_ && kind != TypeKind::float_) || vm::cell_format(x.box) == data::label_cell)
     return add_other(to, x, place);
+  if ((vm::cell_format(x.box) & data::decimal_mark) != 0 && kind == TypeKind::float_ && place.has_schema)
+    return add_decimal(to, x);
   to.add_row(kind == TypeKind::int_ ? ColumnKind::integer : ColumnKind::real).add(x.value);
 }
 
 void ValueEncoder::add_other(ColumnBuilder& to, vm::Unboxed x, Place place) {
   if (place.level > python_levels_max)
     throw Refusal{ErrorKind::limit_exceeded, "a value for Python can be nested at most 32 levels deep"};
-  const Place inner{place.makes_tables, place.level + 1};
+  const Place inner{place.makes_tables, place.level + 1, place.has_schema};
   switch (x.type->kind) {
     case TypeKind::never:
     case TypeKind::none:
@@ -106,7 +142,7 @@ void ValueEncoder::add_other(ColumnBuilder& to, vm::Unboxed x, Place place) {
       return add_fields(to, ColumnKind::tuple, x, inner);
     case TypeKind::list:
       return place.makes_tables && is_list_of_rows(x) ? add_table(to, x, {false, inner.level})
-                                                      : add_list(to, x, {false, inner.level});
+                                                      : add_list(to, x, {false, inner.level, inner.has_schema});
     case TypeKind::map:
       return add_entries(to, ColumnKind::map, x, inner);
     case TypeKind::named:
@@ -132,6 +168,16 @@ void ValueEncoder::add_text(ColumnBuilder& to, std::string_view text, bool is_ga
   ColumnBuilder::Part& part = to.add_row(ColumnKind::text);
   part.add_text(text);
   part.gaps += is_gap ? 1 : 0;
+}
+
+void ValueEncoder::add_decimal(ColumnBuilder& to, vm::Unboxed x) {
+  vm::CellText room;
+  const std::string_view digits = vm::text_of_cell(x.box, room);
+  count(digits.size());
+  ColumnBuilder::Part& part = to.add_row(ColumnKind::real, data::decimal_mark);
+  part.add(x.value);
+  part.note.append(digits);
+  part.note.append(' ');
 }
 
 void ValueEncoder::add_string(ColumnBuilder& to, vm::Unboxed x) {
@@ -161,7 +207,7 @@ void ValueEncoder::add_entries(ColumnBuilder& to, ColumnKind kind, vm::Held map,
     // Keys that are missing cells stay strings, because "" and "NA" would otherwise become one key.
     const bool is_missing = vm::is_boxed(map.type->args[0]) && vm::is_missing_cell(entry.key);
     add(part.fields[0], is_missing ? vm::held(entry.key) : vm::Held{map.type->args[0], entry.key},
-        {false, inner.level});
+        {false, inner.level, inner.has_schema});
     if (kind == ColumnKind::map) add(part.fields[1], {map.type->args[1], entry.value}, inner);
   }
   part.add(static_cast<std::uint32_t>(part.fields[0].rows()));
@@ -210,9 +256,12 @@ void ValueEncoder::add_table(ColumnBuilder& to, vm::Held list, Place inner) {
   const std::size_t rows = vm::list_count(list.value);
   if (const types::Type* const row = rows == 0 && vm::is_boxed(item) ? vm::row_type_of_empty(list.value) : item)
     for (const std::string_view name : types::field_names(row)) column_named(name);
+  RowSchemas schemas(list.value);
+  if (rows == 0 && vm::is_boxed(item)) schemas.add(vm::columns_mark(list.value), 0);
   std::vector<std::size_t> columns;  // They belong to the fields of the last row.
   for (std::size_t number = 0; number < rows; ++number) {
     const vm::Held row = vm::held(item, vm::list_at(list.value, number));
+    inner.has_schema = vm::is_boxed(item) && schemas.add(vm::list_at(list.value, number), number);
     const bool is_like_last = std::exchange(last_type, row.type) == row.type && row.type->kind != TypeKind::map;
     std::size_t field = 0;
     each_field(row, [&](std::string_view name, vm::Held cell) {
@@ -225,6 +274,8 @@ void ValueEncoder::add_table(ColumnBuilder& to, vm::Held list, Place inner) {
     });
   }
   for (ColumnBuilder& column : table.fields) fill_up(column, rows);
+  schemas.write(table.note);
+  count(table.note.size());
   table.add(static_cast<std::uint32_t>(rows));
 }
 

@@ -10,6 +10,7 @@
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/ops.h"
 #include "kernel/vm/short_text.h"
+#include "kernel/vm/table_schema.h"
 #include "kernel/vm/value_ops.h"
 
 namespace m31::words {
@@ -80,7 +81,7 @@ class FlatWriter {
                         : kind == TypeKind::string ? flat_string
                                                    : flat_other;
     const data::CellFormat format = vm::cell_format(box);
-    const bool has_side_text = (vm::object(box)->header & vm::flag_wide) != 0;
+    const bool has_side_text = (vm::object(box)->header & vm::flag_wide) != 0 && !vm::schema_of(box);
     const unsigned format_flag = format == 0 ? 0 : format == data::plain_cell ? is_plain_flag : has_format_flag;
     to_.add_byte(tag | format_flag | (has_side_text ? has_side_text_flag : 0));
     if (format_flag == has_format_flag) to_.add(format);

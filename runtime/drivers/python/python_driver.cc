@@ -2,6 +2,7 @@
 
 #include <csignal>
 #include <list>
+#include <random>
 
 #include "runtime/base/io/descriptor_limit.h"
 #include "runtime/drivers/call_queue.h"
@@ -16,6 +17,7 @@ constexpr unsigned python_calls_at_once_max = 1024, python_workers_max = 256, de
 constexpr std::size_t python_pools_max = 32;
 constexpr std::chrono::seconds spare_worker_lasts{120};
 constexpr std::chrono::milliseconds worker_sweep_every{500};
+constexpr std::string_view outdated_reply = "o";
 
 struct PoolKey {
   std::string module, interpreter, working_folder, folder;
@@ -64,6 +66,8 @@ class PythonDriver final : public Driver {
   enum Argument : std::uint8_t { module, interpreter, setup, request, workers, jail };
 
   Reply perform(NativeFibril& self, const Call& call) {
+    if (call.args.at(request).text.view().empty())
+      return data::Datum::of_text(std::string_view(std::to_string(++last_stamp_)));
     WorkerPool& pool = pool_for(call);
     const auto limit = std::clamp<std::int64_t>(call.args[workers].integer, 1, python_workers_max);
     const auto place = pool.waiting.insert(pool.waiting.end(), &self);
@@ -74,12 +78,19 @@ class PythonDriver final : public Driver {
       if (!pool.waiting.empty()) pool.waiting.front()->wake();
     };
     count_and_wake(1);
+    Reply reply = ask_worker(self, pool, call);
+    while (reply && reply->text.view() == outdated_reply) reply = ask_worker(self, pool, call);
+    count_and_wake(-1);
+    return reply;
+  }
+
+  Reply ask_worker(NativeFibril& self, WorkerPool& pool, const Call& call) {
     const auto worker = self.cancelled() ? std::unexpected(call_was_cancelled()) : take_worker(pool, call);
     Reply reply = worker ? (*worker)->ask(self, call.args[request].text.view(), call) : std::unexpected(worker.error());
-    // A worker whose module could not be loaded is of no further use.
-    if (reply && reply->text.view().starts_with('l')) (*worker)->stop(SIGTERM);
-    if (reply) pool.idle.push_back({*worker, std::chrono::steady_clock::now()});
-    count_and_wake(-1);
+    if (!reply) return reply;
+    // A worker whose module could not be loaded, or is out of date, is of no further use.
+    if (reply->text.view().starts_with('l') || reply->text.view() == outdated_reply) (*worker)->stop(SIGTERM);
+    pool.idle.push_back({*worker, std::chrono::steady_clock::now()});
     return reply;
   }
 
@@ -159,6 +170,8 @@ class PythonDriver final : public Driver {
   TerminalLoan terminal_;
   std::list<WorkerPool> pools_;
   std::size_t running_ = 0;
+  // Stamps also travel to the workers of other nodes, so each driver starts at a different number.
+  std::uint64_t last_stamp_ = std::uint64_t{std::random_device()()} << 32;
   CallQueue queue_;
 };
 

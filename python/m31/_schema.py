@@ -1,0 +1,39 @@
+"""The schema of a table: its types and labels, which M31's values lack.
+
+M31 keeps it with each row until that row is changed, and sends it back with
+the rows (kernel/vm/table_schema.h). It is JSON, and never a pickle, because it
+may come from a worker in a jail. It has the "library" that wrote it, and the
+"names" and "types" of the columns. A library may add other keys.
+"""
+from __future__ import annotations
+
+import json
+from typing import Any, NamedTuple
+
+from ._format import Column, Reader, sized
+
+
+class Schema(NamedTuple):
+    types: list[Any]  # It has None for a column whose type is not known.
+    whole: Any = None  # This is all that was written, if nothing has changed.
+
+
+def schema_bytes(library: str, rows: int, names: list[str], types: list[Any],
+                 **others: Any) -> bytes:
+    return sized(json.dumps({"library": library, "rows": rows, "names": names,
+                             "types": types, **others}))
+
+
+def schema_of(table: Column, library: str) -> Schema:
+    """The rows of several tables keep the types on which those agree."""
+    rows, reader, found = table.parts[0], Reader(table.note[1:]), []
+    while reader.at < len(reader.frame):
+        found.append(json.loads(reader.name()))
+    if not found or any(each["library"] != library
+                        or each["names"] != found[0]["names"]
+                        for each in found):
+        return Schema([None] * len(rows.parts))
+    if table.note[0] and found[0]["rows"] == rows.rows:
+        return Schema(found[0]["types"], found[0])
+    return Schema([types[0] if types.count(types[0]) == len(types) else None
+                   for types in zip(*(each["types"] for each in found))])

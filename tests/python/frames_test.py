@@ -1,0 +1,70 @@
+#!/usr/bin/python3
+"""A DataFrame that passes through M31 unchanged comes back equal."""
+import unittest
+
+import pandas
+
+import python_frames
+import values_test
+from python_case import function
+import seeds
+
+VISITS = pandas.DataFrame({
+    "at": pandas.date_range("2024-03-01", periods=3),
+    "n": pandas.array([3, 1, 2], "int8"), "none": float("nan"),
+    "price": [*python_frames.DECIMALS, None],
+    "size": pandas.Categorical(["S", "L", "S"], ["S", "M", "L"], True)},
+    index=pandas.Index(["x", "y", "z"], name="key"))
+
+
+def assert_equal(left, right):
+    pandas.testing.assert_frame_equal(left, right, check_exact=True)
+
+
+class Frames(values_test.ValuesTest):
+    def assert_frames_return(self, table, make, check):
+        self.open(table)
+        rng = seeds.generator("frames of " + table)
+        for number in range(values_test.ROUNDS // 2):
+            frame = make(rng)
+            with self.subTest(number=number):
+                check(self.session.run("x", x=frame), frame)
+                check(self.session.run("same(x)"), frame)
+
+    def test_random_frames_of_pandas(self):
+        self.assert_frames_return("pandas", python_frames.pandas_frame,
+                                  assert_equal)
+
+    def test_a_frame_passes_through_other_values_and_fibrils(self):
+        self.open("pandas")
+        pure = function("same", 'table: "pandas", pure: True')
+        for code in ("same({t: x}).t", "sys.gather([spawn same(x)])[0]",
+                     f"([1: x] | mapValues({pure}))[1]"):
+            with self.subTest(code):
+                assert_equal(self.session.run(code, x=VISITS), VISITS)
+
+    def test_unchanged_rows_keep_their_dtypes(self):
+        self.open("pandas")
+        flat = VISITS.reset_index().astype({"n": "int64"})
+        for code, rows in (
+                ("x | filter(r => r.n > 1)", [0, 2]), ("x | take(1)", [0]),
+                ("x | filter(r => r.n > 0)", [0, 1, 2]),
+                ("x | take(9)", [0, 1, 2]), ("x | sortBy(.key)", [0, 1, 2]),
+                ("x | filter(r => r.n > 9)", []), ("reverse(x)", [2, 1, 0]),
+                ("x | sortBy(.n)", [1, 2, 0]), ("x | topBy(.n, 1)", [0]),
+                ('groupBy(x, .size)["S"]', [0, 2]),
+                ("[x[1], same(x)[0]]", [1, 0])):
+            with self.subTest(code):
+                assert_equal(self.session.run(code, x=VISITS),
+                             flat.iloc[rows].reset_index(drop=True))
+
+    def test_a_changed_row_is_not_forced_into_its_old_dtype(self):
+        self.open("pandas")
+        for change in "y[0].n = 300.5", "y[0] = {...y[0], n: 300.5}":
+            frame = self.session.run(
+                f"y: List[Any] = same(x); {change}; y", x=VISITS)
+            self.assertEqual(list(frame.n), [300.5, 1, 2])
+
+
+if __name__ == "__main__":
+    unittest.main()
