@@ -1,0 +1,195 @@
+#include "runtime/drivers/sh/checked_command.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <csignal>
+#include <map>
+#include <span>
+
+#include "kernel/base/strings.h"
+#include "runtime/sidecars/jail/jail_report.h"
+
+namespace m31::runtime {
+namespace {
+
+constexpr std::size_t step_report_bytes_max = 16;
+constexpr int status_of_closed_pipe = 128 + SIGPIPE, status_of_xargs = 123, status_of_timeout = 124;
+
+constexpr std::string_view starting_programs = " command env exec find git nice nohup stdbuf time timeout xargs ";
+// For these, the status 1 means "no".
+constexpr std::string_view answering_programs =
+    " [ ack ag bzgrep cmp command diff egrep expr fgrep grep look pgrep read rg sdiff test which xzgrep zcmp zdiff "
+    "zegrep"
+    " zfgrep zgrep zstdgrep ";
+// These usually fail because there is nothing to do.
+constexpr std::string_view tidying_programs = " kill mkdir pkill rm rmdir unlink ";
+
+bool is_program_among(std::string_view program, std::string_view names) {
+  return !program.contains(' ') && names.contains(fmt::format(" {} ", program.substr(program.rfind('/') + 1)));
+}
+
+bool runs_one_of(const ShellStage& stage, std::string_view names) {
+  return std::ranges::any_of(programs_of(stage),
+                             [&](const std::string& each) { return is_program_among(each, names); });
+}
+
+bool uses_descriptor(std::string_view command, int fd) {
+  for (std::size_t at = 0; (at = command.find(static_cast<char>('0' + fd), at)) != command.npos; ++at) {
+    const std::string_view before = at == 0 ? " " : command.substr(at - 1, 1), after = command.substr(at + 1, 1);
+    if (before == "&" || ((after == "<" || after == ">") && before.find_first_of(" \t\n;|()") == 0)) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+std::vector<std::string> programs_of(const ShellStage& stage) {
+  constexpr std::size_t searched_words_max = 16;
+  const bool starts_others = !stage.words.empty() && is_program_among(stage.words[0], starting_programs);
+  const auto words = std::span(stage.words).first(std::min(stage.words.size(), starts_others ? searched_words_max : 1));
+  return {words.begin(), words.end()};
+}
+
+CheckedCommand::CheckedCommand(std::string command, Strictness strictness)
+    : command_(std::move(command)), strictness_(strictness) {
+  // A report would overwrite that variable of bash, with which the command checks its own pipes.
+  is_understood_ = strictness == Strictness::never || command_.contains("PIPESTATUS");
+  if (is_understood_) return;
+  while (report_fd_ > jail_report_fd && uses_descriptor(command_, report_fd_)) --report_fd_;
+  auto pipelines = pipelines_in(command_);
+  is_understood_ = pipelines && report_fd_ > jail_report_fd;
+  if (!pipelines || !is_understood_) return;
+  pipelines_ = std::move(*pipelines);
+  write_script();
+}
+
+bool CheckedCommand::needs_reports(const ShellPipeline& pipeline) const {
+  // `$!` has to stay the number of the program itself.
+  if (pipeline.is_in_background && signals_jobs_) return false;
+  if (pipeline.stages.size() > 1) return true;
+  const bool is_last = &pipeline == &pipelines_.back() && !pipeline.is_in_background;
+  return !is_last && !pipeline.is_tested && !pipeline.stages[0].is_compound;
+}
+
+// It adds no line, so that the shell's messages keep their line numbers. A stage keeps its pipes open until it has
+// reported. So its report only follows that of its reader if that has not read to the end.
+void CheckedCommand::write_script() {
+  std::map<std::size_t, std::string> insertions;
+  for (std::size_t i = 0; i < pipelines_.size(); ++i) {
+    const std::vector<ShellStage>& stages = pipelines_[i].stages;
+    for (std::size_t k = 0; k < stages.size() && needs_reports(pipelines_[i]); ++k) {
+      const bool is_piped = stages.size() > 1;
+      const std::string report = fmt::format("{{ m31_step {} \"$?\"; }} 2>&-", steps_.size());
+      insertions[stages[k].begin] +=
+          is_piped ? " { { m31_last=$?; trap '" + report + "' EXIT; m31_restore && :; } 2>&-; ( " : " { ";
+      insertions[stages[k].end] += is_piped ? " ); } " : "; " + report + "; } ";
+      steps_.push_back({i, k});
+    }
+  }
+  if (steps_.empty()) return;
+  script_ = fmt::format(
+      R"(m31_restore() {{ return "$m31_last"; }}; m31_step() {{ command echo "$1 $2" >&{}; return "$2"; }}; )",
+      report_fd_);
+  std::size_t copied = 0;
+  for (const auto& [offset, text] : insertions) {
+    script_.append(command_, copied, offset - copied).append(text);
+    copied = offset;
+  }
+  script_.append(command_, copied);
+}
+
+// The programs can write to that pipe too.
+void CheckedCommand::take_reports(std::string_view bytes) {
+  for (const char c : bytes) {
+    if (c != '\n') {
+      if (open_report_.size() < step_report_bytes_max) open_report_ += c;
+      continue;
+    }
+    const std::string_view report = open_report_;
+    const auto step = whole_number(report.substr(0, report.find(' ')));
+    const auto status = whole_number(report.substr(report.find(' ') + 1));
+    open_report_.clear();
+    if (!step || !status || *step >= steps_.size() || *status > 255) continue;
+    note_end(steps_[*step], static_cast<int>(*status));
+    ++steps_[*step].ends;
+  }
+}
+
+const ShellStage& CheckedCommand::stage_of(const Step& step) const {
+  return pipelines_[step.pipeline].stages[step.stage];
+}
+
+// Returns whether a reader of this stage, or of a group around it, has already ended.
+bool CheckedCommand::has_lost_reader(const ShellStage& stage) const {
+  for (auto writer = steps_.begin(); writer != steps_.end(); ++writer) {
+    if (stage_of(*writer).begin > stage.begin || stage_of(*writer).end < stage.end) continue;
+    for (auto reader = writer + 1; reader != steps_.end() && reader->pipeline == writer->pipeline; ++reader)
+      if (reader->ends > writer->ends) return true;
+  }
+  return false;
+}
+
+void CheckedCommand::note_end(const Step& step, int status) {
+  if (status == 0 || status == status_of_closed_pipe) return;
+  // Many programs report a closed pipe as an ordinary error.
+  if (status != 126 && status != 127 && has_lost_reader(stage_of(step))) return;
+  const Blame blame = blame_for(step, status);
+  const bool is_certain = blame == Blame::certain;
+  const auto is_alike = [&](const Fault& each) { return each.status == status && each.is_certain == is_certain; };
+  if (blame == Blame::none || std::ranges::any_of(faults_, is_alike)) return;
+  faults_.push_back({std::string(text_of(stage_of(step))), status, is_certain});
+}
+
+std::string_view CheckedCommand::text_of(const ShellStage& stage) const {
+  return std::string_view(command_).substr(stage.begin, stage.end - stage.begin);
+}
+
+// The status of a loop, a group or a function is that of some command inside it.
+bool CheckedCommand::is_answer(const ShellStage& stage, int status) const {
+  const auto answers = [&](const ShellStage& simple) {
+    if (status == status_of_timeout) return runs_one_of(simple, " timeout ");
+    return (status == 1 || status == status_of_xargs) && runs_one_of(simple, answering_programs);
+  };
+  if (answers(stage)) return true;
+  const auto defines_it = [&](const ShellPipeline& each) {
+    return !stage.words.empty() && !stage.words[0].empty() && each.stages[0].defined_function == stage.words[0];
+  };
+  const auto definition = std::ranges::find_if(pipelines_, defines_it);
+  const ShellStage& body = definition == pipelines_.end() ? stage : definition->stages[0];
+  return body.words.empty() && std::ranges::any_of(pipelines_, [&](const ShellPipeline& inner) {
+           const ShellStage& last = inner.stages.back();
+           return last.begin > body.begin && last.end < body.end && !inner.is_tested && answers(last);
+         });
+}
+
+auto CheckedCommand::blame_for(const Step& step, int status) const -> Blame {
+  const ShellPipeline& pipeline = pipelines_[step.pipeline];
+  const ShellStage& stage = pipeline.stages[step.stage];
+  if (is_answer(stage, status)) return Blame::none;
+  if (&stage == &pipeline.stages.back()) {
+    // The next command may look at the status.
+    const std::string_view after = std::string_view(command_).substr(stage.end);
+    const bool is_read = after.substr(0, after.find_first_of(";\n", after.find_first_not_of(" \t;\n"))).contains("$?");
+    const bool is_harmless = strictness_ != Strictness::always && status == 1 && runs_one_of(stage, tidying_programs);
+    if (pipeline.is_tested || is_read || is_harmless) return Blame::none;
+    return step.stage > 0 && status >= 126 && !pipeline.is_in_background ? Blame::certain : Blame::possible;
+  }
+  // The program may be `grep`, as in `$SEARCH x` or `sh -c 'grep x'`.
+  const bool may_answer = !stage.words.empty() && (stage.words[0].empty() || text_of(stage).contains("grep "));
+  if (may_answer && (status == 1 || status == status_of_xargs)) return Blame::possible;
+  // These are the forms of `ls *.x 2>/dev/null | wc -l`, and of `tool 2>&1 | grep Version`.
+  const bool expects_errors = stage.errors_go_to == "/dev/null" ||
+                              (stage.errors_go_to == "&1" && !runs_one_of(pipeline.stages[step.stage + 1], " tee "));
+  return pipeline.is_tested || (expects_errors && status < 126) ? Blame::possible : Blame::certain;
+}
+
+auto CheckedCommand::fault(int status) const -> std::optional<Fault> {
+  auto found = std::ranges::find_if(faults_, &Fault::is_certain);
+  if (found == faults_.end())
+    found = std::ranges::find_if(faults_, [&](const Fault& each) { return each.status != status; });
+  if (found == faults_.end()) return std::nullopt;
+  return Fault{found->step, found->status, found->is_certain || strictness_ == Strictness::always};
+}
+
+}  // namespace m31::runtime
