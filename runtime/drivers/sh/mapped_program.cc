@@ -26,9 +26,10 @@ struct SentProgram {
   bool needs_folder = false;  // Otherwise it is the shell's working folder, which an agent only uses if it has it.
   bool in_jail = true;
   std::optional<std::vector<std::int64_t>> ok_statuses;
+  Strictness strictness = Strictness::usual;
   std::vector<Variable> variables;
   std::vector<File> files;
-  auto fields() { return std::tie(command, folder, needs_folder, in_jail, ok_statuses, variables, files); }
+  auto fields() { return std::tie(command, folder, needs_folder, in_jail, ok_statuses, strictness, variables, files); }
 };
 
 std::expected<std::unique_ptr<PrivateFolder>, Failure> write_sent_files(const std::vector<SentProgram::File>& files) {
@@ -52,7 +53,8 @@ std::expected<std::unique_ptr<PrivateFolder>, Failure> write_sent_files(const st
 std::expected<void, Failure> MappedProgram::pack(const std::vector<std::string>& reads) {
   const ProgramOptions& options = command_.options;
   const std::filesystem::path folder = std::filesystem::path(working_folder().value_or("")) / options.folder;
-  SentProgram sent{command_.text, folder, !options.folder.empty(), command_.in_jail, options.ok_statuses};
+  SentProgram sent{command_.text,      folder, !options.folder.empty(), command_.in_jail, options.ok_statuses,
+                   command_.strictness};
   for (const auto& [name, value] : options.variables) sent.variables.push_back({name, value});
   std::size_t total_bytes = 0;
   for (const std::string& path : reads) {
@@ -79,7 +81,10 @@ std::shared_ptr<MappedProgram> MappedProgram::unpack(std::string_view bytes, Dri
                                                      std::unique_ptr<PrivateFolder>& folder) {
   const auto sent = codec::decode<SentProgram>(bytes);
   if (!sent || !std::ranges::all_of(sent->files, stays_inside, &SentProgram::File::path)) return nullptr;
-  ShCommand command{.text = sent->command, .in_jail = sent->in_jail, .options = {.ok_statuses = sent->ok_statuses}};
+  ShCommand command{.text = sent->command,
+                    .in_jail = sent->in_jail,
+                    .options = {.ok_statuses = sent->ok_statuses},
+                    .strictness = sent->strictness};
   for (const auto& [name, value] : sent->variables) command.options.variables[name] = value;
   if (sent->needs_folder || ::access(sent->folder.c_str(), X_OK) == 0) command.options.folder = sent->folder;
   auto written = sent->files.empty() ? nullptr : write_sent_files(sent->files);
@@ -100,17 +105,18 @@ std::uint64_t MappedProgram::new_group() {
 void MappedProgram::start(std::uint64_t group, data::Text input, std::function<void(Result)> done) {
   using data::Datum;
   if (unusable_) return done({.failure = unusable_});
-  const auto errors = std::make_shared<std::string>();
-  Call call{.operation = "sh.text",
+  Call call{.operation = "sh.map",
             .args = {Datum::of_text(std::move(input)), Datum::of_text(std::string_view(command_.text)),
-                     Datum::of_bool(command_.in_jail)},
+                     Datum::of_bool(command_.in_jail), Datum::of_int(std::to_underlying(command_.strictness))},
             .sandbox = reader_.sandbox,
             .fibril = group,
-            .show_errors = [errors](std::string text) { *errors = std::move(text); },
             .program = command_.options};
-  driver_.call(std::move(call), [errors, node = settings.node, done = std::move(done)](Reply reply) {
-    if (reply) return done({std::move(reply->text), std::move(*errors)});
-    done({.failure = Fault{reply.error().message, reply.error().kind, reply.error().code, node}});
+  driver_.call(std::move(call), [node = settings.node, done = std::move(done)](Reply reply) {
+    if (!reply) return done({.failure = Fault{reply.error().message, reply.error().kind, reply.error().code, node}});
+    std::string errors(reply->items.at(1).text.view());
+    if (const std::string_view warning = reply->items.at(2).text.view(); !warning.empty())
+      errors.append("warning: sh.map: ").append(warning).append("\n");
+    done({std::move(reply->items[0].text), std::move(errors)});
   });
 }
 

@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <sys/epoll.h>
 #include <sys/ioctl.h>
+#include <sys/wait.h>
 
 #include <algorithm>
 #include <array>
@@ -27,7 +28,7 @@ namespace {
 using data::Datum;
 using data::DatumKind;
 
-constexpr unsigned sh_at_once_max = 256, descriptors_per_program = 6;
+constexpr unsigned sh_at_once_max = 256, descriptors_per_program = 7;
 constexpr std::size_t output_bytes_max = std::size_t{256} << 20;
 constexpr unsigned open_max = 64;                     // each takes several descriptors
 
@@ -42,6 +43,7 @@ struct ShDriver::Run {
   std::string said;                // all of its standard error, if that is part of the result
   ErrorOutput errors;              // and otherwise
   std::optional<ErrorOutput> log;  // If there is one, it has the end of the output in place of `taken`.
+  std::optional<CheckedCommand> checked;
   std::optional<Failure> too_much;
   bool wants_rest = true;          // Otherwise what is left in its pipes is not read for the result.
   unsigned pumps = 0;              // that have not ended
@@ -88,6 +90,21 @@ void pump_out(NativeFibril& self, Fd& fd, const bool& wants_rest, const std::fun
   if (!self.cancelled()) fd.reset();
 }
 
+// Returns a warning, which is usually empty, or why the command has failed. `said` is the end of its standard error.
+std::expected<std::string, Failure> verdict_on(const ShCommand& command, const CheckedCommand& checked, int wait_status, const std::string& said) {
+  if (!command.options.is_ok(exit_status_of(wait_status))) return std::unexpected(shell_failure(command, wait_status, said));
+  if (!checked.is_understood())
+    return "only the last status of `" + shown_command(command.text) + "` was checked, because its syntax is unusual; `strict: False` accepts that";
+  const auto fault = checked.fault(exit_status_of(wait_status));
+  if (!fault) return "";
+  ShCommand step = command;
+  step.text = fault->step;
+  Failure failure = shell_failure(step, W_EXITCODE(fault->status, 0), said);
+  if (!fault->is_certain) return "the command went on after " + failure.message + " (`strict: True` makes that an error, and `strict: False` accepts it)";
+  failure.message = "in `" + shown_command(command.text) + "`, " + failure.message + " (with `strict: False`, only the last status counts)";
+  return std::unexpected(std::move(failure));
+}
+
 data::Text text_of(words::GrowingBytes& bytes) {
   const std::size_t size = bytes.size();
   return size == 0 ? data::Text() : words::text_of_storage(bytes.release(), size);
@@ -101,6 +118,7 @@ ShDriver::ShDriver(IoThread& io, std::string jail_path, EndSandbox end_sandbox)
 
 Reply ShDriver::perform(NativeFibril& self, const Call& call) {
   if (call.operation == "sh.runFor") return run_for(self, call);
+  if (call.operation == "sh.map") return run_block(self, call);
   constexpr DatumKind wanted[] = {DatumKind::text, DatumKind::text, DatumKind::boolean};
   const bool gives_status = call.operation == "sh.run" || call.operation == "sh.runWith";
   if ((call.operation != "sh.text" && !gives_status) || !std::ranges::equal(call.args, wanted, {}, &Datum::kind))
@@ -129,7 +147,19 @@ Reply ShDriver::run_for(NativeFibril& self, const Call& call) {
                           Datum::of_bool(run->program->is_late())});
 }
 
-Reply ShDriver::run_with_log(NativeFibril& self, ShCommand command, std::shared_ptr<Sandbox> sandbox) {
+// args: the input, the command, the jail and the strictness. Returns the output, standard error, and a warning.
+Reply ShDriver::run_block(NativeFibril& self, const Call& call) {
+  ShCommand command{std::string(call.args.at(1).text.view()), call.args.at(2).integer != 0, call.program, std::make_shared<ProgramCharges>(call.sandbox, end_sandbox_)};
+  command.strictness = static_cast<Strictness>(call.args.at(3).integer);
+  auto run = std::make_shared<Run>();
+  run->given = call.args[0].text;
+  const auto status = run_to_its_end(self, command, run, false);
+  const auto warning = status ? verdict_on(command, *run->checked, *status, run->errors.last(tail_bytes_max)) : std::unexpected(status.error());
+  if (!warning) return std::unexpected(warning.error());
+  return Datum::of_items({Datum::of_text(text_of(run->taken)), Datum::of_text(data::Text(run->errors.take_rest())), Datum::of_text(data::Text(*warning))});
+}
+
+std::expected<void, Failure> ShDriver::run_with_log(NativeFibril& self, ShCommand command, std::shared_ptr<Sandbox> sandbox, Log& log) {
   constexpr std::size_t log_bytes_max = std::size_t{64} << 10;
   command.charges = std::make_shared<ProgramCharges>(std::move(sandbox), end_sandbox_);
   auto run = std::make_shared<Run>();
@@ -137,17 +167,19 @@ Reply ShDriver::run_with_log(NativeFibril& self, ShCommand command, std::shared_
   ++logged_;
   const auto status = run_to_its_end(self, command, run, false);
   --logged_;
+  log = {output.last(log_bytes_max), run->errors.last(log_bytes_max)};
   if (!status) return std::unexpected(status.error());
   if (run->program->is_late()) return std::unexpected(Failure{ErrorKind::timeout, "`" + shown_command(command.text) + "` did not end within its timeout, and was stopped"});
-  if (!command.options.is_ok(exit_status_of(*status)))
-    return std::unexpected(shell_failure(command, *status, (run->errors.unshown_bytes() > 0 ? run->errors : output).last(tail_bytes_max)));
-  return Datum::of_items({Datum::of_text(data::Text(output.last(log_bytes_max))), Datum::of_text(data::Text(run->errors.last(log_bytes_max)))});
+  const auto warning = verdict_on(command, *run->checked, *status, (log.errors.empty() ? output : run->errors).last(tail_bytes_max));
+  if (!warning) return std::unexpected(warning.error());
+  log.warning = *warning;
+  return {};
 }
 
 // Its wait status.
 std::expected<int, Failure> ShDriver::run_to_its_end(NativeFibril& self, const ShCommand& command, const std::shared_ptr<Run>& run, bool keeps_errors) {
   raise_descriptor_limit(std::size_t{descriptors_per_program} * (queue_.at_once() + open_ + logged_));
-  auto started = ShProgram::start(command, jail_path_, terminal_, io_.jobs());
+  auto started = ShProgram::start(command, jail_path_, terminal_, io_.jobs(), &run->checked.emplace(command.text, command.strictness));
   if (!started) return std::unexpected(started.error());
   run->program = std::move(*started);
   run->charges = command.charges;
@@ -159,7 +191,10 @@ std::expected<int, Failure> ShDriver::run_to_its_end(NativeFibril& self, const S
       it.stop_for(it.charges->over_memory());
     return !it.too_much;
   };
-  const std::array<std::weak_ptr<NativeFibril>, 3> pumps = {
+  const std::array<std::weak_ptr<NativeFibril>, 4> pumps = {
+      !run->program->steps.is_open() ? std::weak_ptr<NativeFibril>() : start_pump(run, [](NativeFibril& pump, Run& it) {
+        pump_out(pump, it.program->steps, it.wants_rest, [&](std::string_view more) { return it.checked->take_reports(more), true; });
+      }),
       start_pump(run, [](NativeFibril& pump, Run& it) { pump_in(pump, it.program->input, it.given.view()); }),
       start_pump(run, [has_room](NativeFibril& pump, Run& it) {
         pump_out(pump, it.program->output, it.wants_rest, [&](std::string_view more) {

@@ -26,12 +26,17 @@ class ShDriver final : public Driver {
   // `box`: of who starts it, or null.
   void open(ShCommand command, std::shared_ptr<Sandbox> sandbox, Opened opened);
   bool has_many_open() const;                            // Any thread.
-  // I/O thread. Runs a command without input, and returns the ends of its standard output and standard error.
-  Reply run_with_log(NativeFibril& self, ShCommand command, std::shared_ptr<Sandbox> sandbox);
+  struct Log {
+    std::string output, errors;                          // Only their ends are kept.
+    std::string warning;
+  };
+  // I/O thread. Runs a command without input. It fills the log also if the command fails.
+  std::expected<void, Failure> run_with_log(NativeFibril& self, ShCommand command, std::shared_ptr<Sandbox> sandbox, Log& log);
 
  private:
   struct Run;
   Reply perform(NativeFibril& self, const Call& call);
+  Reply run_block(NativeFibril& self, const Call& call);
   Reply run_for(NativeFibril& self, const Call& call);
   std::expected<int, Failure> run_to_its_end(NativeFibril& self, const ShCommand& command, const std::shared_ptr<Run>& run, bool keeps_errors);
   std::weak_ptr<NativeFibril> start_pump(const std::shared_ptr<Run>& run, std::function<void(NativeFibril&, Run&)> body);

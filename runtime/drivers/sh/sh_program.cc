@@ -29,6 +29,19 @@ constexpr std::chrono::milliseconds stop_look_every{50};
 // A program only notices a closed pipe when it writes. If it is silent for this long, it gets SIGTERM. In a jail it has no work to finish.
 constexpr std::chrono::milliseconds closed_pipe_patience{1000}, closed_pipe_patience_in_jail{0};
 constexpr std::size_t command_bytes_max = std::size_t{128} << 10;   // what Linux takes as one argument
+constexpr std::size_t task_command_bytes_max = std::size_t{1} << 20;   // Linux usually takes twice as much in all arguments.
+
+// A script that does not fit into one argument is passed in parts, which the shell joins.
+std::vector<std::string> shell_arguments(const std::string& script) {
+  if (script.size() < command_bytes_max) return {"sh", "-c", script};
+  std::vector<std::string> arguments{"/bin/sh", "-c", "eval \"set --; ", "sh"};
+  for (std::size_t at = 0; at < script.size(); at += command_bytes_max - 1) {
+    arguments.push_back(script.substr(at, command_bytes_max - 1));
+    arguments[2] += "${" + std::to_string(arguments.size() - 4) + "}";
+  }
+  arguments[2] += '"';
+  return arguments;
+}
 
 int open_pipe(Fd& ours, Fd& theirs, bool ours_reads) {
   int ends[2];
@@ -45,29 +58,36 @@ Failure no_jail(const std::string& why) {
 
 }  // namespace
 
-std::expected<std::unique_ptr<ShProgram>, Failure> ShProgram::start(const ShCommand& command, const std::string& jail_path, TerminalLoan& terminal, Jobs& jobs) {
+std::expected<std::unique_ptr<ShProgram>, Failure> ShProgram::start(const ShCommand& command, const std::string& jail_path, TerminalLoan& terminal, Jobs& jobs,
+                                                                    const CheckedCommand* checked) {
   if (are_all_jobs_stopped()) return std::unexpected(node_is_stopping());
   if (command.text.find('\0') != std::string::npos) return std::unexpected(Failure{ErrorKind::value_error, "a command cannot contain a NUL byte"});
-  if (command.text.size() >= command_bytes_max)
-    return std::unexpected(Failure{ErrorKind::value_error, "a command can be at most " + std::to_string(command_bytes_max >> 10) + " KiB long: pass the rest as input"});
+  const std::size_t bytes_max = command.options.task_folder.empty() ? command_bytes_max : task_command_bytes_max;
+  if (command.text.size() >= bytes_max)
+    return std::unexpected(Failure{ErrorKind::value_error, "a command can be at most " + std::to_string(bytes_max >> 10) + " KiB long: pass the rest as input"});
   std::unique_ptr<ShProgram> program(new ShProgram(command, terminal));
   program->job_.emplace(jobs, command.options.cell, [it = program.get()](int signal) { it->on_stop(signal); });
   program->is_jailed_ = command.in_jail;
   program->jail_path_ = jail_path;
-  Fd in, out, err, report;
+  const bool has_steps = checked && !checked->script().empty();
+  const std::string& script = has_steps ? checked->script() : command.text;
+  Fd in, out, err, report, steps;
   int error = open_pipe(program->input, in, false);
   if (!error) error = open_pipe(program->output, out, true);
   if (!error) error = open_pipe(program->errors, err, true);
+  if (!error && has_steps) error = open_pipe(program->steps, steps, true);
   if (!error && command.in_jail) error = open_pipe(program->report_, report, true);
   if (error) return std::unexpected(Failure{ErrorKind::io_error, "cannot run /bin/sh: " + system_message(error), error});
 
   const std::string& folder = command.options.folder;
-  ProcessCommand process{"/bin/sh", {"sh", "-c", command.text}, {{0, in.get()}, {1, out.get()}, {2, err.get()}, {jail_report_fd, report.get()}},
+  ProcessCommand process{"/bin/sh", shell_arguments(script), {{0, in.get()}, {1, out.get()}, {2, err.get()}, {jail_report_fd, report.get()}},
                          environment_for(command.options, command.in_jail), command.in_jail ? "" : folder};
+  if (has_steps) process.descriptors[checked->report_fd()] = steps.get();
   if (command.in_jail) {
+    const std::vector<std::string> words = script.size() < command_bytes_max ? command.words : process.arguments;
     process.path = jail_path;
-    process.arguments = {jail_path, std::to_string(getpid()), std::to_string(command.charges->memory_bytes_max()), command.text, folder};
-    process.arguments.insert(process.arguments.end(), command.words.begin(), command.words.end());
+    process.arguments = {jail_path, std::to_string(getpid()), std::to_string(command.charges->memory_bytes_max()), words.empty() ? script : "", folder};
+    process.arguments.insert(process.arguments.end(), words.begin(), words.end());
     if (const ProgramOptions& task = command.options; !task.task_folder.empty())
       process.arguments.insert(process.arguments.begin() + 1, {jail_task_flag, task.task_folder, std::to_string(task.task_memory_bytes)});
     if (command.is_worker) process.arguments.insert(process.arguments.begin() + 1, jail_worker_flag);
@@ -117,6 +137,7 @@ void ShProgram::on_stop(int signal) {
 void ShProgram::drain() {
   std::string bytes(pipe_step_bytes, '\0');
   [[maybe_unused]] const ssize_t dropped = ::read(output.get(), bytes.data(), bytes.size());
+  [[maybe_unused]] const ssize_t unused_reports = ::read(steps.get(), bytes.data(), bytes.size());
   const ssize_t got = ::read(errors.get(), bytes.data(), bytes.size());
   if (got > 0) job_->add_errors({bytes.data(), static_cast<std::size_t>(got)});
 }

@@ -20,6 +20,7 @@
 #include <string>
 
 #include "runtime/drivers/driver.h"
+#include "runtime/drivers/sh/checked_command.h"
 #include "runtime/drivers/sh/program_charges.h"
 #include "runtime/drivers/terminal_loan.h"
 #include "runtime/base/io/fd.h"
@@ -38,16 +39,19 @@ struct ShCommand {
   std::shared_ptr<ProgramCharges> charges;               // never null where it runs
   std::vector<std::string> words;                        // If there are any, the jail runs them without a shell, and `text` is only for messages.
   bool is_worker = false;                                // It serves many calls, so the jail does not limit its time and memory.
+  Strictness strictness = Strictness::never;
 };
 
 class ShProgram {
  public:
   // `jail_path`: where m31-jail is. `terminal` outlives it.
-  static std::expected<std::unique_ptr<ShProgram>, Failure> start(const ShCommand& command, const std::string& jail_path, TerminalLoan& terminal, Jobs& jobs);
+  static std::expected<std::unique_ptr<ShProgram>, Failure> start(const ShCommand& command, const std::string& jail_path, TerminalLoan& terminal, Jobs& jobs,
+                                                                  const CheckedCommand* checked = nullptr);
   ~ShProgram();                                          // kills it if it was not finished; then it waits for its end
   ShProgram(const ShProgram&) = delete;
 
   Fd input, output, errors;                              // our ends; they do not block
+  Fd steps;                                              // It has the reports of a checked command.
 
   bool await_start(NativeFibril& self);                  // until it runs, or will never do; false: cancelled before
   bool was_refused() const { return phase_ == Phase::refused; }   // there is no jail for it; finish() says why

@@ -76,6 +76,7 @@ class TaskDriver final : public Driver {
     std::string token;
     std::unique_ptr<PrivateFolder> folder;
     std::vector<std::string> claims;
+    ShDriver::Log log;
     NativeFibril* caller = nullptr;  // A task has one call at a time.
     bool is_on_agent = false, may_be_running = false, awaits_claim = false;
   };
@@ -146,9 +147,10 @@ class TaskDriver final : public Driver {
     });
   }
 
-  // args: the command, the token, the cores, the memory and the jail. Returns the log, the start and the duration.
+  // args: the command, the token, the cores, the memory, the strictness and the jail. Returns a `_Log`.
   Reply run(NativeFibril& self, Task& task, const Call& call) {
-    ShCommand command{std::string(call.args[0].text.view()), call.args.at(4).integer != 0, call.program};
+    ShCommand command{std::string(call.args[0].text.view()), call.args.at(5).integer != 0, call.program};
+    command.strictness = static_cast<Strictness>(call.args[4].integer);
     command.options.task_folder = task.folder->path();
     command.options.task_memory_bytes = call.args[3].integer;
     command.options.folder = work_folder_of(*task.folder);
@@ -156,9 +158,10 @@ class TaskDriver final : public Driver {
     command.options.variables.try_emplace("TMPDIR", task.folder->path() / task_scratch_folder);
     const auto started = std::chrono::system_clock::now().time_since_epoch();
     const SteadyTime began = std::chrono::steady_clock::now();
-    Reply log = programs_.run_with_log(self, std::move(command), call.sandbox);
-    task.may_be_running = !log;
-    if (!log) return log;
+    const auto ended = programs_.run_with_log(self, std::move(command), call.sandbox, task.log);
+    task.may_be_running = !ended;
+    if (!ended) return std::unexpected(ended.error());
+    Reply log = strings_as_datum({task.log.output, task.log.errors, task.log.warning});
     log->items.push_back(Datum::of_int(std::chrono::nanoseconds(started).count()));
     log->items.push_back(Datum::of_int(std::chrono::nanoseconds(std::chrono::steady_clock::now() - began).count()));
     return log;

@@ -21,7 +21,20 @@ constexpr std::uint64_t mapped_block_bytes_max = std::uint64_t{64} << 20, mapped
 }  // namespace
 
 vm::HostStatus map_through_program(vm::HostCall& call, std::shared_ptr<Sandbox> sandbox) {
-  enum Argument : std::uint8_t { input, command, block, lines, header, prefix, marker, jobs, reads, options, jail };
+  enum Argument : std::uint8_t {
+    input,
+    command,
+    block,
+    lines,
+    header,
+    prefix,
+    marker,
+    jobs,
+    reads,
+    strictness,
+    options,
+    jail
+  };
   const words::BlockShape shape{call.args[block], call.args[lines], call.args[header],
                                 std::string(vm::text_of(call.args[prefix])),
                                 std::string(vm::text_of(call.args[marker]))};
@@ -54,9 +67,11 @@ vm::HostStatus map_through_program(vm::HostCall& call, std::shared_ptr<Sandbox> 
       return call.raise(ErrorKind::limit_exceeded,
                         "sh.map: the sandbox has too little memory left: pass a smaller `block`");
   }
+  ShCommand run{std::string(vm::text_of(call.args[command])), call.args[jail] != 0, *given};
+  run.strictness = static_cast<Strictness>(call.args[strictness]);
   auto program = std::make_shared<MappedProgram>(
-      *node.driver("sh"), ShCommand{std::string(vm::text_of(call.args[command])), call.args[jail] != 0, *given},
-      settings, MappedProgram::Reader{make_wake, refusal_to_read, show_errors, std::move(sandbox)});
+      *node.driver("sh"), std::move(run), settings,
+      MappedProgram::Reader{make_wake, refusal_to_read, show_errors, std::move(sandbox)});
   std::vector<std::string> paths(vm::list_count(call.args[reads]));
   for (std::size_t i = 0; i < paths.size(); ++i) paths[i] = vm::text_of(vm::list_at(call.args[reads], i));
   if (const auto packed = program->pack(paths); !packed) return call.raise(packed.error().kind, packed.error().message);

@@ -1,0 +1,120 @@
+#!/usr/bin/python3
+"""The steps of a command that fail although its last one succeeds, in
+`sh.task` and `sh.map`."""
+import gzip
+import json
+import os
+import subprocess
+import sys
+import unittest
+
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import seeds  # noqa: E402
+import shell  # noqa: E402
+
+LOSING = [
+    "gzip -dc cut.gz | wc -l", "gzip -dc cut.gz 2> log | grep 1 | wc -l",
+    "gzip -dc cut.gz 2>&1 | tee log | wc -l", "no-such-program | head -0",
+    "sh -c 'kill -9 $$' | cat", "(echo a; exit 3) | cat", "false|cat; :",
+    "exec false | cat", "grep a nothing | cat", "seq 99999 | false | cat",
+    'n="$(false | cat)"; :', "echo `false | cat`", "f() { false | cat; }; f",
+    "for i in 1 2; do sh -c \"exit $((i - 1))\" | cat; done",
+    "false | cat & wait $!", "case a in a|b) false |\n cat;; esac",
+    "exec 9> lock; false | cat", "{ false | cat; } 2> /dev/null",
+    "seq 3 | no-such-program; :", "cat <<E\n'\nE\nfalse | cat && :"]
+DOUBTFUL = [
+    "gzip -dc cut.gz > part\nwc -l part", "cd nowhere; :", "false && :; :",
+    "ls *.x 2> /dev/null | wc -l", "false | cat || true", "false & wait",
+    "sh -c 'grep a /dev/null' | cat", "echo $(cat nothing)",
+    "for f in nothing /dev/null; do cat $f; done | cat"]
+RIGHT = [
+    "seq 3 | grep a | wc -l", "seq 999999 | cat | head -1", "rm x; echo a",
+    "(trap '' PIPE; seq 999999 2>&-) | head -1", "grep -c a /dev/null; :",
+    "echo /dev/null | xargs grep a | cat", "A=1 env /bin/grep a /dev/null|cat",
+    "seq 2 | while read n; do [ $n = 1 ] && echo $n; done | cat",
+    "f() { grep a; }; seq 2 | f | cat", "cmp -s cut.gz /dev/null | cat",
+    "false || echo b", "if false; then :; elif ! false; then echo c; fi",
+    "sh -c 'exit 4'; echo $? | cat", "x=1; cd /; echo $x $PWD $# $0",
+    "set -eu; test a = b && echo no; echo yes | cat; echo end",
+    r"""echo 'a|b;' "c | $(echo ")" | cat)" \| a#b ${u:-x|y} $((1|(2))) # |""",
+    "cat <<-'E' | tr a b; cat <<F\n\ta | $(\n\tE\n$((1 + 1)) ; )\nF\n:",
+    "case $(echo b) in (a) : ;; b | c) echo d | cat\nesac; echo done fi }",
+    r"echo `echo \`echo a\` | cat`; echo 'a\tb' \
+      >| f 2>&1; <f cat", "trap 'echo end' EXIT; echo a | cat; exit 0",
+    "for i in $(seq 20000); do :; done; echo $i", "IFS=0; echo a | cat; :",
+    "sleep 99 & kill $!", "for a\ndo :; done; { echo a;}|(cat)"]
+WRAPPERS = ["{ %s\n} | cat", "( %s\n)", "if true; then %s\nfi",
+            'echo "$( %s\n)"', "g() { %s\n}; g", "case a in a) %s\n;; esac"]
+RUN_ALL = """
+for i, command in enumerate(json(host.read("commands")) | list):
+  try:
+    t = sh.task("touch o\\(i); \\(command)", reads: ["cut.gz"],
+                writes: ["o\\(i)"], %s)
+    print(toJson([t.output, t.errors]))
+  catch (e: ShellError): print("null")
+"""
+
+
+class FailedStepsTest(shell.ShellTest):
+    def setUp(self):
+        super().setUp()
+        numbers = "".join(f"{n}\n" for n in range(9999))
+        self.write("cut.gz", gzip.compress(numbers.encode())[:9000])
+
+    def outcomes(self, commands, options="strict: None"):
+        self.write("commands", json.dumps(commands))
+        done = self.assert_ok(self.code(RUN_ALL % options))
+        self.logs = list(map(json.loads, done.text.splitlines()))
+        return {command: "fails" if not log else
+                "warns" if f"when o{i} was" in done.complaint else "passes"
+                for i, (command, log) in enumerate(zip(commands, self.logs))}
+
+    def assert_all(self, commands, outcome, *options):
+        self.assertEqual(self.outcomes(commands, *options),
+                         dict.fromkeys(commands, outcome))
+
+    def test_a_pipe_that_has_lost_data_fails(self):
+        self.assert_all(LOSING, "passes", "strict: False")
+        self.assert_all(LOSING, "fails")
+        self.assert_all(LOSING, "fails", "jail: False, ok: [0, 1]")
+
+    def test_a_doubt_is_a_warning_also_when_the_result_is_reused(self):
+        for _ in range(2):
+            self.assert_all(DOUBTFUL, "warns")
+        self.assert_all(DOUBTFUL, "passes", "strict: False")
+        self.assert_all(DOUBTFUL + ["rm x; :"], "fails", "strict: True")
+        for _ in range(2):
+            self.assertRegex(
+                self.code('sh.task("cat gone; : > o", writes: ["o"])')
+                .complaint, "`cat gone` ended with status 1: cat: gone: No")
+
+    def test_a_right_command_prints_what_the_shell_does(self):
+        choose = seeds.generator("wrappers").sample
+        commands = RIGHT + [a % (b % command) for command in RIGHT
+                            for a, b in [choose(WRAPPERS, 2)]]
+        self.assert_all(commands, "passes")
+        for command, log in zip(commands, self.logs):
+            done = subprocess.run(["sh", "-c", command], cwd=self.folder,
+                                  env=self.environment, capture_output=True,
+                                  stdin=subprocess.DEVNULL, text=True)
+            self.assertEqual(log, [done.stdout, done.stderr], command)
+
+    def test_syntax_that_is_not_understood_is_left_to_the_shell(self):
+        self.assert_all(["echo 'a", "if a | b", "a | | b", "$(" * 999, ")"],
+                        "fails")
+        self.assert_all(["{ " * 99 + ":" + "; }" * 99], "warns")
+
+    def test_a_block_is_checked_like_a_task(self):
+        block = '["a", "b"] | sh.map("%s", block: 1%s) | count'
+        self.assert_fails(self.code(block % ("gzip -d | cat", "")),
+                          "lines 1 to 1", "`gzip -d` ended with status 1")
+        self.assert_prints(block % ("false | cat", ", strict: False"), "0")
+        self.assert_prints(block % ("grep a | cat", ""), "1")
+        self.assertIn("went on after `false`", self.assert_ok(
+            self.code(block % ("false; cat", ""))).complaint)
+        self.assert_fails(self.code(block % ("false; cat", ", strict: True")),
+                          "`false` ended")
+
+
+if __name__ == "__main__":
+    unittest.main()
