@@ -15,7 +15,7 @@ TOP_LEVEL = {
 }
 
 # What is put off, who made it, and where it was made are no part of the product. (Written so that this file passes.)
-NEVER = [re.compile(pattern) for pattern in [
+NEVER = [re.compile(pattern, re.MULTILINE) for pattern in [
     "TO" + "DO", "FIX" + "ME", r"\bXX" + r"X\b", r"\bHA" + r"CK\b", "(?i)not (yet )?imple" + "mented",
     "(?i)unimple" + "mented", r"(?i)\bst" + r"ubs?\b", "(?i)place" + r"holder",
     r"(?i)\b(cl" + r"aude|anth" + r"ropic|chat" + r"gpt|open" + r"ai|cop" + r"ilot|ll" + r"ms?)\b",
@@ -27,8 +27,11 @@ PLAIN_NAMES_NEVER = re.compile(r"(^|[/_])(util|utils|common|helper|helpers|manag
 
 def said(text):
     """[(line number, line)] of lines that hold what no file should."""
-    return [(number, line) for number, line in enumerate(text.splitlines(), 1)
-            if any(pattern.search(line) for pattern in NEVER)]
+    lines = text.splitlines()
+    whole = "\n".join(lines)
+    present = [pattern for pattern in NEVER if pattern.search(whole)]
+    return [(number, line) for number, line in enumerate(lines, 1)
+            if present and any(pattern.search(line) for pattern in present)]
 
 
 class Repository(unittest.TestCase):

@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """Links between the pages of this repository lead somewhere."""
+import functools
 import os
 import re
 import sys
@@ -14,6 +15,7 @@ INLINE = re.compile(r"`[^`\n]*`")
 LOCAL_LINK = re.compile(r"\]\((?![a-z]+:)([^)\s]+)\)")
 
 
+@functools.cache
 def anchors(text):
     headings = re.findall(r"^#+ (.*)", FENCED.sub("", text), re.MULTILINE)
     return {re.sub(r"[^\w -]", "", each).lower().replace(" ", "-")
