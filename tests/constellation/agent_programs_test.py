@@ -1,0 +1,58 @@
+#!/usr/bin/python3
+"""Tasks and Python functions run on local agents. tasks_test.py and
+python_test.py test them on separate machines, which needs an SSH server."""
+import pathlib
+import unittest
+
+import agents
+
+JOB = """
+first = sh.task("sort input > sorted", reads: ["input"], writes: ["sorted"],
+                on: "a")
+second = sh.task("tac sorted > reversed", reads: ["sorted"],
+                 writes: ["reversed"], on: "b")
+[t.node for t in [first, second] if t.ran]
+"""
+MODEL = """import os
+def where(_): return os.path.basename(os.environ["HOME"])
+"""
+FUNCTION = ('f = python.function("model.py", "where",'
+            ' python: "/usr/bin/python3", %s)\n')
+
+
+class AgentPrograms(agents.AgentTest):
+    def setUp(self):
+        super().setUp()
+        for name in ("a", "b", "shell"):
+            pathlib.Path(self.folder, name).mkdir()
+        self.environment["HOME"] = self.path("shell")
+        for name in "ab":
+            home = self.path(name)
+            self.agent("--local", "1", "--cores", "1", "--name", name,
+                       prefix=["env", "-C", home], HOME=home)
+
+    def lines(self, code):
+        return self.assert_ok(self.on_agents(code)).text.splitlines()
+
+    def test_a_task_runs_again_only_if_its_input_has_changed(self):
+        result = pathlib.Path(self.path("reversed"))
+        for text, nodes, expected in (("2\n3\n1\n", ["a", "b"], "3\n2\n1\n"),
+                                      ("2\n3\n1\n", [], "3\n2\n1\n"),
+                                      ("1\n3\n2\n", ["a"], "3\n2\n1\n"),
+                                      ("4\n5\n", ["a", "b"], "5\n4\n")):
+            self.write("input", text)
+            self.assertEqual(self.lines(JOB), nodes)
+            self.assertEqual(result.read_text(), expected)
+
+    def test_a_python_function_runs_where_it_is_placed(self):
+        self.write("model.py", MODEL)
+        for options, stage, places in (("", "map", ["shell"]),
+                                       ("", "parallel", ["a", "b"]),
+                                       ('on: "b"', "map", ["b"])):
+            code = FUNCTION % options + f"0..20 | {stage}(f) | distinct | sort"
+            with self.subTest(code):
+                self.assertEqual(self.lines(code), places)
+
+
+if __name__ == "__main__":
+    unittest.main()
