@@ -49,7 +49,7 @@ class Batches(unittest.TestCase):
         for number in range(90):
             self.add(f"{'abc'[number % 3]}/old_{number}.cc")
         before = self.batches()
-        for number in range(30):
+        for number in shell.one_in(5, range(30)):
             self.add(f"b/new_{number}.cc")
             after = self.batches()
             self.assertEqual(len(before - after), 1)

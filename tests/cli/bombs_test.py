@@ -44,6 +44,10 @@ def problem(bomb):
 def main():
     names = sys.argv[1:] or ([] if shell.RELEASE else ["endless loop", "output", "one large output"])   # the others take long without need
     wanted = [each for each in bombs.BOMBS if not names or each.name in names]
+    if shell.SHORT and not names:
+        # Most of these run until their time is used up.
+        slow = [each for each in wanted if each.ends in ("time", None)]
+        wanted = [each for each in wanted if each not in slow] + shell.one_in(6, slow)
     failed = 0
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count() or 1) as pool:
         for bomb, wrong in zip(wanted, pool.map(problem, wanted)):

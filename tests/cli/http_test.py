@@ -159,6 +159,7 @@ class Http(shell.ShellTest):
     def test_end_of_the_program(self):
         self.inside("end_of_the_program")
 
+    @shell.long_case
     def test_no_name_server(self):
         self.inside("no_name_server")
 

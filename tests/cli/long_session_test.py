@@ -47,6 +47,7 @@ class LongSession(shell.ShellTest):
         self.assertEqual(self.lines(*cells, "print(d3)"),
                          ["{rows: [], tags: [3]}"])
 
+    @shell.long_case
     def test_many_changes_in_place_can_be_undone(self):
         cells = [f't.append({{id: {i}, name: "new \\({i})"}})'
                  for i in range(200)]

@@ -43,6 +43,7 @@ print(memory("VmRSS:") - before)
 
 @unittest.skipUnless(shell.RELEASE, "sanitizers keep what was freed")
 class Growth(shell.ShellTest):
+    @shell.long_case
     def test_memory_freed_by_another_thread_is_used_again(self):
         path = self.write("spawns.m31", SPAWNS)
         done = self.assert_ok(self.run_shell("--processors", "2", path))
@@ -81,11 +82,12 @@ class OutOfMemory(shell.ShellTest):
         return answer
 
     def test_a_session_outlives_a_cell_that_needs_too_much(self):
-        for greedy in ("[i for i in 0..300000000]",
-                       "[[i] for i in 0..100000000]",
-                       "[i: i for i in 0..100000000]",
-                       'repeat("x", 2000000000)',
-                       '[repeat("\\(i)", 5000) for i in 0..1000000]'):
+        for greedy in shell.one_in(3, (
+                "[i for i in 0..300000000]",
+                "[[i] for i in 0..100000000]",
+                "[i: i for i in 0..100000000]",
+                'repeat("x", 2000000000)',
+                '[repeat("\\(i)", 5000) for i in 0..1000000]')):
             with self.subTest(cell=greedy):
                 done = self.prompt("a = 20", f"x = {greedy}", "a + 22")
                 self.assertIn("LimitExceeded", done.complaint)

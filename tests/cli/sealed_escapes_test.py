@@ -80,7 +80,7 @@ class SealedProgram:
 class SealedEscapes(unittest.TestCase):
     def test_no_way_out_of_a_sandbox_leads_out_of_a_map(self):
         corpus = escapes.read_corpus()
-        if escapes.shell.SLOW > 1:
+        if escapes.shell.SLOW > 1 or escapes.shell.SHORT:
             corpus = escapes.share_of(corpus, 4, "programs",
                                       lambda each: each.cause)
         guests = [(each, call) for each in corpus

@@ -218,6 +218,7 @@ class Interrupts(shell.ShellTest):
             self.interrupt(f'sh("while echo y; do sleep 0.01; done", jail: {mode}) | lines | count')
             self.interrupt(f'p = sh.start("sleep 3600", jail: {mode}); p.output.recv()')
 
+    @shell.long_case
     def test_inside_words_on_large_texts(self):
         for code in ('x | reverse', 'x | replace("b", "cd")', '[x, x] | join("-")', '(" " | repeat(n)) | trim', 'x | title', 'x | hex', 'x | isLetter',
                      'x | count("ba")', 'x | sha256', 'x | upper'):

@@ -82,6 +82,7 @@ class World(shell.ShellTest):
             with self.subTest(name):
                 self.assertIn("caught", self.caught(f'jam.unzip(http.req("{self.base}/fault/{name}").content())'))
 
+    @shell.long_case
     def test_bombs_are_bounded(self):
         for name in ("bomb.zip", "many.zip"):
             with self.subTest(name):
@@ -95,8 +96,11 @@ class World(shell.ShellTest):
     def test_strange_documents(self):
         self.assert_prints(f'http.req("{self.base}/fault/wrong-type").contentType', "application/x-unheard-of")
         self.assert_prints(f'http.req("{self.base}/fault/empty.html").urls() | count', "0")
-        self.assert_ok(self.code(f'try: http.req("{self.base}/fault/deep.html").urls() | count\ncatch e: 0'))
         self.assert_ok(self.code(f'http.req("{self.base}/fault/no-type").contentType'))
+
+    @shell.long_case
+    def test_a_deeply_nested_page(self):
+        self.assert_ok(self.code(f'try: http.req("{self.base}/fault/deep.html").urls() | count\ncatch e: 0'))
 
     def test_other_fibrils_go_on(self):
         code = (f'fn fetch(u: String) -> Int:\n  try: http.req(u).content() | count\n  catch e: -1\n'

@@ -6,6 +6,7 @@ import unittest
 
 import machines
 import shared_store
+import shell
 from block_holders import LONG_GRACE_S, HolderTest, flip_a_byte, shared, store
 
 MB = 1_000_000
@@ -33,6 +34,7 @@ class Backups(HolderTest):
         return [path for each in self.members.values()
                 for path in each.block_files()]
 
+    @shell.long_case
     def test_a_store_that_is_larger_than_each_member_is_restored(self):
         a, *_ = self.create(LONG_GRACE_S, **SMALL_DISKS)
         self.fill_evenly(a, 33, "corpus")

@@ -19,7 +19,7 @@ import seeds
 import shell
 
 RUNS = int(os.environ.get("M31_TEST_RUNS", 1))
-ROWS = 10**6 // shell.SLOW
+ROWS = 200_000 if shell.SHORT else 10**6 // shell.SLOW
 # A second put would leave no trace, so the import counts. Each print waits
 # for the writes before it.
 IMPORT = """fs.addSpace({key: {id: Int}, value: {times: Int, name: String}})

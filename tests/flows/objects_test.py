@@ -101,6 +101,7 @@ class Web(ObjectTest):
             else:
                 self.assert_fails(self.read(), "/large", "neither ranges")
 
+    @shell.long_case
     def test_a_lasting_trouble_names_the_file(self):
         self.spoil(range(2, 99), lambda _: Answer(503))
         self.assert_fails(self.read(), "/large answered 503", "8 times")

@@ -122,6 +122,7 @@ class AbandonedSplits(ResumedTest):
                 return
         self.fail(f"mappers have read a share of {done.complaint}")
 
+    @shell.long_case
     def test_keys_that_are_all_different(self):
         self.write_input(lambda n: f"{n},{n},{n % 97},ok\n",
                          before=20_000, length=150_000, after=160_000)

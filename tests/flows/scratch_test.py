@@ -134,19 +134,20 @@ class Large(shell.ShellTest):
 
     def test_more_than_the_memory_of_a_sandbox_can_be_handled(self):
         rows = self.WIDE % 100_000
-        for flow, expected in (
+        for flow, expected in shell.one_in(3, (
                 ("summarizeBy(.s, g => {n: len(g)}) | sumBy(.n)", 100_000),
                 ("groupBy(r => r.i % 900) | values | map(g => g[-1].i) | min",
                  99_100),
                 ("uniqBy(.s) | sumBy(r => 1)", 100_000),
                 (f"joinBy({rows}, .i) | count(r => r.s == r.s2)", 100_000),
-                ("flatMap(r => 0..51) | median", 25.0)):
+                ("flatMap(r => 0..51) | median", 25.0))):
             code = "sandbox({%s}, limits: {memory: 32mb})" \
                    f".run(() => {rows} | {flow.replace('%', '%%')})"
             with self.subTest(flow):
                 self.assert_prints(code % "host", str(expected))
                 self.assert_fails(self.code(code % ""), "LimitExceeded")
 
+    @shell.long_case
     def test_the_error_names_a_key_whose_rows_do_not_fit(self):
         self.assert_fails(self.run_shell(
             "--memory", "100MB", "-c", self.WIDE % 600_000 +

@@ -11,7 +11,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import seeds  # noqa: E402
 import shell  # noqa: E402
 
-COUNT = 3_000 // shell.SLOW
+COUNT = 600 if shell.SHORT else 3_000 // shell.SLOW
 # With so little memory there are hundreds of runs, and several passes.
 SPILLING = {"M31_SORT_BYTES": "2000"}
 WAYS = [{}, SPILLING, {**SPILLING, "M31_SPLIT_BYTES": "900"}]

@@ -73,6 +73,7 @@ while True:
         process.stdin = None
 
     @unittest.skipUnless(shell.RELEASE, "takes too long")
+    @shell.long_case
     def test_code_memory_stays_flat_and_has_a_limit(self):
         cells = "".join(f"(fn f(n: Int): n + {n}); f(1)\n"
                         for n in range(10_000))

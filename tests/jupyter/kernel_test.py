@@ -323,7 +323,7 @@ class Trouble(KernelCase):
         self.assertEqual(self.kernel.text_of("len(fibrils())"), "1\n")
 
     def test_an_interrupt_that_comes_at_once_is_not_lost(self):
-        for _ in range(20 if SLOW == 1 else 4):
+        for _ in range(20 if SLOW == 1 and not shell.SHORT else 4):
             # On another socket than the cell, so that it may come before it, beside it or after it.
             message_id = self.kernel.client.execute("while True: None", allow_stdin=False)
             self.kernel.client.session.send(self.kernel.client.control_channel.socket, self.kernel.client.session.msg("interrupt_request"))

@@ -29,6 +29,8 @@ class Forged(unittest.TestCase):
         files = sorted(glob.glob("tests/lang/**/*.m31", recursive=True))
         if not shell.RELEASE and "M31_TEST_ROUNDS" not in os.environ:
             files = share_of(files, 8, "files")
+        elif shell.SHORT:
+            files = share_of(files, 4, "files")
         with concurrent.futures.ThreadPoolExecutor(2) as pool:
             runs = list(pool.map(fuzz, (files[::2], files[1::2])))
         for run in runs:

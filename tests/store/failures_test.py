@@ -49,6 +49,7 @@ class Failures(shell.ShellTest):
                          "\nm31sh: cannot write.*Read-only")
 
     @unittest.skipIf(shell.SANITIZED, "sanitizers want all address space")
+    @shell.long_case
     def test_a_map_that_cannot_grow(self):
         said = self.script('ulimit -v 1000000; "$0" -c "$1"', FILL % 4000000)
         self.assertRegex(said, "not enough address space.*\nTrue\n$")

@@ -36,6 +36,14 @@ HAS_DUCKDB = os.path.exists(os.environ.get("M31_DUCKDB") or os.path.join(BUILD_D
 ATTACHED = "M31_TEST_ATTACHED" in os.environ      # by tests/constellation/attached_test.py
 SLOW = 20 if TORMENT else 5 if SANITIZED or not RELEASE else 1
 PATIENCE = SLOW * int(os.environ.get("M31_PATIENCE") or 1)
+# tests/tiers.cmake sets this for the tests that it shortens. `./m31 test ci` runs them in full.
+SHORT = "M31_SHORT" in os.environ
+long_case = unittest.skipIf(SHORT, "it is long, so `./m31 test ci` runs it")
+
+
+def one_in(count, items):
+    """Returns a list of the items. A shortened test gets only the first of every `count`."""
+    return list(items)[::count if SHORT else 1]
 
 
 def let_time_pass(seconds):

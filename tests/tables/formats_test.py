@@ -165,6 +165,7 @@ host.readBytes("a.xlsx") | xlsx("a\u{1}") | (read => read == rows)""", "True")
                           "row 1, column `a`")
 
     @unittest.skipUnless(shell.RELEASE, "takes too long")
+    @shell.long_case
     def test_200000_rows(self):
         self.assert_prints(
             'rows = [{n: n, x: n / 8, s: "r\\(n)", d: time.date(2000, 1, 1) '

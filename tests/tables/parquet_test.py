@@ -61,12 +61,12 @@ class Flows(WithDuckDB):
         total = COUNT * (COUNT - 1) // 2
         for source in 'files("*.parquet")', 'fs.files("/*.parquet")', "stdin":
             for split in "0", "5000":
-                for end, answer in {
+                for end, answer in shell.one_in(3, {
                         "map(.n) | sum": total,
                         "sumBy(.k, .n) | values | sum": total,
                         'count({k: "k1"})': len(range(1, COUNT, 3)),
                         "filter(r => r.n > 0) | map(.n) | deltas | toSet | "
-                        "keys | compact": 1}.items():
+                        "keys | compact": 1}.items()):
                     with open(self.path("[it's] t*.parquet"), "rb") as file:
                         self.assert_prints(
                             f"{source} | parquet | {end}", str(answer),
@@ -106,7 +106,7 @@ class Flows(WithDuckDB):
             self.assert_fails(self.code(read), "BadData", "bad.parquet: it is "
                               "not a Parquet file, or its end is missing")
         chance = seeds.generator("damage")
-        for _ in range(20):
+        for _ in shell.one_in(4, range(20)):
             at = chance.randrange(len(whole))
             self.write("bad.parquet",
                        whole[:at] + chance.randbytes(8) + whole[at + 8:])

@@ -4,7 +4,7 @@ the program cannot notice that."""
 import re
 import unittest
 
-from parquet_test import WithDuckDB
+from parquet_test import WithDuckDB, shell
 
 TABLES = {
     "a": r'[{k: i % 7, v: i, w: "a\(i)", z: i / 4} for i in 0..5000]',
@@ -55,9 +55,9 @@ class Pruning(WithDuckDB):
         return done.text, re.findall("(?:error|warning): .*", done.complaint)
 
     def test_programs_print_what_they_print_with_whole_rows(self):
-        for reader in "csv", "parquet":
+        for reader, count in ("csv", 1), ("parquet", 4):
             self.save_tables(reader)
-            for sparse, program in PROGRAMS:
+            for sparse, program in shell.one_in(count, PROGRAMS):
                 with self.subTest(reader=reader, program=program):
                     code = spelled(program, reader)
                     whole = self.outcome(spelled(

@@ -9,7 +9,7 @@ import unittest
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import shell  # noqa: E402
 
-COUNT = 1_500 if shell.TORMENT else 150_000
+COUNT = 1_500 if shell.TORMENT else 15_000 if shell.SHORT else 150_000
 READ = 'files("a.csv") | csv'
 TEXT = "id,name,n\n" + "".join(
     f'{i},"a,\n{i}",{i * i % 1009}\n' for i in range(COUNT))

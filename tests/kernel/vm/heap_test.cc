@@ -73,7 +73,7 @@ TEST_CASE("values survive collections, detaching, attaching and copying unchange
   std::mt19937_64 random(seed);
   const Type* row = types::tuple_of(std::vector<const Type*>{t_int(), t_string(), t_any()});
   const Type* type = t_list(types::map_of(t_string(), t_list(row)));
-  for (int round = 0; round < 20; ++round) {
+  for (std::uint64_t left = m31::tests::rounds(20); left > 0; --left) {
     data::Datum datum = random_datum(random, type, 0);
     Idle one, other;
     vm::Root value(one.heap(), vm::build(one.heap(), type, datum));
