@@ -5,28 +5,26 @@
 set(release_quick constellation/local)
 # Every change has to pass these, so they must not need a downloaded server or a fast machine.
 set(release_distributed demo/demo_test constellation/sample_of_
-    "constellation/(boundaries|earlier_cells|turns|remote_calls|steering|slices|residents|agent_cuts|node_flows|store_kills|linearizable|secrets|services)_test$"
+    "constellation/(boundaries|earlier_cells|turns|remote_calls|steering|slices|residents|agent_cuts|agent_programs|node_flows|store_kills|linearizable|secrets|services)_test$"
     "constellation/(backups|durable_(names|kills|programs|streams|golden|jobs))_test$" "store/golden_(homes|services)")
 set(attached_sample "constellation/attached/cli/(ask|sh_terminal|pipes|scripts|modules|interrupt)_test")
 set(release_all "[^ ]*_long$" jupyter/notebook_test jupyter/lab_test serve/browser_test observe/outside_tools_test tables/pyarrow_test constellation/attached/)
 set(release_ci "[^ ]*(_full|/planted_test)$" lint/ architecture/headers constellation/ demo/kill editors/ flows/minio jupyter/tools jupyter/conformance packaging/ "python/(clusters|install|notebook|packages)" tables/older_duckdb_test serve/nginx_test store/golden_shared_services)
 
-# In the release build, these tests run with a setting that shortens them. `ci` runs each without it, as NAME_full.
+# In the release build, these tests run with M31_SHORT=1, and with the number after the colon as M31_TEST_ROUNDS.
+# `ci` runs each without those settings, as NAME_full. These are whole names, not patterns.
 set(shortened
-    lang/programs_test_compiled M31_SCRIPTS_ONLY=1
-    constellation/agent_cuts_test M31_TEST_ROUNDS=80
-    flows/cuts_test M31_TEST_ROUNDS=400
-    flows/partitions_test M31_TEST_ROUNDS=60
-    flows/spellings_test M31_TEST_ROUNDS=9
-    flows/summaries_test M31_TEST_ROUNDS=60
-    flows/typed_flows_test M31_TEST_ROUNDS=6
-    flows/typed_operators_test M31_TEST_ROUNDS=30
-    flows/typed_skipping_test M31_TEST_ROUNDS=40
-    jit/compiled_test M31_TEST_ROUNDS=1500
-    replica/block_simulation_test M31_TEST_ROUNDS=20
-    replica/simulation_test M31_TEST_ROUNDS=60
-    states/forged_test M31_TEST_ROUNDS=30
-    tables/oracle_test M31_TEST_ROUNDS=180)
+    constellation/agent_cuts_test:24 constellation/backups_test constellation/boundaries_test:6 constellation/durable_kills_test
+    cli/bombs_test cli/checker_bombs_test cli/http_test cli/long_session_test cli/memory_test cli/sealed_escapes_test cli/world_test
+    architecture/build_test cli/streams_test docs/examples_test
+    flows/cuts_test:150 flows/objects_test flows/partitions_test:30 flows/resumed_summaries_test flows/scratch_test flows/sorting_test
+    flows/spellings_test:3 flows/summaries_test:30 flows/typed_flows_test:3 flows/typed_operators_test:10 flows/typed_skipping_test:20
+    fuzz/programs_test:300 jit/compiled_test:1500 jupyter/kernel_test kernel/data/compact_fuzz_test:100000 kernel/vm/heap_test:3
+    lang/programs_test lang/programs_test_compiled python/values_test:60
+    replica/block_simulation_test:8 replica/restores_test:12 replica/simulation_test:30 sim/simulator_test:400
+    states/forged_test:30 store/failures_test
+    tables/fetched_parquet_test:4 tables/formats_test tables/formats_test_split tables/missing_cells_test:6 tables/oracle_test:90
+    tables/parquet_test tables/pruning_test tables/round_trips_test:3 tables/streaming_test_split)
 
 # The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`. The rest of `tsan` has the label `named`, and only
 # runs in `./m31 test tsan NAME`.
@@ -48,9 +46,11 @@ set(release_only "[^ ]*_long$" lint/ "architecture/(build|gate|summary|determini
 # These use every core by themselves.
 set(serial lint/lint architecture/headers "constellation/(exchange_scale|same_output)")
 # These start first, so that no core is idle while the last of them runs.
-set(slow "[^ ]*_long$" lang/programs runtime/drivers/parse "cli/(bombs|streams|world)" demo/kill constellation/sliced_output tty/editor jupyter/)
+set(slow "[^ ]*_long$" lang/programs runtime/drivers/parse "cli/(bombs|streams|world)_test_full" "demo/(demo|kill)" store/golden_homes constellation/sliced_output tty/editor jupyter/)
 # These mostly wait, so that more of them can run at a time.
-set(waiting "constellation/(network|sessions|routes|slurm|launchers|store_faults|store_repairs|stored_blocks|backups|maintenance|operator|services|shared_services|durable_(servers|jobs|moves|names|kills|streams))" flows/objects serve/limits "store/golden_(homes|services|shared_services)")
+set(waiting "constellation/(network|sessions|routes|slurm|launchers|store_faults|store_repairs|stored_blocks|backups|maintenance|operator|services|shared_services|durable_(servers|jobs|moves|names|kills|streams))"
+    "cli/(program_signals|sh_limits|streams)" flows/object "jupyter/(sequences|widgets|xeus)" "observe/(exports|top)" serve/limits
+    "store/golden_(homes|replicas|services|shared_services)" "tty/(editor|prompt|resize|transcripts)")
 
 set(test_environment
     M31_BUILD_DIR=${CMAKE_BINARY_DIR} M31_SOURCE_DIR=${CMAKE_SOURCE_DIR}
@@ -121,12 +121,14 @@ function(m31_test name)
   if(NOT tier)
     return()
   endif()
-  list(FIND shortened ${name} at)
-  if(at GREATER_EQUAL 0 AND tier MATCHES "quick|distributed" AND NOT DEFINED ENV{M31_TEST_ROUNDS})
+  set(entry ${shortened})
+  list(FILTER entry INCLUDE REGEX "^${name}(:|$)")
+  if(entry AND tier MATCHES "quick|distributed" AND NOT DEFINED ENV{M31_TEST_ROUNDS})
     m31_test(${name}_full ${ARGN})
-    math(EXPR at "${at} + 1")
-    list(GET shortened ${at} setting)
-    list(APPEND A_ENVIRONMENT ${setting})
+    list(APPEND A_ENVIRONMENT M31_SHORT=1)
+    if(entry MATCHES ":([0-9]+)$")
+      list(APPEND A_ENVIRONMENT M31_TEST_ROUNDS=${CMAKE_MATCH_1})
+    endif()
   endif()
   if(A_SCRIPT)
     set(A_COMMAND ${python} tests/${A_SCRIPT}.py)

@@ -6,6 +6,7 @@
 Each file is run as a script on one processor, through -c on four, on standard input, pasted at a prompt, and by a Session
 without a face (session_face.cc); by an instrumented or emulated build, which is slow, only as a script. When fibrils run elsewhere or are killed (torment), only
 as a script, and those that say `# heavy: WHY` (slow) or `# no replay: WHY` (changed by those faults) not at all.
+With M31_SHORT, every program runs as a script, and one in 16 also runs in the other ways. With M31_JIT too, a third of the programs run.
 
 A line `# program: NAME` begins a program of its own: what a file holds between two of them is one program. Programs of one
 theme stand in one file.
@@ -28,7 +29,7 @@ import tempfile
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import jail  # noqa: E402
 import shell  # noqa: E402
-from share import share_of  # noqa: E402
+from share import is_taken, share_of  # noqa: E402
 
 TORMENTED = 'M31_TORMENT_PEER' in os.environ or 'M31_TORMENT_KILL' in os.environ
 
@@ -155,7 +156,7 @@ def check(m31sh, path):
         done = run(m31sh, 'file', path, text, stdin)
         refused = jail.REFUSAL.encode() in done.stdout + done.stderr
         return [] if refused else [f'file: there is no jail, and it was not refused\n{done.stderr.decode(errors="replace")}']
-    ways = ['file'] if TORMENTED or 'M31_SCRIPTS_ONLY' in os.environ or is_instrumented(os.path.dirname(m31sh)) else ['file', 'code'] if stdin else ['file', 'code', 'stdin']
+    ways = ['file'] if TORMENTED or (shell.SHORT and not is_taken(text, 16)) or is_instrumented(os.path.dirname(m31sh)) else ['file', 'code'] if stdin else ['file', 'code', 'stdin']
     for how in ways:
         try:
             done = run(m31sh, how, path, text, stdin)
@@ -194,6 +195,8 @@ def main():
     wanted = [(name, text) for path in paths for name, text in parts(path) if sys.argv[1:] or is_run(text)]
     if TORMENTED and not sys.argv[1:]:
         wanted = share_of(wanted, 4, 'programs')
+    elif shell.SHORT and 'M31_JIT' in os.environ and not sys.argv[1:]:
+        wanted = share_of(wanted, 3, 'programs')
     failed = 0
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count() or 1) as pool:
         for (name, _), problems in zip(wanted, pool.map(lambda each: check_text(m31sh, each[1]), wanted)):
