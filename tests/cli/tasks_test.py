@@ -84,6 +84,34 @@ class TasksTest(shell.ShellTest):
         self.assertEqual(os.listdir(self.path("b/c/deep")), ["z"])
         self.assertEqual(self.reason(task), "")
 
+    def test_other_files_in_an_output_folder_survive(self):
+        task = ('sh.task("mkdir -p r/d; tee r/t r/d/$(cat in) < in", '
+                'reads: ["in"], writes: ["r"]).ran')
+        os.makedirs(self.path("r/d"))
+        self.write("r/d/notes", "mine")
+        self.assertIn("r/d/notes", self.assert_ok(self.code(task)).complaint)
+        self.write("r/more", "mine")
+        self.assert_prints(task, "False")
+        self.write("in", "two\n")
+        self.write("r/t", "edited")
+        done = self.assert_ok(self.code(task))
+        self.assertEqual(self.read(done.complaint.split()[-1]), "edited")
+        self.assertEqual(sorted(os.listdir(self.path("r/d"))),
+                         ["notes", "two"])
+        self.assertEqual(self.read("r/t") + self.read("r/more"), "two\nmine")
+        self.assert_prints(task, "False")
+
+    def test_a_failed_task_keeps_its_folder_until_it_succeeds(self):
+        task = 'sh.task("echo why | tee log; %s", reads: ["in"], writes: ["o"]'
+        for ending, options in [("exit 3", ")"), (":", ", jail: False)")]:
+            self.assert_fails(self.code(task % ending + options),
+                              "are in .m31-failed-o")
+            self.assertEqual(os.listdir(self.path(".m31-failed-o/work")),
+                             ["log"])
+            self.assertEqual(self.read(".m31-failed-o/stdout"), "why\n")
+        self.reason(task % "cp in o" + ")")
+        self.assertEqual(list(self.here.glob(".m31-*")), [])
+
     def test_an_output_may_lie_on_another_file_system(self):
         with tempfile.TemporaryDirectory(dir="/dev/shm") as other:
             os.symlink(other, self.path("far"))

@@ -21,6 +21,8 @@ constexpr std::size_t tree_entries_max = 1'000'000, small_tree_entries_max = 16,
                       small_tree_bytes_max = std::size_t{256} << 10;
 constexpr std::size_t hashed_piece_bytes = std::size_t{64} << 10, hashed_pieces_per_step = 512;
 
+}  // namespace
+
 std::expected<std::vector<FileTree::Entry>, Failure> entries_below(const fs::path& root) {
   std::vector<FileTree::Entry> entries{{root}};
   std::error_code error;
@@ -37,8 +39,6 @@ std::expected<std::vector<FileTree::Entry>, Failure> entries_below(const fs::pat
   return entries;
 }
 
-}  // namespace
-
 std::expected<FileTree, Failure> FileTree::at(const fs::path& root) {
   auto entries = entries_below(root);
   if (!entries) return std::unexpected(entries.error());
@@ -54,6 +54,7 @@ std::expected<FileTree, Failure> FileTree::at(const fs::path& root) {
                   "sh.task: " + entry.path.native() + " is neither a file nor a folder: save its data in a file"});
     entry.mode = status.st_mode;
     const FileStamp stamp = FileStamp::of(status);
+    entry.modified_ns = stamp.modified_ns;
     codec::write(stamp, stamps);
     tree.bytes += stamp.size_bytes;
     tree.changed_ns = std::max(tree.changed_ns, stamp.changed_ns);

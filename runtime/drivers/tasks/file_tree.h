@@ -19,6 +19,7 @@ struct FileTree {
     std::filesystem::path path;
     std::string link;  // It is empty unless this is a symbolic link, whose mode is that of its target.
     unsigned mode = 0;
+    std::uint64_t modified_ns = 0;
   };
   // A link to a folder is only followed if it is `root` itself. The failure is NotFound if that does not exist.
   static std::expected<FileTree, Failure> at(const std::filesystem::path& root);
@@ -34,6 +35,9 @@ struct FileTree {
   std::string stamp;           // It covers the inodes, sizes and times of all entries.
   std::uint64_t bytes = 0, changed_ns = 0;
 };
+
+// Returns only the paths and links, in sorted order. It follows no link below `root`.
+std::expected<std::vector<FileTree::Entry>, Failure> entries_below(const std::filesystem::path& root);
 
 // The hash covers names, links, bytes and whether a file is executable. It is not meant to resist forgery.
 class TreeHasher {

@@ -76,15 +76,18 @@ class TaskDriver final : public Driver {
     std::string token;
     std::unique_ptr<PrivateFolder> folder;
     std::vector<std::string> claims;
+    std::vector<TaskInput> inputs;
     ShDriver::Log log;
+    std::filesystem::path place_for_failure;
     NativeFibril* caller = nullptr;  // A task has one call at a time.
-    bool is_on_agent = false, may_be_running = false, awaits_claim = false;
+    bool is_on_agent = false, may_be_running = false, awaits_claim = false, has_succeeded = false;
   };
 
   Reply perform(NativeFibril& self, const Call& call) {
     const std::string_view operation = call.operation;
     if (operation == "task.look")
       return files_as_reply(files_.look_at(self, names_in(call.args.at(0)), files_in(call.args.at(1))));
+    if (operation == "task.contents") return files_as_reply(files_.contents_of(self, outputs_in(call.args.at(0))));
     if (operation == "task.find") return files_as_reply(files_.find(self, files_in(call.args.at(0))));
     if (operation == "task.makeRoom" || operation == "task.admit") return use_cache(self, call);
     const std::string token(call.args.at(operation == "task.begin" || operation == "task.end" ? 0 : 1).text.view());
@@ -99,9 +102,9 @@ class TaskDriver final : public Driver {
     if (operation == "task.reserve") return reserve(self, task, call);
     if (operation.starts_with("task.prepare")) return prepare(self, task, call);
     if (!task.folder) return std::unexpected(Failure{ErrorKind::value_error, "sh.task: the task has no folder"});
-    if (operation == "task.folders") return folders_among(self, task, call.args[0]);
-    if (operation == "sh.task") return run(self, task, call);
-    return files_as_reply(files_.collect(self, *task.folder, outputs_in(call.args[0]), task.is_on_agent));
+    if (operation == "task.made")
+      return keep_if_failed(self, task, files_as_reply(files_.made_in(self, *task.folder, outputs_in(call.args[0]))));
+    return keep_if_failed(self, task, operation == "sh.task" ? run(self, task, call) : collect(self, task, call));
   }
 
   // Returns false if another task still holds one of the paths.
@@ -134,15 +137,16 @@ class TaskDriver final : public Driver {
   // args: the outputs, the token and the inputs. Returns the folder in which the command runs.
   Reply prepare(NativeFibril& self, Task& task, const Call& call) {
     task.is_on_agent = call.operation == "task.prepareOnAgent";
-    std::vector<TaskInput> inputs;
-    for (const TaskFile& file : files_in(call.args.at(2))) inputs.push_back({file.name, file.place});
+    const std::vector<std::string> outputs = outputs_in(call.args[0]);
+    const std::string& first_output = outputs.at(0);
+    for (const TaskFile& file : files_in(call.args.at(2))) task.inputs.push_back({file.name, file.place});
     return files_.on_pool(self, [&]() -> Reply {
       const auto parent = task.is_on_agent ? folder_for_sent_files() : std::filesystem::path(".");
       auto folder = parent ? PrivateFolder::make_in(*parent) : std::unexpected(parent.error());
       if (!folder) return std::unexpected(folder.error());
-      if (const auto made = prepare_task(**folder, inputs, outputs_in(call.args[0])); !made)
-        return std::unexpected(made.error());
+      if (const auto made = prepare_task(**folder, task.inputs, outputs); !made) return std::unexpected(made.error());
       task.folder = std::move(*folder);
+      task.place_for_failure = place_for_failure(*task.folder, first_output, task.is_on_agent);
       return Datum::of_text(std::string_view(work_folder_of(*task.folder).native()));
     });
   }
@@ -167,16 +171,29 @@ class TaskDriver final : public Driver {
     return log;
   }
 
-  // Returns the absolute paths of the outputs that have turned out to be folders.
-  Reply folders_among(NativeFibril& self, const Task& task, const Datum& places) {
-    return files_.on_pool(self, [&]() -> Reply {
-      Datum folders = Datum::of_items({});
-      const std::vector<std::string> names = outputs_in(places);
-      for (std::size_t i = 0; i < names.size(); ++i)
-        if (std::error_code ignored; is_directory(work_folder_of(*task.folder) / names[i], ignored))
-          folders.items.push_back(places.items[i]);
-      return folders;
+  // args: the outputs, the token, and the entries of their old folders that may be removed. Returns the outputs, and
+  // the files that were set aside.
+  Reply collect(NativeFibril& self, Task& task, const Call& call) {
+    const std::vector<std::string> own = names_in(call.args.at(2));
+    Replacement replacement{{own.begin(), own.end()}};
+    Reply files =
+        files_as_reply(files_.collect(self, *task.folder, outputs_in(call.args[0]), task.is_on_agent, replacement));
+    task.has_succeeded = files.has_value();
+    return files ? Datum::of_items({std::move(*files), strings_as_datum(replacement.set_aside)}) : files;
+  }
+
+  Reply keep_if_failed(NativeFibril& self, const Task& task, Reply reply) {
+    if (reply || self.cancelled() || reply.error().kind == ErrorKind::denied) return reply;
+    // A program that is still being stopped could redirect the removal of an input.
+    const bool has_ended = !task.may_be_running || reply.error().kind == ErrorKind::shell_error;
+    self.run_blocking(io_.pool(), [&] {
+      const std::filesystem::path& place = task.place_for_failure;
+      if (keep_failed_task(*task.folder, place, std::span(task.inputs).first(has_ended ? task.inputs.size() : 0),
+                           task.log.output, task.log.errors))
+        reply.error().message +=
+            "; its files and logs are in " + (task.is_on_agent ? place : place.filename()).native();
     });
+    return reply;
   }
 
   Reply use_cache(NativeFibril& self, const Call& call) {
@@ -199,7 +216,11 @@ class TaskDriver final : public Driver {
     for (const auto& [_, other] : tasks_)
       if (other.awaits_claim && other.caller) other.caller->wake();
     wake(ledger_.release(token), self);
-    if (task.mapped().folder) self.run_blocking(io_.pool(), [&] { task.mapped().folder.reset(); });
+    if (task.mapped().folder)
+      self.run_blocking(io_.pool(), [&] {
+        task.mapped().folder.reset();
+        if (task.mapped().has_succeeded) remove_whole(task.mapped().place_for_failure);
+      });
     return Datum();
   }
 

@@ -1,5 +1,9 @@
 #include "runtime/drivers/tasks/task_files.h"
 
+#include <sys/stat.h>
+
+#include <algorithm>
+
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/tasks/content_cache.h"
 
@@ -60,22 +64,71 @@ auto TaskFiles::look_at(NativeFibril& self, std::span<const std::string> places,
   return files;
 }
 
-auto TaskFiles::collect(NativeFibril& self, const PrivateFolder& folder, std::span<const std::string> names,
-                        bool is_on_agent) -> Files {
+auto TaskFiles::described(NativeFibril& self, std::span<const FileTree::Entry> entries,
+                          const std::filesystem::path& base, std::span<const std::string> outputs) -> Files {
+  const std::set<std::string_view> wholes(outputs.begin(), outputs.end());
   std::vector<TaskFile> files;
+  for (const FileTree::Entry& entry : entries) {
+    TaskFile& file = files.emplace_back(TaskFile{.name = entry.path.lexically_relative(base)});
+    if (!entry.link.empty() || S_ISDIR(entry.mode)) {
+      file.hash = entry.link.empty() ? "folder" : "link to " + entry.link;
+    } else if (!wholes.contains(file.name)) {
+      auto found = look_at(self, {&entry.path.native(), 1}, {});
+      if (!found) return found;
+      file.hash = found->front().hash;
+    }
+  }
+  return files;
+}
+
+auto TaskFiles::contents_of(NativeFibril& self, std::span<const std::string> names) -> Files {
+  const std::filesystem::path base = working_folder().value_or("/");
+  std::vector<FileTree::Entry> entries;
+  for (const std::string& name : names) {
+    const auto tree = on_pool(self, [&] { return FileTree::at(base / name); });
+    if (!tree && tree.error().kind != ErrorKind::not_found) return std::unexpected(tree.error());
+    if (tree) entries.insert(entries.end(), tree->entries.begin() + 1, tree->entries.end());
+  }
+  return described(self, entries, base, names);
+}
+
+auto TaskFiles::made_in(NativeFibril& self, const PrivateFolder& folder, std::span<const std::string> names) -> Files {
+  std::vector<FileTree::Entry> entries;
   for (const std::string& name : names) {
     const auto tree = on_pool(self, [&] { return finished_output(folder, name); });
+    if (!tree) return std::unexpected(tree.error());
+    entries.insert(entries.end(), tree->entries.begin(), tree->entries.end());
+  }
+  std::ranges::stable_sort(entries, {}, &FileTree::Entry::modified_ns);
+  return described(self, entries, work_folder_of(folder), names);
+}
+
+auto TaskFiles::collect(NativeFibril& self, const PrivateFolder& folder, std::span<const std::string> names,
+                        bool is_on_agent, Replacement& replacement) -> Files {
+  std::map<std::string_view, std::size_t> entry_counts;
+  std::vector<TaskFile> files;
+  for (const std::string& name : names) {
+    const auto tree = on_pool(self, [&] {
+      auto output = finished_output(folder, name);
+      const auto synced = output ? output->sync_if_large() : std::unexpected(output.error());
+      return synced ? std::move(output) : std::unexpected(synced.error());
+    });
     const auto hash = tree ? hash_of(self, *tree) : std::unexpected(tree.error());
     if (!hash) return std::unexpected(hash.error());
     files.push_back({.name = name, .hash = *hash});
+    entry_counts[name] = tree->entries.size();
   }
   for (TaskFile& file : files) {
     const auto tree = on_pool(self, [&] {
       const auto place = is_on_agent ? move_to_cache(work_folder_of(folder) / file.name, file.hash)
-                                     : publish_output(folder, file.name);
+                                     : publish_output(folder, file.name, replacement);
       return place ? FileTree::at(*place) : std::unexpected(place.error());
     });
     if (!tree) return std::unexpected(tree.error());
+    const bool has_other_files = tree->entries.size() != entry_counts[file.name];
+    const auto hash = has_other_files ? hash_of(self, *tree) : file.hash;
+    if (!hash) return std::unexpected(hash.error());
+    file.hash = *hash;
     file.place = tree->entries[0].path;
     file.stamp = tree->stamp;
     // Its modification time is at least a tick old, since it has been hashed. So any later write changes the stamp.

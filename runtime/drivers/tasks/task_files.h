@@ -7,7 +7,7 @@
 #include <set>
 
 #include "runtime/drivers/call_queue.h"
-#include "runtime/drivers/tasks/task_folder.h"
+#include "runtime/drivers/tasks/task_outputs.h"
 
 namespace m31::runtime {
 
@@ -24,8 +24,13 @@ class TaskFiles {
 
   // `known` has what an earlier run has found, so a large file with the same stamp is not read again.
   Files look_at(NativeFibril& self, std::span<const std::string> places, std::span<const TaskFile> known);
+  // Returns the names and hashes of what lies in those outputs that are folders. The hash of a folder is "folder".
+  Files contents_of(NativeFibril& self, std::span<const std::string> names);
+  // Returns the same for the new outputs in `folder`, and also those themselves, from the oldest to the newest.
+  Files made_in(NativeFibril& self, const PrivateFolder& folder, std::span<const std::string> names);
   // Moves all outputs out of the folder, or none if one is missing: into place, or into the ContentCache of an agent.
-  Files collect(NativeFibril& self, const PrivateFolder& folder, std::span<const std::string> names, bool is_on_agent);
+  Files collect(NativeFibril& self, const PrivateFolder& folder, std::span<const std::string> names, bool is_on_agent,
+                Replacement& replacement);
   // Returns the files with their places on this machine. A place is empty if the file has to be sent.
   Files find(NativeFibril& self, std::vector<TaskFile> files);
 
@@ -39,6 +44,8 @@ class TaskFiles {
 
  private:
   std::expected<std::string, Failure> hash_of(NativeFibril& self, const FileTree& tree);
+  Files described(NativeFibril& self, std::span<const FileTree::Entry> entries, const std::filesystem::path& base,
+                  std::span<const std::string> outputs);
   void remember(const std::string& stamp, const std::string& hash);
 
   IoThread& io_;

@@ -2,8 +2,11 @@
 
 #include <sys/stat.h>
 
+#include <algorithm>
+#include <fstream>
 #include <set>
 
+#include "kernel/syntax/fingerprint.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/sidecars/jail/jail_report.h"
 
@@ -29,30 +32,6 @@ std::expected<void, Failure> check_task_names(const std::vector<std::string>& na
                                "lies in " + parent.native() + ", which the task also declares: name single files");
   }
   return {};
-}
-
-// Returns 0 or errno. Only a folder replaces a folder, and the old one ends up in `folder`.
-int move_into_place(const PrivateFolder& folder, const fs::path& from, const fs::path& to) {
-  if (::rename(from.c_str(), to.c_str()) == 0) return 0;
-  if (errno != ENOTEMPTY && errno != EEXIST) return errno;
-  std::string old = folder.path() / "old-XXXXXX";
-  if (!::mkdtemp(old.data()) || ::rename(to.c_str(), old.c_str()) != 0) return errno;
-  if (::rename(from.c_str(), to.c_str()) == 0) return 0;
-  const int error = errno;
-  return ::rename(old.c_str(), to.c_str()) == 0 ? error : errno;
-}
-
-std::expected<std::string, Failure> copy_to_other_disk(const fs::path& from, const fs::path& to) {
-  const auto near = PrivateFolder::make_in(to.parent_path());
-  if (!near) return std::unexpected(near.error());
-  const fs::path copy = (*near)->path() / "copy";
-  std::error_code error;
-  fs::copy(from, copy, fs::copy_options::recursive | fs::copy_options::copy_symlinks, error);
-  if (const auto tree = FileTree::at(copy); tree && !error)
-    if (auto synced = tree->sync_if_large(); !synced) return std::unexpected(synced.error());
-  if (const int code = error ? error.value() : move_into_place(**near, copy, to))
-    return std::unexpected(file_failure("write", to.native(), code));
-  return to;
 }
 
 }  // namespace
@@ -91,18 +70,31 @@ std::expected<FileTree, Failure> finished_output(const PrivateFolder& folder, co
     if (entry.link.empty() && S_ISREG(entry.mode) && (entry.mode & (S_ISUID | S_ISGID)))
       ::chmod(entry.path.c_str(), entry.mode & 0777);
   }
-  if (const auto synced = tree->sync_if_large(); !synced) return std::unexpected(synced.error());
   return tree;
 }
 
-std::expected<std::string, Failure> publish_output(const PrivateFolder& folder, const std::string& name) {
-  const fs::path from = work_folder_of(folder) / name, to = folder.path().parent_path() / name;
-  std::error_code ignored;
-  fs::create_directories(to.parent_path(), ignored);
-  const int error = move_into_place(folder, from, to);
-  if (error == EXDEV) return copy_to_other_disk(from, to);
-  if (error != 0) return std::unexpected(file_failure("write", name, error));
-  return to.native();
+// An agent removes those entries of its cache that are old and do not begin with a dot.
+fs::path place_for_failure(const PrivateFolder& folder, const std::string& output, bool is_on_agent) {
+  constexpr std::size_t name_bytes_max = 100;
+  std::string name = output.size() > name_bytes_max ? "task" : output;
+  std::ranges::replace(name, '/', '-');
+  if (name != output) name += "-" + syntax::hash_bytes(output).hex().substr(0, 8);
+  return folder.path().parent_path() / ((is_on_agent ? "failed-" : ".m31-failed-") + name);
+}
+
+bool keep_failed_task(const PrivateFolder& folder, const fs::path& place, std::span<const TaskInput> inputs,
+                      std::string_view output, std::string_view errors) {
+  remove_whole(place);
+  // Nobody else may enter it, because a jailed program can leave one there that runs with the rights of its user.
+  const fs::path work = place / task_work_folder;
+  if (::mkdir(place.c_str(), 0700) != 0 || ::rename(work_folder_of(folder).c_str(), work.c_str()) != 0) return false;
+  std::ofstream(place / "stdout") << output;
+  std::ofstream(place / "stderr") << errors;
+  for (const TaskInput& input : inputs) {
+    const fs::path path = work / input.name;
+    if (std::error_code error; fs::canonical(path.parent_path(), error) == path.parent_path()) remove_whole(path);
+  }
+  return true;
 }
 
 }  // namespace m31::runtime

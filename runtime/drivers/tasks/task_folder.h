@@ -18,10 +18,14 @@ struct TaskInput {
 std::filesystem::path work_folder_of(const PrivateFolder& folder);
 std::expected<void, Failure> prepare_task(const PrivateFolder& folder, std::span<const TaskInput> inputs,
                                           std::span<const std::string> outputs);
-// Checks that the task has made this output, and that it leads nowhere else. A large one is written to the disk.
+// Checks that the task has made this output, and that it leads nowhere else.
 // REQUIRES: the task has ended.
 std::expected<FileTree, Failure> finished_output(const PrivateFolder& folder, const std::string& name);
-// Moves the output to its name beside the folder, and returns that path. Nobody ever sees a part of it there.
-std::expected<std::string, Failure> publish_output(const PrivateFolder& folder, const std::string& name);
+
+// Returns where the folder is kept if the task fails that makes this output.
+std::filesystem::path place_for_failure(const PrivateFolder& folder, const std::string& output, bool is_on_agent);
+// Moves `work` there without these inputs, and writes the logs beside it. Returns false if that is not possible.
+bool keep_failed_task(const PrivateFolder& folder, const std::filesystem::path& place,
+                      std::span<const TaskInput> inputs, std::string_view output, std::string_view errors);
 
 }  // namespace m31::runtime

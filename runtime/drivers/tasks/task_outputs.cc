@@ -1,0 +1,111 @@
+#include "runtime/drivers/tasks/task_outputs.h"
+
+#include <algorithm>
+#include <ranges>
+
+#include "runtime/drivers/host_files.h"
+
+namespace m31::runtime {
+namespace {
+
+namespace fs = std::filesystem;
+
+bool is_folder_itself(const fs::path& path) {
+  std::error_code missing;
+  return fs::is_directory(fs::symlink_status(path, missing));
+}
+
+// Its functions return 0 or errno.
+class OutputMover {
+ public:
+  OutputMover(fs::path project, const fs::path& name, Replacement& replacement)
+      : project_(std::move(project)), target_(project_ / name), replacement_(replacement) {}
+  const fs::path& target() const { return target_; }
+
+  // Only a folder replaces a folder.
+  int move(const PrivateFolder& folder, const fs::path& from) {
+    if (::rename(from.c_str(), target_.c_str()) == 0) return 0;
+    if (errno != ENOTEMPTY && errno != EEXIST) return errno;
+    const auto old = entries_below(target_);
+    if (!old) return EACCES;
+    const auto is_own = [&](const FileTree::Entry& entry) {
+      return replacement_.own.contains(entry.path.lexically_relative(project_));
+    };
+    const auto inner = std::span(*old).subspan(1);
+    if (std::ranges::all_of(inner, is_own)) return exchange(folder, from);
+    for (const FileTree::Entry& entry : inner | std::views::reverse)
+      if (is_own(entry) && std::remove(entry.path.c_str()) != 0 && errno != ENOTEMPTY) return errno;
+    return merge(from);
+  }
+
+ private:
+  // The old folder ends up in `folder`, and is removed with that.
+  int exchange(const PrivateFolder& folder, const fs::path& from) const {
+    std::string old = folder.path() / "old-XXXXXX";
+    if (!::mkdtemp(old.data()) || ::rename(target_.c_str(), old.c_str()) != 0) return errno;
+    if (::rename(from.c_str(), target_.c_str()) == 0) return 0;
+    const int error = errno;
+    return ::rename(old.c_str(), target_.c_str()) == 0 ? error : errno;
+  }
+
+  // Other files never pass through a private folder, which would be removed after a kill.
+  int merge(const fs::path& from) {
+    const auto made = entries_below(from);
+    if (!made) return EACCES;
+    for (const FileTree::Entry& entry : std::span(*made).subspan(1)) {
+      const fs::path inner = entry.path.lexically_relative(from), to = target_ / inner;
+      const bool has_moved_with_parent = !is_folder_itself(entry.path.parent_path());
+      if (has_moved_with_parent || (is_folder_itself(entry.path) && is_folder_itself(to))) continue;
+      if (std::error_code missing; fs::exists(fs::symlink_status(to, missing)))
+        if (const int error = set_aside(inner)) return error;
+      if (::rename(entry.path.c_str(), to.c_str()) != 0) return errno;
+    }
+    return 0;
+  }
+
+  int set_aside(const fs::path& inner) {
+    if (aside_.empty()) {
+      aside_ = target_.parent_path() / ".m31-replaced-XXXXXX";
+      if (!::mkdtemp(aside_.data())) return errno;
+    }
+    const fs::path place = aside_ / target_.filename() / inner;
+    std::error_code error;
+    fs::create_directories(place.parent_path(), error);
+    if (!error) fs::rename(target_ / inner, place, error);
+    if (!error) replacement_.set_aside.push_back(place.lexically_relative(project_));
+    return error.value();
+  }
+
+  const fs::path project_, target_;
+  Replacement& replacement_;
+  std::string aside_;
+};
+
+std::expected<std::string, Failure> copy_to_other_disk(const fs::path& from, OutputMover& mover) {
+  const auto near = PrivateFolder::make_in(mover.target().parent_path());
+  if (!near) return std::unexpected(near.error());
+  const fs::path copy = (*near)->path() / "copy";
+  std::error_code error;
+  fs::copy(from, copy, fs::copy_options::recursive | fs::copy_options::copy_symlinks, error);
+  if (const auto tree = FileTree::at(copy); tree && !error)
+    if (auto synced = tree->sync_if_large(); !synced) return std::unexpected(synced.error());
+  if (const int code = error ? error.value() : mover.move(**near, copy))
+    return std::unexpected(file_failure("write", mover.target().native(), code));
+  return mover.target();
+}
+
+}  // namespace
+
+std::expected<std::string, Failure> publish_output(const PrivateFolder& folder, const std::string& name,
+                                                   Replacement& replacement) {
+  const fs::path from = work_folder_of(folder) / name;
+  OutputMover mover(folder.path().parent_path(), name, replacement);
+  std::error_code ignored;
+  fs::create_directories(mover.target().parent_path(), ignored);
+  const int error = mover.move(folder, from);
+  if (error == EXDEV) return copy_to_other_disk(from, mover);
+  if (error != 0) return std::unexpected(file_failure("write", name, error));
+  return mover.target();
+}
+
+}  // namespace m31::runtime
