@@ -30,7 +30,7 @@ NativeStatus python_encode(NativeCall& call) {
 // args: the bytes, and an empty list of the type (time.Date, time.Time, Set[Any]). Returns a List[Any].
 NativeStatus python_decode(NativeCall& call) {
   constexpr unsigned first_level = 2;  // From here on, every row has to take some of the bytes.
-  constexpr std::size_t heap_bytes_per_byte = 5, large_value_bytes = std::size_t{1} << 20;
+  constexpr std::size_t heap_bytes_per_byte = 6, large_value_bytes = std::size_t{1} << 20;
   const data::Text kept = vm::read(call.types[0], call.args[0]).text;  // A collection may move the argument.
   std::string_view bytes = kept.view();
   vm::note_work(bytes.size());

@@ -2,8 +2,9 @@
 
 M31 keeps it with each row until that row is changed, and sends it back with
 the rows (kernel/vm/table_schema.h). It is JSON, and never a pickle, because it
-may come from a worker in a jail. It has the "library" that wrote it, and the
-"names" and "types" of the columns. A library may add other keys.
+may come from a worker in a jail. Its first line has the "library" that wrote
+it, and the "names" and "types" of the columns. The second has the number of
+"rows" and any labels, and only comes back with the whole table.
 """
 from __future__ import annotations
 
@@ -20,15 +21,16 @@ class Schema(NamedTuple):
 
 def schema_bytes(library: str, rows: int, names: list[str], types: list[Any],
                  **others: Any) -> bytes:
-    return sized(json.dumps({"library": library, "rows": rows, "names": names,
-                             "types": types, **others}))
+    first = json.dumps({"library": library, "names": names, "types": types})
+    return sized(first + "\n" + json.dumps({"rows": rows, **others}))
 
 
 def schema_of(table: Column, library: str) -> Schema:
     """The rows of several tables keep the types on which those agree."""
     rows, reader, found = table.parts[0], Reader(table.note[1:]), []
     while reader.at < len(reader.frame):
-        found.append(json.loads(reader.name()))
+        first, _, second = reader.name().partition("\n")
+        found.append(json.loads(first) | json.loads(second or "{}"))
     if not found or any(each["library"] != library
                         or each["names"] != found[0]["names"]
                         for each in found):

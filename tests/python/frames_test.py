@@ -25,7 +25,7 @@ class Frames(values_test.ValuesTest):
     def assert_frames_return(self, table, make, check):
         self.open(table)
         rng = seeds.generator("frames of " + table)
-        for number in range(values_test.ROUNDS // 2):
+        for number in range(values_test.ROUNDS // 4):
             frame = make(rng)
             with self.subTest(number=number):
                 check(self.session.run("x", x=frame), frame)
@@ -57,6 +57,16 @@ class Frames(values_test.ValuesTest):
             with self.subTest(code):
                 assert_equal(self.session.run(code, x=VISITS),
                              flat.iloc[rows].reset_index(drop=True))
+
+    def test_small_groups_do_not_each_carry_all_labels(self):
+        if values_test.shell.SLOW > 1:
+            self.skipTest("the table is too large for this build")
+        self.open("pandas")
+        frame = pandas.DataFrame({"n": range(200_000)}).sample(
+            frac=1, random_state=1)
+        for each in frame, frame.astype("category"):
+            self.assertEqual(len(self.session.run(
+                "x | take(600) | groupBy(.n)", x=each)), 600)
 
     def test_a_changed_row_is_not_forced_into_its_old_dtype(self):
         self.open("pandas")

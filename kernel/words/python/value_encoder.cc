@@ -73,14 +73,24 @@ class RowSchemas {
     if (!schema) return is_complete_ = false;
     is_whole_ = is_whole_ && vm::number_in_table(boxed) == number;
     if (std::exchange(last_, schema) != schema && seen_.insert(vm::text_of(schema).data()).second)
-      schemas_.insert(vm::text_of(schema));
+      schemas_.push_back(vm::text_of(schema));
     return true;
   }
 
-  void write(GrowingBytes& note) const {
+  // A derived table only needs the first line of a schema, which has the types. Even that is left out if it is out of
+  // proportion, because each of many small groups would otherwise carry all the categories of a large table.
+  void write(GrowingBytes& note, std::size_t rows, std::size_t columns) const {
     if (!is_complete_ || schemas_.empty()) return;
-    note.append(static_cast<char>(is_whole_ && schemas_.size() == 1));
+    const bool is_whole = is_whole_ && schemas_.size() == 1;
+    const std::size_t line_bytes_max = 32'768 + 512 * (rows + columns);
+    std::set<std::string_view> needed;
     for (const std::string_view schema : schemas_) {
+      const std::size_t size = is_whole ? schema.size() : schema.substr(0, line_bytes_max).find('\n');
+      if (size == std::string_view::npos) return;
+      needed.insert(schema.substr(0, size));
+    }
+    note.append(static_cast<char>(is_whole));
+    for (const std::string_view schema : needed) {
       append_count(schema.size(), note);
       note.append(schema);
     }
@@ -89,8 +99,8 @@ class RowSchemas {
  private:
   bool is_whole_, is_complete_ = true;
   vm::Slot last_ = 0;
-  std::unordered_set<const void*> seen_;  // It saves comparing a long schema for each row.
-  std::set<std::string_view> schemas_;
+  std::unordered_set<const void*> seen_;
+  std::vector<std::string_view> schemas_;
 };
 
 }  // namespace
@@ -274,7 +284,7 @@ void ValueEncoder::add_table(ColumnBuilder& to, vm::Held list, Place inner) {
     });
   }
   for (ColumnBuilder& column : table.fields) fill_up(column, rows);
-  schemas.write(table.note);
+  schemas.write(table.note, rows, table.fields.size());
   count(table.note.size());
   table.add(static_cast<std::uint32_t>(rows));
 }
