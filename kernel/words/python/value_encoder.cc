@@ -129,7 +129,7 @@ void ValueEncoder::add(ColumnBuilder& to, vm::Held declared, Place place) {
 void ValueEncoder::add_other(ColumnBuilder& to, vm::Unboxed x, Place place) {
   if (place.level > python_levels_max)
     throw Refusal{ErrorKind::limit_exceeded, "a value for Python can be nested at most 32 levels deep"};
-  const Place inner{place.makes_tables, place.level + 1, place.has_schema};
+  const Place inner{place.makes_tables, place.has_schema, place.level + 1};
   switch (x.type->kind) {
     case TypeKind::never:
     case TypeKind::none:
@@ -151,8 +151,8 @@ void ValueEncoder::add_other(ColumnBuilder& to, vm::Unboxed x, Place place) {
     case TypeKind::tuple:
       return add_fields(to, ColumnKind::tuple, x, inner);
     case TypeKind::list:
-      return place.makes_tables && is_list_of_rows(x) ? add_table(to, x, {false, inner.level})
-                                                      : add_list(to, x, {false, inner.level, inner.has_schema});
+      return place.makes_tables && is_list_of_rows(x) ? add_table(to, x, {false, false, inner.level})
+                                                      : add_list(to, x, {false, inner.has_schema, inner.level});
     case TypeKind::map:
       return add_entries(to, ColumnKind::map, x, inner);
     case TypeKind::named:
@@ -217,7 +217,7 @@ void ValueEncoder::add_entries(ColumnBuilder& to, ColumnKind kind, vm::Held map,
     // Keys that are missing cells stay strings, because "" and "NA" would otherwise become one key.
     const bool is_missing = vm::is_boxed(map.type->args[0]) && vm::is_missing_cell(entry.key);
     add(part.fields[0], is_missing ? vm::held(entry.key) : vm::Held{map.type->args[0], entry.key},
-        {false, inner.level, inner.has_schema});
+        {false, inner.has_schema, inner.level});
     if (kind == ColumnKind::map) add(part.fields[1], {map.type->args[1], entry.value}, inner);
   }
   part.add(static_cast<std::uint32_t>(part.fields[0].rows()));

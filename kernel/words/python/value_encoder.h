@@ -18,8 +18,8 @@ class ValueEncoder {
   };
   struct Place {
     bool makes_tables = false;  // A list of rows becomes a table, unless it is inside another list.
+    bool has_schema = false;    // It is inside a row that has one (kernel/vm/table_schema.h).
     unsigned level = 0;
-    bool has_schema = false;  // It is inside a row that has one (kernel/vm/table_schema.h).
   };
 
   // With `shows_handles`, a function, a channel or the like becomes its printed form. Otherwise it is refused.
@@ -31,7 +31,7 @@ class ValueEncoder {
   void count(std::size_t bytes);
   void add_other(ColumnBuilder& to, vm::Unboxed x, Place place);
   void add_text(ColumnBuilder& to, std::string_view text, bool is_gap = false);
-  void add_decimal(ColumnBuilder& to, vm::Unboxed x);
+  [[gnu::noinline]] void add_decimal(ColumnBuilder& to, vm::Unboxed x);
   void add_string(ColumnBuilder& to, vm::Unboxed x);
   void add_fields(ColumnBuilder& to, data::ColumnKind kind, vm::Held x, Place inner);
   void add_entries(ColumnBuilder& to, data::ColumnKind kind, vm::Held map, Place inner);
