@@ -17,6 +17,7 @@ class NodeLedger {
   struct Share {
     std::string node;
     std::int64_t cores = 0, memory_bytes = 0;
+    auto operator<=>(const Share&) const = default;
   };
   struct Request {
     std::string task;
@@ -31,8 +32,12 @@ class NodeLedger {
 
  private:
   std::vector<std::string> grant();
+  void add_demand(const Request& request, int count);
+  void stop_waiting(const std::string& task);
 
   std::list<Request> waiting_;
+  std::map<std::string, std::list<Request>::iterator> places_;
+  std::map<std::string, int> demand_;               // So many waiting tasks could run on each node.
   std::map<std::string, Share> by_task_, by_node_;  // These have what is in use.
 };
 
