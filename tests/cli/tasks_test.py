@@ -112,6 +112,59 @@ class TasksTest(shell.ShellTest):
         self.reason(task % "cp in o" + ")")
         self.assertEqual(list(self.here.glob(".m31-*")), [])
 
+    def test_linked_folders_are_part_of_an_input(self):
+        for name in "src/near", "one", "two":
+            os.makedirs(self.path(name))
+            self.write(name + "/n", "0")
+        for name, target in {"a": self.path("one"), "b": "../two", "c": "near",
+                             "gone": "../nowhere", "../one/loop": "."}.items():
+            os.symlink(target, self.path("src/" + name))
+        for jail in "True", "False":
+            task = ('sh.task("cat src/?/n > out", reads: ["src"], '
+                    f'writes: ["out"], jail: {jail})')
+            for name in "one", "two":
+                self.write(name + "/n", jail)
+                self.assertNotEqual(self.reason(task), "")
+            self.assertEqual(self.read("out"), jail * 2 + "0")
+            self.assertEqual(self.reason(task), "")
+
+    def test_the_programs_of_a_command_are_inputs(self):
+        tool = self.write("tool", "#!/bin/sh\n")
+        os.chmod(tool, 0o755)
+        for command in "tool", "echo $(A=1 nice 'tool') | cat", "sh " + tool:
+            task = (f'sh.task("{command} > out", writes: ["out"], '
+                    f'env: {{PATH: "{self.folder}:/usr/bin"}})')
+            self.reason(task)
+            self.assertEqual(self.reason(task), "")
+            self.write("tool", self.read("tool") + "echo\n")
+            self.assertEqual(self.reason(task), tool + " has changed")
+
+    def test_inputs_are_real_files_without_the_jail(self):
+        os.mkdir(self.path("d"))
+        task = ('sh.task("find d -type f -printf %s,%Ts; : > o", jail: False, '
+                'reads: ["d"], writes: ["o"])')
+        for size in 3, 70_000_000:
+            os.truncate(self.write("d/a", ""), size)
+            os.utime(self.path("d/a"), (5, 5))
+            self.assertEqual(self.code(task + ".output").text, f"{size},5\n")
+            self.assertEqual(self.reason(task), "")
+
+    def test_two_shells_share_the_work(self):
+        job = (r'0..20 | parallel(i => sh.task("echo >> ../../runs; : >o\(i)",'
+               r' writes: ["o\(i)"], jail: False)) | count')
+        for run in [self.start("-c", job) for _ in range(2)]:
+            self.assertEqual(run.wait(), 0)
+        self.assertEqual(self.read("runs"), "\n" * 20)
+
+    def test_a_command_may_name_thousands_of_inputs(self):
+        for n in range(2000):
+            self.write(f"{n:090}.txt", "x")
+        for jail in "True", "False":
+            self.assert_prints(
+                r'all = host.list("*.txt"); sh.task("cat \(sh.path(all)) $@ | '
+                f'wc -c | tee {jail}", all, ["{jail}"], jail: {jail}).output',
+                "2000")
+
     def test_an_output_may_lie_on_another_file_system(self):
         with tempfile.TemporaryDirectory(dir="/dev/shm") as other:
             os.symlink(other, self.path("far"))
@@ -186,7 +239,7 @@ class TasksTest(shell.ShellTest):
         task = ('sh.task("cp in out; echo ${MORE:-} >> ${MORE:-/dev/null}", '
                 'reads: ["in"], writes: ["out"], jail: False)')
         self.assertIn("has changed while",
-                      self.code(task, MORE="in").complaint)
+                      self.code(task, MORE="../../in").complaint)
         self.write("in", "one\n")
         self.assertEqual(self.reason(task), "in has changed")
 

@@ -44,6 +44,20 @@ class AgentPrograms(agents.AgentTest):
             self.assertEqual(self.lines(JOB), nodes)
             self.assertEqual(result.read_text(), expected)
 
+    def test_outputs_keep_the_order_of_their_times(self):
+        self.lines('sh.task("mkdir d; n=0; for f in z d/y c d/b; do touch -d '
+                   '@$((n += 1)) $f; done", writes: ["c", "d", "z"], on: "a")')
+        times = [pathlib.Path(self.path(name)).stat().st_mtime_ns
+                 for name in ("z", "d/y", "c", "d/b")]
+        self.assertEqual(times, sorted(set(times)))
+
+    def test_a_failed_pipe_leaves_its_log_on_the_agent(self):
+        self.assert_fails(self.on_agents(
+            'sh.task("cat gone 2> log | cat > o", writes: ["o"], on: "b")'),
+            "status 1", "m31-tasks/failed-o")
+        log, = pathlib.Path(self.folder).rglob("failed-o/work/log")
+        self.assertIn("gone", log.read_text())
+
     def test_a_python_function_runs_where_it_is_placed(self):
         self.write("model.py", MODEL)
         for options, stage, places in (("", "map", ["shell"]),

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <atomic>
 #include <fstream>
 
@@ -19,6 +20,16 @@ constexpr std::chrono::minutes unused_time_max{3 * 24 * 60}, unused_time_on_full
 
 bool is_content_hash(const std::string& hash) {
   return hash.size() == 32 && hash.find_first_not_of("0123456789abcdef") == hash.npos;
+}
+
+// A link is copied as a link, so it may lead to other data here.
+bool has_same_links(const FileTree& tree, const std::string& hash) {
+  const auto may_leave = [](const FileTree::Entry& entry) { return !entry.link.empty() && !stays_inside(entry.link); };
+  if (std::ranges::none_of(tree.entries, may_leave)) return true;
+  TreeHasher hasher(tree);
+  std::expected<std::string, Failure> found;
+  while (found && found->empty()) found = hasher.step();
+  return found == hash;
 }
 
 }  // namespace
@@ -51,7 +62,7 @@ std::string ContentCache::find(const std::string& hash) const {
   std::string stamp;
   if (!is_content_hash(hash) || !(std::ifstream(entry / "stamp") >> stamp)) return {};
   const auto tree = FileTree::at(entry / "data");
-  if (!tree || tree->stamp != stamp) return {};
+  if (!tree || FileTree::despite_links(tree->stamp) != FileTree::despite_links(stamp)) return {};
   // A small tree is neither synchronised with the disk, nor safe from a change that leaves its stamp as it is.
   if (!tree->is_large() && TreeHasher(*tree).step().value_or("") != hash) return {};
   ::utimensat(AT_FDCWD, entry.c_str(), nullptr, 0);
@@ -70,6 +81,8 @@ std::expected<std::string, Failure> ContentCache::admit(const fs::path& data, co
     return std::unexpected(file_failure("keep", data.native(), EINVAL));
   const auto tree = FileTree::at(data);
   if (!tree) return std::unexpected(tree.error());
+  if (!has_same_links(*tree, hash))
+    return std::unexpected(Failure{ErrorKind::not_found, "an input has a symbolic link to files that this node lacks"});
   if (const auto synced = tree->sync_if_large(); !synced) return std::unexpected(synced.error());
   std::ofstream(incoming / "stamp") << tree->stamp;
   if (::rename(incoming.c_str(), entry.c_str()) == 0) return entry / "data";

@@ -6,6 +6,7 @@
 #include <xxhash.h>
 
 #include <algorithm>
+#include <set>
 
 #include "kernel/data/codec.h"
 #include "kernel/syntax/fingerprint.h"
@@ -20,6 +21,30 @@ namespace fs = std::filesystem;
 constexpr std::size_t tree_entries_max = 1'000'000, small_tree_entries_max = 16,
                       small_tree_bytes_max = std::size_t{256} << 10;
 constexpr std::size_t hashed_piece_bytes = std::size_t{64} << 10, hashed_pieces_per_step = 512;
+constexpr std::uint64_t copied_tree_bytes_max = std::uint64_t{64} << 20;
+
+std::unexpected<Failure> too_many_entries(const fs::path& root) {
+  return std::unexpected(
+      Failure{ErrorKind::limit_exceeded,
+              "sh.task: " + root.native() + " has over a million files: name only those that the task needs"});
+}
+
+// Each folder is listed once. A link to a parent of the tree is a cycle, and is not followed.
+std::expected<std::vector<FileTree::Entry>, Failure> entries_through_links(const fs::path& root) {
+  auto entries = entries_below(root);
+  std::error_code error;
+  std::set<fs::path> listed;
+  for (std::size_t i = 0; entries && i < entries->size(); ++i) {
+    if ((*entries)[i].link.empty() || !fs::is_directory((*entries)[i].path, error)) continue;
+    const fs::path target = fs::canonical((*entries)[i].path, error), real_root = fs::canonical(root, error);
+    if (lies_within(target, real_root) || lies_within(real_root, target) || !listed.insert(target).second) continue;
+    auto more = entries_below((*entries)[i].path);
+    if (!more) return more;
+    if (entries->size() + more->size() > tree_entries_max) return too_many_entries(root);
+    entries->insert(entries->end(), more->begin() + 1, more->end());
+  }
+  return entries;
+}
 
 }  // namespace
 
@@ -28,10 +53,7 @@ std::expected<std::vector<FileTree::Entry>, Failure> entries_below(const fs::pat
   std::error_code error;
   if (!fs::is_directory(root, error)) return entries;
   for (fs::recursive_directory_iterator entry(root, error), end; !error && entry != end; entry.increment(error)) {
-    if (entries.size() == tree_entries_max)
-      return std::unexpected(
-          Failure{ErrorKind::limit_exceeded,
-                  "sh.task: " + root.native() + " has over a million files: name only those that the task needs"});
+    if (entries.size() == tree_entries_max) return too_many_entries(root);
     entries.push_back({entry->path(), entry->is_symlink(error) ? fs::read_symlink(entry->path(), error) : ""});
   }
   if (error) return std::unexpected(file_failure("list", root.native(), error.value()));
@@ -39,11 +61,15 @@ std::expected<std::vector<FileTree::Entry>, Failure> entries_below(const fs::pat
   return entries;
 }
 
-std::expected<FileTree, Failure> FileTree::at(const fs::path& root) {
-  auto entries = entries_below(root);
+bool lies_within(const fs::path& path, const fs::path& folder) {
+  return std::mismatch(folder.begin(), folder.end(), path.begin(), path.end()).first == folder.end();
+}
+
+std::expected<FileTree, Failure> FileTree::at(const fs::path& root, Links links) {
+  auto entries = links == Links::followed ? entries_through_links(root) : entries_below(root);
   if (!entries) return std::unexpected(entries.error());
   FileTree tree{std::move(*entries)};
-  std::string stamps;
+  std::string stamps, without_ctimes;
   for (Entry& entry : tree.entries) {
     struct stat status {};
     if (::stat(entry.path.c_str(), &status) != 0 && entry.link.empty())
@@ -56,12 +82,15 @@ std::expected<FileTree, Failure> FileTree::at(const fs::path& root) {
     const FileStamp stamp = FileStamp::of(status);
     entry.modified_ns = stamp.modified_ns;
     codec::write(stamp, stamps);
+    codec::write(FileStamp{stamp.size_bytes, stamp.inode, stamp.modified_ns, 0}, without_ctimes);
     tree.bytes += stamp.size_bytes;
     tree.changed_ns = std::max(tree.changed_ns, stamp.changed_ns);
   }
-  tree.stamp = syntax::hash_bytes(stamps).hex();
+  tree.stamp = (tree.is_huge() ? syntax::hash_bytes(without_ctimes).hex() : "") + syntax::hash_bytes(stamps).hex();
   return tree;
 }
+
+bool FileTree::is_huge() const { return bytes > copied_tree_bytes_max; }
 
 bool FileTree::is_large() const { return bytes > small_tree_bytes_max || entries.size() > small_tree_entries_max; }
 

@@ -21,13 +21,18 @@ struct FileTree {
     unsigned mode = 0;
     std::uint64_t modified_ns = 0;
   };
-  // A link to a folder is only followed if it is `root` itself. The failure is NotFound if that does not exist.
-  static std::expected<FileTree, Failure> at(const std::filesystem::path& root);
+  enum class Links : std::uint8_t { followed, listed };  // This is about the links to folders outside of the tree.
+  // The failure is NotFound if `root` does not exist.
+  static std::expected<FileTree, Failure> at(const std::filesystem::path& root, Links links = Links::followed);
 
   // A change in the same tick of the clock leaves a stamp as it is. So small trees are always hashed, and the stamp of
   // a large one only counts if it was hashed after that tick.
   bool is_large() const;
   std::chrono::milliseconds time_until_settled() const;
+  // A task without a jail gets hard links to such a tree, and not a copy. Making them sets the ctime of its files, so
+  // its stamp has those times in a second part.
+  bool is_huge() const;
+  static std::string_view despite_links(std::string_view stamp) { return stamp.substr(0, 32); }
   // A stamp must not survive a power failure without its bytes.
   std::expected<void, Failure> sync_if_large() const;
 
@@ -38,6 +43,7 @@ struct FileTree {
 
 // Returns only the paths and links, in sorted order. It follows no link below `root`.
 std::expected<std::vector<FileTree::Entry>, Failure> entries_below(const std::filesystem::path& root);
+bool lies_within(const std::filesystem::path& path, const std::filesystem::path& folder);
 
 // The hash covers names, links, bytes and whether a file is executable. It is not meant to resist forgery.
 class TreeHasher {

@@ -2,11 +2,14 @@
 
 #include <algorithm>
 
+#include "runtime/base/concurrency/random.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/sh/sh_driver.h"
 #include "runtime/drivers/tasks/content_cache.h"
 #include "runtime/drivers/tasks/node_ledger.h"
+#include "runtime/drivers/tasks/output_claims.h"
 #include "runtime/drivers/tasks/task_files.h"
+#include "runtime/drivers/tasks/task_tools.h"
 #include "runtime/sidecars/jail/jail_report.h"
 
 namespace m31::runtime {
@@ -14,9 +17,8 @@ namespace {
 
 using data::Datum;
 
-// Waiting calls return after a while, so that they cannot take all places, and so that new nodes are noticed.
 constexpr unsigned task_calls_at_once_max = 4096;
-constexpr std::chrono::milliseconds task_wait_max{1000};
+constexpr std::chrono::milliseconds task_wait_min{1000}, task_wait_for_each_other{250};
 
 std::string string_in(const Datum& record, std::size_t field) {
   return std::string(record.items.at(field).text.view());
@@ -76,11 +78,12 @@ class TaskDriver final : public Driver {
     std::string token;
     std::unique_ptr<PrivateFolder> folder;
     std::vector<std::string> claims;
+    std::vector<NodeLedger::Share> nodes;
     std::vector<TaskInput> inputs;
     ShDriver::Log log;
     std::filesystem::path place_for_failure;
     NativeFibril* caller = nullptr;  // A task has one call at a time.
-    bool is_on_agent = false, may_be_running = false, awaits_claim = false, has_succeeded = false;
+    bool is_on_agent = false, may_be_running = false, has_succeeded = false;
   };
 
   Reply perform(NativeFibril& self, const Call& call) {
@@ -88,6 +91,7 @@ class TaskDriver final : public Driver {
     if (operation == "task.look")
       return files_as_reply(files_.look_at(self, names_in(call.args.at(0)), files_in(call.args.at(1))));
     if (operation == "task.contents") return files_as_reply(files_.contents_of(self, outputs_in(call.args.at(0))));
+    if (operation == "task.tools") return look_at_tools(self, call);
     if (operation == "task.find") return files_as_reply(files_.find(self, files_in(call.args.at(0))));
     if (operation == "task.makeRoom" || operation == "task.admit") return use_cache(self, call);
     const std::string token(call.args.at(operation == "task.begin" || operation == "task.end" ? 0 : 1).text.view());
@@ -102,30 +106,52 @@ class TaskDriver final : public Driver {
     if (operation == "task.reserve") return reserve(self, task, call);
     if (operation.starts_with("task.prepare")) return prepare(self, task, call);
     if (!task.folder) return std::unexpected(Failure{ErrorKind::value_error, "sh.task: the task has no folder"});
+    if (operation == "task.setTimes")
+      return files_.on_pool(self, [&]() -> Reply {
+        const auto set = set_times_in_order(*task.folder, names_in(call.args[0]));
+        return set ? Reply(Datum()) : std::unexpected(set.error());
+      });
     if (operation == "task.made")
       return keep_if_failed(self, task, files_as_reply(files_.made_in(self, *task.folder, outputs_in(call.args[0]))));
     return keep_if_failed(self, task, operation == "sh.task" ? run(self, task, call) : collect(self, task, call));
   }
 
+  // Waiting calls return after a while, so that they cannot take all places, and so that changes are noticed. However
+  // many wait for the same thing, only a few do so each second.
+  std::chrono::milliseconds time_to_wait(std::size_t waiting) const {
+    const bool is_crowded = queue_.at_once() > task_calls_at_once_max / 8 * 7;
+    return task_wait_min + task_wait_for_each_other * (is_crowded ? 0 : random_word() % waiting);
+  }
+
   // Returns false if another task still holds one of the paths.
   Reply claim(NativeFibril& self, Task& task, const std::vector<std::string>& names) {
-    task.awaits_claim = true;
-    while (std::ranges::any_of(names, [&](const std::string& name) { return claimed_.contains(name); }))
-      if (self.park(deadline_after(task_wait_max)) != Wake::ready) return Datum::of_bool(false);
-    task.awaits_claim = false;
-    claimed_.insert(names.begin(), names.end());
+    if (const std::string* const held = claims_.try_to_take(names)) {
+      // Another shell cannot wake this one.
+      const auto waiting = claimers_.emplace(*held, &self);
+      self.park(deadline_after(time_to_wait(claimers_.size()) / 32));
+      claimers_.erase(waiting);
+      return Datum::of_bool(false);
+    }
     task.claims.insert(task.claims.end(), names.begin(), names.end());
     return Datum::of_bool(true);
   }
 
   // args: the nodes, the token, the cores and the memory. Returns the name of a node, or an empty string.
-  Reply reserve(NativeFibril& self, const Task& task, const Call& call) {
+  Reply reserve(NativeFibril& self, Task& task, const Call& call) {
     const auto amount = [](const Datum& number) { return std::clamp<std::int64_t>(number.integer, 0, INT64_MAX / 4); };
     NodeLedger::Request request{task.token, amount(call.args.at(2)), amount(call.args.at(3))};
     for (const Datum& node : call.args[0].items)
       request.nodes.push_back({string_in(node, 0), amount(node.items.at(1)), amount(node.items.at(2))});
+    // If the nodes of this task have changed, so have those of the others that had the same.
+    if (const auto before = std::exchange(task.nodes, request.nodes); before != task.nodes)
+      for (NativeFibril* const other : std::exchange(reservers_[before], {})) other->wake();
     wake(ledger_.ask(std::move(request)), self);
-    if (ledger_.node_of(task.token).empty()) self.park(deadline_after(task_wait_max));
+    if (ledger_.node_of(task.token).empty()) {
+      std::set<NativeFibril*>& alike = reservers_[task.nodes];
+      alike.insert(&self);
+      self.park(deadline_after(time_to_wait(alike.size())));
+      alike.erase(&self);
+    }
     return Datum::of_text(std::string_view(ledger_.node_of(task.token)));
   }
 
@@ -134,17 +160,22 @@ class TaskDriver final : public Driver {
       if (NativeFibril* const caller = tasks_.at(token).caller; caller && caller != &self) caller->wake();
   }
 
-  // args: the outputs, the token and the inputs. Returns the folder in which the command runs.
+  // args: the outputs, the token, the inputs and the jail. Returns the folder in which the command runs.
   Reply prepare(NativeFibril& self, Task& task, const Call& call) {
     task.is_on_agent = call.operation == "task.prepareOnAgent";
     const std::vector<std::string> outputs = outputs_in(call.args[0]);
     const std::string& first_output = outputs.at(0);
-    for (const TaskFile& file : files_in(call.args.at(2))) task.inputs.push_back({file.name, file.place});
+    const bool in_jail = call.args.at(3).integer != 0;
+    for (const TaskFile& file : files_in(call.args.at(2))) {
+      task.inputs.push_back({file.name, file.place});
+      if (!in_jail) files_.expect_links_to(file);
+    }
     return files_.on_pool(self, [&]() -> Reply {
       const auto parent = task.is_on_agent ? folder_for_sent_files() : std::filesystem::path(".");
       auto folder = parent ? PrivateFolder::make_in(*parent) : std::unexpected(parent.error());
       if (!folder) return std::unexpected(folder.error());
-      if (const auto made = prepare_task(**folder, task.inputs, outputs); !made) return std::unexpected(made.error());
+      if (const auto made = prepare_task(**folder, task.inputs, outputs, in_jail); !made)
+        return std::unexpected(made.error());
       task.folder = std::move(*folder);
       task.place_for_failure = place_for_failure(*task.folder, first_output, task.is_on_agent);
       return Datum::of_text(std::string_view(work_folder_of(*task.folder).native()));
@@ -196,6 +227,18 @@ class TaskDriver final : public Driver {
     return reply;
   }
 
+  // args: the command, the tools of its last run, and the PATH of `env`.
+  Reply look_at_tools(NativeFibril& self, const Call& call) {
+    const std::string_view command = call.args.at(0).text.view(), search_path = call.args.at(2).text.view();
+    std::vector<TaskInput> tools;
+    self.run_blocking(io_.pool(), [&] { tools = tools_of(command, search_path); });
+    std::vector<std::string> places(tools.size());
+    std::ranges::transform(tools, places.begin(), &TaskInput::place);
+    TaskFiles::Files files = files_.look_at(self, places, files_in(call.args.at(1)));
+    for (std::size_t i = 0; files && i < tools.size(); ++i) (*files)[i].name = tools[i].name;
+    return files_as_reply(files);
+  }
+
   Reply use_cache(NativeFibril& self, const Call& call) {
     return files_.on_pool(self, [&]() -> Reply {
       const auto cache = ContentCache::open();
@@ -212,9 +255,9 @@ class TaskDriver final : public Driver {
     while (tasks_.contains(token) && tasks_[token].caller) self.pause(cleanup_look_every);
     auto task = tasks_.extract(token);
     if (!task) return Datum();
-    for (const std::string& name : task.mapped().claims) claimed_.erase(name);
-    for (const auto& [_, other] : tasks_)
-      if (other.awaits_claim && other.caller) other.caller->wake();
+    claims_.release(task.mapped().claims);
+    for (const std::string& name : task.mapped().claims)
+      for (auto [each, last] = claimers_.equal_range(name); each != last; ++each) each->second->wake();
     wake(ledger_.release(token), self);
     if (task.mapped().folder)
       self.run_blocking(io_.pool(), [&] {
@@ -229,7 +272,10 @@ class TaskDriver final : public Driver {
   TaskFiles files_;
   NodeLedger ledger_;
   std::map<std::string, Task> tasks_;
-  std::set<std::string> claimed_;
+  OutputClaims claims_;
+  // These calls wait for a path, and for one of a list of nodes.
+  std::multimap<std::string, NativeFibril*> claimers_;
+  std::map<std::vector<NodeLedger::Share>, std::set<NativeFibril*>> reservers_;
   CallQueue queue_;
 };
 

@@ -29,11 +29,17 @@ void TaskFiles::remember(const std::string& stamp, const std::string& hash) {
   hashes_[stamp] = hash;
 }
 
+void TaskFiles::expect_links_to(const TaskFile& input) {
+  if (const std::string linked(FileTree::despite_links(input.stamp)); linked != input.stamp)
+    remember(linked, input.hash);
+}
+
 // Many tasks may begin at once with the same large input, which only one of them reads.
 std::expected<std::string, Failure> TaskFiles::hash_of(NativeFibril& self, const FileTree& tree) {
   if (tree.is_large()) {
     while (being_hashed_.contains(tree.stamp) && !self.cancelled()) self.pause(look_for_hash_every);
     if (hashes_.contains(tree.stamp)) return hashes_[tree.stamp];
+    if (const std::string linked(FileTree::despite_links(tree.stamp)); hashes_.contains(linked)) return hashes_[linked];
     being_hashed_.insert(tree.stamp);
     self.pause(tree.time_until_settled());
   }
@@ -85,7 +91,7 @@ auto TaskFiles::contents_of(NativeFibril& self, std::span<const std::string> nam
   const std::filesystem::path base = working_folder().value_or("/");
   std::vector<FileTree::Entry> entries;
   for (const std::string& name : names) {
-    const auto tree = on_pool(self, [&] { return FileTree::at(base / name); });
+    const auto tree = on_pool(self, [&] { return FileTree::at(base / name, FileTree::Links::listed); });
     if (!tree && tree.error().kind != ErrorKind::not_found) return std::unexpected(tree.error());
     if (tree) entries.insert(entries.end(), tree->entries.begin() + 1, tree->entries.end());
   }
@@ -142,7 +148,8 @@ auto TaskFiles::find(NativeFibril& self, std::vector<TaskFile> files) -> Files {
     const auto cache = ContentCache::open();
     if (!cache) return std::unexpected(cache.error());
     for (TaskFile& file : files)
-      if (const auto same = FileTree::at(file.place); !same || same->stamp != file.stamp)
+      if (const auto same = FileTree::at(file.place);
+          !same || FileTree::despite_links(same->stamp) != FileTree::despite_links(file.stamp))
         file.place = cache->find(file.hash);
     return std::move(files);
   });

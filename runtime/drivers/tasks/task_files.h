@@ -34,6 +34,9 @@ class TaskFiles {
   // Returns the files with their places on this machine. A place is empty if the file has to be sent.
   Files find(NativeFibril& self, std::vector<TaskFile> files);
 
+  // A huge input is not read again just because a task without a jail has used it.
+  void expect_links_to(const TaskFile& input);
+
   // `job` returns a std::expected with a Failure.
   template <class Job>
   auto on_pool(NativeFibril& self, Job job) {

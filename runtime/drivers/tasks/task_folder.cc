@@ -8,6 +8,7 @@
 
 #include "kernel/syntax/fingerprint.h"
 #include "runtime/drivers/host_files.h"
+#include "runtime/drivers/tasks/tree_copies.h"
 #include "runtime/sidecars/jail/jail_report.h"
 
 namespace m31::runtime {
@@ -39,7 +40,7 @@ std::expected<void, Failure> check_task_names(const std::vector<std::string>& na
 fs::path work_folder_of(const PrivateFolder& folder) { return folder.path() / task_work_folder; }
 
 std::expected<void, Failure> prepare_task(const PrivateFolder& folder, std::span<const TaskInput> inputs,
-                                          std::span<const std::string> outputs) {
+                                          std::span<const std::string> outputs, bool in_jail) {
   std::vector<std::string> names;
   for (const TaskInput& input : inputs) names.push_back(input.name);
   names.insert(names.end(), outputs.begin(), outputs.end());
@@ -49,8 +50,9 @@ std::expected<void, Failure> prepare_task(const PrivateFolder& folder, std::span
   for (std::size_t i = 0; i < names.size(); ++i) {
     const fs::path path = work_folder_of(folder) / names[i];
     fs::create_directories(path.parent_path(), error);
-    if (!error && i < inputs.size()) fs::create_symlink(inputs[i].place, path, error);
     if (error) return std::unexpected(file_failure("make", path.native(), error.value()));
+    if (i >= inputs.size()) continue;
+    if (auto placed = (in_jail ? link_for_jail : copy_tree)(inputs[i].place, path); !placed) return placed;
   }
   return {};
 }
@@ -62,7 +64,7 @@ std::expected<FileTree, Failure> finished_output(const PrivateFolder& folder, co
     return wrong_task_file(name, "was not written, although the command has succeeded: check `writes`");
   constexpr std::string_view is_link = "has a symbolic link that may lead out of it: write a copy instead";
   if (fs::canonical(path, error) != path) return wrong_task_file(name, is_link);
-  auto tree = FileTree::at(path);
+  auto tree = FileTree::at(path, FileTree::Links::listed);
   if (!tree) return tree;
   for (const FileTree::Entry& entry : tree->entries) {
     if (!entry.link.empty() && !stays_inside(entry.link)) return wrong_task_file(name, is_link);
@@ -71,6 +73,20 @@ std::expected<FileTree, Failure> finished_output(const PrivateFolder& folder, co
       ::chmod(entry.path.c_str(), entry.mode & 0777);
   }
   return tree;
+}
+
+// The names come from another node.
+std::expected<void, Failure> set_times_in_order(const PrivateFolder& folder, std::span<const std::string> names) {
+  constexpr std::chrono::microseconds step{1};
+  std::error_code error;
+  auto time = fs::last_write_time(folder.path(), error);
+  for (const std::string& name : names) {
+    const fs::path path = work_folder_of(folder) / name;
+    if (!stays_inside(name) || fs::canonical(path, error) != path) continue;
+    fs::last_write_time(path, time += step, error);
+    if (error) return std::unexpected(file_failure("set the time of", name, error.value()));
+  }
+  return {};
 }
 
 // An agent removes those entries of its cache that are old and do not begin with a dot.

@@ -4,6 +4,7 @@
 #include <ranges>
 
 #include "runtime/drivers/host_files.h"
+#include "runtime/drivers/tasks/tree_copies.h"
 
 namespace m31::runtime {
 namespace {
@@ -85,11 +86,10 @@ std::expected<std::string, Failure> copy_to_other_disk(const fs::path& from, Out
   const auto near = PrivateFolder::make_in(mover.target().parent_path());
   if (!near) return std::unexpected(near.error());
   const fs::path copy = (*near)->path() / "copy";
-  std::error_code error;
-  fs::copy(from, copy, fs::copy_options::recursive | fs::copy_options::copy_symlinks, error);
-  if (const auto tree = FileTree::at(copy); tree && !error)
+  if (const auto copied = copy_tree(from, copy); !copied) return std::unexpected(copied.error());
+  if (const auto tree = FileTree::at(copy))
     if (auto synced = tree->sync_if_large(); !synced) return std::unexpected(synced.error());
-  if (const int code = error ? error.value() : mover.move(**near, copy))
+  if (const int code = mover.move(**near, copy))
     return std::unexpected(file_failure("write", mover.target().native(), code));
   return mover.target();
 }
