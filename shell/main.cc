@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "runtime/base/io/jobs.h"
+#include "runtime/drivers/tasks/deferred_outputs.h"
 #include "runtime/sessions/remote/remote_session.h"
 #include "shell/prompt/config.h"
 #include "shell/face.h"
@@ -147,6 +148,7 @@ int run(Options options) {
     if (!program) return 2;
   }
 
+  m31::runtime::DeferredOutputs::of_process().is_dry_run = options.has_dry_tasks;
   m31::runtime::NodeOptions node_options;
   node_options.processors = options.processors;
   node_options.trace = options.trace;

@@ -92,6 +92,7 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
       ->type_name("RULE")->check(CLI::IsMember({"linearizable", "local"}).description(""));
   app.add_option("--spans", options.spans, "record where the time goes, and write it to a file at the end: FILE.json for Perfetto, or FILE.jsonl as OTLP")
       ->type_name("FILE");
+  app.add_flag("--dry-tasks", options.has_dry_tasks, "a dry run of `sh.task`: list what is out of date and why, and run no task; the rest of the program still runs");
   app.add_option("--attach", options.attach, "run in a session on the first agent; a named session keeps running after this shell exits")
       ->type_name("[NAME]");
   app.add_flag("--durable", options.is_durable, "save a new named session in its store, so that it survives a crash, a reboot, or with --store shared the loss of its machine");
@@ -129,6 +130,8 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
     return std::unexpected(Usage{"m31sh: --durable needs a session with a name: add `--attach NAME`\n", 2});
   if (options.attach && !options.spans.empty())
     return std::unexpected(Usage{"m31sh: --spans cannot be combined with --attach: call `sys.spans(() => ..)` in the session instead\n", 2});
+  if (options.attach && options.has_dry_tasks)
+    return std::unexpected(Usage{"m31sh: --dry-tasks cannot be combined with --attach: run it on the session's machine instead\n", 2});
   if (tsv + csv + json + m31 > 1)
     return std::unexpected(Usage{"m31sh: --tsv, --csv, --json and --m31 cannot be combined: choose one\n", 2});
   if (tsv) options.form = Form::tsv;

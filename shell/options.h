@@ -28,6 +28,7 @@ struct Options {
   std::string spans;                            // This is the file of --spans, or empty.
   std::optional<std::string> attach;            // the name of a session at an agent; empty: it ends with the shell
   bool is_durable = false;
+  bool has_dry_tasks = false;
   int python_socket = -1;                       // These two are set by the Python package (python_client.h).
   bool has_python_tables = false;
   std::vector<std::string> warnings;            // about the command line, for standard error

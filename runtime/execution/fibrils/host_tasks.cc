@@ -10,6 +10,7 @@
 #include "kernel/words/streams/text_stream.h"
 #include "runtime/base/concurrency/random.h"
 #include "runtime/drivers/host_files.h"
+#include "runtime/drivers/tasks/deferred_outputs.h"
 #include "runtime/execution/fibrils/fibril_host.h"
 #include "runtime/execution/fibrils/host_streams.h"
 #include "runtime/execution/inspect/machines.h"
@@ -70,6 +71,30 @@ data::Datum nodes_for_tasks(Node& node, const Sandbox* sandbox) {
   return rows;
 }
 
+// A note describes a task that its reader may run, so none passes the border of a sandbox.
+bool may_use_notes(const FibrilRecord& fibril) { return !fibril.sandbox || fibril.sandbox->only_slices(); }
+
+// args: the paths and their note. Returns false if the outputs have to be made now.
+vm::HostStatus defer_outputs(vm::HostCall& call) {
+  DeferredOutputs& deferred = DeferredOutputs::of_process();
+  const std::string note(vm::text_of(call.args[1]));
+  if (!note.empty() && !deferred.is_dry_run && !may_use_notes(record_of(call.fibril))) return call.answer(0);
+  for (const data::Datum& path : vm::read(call.types[0], call.args[0]).items)
+    deferred.set(std::string(path.text.view()), note);
+  return call.answer(1);
+}
+
+// args: a path. Returns pairs of a path and a note.
+vm::HostStatus deferred_outputs_at(vm::HostCall& call) {
+  using data::Datum;
+  Datum pairs = Datum::of_items({});
+  for (const auto& [path, note] : DeferredOutputs::of_process().overlapping(std::string(vm::text_of(call.args[0])))) {
+    const std::string_view shown = may_use_notes(record_of(call.fibril)) ? std::string_view(note) : "";
+    pairs.items.push_back(Datum::of_items({Datum::of_text(std::string_view(path)), Datum::of_text(shown)}));
+  }
+  return call.answer(vm::build(vm::heap_of(call.fibril), call.result_type, pairs));
+}
+
 }  // namespace
 
 vm::HostStatus task_operation(vm::HostCall& call, std::string_view name) {
@@ -77,6 +102,9 @@ vm::HostStatus task_operation(vm::HostCall& call, std::string_view name) {
   vm::Heap& heap = vm::heap_of(call.fibril);
   if (name == "task.hold") return call.answer(vm::make_handle(heap, new TaskHold(*node_of(fibril).driver("task"))));
   if (name == "task.cwd") return call.answer(vm::make_string(heap, working_folder().value_or("/")));
+  if (name == "task.isDry") return call.answer(DeferredOutputs::of_process().is_dry_run);
+  if (name == "task.defer") return defer_outputs(call);
+  if (name == "task.deferred") return deferred_outputs_at(call);
   if (name == "task.nodes")
     return call.answer(vm::build(heap, call.result_type, nodes_for_tasks(node_of(fibril), fibril.sandbox)));
   if (name == "task.token") {
