@@ -246,6 +246,9 @@ int main(int argc, char** argv) {
     }
   auto options = m31::shell::parse_options(argc, argv);
   if (!options) {
+    // The help is longer than the usual buffer, and only a failure of the last flush has a known cause.
+    static char buffer[std::size_t{64} << 10];
+    std::setvbuf(stdout, buffer, _IOFBF, sizeof buffer);
     std::fputs(options.error().text.c_str(), options.error().exit_code == 0 ? stdout : stderr);
     return m31::shell::close_stdout(options.error().exit_code);
   }
