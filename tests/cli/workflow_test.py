@@ -113,50 +113,50 @@ class WorkflowTest(shell.ShellTest):
                        cwd=fresh, env=self.environment, check=True)
         return outputs_in(fresh)
 
-    def change_something(self, random):
-        word, here = random.choice("pqr"), self.project
+    def change_something(self, rng):
+        word, here = rng.choice("pqr"), self.project
         made = sorted(outputs_in(here))
-        match random.randrange(9):
+        match rng.randrange(9):
             case 0:
-                name = random.choice(["title", "../disk/1", "src/a/1"])
+                name = rng.choice(["title", "../disk/1", "src/a/1"])
                 self.put(here / name, word + "\n")
             case 1:
                 self.put(here / "src/b" / word, word + "\n")
             case 2:
-                self.remove(random.choice(["src/b", "src/c", "src/link"]))
+                self.remove(rng.choice(["src/b", "src/c", "src/link"]))
             case 3:
                 self.remove("src/link")
                 (here / "src/link").symlink_to(
-                    random.choice([self.top / "disk", "../../disk", "a"]))
+                    rng.choice([self.top / "disk", "../../disk", "a"]))
             case 4 if (here / "src/b").exists():
                 self.remove("src/c")
                 (here / "src/b").rename(here / "src/c")
             case 5:
                 self.project = here.rename(self.top / word)
             case 6:
-                self.remove(*random.sample(["all", "sorted", *made], 2))
+                self.remove(*rng.sample(["all", "sorted", *made], 2))
             case 7:
                 name = f"note{len(self.notes)}"
                 self.notes.add(name)
-                self.put(here / random.choice(["parts", "parts/d"]) / name,
+                self.put(here / rng.choice(["parts", "parts/d"]) / name,
                          name)
             case _:
                 self.change_tool(word)
 
-    def kill_a_run(self, random):
+    def kill_a_run(self, rng):
         with self.begin() as run:
-            for _ in range(random.randint(1, 3)):
+            for _ in range(rng.randint(1, 3)):
                 run.stderr.readline()
-            shell.let_time_pass(random.uniform(0, 0.015))
+            shell.let_time_pass(rng.uniform(0, 0.015))
             run.kill()
 
     def test_any_history_gives_the_outputs_of_a_run_from_nothing(self):
-        random = seeds.generator("workflow")
+        rng = seeds.generator("workflow")
         for number in range(ROUNDS):
-            for _ in range(random.randint(1, 3)):
-                self.change_something(random)
-                if random.random() < 0.4:
-                    self.kill_a_run(random)
+            for _ in range(rng.randint(1, 3)):
+                self.change_something(rng)
+                if rng.random() < 0.4:
+                    self.kill_a_run(rng)
             self.run_job()
             self.assertEqual(outputs_in(self.project), self.from_nothing(),
                              f"in round {number}: {self.said}")

@@ -55,7 +55,7 @@ class AgentPrograms(agents.AgentTest):
         self.assert_fails(self.on_agents(
             'sh.task("cat gone 2> log | cat > o", writes: ["o"], on: "b")'),
             "status 1", "m31-tasks/failed-o")
-        log, = pathlib.Path(self.folder).rglob("failed-o/work/log")
+        log, = pathlib.Path(self.folder).rglob("failed-o/*/log")
         self.assertIn("gone", log.read_text())
 
     def test_a_python_function_runs_where_it_is_placed(self):
