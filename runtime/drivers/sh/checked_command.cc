@@ -8,7 +8,6 @@
 #include <span>
 
 #include "kernel/base/strings.h"
-#include "runtime/sidecars/jail/jail_report.h"
 
 namespace m31::runtime {
 namespace {

@@ -10,6 +10,7 @@
 #include <cstdint>
 
 #include "runtime/drivers/sh/shell_syntax.h"
+#include "runtime/sidecars/jail/jail_report.h"
 
 namespace m31::runtime {
 
@@ -58,7 +59,7 @@ class CheckedCommand {
   std::vector<ShellPipeline> pipelines_;
   std::vector<Step> steps_;
   bool is_understood_ = false;
-  int report_fd_ = 9;
+  int report_fd_ = step_report_fd_max;
   std::string script_, open_report_;
   std::vector<Fault> faults_;  // It has the first one for each status and certainty.
 };

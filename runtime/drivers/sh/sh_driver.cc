@@ -213,7 +213,9 @@ std::expected<int, Failure> ShDriver::run_to_its_end(NativeFibril& self, const S
         });
       })};
   const bool ended = run->program->await_end(self);
-  auto status = ended ? run->program->finish(self, io_) : SIGTERM;
+  // Removing the mounts of a task takes as long as a small task does, so the next one does not wait for that.
+  const auto early_status = ended && run->log ? run->program->status_of_empty_jail() : std::nullopt;
+  auto status = ended && !early_status ? run->program->finish(self, io_) : early_status.value_or(SIGTERM);
   // Others that it started may hold its pipes, for as long as they like.
   const SteadyTime patience_end = deadline_after(left_behind_lasts);
   while (ended && run->pumps > 0 && self.park(patience_end) == Wake::ready) {
@@ -225,9 +227,9 @@ std::expected<int, Failure> ShDriver::run_to_its_end(NativeFibril& self, const S
   }
   run->caller = nullptr;
   // The caller does not wait while the program cleans up.
-  if (!ended)
-    io_.fibrils().start([this, run](NativeFibril& cleaner) {
-      run->program->await_cleanup(cleaner, true);
+  if (!ended || early_status)
+    io_.fibrils().start([this, run, ended](NativeFibril& cleaner) {
+      if (!ended) run->program->await_cleanup(cleaner, true);
       [[maybe_unused]] const auto unwanted = run->program->finish(cleaner, io_);
     });
   if (run->too_much) return std::unexpected(*run->too_much);

@@ -221,7 +221,8 @@ bool ShProgram::read_report() {
   } else if (head.verdict == JailVerdict::used) {
     JailUse use;
     if (read(report_.get(), &use, sizeof use) == sizeof use && !charges_->note_use(use.time_ns, use.memory_bytes)) end_for(charges_->over_memory());
-  } else if (head.verdict == JailVerdict::ended) {
+  } else if (head.verdict == JailVerdict::ended || head.verdict == JailVerdict::emptied) {
+    is_jail_empty_ = head.verdict == JailVerdict::emptied;
     phase_ = Phase::ended;
     status_ = head.number;
   } else {

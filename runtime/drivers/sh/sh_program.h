@@ -57,6 +57,8 @@ class ShProgram {
   bool was_refused() const { return phase_ == Phase::refused; }   // there is no jail for it; finish() says why
   // Returns false if the fibril is cancelled, the program is stopped or its time limit passes first. In each case the program is then stopped.
   bool await_end(NativeFibril& self);
+  // Returns the wait status if nothing runs in its jail any more. Then finish() only waits for Linux to remove that.
+  std::optional<int> status_of_empty_jail() const { return is_jail_empty_ && !ended_for_ ? std::optional(status_) : std::nullopt; }
   bool is_late() const { return is_late_; }              // The time limit has stopped it.
   void stop(int signal);                                 // See runtime/base/io/jobs.h.
   void set_cell(const Cell* cell) {
@@ -96,7 +98,7 @@ class ShProgram {
   pid_t pid_ = -1;                                       // its group's too; -1: reaped
   Fd process_;                                           // readable once it has ended
   Fd report_;                                            // of its jail; not open: it is free
-  bool is_jailed_ = true;
+  bool is_jailed_ = true, is_jail_empty_ = false;
   Phase phase_ = Phase::starting;                        // as its jail says
   int status_ = 0;                                       // of ended
   std::string why_not_;                                  // of refused

@@ -25,11 +25,7 @@ bool is_content_hash(const std::string& hash) {
 // A link is copied as a link, so it may lead to other data here.
 bool has_same_links(const FileTree& tree, const std::string& hash) {
   const auto may_leave = [](const FileTree::Entry& entry) { return !entry.link.empty() && !stays_inside(entry.link); };
-  if (std::ranges::none_of(tree.entries, may_leave)) return true;
-  TreeHasher hasher(tree);
-  std::expected<std::string, Failure> found;
-  while (found && found->empty()) found = hasher.step();
-  return found == hash;
+  return std::ranges::none_of(tree.entries, may_leave) || TreeHasher(tree).finish() == hash;
 }
 
 }  // namespace

@@ -117,10 +117,17 @@ struct TreeHasher::State {
   void add(std::string_view bytes) { XXH3_128bits_update(&hash, bytes.data(), bytes.size()); }
 };
 
-TreeHasher::TreeHasher(const FileTree& tree) : tree_(tree), state_(std::make_unique<State>()) {
+TreeHasher::TreeHasher(const FileTree& tree) : tree_(tree), state_(std::make_unique_for_overwrite<State>()) {
+  XXH3_INITSTATE(&state_->hash);
   XXH3_128bits_reset(&state_->hash);
 }
 TreeHasher::~TreeHasher() = default;
+
+std::expected<std::string, Failure> TreeHasher::finish() {
+  std::expected<std::string, Failure> hash;
+  while (hash && hash->empty()) hash = step();
+  return hash;
+}
 
 std::expected<std::string, Failure> TreeHasher::step() {
   for (std::size_t i = 0; i < hashed_pieces_per_step; ++i) {

@@ -52,6 +52,7 @@ class TreeHasher {
   ~TreeHasher();
   // Works for some tens of milliseconds. Returns the hash at the end, and an empty string before.
   std::expected<std::string, Failure> step();
+  std::expected<std::string, Failure> finish();  // It takes all remaining steps.
 
  private:
   struct State;

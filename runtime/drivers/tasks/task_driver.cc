@@ -9,7 +9,6 @@
 #include "runtime/drivers/tasks/node_ledger.h"
 #include "runtime/drivers/tasks/output_claims.h"
 #include "runtime/drivers/tasks/task_files.h"
-#include "runtime/drivers/tasks/task_tools.h"
 #include "runtime/sidecars/jail/jail_report.h"
 
 namespace m31::runtime {
@@ -91,7 +90,9 @@ class TaskDriver final : public Driver {
     if (operation == "task.look")
       return files_as_reply(files_.look_at(self, names_in(call.args.at(0)), files_in(call.args.at(1))));
     if (operation == "task.contents") return files_as_reply(files_.contents_of(self, outputs_in(call.args.at(0))));
-    if (operation == "task.tools") return look_at_tools(self, call);
+    if (operation == "task.tools")
+      return files_as_reply(
+          files_.tools(self, call.args.at(0).text.view(), call.args.at(2).text.view(), files_in(call.args[1])));
     if (operation == "task.find") return files_as_reply(files_.find(self, files_in(call.args.at(0))));
     if (operation == "task.makeRoom" || operation == "task.admit") return use_cache(self, call);
     const std::string token(call.args.at(operation == "task.begin" || operation == "task.end" ? 0 : 1).text.view());
@@ -225,18 +226,6 @@ class TaskDriver final : public Driver {
             "; its files and logs are in " + (task.is_on_agent ? place : place.filename()).native();
     });
     return reply;
-  }
-
-  // args: the command, the tools of its last run, and the PATH of `env`.
-  Reply look_at_tools(NativeFibril& self, const Call& call) {
-    const std::string_view command = call.args.at(0).text.view(), search_path = call.args.at(2).text.view();
-    std::vector<TaskInput> tools;
-    self.run_blocking(io_.pool(), [&] { tools = tools_of(command, search_path); });
-    std::vector<std::string> places(tools.size());
-    std::ranges::transform(tools, places.begin(), &TaskInput::place);
-    TaskFiles::Files files = files_.look_at(self, places, files_in(call.args.at(1)));
-    for (std::size_t i = 0; files && i < tools.size(); ++i) (*files)[i].name = tools[i].name;
-    return files_as_reply(files);
   }
 
   Reply use_cache(NativeFibril& self, const Call& call) {

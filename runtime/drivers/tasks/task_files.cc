@@ -6,6 +6,7 @@
 
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/tasks/content_cache.h"
+#include "runtime/drivers/tasks/task_tools.h"
 
 namespace m31::runtime {
 namespace {
@@ -20,6 +21,23 @@ std::expected<std::string, Failure> move_to_cache(const std::filesystem::path& o
   if (!room) return room;
   if (::rename(output.c_str(), room->c_str()) != 0) return std::unexpected(file_failure("write", *room, errno));
   return cache->admit(*room, hash);
+}
+
+// Adds some of the files, which saves a change of threads for each. It stops at a large one, which has no hash yet, and
+// returns its tree. Otherwise the result has no entries.
+std::expected<FileTree, Failure> add_until_large(std::span<const std::string> places, std::vector<TaskFile>& files) {
+  constexpr std::size_t files_per_step = 128;
+  for (const std::string& place : places.first(std::min(places.size(), files_per_step))) {
+    TaskFile& file = files.emplace_back(TaskFile{.place = place});
+    auto tree = FileTree::at(place);
+    if (!tree && tree.error().kind == ErrorKind::not_found) continue;
+    if (tree) file.stamp = tree->stamp;
+    if (!tree || tree->is_large()) return tree;
+    const auto hash = TreeHasher(*tree).finish();
+    if (!hash) return std::unexpected(hash.error());
+    file.hash = *hash;
+  }
+  return {};
 }
 
 }  // namespace
@@ -57,15 +75,39 @@ auto TaskFiles::look_at(NativeFibril& self, std::span<const std::string> places,
   std::map<std::string_view, std::string> earlier;
   for (const TaskFile& file : known) earlier[file.stamp] = file.hash;
   std::vector<TaskFile> files;
-  for (const std::string& place : places) {
-    TaskFile& file = files.emplace_back(TaskFile{.place = place});
-    const auto tree = on_pool(self, [&] { return FileTree::at(file.place); });
-    if (!tree && tree.error().kind == ErrorKind::not_found) continue;
-    if (!tree) return std::unexpected(tree.error());
-    const auto hash = tree->is_large() && earlier.contains(tree->stamp) ? earlier[tree->stamp] : hash_of(self, *tree);
+  while (files.size() < places.size()) {
+    if (self.cancelled()) return std::unexpected(call_was_cancelled());
+    const auto large = on_pool(self, [&] { return add_until_large(places.subspan(files.size()), files); });
+    if (!large) return std::unexpected(large.error());
+    if (large->entries.empty()) continue;
+    const auto hash = earlier.contains(large->stamp) ? earlier[large->stamp] : hash_of(self, *large);
     if (!hash) return std::unexpected(hash.error());
-    file.stamp = tree->stamp;
-    file.hash = *hash;
+    files.back().hash = *hash;
+  }
+  return files;
+}
+
+// Most tasks of a run have the same few tools, so the hashes of small ones are remembered too.
+auto TaskFiles::tools(NativeFibril& self, std::string_view command, std::string_view search_path,
+                      std::span<const TaskFile> known) -> Files {
+  std::vector<TaskFile> files;
+  std::set<std::string> settled;
+  self.run_blocking(io_.pool(), [&] {
+    for (const TaskInput& tool : tools_of(command, search_path)) {
+      const auto tree = FileTree::at(tool.place);
+      if (tree) files.push_back({tool.name, tool.place, tree->stamp});
+      if (tree && tree->time_until_settled().count() == 0) settled.insert(tree->stamp);
+    }
+  });
+  for (TaskFile& file : files) {
+    if (const auto hash = hashes_.find(file.stamp); hash != hashes_.end()) {
+      file.hash = hash->second;
+      continue;
+    }
+    auto found = look_at(self, {&file.place, 1}, known);
+    if (!found) return found;
+    file = {file.name, file.place, found->front().stamp, found->front().hash};
+    if (settled.contains(file.stamp)) remember(file.stamp, file.hash);
   }
   return files;
 }

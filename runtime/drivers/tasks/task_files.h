@@ -24,6 +24,8 @@ class TaskFiles {
 
   // `known` has what an earlier run has found, so a large file with the same stamp is not read again.
   Files look_at(NativeFibril& self, std::span<const std::string> places, std::span<const TaskFile> known);
+  Files tools(NativeFibril& self, std::string_view command, std::string_view search_path,
+              std::span<const TaskFile> known);
   // Returns the names and hashes of what lies in those outputs that are folders. The hash of a folder is "folder".
   Files contents_of(NativeFibril& self, std::span<const std::string> names);
   // Returns the same for the new outputs in `folder`, and also those themselves, from the oldest to the newest.
@@ -52,7 +54,7 @@ class TaskFiles {
   void remember(const std::string& stamp, const std::string& hash);
 
   IoThread& io_;
-  std::map<std::string, std::string> hashes_;  // The keys are the stamps of large trees.
+  std::map<std::string, std::string> hashes_;  // The keys are the stamps of large trees and of tools.
   std::set<std::string> being_hashed_;
 };
 

@@ -87,7 +87,8 @@ class UseReports {
         reports->tell();
         reports->end();
       }
-      report(JailVerdict::ended, status);
+      const bool is_empty = waitpid(-1, nullptr, WNOHANG | __WALL) < 0 && errno == ECHILD;
+      report(is_empty ? JailVerdict::emptied : JailVerdict::ended, status);
       close(jail_report_fd);
     }
     if (ended < 0 && errno != EINTR) _exit(0);
@@ -132,6 +133,7 @@ void set_program_variables() {
     _exit(127);
   }
   for (int fd : {0, 1, 2}) close(fd);                     // whoever reads waits for their end
+  close_range(jail_report_fd + 1, ~0U, 0);
   if (memory_bytes == 0) bury_all(program, nullptr);
   UseReports reports(memory_bytes);
   bury_all(program, &reports);
@@ -181,6 +183,8 @@ int main(int argc, char** argv) {
     keep_jail(argv[3], argv + 5, argv[4], *memory_bytes, task, lifeline[0]);
   }
   for (int fd : {0, 1, 2, jail_report_fd}) close(fd);
+  for (int fd = jail_report_fd + 1; fd <= step_report_fd_max; ++fd)
+    if (fd != lifeline[1]) close(fd);
   while (waitpid(jail, nullptr, WNOHANG) == 0) pass_signal_on(jail, nullptr);
   return 0;
 }

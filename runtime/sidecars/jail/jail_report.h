@@ -3,6 +3,7 @@
 //   | verdict u32 | number i32 | text, of no_jail only, up to the end |
 //   running   the jail stands; the program starts
 //   ended     the program has ended; number: its wait status. Others that it started may still run, until their jail goes.
+//   emptied   in place of `ended`, if nothing else runs in the jail.
 //   used      what the programs in the jail use up, now and then, and once before `ended`; a JailUse follows. Of a jail that is measured only.
 //   no_jail   instead of all: nothing ran; number: errno, text: what could not be done.
 //
@@ -19,6 +20,8 @@
 namespace m31::runtime {
 
 inline constexpr int jail_report_fd = 3;
+// A checked command reports its steps on a higher descriptor, which /bin/sh can only name with one digit.
+inline constexpr int step_report_fd_max = 9;
 inline constexpr std::size_t jail_report_bytes_max = 512;
 inline constexpr std::uint64_t jail_memory_unlimited = std::uint64_t{1} << 40;   // only the processor time matters
 // Where programs in a jail may write; TMPDIR says so.
@@ -34,7 +37,7 @@ inline constexpr const char* jail_step_folder = "enter its folder";
 // The variables of `env:` have this prefix until the jail is complete. Otherwise LD_PRELOAD could run code outside of it.
 inline constexpr const char* jail_variable_prefix = "M31_JAILED_";
 
-enum class JailVerdict : std::uint32_t { running = 1, ended = 2, no_jail = 3, used = 4 };
+enum class JailVerdict : std::uint32_t { running = 1, ended = 2, no_jail = 3, used = 4, emptied = 5 };
 
 struct JailReportHead {
   JailVerdict verdict;
