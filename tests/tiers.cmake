@@ -6,7 +6,7 @@ set(release_quick constellation/local)
 # Every change has to pass these, so they must not need a downloaded server or a fast machine.
 set(release_distributed demo/demo_test constellation/sample_of_
     "constellation/(boundaries|earlier_cells|turns|remote_calls|steering|slices|residents|agent_cuts|agent_programs|node_flows|store_kills|linearizable|secrets|services)_test$"
-    "constellation/(backups|durable_(names|kills|programs|streams|golden|jobs))_test$" "store/golden_(homes|services)")
+    "constellation/(backups|durable_(names|kills|programs|streams|golden|jobs|tasks))_test$" "store/golden_(homes|services)")
 set(attached_sample "constellation/attached/cli/(ask|sh_terminal|pipes|scripts|modules|interrupt)_test")
 set(release_all "[^ ]*_long$" jupyter/notebook_test jupyter/lab_test serve/browser_test observe/outside_tools_test tables/pyarrow_test constellation/attached/)
 set(release_ci "[^ ]*(_full|/planted_test)$" lint/ architecture/headers constellation/ demo/kill editors/ flows/minio jupyter/tools jupyter/conformance packaging/ "python/(clusters|install|notebook|packages)" tables/older_duckdb_test serve/nginx_test store/golden_shared_services)

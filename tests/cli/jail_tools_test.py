@@ -2,6 +2,7 @@
 """What ordinary tools need in the jail: sockets, /tmp and a cache. All of
 these are private."""
 import ctypes
+import glob
 import os
 import select
 import socket
@@ -98,6 +99,14 @@ class JailToolsTest(shell.ShellTest):
             self.assertEqual(old.read(), "")
             self.assertFalse(os.path.exists(old.name + ".new"))
         self.assertFalse(os.path.exists(cache + "/new"))
+
+    def test_a_task_sees_a_file_that_appears_in_tmp(self):
+        with tempfile.TemporaryDirectory(dir="/tmp") as other:
+            run = self.start("-c", f'sh.task("until test -e {other}/go; do '
+                             'touch out; done", writes: ["out"])')
+            shell.eventually(lambda: glob.glob(self.path(".m31-task-*/*/out")))
+            os.mkdir(other + "/go")
+            self.assertEqual(run.wait(30 * shell.PATIENCE), 0)
 
 
 if __name__ == "__main__":

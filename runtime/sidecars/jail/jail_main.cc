@@ -22,11 +22,12 @@
 #include "runtime/sidecars/jail/jail_report.h"
 #include "runtime/sidecars/jail/meter.h"
 #include "runtime/sidecars/jail/namespaces.h"
+#include "runtime/sidecars/jail/private_layers.h"
 
 namespace m31::runtime {
 namespace {
 
-constexpr timespec look_every{0, 20'000'000};
+constexpr timespec look_every{0, 20'000'000}, refresh_layers_every{0, 250'000'000};
 
 // The signals that are passed on to the programs, and SIGCHLD. Both outer processes block them, and wait for them.
 sigset_t awaited_signals() {
@@ -176,6 +177,7 @@ int main(int argc, char** argv) {
   if (auto trouble = leave_namespaces()) give_up(*trouble);
   const sigset_t signals = awaited_signals();
   sigprocmask(SIG_BLOCK, &signals, nullptr);
+  const LayerRefresher layers(task);
   const pid_t jail = fork();
   if (jail < 0) give_up({"start a process", errno});
   if (jail == 0) {
@@ -185,6 +187,9 @@ int main(int argc, char** argv) {
   for (int fd : {0, 1, 2, jail_report_fd}) close(fd);
   for (int fd = jail_report_fd + 1; fd <= step_report_fd_max; ++fd)
     if (fd != lifeline[1]) close(fd);
-  while (waitpid(jail, nullptr, WNOHANG) == 0) pass_signal_on(jail, nullptr);
+  for (;; layers.refresh()) {
+    pass_signal_on(jail, layers.is_needed() ? &refresh_layers_every : nullptr);
+    if (waitpid(jail, nullptr, WNOHANG) != 0) break;
+  }
   return 0;
 }

@@ -20,6 +20,7 @@
 #include <initializer_list>
 
 #include "runtime/sidecars/jail/jail_report.h"
+#include "runtime/sidecars/jail/private_layers.h"
 
 namespace m31::runtime {
 namespace {

@@ -42,8 +42,5 @@ int refuse_writes_elsewhere(const std::vector<std::string>& writable_folders);
 bool can_refuse_foreign_sockets();
 // `writable_mount` is a copy of the folder from before all mounts became read-only.
 std::optional<JailTrouble> mount_task_folder(int writable_mount, const char* folder);
-// Lets a task write to /tmp, and a task or a worker to the user's cache, without changing them for anybody else.
-// Returns the folders for which that was possible. The others stay read-only.
-std::vector<std::string> mount_private_layers(JailTask task);
 
 }  // namespace m31::runtime

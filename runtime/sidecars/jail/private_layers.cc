@@ -1,9 +1,10 @@
-// Puts writable layers over the folders where tools expect to write. Empty folders would not do, because the programs
-// may also read inputs from /tmp, or downloaded models from the cache. A named pipe or a socket that is seen through a
-// layer is not connected to the original.
+#include "runtime/sidecars/jail/private_layers.h"
+
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <cstdio>
@@ -11,7 +12,6 @@
 #include <filesystem>
 
 #include "runtime/sidecars/jail/jail_report.h"
-#include "runtime/sidecars/jail/namespaces.h"
 
 namespace m31::runtime {
 namespace {
@@ -69,7 +69,7 @@ std::string cache_folder() {
 std::vector<std::string> mount_private_layers(JailTask task) {
   std::vector<std::string> covered;
   if (!task.folder && !task.is_worker) return covered;
-  // A worker lives long, and a layer need not show the files that appear below it later.
+  // Only a task declares its results. Any other program could save one in /tmp, which must not just vanish.
   if (task.folder && cover("/tmp", 01777, task.folder)) covered.emplace_back("/tmp");
   const std::string cache = cache_folder();
   if (cache.empty())
@@ -77,6 +77,29 @@ std::vector<std::string> mount_private_layers(JailTask task) {
   else if (cover(cache, 0700, task.folder ? task.folder : ""))
     covered.push_back(cache);
   return covered;
+}
+
+LayerRefresher::LayerRefresher(JailTask task) {
+  if (!task.folder && !task.is_worker) return;
+  for (const std::string& folder : {std::string("/tmp"), cache_folder()})
+    if (struct stat status{}; stat(folder.c_str(), &status) == 0) original_devices_[folder] = status.st_dev;
+}
+
+// Linux drops the cached names of a file system when it is reconfigured, even if no option changes.
+void LayerRefresher::refresh() const {
+  for (const auto& [folder, original_device] : original_devices_) {
+    const int top = open(folder.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC);
+    if (top < 0) continue;
+    struct stat status {};
+    struct statfs kind {};
+    const bool is_layer = fstat(top, &status) == 0 && status.st_dev != original_device && fstatfs(top, &kind) == 0 &&
+                          kind.f_type == OVERLAYFS_SUPER_MAGIC;
+    if (const int layer = is_layer ? fspick(top, "", FSPICK_EMPTY_PATH | FSPICK_CLOEXEC) : -1; layer >= 0) {
+      fsconfig(layer, FSCONFIG_CMD_RECONFIGURE, nullptr, nullptr, 0);
+      close(layer);
+    }
+    close(top);
+  }
 }
 
 }  // namespace m31::runtime
