@@ -111,6 +111,9 @@ class TasksTest(shell.ShellTest):
             self.assertEqual(self.read(".m31-failed-o/stdout"), "why\n")
         self.reason(task % "cp in o" + ")")
         self.assertEqual(list(self.here.glob(".m31-*")), [])
+        self.assert_fails(self.code(task % "exit 3" + ")"), ".m31-failed-o")
+        self.assertEqual(self.reason(task % "cp in o" + ")"), "")
+        self.assertEqual(list(self.here.glob(".m31-*")), [])
 
     def test_linked_folders_are_part_of_an_input(self):
         for name in "src/near", "one", "two":

@@ -67,6 +67,7 @@ class WorkflowTest(shell.ShellTest):
     def remove(self, *names):
         subprocess.run(["rm", "-rf", *names], cwd=self.project, check=True)
 
+    @unittest.skipIf(shell.ATTACHED, "a session has no dry run")
     def test_a_dry_run_lists_what_is_out_of_date(self):
         self.assertEqual(self.run_job("--dry-tasks"), [])
         self.assertEqual(self.said.count("it has not run before"), 4)

@@ -93,6 +93,10 @@ class TaskDriver final : public Driver {
     if (operation == "task.tools")
       return files_as_reply(
           files_.tools(self, call.args.at(0).text.view(), call.args.at(2).text.view(), files_in(call.args[1])));
+    if (operation == "task.forgetFailure")
+      return files_.on_pool(self, [place = place_for_failure(".", outputs_in(call.args.at(0)).at(0), false)] {
+        return remove_whole(place), Reply(Datum());
+      });
     if (operation == "task.find") return files_as_reply(files_.find(self, files_in(call.args.at(0))));
     if (operation == "task.makeRoom" || operation == "task.admit") return use_cache(self, call);
     const std::string token(call.args.at(operation == "task.begin" || operation == "task.end" ? 0 : 1).text.view());
@@ -178,7 +182,7 @@ class TaskDriver final : public Driver {
       if (const auto made = prepare_task(**folder, task.inputs, outputs, in_jail); !made)
         return std::unexpected(made.error());
       task.folder = std::move(*folder);
-      task.place_for_failure = place_for_failure(*task.folder, first_output, task.is_on_agent);
+      task.place_for_failure = place_for_failure(task.folder->path().parent_path(), first_output, task.is_on_agent);
       return Datum::of_text(std::string_view(work_folder_of(*task.folder).native()));
     });
   }

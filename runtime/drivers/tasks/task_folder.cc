@@ -90,12 +90,12 @@ std::expected<void, Failure> set_times_in_order(const PrivateFolder& folder, std
 }
 
 // An agent removes those entries of its cache that are old and do not begin with a dot.
-fs::path place_for_failure(const PrivateFolder& folder, const std::string& output, bool is_on_agent) {
+fs::path place_for_failure(const fs::path& parent, const std::string& output, bool is_on_agent) {
   constexpr std::size_t name_bytes_max = 100;
   std::string name = output.size() > name_bytes_max ? "task" : output;
   std::ranges::replace(name, '/', '-');
   if (name != output) name += "-" + syntax::hash_bytes(output).hex().substr(0, 8);
-  return folder.path().parent_path() / ((is_on_agent ? "failed-" : ".m31-failed-") + name);
+  return parent / ((is_on_agent ? "failed-" : ".m31-failed-") + name);
 }
 
 bool keep_failed_task(const PrivateFolder& folder, const fs::path& place, std::span<const TaskInput> inputs,

@@ -25,7 +25,8 @@ std::expected<FileTree, Failure> finished_output(const PrivateFolder& folder, co
 std::expected<void, Failure> set_times_in_order(const PrivateFolder& folder, std::span<const std::string> names);
 
 // Returns where the folder is kept if the task fails that makes this output.
-std::filesystem::path place_for_failure(const PrivateFolder& folder, const std::string& output, bool is_on_agent);
+std::filesystem::path place_for_failure(const std::filesystem::path& parent, const std::string& output,
+                                        bool is_on_agent);
 // Moves `work` there without these inputs, and writes the logs beside it. Returns false if that is not possible.
 bool keep_failed_task(const PrivateFolder& folder, const std::filesystem::path& place,
                       std::span<const TaskInput> inputs, std::string_view output, std::string_view errors);
