@@ -100,7 +100,7 @@ class FailedStepsTest(shell.ShellTest):
             self.assertEqual(log, [done.stdout, done.stderr], command)
 
     def test_syntax_that_is_not_understood_is_left_to_the_shell(self):
-        self.assert_all(["echo 'a", "if a | b", "a | | b", "$(" * 999, ")"],
+        self.assert_all(["echo 'a", "if a | b", ":|! false", "$(" * 999, ")"],
                         "fails")
         self.assert_all(["{ " * 99 + ":" + "; }" * 99], "warns")
 

@@ -197,8 +197,8 @@ class ShellParser {
   bool argument(ShellStage& stage) {
     const std::string_view next = next_word();
     if (next.empty()) return false;
-    // These are keywords if /bin/sh is bash.
-    require(!stage.words.empty() || (next != "[[" && next != "function"));
+    // The first is a mistake here, and the others are keywords if /bin/sh is bash.
+    require(!stage.words.empty() || (next != "!" && next != "[[" && next != "function"));
     const auto name_end = std::ranges::find_if(next, [](unsigned char c) { return !std::isalnum(c) && c != '_'; });
     const bool is_assignment = stage.words.empty() && name_end != next.end() && *name_end == '=';
     if (std::string text = word(); !is_assignment) stage.words.push_back(std::move(text));
