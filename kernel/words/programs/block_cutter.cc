@@ -43,7 +43,8 @@ void BlockCutter::add(std::string_view bytes, std::vector<Piece>& blocks) {
       *next_line_ += more;
       bytes.remove_prefix(more.size());
       if (bytes.empty() && next_line_->size() < deciding_bytes) return;
-      const std::string start = *std::exchange(next_line_, std::nullopt);
+      const std::string start = std::move(*next_line_);
+      next_line_.reset();
       const bool is_header =
           place_.offset == 0 && !shape_.header_prefix.empty() && start.starts_with(shape_.header_prefix);
       if (!is_header && start.starts_with(shape_.marker) && ends_with_record()) end_block(blocks);

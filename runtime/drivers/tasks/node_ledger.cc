@@ -5,8 +5,10 @@
 namespace m31::runtime {
 
 void NodeLedger::add_demand(const Request& request, int count) {
-  for (const Share& all : request.nodes)
-    if ((demand_[all.node] += count) == 0) demand_.erase(all.node);
+  for (const Share& all : request.nodes) {
+    demand_[all.node] += count;
+    if (demand_[all.node] == 0) demand_.erase(all.node);
+  }
 }
 
 void NodeLedger::stop_waiting(const std::string& task) {
