@@ -104,6 +104,22 @@ class WorkflowTest(shell.ShellTest):
             self.run_job(job=job)
             self.assertEqual((self.project / "report").read_text(), "a\n")
 
+    def test_a_file_from_a_run_under_another_name_does_not_stay(self):
+        job = 'sh.task("mkdir -p parts; cd parts; touch %s", [], ["parts"])'
+        for name, files in ("one", "a"), ("two", "a b"), ("one", "a"):
+            self.project = self.project.rename(self.top / name)
+            self.run_job(job=job % files)
+        self.assertEqual(os.listdir(self.project / "parts"), ["a"])
+
+    def test_many_tasks_may_need_one_deleted_file(self):
+        job = (r'sh.task(": > a", [], ["a"], intermediate: True)' "\n"
+               r'0..40 | parallel(i => sh.task("cp a d/\(i)", ["a"], '
+               r'["d/\(i)"], jail: False), jobs: 8) | count')
+        self.run_job(job=job)
+        self.remove("a", "d")
+        self.run_job(job=job)
+        self.assertEqual(self.said.count("making a again"), 1)
+
     def from_nothing(self):
         """Runs the commands without M31, on a copy of the sources."""
         fresh = self.top / "fresh"
