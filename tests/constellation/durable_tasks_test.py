@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """`sh.task` and `sh.map` in a durable session."""
+import glob
 import os
-import pathlib
 import unittest
 
 import agents
@@ -16,7 +16,8 @@ second = sh.task("cp one two; until test -e ../../go; do sleep 0.01; done",
 
 class DurableTasks(durable.DurableTest):
     def running(self):
-        return set(pathlib.Path(self.folder).glob(".m31-task-*/*/two"))
+        # Unlike pathlib, glob accepts that a folder is removed meanwhile.
+        return set(glob.glob(self.path(".m31-task-*/*/two")))
 
     def test_a_task_is_run_again_after_each_restart(self):
         self.start_agent()
