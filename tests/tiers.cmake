@@ -53,7 +53,7 @@ set(waiting "constellation/(network|sessions|routes|slurm|launchers|store_faults
     "store/golden_(homes|replicas|services|shared_services)" "tty/(editor|prompt|resize|transcripts)")
 
 set(test_environment
-    M31_BUILD_DIR=${CMAKE_BINARY_DIR} M31_SOURCE_DIR=${CMAKE_SOURCE_DIR}
+    M31_BUILD_DIR=${CMAKE_BINARY_DIR} M31_SOURCE_DIR=${CMAKE_SOURCE_DIR} AWS_EC2_METADATA_DISABLED=true
     ASAN_OPTIONS=detect_stack_use_after_return=0:abort_on_error=0
     UBSAN_OPTIONS=print_stacktrace=1
     TSAN_OPTIONS=halt_on_error=1:second_deadlock_stack=1)

@@ -152,7 +152,7 @@ class Examples(unittest.TestCase):
             PATH=f"{home}/bin:/usr/bin:/bin",
             AWS_ENDPOINT_URL="http:" + self.address, AWS_REGION="us-east-1",
             AWS_ACCESS_KEY_ID="test", AWS_SECRET_ACCESS_KEY="test",
-            API_KEY="test")
+            API_KEY="test", **shell.NO_METADATA)
 
     def problem_of(self, code):
         if set(re.findall(r"//([^/\"\s]+)", code)) - {"example.org", "bucket"}:

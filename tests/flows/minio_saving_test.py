@@ -108,7 +108,7 @@ class Saving(MinioTest):
         self.assertTrue(expected == subprocess.check_output(
             [PYARROW, "-c", READ_WITH_PYARROW, KEY, SECRET,
              f"http://127.0.0.1:{self.port}", "data/a.parquet"],
-            env={"AWS_EC2_METADATA_DISABLED": "true"}, text=True))
+            env=shell.NO_METADATA, text=True))
 
     def test_agents_upload_through_signed_urls(self):
         self.put("many.csv", b"k,n\n" + b"".join(

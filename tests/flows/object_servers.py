@@ -110,7 +110,4 @@ class ObjectTest(shell.ShellTest):
         self.addCleanup(self.server.server_close)
         self.addCleanup(self.server.shutdown)
         self.url = f"http://127.0.0.1:{self.server.server_port}"
-        self.environment = {name: value for name, value
-                            in self.environment.items()
-                            if not name.startswith("AWS_")}
         self.environment.update(HOME=self.folder, AWS_ENDPOINT_URL=self.url)

@@ -19,6 +19,12 @@ SOURCE_DIR = os.environ.get("M31_SOURCE_DIR") or os.path.dirname(os.path.dirname
 BUILD_DIR = os.environ.get("M31_BUILD_DIR") or os.path.join(SOURCE_DIR, "build", "release")
 SHELL = os.path.join(BUILD_DIR, "m31sh")
 
+# No test may ask a cloud for the role of this machine, also if it is started without ./m31.
+NO_METADATA = {"AWS_EC2_METADATA_DISABLED": "true"}
+for inherited in [name for name in os.environ if name.startswith("AWS_")]:
+    del os.environ[inherited]
+os.environ.update(NO_METADATA)
+
 
 def cached(name):
     try:
