@@ -26,7 +26,7 @@ RUNTIME_LAYERS = {
     "base": ["concurrency", "addresses", "io", "processes", "machine"],
     "isolation": ["sandbox", "recording", "secrets"],
     "sidecars": ["parse", "jail", "plugins/duck", "plugins/http", "plugins/json", "serve"],
-    "drivers": ["", "sources", "http", "objects", "sh", "tasks", "python", "store", "parquet", "saving", "publish"],
+    "drivers": ["", "tables", "sources", "http", "objects", "sh", "tasks", "python", "store", "parquet", "saving", "publish"],
     "cluster": ["launchers", "wire", "offload", "constellation"],
     "shared_store": ["protocol", "placement", "queries", "client", "replica/raft", "replica/disk", "replica", "replica/process"],
     "execution": ["depots", "depots/agent", "depots/coordinator", "mappers", "mappers/agent", "mappers/coordinator", "imports", "services", "channels", "fibrils", "fault_injection", "liveness",

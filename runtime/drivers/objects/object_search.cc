@@ -12,7 +12,7 @@
 #include "runtime/base/addresses/path_pattern.h"
 #include "runtime/drivers/call_queue.h"
 #include "runtime/drivers/payload_items.h"
-#include "runtime/drivers/sources/table_folder.h"
+#include "runtime/drivers/tables/table_folder.h"
 
 namespace m31::runtime {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "kernel/data/codec.h"
 #include "runtime/drivers/parquet/batch_source.h"
-#include "runtime/drivers/sources/table_folder.h"
+#include "runtime/drivers/tables/table_folder.h"
 
 namespace m31::runtime {
 namespace {
@@ -163,7 +163,7 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
     for (auto text = std::ranges::lower_bound(texts_, range.first); text != texts_.end() && *text < range.end; ++text)
       orders.push_back({way_, std::string(files().text_name(*text)), *text == texts_.back(), files().identity(),
                         *text - range.first, way_ == FileOrder::Way::fetched ? files().inputs().bytes_of(*text) : 0,
-                        range.earlier_from, range.from, range.to});
+                        range.earlier_from, range.from, range.to, files().producer()->pinned_identity(*text)});
     return orders;
   }
 

@@ -55,9 +55,12 @@ std::filesystem::path DraftFolder::new_hidden_path() const {
 
 DraftFolder::DraftFolder(std::filesystem::path target) : target_(std::move(target)), path_(new_hidden_path()) {
   remover_socket_ = remover_.start({removal_of(path_), STDIN_FILENO}).value_or(Fd());
-  make_all_folders(path_);
-  lock_ = open_real_folder(path_);
-  ::flock(lock_.get(), LOCK_EX);
+  // Until the folder is locked, another save may remove it as a leftover.
+  do {
+    make_all_folders(path_);
+    lock_ = open_real_folder(path_);
+    ::flock(lock_.get(), LOCK_EX);
+  } while (::access(path_.c_str(), F_OK) != 0 && errno == ENOENT);
   if (struct stat old{}; ::stat(target_.c_str(), &old) == 0) {
     std::ignore = ::fchown(lock_.get(), ::geteuid() == 0 ? old.st_uid : ::geteuid(), old.st_gid);
     ::fchmod(lock_.get(), old.st_mode & ALLPERMS);

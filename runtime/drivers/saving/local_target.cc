@@ -6,6 +6,7 @@
 #include <cerrno>
 #include <filesystem>
 
+#include "runtime/base/io/file_identity.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/saving/draft_folder.h"
 
@@ -120,7 +121,13 @@ class LocalParts final : public SaveTarget {
     struct stat status {};
     if (::lstat(real.c_str(), &status) != 0) return;
     if (!S_ISDIR(status.st_mode)) refuse_file_as_folder();
-    each_file_below(real, [&](const std::string& file) { require_part(file); });
+    const std::uint64_t before = file_identity(AT_FDCWD, real.c_str(), true);
+    try {
+      each_file_below(real, [&](const std::string& file) { require_part(file); });
+    } catch (const Failure&) {
+      // If another save has replaced the folder meanwhile, it now holds only parts.
+      if (file_identity(AT_FDCWD, real.c_str(), true) == before) throw;
+    }
   }
 
   std::optional<DraftFolder> hidden_;

@@ -3,25 +3,20 @@
 #include <fmt/format.h>
 
 #include "runtime/drivers/host_files.h"
+#include "runtime/drivers/tables/table_folder.h"
 
 namespace m31::runtime {
 namespace {
 
-constexpr std::size_t part_digits = 6;
-
 bool is_saved_part(std::string_view file) {
-  constexpr std::string_view start = "part-";
-  for (; file.contains('/'); file.remove_prefix(file.find('/') + 1))
-    if (file.find('=') > file.find('/')) return false;
-  const std::size_t end = file.find_first_not_of("0123456789", start.size());
-  return file == "_SUCCESS" || (file.starts_with(start) && end == start.size() + part_digits && file[end] == '.');
+  return table_folder_of(file).empty() && (name_in(file) == "_SUCCESS" || version_of_part(file));
 }
 
 }  // namespace
 
 std::string SaveTarget::path_of(const std::string& keys, std::size_t part) const {
   std::string name = path_.substr(folder().size());
-  if (has_parts_) name.replace(name.find('*'), 1, fmt::format("{:0{}}", part, part_digits));
+  if (has_parts_) name.replace(name.find('*'), 1, fmt::format("{:0{}}", part, part_number_digits));
   return folder() + keys + name;
 }
 

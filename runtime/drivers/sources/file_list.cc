@@ -3,7 +3,16 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "runtime/base/io/file_identity.h"
+#include "runtime/drivers/tables/table_folder.h"
+
 namespace m31::runtime {
+namespace {
+
+// A log in the folder of a key may be appended to while it is read.
+bool may_be_appended_to(std::string_view path) { return !version_of_part(path) && !path.ends_with(".parquet"); }
+
+}  // namespace
 
 FileStamp FileStamp::of(const struct stat& status) {
   const auto ns = [](const timespec& time) {
@@ -21,7 +30,19 @@ bool is_standard_output(const struct stat& status) {
   return S_ISREG(output.st_mode) && status.st_ino == output.st_ino && status.st_dev == output.st_dev;
 }
 
-std::string_view FileList::admit(std::size_t file, const struct stat& status, std::uint64_t offset) {
+std::vector<std::uint64_t> identities_of_parts(const std::vector<std::string>& paths) {
+  std::vector<std::uint64_t> identities;
+  for (std::size_t i = 0; i < paths.size(); ++i) {
+    if (!is_part_of_table(paths[i])) continue;
+    identities.resize(paths.size());
+    identities[i] = file_identity(AT_FDCWD, paths[i].c_str(), may_be_appended_to(paths[i]));
+  }
+  return identities;
+}
+
+std::string_view FileList::admit(std::size_t file, int fd, const struct stat& status, std::uint64_t offset) {
+  if (pinned_identity(file) != 0 && pinned_identity(file) != file_identity(fd, "", may_be_appended_to(paths_[file])))
+    return table_was_replaced;
   if (stamps_.empty()) return {};
   if (check_ == Check::unchanged)
     return S_ISREG(status.st_mode) && FileStamp::of(status) == stamps_[file]

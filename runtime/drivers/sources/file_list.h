@@ -32,6 +32,10 @@ struct FileStamp {
 // Returns whether it is a regular file to which the standard output of this process goes.
 bool is_standard_output(const struct stat& status);
 
+// Returns the identity (file_identity.h) of each file that is a part of a table, and 0 for any other. The result is
+// empty if there is no such file.
+std::vector<std::uint64_t> identities_of_parts(const std::vector<std::string>& paths);
+
 class FileList {
  public:
   // The shell reads what has been appended to a file since. An agent reads a file only if nothing at all has changed.
@@ -41,11 +45,15 @@ class FileList {
   explicit FileList(std::vector<std::string> paths, std::vector<FileStamp> stamps = {}, Check check = Check::same_file)
       : paths_(std::move(paths)), stamps_(std::move(stamps)), check_(check), is_replaced_(stamps_.size()) {}
 
+  // A reader would mix two versions of a table if it read a part that has been replaced. REQUIRES: nothing reads yet.
+  void pin(std::vector<std::uint64_t> identities) { identities_ = std::move(identities); }
+  std::uint64_t pinned_identity(std::size_t file) const { return identities_.empty() ? 0 : identities_[file]; }
+
   const std::vector<std::string>& paths() const { return paths_; }
   const std::vector<FileStamp>& stamps() const { return stamps_; }
   // Returns why the file that was just opened must not be read from this offset on, or an empty string. A file that
-  // has been replaced may still be read, but only as a whole.
-  std::string_view admit(std::size_t file, const struct stat& status, std::uint64_t offset);
+  // has been replaced may still be read, but only as a whole, and not if it is pinned.
+  std::string_view admit(std::size_t file, int fd, const struct stat& status, std::uint64_t offset);
   bool can_seek(std::size_t file) const { return file < stamps_.size() && !is_replaced_[file]; }
   // The result is another descriptor of a large file that was just opened, or null. `shared` finds it while it lives.
   std::shared_ptr<const Fd> share(std::size_t file, int fd);
@@ -55,6 +63,7 @@ class FileList {
   const std::vector<std::string> paths_;
   const std::vector<FileStamp> stamps_;
   const Check check_;
+  std::vector<std::uint64_t> identities_;
   std::vector<std::atomic<bool>> is_replaced_;
   std::mutex mutex_;
   std::map<std::size_t, std::weak_ptr<const Fd>> shared_;

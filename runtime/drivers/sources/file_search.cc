@@ -6,13 +6,15 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "runtime/base/io/file_identity.h"
 #include "runtime/drivers/host_files.h"
-#include "runtime/drivers/sources/table_folder.h"
+#include "runtime/drivers/tables/table_folder.h"
 
 namespace m31::runtime {
 namespace {
 
 constexpr std::size_t folder_entries_max = 1'000'000;
+constexpr unsigned listings_max = 4;
 
 std::string as_literal(std::string_view text) {
   return data::show(types::basic(types::TypeKind::string), data::Datum::of_text(text));
@@ -105,7 +107,9 @@ std::expected<void, Failure> add_files_of(const std::string& pattern, const MayE
   return {};
 }
 
-FoundFiles with_stamps(FoundFiles found) {
+// The identities come first. If a file still has its identity when it is opened, its stamp is that of the same file.
+void add_stamps(FoundFiles& found) {
+  found.identities = identities_of_parts(found.paths);
   for (const std::string& path : found.paths) {
     struct stat status {};
     if (stat(path.c_str(), &status) != 0 || !S_ISREG(status.st_mode)) continue;
@@ -114,28 +118,64 @@ FoundFiles with_stamps(FoundFiles found) {
       found.warnings.push_back(path + " is also the output of this program; only its present contents are read");
   }
   if (found.stamps.size() < found.paths.size()) found.stamps.clear();
+}
+
+using Found = std::expected<FoundFiles, Failure>;
+
+// A save may replace a table between the listing of its parts and the look at their identities. So the parts are listed
+// again after that. If they are then opened with those identities, the second listing was of the same version.
+Found one_version_of(const std::function<Found()>& search) {
+  // The old version of a folder is removed, perhaps while it is being listed.
+  const auto list = [&] {
+    Found first = search();
+    return first || first.error().kind != ErrorKind::not_found ? std::move(first) : search();
+  };
+  Found found = list();
+  for (unsigned tries = 1; found; ++tries) {
+    add_stamps(*found);
+    if (found->identities.empty()) break;
+    Found again = list();
+    const bool has_all = std::ranges::count(found->identities, identity_of_missing_file) == 0;
+    if (again && again->paths == found->paths && (has_all || tries == listings_max)) break;
+    if (tries == listings_max) {
+      // Other programs may add files to the folders of keys all the time.
+      const auto part =
+          std::ranges::find_if(found->paths, [](auto& path) { return version_of_part(path).has_value(); });
+      if (part == found->paths.end()) break;
+      return std::unexpected(
+          Failure{ErrorKind::io_error, fmt::format("cannot read {}: {}", *part, table_was_replaced)});
+    }
+    found = std::move(again);
+  }
   return found;
 }
 
 }  // namespace
 
-std::expected<FoundFiles, Failure> find_files(const std::string& pattern, const MayEnter& may_enter) {
-  FoundFiles found;
-  if (const auto added = add_files_of(pattern, may_enter, found); !added) return std::unexpected(added.error());
-  return with_stamps(std::move(found));
+Found find_files(const std::string& pattern, const MayEnter& may_enter) {
+  Found result = one_version_of([&]() -> Found {
+    FoundFiles found;
+    if (const auto added = add_files_of(pattern, may_enter, found); !added) return std::unexpected(added.error());
+    return found;
+  });
+  if (result && result->paths == std::vector{pattern}) result->identities.clear();  // It is not read as a table.
+  return result;
 }
 
-std::expected<FoundFiles, Failure> find_each_file(std::span<const std::string> names, const MayEnter& may_enter) {
+Found find_each_file(std::span<const std::string> names, const MayEnter& may_enter) {
   if (names.empty()) return std::unexpected(Failure{ErrorKind::not_found, "files: the list of paths is empty"});
-  FoundFiles found;
-  for (const std::string& name : names) {
-    if (name.contains('\0')) return std::unexpected(Failure{ErrorKind::not_found, "a path cannot contain a NUL byte"});
-    if (access(name.c_str(), F_OK) == 0 && !is_folder_at(name))
-      found.paths.push_back(name);
-    else if (const auto added = add_files_of(name, may_enter, found); !added)
-      return std::unexpected(added.error());
-  }
-  return with_stamps(std::move(found));
+  return one_version_of([&]() -> Found {
+    FoundFiles found;
+    for (const std::string& name : names) {
+      if (name.contains('\0'))
+        return std::unexpected(Failure{ErrorKind::not_found, "a path cannot contain a NUL byte"});
+      if (access(name.c_str(), F_OK) == 0 && !is_folder_at(name))
+        found.paths.push_back(name);
+      else if (const auto added = add_files_of(name, may_enter, found); !added)
+        return std::unexpected(added.error());
+    }
+    return found;
+  });
 }
 
 }  // namespace m31::runtime

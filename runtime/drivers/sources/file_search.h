@@ -16,10 +16,11 @@ namespace m31::runtime {
 
 struct FoundFiles {
   std::vector<std::string> paths;
-  std::vector<FileStamp> stamps;  // There are none unless all are regular files.
+  std::vector<FileStamp> stamps;          // There are none unless all are regular files.
+  std::vector<std::uint64_t> identities;  // See identities_of_parts.
   std::uint64_t bytes = 0;
   std::vector<std::string> warnings;
-  auto fields() { return std::tie(paths, stamps, bytes, warnings); }
+  auto fields() { return std::tie(paths, stamps, identities, bytes, warnings); }
 };
 
 // The path of a folder stands for the files of a table below it (table_folder.h), provided that this allows it.

@@ -19,6 +19,7 @@
 #include "runtime/base/io/fd.h"
 #include "kernel/words/streams/cached_files.h"
 #include "runtime/drivers/sources/cached_range.h"
+#include "runtime/base/io/file_identity.h"
 
 namespace m31::runtime {
 namespace {
@@ -81,6 +82,7 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
     return file && seems_cached(*file, files_->stamps()[text].size_bytes) ? file : nullptr;
   }
   bool can_seek(std::size_t text) const override { return files_ && files_->can_seek(text); }
+  std::uint64_t pinned_identity(std::size_t text) const override { return files_ ? files_->pinned_identity(text) : 0; }
   std::optional<TextAddress> address_of(std::size_t text, bool) const override {
     const std::string& path = files_->paths()[text];
     const auto folder = path.starts_with('/') ? std::string() : working_folder();
@@ -181,12 +183,13 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
     shown_ = files_->paths()[next_++];
     fd_ = open(shown_.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
     if (fd_ < 0) {
-      intake.fail("cannot read " + shown_ + ": " + system_message(errno));
+      const std::string why = errno == ENOENT && pinned_identity(next_ - 1) != 0 ? std::string(table_was_replaced) : system_message(errno);
+      intake.fail("cannot read " + shown_ + ": " + why);
       return false;
     }
     is_new_file_ = true;
     const struct stat status = look_at_fd();
-    if (const std::string_view refusal = files_->admit(next_ - 1, status, range_.offset); !refusal.empty()) {
+    if (const std::string_view refusal = files_->admit(next_ - 1, fd_, status, range_.offset); !refusal.empty()) {
       intake.fail("cannot read " + shown_ + ": " + std::string(refusal));
       return false;
     }

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "runtime/drivers/sources/table_folder.h"
+#include "runtime/drivers/tables/table_folder.h"
 #include "runtime/drivers/store/import_job.h"
 #include "runtime/drivers/store/file_placement.h"
 #include "runtime/drivers/store/fs_call.h"

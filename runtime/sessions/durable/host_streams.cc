@@ -75,8 +75,9 @@ std::expected<words::Counted<vm::ChunkSource>, std::string> HostStreams::reopen(
     if (!opened) return std::unexpected(opened.error().message);
     source.reset(make_source(opened->producer, opened->flow, make_wake));
   } else {
-    source.reset(make_files_source(node.io(), std::make_shared<FileList>(saved.paths, saved.stamps), make_wake,
-                                   bytes_of_first(saved, count)));
+    auto files = std::make_shared<FileList>(saved.paths, saved.stamps);
+    files->pin(identities_of_parts(saved.paths));
+    source.reset(make_files_source(node.io(), std::move(files), make_wake, bytes_of_first(saved, count)));
   }
   for (std::size_t i = from.text; i < count; ++i)
     if (!has_same_contents(saved.stamps[i],

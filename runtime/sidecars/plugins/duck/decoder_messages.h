@@ -40,10 +40,12 @@ struct FileOrder {
   std::string name;
   bool is_last = false;  // It is the last file of the flow.
 
-  // The rest is for a file that is fetched. If it has the same `flow` and name as the one before, it is the same file.
+  // These are for a file that is fetched. If it has the same `flow` and name as the one before, it is the same file.
   std::uint64_t flow = 0, text = 0, size_bytes = 0;
   std::uint64_t earlier_from = 0, from = 0, to = 0;  // See vm::RowRange.
-  auto fields() { return std::tie(way, name, is_last, flow, text, size_bytes, earlier_from, from, to); }
+
+  std::uint64_t identity = 0;  // Unless this is 0, a file that is opened must have it (file_identity.h).
+  auto fields() { return std::tie(way, name, is_last, flow, text, size_bytes, earlier_from, from, to, identity); }
 };
 
 struct FileLayout {

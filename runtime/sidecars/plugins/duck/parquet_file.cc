@@ -6,6 +6,7 @@
 #include <cerrno>
 #include <cstdlib>
 
+#include "runtime/base/io/file_identity.h"
 #include "runtime/sidecars/plugins/duck/frame_io.h"
 #include "runtime/sidecars/plugins/duck/virtual_path.h"
 
@@ -50,6 +51,11 @@ ParquetFile::~ParquetFile() {
 
 void ParquetFile::link() {
   file_.reset(::open(order_.name.c_str(), O_RDONLY | O_CLOEXEC));
+  const auto is_pinned_file = [&](bool may_grow) {
+    return runtime::file_identity(file_.get(), "", may_grow) == order_.identity;
+  };
+  if (order_.identity != 0 && (file_.is_open() ? !is_pinned_file(false) && !is_pinned_file(true) : errno == ENOENT))
+    throw Error(std::string(runtime::table_was_replaced));
   if (!file_.is_open() || ::symlink(("/dev/fd/" + std::to_string(file_.get())).c_str(), path_.c_str()) != 0)
     throw Error(runtime::system_message(errno));
 }
