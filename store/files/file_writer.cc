@@ -138,7 +138,8 @@ void FileWriter::label(const std::string& path) {
   if (!labels_.empty()) to_label_.push_back(path);
 }
 
-Result<void> FileWriter::release(std::vector<std::string> removed_paths) {
+Result<void> FileWriter::release(std::vector<std::string> removed_paths, std::string required_path) {
+  required_path_ = std::move(required_path);
   std::ranges::move(held_, std::back_inserter(ended_));
   held_.clear();
   to_note_.clear();
@@ -151,7 +152,10 @@ Result<void> FileWriter::flush() {
   if (auto placed = sink_ ? sink_->await_ended() : Result<void>(); !placed) return placed;
   // A file that is not ended yet, with chunks among these, is noted.
   const bool notes = next_chunk_ > 0 && !is_noted_ && !file_.labels.empty();
-  std::vector<Change> changes{PutChunks{chunks_}};
+  std::vector<Change> changes;
+  // Setting no labels only checks that the file exists.
+  if (!required_path_.empty()) changes.emplace_back(SetLabels{{.path = std::exchange(required_path_, {})}});
+  changes.emplace_back(PutChunks{chunks_});
   if (notes) changes.emplace_back(BeginUpload{file_.upload, part_});
   changes.insert(changes.end(), to_note_.begin(), to_note_.end());
   if (!to_remove_.empty()) changes.emplace_back(RemoveFiles{to_remove_});

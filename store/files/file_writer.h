@@ -36,7 +36,8 @@ class FileWriter {
 
   // From now on, the files that end stay invisible until `release`, which also removes other files in the same transaction.
   void hold_back() { holds_back_ = true; }
-  Result<void> release(std::vector<std::string> removed_paths);   // REQUIRES: no file is open.
+  // If `required_path` is given and there is no such file, it fails with `not_found`, changes nothing, and may be repeated.
+  Result<void> release(std::vector<std::string> removed_paths, std::string required_path = {});   // REQUIRES: no file is open.
   // One writer makes the files that it has held back durable, and returns a proof for each. Another one begins the same
   // path, ends it with that proof, and releases it. The second function returns false if the proof is malformed.
   Result<std::vector<std::string>> leave_to_other();
@@ -62,6 +63,7 @@ class FileWriter {
   std::size_t chunk_bytes_ = 0;
   std::vector<FileRecord> ended_;                // to be made visible
   std::vector<std::string> to_label_, to_remove_;
+  std::string required_path_;
   bool holds_back_ = false;
   std::vector<FileRecord> held_;
   std::vector<BeginUpload> to_note_;             // These are held, so a sweep has to find their chunks after a kill.

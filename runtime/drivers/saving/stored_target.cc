@@ -2,6 +2,8 @@
 
 #include <set>
 
+#include "kernel/syntax/fingerprint.h"
+#include "runtime/base/concurrency/random.h"
 #include "runtime/drivers/saving/stored_or_throw.h"
 #include "runtime/drivers/store/stored_driver.h"
 #include "store/files/file_writer.h"
@@ -9,6 +11,8 @@
 
 namespace m31::runtime {
 namespace {
+
+constexpr unsigned commit_tries_max = 30;
 
 class StoredTarget final : public SaveTarget {
  public:
@@ -26,17 +30,20 @@ class StoredTarget final : public SaveTarget {
     context.block([&] { or_throw(StoredDriver::begin_file(writer(), call_, draft.path())); });
     draft.read(0, draft.file_bytes(),
                [&](std::string_view part) { context.block([&] { stored_or_throw(writer_->add(part)); }); });
-    context.block([&] {
-      stored_or_throw(writer_->end());
-      if (has_parts()) return;
-      stored_or_throw(writer_->flush());
-      writer_.reset();
-    });
+    context.block([&] { stored_or_throw(writer_->end()); });
     written_.insert(stored_path(draft.path()));
   }
 
   void commit(const SaveContext& context) override {
-    if (has_parts()) context.block([&] { stored_or_throw(writer().release(old_parts())); });
+    if (!has_parts()) return context.block([&] { stored_or_throw(writer().release({})); });
+    for (unsigned tries = 1; tries <= commit_tries_max; ++tries) {
+      bool is_done = false;
+      context.block([&] { is_done = replace_folder(); });
+      if (is_done) return;
+      context.self.pause(std::chrono::milliseconds(random_below(std::uint64_t{20} * tries)));
+    }
+    throw Failure{ErrorKind::io_error,
+                  "cannot write " + folder() + ": other programs keep saving to it at the same time"};
   }
 
   bool gives_permits(const SaveContext& context, bool) override {
@@ -60,8 +67,35 @@ class StoredTarget final : public SaveTarget {
 
   store::FileWriter& writer() {
     if (!writer_) writer_ = or_throw(driver_.make_writer());
-    if (has_parts()) writer_->hold_back();
+    writer_->hold_back();
     return *writer_;
+  }
+
+  // Another save must not commit between the listing of the old parts and this commit, or some of its parts would stay.
+  // So each save first stores a claim, which is an empty file, and removes the claims of all others. Its commit
+  // requires its own claim. Returns false if that is gone.
+  bool replace_folder() {
+    store::FileStore& files = writer().files();
+    const std::string claims = "/.m31-saving/" + syntax::hash_bytes(stored_path(folder())).hex() + "-";
+    const std::string own = claims + std::to_string(random_word());
+    store::FileWriter claim(files);
+    or_throw(StoredDriver::begin_file(claim, call_, own));
+    stored_or_throw(claim.end());
+    stored_or_throw(claim.flush());
+    try {
+      std::vector<std::string> removed;
+      for (const auto& other : stored_or_throw(files.list(claims, [&](std::string_view path) { return path != own; })))
+        removed.emplace_back(other.path());
+      if (!removed.empty()) stored_or_throw(files.remove(removed));
+      removed = old_parts();
+      removed.push_back(own);
+      const store::Result<void> released = writer_->release(std::move(removed), own);
+      if (released || released.error().code != store::ErrorCode::not_found) stored_or_throw(released);
+      return released.has_value();
+    } catch (const Failure&) {
+      std::ignore = files.remove({own});
+      throw;
+    }
   }
 
   // Returns those that no new part replaces.
