@@ -3,6 +3,7 @@
 
 #include "agent/agent.h"
 #include "kernel/data/codec.h"
+#include "runtime/drivers/decoder_environment.h"
 #include "runtime/execution/mappers/agent/confined_decoder.h"
 #include "runtime/execution/mappers/agent/split_server.h"
 #include "runtime/execution/mappers/split_messages.h"

@@ -21,7 +21,8 @@ std::string folder_for_decoder() {
 }  // namespace
 
 ShCommand duck_command(std::string_view option) {
-  return {.text = "m31-duck " + std::string(option), .words = {beside_executable("m31-duck"), std::string(option)}};
+  const std::string program = beside_executable("m31-duck"), word(option);
+  return {.text = "m31-duck " + word, .words = {program, word}, .confined_words = {program, word + "-confined"}};
 }
 
 struct JailedDecoder::Start {

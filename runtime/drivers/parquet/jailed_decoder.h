@@ -1,4 +1,5 @@
-// JailedDecoder: the Decoder of a shell. It runs in the jail, where it can open local files by itself.
+// JailedDecoder: the Decoder of a shell. It runs in the jail, where it can open local files by itself. Where
+// there is no jail, as in a container, it confines itself, and asks for the bytes of those files too.
 #pragma once
 
 #include <chrono>

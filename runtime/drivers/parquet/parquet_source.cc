@@ -162,7 +162,7 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
     std::deque<FileOrder> orders;
     for (auto text = std::ranges::lower_bound(texts_, range.first); text != texts_.end() && *text < range.end; ++text)
       orders.push_back({way_, std::string(files().text_name(*text)), *text == texts_.back(), files().identity(),
-                        *text - range.first, way_ == FileOrder::Way::fetched ? files().inputs().bytes_of(*text) : 0,
+                        *text - range.first, way_ != FileOrder::Way::streamed ? files().inputs().bytes_of(*text) : 0,
                         range.earlier_from, range.from, range.to, files().producer()->pinned_identity(*text)});
     return orders;
   }
@@ -181,8 +181,8 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
 
   DecoderRequest* request_for_all() const {
     const vm::RowRange all{0, SIZE_MAX};
-    if (way_ == FileOrder::Way::opened || texts_.empty()) return new DecoderRequest(frames_for(all, Reader::only_one));
-    if (way_ == FileOrder::Way::fetched)
+    if (texts_.empty()) return new DecoderRequest(frames_for(all, Reader::only_one));
+    if (way_ != FileOrder::Way::streamed)
       return new FetchingRequest(frames_for(all, Reader::only_one), files(), 0, nullptr);
     return new StreamingRequest(selection_frame(Reader::only_one), files(), orders_for(all),
                                 files().is_of_several() || reads_again_);

@@ -251,7 +251,14 @@ bool ShDriver::has_many_open() const { return open_ >= open_max / 8; }
 void ShDriver::open(ShCommand command, std::shared_ptr<Sandbox> sandbox, Opened opened) {
   command.charges = std::make_shared<ProgramCharges>(std::move(sandbox), end_sandbox_);
   const bool asked = io_.post([this, command = std::move(command), opened] {
-    io_.fibrils().start([this, command, opened](NativeFibril& self) { opened(open_here(self, command)); });
+    io_.fibrils().start([this, command = ShCommand(command), opened](NativeFibril& self) mutable {
+      auto program = open_here(self, command);
+      if (!program && program.error().kind == ErrorKind::denied && !command.confined_words.empty()) {
+        command.in_jail = false;
+        program = open_here(self, command);
+      }
+      opened(std::move(program));
+    });
   });
   if (!asked) opened(std::unexpected(node_is_stopping()));
 }

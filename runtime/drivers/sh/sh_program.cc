@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <array>
+#include <fstream>
 #include <initializer_list>
 #include <string_view>
 #include <system_error>
@@ -21,6 +22,7 @@
 #include "runtime/drivers/sh/program_environment.h"
 #include "runtime/base/processes/spawn_process.h"
 #include "runtime/sidecars/jail/jail_report.h"
+#include "runtime/drivers/decoder_environment.h"
 
 namespace m31::runtime {
 namespace {
@@ -30,6 +32,7 @@ constexpr std::chrono::milliseconds stop_look_every{50};
 constexpr std::chrono::milliseconds closed_pipe_patience{1000}, closed_pipe_patience_in_jail{0};
 constexpr std::size_t command_bytes_max = std::size_t{128} << 10;   // what Linux takes as one argument
 constexpr std::size_t task_command_bytes_max = std::size_t{1} << 20;   // Linux usually takes twice as much in all arguments.
+constexpr std::size_t confined_helper_bytes_max = std::size_t{4} << 30;
 
 // A script that does not fit into one argument is passed in parts, which the shell joins.
 std::vector<std::string> shell_arguments(const std::string& script) {
@@ -91,6 +94,12 @@ std::expected<std::unique_ptr<ShProgram>, Failure> ShProgram::start(const ShComm
     if (const ProgramOptions& task = command.options; !task.task_folder.empty())
       process.arguments.insert(process.arguments.begin() + 1, {jail_task_flag, task.task_folder, std::to_string(task.task_memory_bytes)});
     if (command.is_worker) process.arguments.insert(process.arguments.begin() + 1, jail_worker_flag);
+  } else if (!command.confined_words.empty()) {
+    process.path = command.confined_words[0];
+    process.arguments = command.confined_words;
+    process.arguments.insert(process.arguments.end(), {std::to_string(getpid()), std::to_string(confined_helper_bytes_max)});
+    process.environment = environment_for_decoder();
+    program->is_measured_here_ = command.charges->memory_bytes_max() > 0;
   }
   const auto started = spawn_process(process);
   program->pid_ = started.value_or(-1);
@@ -178,11 +187,22 @@ Wake ShProgram::await_exit(NativeFibril& self, SteadyTime deadline) {
   if (!process_.is_open()) return Wake::ready;
   const bool can_have_terminal = TerminalLoan::is_possible();
   for (;;) {
-    const SteadyTime until = can_have_terminal ? std::min(deadline, deadline_after(stop_look_every)) : deadline;
+    const SteadyTime until = can_have_terminal || is_measured_here_ ? std::min(deadline, deadline_after(stop_look_every)) : deadline;
     const Wake wake = self.await_fd(process_.get(), EPOLLIN, until);
+    if (is_measured_here_) charge_confined_helper();
     if (wake != Wake::timed_out || until == deadline) return wake;
     look_whether_stopped();
   }
+}
+
+// It is a single process, because it cannot start another one.
+void ShProgram::charge_confined_helper() {
+  clockid_t clock{};
+  timespec used{};
+  if (clock_getcpuclockid(pid_, &clock) != 0 || clock_gettime(clock, &used) != 0) return;
+  std::uint64_t all_pages = 0, resident_pages = 0, shared_pages = 0;
+  std::ifstream("/proc/" + std::to_string(pid_) + "/statm") >> all_pages >> resident_pages >> shared_pages;
+  if (!charges_->note_use(used.tv_sec * 1'000'000'000 + used.tv_nsec, (resident_pages - shared_pages) * getpagesize())) end_for(charges_->over_memory());
 }
 
 // Of a program without a jail. The kernel tells nobody but who asks.

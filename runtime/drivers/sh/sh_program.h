@@ -40,6 +40,9 @@ struct ShCommand {
   std::vector<std::string> words;                        // If there are any, the jail runs them without a shell, and `text` is only for messages.
   bool is_worker = false;                                // It serves many calls, so the jail does not limit its time and memory.
   Strictness strictness = Strictness::never;
+  // Where no jail can be created, ShDriver::open runs these words of a helper that confines itself (confine.h). It also gets our process
+  // number and the memory that it may use.
+  std::vector<std::string> confined_words;
 };
 
 class ShProgram {
@@ -82,6 +85,7 @@ class ShProgram {
   void drain();
   bool read_report();                                    // false: there is none yet
   void look_whether_stopped();
+  void charge_confined_helper();
   void end_for(Failure why);
 
   const std::string command_;
@@ -99,6 +103,7 @@ class ShProgram {
   Fd process_;                                           // readable once it has ended
   Fd report_;                                            // of its jail; not open: it is free
   bool is_jailed_ = true, is_jail_empty_ = false;
+  bool is_measured_here_ = false;                        // It is a confined helper in a sandbox with limits.
   Phase phase_ = Phase::starting;                        // as its jail says
   int status_ = 0;                                       // of ended
   std::string why_not_;                                  // of refused

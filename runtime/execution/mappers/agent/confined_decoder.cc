@@ -4,6 +4,7 @@
 #include <poll.h>
 
 #include "runtime/base/processes/beside.h"
+#include "runtime/drivers/decoder_environment.h"
 #include "runtime/drivers/parquet/batch_source.h"
 #include "runtime/execution/mappers/agent/split_inputs.h"
 
@@ -46,13 +47,6 @@ class RequestedRows final : public SplitInputs {
 };
 
 }  // namespace
-
-std::vector<std::string> environment_for_decoder() {
-  std::vector<std::string> variables = own_environment();
-  std::erase_if(variables,
-                [](const std::string& each) { return !each.starts_with("M31_DUCKDB=") && !each.starts_with("HOME="); });
-  return variables;
-}
 
 ConfinedDecoder::ConfinedDecoder(std::size_t memory_bytes_max) : received_(decoder_socket_bytes, '\0') {
   SocketPair sockets = make_socket_pair();

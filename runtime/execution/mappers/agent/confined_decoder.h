@@ -16,9 +16,6 @@
 
 namespace m31::runtime {
 
-// Returns the variables of this process by which m31-duck finds its library.
-std::vector<std::string> environment_for_decoder();
-
 class ConfinedDecoder final : public Decoder {
  public:
   explicit ConfinedDecoder(std::size_t memory_bytes_max);  // Starts the program.

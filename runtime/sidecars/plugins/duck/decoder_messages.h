@@ -32,7 +32,7 @@ struct ColumnSelection {
 
 struct FileOrder {
   enum class Way : std::uint8_t {
-    opened,    // The name is a path.
+    opened,    // The name is a path. A decoder that can open no file fetches it instead.
     streamed,  // All of its bytes follow as `data`, up to `end_of_data`.
     fetched,   // The decoder asks for the bytes that it needs.
     last = fetched

@@ -29,7 +29,7 @@ enum class DuckFrame : std::uint8_t {
   failure,  // The contents are the message.
 };
 
-inline constexpr std::string_view duck_input_path = "/dev/fd/100";
+inline constexpr std::string_view duck_input_path = "/m31-input";
 inline constexpr std::size_t duck_frame_head_bytes = 5;
 
 inline void append_duck_frame(DuckFrame tag, std::string_view contents, std::string& to) {

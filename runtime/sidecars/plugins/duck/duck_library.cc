@@ -10,6 +10,8 @@
 #include <unordered_map>
 #include <vector>
 
+#include "runtime/base/processes/confine.h"
+
 namespace m31::duck {
 namespace {
 
@@ -44,6 +46,13 @@ Version read_version() {
   char mark = 0;
   std::istringstream(call<const char*>("duckdb_library_version")) >> mark >> found.first >> mark >> found.second;
   return found;
+}
+
+// The filter for system calls would not apply to a thread that is already running.
+void confine_self(const SelfConfinement& confinement) {
+  if (std::ranges::distance(std::filesystem::directory_iterator("/proc/self/task")) != 1 ||
+      runtime::confine_process(confinement.parent_pid, {confinement.memory_bytes_max}) != runtime::Confined::wholly)
+    throw Error("DuckDB cannot be confined, because this machine has no seccomp");
 }
 
 }  // namespace
@@ -100,7 +109,7 @@ void Result::require_type(std::uint64_t column, TypeId id) {
     throw Error("this version of DuckDB describes it in an unknown way; " + advice_to_upgrade());
 }
 
-void* connect(Threads threads) {
+void* connect(const std::optional<SelfConfinement>& confinement) {
   library = load_library();
   version = read_version();
   // Programs that have worked with an older library still run.
@@ -108,7 +117,7 @@ void* connect(Threads threads) {
     std::fprintf(stderr, "warning: %s\n", warning.c_str());
   ::setenv("HOME", variable("TMPDIR").c_str(), 1);
   void *database = nullptr, *connection = nullptr, *config = nullptr;
-  if (threads == Threads::none && call<int>("duckdb_create_config", &config) == 0) {
+  if (confinement && call<int>("duckdb_create_config", &config) == 0) {
     call<int>("duckdb_set_config", config, "threads", "1");
     if (version >= Version{2, 0}) call<int>("duckdb_set_config", config, "async_threads", "0");
   }
@@ -123,6 +132,7 @@ void* connect(Threads threads) {
   if (version == Version{2, 0})
     const Result earlier(connection,
                          "set lambda_syntax = 'ENABLE_SINGLE_ARROW'; set error_on_division_by_zero = false");
+  if (confinement) confine_self(*confinement);
   return connection;
 }
 

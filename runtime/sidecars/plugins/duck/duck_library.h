@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <cstring>
+#include <optional>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -137,8 +138,13 @@ class Result {
   void* prepared_ = nullptr;
 };
 
-enum class Threads : std::uint8_t { any, none };
+// A process that confines itself can open no file and start no thread, so it needs no jail.
+struct SelfConfinement {
+  int parent_pid = 0;
+  std::size_t memory_bytes_max = 0;
+};
+
 // Loads the library, and returns a connection to a database in memory. `~` is $TMPDIR there. Throws Error.
-void* connect(Threads threads = Threads::any);
+void* connect(const std::optional<SelfConfinement>& confinement = std::nullopt);
 
 }  // namespace m31::duck

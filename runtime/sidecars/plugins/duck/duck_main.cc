@@ -1,7 +1,7 @@
 // m31-duck runs DuckDB in the jail. The library may bring its own libstdc++, so this program links that statically.
 //
 //   m31-duck --read, m31-duck --write    read and write Parquet files (parquet_files.h)
-//   m31-duck --read-confined PID BYTES   reads for a mapper on an agent, and confines itself instead
+//   m31-duck --JOB-confined PID BYTES    does such a job outside the jail, and confines itself instead
 //   m31-duck STATEMENT...                runs the statements, for share/m31/duck.m31
 //
 // After the argument --shape, the next statement prints a line of JSON that says which strings in its rows stand for
@@ -80,12 +80,17 @@ void run_statements(const std::vector<std::string>& statements) {
 
 int run(const std::vector<std::string>& arguments) {
   try {
-    if (arguments == std::vector<std::string>{"--read"})
-      read_parquet_files(std::nullopt);
-    else if (arguments.size() == 3 && arguments[0] == "--read-confined")
-      read_parquet_files(DecoderConfinement{std::stoi(arguments[1]), std::stoull(arguments[2])});
-    else if (arguments == std::vector<std::string>{"--write"})
-      write_parquet_files();
+    constexpr std::string_view confined = "-confined";
+    std::optional<SelfConfinement> confinement;
+    std::string job = arguments.size() == 1 ? arguments[0] : "";
+    if (arguments.size() == 3 && arguments[0].starts_with("--") && arguments[0].ends_with(confined)) {
+      job = arguments[0].substr(0, arguments[0].size() - confined.size());
+      confinement = {std::stoi(arguments[1]), std::stoull(arguments[2])};
+    }
+    if (job == "--read")
+      read_parquet_files(confinement);
+    else if (job == "--write")
+      write_parquet_files(confinement);
     else
       run_statements(arguments);
     return 0;
@@ -98,5 +103,5 @@ int run(const std::vector<std::string>& arguments) {
 }  // namespace
 }  // namespace m31::duck
 
-// It does not wait for DuckDB's threads, or for those that still copy data.
+// It does not wait for DuckDB's threads.
 int main(int argc, char** argv) { ::_exit(m31::duck::run({argv + 1, argv + argc})); }

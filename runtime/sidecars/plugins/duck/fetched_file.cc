@@ -5,6 +5,7 @@
 
 #include "kernel/data/codec.h"
 #include "runtime/sidecars/plugins/duck/decoder_messages.h"
+#include "runtime/sidecars/plugins/duck/duck_library.h"
 #include "runtime/sidecars/plugins/duck/frame_io.h"
 
 namespace m31::duck {
@@ -14,11 +15,23 @@ constexpr std::uint64_t whole_file_bytes_max = std::uint64_t{256} << 10, usual_f
 constexpr std::uint64_t unexpected_bytes_min = std::uint64_t{16} << 10;
 constexpr std::uint64_t ahead_bytes_max = std::uint64_t{12} << 20, kept_bytes_max = std::uint64_t{24} << 20;
 constexpr std::size_t ahead_pieces_max = 256;
+constexpr std::uint64_t streamed_bytes_max = std::uint64_t{1} << 30;
 
 }  // namespace
 
 FetchedFile::FetchedFile(std::uint64_t text, std::uint64_t size_bytes) : text_(text), size_bytes_(size_bytes) {
   ask(size_bytes > whole_file_bytes_max ? size_bytes - usual_footer_bytes : 0, size_bytes);
+}
+
+FetchedFile::FetchedFile() {
+  while (std::optional<std::string> bytes = next_data()) {
+    const std::uint64_t size = bytes->size();
+    if (size > 0) pieces_.emplace(size_bytes_, Piece{size, std::move(*bytes)});
+    size_bytes_ += size;
+    if (size_bytes_ > streamed_bytes_max)
+      throw Error(
+          "a file from a pipe, or from a server without ranges, can have 1 GiB at most; save it to a disk first");
+  }
 }
 
 void FetchedFile::expect(std::uint64_t text, std::vector<ExpectedRead> reads) {

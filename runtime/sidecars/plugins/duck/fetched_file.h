@@ -18,6 +18,7 @@ namespace m31::duck {
 class FetchedFile {
  public:
   FetchedFile(std::uint64_t text, std::uint64_t size_bytes);
+  FetchedFile();  // Receives and keeps all bytes of a file that is streamed. Throws Error.
 
   std::uint64_t size_bytes() const { return size_bytes_; }
   // `text` is the number of the file in the present request.
@@ -38,8 +39,7 @@ class FetchedFile {
   void drop_oldest();
 
   std::mutex mutex_;
-  std::uint64_t text_;
-  const std::uint64_t size_bytes_;
+  std::uint64_t text_ = 0, size_bytes_ = 0;
   Pieces pieces_;                             // The key is the offset. No two overlap.
   std::deque<std::uint64_t> awaited_, kept_;  // These are keys of pieces, in the order in which they were asked for.
   std::uint64_t kept_bytes_ = 0;

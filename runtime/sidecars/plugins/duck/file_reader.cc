@@ -1,6 +1,4 @@
 #include <algorithm>
-#include <csignal>
-#include <filesystem>
 #include <optional>
 #include <set>
 #include <thread>
@@ -10,7 +8,6 @@
 #include "kernel/data/column_names.h"
 #include "kernel/data/folder_names.h"
 #include "kernel/data/varint.h"
-#include "runtime/base/processes/confine.h"
 #include "runtime/sidecars/plugins/duck/batch_writer.h"
 #include "runtime/sidecars/plugins/duck/frame_io.h"
 #include "runtime/sidecars/plugins/duck/parquet_files.h"
@@ -42,7 +39,7 @@ Message contents_of(const Frame& frame) {
 
 class FileReader {
  public:
-  explicit FileReader(void* connection) : connection_(connection) {}
+  FileReader(void* connection, bool opens_files) : connection_(connection), opens_files_(opens_files) {}
 
   void serve() {
     bool has_failed = false;
@@ -90,6 +87,7 @@ class FileReader {
 
   void read_file(runtime::FileOrder order) {
     order_ = std::move(order);
+    if (!opens_files_ && order_.way == runtime::FileOrder::Way::opened) order_.way = runtime::FileOrder::Way::fetched;
     send(runtime::duck_frame(DuckFrame::file, order_.name));
     if (!file_ || !file_->is_that_of(order_)) {
       file_ = std::make_unique<ParquetFile>(order_);
@@ -211,6 +209,7 @@ class FileReader {
   }
 
   void* const connection_;
+  const bool opens_files_;
   ColumnSelection selection_;
   std::set<std::string> warnings_;
   runtime::FileOrder order_;
@@ -222,26 +221,17 @@ class FileReader {
   std::string batch_, unsent_;
 };
 
-// The filter for system calls would not apply to a thread that is already running.
-void confine_decoder(const DecoderConfinement& confinement) {
-  if (std::ranges::distance(std::filesystem::directory_iterator("/proc/self/task")) != 1 ||
-      runtime::confine_process(confinement.parent_pid, {confinement.memory_bytes_max}) != runtime::Confined::wholly)
-    throw Error("DuckDB cannot be confined");
-}
-
 }  // namespace
 
-void read_parquet_files(const std::optional<DecoderConfinement>& confinement) {
-  std::signal(SIGXFSZ, SIG_IGN);
+void read_parquet_files(const std::optional<SelfConfinement>& confinement) {
   try {
-    void* const connection = connect(confinement ? Threads::none : Threads::any);
+    void* const connection = connect(confinement);
     // The cache would keep what has been read, and more threads would only hold more row groups.
     const unsigned threads = confinement ? 1 : std::clamp(std::thread::hardware_concurrency() / 2, 1U, 4U);
     const Result settings(connection,
                           "set enable_external_file_cache = false; set threads = " + std::to_string(threads));
-    if (confinement) confine_decoder(*confinement);
     send(runtime::duck_frame(DuckFrame::ready, call<const char*>("duckdb_library_version")));
-    FileReader(connection).serve();
+    FileReader(connection, !confinement).serve();
   } catch (const Error& error) {
     send(runtime::duck_frame(DuckFrame::no_library, with_version_advice(error.what())));
   }

@@ -2,7 +2,6 @@
 
 #include <unistd.h>
 
-#include <cerrno>
 #include <cstdio>
 #include <deque>
 #include <mutex>
@@ -46,10 +45,10 @@ void send(std::string_view bytes) {
   if (!runtime::write_all(STDOUT_FILENO, bytes)) ::_exit(1);
 }
 
-int copy_data_to(const Fd& file) {
-  for (std::optional<Frame> frame; (frame = next_frame()) && frame->tag == DuckFrame::data;)
-    if (!runtime::write_all(file.get(), frame->contents)) return errno;
-  return 0;
+std::optional<std::string> next_data() {
+  std::optional<Frame> frame = next_frame();
+  if (!frame || frame->tag != DuckFrame::data) return std::nullopt;
+  return std::move(frame->contents);
 }
 
 }  // namespace m31::duck

@@ -11,7 +11,6 @@
 namespace m31::duck {
 
 using runtime::DuckFrame;
-using runtime::Fd;
 
 struct Frame {
   DuckFrame tag;
@@ -21,7 +20,7 @@ struct Frame {
 std::optional<Frame> next_frame();  // Returns nothing at the end of the input.
 // Returns the contents of the next `bytes`, or nothing at `stop`. Other frames are kept for next_frame.
 std::optional<std::string> next_reply();
-void send(std::string_view bytes);  // Exits if nobody reads them. Thread: any.
-int copy_data_to(const Fd& file);   // Writes the frames of one file. Returns 0 or an errno.
+void send(std::string_view bytes);       // Exits if nobody reads them. Thread: any.
+std::optional<std::string> next_data();  // Returns the next bytes of a file, or nothing at `end_of_data`.
 
 }  // namespace m31::duck

@@ -7,7 +7,6 @@
 #include <cstdlib>
 
 #include "runtime/base/io/file_identity.h"
-#include "runtime/sidecars/plugins/duck/frame_io.h"
 #include "runtime/sidecars/plugins/duck/virtual_path.h"
 
 namespace m31::duck {
@@ -42,7 +41,7 @@ bool is_about_footer(const Error& error) {
 }  // namespace
 
 ParquetFile::ParquetFile(runtime::FileOrder order)
-    : order_(std::move(order)), path_(order_.way == Way::fetched ? virtual_path : new_path()) {}
+    : order_(std::move(order)), path_(order_.way == Way::opened ? new_path() : virtual_path) {}
 
 ParquetFile::~ParquetFile() {
   put_at_virtual_path(nullptr);
@@ -60,17 +59,9 @@ void ParquetFile::link() {
     throw Error(runtime::system_message(errno));
 }
 
-void ParquetFile::receive() {
-  file_.reset(::open(path_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
-  const int error = file_.is_open() ? copy_data_to(file_) : errno;
-  if (error == ENOSPC || error == EFBIG)
-    throw Error("a file from a pipe, or from a server without ranges, can have 1 GiB at most; save it to a disk first");
-  if (error != 0) throw Error(runtime::system_message(error));
-}
-
 void ParquetFile::open(void* connection) {
   if (order_.way == Way::opened) link();
-  if (order_.way == Way::streamed) receive();
+  if (order_.way == Way::streamed) fetched_ = std::make_shared<FetchedFile>();
   if (order_.way == Way::fetched) fetched_ = std::make_shared<FetchedFile>(order_.text, order_.size_bytes);
   put_at_virtual_path(fetched_);
   configure_duckdb(connection, fetched_ != nullptr);
@@ -79,7 +70,7 @@ void ParquetFile::open(void* connection) {
   has_row_numbers_ = version >= Version{1, 5};
   for (std::uint64_t i = 0; i < columns_->column_count(); ++i)
     has_row_numbers_ &= ::strcasecmp(columns_->name(i).c_str(), "file_row_number") != 0;
-  if (fetched_) find_groups(connection);
+  if (order_.way == Way::fetched) find_groups(connection);
 }
 
 // All readers of a file have to agree on whether its groups are known, so a passing failure must not count as that.
@@ -104,7 +95,8 @@ bool ParquetFile::has_old_statistics(void* connection) {
 }
 
 bool ParquetFile::is_that_of(const runtime::FileOrder& order) const {
-  return fetched_ && order.flow == order_.flow && order.name == order_.name && order.size_bytes == order_.size_bytes;
+  return order_.way == Way::fetched && order.flow == order_.flow && order.name == order_.name &&
+         order.size_bytes == order_.size_bytes;
 }
 
 // If the rows cannot be selected by their numbers, the first range of the file has all of them.

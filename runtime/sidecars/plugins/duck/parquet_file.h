@@ -37,7 +37,6 @@ class ParquetFile {
 
  private:
   void link();
-  void receive();
   void find_groups(void* connection);
 
   const runtime::FileOrder order_;

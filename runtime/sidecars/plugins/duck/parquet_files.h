@@ -2,18 +2,13 @@
 // end, and reports failures on its standard output.
 #pragma once
 
-#include <cstddef>
 #include <optional>
+
+#include "runtime/sidecars/plugins/duck/duck_library.h"
 
 namespace m31::duck {
 
-// A decoder that confines itself can open no file, so it needs no jail.
-struct DecoderConfinement {
-  int parent_pid = 0;
-  std::size_t memory_bytes_max = 0;
-};
-
-void read_parquet_files(const std::optional<DecoderConfinement>& confinement);
-void write_parquet_files();
+void read_parquet_files(const std::optional<SelfConfinement>& confinement);
+void write_parquet_files(const std::optional<SelfConfinement>& confinement);
 
 }  // namespace m31::duck

@@ -8,16 +8,41 @@
 #include <algorithm>
 #include <atomic>
 #include <cerrno>
-#include <cstring>
+
+#include "runtime/sidecars/plugins/duck/frame_io.h"
 
 namespace m31::duck {
 namespace {
 
-constexpr int virtual_fd = INT32_MAX;  // The kernel never uses this number, so closing it does nothing.
+// The kernel never uses these numbers, so closing them does nothing.
+constexpr int virtual_fd = INT32_MAX, virtual_pipe_fd = INT32_MAX - 1;
+constexpr std::size_t written_frame_bytes_max = std::size_t{1} << 20;
 std::atomic<std::shared_ptr<FetchedFile>> virtual_file;
 std::atomic<std::time_t> virtual_version;  // By this, DuckDB sees that its cached footer is that of another file.
 
-bool is_virtual(const char* path) { return std::strcmp(path, virtual_path) == 0; }
+// Returns -1 for a real path.
+int virtual_fd_of(std::string_view path) {
+  if (path == virtual_path) return virtual_fd;
+  return path == runtime::duck_input_path || path == virtual_output_path ? virtual_pipe_fd : -1;
+}
+
+// Only one thread of DuckDB reads a pipe at a time.
+struct VirtualInput {
+  std::optional<std::string> frame{std::in_place};  // There is none after the end.
+  std::size_t taken = 0;
+
+  std::size_t read(char* to, std::size_t count) {
+    for (; frame && taken == frame->size(); taken = 0) frame = next_data();
+    const std::size_t copied = frame ? frame->copy(to, count, taken) : 0;
+    taken += copied;
+    return copied;
+  }
+};
+
+VirtualInput& virtual_input() {
+  static VirtualInput input;
+  return input;
+}
 
 }  // namespace
 
@@ -26,18 +51,28 @@ void put_at_virtual_path(std::shared_ptr<FetchedFile> file) {
   ++virtual_version;
 }
 
+void finish_virtual_input() {
+  while (virtual_input().frame) virtual_input().frame = next_data();
+  virtual_input() = {};
+}
+
 // The linker gives these the names of the C library (cmake/duckdb.cmake).
 extern "C" {
 
 int m31_open(const char* path, int flags, mode_t mode) {
-  return is_virtual(path) ? virtual_fd : ::openat(AT_FDCWD, path, flags, mode);
+  return virtual_fd_of(path) >= 0 ? virtual_fd_of(path) : ::openat(AT_FDCWD, path, flags, mode);
 }
 
 int m31_access(const char* path, int mode) {
-  return is_virtual(path) ? 0 : static_cast<int>(::syscall(SYS_faccessat, AT_FDCWD, path, mode));
+  return virtual_fd_of(path) >= 0 ? 0 : static_cast<int>(::syscall(SYS_faccessat, AT_FDCWD, path, mode));
 }
 
 int m31_fstat(int fd, struct stat* status) {
+  if (fd == virtual_pipe_fd) {
+    *status = {};
+    status->st_mode = S_IFIFO | S_IRUSR | S_IWUSR;
+    return 0;
+  }
   const std::shared_ptr<FetchedFile> file = fd == virtual_fd ? virtual_file.load() : nullptr;
   if (!file) return ::fstatat(fd, "", status, AT_EMPTY_PATH);
   *status = {};
@@ -48,7 +83,7 @@ int m31_fstat(int fd, struct stat* status) {
 }
 
 int m31_stat(const char* path, struct stat* status) {
-  return is_virtual(path) ? m31_fstat(virtual_fd, status) : ::fstatat(AT_FDCWD, path, status, 0);
+  return virtual_fd_of(path) >= 0 ? m31_fstat(virtual_fd_of(path), status) : ::fstatat(AT_FDCWD, path, status, 0);
 }
 
 // A library that was built for glibc before 2.33 calls these two instead.
@@ -62,6 +97,18 @@ ssize_t m31_pread(int fd, char* to, std::size_t count, std::uint64_t offset) {
   if (file->read(offset, {to, count})) return static_cast<ssize_t>(count);
   errno = EIO;
   return -1;
+}
+
+ssize_t m31_read(int fd, char* to, std::size_t count) {
+  return fd == virtual_pipe_fd ? static_cast<ssize_t>(virtual_input().read(to, count))
+                               : ::syscall(SYS_read, fd, to, count);
+}
+
+ssize_t m31_write(int fd, const char* bytes, std::size_t count) {
+  if (fd != virtual_pipe_fd) return ::syscall(SYS_write, fd, bytes, count);
+  count = std::min(count, written_frame_bytes_max);
+  send(runtime::duck_frame(DuckFrame::data, {bytes, count}));
+  return static_cast<ssize_t>(count);
 }
 
 }  // extern "C"

@@ -1,7 +1,7 @@
-// A path at which DuckDB finds a FetchedFile.
+// Paths that DuckDB can use without opening a file. At one it finds a FetchedFile, and two others act as pipes.
 //
 // DuckDB's C interface cannot add a file system. So this program defines the few functions of the C library with which
-// DuckDB reads a file, and they pass on every other path and descriptor. A DuckDB that called other functions would
+// DuckDB uses a file, and they pass on every other path and descriptor. A DuckDB that called other functions would
 // report a missing file. A sparse file would instead return zeros for bytes that we had not expected to be read.
 #pragma once
 
@@ -13,5 +13,10 @@ namespace m31::duck {
 
 inline constexpr const char* virtual_path = "/m31-fetched.parquet";
 void put_at_virtual_path(std::shared_ptr<FetchedFile> file);  // It replaces the last one, and may be null.
+
+// Reading duck_input_path takes the `data` frames of one file from standard input. Writing to this path sends such
+// frames.
+inline constexpr const char* virtual_output_path = "/m31-output";
+void finish_virtual_input();  // Skips what is left of that file.
 
 }  // namespace m31::duck
