@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "kernel/data/row_condition.h"
+#include "runtime/sidecars/plugins/duck/delta_messages.h"
 
 namespace m31::runtime {
 
@@ -45,7 +46,14 @@ struct FileOrder {
   std::uint64_t earlier_from = 0, from = 0, to = 0;  // See vm::RowRange.
 
   std::uint64_t identity = 0;  // Unless this is 0, a file that is opened must have it (file_identity.h).
-  auto fields() { return std::tie(way, name, is_last, flow, text, size_bytes, earlier_from, from, to, identity); }
+
+  // A file of a Delta table has the columns of that table. If none are given, they are those of the last such file.
+  std::optional<KeyValues> table_keys;
+  std::vector<TableColumn> table_columns;
+  auto fields() {
+    return std::tie(way, name, is_last, flow, text, size_bytes, earlier_from, from, to, identity, table_keys,
+                    table_columns);
+  }
 };
 
 struct FileLayout {

@@ -63,6 +63,12 @@ void* find_function(const char* name) {
   return function ? function : function = ::dlsym(library, name);
 }
 
+std::string text_literal(const std::string& text) {
+  std::string hex;
+  for (const unsigned char byte : text) (hex += "0123456789abcdef"[byte >> 4]) += "0123456789abcdef"[byte & 15];
+  return "decode(unhex('" + hex + "'))";
+}
+
 std::string advice_to_upgrade() {
   return variable("M31_DUCKDB").empty() ? "set M31_DUCKDB to the libduckdb.so of DuckDB 2.0"
                                         : "unset M31_DUCKDB to use the DuckDB that comes with M31";

@@ -70,6 +70,7 @@ using Version = std::pair<int, int>;
 inline void* library = nullptr;
 inline Version version;
 
+std::string text_literal(const std::string& text);  // No byte of the string is part of the query's syntax.
 std::string advice_to_upgrade();
 // Adds to a message that the library is too old, if it is.
 std::string with_version_advice(const std::string& message);

@@ -1,6 +1,7 @@
 // m31-duck runs DuckDB in the jail. The library may bring its own libstdc++, so this program links that statically.
 //
 //   m31-duck --read, m31-duck --write    read and write Parquet files (parquet_files.h)
+//   m31-duck --delta                     replays the log of a Delta table (delta_messages.h)
 //   m31-duck --JOB-confined PID BYTES    does such a job outside the jail, and confines itself instead
 //   m31-duck STATEMENT...                runs the statements, for share/m31/duck.m31
 //
@@ -91,6 +92,8 @@ int run(const std::vector<std::string>& arguments) {
       read_parquet_files(confinement);
     else if (job == "--write")
       write_parquet_files(confinement);
+    else if (job == "--delta")
+      replay_delta_log(confinement);
     else
       run_statements(arguments);
     return 0;

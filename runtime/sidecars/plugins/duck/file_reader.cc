@@ -9,6 +9,7 @@
 #include "kernel/data/folder_names.h"
 #include "kernel/data/varint.h"
 #include "runtime/sidecars/plugins/duck/batch_writer.h"
+#include "runtime/sidecars/plugins/duck/column_sources.h"
 #include "runtime/sidecars/plugins/duck/frame_io.h"
 #include "runtime/sidecars/plugins/duck/parquet_files.h"
 #include "runtime/sidecars/plugins/duck/row_filter.h"
@@ -86,6 +87,7 @@ class FileReader {
   bool is_in_ranges() const { return selection_.reader != ColumnSelection::Reader::only_one; }
 
   void read_file(runtime::FileOrder order) {
+    if (!order.table_columns.empty()) table_columns_ = std::exchange(order.table_columns, {});
     order_ = std::move(order);
     if (!opens_files_ && order_.way == runtime::FileOrder::Way::opened) order_.way = runtime::FileOrder::Way::fetched;
     send(runtime::duck_frame(DuckFrame::file, order_.name));
@@ -132,33 +134,41 @@ class FileReader {
     add_batch(batch + message);
   }
 
+  void check_precision(const SentColumn& column) {
+    if (column.schema->has_misread_decimal)
+      throw Error("the column `" + column.name +
+                  "` has a DECIMAL of more than 38 digits, which DuckDB reads wrongly before version 2.0; " +
+                  advice_to_upgrade());
+    if (column.schema->loses_nanoseconds)
+      warn_once("the column `" + column.name + "` has nanoseconds, which DuckDB drops before version 2.0; " +
+                advice_to_upgrade());
+  }
+
   // Sets `columns_` and `wanted_leaves_`, and returns the expressions that select them.
   std::string select_columns(RowFilter& filter) {
-    Result& all = file_->columns();
-    const SchemaNode& schema = file_->schema();
-    std::vector<std::string> names(all.column_count());
-    for (std::uint64_t i = 0; i < names.size(); ++i) names[i] = schema.name_of_field(i, names.size(), all.name(i));
+    const std::vector<ColumnOrigin> origins =
+        order_.table_keys ? columns_in_table(*file_, table_columns_, *order_.table_keys) : columns_of_file(*file_);
+    std::vector<std::string> names(origins.size());
+    std::ranges::transform(origins, names.begin(), &ColumnOrigin::name);
     const auto missing = find_missing(names);
     const bool is_sparse = selection_.columns == ColumnSelection::Columns::sparse;
     std::string selected;
     columns_.clear();
-    wanted_leaves_.clear();
-    for (std::uint64_t i = 0; i < names.size(); ++i) {
-      const bool is_wanted = is_sparse ? data::may_be_used(names[i], selection_.names)
-                                       : !missing || std::ranges::count(selection_.names, names[i]) > 0;
-      wanted_leaves_.insert(wanted_leaves_.end(), schema.field(i, names.size()).leaves, is_wanted);
-      if (!is_wanted && is_sparse) columns_.push_back({names[i]});
+    std::vector<bool> is_read(file_->columns().column_count());
+    for (const ColumnOrigin& origin : origins) {
+      const bool is_wanted = is_sparse ? data::may_be_used(origin.name, selection_.names)
+                                       : !missing || std::ranges::count(selection_.names, origin.name) > 0;
+      if (!is_wanted && is_sparse) columns_.push_back({origin.name});
       if (!is_wanted) continue;
-      if (columns_.emplace_back(names[i], &schema.field(i, names.size())).schema->has_misread_decimal)
-        throw Error("the column `" + names[i] +
-                    "` has a DECIMAL of more than 38 digits, which DuckDB reads wrongly before version 2.0; " +
-                    advice_to_upgrade());
-      if (columns_.back().schema->loses_nanoseconds)
-        warn_once("the column `" + names[i] + "` has nanoseconds, which DuckDB drops before version 2.0; " +
-                  advice_to_upgrade());
-      filter.add_column(names[i], i, *columns_.back().schema);
-      selected += "#" + std::to_string(i + 1) + (can_write_column(all.type(i).get()) ? ", " : "::varchar, ");
+      check_precision(columns_.emplace_back(origin.name, origin.schema));
+      selected += origin.sql + ", ";
+      if (!origin.number) continue;
+      is_read[*origin.number] = true;
+      filter.add_column(origin.name, *origin.number, *origin.schema);
     }
+    wanted_leaves_.clear();
+    for (std::size_t i = 0; i < is_read.size(); ++i)
+      wanted_leaves_.insert(wanted_leaves_.end(), file_->schema().field(i, is_read.size()).leaves, is_read[i]);
     for (const std::string& name : missing.value_or(std::vector<std::string>())) {
       warn_once("there is no column `" + name + "`, so its cells are None here, and in other files without it");
       columns_.push_back({name});
@@ -213,6 +223,7 @@ class FileReader {
   ColumnSelection selection_;
   std::set<std::string> warnings_;
   runtime::FileOrder order_;
+  std::vector<runtime::TableColumn> table_columns_;
   std::unique_ptr<ParquetFile> file_;  // It stays open until its last range has been read.
   std::vector<SentColumn> columns_;
   std::vector<bool> wanted_leaves_;

@@ -30,13 +30,6 @@ std::string loose_test(Test test, const std::string& column, const std::string& 
   return test <= Test::less_equal ? column + " <= " + high : test <= Test::greater_equal ? column + " >= " + low : "";
 }
 
-// No byte of the string is part of the query's syntax.
-std::string text_literal(const std::string& text) {
-  std::string hex;
-  for (const unsigned char byte : text) (hex += "0123456789abcdef"[byte >> 4]) += "0123456789abcdef"[byte & 15];
-  return "decode(unhex('" + hex + "'))";
-}
-
 std::string moment_literal(std::time_t seconds, const char* format) {
   std::tm parts{};
   char text[64];
