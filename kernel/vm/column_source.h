@@ -24,6 +24,7 @@ class ColumnSource : public ChunkSource {
   // of their file instead, and the other cells are None. REQUIRES: nothing was polled.
   virtual void select(const std::vector<std::string>& names, bool is_sparse) = 0;
   virtual void add_condition(const data::RowCondition& condition) = 0;  // It is ignored once something was polled.
+  virtual std::string_view refusal() const = 0;  // Unless it is empty, the files belong to a table that cannot be read.
   virtual ChunkSource& files() const = 0;
   // Returns a source with one count that has all columns of the same files, from their first row on.
   // REQUIRES: the files have inputs.

@@ -26,9 +26,12 @@ NativeStatus parquet_stream(NativeCall& call) {
     return call.raise(
         ErrorKind::value_error,
         "parquet reads whole files: put it directly after `files`, `fs.files`, `http.files` or `stdin`, without `on:`");
+  ChunkReader batches(columns);
+  if (!columns->refusal().empty())
+    return call.raise(ErrorKind::bad_data, fmt::format("parquet: {}", columns->refusal()));
   const auto moments = call.types[1]->args[0]->args;
   return done(call,
-              vm::make_handle(call.heap, new ParquetStream(ChunkReader(columns), columns, {moments[0], moments[1]})));
+              vm::make_handle(call.heap, new ParquetStream(std::move(batches), columns, {moments[0], moments[1]})));
 }
 
 // Returns false if the decoder cannot be told such a value.

@@ -110,10 +110,11 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
     flow_->selection.names = names;
   }
   void add_condition(const data::RowCondition& condition) override { flow_->selection.conditions.push_back(condition); }
+  std::string_view refusal() const override { return files().flow()->tables.refusal; }
   FlowSource& files() const override { return *flow_->files; }
   ColumnSource* reopen() const override { return new ParquetSource(files(), flow_->reader, true); }
   ColumnSource* open_survey() const override {
-    if (texts_.size() < 2 || way_ == FileOrder::Way::streamed) return nullptr;
+    if (texts_.size() < 2 || has_one_schema() || way_ == FileOrder::Way::streamed) return nullptr;
     Counted<ParquetSource> survey(new ParquetSource(files(), flow_->reader, true));
     survey->select({}, true);
     survey->flow_->selection.has_rows = false;
@@ -158,12 +159,25 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
  private:
   using Reader = ColumnSelection::Reader;
 
+  bool has_one_schema() const {
+    const Flow& flow = *files().flow();
+    return flow.tables.schemas.size() == 1 && flow.tables.files.size() == flow.paths.size();
+  }
+
   std::deque<FileOrder> orders_for(const vm::RowRange& range) const {
     std::deque<FileOrder> orders;
-    for (auto text = std::ranges::lower_bound(texts_, range.first); text != texts_.end() && *text < range.end; ++text)
+    const TableFacts& tables = files().flow()->tables;
+    std::optional<std::uint64_t> sent_schema;
+    for (auto text = std::ranges::lower_bound(texts_, range.first); text != texts_.end() && *text < range.end; ++text) {
       orders.push_back({way_, std::string(files().text_name(*text)), *text == texts_.back(), files().identity(),
                         *text - range.first, way_ != FileOrder::Way::streamed ? files().inputs().bytes_of(*text) : 0,
                         range.earlier_from, range.from, range.to, files().producer()->pinned_identity(*text)});
+      const TableFacts::File* const logged = tables.find(*text);
+      if (!logged) continue;
+      orders.back().table_keys = logged->keys;
+      if (sent_schema != logged->schema) orders.back().table_columns = tables.schemas[logged->schema];
+      sent_schema = logged->schema;
+    }
     return orders;
   }
 

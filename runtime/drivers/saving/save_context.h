@@ -8,6 +8,7 @@
 #include "kernel/vm/flow_threads.h"
 #include "runtime/base/io/io_thread.h"
 #include "runtime/drivers/driver.h"
+#include "runtime/drivers/or_throw.h"
 
 namespace m31::runtime {
 
@@ -37,12 +38,5 @@ struct SaveContext {
   // Returns what wakes the fibril, if it still lives. It has to be called on the I/O thread.
   std::function<void()> waker() const;
 };
-
-// Returns the value, or throws the failure.
-template <class Value>
-Value or_throw(std::expected<Value, Failure> result) {
-  if (!result) throw std::move(result.error());
-  if constexpr (!std::is_void_v<Value>) return std::move(*result);
-}
 
 }  // namespace m31::runtime

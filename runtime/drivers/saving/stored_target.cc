@@ -4,8 +4,8 @@
 
 #include "kernel/syntax/fingerprint.h"
 #include "runtime/base/concurrency/random.h"
-#include "runtime/drivers/saving/stored_or_throw.h"
 #include "runtime/drivers/store/stored_driver.h"
+#include "runtime/drivers/store/stored_or_throw.h"
 #include "store/files/file_writer.h"
 #include "store/files/shared_files.h"
 

@@ -5,9 +5,11 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 
 #include "runtime/base/io/file_identity.h"
 #include "runtime/drivers/host_files.h"
+#include "runtime/drivers/or_throw.h"
 #include "runtime/drivers/tables/table_folder.h"
 
 namespace m31::runtime {
@@ -47,36 +49,27 @@ bool is_folder_at(const std::string& path) {
 }
 
 // As for `**`, a symbolic link to a folder is not followed.
-std::expected<void, Failure> add_folder(const std::string& folder, const MayEnter& may_enter, FoundFiles& found) {
+TableListing list_folder(const std::string& folder, const MayEnter& may_enter) {
   namespace fs = std::filesystem;
   if (!may_enter(folder))
-    return std::unexpected(
-        Failure{ErrorKind::denied, folder + " is a folder, and the sandbox does not grant all files below it"});
-  std::vector<std::string> paths;
+    throw Failure{ErrorKind::denied, folder + " is a folder, and the sandbox does not grant all files below it"};
+  TableListing listing{.folder = fs::path(folder) / "", .is_whole_folder = true};
+  listing.searched = {listing.folder};
   std::error_code error, ignored;
   std::size_t entries = 0;
   for (fs::recursive_directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
     if (++entries > folder_entries_max)
-      return std::unexpected(
-          Failure{ErrorKind::limit_exceeded,
-                  fmt::format("the folder {} has more than {} files; use a pattern", folder, folder_entries_max)});
-    const std::string name = at->path().filename();
-    if (name == "_delta_log")
-      found.warnings.push_back(
-          folder + " has a Delta table, whose log is not read, so rows that were deleted or updated may appear");
-    if (!is_data_of_folder(name))
+      throw Failure{ErrorKind::limit_exceeded,
+                    fmt::format("the folder {} has more than {} files; use a pattern", folder, folder_entries_max)};
+    listing.note(at->path().native() + (at->is_directory(ignored) ? "/" : ""));
+    if (!is_data_of_folder(name_in(at->path().native())))
       at.disable_recursion_pending();
     else if (at->is_regular_file(ignored))
-      paths.push_back(at->path());
+      listing.paths.push_back(at->path());
   }
-  if (error) return std::unexpected(file_failure("list all files in", folder, error.value()));
-  if (paths.empty())
-    return std::unexpected(
-        Failure{ErrorKind::not_found,
-                "the folder " + folder + " has no files, apart from any whose names begin with `_` or `.`"});
-  std::ranges::sort(paths);
-  found.paths.insert(found.paths.end(), paths.begin(), paths.end());
-  return {};
+  if (error) throw file_failure("list all files in", folder, error.value());
+  std::ranges::sort(listing.paths);
+  return listing;
 }
 
 // `parquet` leaves such files out by itself.
@@ -88,24 +81,76 @@ void warn_of_unfinished_task(const std::string& pattern, const std::vector<std::
         as_literal(pattern), *copy));
 }
 
-std::expected<void, Failure> add_files_of(const std::string& pattern, const MayEnter& may_enter, FoundFiles& found) {
-  std::vector<std::string> folders;
-  const auto paths = list_files(pattern, &folders);
-  if (!paths) return std::unexpected(paths.error());
-  if (const std::string path = with_home(pattern); (paths->empty() || paths->front() == path) && is_folder_at(path))
-    return add_folder(path, may_enter, found);
-  // With `**` the files in the folders are matched as well.
-  if (pattern.ends_with("**") || pattern.ends_with("**/*")) folders.clear();
-  if (paths->empty())
-    return std::unexpected(Failure{
-        ErrorKind::not_found,
-        "no file matches " + as_literal(pattern) + (folders.empty() ? "" : ": " + about_folders(pattern, folders))});
-  if (!folders.empty() && (std::ranges::any_of(folders, is_partition) || std::ranges::all_of(*paths, is_marker)))
-    found.warnings.push_back("files(" + as_literal(pattern) + "): " + about_folders(pattern, folders));
-  warn_of_unfinished_task(pattern, *paths, found);
-  found.paths.insert(found.paths.end(), paths->begin(), paths->end());
-  return {};
-}
+class LocalStorage final : public TableStorage {
+ public:
+  LocalStorage(const std::string& pattern, const MayEnter& may_enter)
+      : pattern_(pattern), path_(with_home(pattern)), may_enter_(may_enter) {}
+
+  void add_to(FoundFiles& found) {
+    ChosenFiles chosen = choose_files(*this);
+    const std::vector<std::string> paths = chosen.among(std::move(paths_));
+    if (chosen.is_nothing()) throw Failure{ErrorKind::not_found, why_nothing_matches()};
+    if (!folders_.empty() && (std::ranges::any_of(folders_, is_partition) || std::ranges::all_of(paths, is_marker)))
+      found.warnings.push_back("files(" + as_literal(pattern_) + "): " + about_folders(pattern_, folders_));
+    warn_of_unfinished_task(pattern_, paths, found);
+    found.warnings.insert(found.warnings.end(), chosen.warnings.begin(), chosen.warnings.end());
+    found.tables.append(std::move(chosen.tables), found.paths.size());
+    found.paths.insert(found.paths.end(), paths.begin(), paths.end());
+  }
+
+ private:
+  std::string why_nothing_matches() const {
+    if (is_folder_) return "the folder " + path_ + " has no files, apart from any whose names begin with `_` or `.`";
+    return "no file matches " + as_literal(pattern_) +
+           (folders_.empty() ? "" : ": " + about_folders(pattern_, folders_));
+  }
+
+  TableListing list() override {
+    folders_.clear();
+    TableListing listing{or_throw(list_files(pattern_, &folders_)),
+                         std::string(folder_in(path_.substr(0, path_.find_first_of("*?[{\\"))))};
+    is_folder_ = (listing.paths.empty() || listing.paths.front() == path_) && is_folder_at(path_);
+    if (is_folder_) listing = list_folder(path_, may_enter_);
+    // With `**` the files in the folders are matched as well.
+    if (is_folder_ || pattern_.ends_with("**") || pattern_.ends_with("**/*")) folders_.clear();
+    paths_ = listing.paths;
+    listing.is_single_file = paths_ == Names{path_};
+    return listing;
+  }
+
+  std::vector<Names> names_with(const Names& prefixes) override {
+    std::vector<Names> all;
+    for (const std::string& prefix : prefixes) {
+      Names& names = all.emplace_back();
+      std::error_code error, ignored;
+      for (std::filesystem::directory_iterator at(std::string(folder_in(prefix)) + ".", error), end;
+           !error && at != end; at.increment(error))
+        if (const std::string_view name = name_in(at->path().native()); name.starts_with(name_in(prefix)))
+          names.push_back(std::string(name) + (at->is_directory(ignored) ? "/" : ""));
+    }
+    return all;
+  }
+
+  std::vector<std::string> read(const Names& paths) override {
+    std::vector<std::string> contents;
+    std::size_t total_bytes = 0;
+    for (const std::string& path : paths) {
+      require_grant(may_enter_, path);
+      std::error_code error;
+      const std::uintmax_t size = std::filesystem::file_size(path, error);  // It fails for a pipe, which could block.
+      if (error) throw file_failure("read", path, error.value());
+      count_read(total_bytes, size);
+      if (!std::ifstream(path).read(contents.emplace_back(size, '\0').data(), static_cast<std::streamsize>(size)))
+        throw file_failure("read", path, errno);
+    }
+    return contents;
+  }
+
+  const std::string pattern_, path_;
+  const MayEnter& may_enter_;
+  std::vector<std::string> paths_, folders_;  // The pattern has matched these.
+  bool is_folder_ = false;
+};
 
 // The identities come first. If a file still has its identity when it is opened, its stamp is that of the same file.
 void add_stamps(FoundFiles& found) {
@@ -124,16 +169,16 @@ using Found = std::expected<FoundFiles, Failure>;
 
 // A save may replace a table between the listing of its parts and the look at their identities. So the parts are listed
 // again after that. If they are then opened with those identities, the second listing was of the same version.
-Found one_version_of(const std::function<Found()>& search) {
+Found one_version_of(const std::function<FoundFiles()>& search) {
   // The old version of a folder is removed, perhaps while it is being listed.
   const auto list = [&] {
-    Found first = search();
-    return first || first.error().kind != ErrorKind::not_found ? std::move(first) : search();
+    Found first = or_failure(search);
+    return first || first.error().kind != ErrorKind::not_found ? std::move(first) : or_failure(search);
   };
   Found found = list();
   for (unsigned tries = 1; found; ++tries) {
     add_stamps(*found);
-    if (found->identities.empty()) break;
+    if (found->identities.empty() || found->tables.files.size() == found->paths.size()) break;
     Found again = list();
     const bool has_all = std::ranges::count(found->identities, identity_of_missing_file) == 0;
     if (again && again->paths == found->paths && (has_all || tries == listings_max)) break;
@@ -153,9 +198,9 @@ Found one_version_of(const std::function<Found()>& search) {
 }  // namespace
 
 Found find_files(const std::string& pattern, const MayEnter& may_enter) {
-  Found result = one_version_of([&]() -> Found {
+  Found result = one_version_of([&] {
     FoundFiles found;
-    if (const auto added = add_files_of(pattern, may_enter, found); !added) return std::unexpected(added.error());
+    LocalStorage(pattern, may_enter).add_to(found);
     return found;
   });
   if (result && result->paths == std::vector{pattern}) result->identities.clear();  // It is not read as a table.
@@ -164,15 +209,14 @@ Found find_files(const std::string& pattern, const MayEnter& may_enter) {
 
 Found find_each_file(std::span<const std::string> names, const MayEnter& may_enter) {
   if (names.empty()) return std::unexpected(Failure{ErrorKind::not_found, "files: the list of paths is empty"});
-  return one_version_of([&]() -> Found {
+  return one_version_of([&] {
     FoundFiles found;
     for (const std::string& name : names) {
-      if (name.contains('\0'))
-        return std::unexpected(Failure{ErrorKind::not_found, "a path cannot contain a NUL byte"});
+      if (name.contains('\0')) throw Failure{ErrorKind::not_found, "a path cannot contain a NUL byte"};
       if (access(name.c_str(), F_OK) == 0 && !is_folder_at(name))
         found.paths.push_back(name);
-      else if (const auto added = add_files_of(name, may_enter, found); !added)
-        return std::unexpected(added.error());
+      else
+        LocalStorage(name, may_enter).add_to(found);
     }
     return found;
   });

@@ -11,6 +11,7 @@
 
 #include "runtime/drivers/driver.h"
 #include "runtime/drivers/sources/file_list.h"
+#include "runtime/drivers/tables/table_search.h"
 
 namespace m31::runtime {
 
@@ -20,12 +21,11 @@ struct FoundFiles {
   std::vector<std::uint64_t> identities;  // See identities_of_parts.
   std::uint64_t bytes = 0;
   std::vector<std::string> warnings;
-  auto fields() { return std::tie(paths, stamps, identities, bytes, warnings); }
+  TableFacts tables;
+  auto fields() { return std::tie(paths, stamps, identities, bytes, warnings, tables); }
 };
 
-// The path of a folder stands for the files of a table below it (table_folder.h), provided that this allows it.
-using MayEnter = std::function<bool(const std::string& folder)>;
-
+// The path of a folder stands for the files of a table below it.
 // Nothing to count would look like counting nothing, so it is an error if no file matches.
 std::expected<FoundFiles, Failure> find_files(const std::string& pattern, const MayEnter& may_enter);
 // Each name is the path of a file or, if there is no such file, a pattern. Their order is kept.

@@ -32,6 +32,7 @@
 #include "kernel/vm/stage_figures.h"
 #include "runtime/drivers/sources/flow_traffic.h"
 #include "runtime/base/io/io_thread.h"
+#include "runtime/drivers/tables/table_facts.h"
 
 namespace m31::runtime {
 
@@ -54,6 +55,7 @@ struct Flow {
   std::vector<std::string> paths;          // of files; of a descriptor and a space its name
   std::vector<std::uint64_t> sizes;        // There is one for each path if they can be read again, and none otherwise.
   std::vector<FileStamp> stamps;           // Local and stored files have one for each size.
+  TableFacts tables;
   vm::About about;
   std::shared_ptr<const StoredLayout> layout;   // It is null unless members of a shared store hold the files.
   // These are the names and labels to which rules of `fs.place` confine some of the stored files, if that was looked up.
@@ -108,6 +110,7 @@ class ChunkProducer {
 struct OpenedFlow {
   std::shared_ptr<ChunkProducer> producer;
   std::shared_ptr<Flow> flow;
+  std::vector<std::string> warnings;
 };
 using FlowOpened = std::function<void(std::expected<OpenedFlow, Failure>)>;
 

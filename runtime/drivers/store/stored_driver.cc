@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <map>
 
-#include "runtime/drivers/tables/table_folder.h"
+#include "runtime/drivers/or_throw.h"
+#include "runtime/drivers/store/stored_search.h"
 #include "runtime/drivers/store/import_job.h"
 #include "runtime/drivers/store/file_placement.h"
 #include "runtime/drivers/store/fs_call.h"
@@ -90,10 +91,7 @@ std::expected<std::vector<store::FileRecord>, Failure> StoredDriver::matching(co
   auto here = files(false);
   if (!here) return std::unexpected(here.error());
   if (!*here) return std::vector<store::FileRecord>();
-  auto found = (*here)->list(pattern.prefix(), [&](std::string_view path) { return pattern.matches(path); });
-  // Brackets and braces are common in names: if they match nothing, they are taken literally.
-  if (const std::string& literal = pattern.literal(); found && found->empty() && literal.find_first_of("[{") != std::string::npos && literal.size() <= store::path_bytes_max)
-    found = (*here)->list(literal, [&](std::string_view path) { return path == literal; });
+  auto found = stored_matches(**here, pattern, nullptr);
   if (!found) return std::unexpected(failure_of(found.error()));
   return std::move(*found);
 }
@@ -109,25 +107,23 @@ std::vector<std::string> StoredDriver::next_parts(std::string_view start) {
   return paths;
 }
 
-void StoredDriver::open_flow(std::string pattern, bool may_be_folder, Datum labels, FlowAnswer answer) {
-  const bool accepted = io_.pool().submit([this, pattern = std::move(pattern), may_be_folder, labels = std::move(labels), answer] {
+void StoredDriver::open_flow(std::string pattern, MayEnter may_enter, Datum labels, FlowAnswer answer) {
+  const bool accepted = io_.pool().submit([this, pattern = std::move(pattern), may_enter = std::move(may_enter), labels = std::move(labels), answer] {
     auto read = pattern_of(pattern);
     if (!read) return answer(std::unexpected(read.error()));
     auto here = files(false);
     if (!here) return answer(std::unexpected(here.error()));
     if (!*here) return answer(std::unexpected(none_matches(pattern)));
     store::FileReader reader(**here);   // before the list: what that names is kept for it
-    auto found = matching(*read);
+    StoredSearch search{**here, *read, may_enter};
+    if (labels.kind != DatumKind::none) search.narrow = [&](auto& records) { or_throw(keep_labeled(**here, labels, records)); };
+    auto found = or_failure([&] { return find_stored_files(search); });
     if (!found) return answer(std::unexpected(found.error()));
-    if (const std::string folder = stored_path(pattern) + "/"; found->empty() && may_be_folder && read->is_plain() && folder.size() < store::path_bytes_max) {
-      auto below = (*here)->list(folder, [&](std::string_view path) { return is_data_of_folder(path.substr(folder.size())); });
-      if (!below) return answer(std::unexpected(failure_of(below.error())));
-      *found = std::move(*below);
-    }
-    if (found->empty()) return answer(std::unexpected(read->is_plain() ? not_stored(stored_path(pattern)) : none_matches(pattern)));
-    if (labels.kind != DatumKind::none)
-      if (const auto kept = keep_labeled(**here, labels, *found); !kept) return answer(std::unexpected(kept.error()));
-    answer(make_stored_flow(io_, **here, std::move(*found), std::move(reader)));
+    if (found->chosen.is_nothing()) return answer(std::unexpected(read->is_plain() ? not_stored(stored_path(pattern)) : none_matches(pattern)));
+    OpenedFlow opened = make_stored_flow(io_, **here, std::move(found->records), std::move(reader));
+    opened.flow->tables = std::move(found->chosen.tables);
+    opened.warnings = std::move(found->chosen.warnings);
+    answer(std::move(opened));
   });
   if (!accepted) answer(std::unexpected(node_is_stopping()));
 }

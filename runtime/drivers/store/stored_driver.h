@@ -23,6 +23,7 @@
 #include "runtime/drivers/call_queue.h"
 #include "runtime/drivers/store/store_source.h"
 #include "runtime/drivers/store/stored_source.h"
+#include "runtime/drivers/tables/table_search.h"
 
 namespace m31::store {
 class FileWriter;
@@ -47,7 +48,7 @@ class StoredDriver final : public Driver {
 
   // The stored files that match a pattern, and conditions on labels (None: any), as a flow. Called back on the pool.
   using FlowAnswer = std::function<void(std::expected<OpenedFlow, Failure>)>;
-  void open_flow(std::string pattern, bool may_be_folder, data::Datum labels, FlowAnswer answer);
+  void open_flow(std::string pattern, MayEnter may_enter, data::Datum labels, FlowAnswer answer);
   // The same for these files, of which a missing one is empty. Blocks.
   std::expected<OpenedFlow, Failure> reopen_flow(std::span<const std::string> paths);
 

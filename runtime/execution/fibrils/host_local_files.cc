@@ -100,6 +100,7 @@ vm::HostStatus FibrilHost::open_files(vm::HostCall& call) {
       auto files = std::make_shared<FileList>(std::move(found.paths), std::move(found.stamps));
       files->pin(std::move(found.identities));
       FlowSource* const source = make_files_source(node.io(), std::move(files), make_wake, found.bytes);
+      source->flow()->tables = std::move(found.tables);
       source->ask(refusal_to_read, "host");
       pending->processor->on_flow(*pending, source, source->flow());
     });

@@ -401,6 +401,8 @@ FlowOpened FibrilHost::await_flow(HostCall& call, std::string_view capability) {
   return [pending, capability](std::expected<OpenedFlow, Failure> opened) {
     pending->processor->deliver([pending, capability, opened = std::move(opened)] {
       if (!opened) return pending->processor->on_reply(*pending, std::unexpected(opened.error()));
+      for (const std::string& warning : opened->warnings)
+        if (pending->fibril) pending->processor->host().warn(*pending->fibril->vm, warning);
       FlowSource* source = make_source(opened->producer, opened->flow, make_wake);
       source->ask(refusal_to_read, capability);
       pending->processor->on_flow(*pending, source, opened->flow);
@@ -412,7 +414,9 @@ HostStatus FibrilHost::open_stored(HostCall& call) {
   if (flush_first(call)) return HostStatus::blocked;
   auto& driver = static_cast<StoredDriver&>(*node_of(record_of(call.fibril)).driver("stored"));
   const std::string pattern(vm::text_of(call.args[0]));
-  driver.open_flow(pattern, may_read_below(record_of(call.fibril).sandbox, true, pattern), call.arg_count > 1 ? vm::read(call.types[1], call.args[1]) : data::Datum(), await_flow(call, "fs"));
+  Sandbox* const sandbox = record_of(call.fibril).sandbox;
+  const auto may_enter = [held = sandbox ? hold(*sandbox) : nullptr](const std::string& folder) { return may_read_below(held.get(), true, folder); };
+  driver.open_flow(pattern, may_enter, call.arg_count > 1 ? vm::read(call.types[1], call.args[1]) : data::Datum(), await_flow(call, "fs"));
   return HostStatus::blocked;
 }
 

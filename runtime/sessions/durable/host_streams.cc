@@ -59,12 +59,17 @@ std::optional<std::string> HostStreams::describe(const vm::ChunkSource& source, 
   if (!files || !files->is_saved()) return std::nullopt;
   const Flow& flow = *files->flow();
   if ((is_unread && flow.has_begun) || flow.paths.size() > codec::items_max) return std::nullopt;
-  return codec::encode(SavedFiles{flow.from == Flow::From::stored, machine_, flow.paths, flow.stamps});
+  return codec::encode(SavedFiles{flow.from == Flow::From::stored, machine_, flow.paths, flow.stamps}) +
+         (flow.tables.empty() ? "" : codec::encode(flow.tables));
 }
 
 std::expected<words::Counted<vm::ChunkSource>, std::string> HostStreams::reopen(std::string_view description,
                                                                                 const words::StreamMark& from) {
-  const SavedFiles saved = codec::decode<SavedFiles>(description).value_or(SavedFiles());
+  SavedFiles saved;
+  TableFacts tables;  // They only follow if there are any, so a checkpoint of an earlier release has the same form.
+  if (!codec::read(description, saved) || (!description.empty() && !codec::read(description, tables)) ||
+      !description.empty())
+    saved = {};
   const std::size_t count = saved.paths.size();
   if (from.text >= count || saved.stamps.size() != count) return std::unexpected("its position is malformed");
   if (!saved.is_stored && saved.machine != machine_) return std::unexpected("its files are on another machine");
@@ -84,6 +89,7 @@ std::expected<words::Counted<vm::ChunkSource>, std::string> HostStreams::reopen(
                            saved.is_stored ? source->flow()->stamps[i] : present_stamp(saved.paths[i])))
       return std::unexpected(saved.paths[i] + " has changed since it was opened");
   source->ask(refusal_to_read, saved.is_stored ? "fs" : "host");
+  source->flow()->tables = std::move(tables);
   source->flow()->done = bytes_of_first(saved, from.text) + from.offset;
   session_.watch(source->flow());
   return source;

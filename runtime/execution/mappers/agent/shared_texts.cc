@@ -14,7 +14,7 @@ words::Counted<FlowSource> SharedTexts::open(std::span<const TextAddress> addres
     for (const TextAddress& each : addresses)
       set->objects.push_back(
           {"an object", each.location, {.etag = each.etag, .size_bytes = each.stamp.size_bytes}, true});
-    auto [producer, flow] = make_object_flow(io_, std::move(set));
+    auto [producer, flow, warnings] = make_object_flow(io_, std::move(set));
     return words::Counted<FlowSource>(make_source(std::move(producer), std::move(flow), nullptr));
   }
   std::vector<std::string> paths;

@@ -1,4 +1,4 @@
-// Turns an error of the store into a thrown Failure, as or_throw does (save_context.h).
+// Turns an error of the store into a thrown Failure, as or_throw does.
 #pragma once
 
 #include "runtime/drivers/store/fs_call.h"
