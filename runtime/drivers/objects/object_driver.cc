@@ -30,7 +30,7 @@ void ObjectDriver::open_flow(Call call, const FlowOpened& opened) {
 
 std::expected<OpenedFlow, Failure> ObjectDriver::open(NativeFibril& self, const Call& call) {
   try {
-    auto set = find_objects(self, io_, *client_, *parsers_, call);
+    auto set = find_objects(self, io_, {*client_, call.allows, call.sandbox}, *parsers_, call);
     if (!set) return std::unexpected(std::move(set.error()));
     return make_object_flow(io_, std::move(*set));
   } catch (const std::bad_alloc&) {

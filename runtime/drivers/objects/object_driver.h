@@ -26,6 +26,7 @@ class ObjectDriver final : public Driver {
   // The address is the first argument of `call`. `opened` is called once, on any thread.
   void open_flow(Call call, const FlowOpened& opened);
   HttpClient& client() { return *client_; }  // `http.save` uses the same connections.
+  ParseClient& parsers() { return *parsers_; }
 
  private:
   std::expected<OpenedFlow, Failure> open(NativeFibril& self, const Call& call);

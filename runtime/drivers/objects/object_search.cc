@@ -3,23 +3,21 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <unordered_set>
 
 #include "kernel/base/strings.h"
-#include "kernel/base/utf8.h"
-#include "kernel/data/query_text.h"
 #include "kernel/data/rows.h"
 #include "runtime/base/addresses/path_pattern.h"
 #include "runtime/drivers/call_queue.h"
-#include "runtime/drivers/payload_items.h"
-#include "runtime/drivers/tables/table_folder.h"
+#include "runtime/drivers/objects/key_search.h"
+#include "runtime/drivers/objects/side_by_side.h"
+#include "runtime/drivers/or_throw.h"
 
 namespace m31::runtime {
 namespace {
 
 using Added = std::expected<void, Failure>;
 
-constexpr std::size_t objects_max = 1'000'000, address_bytes_max = 16'384;
+constexpr std::size_t address_bytes_max = 16'384;
 
 std::unexpected<Failure> failure(ErrorKind kind, std::string message) {
   return std::unexpected(Failure{kind, std::move(message)});
@@ -56,123 +54,94 @@ std::expected<RemoteObject, Failure> object_in(const std::string& bucket, std::s
   return RemoteObject{address.shown(), std::move(*target)};
 }
 
-class BucketListing {
+class BucketStorage final : public TableStorage {
  public:
-  BucketListing(ObjectSet& set, ParseClient& parsers, std::string bucket, std::string written, PathPattern pattern,
-                bool is_folder)
-      : set_(set),
-        parsers_(parsers),
-        bucket_(std::move(bucket)),
-        written_(std::move(written)),
-        pattern_(std::move(pattern)),
-        is_folder_(is_folder),
-        name_(fmt::format("s3://{}/{}", bucket_, data::without_controls(written_))) {}
+  BucketStorage(NativeFibril& self, IoThread& io, BucketListing::Place place, S3Address address)
+      : self_(self), io_(io), place_(std::move(place)), address_(std::move(address)) {}
 
-  Added add_matches(NativeFibril& self, std::uint64_t fibril) {
-    std::unordered_set<std::string> tokens;
-    for (std::string token; tokens.insert(token).second;) {
-      const auto page = read_page(self, token, fibril);
-      if (!page) return std::unexpected(page.error());
-      if (Added added = add_page(*page); !added) return added;
-      token = page->front().text.view();
-      if (token.empty()) return finish();
+  void add_to(ObjectSet& set) {
+    ChosenFiles chosen = choose_files(*this);
+    if (chosen.is_nothing()) throw search_->none_matches();
+    for (ListedObject& listed : chosen.among(search_->take_matches())) {
+      RemoteObject& object = set.objects.emplace_back(or_throw(object_in(address_.bucket, listed.key)));
+      object.version = std::move(listed.version);
+      object.has_ranges = object.version.size_bytes.has_value();
+      set.total_bytes += object.version.size_bytes.value_or(0);
     }
-    return failure(ErrorKind::bad_data, "cannot list " + name_ + ": the server sends the same pages again and again");
+    set.tables = std::move(chosen.tables);
+    set.warnings = std::move(chosen.warnings);
   }
 
  private:
-  using Page = std::expected<std::vector<data::Datum>, Failure>;  // See runtime/sidecars/parse/s3_listing.h.
-
-  std::string query(const std::string& token) const {
-    const std::size_t wildcard = written_.find_first_of("*?[{\\");
-    const bool is_one_level = written_.find('/', wildcard) == std::string::npos && !written_.contains("**");
-    return fmt::format("?list-type=2&encoding-type=url&prefix={}{}{}",
-                       data::percent_encoded(written_.substr(0, wildcard)), is_one_level ? "&delimiter=%2F" : "",
-                       token.empty() ? "" : "&continuation-token=" + data::percent_encoded(token));
+  TableListing list() override {
+    search_ = std::make_unique<KeySearch>(place_, address_.key);
+    return search_->run(self_, io_);
   }
 
-  Page read_page(NativeFibril& self, const std::string& token, std::uint64_t fibril) {
-    auto response = set_.server.ask(self, {.name = name_, .target = query(token)});
-    if (!response) return std::unexpected(response.error());
-    const auto page = std::make_shared<std::optional<Page>>();
-    parsers_.submit({ParseTask::s3_listing,
-                     {},
-                     std::move(response->body),
-                     fibril,
-                     [page, waiter = self.weak_from_this()](const std::expected<data::Text, Failure>& payload) {
-                       *page = payload ? items_of(*payload) : std::unexpected(payload.error());
-                       if (const auto waiting = waiter.lock(); waiting && !waiting->cancelled()) waiting->wake();
-                     }});
-    for (;;) {
-      std::optional<Page>& parsed = *page;
-      if (parsed && *parsed && (*parsed)->size() % 3 == 1) return std::move(*parsed);
-      if (parsed)
-        return failure(ErrorKind::bad_data,
-                       fmt::format("cannot list {}: {}", name_, *parsed ? "it is damaged" : parsed->error().message));
-      if (self.park() == Wake::cancelled) return std::unexpected(call_was_cancelled());
-    }
+  // A policy may allow listing only the prefix of the pattern.
+  std::vector<Names> names_with(const Names& prefixes) override {
+    std::vector<Names> all(prefixes.size());
+    side_by_side(self_, io_, all.size(), [&](NativeFibril& worker, std::size_t i) {
+      auto names = or_failure(
+          [&] { return BucketListing(place_, prefixes[i], BucketListing::Depth::one_level).all_names(worker); });
+      if (names || names.error().kind != ErrorKind::denied) all[i] = or_throw(std::move(names));
+    });
+    return all;
   }
 
-  Added add_page(const std::vector<data::Datum>& page) {
-    for (std::size_t i = 1; i < page.size(); i += 3) {
-      const std::string_view key = page[i].text.view();
-      const bool is_match = pattern_.matches_visibly(key);
-      has_hidden_match_ = has_hidden_match_ || (!is_match && pattern_.matches(key));
-      // A key that ends in a slash stands for a folder.
-      if (key.ends_with('/') || (!is_match && key != written_)) continue;
-      if (is_folder_ && !is_data_of_folder(key.substr(std::min(key.size(), written_.find_first_of("*?[{\\")))))
-        continue;
-      auto object = object_in(bucket_, key);
-      if (!object) return std::unexpected(object.error());
-      object->version = {.etag = std::string(page[i + 2].text.view()),
-                         .size_bytes = whole_number(page[i + 1].text.view())};
-      object->has_ranges = object->version.size_bytes.has_value();
-      (is_match ? matches_ : literal_).emplace_back(key, std::move(*object));
-      if (matches_.size() + literal_.size() > objects_max)
-        return failure(ErrorKind::limit_exceeded,
-                       fmt::format("more than {} objects match {}: use a narrower pattern", objects_max, name_));
-    }
-    return {};
+  std::vector<std::string> read(const Names& paths) override {
+    std::vector<std::string> contents(paths.size());
+    std::size_t total_bytes = 0;
+    side_by_side(self_, io_, paths.size(), [&](NativeFibril& worker, std::size_t i) {
+      const RemoteObject object = or_throw(object_in(address_.bucket, paths[i]));
+      Added fits;
+      const auto begin = [&] {
+        total_bytes -= std::exchange(contents[i], {}).size();
+        return HttpHeaders();
+      };
+      const auto keep = [&](const HttpResponse&, std::string_view bytes) {
+        fits = or_failure([&] { count_read(total_bytes, bytes.size()); });
+        if (fits) contents[i] += bytes;
+        return fits ? BodyWish::more : BodyWish::stop;
+      };
+      or_throw(place_.server.ask(worker, {.name = object.name, .target = object.target, .begin = begin, .sink = keep}));
+      or_throw(fits);
+    });
+    return contents;
   }
 
-  // As for files, brackets and braces are taken literally if nothing matches.
-  Added finish() {
-    if (matches_.empty()) matches_ = std::move(literal_);
-    const char* const hint = has_hidden_match_ ? "a wildcard does not match the dot that starts a name, but `.*` does"
-                                               : "`*` does not match a slash, but `**/` does";
-    if (matches_.empty()) return failure(ErrorKind::not_found, fmt::format("no object matches {} ({})", name_, hint));
-    std::ranges::sort(matches_, {}, &Keyed::first);
-    for (auto& [key, object] : matches_) {
-      set_.total_bytes += object.version.size_bytes.value_or(0);
-      set_.objects.push_back(std::move(object));
-    }
-    return {};
-  }
+  bool replaces_folders_at_once() const override { return false; }
+  std::string shown(const std::string& path) const override { return S3Address{address_.bucket, path}.shown(); }
+  void run_blocking(const std::function<void()>& job) override { self_.run_blocking(io_.pool(), job); }
+  void pause(std::chrono::milliseconds duration) override { self_.sleep_until(deadline_after(duration)); }
 
-  using Keyed = std::pair<std::string, RemoteObject>;
-  ObjectSet& set_;
-  ParseClient& parsers_;
-  const std::string bucket_, written_;
-  const PathPattern pattern_;
-  const bool is_folder_;  // The program has named a folder, and `**` was appended to that.
-  const std::string name_;
-  std::vector<Keyed> matches_, literal_;
-  bool has_hidden_match_ = false;
+  NativeFibril& self_;
+  IoThread& io_;
+  const BucketListing::Place place_;
+  const S3Address address_;
+  std::unique_ptr<KeySearch> search_;
 };
 
-Added add_from_bucket(NativeFibril& self, ObjectSet& set, ParseClient& parsers, const std::string& bucket,
-                      const std::string& key, std::uint64_t fibril) {
-  if (key.empty())
+Added add_from_bucket(NativeFibril& self, IoThread& io, ObjectSet& set, ParseClient& parsers, S3Address address,
+                      std::uint64_t fibril) {
+  if (address.key.empty())
     return failure(ErrorKind::value_error,
-                   fmt::format("s3://{0}/ is a folder: write s3://{0}/* for the objects in it", bucket));
-  const std::string written = key.ends_with('/') ? key + "**" : key;
-  auto pattern = PathPattern::read(written);
-  if (!pattern) return failure(ErrorKind::value_error, pattern.error());
-  if (!pattern->is_plain())
-    return BucketListing(set, parsers, bucket, written, std::move(*pattern), key.ends_with('/'))
-        .add_matches(self, fibril);
-  auto object = object_in(bucket, key);
-  return object ? add_probed(self, set, std::move(*object)) : std::unexpected(object.error());
+                   fmt::format("s3://{0}/ is a folder: write s3://{0}/* for the objects in it", address.bucket));
+  const auto add_listed = [&] {
+    const std::string name = address.shown() + (address.key.ends_with('/') ? "**" : "");
+    BucketStorage(self, io, {set.server, parsers, name, "read", fibril}, address).add_to(set);
+  };
+  if (const auto pattern = PathPattern::read(address.key);
+      !pattern || !pattern->is_plain() || address.key.ends_with('/'))
+    return or_failure(add_listed);
+  auto object = object_in(address.bucket, address.key);
+  Added as_object = object ? add_probed(self, set, std::move(*object)) : std::unexpected(object.error());
+  if (as_object || as_object.error().kind != ErrorKind::not_found) return as_object;
+  address.key += '/';
+  Added as_folder = or_failure(add_listed);
+  const bool has_no_folder =
+      !as_folder && (as_folder.error().kind == ErrorKind::not_found || as_folder.error().kind == ErrorKind::denied);
+  return has_no_folder ? as_object : as_folder;
 }
 
 Added add_from_web(NativeFibril& self, ObjectSet& set, std::string_view address) {
@@ -186,25 +155,18 @@ Added add_from_web(NativeFibril& self, ObjectSet& set, std::string_view address)
 
 }  // namespace
 
-std::expected<std::shared_ptr<ObjectSet>, Failure> find_objects(NativeFibril& self, IoThread& io, HttpClient& client,
-                                                                ParseClient& parsers, const Call& call) {
+std::expected<std::shared_ptr<ObjectSet>, Failure> find_objects(NativeFibril& self, IoThread& io,
+                                                                const BucketAccess& access, ParseClient& parsers,
+                                                                const Call& call) {
   const std::string_view address = call.args[0].text.view();
   if (address.size() > address_bytes_max) return failure(ErrorKind::value_error, "the address has more than 16 KiB");
   const std::optional<S3Address> in_bucket = S3Address::of(address);
-  if (!in_bucket) {
-    auto set = std::make_shared<ObjectSet>(ObjectServer(client, call.allows, std::nullopt));
-    if (const Added added = add_from_web(self, *set, address); !added) return std::unexpected(added.error());
-    return set;
-  }
-  const auto& [name, key] = *in_bucket;
-  std::expected<AwsSettings, Failure> settings = std::unexpected(node_is_stopping());
-  self.run_blocking(io.pool(), [&] { settings = find_aws_settings(call.sandbox.get()); });
-  if (!settings) return std::unexpected(settings.error());
-  auto bucket = S3Bucket::open(name, std::move(*settings));
-  if (!bucket) return std::unexpected(bucket.error());
-  auto set = std::make_shared<ObjectSet>(ObjectServer(client, call.allows, std::move(*bucket)));
-  if (const Added added = add_from_bucket(self, *set, parsers, name, key, call.fibril); !added)
-    return std::unexpected(added.error());
+  auto server = in_bucket ? access.open_bucket(self, io, in_bucket->bucket) : access.open_web();
+  if (!server) return std::unexpected(server.error());
+  auto set = std::make_shared<ObjectSet>(std::move(*server));
+  const Added added =
+      in_bucket ? add_from_bucket(self, io, *set, parsers, *in_bucket, call.fibril) : add_from_web(self, *set, address);
+  if (!added) return std::unexpected(added.error());
   return set;
 }
 

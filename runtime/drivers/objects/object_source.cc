@@ -189,7 +189,9 @@ OpenedFlow make_object_flow(IoThread& io, std::shared_ptr<ObjectSet> set) {
   }
   const vm::TextRange all{0, set->objects.size()};
   if (flow->sizes.size() < all.end) flow->sizes.clear();
-  return {std::make_shared<ObjectProducer>(io, std::move(set), all), std::move(flow)};
+  flow->tables = std::move(set->tables);
+  std::vector<std::string> warnings = std::move(set->warnings);
+  return {std::make_shared<ObjectProducer>(io, std::move(set), all), std::move(flow), std::move(warnings)};
 }
 
 }  // namespace m31::runtime

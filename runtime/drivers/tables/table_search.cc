@@ -71,9 +71,7 @@ class TableSearch {
     std::vector<bool> is_listed;  // It has an item for each file of the snapshot.
   };
 
-  std::string shown(std::string_view folder) const {
-    return storage_.shown(folder.empty() ? "./" : std::string(folder));
-  }
+  std::string shown(std::string_view folder) const { return storage_.shown(std::string(folder)); }
 
   bool was_searched(std::string_view folder) const {
     const auto after = listing_.searched.upper_bound(folder);

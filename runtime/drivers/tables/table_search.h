@@ -43,7 +43,7 @@ class TableStorage {
   virtual std::vector<Names> names_with(const Names& prefixes) = 0;
   virtual std::vector<std::string> read(const Names& paths) = 0;  // It calls `count_read` before it keeps any bytes.
   virtual bool replaces_folders_at_once() const { return true; }
-  virtual std::string shown(const std::string& path) const { return path; }
+  virtual std::string shown(const std::string& path) const { return path.empty() ? "./" : path; }
   // The defaults of these two are for a thread that may block.
   virtual void run_blocking(const std::function<void()>& job) { job(); }
   virtual void pause(std::chrono::milliseconds duration);

@@ -25,14 +25,14 @@ struct Listing {
     field = nullptr;
     if (++depth == 1) root = name;
     if (depth == 2) {
-      is_in_object = name == "Contents";
+      is_in_object = name == "Contents" || name == "CommonPrefixes";
       if (is_in_object) objects.emplace_back();
       if (name == "NextContinuationToken") field = &next_token;
       if (name == "IsTruncated") field = &is_truncated;
       if (name == "EncodingType") field = &encoding;
     }
     if (depth == 3 && is_in_object) {
-      if (name == "Key") field = &objects.back().key;
+      if (name == "Key" || name == "Prefix") field = &objects.back().key;
       if (name == "Size") field = &objects.back().size;
       if (name == "ETag") field = &objects.back().etag;
     }

@@ -8,7 +8,7 @@
 namespace m31::runtime {
 
 // The first item is the token for the next page, which is empty on the last. The key, the size and the ETag of each
-// object follow.
+// object follow. A common prefix is given like an object, but without the last two.
 ParseResult read_s3_listing(std::string_view xml, Payload& items);
 
 }  // namespace m31::runtime

@@ -1,0 +1,73 @@
+"""A bucket `b` in memory, for tests that have no MinIO. It checks no
+signatures, and only takes objects that are written in one request."""
+import hashlib
+import urllib.parse
+
+from object_servers import Answer, ObjectTest, from_memory
+
+
+def query_of(request):
+    return dict(urllib.parse.parse_qsl(request.path.partition("?")[2], True))
+
+
+def key_of(request):
+    return urllib.parse.unquote(request.path.partition("?")[0])[len("/b/"):]
+
+
+def entry_of(key, data):
+    name = urllib.parse.quote(key)
+    if data is None:
+        return f"<CommonPrefixes><Prefix>{name}</Prefix></CommonPrefixes>"
+    return (f"<Contents><Key>{name}</Key><Size>{len(data)}</Size><ETag>"
+            f'"{hashlib.md5(data[:4096]).hexdigest()}"</ETag></Contents>')
+
+
+class BucketTest(ObjectTest):
+    page_size = 1000
+
+    def setUp(self):
+        super().setUp()
+        self.objects = {}
+        self.server.answer = self.usual
+
+    def listing(self, query):
+        entries, prefix = {}, query["prefix"]
+        for key, data in self.objects.copy().items():
+            name, slash, _ = key.removeprefix(prefix).partition("/")
+            if key.startswith(prefix) and slash and "delimiter" in query:
+                entries[prefix + name + slash] = None
+            elif key.startswith(prefix):
+                entries[key] = data
+        after = bytes.fromhex(query.get("continuation-token", "")).decode()
+        keys = sorted(key for key in entries if key > after)
+        text = "".join(entry_of(key, entries[key])
+                       for key in keys[:self.page_size])
+        if len(keys) > self.page_size:
+            text += ("<IsTruncated>true</IsTruncated><NextContinuationToken>"
+                     + keys[self.page_size - 1].encode().hex()
+                     + "</NextContinuationToken>")
+        return ("<ListBucketResult><EncodingType>url</EncodingType>"
+                f"{text}</ListBucketResult>").encode()
+
+    def usual(self, request):
+        key, query = key_of(request), query_of(request)
+        if "list-type" in query:
+            return Answer(200, self.listing(query))
+        if "uploads" in query or "uploadId" in query:
+            return Answer(200, b"<UploadId>1</UploadId>")
+        if request.method == "PUT":
+            self.objects[key] = request.body
+            return Answer(200, etag='"1"')
+        if request.method == "DELETE":
+            self.objects.pop(key, None)
+            return Answer(204)
+        if (data := self.objects.get(key)) is None:
+            return Answer(404)
+        if request.method == "HEAD":
+            return Answer(200)
+        return from_memory({"/b/" + key: data}, request)
+
+    def take_fetched(self):
+        """Returns the keys that were read since the last call."""
+        requests, self.server.requests = self.server.requests, []
+        return {key_of(it) for it in requests if it.method == "GET"} - {""}
