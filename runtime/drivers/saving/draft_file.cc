@@ -100,4 +100,11 @@ void DraftFile::read_all(const Use& use) const {
   });
 }
 
+std::string DraftFile::bytes(std::uint64_t offset, std::uint64_t size) const {
+  std::string all;
+  all.reserve(size);
+  read(offset, size, [&](std::string_view more) { all += more; });
+  return all;
+}
+
 }  // namespace m31::runtime

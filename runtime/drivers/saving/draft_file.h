@@ -32,6 +32,7 @@ class DraftFile {
   // These pass on what has been written, in parts, after `finish`. Only the second decompresses it.
   void read(std::uint64_t offset, std::uint64_t size, const Use& use) const;
   void read_all(const Use& use) const;
+  std::string bytes(std::uint64_t offset, std::uint64_t size) const;  // Returns what `read` passes on.
 
  private:
   struct Block {

@@ -1,14 +1,18 @@
 #include "runtime/drivers/saving/local_target.h"
 
 #include <fmt/format.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 
 #include <cerrno>
 #include <filesystem>
 
 #include "runtime/base/io/file_identity.h"
+#include "runtime/drivers/call_queue.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/saving/draft_folder.h"
+#include "runtime/drivers/tables/save_marks.h"
+#include "runtime/drivers/tables/table_folder.h"
 
 namespace m31::runtime {
 namespace {
@@ -45,7 +49,46 @@ class LocalTarget final : public SaveTarget {
     });
   }
 
+  void publish_all(const SaveContext& context, std::span<const std::unique_ptr<DraftFile>> drafts) override {
+    if (drafts.size() > 1 && !mark_.is_open()) {
+      // What can fail is done first, because the mark stays after a failure.
+      context.block([&] {
+        for (const auto& draft : drafts) make_folders(draft->path());
+      });
+      for (bool may_go_on = false;;) {
+        context.block([&] { may_go_on = try_to_mark(); });
+        if (may_go_on) break;
+        if (context.self.sleep_until(deadline_after(std::chrono::milliseconds(10))) == Wake::cancelled)
+          throw call_was_cancelled();
+      }
+    }
+    SaveTarget::publish_all(context, drafts);
+  }
+
+  void commit(const SaveContext& context) override {
+    if (has_keys_)
+      context.block([&] {
+        if (mark_.is_open() || (::access(mark_path().c_str(), F_OK) == 0 && try_to_mark()))
+          ::unlink(mark_path().c_str());
+      });
+  }
+
  private:
+  std::string mark_path() const { return folder() + SaveMarks::updating(name_in(path())); }
+
+  // The mark warns readers, and its lock lets two saves take turns. Returns false while another save has that.
+  bool try_to_mark() {
+    Fd mark(::open(mark_path().c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666));
+    // That of another user can still be locked, except on NFS.
+    if (!mark.is_open() && errno == EACCES)
+      mark.reset(::open(mark_path().c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+    if (!mark.is_open()) throw file_failure("write", mark_path(), errno);
+    if (::flock(mark.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) return false;
+    if (file_identity(mark.get(), "", true) == file_identity(AT_FDCWD, mark_path().c_str(), true))
+      mark_ = std::move(mark);
+    return mark_.is_open();
+  }
+
   std::string draft_folder() const { return has_keys_ ? nearest_existing(folder()) : folder(); }
 
   // Whoever supplies the keys could otherwise reach a link, and so any place that it leads to.
@@ -64,6 +107,7 @@ class LocalTarget final : public SaveTarget {
   }
 
   const bool has_keys_;
+  Fd mark_;
 };
 
 class LocalParts final : public SaveTarget {

@@ -6,14 +6,18 @@
 #include <map>
 
 #include "kernel/data/codec.h"
-#include "kernel/data/query_text.h"
 #include "kernel/data/rows.h"
+#include "runtime/drivers/objects/side_by_side.h"
+#include "runtime/drivers/saving/bucket_folder.h"
 #include "runtime/drivers/saving/object_upload.h"
+#include "runtime/drivers/tables/table_folder.h"
 
 namespace m31::runtime {
 namespace {
 
 constexpr std::size_t s3_key_bytes_max = 1024;
+constexpr std::uint64_t small_object_bytes_max = std::uint64_t{8} << 20,
+                        small_objects_bytes_max = std::uint64_t{32} << 20;
 
 S3Address address_to_write(const std::string& path) {
   std::optional<S3Address> address = S3Address::of(path);
@@ -29,56 +33,90 @@ S3Address address_to_write(const std::string& path) {
 
 class ObjectTarget final : public SaveTarget {
  public:
-  ObjectTarget(const std::string& address, bool has_parts, HttpClient& client, std::function<bool(const Url&)> allows)
-      : SaveTarget(address, has_parts), client_(client), allows_(std::move(allows)) {}
+  ObjectTarget(const std::string& address, SavedObjects kind, BucketAccess access, ParseClient& parsers)
+      : SaveTarget(address, kind != SavedObjects::files), kind_(kind), access_(std::move(access)), parsers_(parsers) {}
 
   void check(const SaveContext& context) override {
-    begin_upload(context, path_of("", 0)).begin_pieces();
+    connect(context);
+    if (kind_ == SavedObjects::new_parts) folder_->require_unused(context);
+    if (kind_ == SavedObjects::replacing_parts)
+      for (const std::string& name : folder_->list(context)) require_part(name);
+    // Its address would still lead to the old rows.
+    if (has_parts() && folder_->is_also_an_object(context)) refuse_file_as_folder();
+    upload_.emplace(context, server_, address_of(path_of("", 0))).begin_pieces();
     abandon(context);
   }
 
   void publish(const SaveContext& context, const DraftFile& draft) override {
-    ObjectUpload& upload = begin_upload(context, draft.path());
+    ObjectUpload& upload = upload_.emplace(context, server_, address_of(draft.path()));
     if (has_parts()) written_.push_back(upload.target());
     upload.write(draft);
   }
 
+  // The pieces of a large object overlap anyway.
+  void publish_all(const SaveContext& context, std::span<const std::unique_ptr<DraftFile>> drafts) override {
+    begin(context, !drafts.empty() && drafts[0]->path() != path());
+    std::vector<SmallObject> batch;
+    std::uint64_t batch_bytes = 0;
+    for (const auto& draft : drafts) {
+      if (draft->file_bytes() > small_object_bytes_max || (!has_parts() && drafts.size() == 1)) {
+        publish(context, *draft);
+        continue;
+      }
+      batch.push_back({address_of(draft->path()), draft->bytes(0, draft->file_bytes())});
+      batch_bytes += draft->file_bytes();
+      if (batch_bytes < small_objects_bytes_max) continue;
+      write_side_by_side(context, std::exchange(batch, {}));
+      batch_bytes = 0;
+    }
+    write_side_by_side(context, std::move(batch));
+  }
+
   void commit(const SaveContext& context) override {
-    if (!has_parts()) return;
-    ObjectUpload& upload = begin_upload(context, folder() + "_SUCCESS");
-    written_.insert(written_.begin(), upload.target());  // It must not outlast a part.
-    upload.write_empty();
-    written_.clear();
+    if (kind_ == SavedObjects::files) return folder_->remove_mark(context);
+    if (kind_ == SavedObjects::new_parts) {
+      has_success_ = true;
+      folder_->write_success(context);
+      std::ignore = or_failure([&] { folder_->remove_mark(context); });  // Beside _SUCCESS, it means nothing.
+    }
+    is_committed_ = true;
+    if (kind_ == SavedObjects::replacing_parts) folder_->commit_version(context);
     if (!permitted_.empty()) abandon(context);
   }
 
   // The names of all objects have to be known beforehand, and an agent does not know `http.only`.
-  bool gives_permits(const SaveContext&, bool has_keys) override { return !has_keys && !allows_; }
+  bool gives_permits(const SaveContext&, bool has_keys) override { return !has_keys && !access_.allows; }
 
   PartPermit::Place permit(const SaveContext& context, const std::string& file, std::uint64_t row_bytes) override {
-    return PartPermit::Upload{
-        permitted_.emplace(file, begin_upload(context, file)).first->second.urls_for_pieces(row_bytes)};
+    begin(context, false);
+    return permitted_.try_emplace(file, context, server_, address_of(file)).first->second.permit(row_bytes);
   }
 
   // The requests have a fibril of their own, because that of the save may have been cancelled.
   void abandon(const SaveContext& context) override {
-    if (upload_ && !upload_->unfinished().empty()) written_.insert(written_.begin(), upload_->unfinished());
-    for (const auto& [file, upload] : std::exchange(permitted_, {}))
-      if (!upload.unfinished().empty()) written_.push_back(upload.unfinished());
     const auto is_done = std::make_shared<bool>();
-    context.io.fibrils().start(
-        [server = server_, targets = std::exchange(written_, {}), is_done, wake = context.waker()](NativeFibril& self) {
-          for (const std::string& target : targets)
-            if (const auto done = server->ask(self, {.target = target, .method = "DELETE"});
-                !done && done.error().kind != ErrorKind::not_found)
-              break;
-          *is_done = true;
-          wake();
-        });
+    context.io.fibrils().start([&io = context.io, server = server_, stages = take_leftovers(), is_done,
+                                wake = context.waker()](NativeFibril& self) {
+      std::ignore = or_failure([&] {
+        for (const Targets& targets : stages)
+          side_by_side(self, io, targets.size(), [&](NativeFibril& worker, std::size_t i) {
+            const auto done = server->ask(worker, {.target = targets[i], .method = "DELETE"});
+            if (!done && done.error().kind != ErrorKind::not_found) throw Failure(done.error());
+          });
+      });
+      *is_done = true;
+      wake();
+    });
     while (!*is_done && context.self.park() != Wake::cancelled) continue;
   }
 
  private:
+  using Targets = std::vector<std::string>;
+  struct SmallObject {
+    S3Address address;
+    std::string bytes;
+  };
+
   void adopt_file(const SaveContext&, const std::string& file, const std::string& proof) override {
     const auto etags = codec::decode<std::vector<std::string>>(proof);
     if (!permitted_.contains(file) || !etags || !std::ranges::all_of(*etags, is_safe_etag)) refuse_report();
@@ -87,46 +125,64 @@ class ObjectTarget final : public SaveTarget {
     permitted_.erase(file);
   }
 
-  ObjectUpload& begin_upload(const SaveContext& context, const std::string& file) {
-    const S3Address address = address_to_write(file);
-    if (!server_) {
-      or_throw(address.target("write"));
-      AwsSettings settings;
-      context.block([&] { settings = or_throw(find_aws_settings(context.sandbox.get())); });
-      server_ = std::make_shared<ObjectServer>(client_, allows_,
-                                               or_throw(S3Bucket::open(address.bucket, std::move(settings))));
-      if (has_parts()) require_unused(context);
-    }
-    return upload_.emplace(context, server_, address);
+  void connect(const SaveContext& context) {
+    S3Address address = address_to_write(path_of("", 0));
+    or_throw(address.target("write"));
+    server_ = std::make_shared<ObjectServer>(or_throw(access_.open_bucket(context.self, context.io, address.bucket)));
+    address.key.resize(folder_in(address.key).size());
+    folder_ = std::make_unique<BucketFolder>(server_, parsers_, std::move(address));
   }
 
-  // A console makes a folder by writing an object with its name, which start-after leaves out.
-  void require_unused(const SaveContext& context) {
-    const S3Address address = S3Address::of(folder()).value_or(S3Address());
-    const std::string query =
-        fmt::format("?list-type=2&max-keys=1&prefix={0}&start-after={0}", data::percent_encoded(address.key));
-    const HttpResponse listing =
-        or_throw(server_->ask(context.self, {.name = address.shown(), .target = query, .verb = "list"}));
-    if (listing.body.view().contains("<Contents>"))
-      throw Failure{ErrorKind::value_error,
-                    fmt::format("cannot write {}, because it already has {}; S3 cannot replace a folder at once, so "
-                                "choose a new name, or delete the objects first",
-                                address.shown(), s3_field(listing, "Key"))};
+  void begin(const SaveContext& context, bool has_keys) {
+    if (folder_) return;
+    connect(context);
+    if (kind_ == SavedObjects::new_parts) folder_->begin_first_version(context);
+    if (kind_ == SavedObjects::replacing_parts) folder_->begin_next_version(context);
+    if (kind_ == SavedObjects::files && has_keys) folder_->begin_update(context, name_in(path()));
   }
 
-  HttpClient& client_;
-  const std::function<bool(const Url&)> allows_;
+  S3Address address_of(std::string file) const {
+    if (!folder_->version().empty()) file.insert(file.find('.', file.rfind('/')), "-" + folder_->version());
+    return address_to_write(file);
+  }
+
+  void write_side_by_side(const SaveContext& context, std::vector<SmallObject> objects) {
+    const auto write = [&](NativeFibril& worker, std::size_t i) {
+      const SaveContext own{worker, context.io, context.threads, context.sandbox};
+      ObjectUpload upload(own, server_, objects[i].address);
+      if (has_parts()) written_.push_back(upload.target());
+      upload.write_bytes(std::move(objects[i].bytes));
+    };
+    side_by_side(context.self, context.io, objects.size(), write, OnCancel::finish_steps);
+  }
+
+  // Each stage is only deleted after the one before it: _SUCCESS must not outlast a part, nor a part the mark.
+  std::vector<Targets> take_leftovers() {
+    Targets first;
+    if (upload_ && !upload_->unfinished().empty()) first.push_back(upload_->unfinished());
+    for (const auto& [file, upload] : std::exchange(permitted_, {}))
+      if (!upload.unfinished().empty()) first.push_back(upload.unfinished());
+    if (!has_parts() || is_committed_ || !folder_ || folder_->target_of_mark().empty()) return {first};
+    if (has_success_) first.push_back(folder_->target_of_success());
+    return {first, std::exchange(written_, {}), {folder_->target_of_mark()}};
+  }
+
+  const SavedObjects kind_;
+  const BucketAccess access_;
+  ParseClient& parsers_;
   std::shared_ptr<ObjectServer> server_;
+  std::unique_ptr<BucketFolder> folder_;
   std::optional<ObjectUpload> upload_;
   std::map<std::string, ObjectUpload> permitted_;
-  std::vector<std::string> written_;  // These parts may exist.
+  Targets written_;  // These parts may exist.
+  bool has_success_ = false, is_committed_ = false;
 };
 
 }  // namespace
 
-std::shared_ptr<SaveTarget> make_object_target(const std::string& address, bool has_parts, HttpClient& client,
-                                               std::function<bool(const Url&)> allows) {
-  return std::make_shared<ObjectTarget>(address, has_parts, client, std::move(allows));
+std::shared_ptr<SaveTarget> make_object_target(const std::string& address, SavedObjects kind, BucketAccess access,
+                                               ParseClient& parsers) {
+  return std::make_shared<ObjectTarget>(address, kind, std::move(access), parsers);
 }
 
 }  // namespace m31::runtime

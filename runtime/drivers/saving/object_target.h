@@ -1,18 +1,20 @@
-// The SaveTarget of `http.save`. S3 cannot replace several objects at once. So parts only go to a folder that is not in
-// use, and an object _SUCCESS says that all of them are there.
+// The SaveTarget of `http.save`. S3 cannot replace several objects at once, so marks in the folder tell readers which
+// parts count (bucket_folder.h).
 #pragma once
 
-#include <functional>
+#include <cstdint>
 #include <memory>
 #include <string>
 
-#include "runtime/drivers/http/http_client.h"
+#include "runtime/drivers/objects/bucket_access.h"
+#include "runtime/drivers/parse_client.h"
 #include "runtime/drivers/saving/save_target.h"
 
 namespace m31::runtime {
 
-// `allows` is as for an ObjectServer.
-std::shared_ptr<SaveTarget> make_object_target(const std::string& address, bool has_parts, HttpClient& client,
-                                               std::function<bool(const Url&)> allows);
+enum class SavedObjects : std::uint8_t { files, new_parts, replacing_parts };
+
+std::shared_ptr<SaveTarget> make_object_target(const std::string& address, SavedObjects kind, BucketAccess access,
+                                               ParseClient& parsers);
 
 }  // namespace m31::runtime

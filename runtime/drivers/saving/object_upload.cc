@@ -33,13 +33,6 @@ std::expected<std::string, Failure> put_object_bytes(NativeFibril& self, ObjectS
   return etag;
 }
 
-std::string bytes_of_draft(const DraftFile& draft, std::uint64_t offset, std::uint64_t size) {
-  std::string bytes;
-  bytes.reserve(size);
-  draft.read(offset, size, [&](std::string_view more) { bytes += more; });
-  return bytes;
-}
-
 }  // namespace
 
 bool is_safe_etag(std::string_view etag) { return !etag.empty() && etag.find_first_of("<&") == std::string::npos; }
@@ -49,7 +42,7 @@ std::vector<std::string> put_pieces(const SaveContext& context, ObjectServer& se
   const std::uint64_t size = draft.file_bytes(), step = std::max(upload_piece_bytes, size / urls.size() + 1);
   std::vector<std::string> etags;
   for (std::uint64_t offset = 0; offset < size; offset += step) {
-    data::Text body(bytes_of_draft(draft, offset, std::min(step, size - offset)));
+    data::Text body(draft.bytes(offset, std::min(step, size - offset)));
     etags.push_back(or_throw(put_object_bytes(
         context.self, server,
         {.name = draft.path(), .target = urls[etags.size()], .method = "PUT", .body = std::move(body)})));
@@ -94,12 +87,12 @@ void ObjectUpload::begin_pieces() {
   unfinished_ = target_ + "?uploadId=" + data::percent_encoded(id);
 }
 
-std::vector<std::string> ObjectUpload::urls_for_pieces(std::uint64_t bytes) {
+PartPermit::Upload ObjectUpload::permit(std::uint64_t bytes) {
   begin_pieces();
   std::vector<std::string> urls(std::min(bytes / (pieces_at_once_max * upload_piece_bytes) + 1, upload_pieces_max));
   for (std::size_t i = 0; i < urls.size(); ++i)
     urls[i] = server_->url_for_upload(fmt::format("{}&partNumber={}", unfinished_, i + 1));
-  return urls;
+  return {urls};
 }
 
 void ObjectUpload::send_pieces(const DraftFile& draft, const std::shared_ptr<Pieces>& pieces) {
@@ -111,7 +104,7 @@ void ObjectUpload::send_pieces(const DraftFile& draft, const std::shared_ptr<Pie
   pieces->etags.resize((size + step - 1) / step);
   for (std::size_t number = 0; number < pieces->etags.size(); ++number) {
     ObjectServer::Request put = request("PUT", fmt::format("{}&partNumber={}", unfinished_, number + 1),
-                                        bytes_of_draft(draft, number * step, std::min(step, size - number * step)));
+                                        draft.bytes(number * step, std::min(step, size - number * step)));
     await_fewer_than(pieces_at_once_max);
     pieces->senders.try_emplace(number);
     context_.io.fibrils().start(
@@ -141,14 +134,12 @@ void ObjectUpload::complete(const std::vector<std::string>& etags) {
   unfinished_.clear();
 }
 
-void ObjectUpload::write_empty() { or_throw(put_object_bytes(context_.self, *server_, request("PUT", target_))); }
+void ObjectUpload::write_bytes(std::string bytes) {
+  or_throw(put_object_bytes(context_.self, *server_, request("PUT", target_, std::move(bytes))));
+}
 
 void ObjectUpload::write(const DraftFile& draft) {
-  if (draft.file_bytes() <= upload_piece_bytes) {
-    or_throw(put_object_bytes(context_.self, *server_,
-                              request("PUT", target_, bytes_of_draft(draft, 0, draft.file_bytes()))));
-    return;
-  }
+  if (draft.file_bytes() <= upload_piece_bytes) return write_bytes(draft.bytes(0, draft.file_bytes()));
   begin_pieces();
   const auto pieces = std::make_shared<Pieces>();
   try {

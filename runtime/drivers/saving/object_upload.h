@@ -8,6 +8,7 @@
 
 #include "runtime/drivers/objects/object_server.h"
 #include "runtime/drivers/saving/draft_file.h"
+#include "runtime/drivers/saving/part_permit.h"
 
 namespace m31::runtime {
 
@@ -17,9 +18,9 @@ class ObjectUpload {
 
   void begin_pieces();  // It also shows whether the object may be written.
   void write(const DraftFile& draft);
-  void write_empty();
+  void write_bytes(std::string bytes);  // It makes a single request.
   // Begins the upload, and returns signed URLs to which another process can put the pieces of about so many bytes.
-  std::vector<std::string> urls_for_pieces(std::uint64_t bytes);
+  PartPermit::Upload permit(std::uint64_t bytes);
   void complete(const std::vector<std::string>& etags);
   const std::string& target() const { return target_; }
   // Returns the target that has to be deleted to free the pieces, or an empty string if there are none.

@@ -162,7 +162,7 @@ void PartWriter::adopt(const std::vector<std::string>& written_elsewhere) {
 void PartWriter::finish(const std::vector<std::string>& written_elsewhere) {
   if (!written_elsewhere.empty()) adopt(written_elsewhere);
   const auto publish = [&] {
-    for (const auto& file : finished_) target_->publish(context_, *file);
+    target_->publish_all(context_, finished_);
     context_.block([&] { finished_.clear(); });
   };
   is_spooled_ ? draft_->finish() : end_text(*draft_, last_.format);

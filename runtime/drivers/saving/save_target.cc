@@ -3,13 +3,15 @@
 #include <fmt/format.h>
 
 #include "runtime/drivers/host_files.h"
+#include "runtime/drivers/tables/save_marks.h"
 #include "runtime/drivers/tables/table_folder.h"
 
 namespace m31::runtime {
 namespace {
 
 bool is_saved_part(std::string_view file) {
-  return table_folder_of(file).empty() && (name_in(file) == "_SUCCESS" || version_of_part(file));
+  return table_folder_of(file).empty() &&
+         (name_in(file) == SaveMarks::success || file.starts_with(SaveMarks::prefix) || version_of_part(file));
 }
 
 }  // namespace
@@ -21,6 +23,10 @@ std::string SaveTarget::path_of(const std::string& keys, std::size_t part) const
 }
 
 Fd SaveTarget::open_draft() { return or_throw(open_scratch_file()); }
+
+void SaveTarget::publish_all(const SaveContext& context, std::span<const std::unique_ptr<DraftFile>> drafts) {
+  for (const auto& draft : drafts) publish(context, *draft);
+}
 
 void SaveTarget::adopt(const SaveContext& context, std::size_t part, const WrittenFile& file) {
   const std::string path = path_of(file.keys, part);

@@ -1,6 +1,7 @@
 // SaveTarget: where the files of one save go. Its functions throw a Failure.
 #pragma once
 
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -26,6 +27,7 @@ class SaveTarget {
   virtual Fd open_draft();                             // It waits for the disk.
   // Makes the draft appear at its path, or replace what is there, at once. A part only has to appear with `commit`.
   virtual void publish(const SaveContext& context, const DraftFile& draft) = 0;
+  virtual void publish_all(const SaveContext& context, std::span<const std::unique_ptr<DraftFile>> drafts);
   virtual void commit(const SaveContext&) {}
   virtual void abandon(const SaveContext&) {}  // The save has failed. It does not throw.
 

@@ -31,7 +31,6 @@ std::optional<std::string_view> version_after(std::string_view mark, std::string
 std::string SaveMarks::saving(std::string_view version) { return fmt::format("{}{}", saving_mark, version); }
 std::string SaveMarks::committed(std::string_view version) { return fmt::format("{}{}", commit_mark, version); }
 std::string SaveMarks::first_version(std::uint32_t random) { return save_version(0, random); }
-bool SaveMarks::is_first(std::string_view version) { return sequence_of(version) == 0; }
 
 // With the file's own name, patterns such as **/*.csv would match the mark.
 std::string SaveMarks::updating(std::string_view file_name) {

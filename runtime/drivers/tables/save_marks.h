@@ -34,7 +34,6 @@ class SaveMarks {
   // Returns whether a part or a mark is older than the last commit, so that no reader will be directed to it.
   bool is_obsolete(std::string_view path) const;
   const std::set<std::string, std::less<>>& begun() const { return begun_; }
-  static bool is_first(std::string_view version);
 
  private:
   std::string committed_;  // This is the greatest committed version, if there is one.

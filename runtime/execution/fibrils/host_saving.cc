@@ -32,7 +32,8 @@ void resume_saver(PendingCall& pending, const Reply& reply, SaveJob* job) {
 }  // namespace
 
 // args: a pattern of the files, which is what a sandbox has allowed; the path; a part; a list that is empty or has the
-// result of the last call; a SaveStep; whether the path is that of part files.
+// result of the last call; a SaveStep; whether the path is that of part files; for `http.save`, whether they replace a
+// table.
 vm::HostStatus FibrilHost::save_part(vm::HostCall& call, std::string_view name) {
   if (flush_first(call)) return vm::HostStatus::blocked;
   FibrilRecord& fibril = record_of(call.fibril);
@@ -47,9 +48,15 @@ vm::HostStatus FibrilHost::save_part(vm::HostCall& call, std::string_view name) 
     if (is_stored)
       return make_stored_target(path, has_parts, static_cast<StoredDriver&>(*node.driver("stored")),
                                 question_of(call, name));
-    if (name == "http.save")
-      return make_object_target(path, has_parts, static_cast<ObjectDriver&>(*node.driver("objects")).client(),
-                                question_of(call, name).allows);
+    if (name == "http.save") {
+      auto& objects = static_cast<ObjectDriver&>(*node.driver("objects"));
+      const SavedObjects parts =
+          call.args[replaces_parts] != 0 ? SavedObjects::replacing_parts : SavedObjects::new_parts;
+      return make_object_target(
+          path, has_parts ? parts : SavedObjects::files,
+          {objects.client(), question_of(call, name).allows, fibril.sandbox ? hold(*fibril.sandbox) : nullptr},
+          objects.parsers());
+    }
     return make_local_target(path, vm::text_of(call.args[saved_files]) != path, has_parts);
   };
   const auto means = [&] {

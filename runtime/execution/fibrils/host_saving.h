@@ -8,7 +8,15 @@
 
 namespace m31::runtime {
 
-enum SaveArgument : std::uint8_t { saved_files, saved_path, saved_part, saved_job, save_step, saves_parts };
+enum SaveArgument : std::uint8_t {
+  saved_files,
+  saved_path,
+  saved_part,
+  saved_job,
+  save_step,
+  saves_parts,
+  replaces_parts
+};
 
 constexpr bool is_save(std::string_view operation) {
   return operation == "host.save" || operation == "stored.save" || operation == "http.save";

@@ -1,0 +1,142 @@
+#include "runtime/drivers/saving/bucket_folder.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "kernel/base/ensure.h"
+#include "kernel/data/rows.h"
+#include "runtime/base/concurrency/random.h"
+#include "runtime/drivers/objects/side_by_side.h"
+#include "runtime/drivers/saving/object_upload.h"
+#include "runtime/drivers/tables/save_marks.h"
+#include "runtime/drivers/tables/table_folder.h"
+
+namespace m31::runtime {
+namespace {
+
+constexpr unsigned looks_at_rival_max = 8;
+constexpr std::chrono::milliseconds rival_pause_step{100};
+
+// A console makes a folder by writing an object with its name.
+bool is_folder_object(const std::string& name) { return name.empty() || name.ends_with('/'); }
+
+}  // namespace
+
+BucketListing BucketFolder::listing(std::string_view prefix, BucketListing::Depth depth) const {
+  return {{*server_, parsers_, address_.shown(), "list"}, address_of(prefix).key, depth};
+}
+
+auto BucketFolder::list(const SaveContext& context) const -> Names {
+  Names names = listing("", BucketListing::Depth::all).all_names(context.self);
+  std::erase_if(names, is_folder_object);
+  return names;
+}
+
+// It leaves out the mark of this save.
+auto BucketFolder::first_names(const SaveContext& context) const -> Names {
+  Names names;
+  for (BucketListing pages = listing("", BucketListing::Depth::all); names.empty() && pages.has_more();)
+    for (const ListedObject& object : pages.next_page(context.self))
+      if (std::string name = object.key.substr(address_.key.size()); !is_folder_object(name) && name != mark_)
+        names.push_back(std::move(name));
+  return names;
+}
+
+bool BucketFolder::is_also_an_object(const SaveContext& context) const {
+  std::string target = or_throw(address_.target("write"));
+  if (target.empty()) return false;
+  target.pop_back();
+  return server_->ask(context.self, {.target = target, .method = "HEAD"}).has_value();
+}
+
+void BucketFolder::refuse_as_used(const Names& names) const {
+  const bool is_being_saved = !SaveMarks(names).begun().empty() && std::ranges::count(names, SaveMarks::success) == 0;
+  throw Failure{
+      ErrorKind::value_error,
+      fmt::format("cannot write {}, because {}; choose a new name, or pass `replace: True` to replace the table",
+                  address_.shown(),
+                  is_being_saved ? "another save to it is running or was interrupted"
+                                 : "it already has " + data::without_controls(address_of(names[0]).key))};
+}
+
+void BucketFolder::require_unused(const SaveContext& context) const {
+  if (const Names names = first_names(context); !names.empty()) refuse_as_used(names);
+}
+
+void BucketFolder::touch(const SaveContext& context, std::string_view name) const {
+  ObjectUpload(context, server_, address_of(name)).write_bytes({});
+}
+
+void BucketFolder::remove(const SaveContext& context, const Names& names) const {
+  side_by_side(context.self, context.io, names.size(), [&](NativeFibril& worker, std::size_t i) {
+    const S3Address address = address_of(names[i]);
+    const auto done = server_->ask(
+        worker,
+        {.name = address.shown(), .target = or_throw(address.target("delete")), .verb = "delete", .method = "DELETE"});
+    if (!done && done.error().kind != ErrorKind::not_found) throw Failure(done.error());
+  });
+}
+
+// Of two saves that begin together, at least one sees the other's mark. The one with the greater mark gives way.
+void BucketFolder::begin_first_version(const SaveContext& context) {
+  mark_ = SaveMarks::saving(SaveMarks::first_version(static_cast<std::uint32_t>(random_word())));
+  touch(context, mark_);
+  for (unsigned looks = 1;; ++looks) {
+    const Names others = first_names(context);
+    if (others.empty()) return;
+    const bool may_give_way = SaveMarks(others).begun().size() == others.size() && std::ranges::min(others) > mark_;
+    if (!may_give_way || looks == looks_at_rival_max) refuse_as_used(others);
+    context.self.sleep_until(deadline_after(looks * rival_pause_step));
+  }
+}
+
+void BucketFolder::begin_next_version(const SaveContext& context) {
+  const SaveMarks marks(listing(SaveMarks::prefix, BucketListing::Depth::one_level).all_names(context.self));
+  version_ = marks.next_version(static_cast<std::uint32_t>(random_word()));
+  mark_ = SaveMarks::saving(version_);
+  touch(context, mark_);
+}
+
+// A save that may only write its own files does without a mark, which it could not remove again.
+void BucketFolder::begin_update(const SaveContext& context, std::string_view file_name) {
+  const auto marked = or_failure([&] {
+    remove(context, {SaveMarks::updating("")});
+    touch(context, SaveMarks::updating(file_name));
+    mark_ = SaveMarks::updating(file_name);
+  });
+  if (!marked && marked.error().kind != ErrorKind::denied) or_throw(marked);
+}
+
+std::string BucketFolder::target_of_mark() const {
+  return mark_.empty() ? "" : or_throw(address_of(mark_).target("write"));
+}
+std::string BucketFolder::target_of_success() const { return or_throw(address_of(SaveMarks::success).target("write")); }
+void BucketFolder::write_success(const SaveContext& context) const { touch(context, SaveMarks::success); }
+
+void BucketFolder::remove_mark(const SaveContext& context) const {
+  if (!mark_.empty()) remove(context, {mark_});
+}
+
+// The marks go last, so that the next save gets a greater version than any part that is left.
+void BucketFolder::commit_version(const SaveContext& context) const {
+  ENSURE(!version_.empty());
+  touch(context, SaveMarks::committed(version_));
+  auto cleaned = or_failure([&] {
+    const Names names = list(context);
+    const SaveMarks marks(names);
+    Names old_parts, old_marks;
+    for (const std::string& name : names)
+      if (table_folder_of(name).empty() && marks.is_obsolete(name))
+        (version_of_part(name) ? old_parts : old_marks).push_back(name);
+    remove(context, old_parts);
+    write_success(context);
+    remove(context, old_marks);
+  });
+  if (!cleaned)
+    cleaned.error().message +=
+        "; the table was saved, but other programs may also see old parts until it is saved again";
+  or_throw(std::move(cleaned));
+}
+
+}  // namespace m31::runtime

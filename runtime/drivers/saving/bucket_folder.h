@@ -1,0 +1,51 @@
+// BucketFolder: the folder in a bucket to which one save writes, and the writer's side of the protocol of SaveMarks
+// (runtime/drivers/tables/README.md). Names are relative to the folder. Its functions throw a Failure.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "runtime/drivers/objects/bucket_listing.h"
+#include "runtime/drivers/saving/save_context.h"
+
+namespace m31::runtime {
+
+class BucketFolder {
+ public:
+  using Names = std::vector<std::string>;
+
+  BucketFolder(std::shared_ptr<ObjectServer> server, ParseClient& parsers, S3Address address)
+      : server_(std::move(server)), parsers_(parsers), address_(std::move(address)) {}
+
+  Names list(const SaveContext& context) const;
+  bool is_also_an_object(const SaveContext& context) const;
+  void require_unused(const SaveContext& context) const;
+
+  // A save calls one of these three before it writes its first file.
+  void begin_first_version(const SaveContext& context);
+  void begin_next_version(const SaveContext& context);
+  void begin_update(const SaveContext& context, std::string_view file_name);
+  const std::string& version() const { return version_; }  // The names of the parts include it, unless it is empty.
+  std::string target_of_mark() const;                      // It is empty if no mark may have been written.
+
+  void write_success(const SaveContext& context) const;
+  std::string target_of_success() const;
+  void commit_version(const SaveContext& context) const;  // Once this is called, the parts must stay, even if it fails.
+  void remove_mark(const SaveContext& context) const;
+
+ private:
+  S3Address address_of(std::string_view name) const { return {address_.bucket, address_.key + std::string(name)}; }
+  BucketListing listing(std::string_view prefix, BucketListing::Depth depth) const;
+  Names first_names(const SaveContext& context) const;
+  [[noreturn]] void refuse_as_used(const Names& names) const;
+  void touch(const SaveContext& context, std::string_view name) const;
+  void remove(const SaveContext& context, const Names& names) const;
+
+  const std::shared_ptr<ObjectServer> server_;
+  ParseClient& parsers_;
+  const S3Address address_;
+  std::string mark_, version_;
+};
+
+}  // namespace m31::runtime
