@@ -23,7 +23,9 @@ class ColumnSource : public ChunkSource {
   // Only these columns are needed. They are None in a file that lacks them. With `is_sparse`, the rows have the columns
   // of their file instead, and the other cells are None. REQUIRES: nothing was polled.
   virtual void select(const std::vector<std::string>& names, bool is_sparse) = 0;
-  virtual void add_condition(const data::RowCondition& condition) = 0;  // It is ignored once something was polled.
+  // It may have to look at a file, so it is called again, like `poll`, until it returns `end`.
+  // REQUIRES: nothing was polled.
+  virtual State set_conditions(Fibril& fibril, std::vector<data::RowCondition> conditions) = 0;
   virtual std::string_view refusal() const = 0;  // Unless it is empty, the files belong to a table that cannot be read.
   virtual ChunkSource& files() const = 0;
   // Returns a source with one count that has all columns of the same files, from their first row on.

@@ -68,14 +68,15 @@ bool add_value(data::RowCondition& condition, vm::Held x) {
 NativeStatus parquet_where(NativeCall& call) {
   using Test = data::RowCondition::Test;
   auto* const rows = code::are_typed_loops_on() ? native_object<ParquetStream>(call.args[0]) : nullptr;
+  std::vector<data::RowCondition> conditions;
   for (std::uint32_t i = 1; rows && i < call.arg_count; i += 3) {
     data::RowCondition condition{std::string(vm::text_of(call.args[i])), static_cast<Test>(call.args[i + 1])};
     const Slot value = call.args[i + 2];
     const bool is_plain = !data::keeps_text(vm::cell_format(value)) && vm::cell_format(value) != data::outlier_cell;
     if (condition.test < Test::not_none && !(is_plain && add_value(condition, vm::held(value)))) break;
-    rows->add_condition(condition);
+    conditions.push_back(std::move(condition));
   }
-  return done(call, 0);
+  return rows ? rows->set_conditions(call, std::move(conditions)) : done(call, 0);
 }
 
 constexpr vm::NativeEntry parquet_entries[] = {{"parquet.where", parquet_where}, {"parquet.stream", parquet_stream}};

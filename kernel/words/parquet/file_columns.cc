@@ -40,21 +40,26 @@ std::string_view values_of_kind(data::ColumnKind kind) {
 
 }  // namespace
 
-void FileColumns::add_names(std::string_view batch) {
-  if (!batch.starts_with(static_cast<char>(data::BatchTag::rows))) return;
+SurveyedFile SurveyedFile::of(std::string_view batch) {
+  if (!batch.starts_with(static_cast<char>(data::BatchTag::rows))) return {};
   batch.remove_prefix(1);
   std::string_view file;
   std::uint64_t earlier_rows = 0, count = 0;
   BatchColumn row;
   if (!data::read_sized(batch, file) || !data::read_varint(batch, earlier_rows) || !data::read_varint(batch, count) ||
       !row.read(batch, 0))
-    return;
+    return {};
+  return {std::string(file), row.names()};
+}
+
+void FileColumns::add_names(std::string_view batch) {
+  const SurveyedFile file = SurveyedFile::of(batch);
   std::set<std::string> known(names_.begin(), names_.end());
   const auto add = [&](const std::string& name) {
     if (names_.size() < united_columns_max && known.insert(name).second) names_.push_back(name);
   };
-  std::ranges::for_each(row.names(), add);
-  std::ranges::for_each(data::folder_keys_of(file), add, &data::FolderKey::name);
+  std::ranges::for_each(file.columns, add);
+  std::ranges::for_each(data::folder_keys_of(file.path), add, &data::FolderKey::name);
 }
 
 std::string FileColumns::add_kind(const std::string& name, const BatchColumn& column) {

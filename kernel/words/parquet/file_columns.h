@@ -10,6 +10,13 @@
 
 namespace m31::words {
 
+// A batch of vm::ColumnSource::open_survey says this. Any other batch has no file and no columns.
+struct SurveyedFile {
+  std::string path;
+  std::vector<std::string> columns;
+  static SurveyedFile of(std::string_view batch);
+};
+
 class FileColumns {
  public:
   bool operator==(const FileColumns&) const = default;

@@ -81,8 +81,12 @@ void ParquetStream::read_sparse(std::vector<std::string> names) {
 }
 
 // Whoever reads on in a stream that is lent expects all rows, or is told how many are gone.
-void ParquetStream::add_condition(const data::RowCondition& condition) {
-  if (is_unread_ && !is_lent()) columns_->add_condition(condition);
+NativeStatus ParquetStream::set_conditions(NativeCall& call, std::vector<data::RowCondition> conditions) {
+  using Source = vm::ChunkSource::State;
+  const Source state =
+      is_unread_ && !is_lent() ? columns_->set_conditions(call.fibril, std::move(conditions)) : Source::end;
+  if (state == Source::end) return done(call, 0);
+  return state == Source::wait ? NativeStatus::blocked : NativeStatus::again;
 }
 
 std::int64_t ParquetStream::line_of(std::size_t row) const {

@@ -34,7 +34,7 @@ class ParquetStream final : public RowStream, private ColumnBlock {
   const std::vector<std::string>* sparse_fields() const override { return sparse_ ? &*sparse_ : nullptr; }
   std::string_view file_name() const override { return file_; }
   std::int64_t line() const override { return line_of(next_row_ - 1); }  // It is the row.
-  void add_condition(const data::RowCondition& condition);
+  NativeStatus set_conditions(NativeCall& call, std::vector<data::RowCondition> conditions);
   bool has_several_files() const { return columns_ && columns_->files().is_of_several(); }
   EachText& texts() override { return *texts_; }
   SharedState state() const override;

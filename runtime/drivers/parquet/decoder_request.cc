@@ -1,6 +1,8 @@
 #include "runtime/drivers/parquet/decoder_request.h"
 
 #include "kernel/data/codec.h"
+#include "runtime/drivers/parquet/decoder.h"
+#include "runtime/drivers/sources/stream_source.h"
 #include "runtime/sidecars/plugins/duck/duck_frames.h"
 
 namespace m31::runtime {
@@ -9,6 +11,23 @@ namespace {
 constexpr std::size_t fetches_at_once_max = 16;
 
 }  // namespace
+
+FetchingRequest::FetchingRequest(std::string frames, vm::ChunkSource& files, std::size_t first_text,
+                                 std::function<void()> wake)
+    : DecoderRequest(std::move(frames)),
+      files_(words::retained(files)),
+      first_text_(first_text),
+      wake_(std::move(wake)) {
+  const auto* const source = dynamic_cast<const FlowSource*>(&files);
+  if (!source || source->flow()->from != Flow::From::objects) return;
+  DuckFrameCutter cutter;
+  cutter.add(data::Text(std::string_view(frames_)));
+  for (DuckFrameCutter::Frame frame; cutter.next(frame) && frame.tag != DuckFrame::too_large;) {
+    const auto order = frame.tag == DuckFrame::file ? codec::decode<FileOrder>(frame.contents.view()) : std::nullopt;
+    if (order && order->text < files.inputs().count() - first_text && order->size_bytes > 0)
+      expected_.push_back(WantedBytes::first_of(first_text + order->text, order->size_bytes));
+  }
+}
 
 bool FetchingRequest::fetch(vm::Fibril& fibril, WantedBytes wanted) {
   const vm::InputSet& texts = files_->inputs();
@@ -20,10 +39,31 @@ bool FetchingRequest::fetch(vm::Fibril& fibril, WantedBytes wanted) {
   return true;
 }
 
+words::Counted<vm::ChunkSource> FetchingRequest::open(vm::Fibril& fibril, WantedBytes wanted) const {
+  const auto [text, offset, size] = wanted;
+  words::Counted<vm::ChunkSource> source(files_->inputs().open({text, text + 1, offset, offset + size}, wake_));
+  source->look(fibril);
+  return source;
+}
+
+// It looks further ahead as the flow lasts, so that `take(3)` costs few requests.
+void FetchingRequest::fetch_ahead(vm::Fibril& fibril) {
+  while (ahead_.size() < std::min({expected_.size(), 1 + 4 * opened_files_, fetches_at_once_max}))
+    ahead_.push_back(open(fibril, expected_[ahead_.size()]));
+}
+
 void FetchingRequest::start_fetches(vm::Fibril& fibril) {
   while (fetches_.size() < std::min(wanted_.size(), fetches_at_once_max)) {
-    const auto [text, offset, size] = wanted_[fetches_.size()];
-    fetches_.emplace_back(files_->inputs().open({text, text + 1, offset, offset + size}, wake_))->look(fibril);
+    const WantedBytes wanted = wanted_[fetches_.size()];
+    if (expected_.empty() || expected_.front() != wanted) {
+      fetches_.push_back(open(fibril, wanted));
+      continue;
+    }
+    fetch_ahead(fibril);
+    fetches_.push_back(std::move(ahead_.front()));
+    ahead_.pop_front();
+    expected_.pop_front();
+    ++opened_files_;
   }
 }
 

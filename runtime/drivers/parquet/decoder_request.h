@@ -25,14 +25,11 @@ class DecoderRequest : public words::CountedSource<> {
 };
 
 // After its frames, it gives the bytes that the decoder asks for. It says `end` whenever none are outstanding.
+// The decoder opens one file at a time, so the first bytes of the next objects are fetched before it asks.
 class FetchingRequest final : public DecoderRequest {
  public:
   // The decoder's text 0 is `first_text` of the inputs of `files`. `wake` is as for vm::InputSet::open.
-  FetchingRequest(std::string frames, vm::ChunkSource& files, std::size_t first_text, std::function<void()> wake)
-      : DecoderRequest(std::move(frames)),
-        files_(words::retained(files)),
-        first_text_(first_text),
-        wake_(std::move(wake)) {}
+  FetchingRequest(std::string frames, vm::ChunkSource& files, std::size_t first_text, std::function<void()> wake);
 
   bool fetch(vm::Fibril& fibril, WantedBytes wanted) override;
   State poll(vm::Fibril& fibril) override;
@@ -40,6 +37,8 @@ class FetchingRequest final : public DecoderRequest {
 
  private:
   void start_fetches(vm::Fibril& fibril);
+  void fetch_ahead(vm::Fibril& fibril);
+  words::Counted<vm::ChunkSource> open(vm::Fibril& fibril, WantedBytes wanted) const;
   State read_first(vm::Fibril& fibril);
 
   const words::Counted<vm::ChunkSource> files_;
@@ -47,6 +46,9 @@ class FetchingRequest final : public DecoderRequest {
   const std::function<void()> wake_;
   std::deque<WantedBytes> wanted_;
   std::deque<words::Counted<vm::ChunkSource>> fetches_;  // These read the first items of wanted_.
+  std::deque<WantedBytes> expected_;
+  std::deque<words::Counted<vm::ChunkSource>> ahead_;  // These read the first items of expected_.
+  std::size_t opened_files_ = 0;
   std::string bytes_, shortage_;
 };
 

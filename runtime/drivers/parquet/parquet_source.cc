@@ -6,7 +6,9 @@
 #include <utility>
 
 #include "kernel/data/codec.h"
+#include "kernel/words/parquet/file_columns.h"
 #include "runtime/drivers/parquet/batch_source.h"
+#include "runtime/drivers/parquet/file_pruning.h"
 #include "runtime/drivers/tables/table_folder.h"
 
 namespace m31::runtime {
@@ -109,18 +111,37 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
     flow_->selection.columns = is_sparse ? ColumnSelection::Columns::sparse : ColumnSelection::Columns::named;
     flow_->selection.names = names;
   }
-  void add_condition(const data::RowCondition& condition) override { flow_->selection.conditions.push_back(condition); }
+  State set_conditions(vm::Fibril& fibril, std::vector<data::RowCondition> conditions) override {
+    if (!pruning_) {
+      pruning_ = std::make_unique<FilePruning>(*files().flow(), texts_, conditions);
+      if (way_ != FileOrder::Way::streamed && pruning_->needs_sample())
+        sample_.reset(survey_of({pruning_->kept().front()}));
+    }
+    for (State state{}; sample_ && (state = sample_->poll(fibril)) != State::end && state != State::failed;) {
+      if (state != State::ready) return state;
+      pruning_->add_columns(words::SurveyedFile::of(sample_->take().view()).columns);
+    }
+    sample_.reset();
+    const bool is_named = flow_->selection.columns == ColumnSelection::Columns::named;
+    if (pruning_->is_safe(is_named ? flow_->selection.names : std::vector<std::string>())) {
+      texts_ = pruning_->kept();
+      // The decoder would give up at the first condition on a column that is not in the file.
+      std::erase_if(conditions, [&](const data::RowCondition& each) { return pruning_->has_used(each.column); });
+    }
+    pruning_.reset();
+    flow_->selection.conditions = std::move(conditions);
+    return State::end;
+  }
   std::string_view refusal() const override { return files().flow()->tables.refusal; }
   FlowSource& files() const override { return *flow_->files; }
   ColumnSource* reopen() const override { return new ParquetSource(files(), flow_->reader, true); }
   ColumnSource* open_survey() const override {
-    if (texts_.size() < 2 || has_one_schema() || way_ == FileOrder::Way::streamed) return nullptr;
-    Counted<ParquetSource> survey(new ParquetSource(files(), flow_->reader, true));
-    survey->select({}, true);
-    survey->flow_->selection.has_rows = false;
-    survey->texts_.clear();
-    for (const std::size_t number : vm::surveyed_inputs(texts_.size())) survey->texts_.push_back(texts_[number]);
-    return survey.release();
+    const std::deque<std::size_t> all = files_with_rows(*files().flow());  // A filter does not change the columns.
+    if (all.size() < 2 || files().flow()->tables.is_one_table(all.size()) || way_ == FileOrder::Way::streamed)
+      return nullptr;
+    std::deque<std::size_t> texts;
+    for (const std::size_t number : vm::surveyed_inputs(all.size())) texts.push_back(all[number]);
+    return survey_of(std::move(texts));
   }
 
   State poll(vm::Fibril& fibril) override { return noting_end(whole().poll(fibril)); }
@@ -159,9 +180,12 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
  private:
   using Reader = ColumnSelection::Reader;
 
-  bool has_one_schema() const {
-    const Flow& flow = *files().flow();
-    return flow.tables.schemas.size() == 1 && flow.tables.files.size() == flow.paths.size();
+  ParquetSource* survey_of(std::deque<std::size_t> texts) const {
+    Counted<ParquetSource> survey(new ParquetSource(files(), flow_->reader, true));
+    survey->select({}, true);
+    survey->flow_->selection.has_rows = false;
+    survey->texts_ = std::move(texts);
+    return survey.release();
   }
 
   std::deque<FileOrder> orders_for(const vm::RowRange& range) const {
@@ -219,6 +243,8 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
   const bool reads_again_;
   bool is_divided_ = false;
   Counted<BatchSource> whole_;
+  std::unique_ptr<FilePruning> pruning_;
+  Counted<ColumnSource> sample_;
 };
 
 }  // namespace

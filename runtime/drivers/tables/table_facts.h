@@ -20,6 +20,7 @@ struct TableFacts {
   std::string refusal;      // Unless it is empty, the files would give wrong rows.
 
   bool empty() const { return schemas.empty() && refusal.empty(); }
+  bool is_one_table(std::size_t texts) const { return schemas.size() == 1 && files.size() == texts; }
   const File* find(std::size_t text) const;  // Returns null for a file that is in no log.
   void append(TableFacts later, std::size_t earlier_texts);
   auto fields() { return std::tie(schemas, files, refusal); }

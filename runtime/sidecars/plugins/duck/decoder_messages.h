@@ -66,6 +66,14 @@ struct WantedBytes {
   static constexpr std::size_t unanswered_max = 4096;
 
   std::uint64_t text = 0, offset = 0, size = 0;
+  // A decoder begins with these bytes, which are all of a small file, or else usually include the footer.
+  static WantedBytes first_of(std::uint64_t text, std::uint64_t file_bytes) {
+    constexpr std::uint64_t whole_file_bytes_max = std::uint64_t{256} << 10,
+                            usual_footer_bytes = std::uint64_t{64} << 10;
+    const std::uint64_t count = file_bytes > whole_file_bytes_max ? usual_footer_bytes : file_bytes;
+    return {text, file_bytes - count, count};
+  }
+  bool operator==(const WantedBytes&) const = default;
   bool lies_within(std::uint64_t file_bytes) const {
     return size > 0 && size <= size_max && offset <= file_bytes && size <= file_bytes - offset;
   }

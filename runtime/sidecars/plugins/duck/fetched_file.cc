@@ -11,7 +11,6 @@
 namespace m31::duck {
 namespace {
 
-constexpr std::uint64_t whole_file_bytes_max = std::uint64_t{256} << 10, usual_footer_bytes = std::uint64_t{64} << 10;
 constexpr std::uint64_t unexpected_bytes_min = std::uint64_t{16} << 10;
 constexpr std::uint64_t ahead_bytes_max = std::uint64_t{12} << 20, kept_bytes_max = std::uint64_t{24} << 20;
 constexpr std::size_t ahead_pieces_max = 256;
@@ -20,7 +19,7 @@ constexpr std::uint64_t streamed_bytes_max = std::uint64_t{1} << 30;
 }  // namespace
 
 FetchedFile::FetchedFile(std::uint64_t text, std::uint64_t size_bytes) : text_(text), size_bytes_(size_bytes) {
-  ask(size_bytes > whole_file_bytes_max ? size_bytes - usual_footer_bytes : 0, size_bytes);
+  ask(runtime::WantedBytes::first_of(text, size_bytes).offset, size_bytes);
 }
 
 FetchedFile::FetchedFile() {
