@@ -7,12 +7,13 @@ from typing import Any
 import pyarrow
 from pyarrow import types
 
-from ._decode import values_of
+from ._decode import values_of, warn_of_rounded_integers
 from ._encode import write_column
 from ._format import (BOOLEAN, BYTES, DATE, DURATION, INTEGER, LIST, MAP,
                       MIXED, NONE, REAL, RECORD, STRING_MAP, TEXT,
                       UNITS_PER_SECOND, ZONED_TIME, Buffer, Chunks, Column,
                       Prepared, head, list_head, sized, table_head, varint)
+from ._moments import time_of_day
 from ._schema import schema_bytes, schema_of
 
 ARROW_TYPES = {
@@ -39,6 +40,7 @@ def mixed_array_of(column: Column) -> Any:
     elif kinds == {INTEGER}:
         common = pyarrow.decimal128(38, 0)
     elif kinds <= {INTEGER, REAL}:
+        warn_of_rounded_integers(column)
         common = pyarrow.float64()
     elif kinds == {ZONED_TIME}:
         is_distant = any(each.unit == "us" for each in found)
@@ -207,6 +209,11 @@ def write_arrow(out: Chunks, array: Any, level: int) -> None:
     elif types.is_map(own):
         write_column(out, [{} if each.is_valid else None for each in array],
                      level)
+    elif own == pyarrow.time64("ns"):
+        write_column(out, [None if each is None else time_of_day(each) for each
+                           in array.view(pyarrow.int64()).to_pylist()], level)
+    elif types.is_fixed_size_list(own) and "time64[ns]" in str(own):
+        write_arrow(out, array.cast(pyarrow.list_(own.value_type)), level)
     else:
         write_column(out, array.to_pylist(), level)
 

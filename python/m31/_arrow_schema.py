@@ -6,7 +6,6 @@ type alone, it has the values of its dictionaries.
 from __future__ import annotations
 
 from base64 import b64decode, b64encode
-from datetime import time
 from typing import Any
 
 import pyarrow
@@ -15,6 +14,7 @@ from pyarrow import ipc, types
 from ._arrow import aligned, array_of, interleaved
 from ._decode import exact_values_of
 from ._format import LIST, MAP, MIXED, NONE, RECORD, TEXT, Column
+from ._moments import nanoseconds_of_day
 
 
 def describe_arrow(field: Any, column: Any) -> str:
@@ -82,6 +82,7 @@ def array_like(example: Any, column: Column) -> Any:
             list(map(array_like, example.flatten(), column.parts)),
             fields=list(own))
     if kind == TEXT and types.is_time(own):
-        return pyarrow.array([each and time.fromisoformat(each)
-                              for each in exact_values_of(column)], own)
+        return pyarrow.array([each and nanoseconds_of_day(each)
+                              for each in exact_values_of(column)],
+                             pyarrow.time64("ns")).cast(own)
     return array_of(column).cast(own)

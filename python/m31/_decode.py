@@ -6,7 +6,8 @@ from typing import Any, Iterable
 
 from ._format import (BOOLEAN, BYTES, DATE, DECIMAL, DURATION, INTEGER, LIST,
                       MAP, MIXED, NONE, RANGE, REAL, RECORD, SET, TEXT, TUPLE,
-                      ZONED_TIME, Buffer, Column, Reader, Record, unpack_bits)
+                      ZONED_TIME, Buffer, Column, Reader, Record, unpack_bits,
+                      warn_once)
 from ._moments import EPOCH_DAY, duration_of, time_of, zone_named
 
 
@@ -155,3 +156,12 @@ def exact_values_of(column: Column) -> list[Any]:
 def decode(frame: Buffer, table: str) -> list[Any]:
     reader = Reader(frame)
     return values_of(reader.column_with_notes(reader.count()), table)
+
+
+def warn_of_rounded_integers(mixed: Column) -> None:
+    """The caller converts all parts of this column to floats."""
+    for part in mixed.parts:
+        if part.kind == INTEGER and any(
+                each and float(each) != each for each in values_of(part)):
+            warn_once("an Int above 2^53 was rounded, because its column also "
+                      "has Floats: convert that column to strings")

@@ -16,7 +16,7 @@ from typing import Any, Callable, NamedTuple
 from ._format import (BOOLEAN, BYTES, DATE, DECIMAL, DURATION, INTEGER, LIST,
                       MAP, MIXED, NONE, RANGE, REAL, SET, STRING_MAP, TEXT,
                       TUPLE, ZONED_TIME, Chunks, Prepared, Record, head,
-                      pack_bits, record_head, sized, varint)
+                      pack_bits, record_head, sized, varint, warn_once)
 from ._moments import (EPOCH_DAY, name_of_zone, nanoseconds_at, nanoseconds_in)
 
 LEVELS_MAX = 32
@@ -185,12 +185,20 @@ def scaled_duration(value: timedelta) -> Scaled:
     return Scaled(head(DURATION), number)
 
 
+def rounded_decimal(value: Any) -> float:
+    number = float(value)
+    if value.is_finite() and type(value)(repr(number)) != value:
+        warn_once(f"a Decimal with more than {DECIMAL_DIGITS_MAX} digits was "
+                  "rounded to a float: keep its digits with `str`")
+    return number
+
+
 def scaled_decimal(value: Any) -> Scaled | float:
     if not value.is_finite() or abs(value.adjusted()) > DECIMAL_DIGITS_MAX:
-        return float(value)
+        return rounded_decimal(value)
     whole, _, fraction = format(value, "f").partition(".")
     if len(whole.lstrip("-0") + fraction) > DECIMAL_DIGITS_MAX:
-        return float(value)
+        return rounded_decimal(value)
     return Scaled(head(DECIMAL) + varint(len(fraction)), int(whole + fraction))
 
 

@@ -1,6 +1,8 @@
 """The bytes of a column, as kernel/data/column_batch.h defines them."""
 from __future__ import annotations
 
+import sys
+from functools import cache
 from typing import Any, Callable, NamedTuple, Sequence, Union
 
 (NONE, BOOLEAN, REAL, INTEGER, DURATION, DATE, TIME, DECIMAL, TEXT, BYTES,
@@ -155,3 +157,9 @@ def frame_of(letter: bytes, chunks: Chunks) -> Chunks:
         raise ValueError("at most 1 GiB can be passed to M31 at once: pass "
                          "it in parts, or through a Parquet file")
     return [size.to_bytes(4, "little") + letter, *chunks]
+
+
+@cache
+def warn_once(loss: str) -> None:
+    """Reports that the format cannot hold a part of a value."""
+    print("warning:", loss, file=sys.stderr)

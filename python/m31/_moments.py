@@ -1,7 +1,10 @@
 """Times and durations, which have nanoseconds in M31 but not in Python."""
 from __future__ import annotations
 
+from contextlib import suppress
 from datetime import datetime, timedelta, timezone, tzinfo
+
+from ._format import warn_once
 
 EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
 EPOCH_DAY = EPOCH.toordinal()
@@ -40,7 +43,16 @@ def name_of_zone(zone: tzinfo | None, time: datetime | None = None) -> str:
     if name := getattr(zone, "key", None) or getattr(zone, "zone", None):
         return str(name)
     offset = zone.utcoffset(time)
-    return "UTC" if offset is None else str(timezone(offset))[3:] or "+00:00"
+    if offset is not None:
+        return str(timezone(offset))[3:] or "+00:00"
+    # A zone of dateutil only has the path of its file.
+    if name := getattr(zone, "_filename", "").rpartition("zoneinfo/")[2]:
+        with suppress(ValueError):
+            zone_named(name)
+            return str(name)
+    warn_once(f"a time zone of the type {type(zone).__name__} has no name, so "
+              'its times are in UTC: use one such as "Europe/Paris"')
+    return "UTC"
 
 
 def time_of(nanoseconds: int, zone: tzinfo) -> datetime:
@@ -74,3 +86,16 @@ def nanoseconds_at(time: datetime) -> int:
     epoch = EPOCH if time.tzinfo else EPOCH.replace(tzinfo=None)
     rest: int = getattr(time, "nanosecond", 0)
     return nanoseconds_in(datetime.__sub__(time, epoch)) + rest
+
+
+def time_of_day(nanoseconds: int) -> str:
+    whole, rest = divmod(nanoseconds, 1000)
+    time = (EPOCH + whole * MICROSECOND).time()
+    return f"{time:%H:%M:%S.%f}{rest:03}" if rest else time.isoformat()
+
+
+def nanoseconds_of_day(text: str) -> int:
+    clock, _, fraction = text.partition(".")
+    hours, minutes, seconds = map(int, clock.split(":"))
+    whole = 3600 * hours + 60 * minutes + seconds
+    return whole * 10**9 + int(fraction.ljust(9, "0"))

@@ -1,18 +1,17 @@
 """Tables as DataFrames, and NumPy's arrays. Neither needs pyarrow."""
 from __future__ import annotations
 
-import sys
 from datetime import timezone
-from functools import cache
 from typing import Any
 
 import numpy
 
-from ._decode import values_of
+from ._decode import values_of, warn_of_rounded_integers
 from ._encode import write_column
 from ._format import (BOOLEAN, DATE, DURATION, INTEGER, MIXED, NONE, REAL,
                       TEXT, UNITS_PER_SECOND, ZONED_TIME, Chunks, Column,
-                      Prepared, head, list_head, sized, table_head, varint)
+                      Prepared, head, list_head, sized, table_head, varint,
+                      warn_once)
 from ._moments import name_of_zone, zone_named
 from ._schema import schema_bytes, schema_of
 
@@ -135,6 +134,7 @@ def series_of(column: Column) -> Any:
     # A CSV file often has 3 beside 2.5.
     if kind == MIXED and all(part.kind in (NONE, INTEGER, REAL)
                              and part.width == 8 for part in column.parts):
+        warn_of_rounded_integers(column)
         return merged(column, "f8", numpy.nan)
     return pandas.Series(objects_of(values_of(column)), dtype=object,
                          copy=False)
@@ -222,11 +222,26 @@ def is_tally(series: Any) -> bool:
             and getattr(series.to_numpy().base, "ndim", 1) == 1)
 
 
-@cache
-def warn_of_dropped_labels() -> None:
-    print("warning: the integer labels of a Series were taken for row numbers "
-          'and dropped: keep them with `.rename_axis("key")`, or drop them '
-          "with `.to_list()`", file=sys.stderr)
+def resembles_keys(index: Any) -> bool:
+    """Returns whether a filter is unlikely to have left these integers. Years
+    and serial numbers lie close together and far from zero."""
+    if len(index) == 0 or type(index).__name__ == "RangeIndex":
+        return False
+    if index.dtype != "int64":
+        return True
+    least, most = int(index.min()), int(index.max())
+    return least < 0 or most >= 10**9 or least > 10 * (most - least) > 0
+
+
+def warn_of_losses(frame: Any) -> None:
+    if not has_labels(frame.index) and resembles_keys(frame.index):
+        warn_once("the integer labels of a DataFrame were taken for row "
+                  "numbers, so its rows in M31 lack them: keep them with "
+                  '`.rename_axis("key")`, or drop them with '
+                  "`.reset_index(drop=True)`")
+    if frame.attrs:
+        warn_once("the `attrs` of a DataFrame were dropped: pass them as a "
+                  "separate value")
 
 
 def name_of_column(label: Any) -> str:
@@ -237,6 +252,7 @@ def name_of_column(label: Any) -> str:
 
 def write_frame(out: Chunks, frame: Any, level: int) -> None:
     from ._pandas_schema import describe_dtype, describe_labels, levels_of
+    warn_of_losses(frame)
     index = frame.index
     levels = levels_of(index) if has_labels(index) else []
     columns = [*zip(index.names, levels), *frame.items()]
@@ -275,7 +291,10 @@ def from_pandas(value: Any) -> Any:
     if isinstance(value, pandas.Series):
         if not has_labels(value.index) and not is_tally(value):
             if not value.index.equals(pandas.RangeIndex(len(value))):
-                warn_of_dropped_labels()
+                warn_once("the integer labels of a Series were taken for row "
+                          "numbers and dropped: keep them with "
+                          '`.rename_axis("key")`, or drop them with '
+                          "`.to_list()`")
             return Prepared(write_list)
         if not value.index.is_unique:
             return value.to_frame(value.name or "value")

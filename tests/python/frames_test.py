@@ -1,12 +1,16 @@
 #!/usr/bin/python3
 """A DataFrame that passes through M31 unchanged comes back equal."""
+import contextlib
+import io
 import unittest
+from decimal import Decimal
 
 import pandas
+from dateutil import tz
 
 import python_frames
 import values_test
-from python_case import function
+from python_case import function, m31
 import seeds
 
 VISITS = pandas.DataFrame({
@@ -57,6 +61,33 @@ class Frames(values_test.ValuesTest):
             with self.subTest(code):
                 assert_equal(self.session.run(code, x=VISITS),
                              flat.iloc[rows].reset_index(drop=True))
+
+    def warnings_of(self, value):
+        m31._format.warn_once.cache_clear()
+        with contextlib.redirect_stderr(io.StringIO()) as errors:
+            self.session.run("x", x=value)
+        return errors.getvalue()
+
+    def test_a_loss_of_digits_or_labels_causes_a_warning(self):
+        self.open("pandas")
+        rows = pandas.DataFrame({"n": range(100)})
+        noted = rows.copy()
+        noted.attrs["unit"] = "kg"
+        for value, warning in [
+                (Decimal("1." + "1" * 40), "38 digits"), (noted, "`attrs`"),
+                (rows[:2].set_axis([2020, 2024]), "labels of a DataFrame"),
+                ([{"n": 2**53 + 1}, {"n": 0.5}], "above 2^53")]:
+            self.assertIn(warning, self.warnings_of(value))
+        for value in (Decimal("1e60"), rows[rows.n % 7 > 3], rows.tail(2),
+                      rows.sample(frac=1), [{"n": 2**53}, {"n": 0.5}]):
+            self.assertEqual(self.warnings_of(value), "")
+
+    def test_a_zone_of_dateutil_keeps_its_name(self):
+        self.open("pandas")
+        times = VISITS["at"].dt.tz_localize
+        given = times(tz.gettz("Europe/Paris")).to_frame()
+        assert_equal(self.session.run("x", x=given),
+                     times("Europe/Paris").to_frame())
 
     def test_small_groups_do_not_each_carry_all_labels(self):
         if values_test.shell.SLOW > 1:

@@ -25,6 +25,14 @@ class Packages(values_test.Pandas, frames_test.Frames):
             lambda *pair: self.assertEqual(
                 *[(each.schema, each.to_pylist()) for each in pair]))
 
+    def test_a_time_of_day_keeps_its_nanoseconds(self):
+        import polars
+        self.open("polars")
+        frame = polars.DataFrame({"at": [1, None, 10**12, 1000]}).cast(
+            polars.Time)
+        self.assertTrue(self.session.run("x", x=frame).equals(frame))
+        self.assertEqual(self.session.run("x[0].at"), "00:00:00.000000001")
+
     def test_large_integers_stay_exact_in_new_rows(self):
         self.open("polars")
         keys = [7, 2**63 + 1, None, 2**63 + 2]
