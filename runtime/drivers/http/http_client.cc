@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <dlfcn.h>
 #include <sys/epoll.h>
+#include <sys/mman.h>
 
 #include <algorithm>
 #include <cstring>
@@ -11,7 +12,6 @@
 #include "runtime/base/processes/beside.h"
 #include "runtime/drivers/bundled_libraries.h"
 #include "runtime/drivers/call_queue.h"
-#include "runtime/drivers/http/http_proxy.h"
 
 namespace m31::runtime {
 namespace {
@@ -141,7 +141,7 @@ std::expected<HttpResponse, Failure> HttpClient::fetch(NativeFibril& self, std::
     std::string redirect;
     auto response = fetch_one(self, first, *url, request, deadline, redirect);
     if (!response && std::chrono::steady_clock::now() >= deadline) return std::unexpected(too_late(first, request));
-    if (!response || redirect.empty()) return response;
+    if (!response || redirect.empty() || !request.follows_redirects) return response;
     auto next = parse_url(redirect, nullptr);
     if (!next) return std::unexpected(Failure{ErrorKind::http_error, first + " redirects to an address that cannot be fetched, " + without_secrets(redirect).substr(0, 300) + ": " + next.error()});
     if (allows && !allows(*next)) return std::unexpected(Failure{ErrorKind::denied, first + " leads to " + shown(*next, request).substr(0, 300) + ", which the sandbox does not grant"});
@@ -154,6 +154,16 @@ std::expected<HttpResponse, Failure> HttpClient::fetch(NativeFibril& self, std::
     request.keep_secrets_for(*next);
     url = std::move(*next);
   }
+}
+
+std::string HttpClient::bundle_of(const std::string& certificates) {
+  if (certificates.empty()) return {};
+  Fd& file = bundles_[certificates];
+  if (!file.is_open()) {
+    file.reset(::memfd_create("certificates", MFD_CLOEXEC));
+    if (!write_all(file.get(), certificates)) file.reset();
+  }
+  return "/proc/self/fd/" + std::to_string(file.get());
 }
 
 bool HttpClient::take_turn(const std::string& host) {
@@ -203,8 +213,7 @@ class HttpClient::Turn {
 };
 
 // What libcurl is to know of the host that it connects to; empty: nothing that it could not tell itself, or not without asking.
-std::expected<std::string, Failure> HttpClient::find_host(NativeFibril& self, const std::string& where, const Url& url, SteadyTime deadline) {
-  const Peer peer = peer_of(url);
+std::expected<std::string, Failure> HttpClient::find_host(NativeFibril& self, const std::string& where, const Peer& peer, SteadyTime deadline) {
   const auto is_ascii = [](char c) { return static_cast<unsigned char>(c) < 0x80; };
   in_addr number{};
   if (peer.host.empty() || peer.host.starts_with('[') || is_loopback(peer.host) || ::inet_pton(AF_INET, peer.host.c_str(), &number) == 1 ||
@@ -227,7 +236,7 @@ std::expected<HttpResponse, Failure> HttpClient::fetch_one(NativeFibril& self, c
                                                 SteadyTime deadline, std::string& redirect) {
   const std::string address = url.text(), here = shown(url, asked);
   const std::string where = here == first ? first : first + " (redirected to " + here.substr(0, 300) + ")";
-  auto host = find_host(self, where, url, deadline);
+  auto host = find_host(self, where, asked.avoids_proxy ? Peer() : peer_of(url), deadline);
   if (!host) return std::unexpected(std::move(host.error()));
   Turn turn(*this, self, url, deadline);
   if (!turn) return std::unexpected(call_was_cancelled());
@@ -238,7 +247,7 @@ std::expected<HttpResponse, Failure> HttpClient::fetch_one(NativeFibril& self, c
   transfers_[request] = &transfer;
   const std::string headers = asked.header_lines();
   const M31HttpRequest what{address.c_str(), asked.method.c_str(), headers.c_str(), asked.body.view().data(), asked.body.view().size(),
-                            is_loopback(url.host), host->empty() ? nullptr : host->c_str(), transfer.sink != nullptr,
+                            asked.avoids_proxy || is_loopback(url.host), host->empty() ? nullptr : host->c_str(), transfer.sink != nullptr,
                             asked.ca_bundle.empty() ? trusted_file() : asked.ca_bundle.c_str()};
   const bool started = plugin_->start(http_, request, &what);
   const Wake wake = started ? wait_for_answer(self, request, transfer, turn, deadline) : Wake::ready;

@@ -22,6 +22,8 @@
 #include "runtime/drivers/driver.h"
 #include "runtime/drivers/http/http_message.h"
 #include "runtime/drivers/http/http_names.h"
+#include "runtime/drivers/http/http_proxy.h"
+#include "runtime/base/io/fd.h"
 #include "runtime/base/io/io_thread.h"
 #include "runtime/sidecars/plugins/http/http_abi.h"
 #include "runtime/session.h"
@@ -47,6 +49,10 @@ class HttpClient {
   // Fetches what a program asked for ("//host/path" too); waits until it is there. `allows` (may be empty: all) is asked before each
   // request of where a server leads to.
   std::expected<HttpResponse, Failure> fetch(NativeFibril& self, std::string_view address, HttpRequest request, const std::function<bool(const Url&)>& allows);
+  // Loads the plugin. `fetch` also does that, but within the timeout of its request.
+  std::expected<void, Failure> load(NativeFibril& self);
+  // Returns a value for HttpRequest::ca_bundle that makes it trust these PEM certificates.
+  std::string bundle_of(const std::string& certificates);
 
  private:
   // A request on its way; lives on the stack of the fibril that waits for it.
@@ -78,11 +84,10 @@ class HttpClient {
 
   std::expected<HttpResponse, Failure> fetch_one(NativeFibril& self, const std::string& first, const Url& url, const HttpRequest& asked,
                                                 SteadyTime deadline, std::string& redirect);
-  std::expected<std::string, Failure> find_host(NativeFibril& self, const std::string& where, const Url& url, SteadyTime deadline);
+  std::expected<std::string, Failure> find_host(NativeFibril& self, const std::string& where, const Peer& peer, SteadyTime deadline);
   bool take_turn(const std::string& host);
   void end_turn(const std::string& host);
   Wake wait_for_answer(NativeFibril& self, std::uint64_t request, Transfer& transfer, Turn& turn, SteadyTime deadline);
-  std::expected<void, Failure> load(NativeFibril& self);
   void read_plugin();                                   // on the pool
   Failure explain(const std::string& where, const Transfer& transfer) const;
 
@@ -96,6 +101,7 @@ class HttpClient {
   const std::string plugin_path_;
   const HttpLimits limits_;
   HostNames names_;
+  std::unordered_map<std::string, Fd> bundles_;   // They stay open, because libcurl caches certificates by their path.
   enum class Loaded : std::uint8_t { no, loading, yes, failed } loaded_ = Loaded::no;
   std::string load_error_;
   std::vector<NativeFibril*> waiting_for_load_;

@@ -36,6 +36,8 @@ struct HttpRequest {
   BodySink sink;                // If it is null, the body is in the response.
   bool hides_query = false;     // Errors leave out the query of a URL. They always leave out its password.
   std::string ca_bundle;        // This is the path of a file of trusted certificates, or empty.
+  bool avoids_proxy = false;
+  bool follows_redirects = true;
 
   // Why it cannot be sent; empty: it can. A `Host` would lead past a sandbox's list of addresses.
   std::string fault(bool may_name_host) const;
