@@ -61,12 +61,13 @@ def variables():
     """
     found = set()
     paths = subprocess.check_output(
-        ["grep", "-rlIE", r"getenv|host\.env\(", *FOLDERS, "share/m31"],
+        ["grep", "-rlIE", r"getenv|aws_variable|host\.env\(", *FOLDERS,
+         "share/m31"],
         cwd=ROOT, text=True)
     for path in paths.splitlines():
         code = re.sub(r"(?m)^\s*(//|##).*", "", (ROOT / path).read_text())
         found.update(LITERAL_READ.findall(code))
-        if "getenv" in code:
+        if "getenv" in code or "aws_variable" in code:
             found.update(NAME.findall(code))
     # The library also reads variables in the commands that it gives to `sh`.
     for path in (ROOT / "share/m31").glob("*.m31"):

@@ -200,6 +200,7 @@ aws_secret_access_key = s""")
 
     def test_wrong_settings_say_what_to_do(self):
         self.write(".aws/config", "[profile sso]\nsso_session = x\n")
+        self.environment["PATH"] = self.folder  # It has no program `aws`.
         for name, value, said in [
                 ("AWS_PROFILE", "sso", "export-credentials"),
                 ("AWS_PROFILE", "typo", "`typo`, but neither"),

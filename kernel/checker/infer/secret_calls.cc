@@ -22,6 +22,8 @@ constexpr WayOut ways_out[] = {
     {"python", "", "passed to Python", true},
     {"output", "sh", "passed to a program", true},
     {"sh", "", "passed to a program", true},
+    {"http", "files", "passed to `http.files`", true},
+    {"http", "save", "passed to `http.save`", true},
     {"http", "", "sent in a request, except as the whole value of a header", true},
 };
 
@@ -48,7 +50,7 @@ Expr* check_way_out(Inference& in, const WayOut& way, const Match& match, std::v
   for (std::size_t i = 0; i < match.arg_of_param.size(); ++i) {
     if (match.arg_of_param[i] < 0) continue;
     const Arg& arg = args[static_cast<std::size_t>(match.arg_of_param[i])];
-    const bool is_headers = way.module == "http" && match.def->params[i].name == "headers";
+    const bool is_headers = way.module == "http" && way.function.empty() && match.def->params[i].name == "headers";
     if (const Expr* const part = way.refuses_interpolation ? interpolated_secret(in, *arg.value) : nullptr) {
       const std::string name = name_of_secret(in, *part);
       return in.error(part->span, "this would insert a text such as `<secret KEY>`, and not the secret's value",

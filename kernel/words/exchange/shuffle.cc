@@ -123,11 +123,6 @@ void Shuffle::assign(std::string job) {
   ++job_version_;
 }
 
-void Shuffle::add_writing(KeySpan parcels, std::optional<vm::DepotId> near, std::string permit) {
-  permits_[parcels.from] = std::move(permit);
-  schedule_.add({parcels}, near);
-}
-
 void Shuffle::cancel_work() {
   schedule_.cancel_work();
   results_.clear();
@@ -137,7 +132,10 @@ void Shuffle::carry_out(const ShuffleSchedule::Start& order) {
   depot::Start start{order.task, order.work.keys, order.work.is_for_owner, arrangement_};
   if (arrangement_.kind == depot::Arrangement::Kind::sorted)
     start.bounds = splitters_.bounds(start.keys.from, task_count_, schedule_.lots());
-  if (permits_.contains(start.keys.from)) start.permit = permits_[start.keys.from];
+  if (const auto permit = permits_.find(start.keys.from); permit != permits_.end()) {
+    start.permit = permit->second.text;
+    permit->second.is_sent = true;
+  }
   Informed& informed = depots_[order.depot];
   if (std::exchange(informed.lots_version, schedule_.version()) != schedule_.version()) {
     std::vector<depot::Source>& sources = start.sources.emplace();

@@ -60,7 +60,9 @@ class Shuffle {
   // ---- tasks
   void assign(std::string job);
   void add_work(ShuffleSchedule::Work work) { schedule_.add(work); }
-  void add_writing(KeySpan parcels, std::optional<vm::DepotId> near, std::string permit);
+  void add_writing(KeySpan parcels, std::optional<vm::DepotId> near) { schedule_.add({parcels}, near); }
+  void set_permit(KeySpan parcels, std::string permit) { permits_[parcels.from] = {std::move(permit)}; }
+  bool has_sent_permit(KeySpan parcels) const { return permits_.at(parcels.from).is_sent; }
   void cancel_work();
   // It is done when there is a result, or no work is left. If no depot can do the work, that is an error unless it
   // `may_get_stuck`.
@@ -83,6 +85,10 @@ class Shuffle {
   void hear(vm::DepotId from, depot::Ended ended) { schedule_.ended(from, ended.task, ended.how); }
 
  private:
+  struct Permit {
+    std::string text;
+    bool is_sent = false;
+  };
   struct Informed {
     std::string route;
     std::uint64_t lots_version = 0, job_version = 0;
@@ -108,7 +114,7 @@ class Shuffle {
   std::set<std::string, std::less<>> summaries_;
   KeySplitters splitters_;
   std::vector<Placed> placed_;
-  std::map<std::uint64_t, std::string> permits_;
+  std::map<std::uint64_t, Permit> permits_;
   std::string job_;
   std::uint64_t job_version_ = 0, task_count_ = 0, unkept_bytes_ = 0;
   ParcelNumber next_parcel_ = 0;

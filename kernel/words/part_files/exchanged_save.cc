@@ -8,6 +8,8 @@
 namespace m31::words {
 namespace {
 
+constexpr unsigned expiries_per_part_max = 5;
+
 bool has_encoder_failed(std::string_view summary) { return summary.empty(); }
 
 NativeStatus await_unchanged(NativeCall& call, Shuffle& stage, bool may_get_stuck) {
@@ -86,19 +88,22 @@ void ExchangedSave::plan_parts() {
 }
 
 void ExchangedSave::start_writing(const RowEncoder& encoder) {
-  std::string state;
-  encoder.write_to(state);
-  rows_->assign(std::move(state));
-  for (std::size_t i = 0; i < plan_->permits.size(); ++i)
-    rows_->add_writing(parts_[i].parcels, parts_[i].near, std::move(plan_->permits[i]));
+  WritingJob job{plan_->terms};
+  encoder.write_to(job.encoder);
+  rows_->assign(codec::encode(job));
+  for (std::size_t i = 0; i < plan_->permits.size(); ++i) rows_->add_writing(parts_[i].parcels, parts_[i].near);
 }
 
 NativeStatus ExchangedSave::write(NativeCall& call, const RowEncoder& encoder) {
   if (parts_.empty()) return done(call, 1);
   if (!std::exchange(is_writing_, true)) start_writing(encoder);
+  for (std::size_t i = 0; i < plan_->permits.size(); ++i)
+    rows_->set_permit(parts_[i].parcels, std::move(plan_->permits[i]));
+  plan_->permits.clear();
   rows_->show_progress(call.fibril, answers_.size(), parts_.size());
   if (const NativeStatus status = await_unchanged(call, *rows_, true); status != NativeStatus::done) return status;
   if (std::optional<Shuffle::Result> result = rows_->take_result()) {
+    if (result->bytes.empty()) return repeat_part(call, result->keys);
     answers_[result->keys.from] = std::move(result->bytes);
     return NativeStatus::again;
   }
@@ -106,6 +111,18 @@ NativeStatus ExchangedSave::write(NativeCall& call, const RowEncoder& encoder) {
     for (auto& [first, written] : answers_) plan_->written.push_back(std::move(written));
     return done(call, 1);
   }
+  return leave_to_host(call);
+}
+
+// The permit of the part has expired. All permits are renewed together, so there may be a newer one already.
+NativeStatus ExchangedSave::repeat_part(NativeCall& call, KeySpan parcels) {
+  const auto part = std::ranges::find(parts_, parcels.from, [](const Part& each) { return each.parcels.from; });
+  if (part == parts_.end() || ++part->expiries > expiries_per_part_max) return leave_to_host(call);
+  rows_->add_writing(part->parcels, part->near);
+  return rows_->has_sent_permit(parcels) ? done(call, needs_permits) : NativeStatus::again;
+}
+
+NativeStatus ExchangedSave::leave_to_host(NativeCall& call) {
   rows_->cancel_work();
   for (const Part& part : parts_) rows_->add_work({part.parcels, true});
   return done(call, 0);

@@ -30,6 +30,8 @@ class ExchangedSave {
   NativeStatus await_encoding(NativeCall& call, RowEncoder& encoder);  // After a failure, the sort can still be read.
   NativeStatus add(NativeCall& call, RowEncoder& encoder);
   void plan_parts();
+  // With the result `needs_permits`, the host has to make them again before the next call.
+  static constexpr vm::Slot needs_permits = 2;
   NativeStatus write(NativeCall& call, const RowEncoder& encoder);  // REQUIRES: the host has made the permits.
   // After that has failed, this adds the next rows to the encoder. It fails at the end.
   NativeStatus fetch(NativeCall& call, RowEncoder& encoder);
@@ -38,8 +40,11 @@ class ExchangedSave {
   struct Part {
     KeySpan parcels;
     std::optional<vm::DepotId> near;
+    unsigned expiries = 0;
   };
   void start_writing(const RowEncoder& encoder);
+  NativeStatus repeat_part(NativeCall& call, KeySpan parcels);
+  NativeStatus leave_to_host(NativeCall& call);
 
   const std::shared_ptr<Shuffle> sorted_;
   const std::shared_ptr<TaskRepeater> repeater_;

@@ -17,6 +17,10 @@ void ObjectDriver::cancel(std::uint64_t fibril) {
   });
 }
 
+BucketAccess ObjectDriver::access_for(const Call& call) {
+  return {*client_, call.allows, call.sandbox, keys_, BucketOptions::of(std::span(call.args).subspan(1))};
+}
+
 void ObjectDriver::open_flow(Call call, const FlowOpened& opened) {
   auto body = [this, call = std::move(call), opened](NativeFibril& self) {
     opening_.emplace(call.fibril, &self);
@@ -30,7 +34,7 @@ void ObjectDriver::open_flow(Call call, const FlowOpened& opened) {
 
 std::expected<OpenedFlow, Failure> ObjectDriver::open(NativeFibril& self, const Call& call) {
   try {
-    auto set = find_objects(self, io_, {*client_, call.allows, call.sandbox}, *parsers_, call);
+    auto set = find_objects(self, io_, access_for(call), *parsers_, call);
     if (!set) return std::unexpected(std::move(set.error()));
     return make_object_flow(io_, std::move(*set));
   } catch (const std::bad_alloc&) {

@@ -8,6 +8,7 @@
 
 #include "runtime/drivers/driver.h"
 #include "runtime/drivers/http/http_client.h"
+#include "runtime/drivers/objects/bucket_access.h"
 #include "runtime/drivers/parse_client.h"
 #include "runtime/drivers/sources/stream_source.h"
 #include "runtime/session.h"
@@ -25,7 +26,8 @@ class ObjectDriver final : public Driver {
   void cancel(std::uint64_t fibril) override;
   // The address is the first argument of `call`. `opened` is called once, on any thread.
   void open_flow(Call call, const FlowOpened& opened);
-  HttpClient& client() { return *client_; }  // `http.save` uses the same connections.
+  // `http.save` uses the same connections and credentials. The options follow the first argument of `call`.
+  BucketAccess access_for(const Call& call);
   ParseClient& parsers() { return *parsers_; }
 
  private:
@@ -34,6 +36,7 @@ class ObjectDriver final : public Driver {
   IoThread& io_;
   const std::shared_ptr<ParseClient> parsers_;
   const std::unique_ptr<HttpClient> client_;
+  AwsKeysByProfile keys_;
   std::unordered_multimap<std::uint64_t, NativeFibril*> opening_;  // The key is the fibril that asked.
 };
 

@@ -7,6 +7,8 @@
 
 #include "runtime/base/concurrency/random.h"
 #include "runtime/drivers/call_queue.h"
+#include "runtime/drivers/objects/s3_checksum.h"
+#include "runtime/drivers/objects/s3_headers.h"
 #include "runtime/drivers/objects/s3_signature.h"
 
 namespace m31::runtime {
@@ -18,6 +20,7 @@ constexpr std::chrono::milliseconds first_pause{100};
 constexpr std::uint64_t asked_pause_s_max = 30;
 // A timeout has taken half a minute already, so it counts as several tries.
 constexpr unsigned tries_per_timeout = 3;
+constexpr unsigned key_changes_per_try_max = 4;
 
 // The random part keeps requests that failed together from coming back together.
 std::chrono::milliseconds pause_after(unsigned failures, const std::expected<HttpResponse, Failure>& outcome) {
@@ -37,7 +40,7 @@ bool delivers_object(int status) { return status < 300 && status != status_accep
 std::expected<HttpResponse, Failure> ObjectServer::ask(NativeFibril& self, const Request& what) {
   for (unsigned failures = 0, tries = 1;; ++tries) {
     const std::uint64_t progress = what.progress ? *what.progress : 0;
-    auto outcome = try_once(self, what);
+    auto outcome = try_with_valid_keys(self, what);
     if (self.cancelled()) return std::unexpected(call_was_cancelled());
     has_answered_ |= outcome.has_value();
     if (outcome && (delivers_object(outcome->status) || outcome->status == 412 || outcome->status == 416))
@@ -46,6 +49,7 @@ std::expected<HttpResponse, Failure> ObjectServer::ask(NativeFibril& self, const
     if (what.progress && *what.progress > progress) failures = 0;
     failures += !outcome && outcome.error().kind == ErrorKind::timeout ? tries_per_timeout : 1;
     if (!may_pass(outcome) || failures >= tries_max) {
+      has_met_expiry_ |= outcome && S3Bucket::reports_expiry(what.method, *outcome);
       Failure failure = explain(what, outcome);
       if (failures >= tries_max) failure.message += fmt::format(", and it was tried {} times", tries);
       return std::unexpected(std::move(failure));
@@ -61,11 +65,41 @@ std::optional<std::string> ObjectServer::url_for_agent(const std::string& target
   const auto url = bucket_ ? bucket_->url_of(target) : parse_url(target, nullptr);
   if (!url || !url->user.empty() || !url->query.empty() || (is_loopback(url->host) && !is_on_this_machine))
     return std::nullopt;
-  return bucket_ ? bucket_->presigned("GET", *url, std::chrono::minutes(15)).text() : url->text();
+  const HttpHeaders headers = headers_for_content();
+  if (!may_go_to_agents(headers)) return std::nullopt;
+  return bucket_ ? bucket_->presigned("GET", *url, std::chrono::minutes(15), headers).text() : url->text();
 }
 
-std::string ObjectServer::url_for_upload(const std::string& target) const {
-  return bucket_ ? bucket_->presigned("PUT", bucket_->url_of(target), std::chrono::days(1)).text() : target;
+std::optional<std::string> ObjectServer::url_for_upload(const std::string& target) const {
+  const HttpHeaders headers = headers_for_content();
+  if (!bucket_ || !may_go_to_agents(headers)) return std::nullopt;
+  return bucket_->presigned("PUT", bucket_->url_of(target), std::chrono::days(1), headers).text();
+}
+
+// Reading an object and uploading a piece take the same headers.
+HttpHeaders ObjectServer::headers_for_content() const {
+  return bucket_ ? s3_headers_for(terms_.headers, "GET", "key") : terms_.headers;
+}
+
+UrlTerms ObjectServer::terms_for_agents() const {
+  if (!may_go_to_agents(headers_for_content())) return {};
+  return {headers_for_content(), bucket_ ? bucket_->certificates() : ""};
+}
+
+std::expected<HttpResponse, Failure> ObjectServer::try_with_valid_keys(NativeFibril& self, const Request& what) {
+  AwsKeys* const source = keys();
+  if (!source) return try_once(self, what);
+  for (unsigned changes = 0;; ++changes) {
+    if (const auto valid = source->await_valid(self); !valid) return std::unexpected(valid.error());
+    const std::uint64_t generation = source->generation();
+    auto outcome = try_once(self, what);
+    if (!outcome || outcome->status < 400 || !S3Bucket::reports_expiry(what.method, *outcome) ||
+        changes == key_changes_per_try_max)
+      return outcome;
+    const auto has_changed = source->replace(self, generation);
+    if (!has_changed) return std::unexpected(has_changed.error());
+    if (!*has_changed) return outcome;
+  }
 }
 
 std::expected<HttpResponse, Failure> ObjectServer::try_once(NativeFibril& self, const Request& what) {
@@ -75,12 +109,16 @@ std::expected<HttpResponse, Failure> ObjectServer::try_once(NativeFibril& self, 
       return delivers_object(head.status) ? what.sink(head, bytes) : BodyWish::stop;
     };
   if (what.begin) request.headers = what.begin();
+  const HttpHeaders added = bucket_ ? s3_headers_for(terms_.headers, what.method, what.target) : terms_.headers;
+  request.headers.insert(request.headers.end(), added.begin(), added.end());
+  if (what.method == "PUT")
+    request.headers.emplace_back("content-md5", what.checksum.empty() ? content_md5(what.body.view()) : what.checksum);
+  request.ca_bundle = bucket_ ? bucket_->ca_bundle() : client_.bundle_of(terms_.certificates);
   if (!bucket_) return client_.fetch(self, what.target, std::move(request), allows_);
   const Url url = bucket_->url_of(what.target);
   if (allows_ && !allows_(url))
     return std::unexpected(Failure{ErrorKind::denied, "the sandbox does not grant " + url.text()});
   bucket_->authorise(request, url, what.body_hash.empty() ? s3_body_hash(what.body.view()) : what.body_hash);
-  request.ca_bundle = bucket_->ca_bundle();
   if (what.method != "GET") return try_to_write(self, url, std::move(request));
   return client_.fetch(self, url.text(), std::move(request), allows_);
 }

@@ -49,6 +49,8 @@ class ObjectProducer final : public ChunkProducer, public std::enable_shared_fro
     return TextAddress{true, std::move(*url), {*object.version.size_bytes}, object.version.etag};
   }
 
+  const ObjectServer& server() const { return set_->server; }
+
  private:
   struct Part {
     std::shared_ptr<RangeDownload> download;
@@ -177,6 +179,17 @@ class ObjectProducer final : public ChunkProducer, public std::enable_shared_fro
 };
 
 }  // namespace
+
+UrlTerms url_terms_of(const ChunkProducer& producer) {
+  const auto* const objects = dynamic_cast<const ObjectProducer*>(&producer);
+  return objects ? objects->server().terms_for_agents() : UrlTerms();
+}
+
+std::uint64_t key_generation_of(const ChunkProducer& producer) {
+  const auto* const objects = dynamic_cast<const ObjectProducer*>(&producer);
+  const AwsKeys* const keys = objects ? objects->server().keys() : nullptr;
+  return keys ? keys->generation() : 0;
+}
 
 OpenedFlow make_object_flow(IoThread& io, std::shared_ptr<ObjectSet> set) {
   auto flow = std::make_shared<Flow>();

@@ -9,6 +9,7 @@
 #include <array>
 #include <vector>
 
+#include "kernel/base/utf8.h"
 #include "kernel/data/query_text.h"
 
 namespace m31::runtime {
@@ -50,41 +51,55 @@ std::string canonical_query(std::string_view query) {
   return canonical;
 }
 
+HttpHeaders canonical_headers(const Url& url, const HttpHeaders& headers) {
+  HttpHeaders canonical{{"host", url.port.empty() ? url.host : url.host + ":" + url.port}};
+  for (const auto& [written, text] : headers) {
+    std::string name = words::lower(written), value(words::trim(text));
+    std::ranges::replace(value, '\t', ' ');
+    value.erase(std::unique(value.begin(), value.end(), [](char a, char b) { return a == ' ' && b == ' '; }),
+                value.end());
+    if (name != "range" && !name.starts_with("if-")) canonical.emplace_back(std::move(name), std::move(value));
+  }
+  std::ranges::sort(canonical);
+  return canonical;
+}
+
 class Signer {
  public:
-  Signer(const AwsCredentials& credentials, std::string_view region, std::time_t now)
+  Signer(const AwsCredentials& credentials, std::string_view region, std::time_t now, std::string_view service)
       : credentials_(credentials),
         region_(region),
+        service_(service),
         moment_(fmt::format("{:%Y%m%dT%H%M%SZ}", fmt::gmtime(now))),
-        scope_(fmt::format("{}/{}/s3/aws4_request", moment_.substr(0, 8), region)) {}
+        scope_(fmt::format("{}/{}/{}/aws4_request", moment_.substr(0, 8), region, service)) {}
 
   const std::string& moment() const { return moment_; }
   std::string credential() const { return credentials_.key_id + "/" + scope_; }
 
-  // `headers` are those that are signed beside the host, in their order.
+  // Both of these take canonical headers.
   static std::string names_of(const HttpHeaders& headers) {
-    std::string names = "host";
-    for (const auto& [name, value] : headers) names += ";" + name;
+    std::string names;
+    for (const auto& [name, value] : headers) names += (names.empty() ? "" : ";") + name;
     return names;
   }
 
   std::string signature(std::string_view method, const Url& url, const HttpHeaders& headers,
                         std::string_view body_hash) const {
-    std::string lines = fmt::format("host:{}{}{}\n", url.host, url.port.empty() ? "" : ":", url.port);
+    std::string lines;
     for (const auto& [name, value] : headers) lines += fmt::format("{}:{}\n", name, value);
     const std::string request = fmt::format("{}\n{}\n{}\n{}\n{}\n{}", method, url.path, canonical_query(url.query),
                                             lines, names_of(headers), body_hash);
     const std::string signed_text = fmt::format("AWS4-HMAC-SHA256\n{}\n{}\n{}", moment_, scope_, hex(sha256(request)));
     const std::string secret = "AWS4" + credentials_.secret_key;
     Digest digest = hmac(bytes_of(secret), secret.size(), moment_.substr(0, 8));
-    for (const std::string_view step : std::array<std::string_view, 4>{region_, "s3", "aws4_request", signed_text})
+    for (const std::string_view step : std::array<std::string_view, 4>{region_, service_, "aws4_request", signed_text})
       digest = hmac(digest.data(), digest.size(), step);
     return hex(digest);
   }
 
  private:
   const AwsCredentials& credentials_;
-  const std::string_view region_;
+  const std::string_view region_, service_;
   const std::string moment_, scope_;
 };
 
@@ -93,14 +108,13 @@ class Signer {
 std::string s3_body_hash(std::string_view body) { return hex(sha256(body)); }
 
 void sign_s3_request(HttpRequest& request, const Url& url, const std::string& body_hash,
-                     const AwsCredentials& credentials, std::string_view region, std::time_t now) {
-  const Signer signer(credentials, region, now);
+                     const AwsCredentials& credentials, std::string_view region, std::time_t now,
+                     std::string_view service) {
+  const Signer signer(credentials, region, now, service);
   request.headers.insert(request.headers.end(), {{"x-amz-content-sha256", body_hash}, {"x-amz-date", signer.moment()}});
   if (!credentials.session_token.empty())
     request.headers.emplace_back("x-amz-security-token", credentials.session_token);
-  HttpHeaders headers = request.headers;
-  std::erase_if(headers, [](const auto& header) { return !header.first.starts_with("x-amz-"); });
-  std::ranges::sort(headers);
+  const HttpHeaders headers = canonical_headers(url, request.headers);
   std::string authorisation =
       fmt::format("AWS4-HMAC-SHA256 Credential={},SignedHeaders={},Signature={}", signer.credential(),
                   Signer::names_of(headers), signer.signature(request.method, url, headers, body_hash));
@@ -108,15 +122,16 @@ void sign_s3_request(HttpRequest& request, const Url& url, const std::string& bo
 }
 
 Url presign_s3_request(std::string_view method, Url url, const AwsCredentials& credentials, std::string_view region,
-                       std::time_t now, std::chrono::seconds valid_for) {
-  const Signer signer(credentials, region, now);
+                       std::time_t now, std::chrono::seconds valid_for, const HttpHeaders& headers) {
+  const Signer signer(credentials, region, now, "s3");
+  const HttpHeaders canonical = canonical_headers(url, headers);
   url.query += url.query.empty() ? '?' : '&';
   url.query += fmt::format("X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Credential={}&X-Amz-Date={}&X-Amz-Expires={}",
                            data::percent_encoded(signer.credential()), signer.moment(), valid_for.count());
   if (!credentials.session_token.empty())
     url.query += "&X-Amz-Security-Token=" + data::percent_encoded(credentials.session_token);
-  url.query += "&X-Amz-SignedHeaders=host";
-  url.query += "&X-Amz-Signature=" + signer.signature(method, url, {}, "UNSIGNED-PAYLOAD");
+  url.query += "&X-Amz-SignedHeaders=" + data::percent_encoded(Signer::names_of(canonical));
+  url.query += "&X-Amz-Signature=" + signer.signature(method, url, canonical, "UNSIGNED-PAYLOAD");
   return url;
 }
 

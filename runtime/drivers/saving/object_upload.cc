@@ -6,6 +6,7 @@
 #include <map>
 
 #include "runtime/base/concurrency/random.h"
+#include "runtime/drivers/objects/s3_checksum.h"
 #include "runtime/drivers/objects/s3_signature.h"
 
 namespace m31::runtime {
@@ -42,10 +43,10 @@ std::vector<std::string> put_pieces(const SaveContext& context, ObjectServer& se
   const std::uint64_t size = draft.file_bytes(), step = std::max(upload_piece_bytes, size / urls.size() + 1);
   std::vector<std::string> etags;
   for (std::uint64_t offset = 0; offset < size; offset += step) {
-    data::Text body(draft.bytes(offset, std::min(step, size - offset)));
-    etags.push_back(or_throw(put_object_bytes(
-        context.self, server,
-        {.name = draft.path(), .target = urls[etags.size()], .method = "PUT", .body = std::move(body)})));
+    ObjectServer::Request put{.name = draft.path(), .target = urls[etags.size()], .method = "PUT"};
+    put.body = data::Text(draft.bytes(offset, std::min(step, size - offset)));
+    context.block([&] { put.checksum = content_md5(put.body.view()); });
+    etags.push_back(or_throw(put_object_bytes(context.self, server, put)));
   }
   return etags;
 }
@@ -73,7 +74,10 @@ ObjectUpload::ObjectUpload(const SaveContext& context, std::shared_ptr<ObjectSer
 // The server compares the signed hash with what it receives.
 ObjectServer::Request ObjectUpload::request(std::string method, std::string target, std::string body) const {
   ObjectServer::Request made{.name = name_, .target = std::move(target), .verb = "write", .method = std::move(method)};
-  context_.block([&] { made.body_hash = s3_body_hash(body); });
+  context_.block([&] {
+    made.body_hash = s3_body_hash(body);
+    made.checksum = content_md5(body);
+  });
   made.body = data::Text(std::move(body));
   return made;
 }
@@ -88,11 +92,16 @@ void ObjectUpload::begin_pieces() {
 }
 
 PartPermit::Upload ObjectUpload::permit(std::uint64_t bytes) {
-  begin_pieces();
+  if (unfinished_.empty())
+    begin_pieces();
+  else
+    or_throw(server_->keys()->replace(context_.self, signed_generation_));
+  signed_generation_ = server_->keys()->generation();
   std::vector<std::string> urls(std::min(bytes / (pieces_at_once_max * upload_piece_bytes) + 1, upload_pieces_max));
   for (std::size_t i = 0; i < urls.size(); ++i)
-    urls[i] = server_->url_for_upload(fmt::format("{}&partNumber={}", unfinished_, i + 1));
-  return {urls};
+    urls[i] = server_->url_for_upload(fmt::format("{}&partNumber={}", unfinished_, i + 1)).value_or("");
+  std::erase(urls, "");
+  return {urls, server_->terms_for_agents()};
 }
 
 void ObjectUpload::send_pieces(const DraftFile& draft, const std::shared_ptr<Pieces>& pieces) {

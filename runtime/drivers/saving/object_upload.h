@@ -20,6 +20,7 @@ class ObjectUpload {
   void write(const DraftFile& draft);
   void write_bytes(std::string bytes);  // It makes a single request.
   // Begins the upload, and returns signed URLs to which another process can put the pieces of about so many bytes.
+  // A further call means that they have expired, and returns new ones.
   PartPermit::Upload permit(std::uint64_t bytes);
   void complete(const std::vector<std::string>& etags);
   const std::string& target() const { return target_; }
@@ -37,6 +38,7 @@ class ObjectUpload {
   const std::string name_, target_;
   const std::string mark_;  // It is random, and is kept with the object.
   std::string unfinished_;
+  std::uint64_t signed_generation_ = 0;  // See AwsKeys.
 };
 
 // Returns the ETags.

@@ -7,6 +7,8 @@
 #include <variant>
 #include <vector>
 
+#include "runtime/drivers/objects/url_terms.h"
+
 namespace m31::runtime {
 
 struct PartPermit {
@@ -19,7 +21,8 @@ struct PartPermit {
     auto fields() { return std::tie(generation); }
   };
   struct Upload {  // The proof has the ETags of the pieces that were put to the first of these signed URLs.
-    std::vector<std::string> urls;
+    std::vector<std::string> urls;  // There are none if the requests need a header that may be secret.
+    UrlTerms terms;                 // They can be large, so they are sent once for all parts, in a words::WritingJob.
     auto fields() { return std::tie(urls); }
   };
   using Place = std::variant<Folder, Store, Upload>;

@@ -136,12 +136,15 @@ std::size_t PartWriter::own_part_count() const {
   return draft_->text_bytes() > 0 ? count : 0;
 }
 
-std::vector<std::string> PartWriter::permit(const std::vector<std::uint64_t>& sizes) {
+std::vector<std::string> PartWriter::permit(const std::vector<std::uint64_t>& sizes, std::string& terms) {
   const std::size_t first = own_part_count();
   std::vector<std::string> permits(first + sizes.size() <= SaveTarget::parts_max ? sizes.size() : 0);
   for (std::size_t i = 0; i < permits.size(); ++i) {
     const std::string path = target_->path_of("", first + i);
-    permits[i] = codec::encode(PartPermit{path, target_->permit(context_, path, sizes[i])});
+    PartPermit made{path, target_->permit(context_, path, sizes[i])};
+    if (auto* const upload = std::get_if<PartPermit::Upload>(&made.place); upload && i == 0)
+      terms = codec::encode(upload->terms);
+    permits[i] = codec::encode(made);
   }
   return permits;
 }

@@ -26,7 +26,7 @@ class PartWriter {
   void add(words::SavedPart part);
   // These require that a part was added. See words::PartsElsewhere for their values.
   std::uint64_t bytes_per_part_elsewhere();
-  std::vector<std::string> permit(const std::vector<std::uint64_t>& sizes);
+  std::vector<std::string> permit(const std::vector<std::uint64_t>& sizes, std::string& terms);
   void finish(const std::vector<std::string>& written_elsewhere);
   void end_program() { parquet_.reset(); }  // Unlike the rest, that cannot be destroyed on another thread.
 

@@ -29,7 +29,8 @@ std::string PermittedTarget::obstacle(const PartPermit::Store& place) const {
 
 std::string PermittedTarget::obstacle(const PartPermit::Upload& place) const {
   if (!rights_.login) return allows_no_login;
-  const auto url = parse_url(place.urls.empty() ? "" : place.urls[0], nullptr);
+  if (place.urls.empty()) return "the headers of the save may be secret, so only the shell sends them";
+  const auto url = parse_url(place.urls[0], nullptr);
   return url && (rights_.is_beside_shell || !is_loopback(url->host)) ? "" : "only the shell's machine has that server";
 }
 
@@ -68,10 +69,12 @@ std::string PermittedTarget::write(const SaveContext& context, const DraftFile& 
 
 // A redirect is not followed, because it could turn the request into a GET.
 std::string PermittedTarget::write(const SaveContext& context, const DraftFile& draft,
-                                   const PartPermit::Upload& place) const {
+                                   const PartPermit::Upload& place) {
   ObjectServer server(
-      *rights_.login, [](const Url&) { return false; }, std::nullopt);
-  return codec::encode(put_pieces(context, server, draft, place.urls));
+      *rights_.login, [](const Url&) { return false; }, std::nullopt, place.terms);
+  auto etags = or_failure([&] { return put_pieces(context, server, draft, place.urls); });
+  has_expired_ = server.has_met_expiry();
+  return codec::encode(or_throw(std::move(etags)));
 }
 
 void PermittedTarget::publish(const SaveContext& context, const DraftFile& draft) {

@@ -22,6 +22,7 @@ class PermittedTarget final : public SaveTarget {
   Fd open_draft() override;
   void publish(const SaveContext& context, const DraftFile& draft) override;
   const std::vector<WrittenFile>& written() const { return written_; }
+  bool has_expired() const { return has_expired_; }  // The failure can be cured by a new permit.
 
  private:
   // These return why it cannot write there, or an empty string.
@@ -31,11 +32,12 @@ class PermittedTarget final : public SaveTarget {
   // These return the proof.
   static std::string write(const SaveContext& context, const DraftFile& draft, const PartPermit::Folder& place);
   std::string write(const SaveContext& context, const DraftFile& draft, const PartPermit::Store& place) const;
-  std::string write(const SaveContext& context, const DraftFile& draft, const PartPermit::Upload& place) const;
+  std::string write(const SaveContext& context, const DraftFile& draft, const PartPermit::Upload& place);
 
   const PartPermit::Place place_;
   const Rights rights_;
   std::vector<WrittenFile> written_;
+  bool has_expired_ = false;
 };
 
 }  // namespace m31::runtime

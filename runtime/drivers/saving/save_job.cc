@@ -46,7 +46,7 @@ struct SaveJob::Mailbox {
       writer.add(codec::decode<words::SavedPart>(bytes.view()).value_or(words::SavedPart()));
       if (asked == add_last_part) return writer.finish(plan->written);
       if (is_first) plan->part_bytes = writer.bytes_per_part_elsewhere();
-      if (asked == add_and_permit) plan->permits = writer.permit(plan->sizes);
+      if (asked == add_and_permit) plan->permits = writer.permit(plan->sizes, plan->terms);
       if (changes_plan) answer_with(data::Datum());
     }
   }

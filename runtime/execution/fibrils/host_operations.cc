@@ -424,7 +424,7 @@ HostStatus FibrilHost::open_objects(HostCall& call) {
   if (flush_first(call)) return HostStatus::blocked;
   FibrilRecord& fibril = record_of(call.fibril);
   Call question = question_of(call, "http.files");
-  question.args.push_back(vm::read(call.types[0], call.args[0]));
+  for (std::uint32_t i = 0; i < call.arg_count; ++i) question.args.push_back(vm::read(call.types[i], call.args[i]));
   if (fibril.sandbox) question.sandbox = hold(*fibril.sandbox);
   static_cast<ObjectDriver&>(*node_of(fibril).driver("objects")).open_flow(std::move(question), await_flow(call, "http"));
   return HostStatus::blocked;

@@ -33,7 +33,7 @@ void resume_saver(PendingCall& pending, const Reply& reply, SaveJob* job) {
 
 // args: a pattern of the files, which is what a sandbox has allowed; the path; a part; a list that is empty or has the
 // result of the last call; a SaveStep; whether the path is that of part files; for `http.save`, whether they replace a
-// table.
+// table, and the BucketOptions.
 vm::HostStatus FibrilHost::save_part(vm::HostCall& call, std::string_view name) {
   if (flush_first(call)) return vm::HostStatus::blocked;
   FibrilRecord& fibril = record_of(call.fibril);
@@ -52,10 +52,13 @@ vm::HostStatus FibrilHost::save_part(vm::HostCall& call, std::string_view name) 
       auto& objects = static_cast<ObjectDriver&>(*node.driver("objects"));
       const SavedObjects parts =
           call.args[replaces_parts] != 0 ? SavedObjects::replacing_parts : SavedObjects::new_parts;
-      return make_object_target(
-          path, has_parts ? parts : SavedObjects::files,
-          {objects.client(), question_of(call, name).allows, fibril.sandbox ? hold(*fibril.sandbox) : nullptr},
-          objects.parsers());
+      Call question = question_of(call, name);
+      question.args.push_back(data::Datum::of_text(std::string_view(path)));
+      for (std::uint32_t i = first_bucket_option; i < call.arg_count; ++i)
+        question.args.push_back(vm::read(call.types[i], call.args[i]));
+      if (fibril.sandbox) question.sandbox = hold(*fibril.sandbox);
+      return make_object_target(path, has_parts ? parts : SavedObjects::files, objects.access_for(question),
+                                objects.parsers());
     }
     return make_local_target(path, vm::text_of(call.args[saved_files]) != path, has_parts);
   };

@@ -15,7 +15,8 @@ enum SaveArgument : std::uint8_t {
   saved_job,
   save_step,
   saves_parts,
-  replaces_parts
+  replaces_parts,
+  first_bucket_option
 };
 
 constexpr bool is_save(std::string_view operation) {

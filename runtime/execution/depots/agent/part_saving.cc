@@ -32,6 +32,13 @@ SaveJob::Means means_for(std::shared_ptr<SaveTarget> target) {
   return {saving_drivers().io, nullptr, static_cast<ShDriver&>(*saving_drivers().programs), std::move(target)};
 }
 
+PartPermit decode_part_permit(std::string_view encoded, std::string_view terms) {
+  PartPermit permit = codec::decode<PartPermit>(encoded).value_or(PartPermit());
+  if (auto* const upload = std::get_if<PartPermit::Upload>(&permit.place))
+    upload->terms = codec::decode<UrlTerms>(terms).value_or(UrlTerms());
+  return permit;
+}
+
 std::optional<std::string> failure_of_call(const std::function<void(Answer)>& call) {
   const auto failure = std::make_shared<std::promise<std::optional<std::string>>>();
   auto answered = failure->get_future();
@@ -53,14 +60,15 @@ struct PartSaving::Work {
   }
 };
 
-PartSaving::PartSaving(const Means& means, const Setup& setup, std::string_view permit, std::string_view encoder) {
+PartSaving::PartSaving(const Means& means, const Setup& setup, std::string_view permit, std::string_view encoded_job) {
+  const auto job = codec::decode<words::WritingJob>(encoded_job).value_or(words::WritingJob());
   const auto target = std::make_shared<PermittedTarget>(
-      codec::decode<PartPermit>(permit).value_or(PartPermit()),
+      decode_part_permit(permit, job.terms),
       PermittedTarget::Rights{means.rights & may_log_in ? saving_drivers().http.get() : nullptr,
                               means.rights & may_use_store ? &member_store() : nullptr, setup.is_beside_shell});
   failure_ = failure_of_call([&](Answer answer) { SaveJob::check(means_for(target), std::move(answer)); });
   if (failure_) return;
-  if (std::optional<words::RowEncoder> decoded = words::RowEncoder::decode(encoder))
+  if (std::optional<words::RowEncoder> decoded = words::RowEncoder::decode(job.encoder))
     work_ = std::make_unique<Work>(
         Work{target, std::move(*decoded), words::Counted<SaveJob>(new SaveJob(means_for(target)))});
   else
@@ -77,6 +85,10 @@ void PartSaving::add(std::string_view part) {
 
 std::string PartSaving::finish() {
   if (!failure_) failure_ = work_->pass_rows_on(add_last_part);
+  if (work_ && work_->target->has_expired()) {
+    failure_.reset();
+    return "";
+  }
   return failure_ ? "" : codec::encode(work_->target->written());
 }
 

@@ -10,14 +10,14 @@ namespace m31::runtime::depot {
 
 class PartSaving {
  public:
-  // `encoder` is an encoded words::RowEncoder that knows all columns.
-  PartSaving(const Means& means, const Setup& setup, std::string_view permit, std::string_view encoder);
+  // `encoded_job` is a words::WritingJob.
+  PartSaving(const Means& means, const Setup& setup, std::string_view permit, std::string_view encoded_job);
   ~PartSaving();
   PartSaving(const PartSaving&) = delete;
 
   // These two do nothing after a failure.
   void add(std::string_view part);
-  std::string finish();  // Returns the encoded WrittenFiles.
+  std::string finish();  // Returns the encoded WrittenFiles, or an empty string if the permit has expired.
   const std::optional<std::string>& failure() const { return failure_; }
 
  private:
