@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "runtime/drivers/objects/url_terms.h"
 #include "runtime/drivers/sources/stream_source.h"
 #include "runtime/drivers/store/stored_texts.h"
 #include "runtime/execution/mappers/sent_range.h"
@@ -36,7 +37,8 @@ struct StartMapper {
   std::string job;  // If it is empty, the shell only wants to know about the sample.
   bool needs_decoder = false;
   std::uint64_t duckdb_bytes = 0;  // The shell offers a library of this size (runtime/cluster/launchers/duckdb_copy.h).
-  auto fields() { return std::tie(sample, sample_hash, code, job, needs_decoder, duckdb_bytes); }
+  UrlTerms terms;
+  auto fields() { return std::tie(sample, sample_hash, code, job, needs_decoder, duckdb_bytes, terms); }
 };
 
 struct MapperReady {

@@ -10,7 +10,7 @@ namespace m31::runtime {
 words::Counted<FlowSource> SharedTexts::open(std::span<const TextAddress> addresses) {
   if (addresses[0].is_url) {
     if (!client_) client_ = make_http_client(io_, options_);
-    auto set = std::make_shared<ObjectSet>(ObjectServer(*client_, nullptr, std::nullopt));
+    auto set = std::make_shared<ObjectSet>(ObjectServer(*client_, nullptr, std::nullopt, terms_));
     for (const TextAddress& each : addresses)
       set->objects.push_back(
           {"an object", each.location, {.etag = each.etag, .size_bytes = each.stamp.size_bytes}, true});

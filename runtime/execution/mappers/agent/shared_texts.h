@@ -8,6 +8,7 @@
 
 #include "kernel/words/streams/text_stream.h"
 #include "runtime/drivers/http/http_client.h"
+#include "runtime/drivers/objects/url_terms.h"
 #include "runtime/drivers/sources/stream_source.h"
 #include "runtime/session.h"
 
@@ -20,6 +21,7 @@ class SharedTexts {
   SharedTexts(const SharedTexts&) = delete;
 
   IoThread& io() { return io_; }
+  void set_terms(UrlTerms terms) { terms_ = std::move(terms); }
   // Reading fails unless each text is exactly the one that the shell has listed. REQUIRES: there is an address.
   words::Counted<FlowSource> open(std::span<const TextAddress> addresses);
   // Returns whether the text is there and begins with bytes that have this hash. It waits for them.
@@ -29,6 +31,7 @@ class SharedTexts {
   const NodeOptions options_;
   IoThread io_;
   std::unique_ptr<HttpClient> client_;
+  UrlTerms terms_;
 };
 
 }  // namespace m31::runtime

@@ -110,6 +110,7 @@ class SplitServer {
     mapper_ = words::AgentSideMapper::make(request.job, shipping::ReceivedCode::find_in, &code_, make_json_parser,
                                            std::bind_front(&SplitServer::make_program, this));
     if (!mapper_ && !request.job.empty()) leave(1);
+    if (texts_) texts_->set_terms(request.terms);
     const bool shares_files =
         held_ || (texts_ && request.sample && texts_->has_sample(*request.sample, request.sample_hash));
     const std::string obstacle = job && decoder_ ? obstacle_to_decoding(job->decoder_version) : "";

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "runtime/drivers/objects/object_source.h"
+
 namespace m31::runtime {
 namespace {
 
@@ -31,7 +33,9 @@ bool FlowSharing::may_keep_data(const Constellation::Working& agent) const {
 StartMapper FlowSharing::request_for(const Constellation::Working& agent) const {
   if (sample_hash_.empty() || !agent.gives_login) return {};
   auto address = files_->address_of(sample_text_, agent.is_on_this_machine);
-  return address ? StartMapper{std::move(address), sample_hash_} : StartMapper();
+  return address
+             ? StartMapper{.sample = std::move(address), .sample_hash = sample_hash_, .terms = url_terms_of(*files_)}
+             : StartMapper();
 }
 
 std::optional<std::vector<TextAddress>> FlowSharing::addresses(const vm::TextRange& texts,
@@ -43,6 +47,13 @@ std::optional<std::vector<TextAddress>> FlowSharing::addresses(const vm::TextRan
     all.push_back(std::move(*address));
   }
   return all;
+}
+
+std::uint64_t FlowSharing::key_generation() const { return key_generation_of(*files_); }
+
+void FlowSharing::check_keys(std::function<void()> done) const {
+  read_range(io_, *files_, {sample_text_, sample_text_ + 1, 0, 1}, 1,
+             [done = std::move(done)](const std::optional<SentRange>&) { done(); });
 }
 
 void FlowSharing::read(const vm::TextRange& texts, std::function<void(std::optional<SentRange>)> done) const {

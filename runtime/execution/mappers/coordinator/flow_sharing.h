@@ -44,6 +44,9 @@ class FlowSharing : public std::enable_shared_from_this<FlowSharing> {
   // Returns a request that asks the agent about the sample, unless it cannot share the files anyway.
   StartMapper request_for(const Constellation::Working& agent) const;
   std::optional<std::vector<TextAddress>> addresses(const vm::TextRange& texts, bool is_on_this_machine) const;
+  std::uint64_t key_generation() const;  // See key_generation_of.
+  // Reads one byte, which renews the credentials if they have expired.
+  void check_keys(std::function<void()> done) const;
   void read(const vm::TextRange& texts, std::function<void(std::optional<SentRange>)> done) const;
   // `done` gets an empty string if the bytes cannot be read.
   void fetch(const WantedBytes& wanted, std::function<void(std::string)> done) const;

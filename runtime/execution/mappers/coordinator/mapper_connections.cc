@@ -160,7 +160,8 @@ void MapperConnections::on_frame(MapperId id, std::string_view frame) {
     if (const auto* const ready = std::get_if<MapperReady>(&*message)) return on_ready(id, process, *ready);
     if (const auto* const fetch = std::get_if<FetchDuckdb>(&*message)) return on_fetch(id, process, *fetch);
   } else if (message && process.state == Process::State::busy) {
-    if (auto* const answer = std::get_if<SplitAnswer>(&*message)) return on_answer(id, std::move(answer->outcome));
+    if (auto* const answer = std::get_if<SplitAnswer>(&*message))
+      return answer->outcome ? on_answer(id, std::move(answer->outcome)) : on_unread(id, process);
     if (const auto* const fetch = std::get_if<FetchBytes>(&*message)) return on_fetch(id, process, *fetch);
   }
   remove(id);
@@ -229,11 +230,27 @@ void MapperConnections::on_answer(MapperId id, std::optional<std::string> outcom
   if (process.is_leaving) remove(id);
 }
 
+void MapperConnections::on_unread(MapperId id, Process& process) {
+  constexpr unsigned expiries_max = 4;
+  if (!process.signed_order || ++process.expiries > expiries_max) return on_answer(id, std::nullopt);
+  process.state = Process::State::renewing;
+  sharing_->check_keys([self = shared_from_this(), id] {
+    if (!self->processes_.contains(id)) return;
+    Process& reader = self->processes_[id];
+    auto order = std::exchange(reader.signed_order, std::nullopt);
+    if (!order || reader.key_generation == self->sharing_->key_generation()) return self->on_answer(id, std::nullopt);
+    reader.state = Process::State::busy;
+    self->send_split(id, reader, std::move(*order));
+  });
+}
+
 void MapperConnections::send(MapperId id, vm::MapperProxies::Order order) {
   const auto found = processes_.find(id);
   if (found == processes_.end()) return;
   Process& process = found->second;
   process.state = Process::State::busy;
+  process.signed_order.reset();
+  process.expiries = 0;
   if (order.is_resumption) return order_reading(process, {std::move(order.split)});
   process.has_depot = false;
   if (!order.leaves_parcel) return send_split(id, process, std::move(order));
@@ -254,6 +271,8 @@ void MapperConnections::send_split(MapperId id, Process& process, vm::MapperProx
   process.bytes = order.bytes;
   process.sent_ns = monotonic_ns();
   process.is_range = order.texts.first < order.texts.end;
+  process.key_generation = process.is_range && process.shares_files && !process.holder ? sharing_->key_generation() : 0;
+  if (process.key_generation > 0) process.signed_order = order;
   if (!order.decoder_request.empty()) return send_rows(process, std::move(order));
   if (process.holder)
     return order_reading(process, {.split = std::move(order.split), .stored = sharing_->holders()->texts(order.texts)});
@@ -283,8 +302,10 @@ void MapperConnections::send_rows(Process& process, vm::MapperProxies::Order ord
 }
 
 void MapperConnections::stop(MapperId id) {
-  if (const auto found = processes_.find(id); found != processes_.end())
-    found->second.stream->send(codec::encode(ToMapper(StopSplit())));
+  const auto found = processes_.find(id);
+  if (found == processes_.end()) return;
+  found->second.signed_order.reset();
+  found->second.stream->send(codec::encode(ToMapper(StopSplit())));
 }
 
 void MapperConnections::keep_ticking() {
@@ -294,8 +315,8 @@ void MapperConnections::keep_ticking() {
     std::vector<MapperId> overdue;
     for (const auto& [id, process] : self->processes_) {
       const auto allowed = process.state == Process::State::idle ? mapper_idle_time_max : mapper_start_time_max;
-      if (process.state != Process::State::busy && (process.is_leaving || now > process.since + allowed))
-        overdue.push_back(id);
+      const bool has_split = process.state == Process::State::busy || process.state == Process::State::renewing;
+      if (!has_split && (process.is_leaving || now > process.since + allowed)) overdue.push_back(id);
     }
     for (const MapperId id : overdue) self->remove(id);
     self->tell_tick();

@@ -54,7 +54,7 @@ class MapperConnections : public std::enable_shared_from_this<MapperConnections>
     void note_failure();
   };
   struct Process {
-    enum class State : std::uint8_t { starting, idle, busy } state = State::starting;
+    enum class State : std::uint8_t { starting, idle, busy, renewing } state = State::starting;
     Constellation::Working agent;
     std::optional<vm::HolderId> holder;
     TurnId slot = 0;
@@ -67,6 +67,9 @@ class MapperConnections : public std::enable_shared_from_this<MapperConnections>
     vm::TextRange texts;
     unsigned fetches = 0;  // So many are being read for it.
     bool is_range = false, has_depot = false;
+    std::optional<vm::MapperProxies::Order> signed_order;  // It is sent again if its URLs have expired.
+    std::uint64_t key_generation = 0;
+    unsigned expiries = 0;
   };
 
   void recruit();
@@ -76,6 +79,7 @@ class MapperConnections : public std::enable_shared_from_this<MapperConnections>
   void provide_tables(MapperId id, const Constellation::Working& agent);
   void on_ready(MapperId id, Process& process, const MapperReady& ready);
   void on_answer(MapperId id, std::optional<std::string> outcome);
+  void on_unread(MapperId id, Process& process);
   void send_split(MapperId id, Process& process, vm::MapperProxies::Order order);
   static void order_reading(const Process& process, ReadSplit split);
   void send_rows(Process& process, vm::MapperProxies::Order order);
