@@ -6,7 +6,7 @@ import re
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from minio_server import SECRET, MinioTest, ask
+from minio_server import KEY, SECRET, MinioTest, ask
 from object_servers import Answer, from_memory, shell, without
 from flow_agents import bytes_that_agents, traffic
 import wide_table
@@ -103,6 +103,30 @@ class Minio(MinioTest):
             AWS_PROFILE="temporary",
             AWS_SHARED_CREDENTIALS_FILE=self.path("credentials"))
         return re.search("<SecretAccessKey>([^<]*)", said)[1]
+
+    def test_an_assumed_role_and_signed_headers_on_agents(self):
+        self.local("a", cores=2)
+        config = self.write("roles", (
+            f"[profile user]\naws_access_key_id = {KEY}\n"
+            f"aws_secret_access_key = {SECRET}\n[profile role]\n"
+            "role_arn = arn:aws:iam::0:role/made-up\nsource_profile = user"))
+        options = ('profile: "role", headers: ["Cache-Control": " a,  b", '
+                   '"x-amz-request-payer": "requester"]')
+        done = self.assert_ok(self.on_agents(
+            f'http.files("s3://data/large.csv", {options}) | csv'
+            " | summarizeBy(.n, g => {rows: count(g)})"
+            f' | http.save("s3://data/role.csv", parts: True, {options})',
+            AWS_CONFIG_FILE=config, M31_SPLIT_BYTES="500000",
+            M31_TABLE_KEYS="50"))
+        self.assertEqual(traffic(done.complaint)[0], {"a"})
+        _, *requests = self.server.requests
+        self.assertFalse(any(f"Credential={KEY}" in f"{it.path}{it.headers}"
+                             for it in requests))
+        self.assertEqual({"Signature=" in it.path for it in requests
+                          if "partNumber" in it.path}, {True})
+        self.assertNotIn("cannot write parts", done.complaint)
+        self.assert_prints(
+            'http.files("s3://data/role.csv/") | csv | sumBy(.rows)', "200000")
 
     def test_a_session_token_from_a_profile(self):
         self.assume_role()
