@@ -4,6 +4,7 @@
 import gzip
 import json
 import os
+import shlex
 import subprocess
 import sys
 import unittest
@@ -45,10 +46,12 @@ RIGHT = [
     "sleep 99 & kill $!", "for a\ndo :; done; { echo a;}|(cat)"]
 WRAPPERS = ["{ %s\n} | cat", "( %s\n)", "if true; then %s\nfi",
             'echo "$( %s\n)"', "g() { %s\n}; g", "case a in a) %s\n;; esac"]
+NESTING = ["sh {file} a 'b c'", "bash {file}", "./{file} a", "sh -c {text}",
+           "bash -c {text} name a"]
 RUN_ALL = """
 for i, command in enumerate(json(host.read("commands")) | list):
   try:
-    t = sh.task("touch o\\(i); \\(command)", reads: ["cut.gz"],
+    t = sh.task("touch o\\(i); \\(command)", reads: host.list("*.{gz,sh}"),
                 writes: ["o\\(i)"], %s)
     print(toJson([t.output, t.errors]))
   catch (e: ShellError): print("null")
@@ -92,6 +95,9 @@ class FailedStepsTest(shell.ShellTest):
         choose = seeds.generator("wrappers").sample
         commands = RIGHT + [a % (b % command) for command in RIGHT
                             for a, b in [choose(WRAPPERS, 2)]]
+        self.assert_like_the_shell(commands)
+
+    def assert_like_the_shell(self, commands):
         self.assert_all(commands, "passes")
         for command, log in zip(commands, self.logs):
             done = subprocess.run(["sh", "-c", command], cwd=self.folder,
@@ -103,6 +109,50 @@ class FailedStepsTest(shell.ShellTest):
         self.assert_all(["echo 'a", "if a | b", ":|! false", "$(" * 999, ")"],
                         "fails")
         self.assert_all(["{ " * 99 + ":" + "; }" * 99], "warns")
+
+    def scripts(self, form, texts):
+        """Returns a command for each text, which runs it in a nested shell."""
+        paths = [self.write(f"s{i}.sh", f"#!/bin/bash\n{text}\n")
+                 for i, text in enumerate(texts)]
+        for path in paths:
+            os.chmod(path, 0o755)
+        return [form.format(file=os.path.basename(path),
+                            text=shlex.quote(text))
+                for path, text in zip(paths, texts)]
+
+    def test_a_pipe_in_a_nested_shell_fails(self):
+        texts = [each for each in LOSING if "9>" not in each]
+        texts += ["sh s0.sh", "set -o pipefail; false | cat; :"]
+        for form in NESTING:
+            self.assert_all(self.scripts(form, texts), "fails")
+        self.assert_fails(self.code('["a"] | sh.map("./s0.sh") | count'),
+                          "`gzip -dc cut.gz` ended with status 1")
+
+    def test_a_right_script_prints_what_the_shell_does(self):
+        texts = [each for each in RIGHT if "20000" not in each] + [
+            'echo "$0" "$@" $LINENO | cat >&2', "false; echo a",
+            "echo a | gzip | zcat -v | zgrep a", "\nmissing || :; : | :",
+            r'''sh -c "printf '%s\n' 'a\b' \"\$#\" | cat"''']
+        for form in NESTING:
+            self.assert_like_the_shell(self.scripts(form, texts))
+        self.assert_like_the_shell(self.scripts("./{file} | head -1", [
+            "trap '' PIPE; seq 999999 2>&- | cat 2>&-", "a=(1); echo a >&2",
+            "a=(1); echo a | cat", "set -eo pipefail; a=(1); echo | cat >&2",
+            "f() { echo a | cat; }; export -f f; bash -c f"]))
+
+    def test_a_script_that_cannot_be_checked_causes_a_warning(self):
+        pipe = LOSING[0]
+        commands = self.scripts("./{file}", [
+            pipe, "a=(1); " + pipe, "exec 9> lock; " + pipe, "cat gone; :",
+            ": | :"])[1:4]
+        commands += [
+            "echo | xargs sh s0.sh", "bash s1.sh 2> log", ". ./s0.sh",
+            f'sh -c "{pipe} $u"', "cp s0.sh new; sh new", "sh < s0.sh",
+            "d=d; mkdir d; cp s0.sh d/s4.sh; cd $d; sh s4.sh",
+            "bash -eo pipefail -c ./s0.sh", '"$PWD/s0.sh"']
+        for _ in range(2):
+            self.assert_all(commands, "warns")
+        self.assert_all(commands, "passes", "strict: False")
 
     def test_a_block_is_checked_like_a_task(self):
         block = '["a", "b"] | sh.map("%s", block: 1%s) | count'

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <filesystem>
 #include <map>
 #include <span>
 
@@ -13,6 +14,10 @@ namespace m31::runtime {
 namespace {
 
 constexpr std::size_t step_report_bytes_max = 16;
+// Linux limits an argument to 128 KiB.
+constexpr std::size_t nested_script_bytes_max = std::size_t{120} << 10, all_nested_bytes_max = std::size_t{512} << 10;
+constexpr std::size_t script_folders_max = 16;
+constexpr int script_depth_max = 3;
 constexpr int status_of_closed_pipe = 128 + SIGPIPE, status_of_xargs = 123, status_of_timeout = 124;
 
 constexpr std::string_view starting_programs = " command env exec find git nice nohup stdbuf time timeout xargs ";
@@ -41,6 +46,18 @@ bool uses_descriptor(std::string_view command, int fd) {
   return false;
 }
 
+std::string as_shell_word(std::string_view text, bool is_one_line) {
+  std::string word = "'";
+  for (const char c : text)
+    if (c == '\'')
+      word += R"('\'')";
+    else if (c == '\n' && is_one_line)
+      word += R"('"$m31_nl"')";
+    else
+      word += c;
+  return word + "'";
+}
+
 }  // namespace
 
 std::vector<std::string> programs_of(const ShellStage& stage) {
@@ -50,17 +67,70 @@ std::vector<std::string> programs_of(const ShellStage& stage) {
   return {words.begin(), words.end()};
 }
 
-CheckedCommand::CheckedCommand(std::string command, Strictness strictness)
+CheckedCommand::CheckedCommand(std::string command, Strictness strictness, const ScriptSearch& search)
     : command_(std::move(command)), strictness_(strictness) {
   // A report would overwrite that variable of bash, with which the command checks its own pipes.
   is_understood_ = strictness == Strictness::never || command_.contains("PIPESTATUS");
   if (is_understood_) return;
   while (report_fd_ > jail_report_fd && uses_descriptor(command_, report_fd_)) --report_fd_;
+  if (report_fd_ > jail_report_fd) prepare(search);
+}
+
+CheckedCommand::CheckedCommand(const NestedScript& script, CheckedCommand& parent, const ShellStage& caller,
+                               const ScriptSearch& search)
+    : command_(script.text.value_or("")),
+      strictness_(parent.strictness_),
+      parent_(&parent),
+      caller_(&caller),
+      root_(parent.root_),
+      depth_(parent.depth_ + 1),
+      can_be_rewritten_(script.can_be_rewritten && parent.can_be_rewritten_ &&
+                        !uses_descriptor(command_, parent.report_fd_)),
+      report_fd_(parent.report_fd_) {
+  root_.nested_bytes_ += command_.size();
+  if (depth_ <= script_depth_max && root_.nested_bytes_ <= all_nested_bytes_max) prepare(search);
+}
+
+void CheckedCommand::prepare(ScriptSearch search) {
   auto pipelines = pipelines_in(command_);
-  is_understood_ = pipelines && report_fd_ > jail_report_fd;
-  if (!pipelines || !is_understood_) return;
+  if (!pipelines) return;
+  is_understood_ = true;
   pipelines_ = std::move(*pipelines);
-  write_script();
+  for (const ShellPipeline& pipeline : pipelines_)
+    for (const ShellStage& stage : pipeline.stages) {
+      if (stage.words.size() == 2 && stage.words[0] == "cd" && search.folders.size() < script_folders_max)
+        search.folders.insert(search.folders.begin(), std::filesystem::path(search.folders[0]) / stage.words[1]);
+      add_nested(pipeline, stage, search);
+    }
+  if (can_be_rewritten_) write_script();
+}
+
+void CheckedCommand::add_nested(const ShellPipeline& pipeline, const ShellStage& stage, const ScriptSearch& search) {
+  auto script = script_run_by(stage, command_, search);
+  if (!script) return;
+  const bool is_backquoted = command_.find('`') < stage.begin && command_.find('`', stage.end) != command_.npos;
+  if (is_backquoted || observes_itself(command_)) script->can_be_rewritten = false;
+  Nested nested{&pipeline, &stage, std::unique_ptr<CheckedCommand>(new CheckedCommand(*script, *this, stage, search)),
+                script->word};
+  if (!nested.checked->script_.empty()) nested.new_word = call_of(*script, nested);
+  if (nested.new_word.size() > nested_script_bytes_max) nested.new_word.clear();
+  root_.nested_bytes_ += nested.new_word.size();
+  nested.is_unchecked = nested.new_word.empty() && script->may_hide_failure();
+  nested_.push_back(std::move(nested));
+}
+
+// Returns the replacement for the word that has the script or its path. The command may have edited the file or changed
+// its folder by then, and in that case the file runs as it is.
+std::string CheckedCommand::call_of(const NestedScript& script, const Nested& nested) const {
+  const CheckedCommand& inner = *nested.checked;
+  if (script.form == NestedScript::Form::argument) return as_shell_word(inner.script_, false);
+  const bool is_program = script.form == NestedScript::Form::program;
+  const std::string guard = fmt::format(
+      R"sh([ "$(exec 2>&-; cat <"$0"; echo .)" = "$1." ] || {{ echo {} 0 >&{}; shift; exec {} "$0" "$@"; }}; shift; )sh",
+      inner.first_number_ + inner.steps_.size(), report_fd_, is_program ? "" : script.shell);
+  const auto [begin, end] = nested.stage->word_spans[script.word];
+  return fmt::format("{} -c {} {} {}", is_program ? script.shell : "", as_shell_word(guard + inner.script_, true),
+                     command_.substr(begin, end - begin), as_shell_word(inner.command_, true));
 }
 
 bool CheckedCommand::needs_reports(const ShellPipeline& pipeline) const {
@@ -75,25 +145,36 @@ bool CheckedCommand::needs_reports(const ShellPipeline& pipeline) const {
 // reported. So its report only follows that of its reader if that has not read to the end.
 void CheckedCommand::write_script() {
   std::map<std::size_t, std::string> insertions;
+  first_number_ = root_.used_numbers_;
   for (std::size_t i = 0; i < pipelines_.size(); ++i) {
     const std::vector<ShellStage>& stages = pipelines_[i].stages;
     for (std::size_t k = 0; k < stages.size() && needs_reports(pipelines_[i]); ++k) {
       const bool is_piped = stages.size() > 1;
-      const std::string report = fmt::format("{{ m31_step {} \"$?\"; }} 2>&-", steps_.size());
+      const std::string report = fmt::format("{{ m31_step {} \"$?\"; }} 2>&-", first_number_ + steps_.size());
+      // In the background, bash would skip the trap of a group in braces.
       insertions[stages[k].begin] +=
-          is_piped ? " { { m31_last=$?; trap '" + report + "' EXIT; m31_restore && :; } 2>&-; ( " : " { ";
-      insertions[stages[k].end] += is_piped ? " ); } " : "; " + report + "; } ";
+          is_piped ? " ( { m31_last=$?; trap '" + report + "' EXIT; m31_restore && :; } 2>&-; ( " : " { ";
+      insertions[stages[k].end] += is_piped ? " ); ) " : "; " + report + "; } ";
       steps_.push_back({i, k});
     }
   }
-  if (steps_.empty()) return;
+  root_.used_numbers_ += steps_.size() + 1;
+  std::map<std::size_t, std::size_t> replaced_ends;
+  for (const Nested& nested : nested_) {
+    if (nested.new_word.empty()) continue;
+    const auto span = nested.stage->word_spans[nested.word];
+    insertions[span.first] += nested.new_word;
+    replaced_ends.insert(span);
+  }
+  if (insertions.empty()) return;
   script_ = fmt::format(
       R"(m31_restore() {{ return "$m31_last"; }}; m31_step() {{ command echo "$1 $2" >&{}; return "$2"; }}; )",
       report_fd_);
+  if (!replaced_ends.empty()) script_ += R"(m31_nl=$(echo; echo .); m31_nl=${m31_nl%.}; )";
   std::size_t copied = 0;
   for (const auto& [offset, text] : insertions) {
     script_.append(command_, copied, offset - copied).append(text);
-    copied = offset;
+    copied = std::max(offset, replaced_ends[offset]);
   }
   script_.append(command_, copied);
 }
@@ -109,9 +190,19 @@ void CheckedCommand::take_reports(std::string_view bytes) {
     const auto step = whole_number(report.substr(0, report.find(' ')));
     const auto status = whole_number(report.substr(report.find(' ') + 1));
     open_report_.clear();
-    if (!step || !status || *step >= steps_.size() || *status > 255) continue;
-    note_end(steps_[*step], static_cast<int>(*status));
-    ++steps_[*step].ends;
+    if (step && status && *status <= 255) take_report(*step, static_cast<int>(*status));
+  }
+}
+
+void CheckedCommand::take_report(std::size_t number, int status) {
+  if (script_.empty() || number > first_number_ + steps_.size()) return;
+  if (number < first_number_) {
+    for (const Nested& nested : nested_) nested.checked->take_report(number, status);
+  } else if (number == first_number_ + steps_.size()) {
+    has_changed_ = true;
+  } else {
+    note_end(steps_[number - first_number_], status);
+    ++steps_[number - first_number_].ends;
   }
 }
 
@@ -126,7 +217,7 @@ bool CheckedCommand::has_lost_reader(const ShellStage& stage) const {
     for (auto reader = writer + 1; reader != steps_.end() && reader->pipeline == writer->pipeline; ++reader)
       if (reader->ends > writer->ends) return true;
   }
-  return false;
+  return parent_ && parent_->has_lost_reader(*caller_);
 }
 
 void CheckedCommand::note_end(const Step& step, int status) {
@@ -183,12 +274,28 @@ auto CheckedCommand::blame_for(const Step& step, int status) const -> Blame {
   return pipeline.is_tested || (expects_errors && status < 126) ? Blame::possible : Blame::certain;
 }
 
-auto CheckedCommand::fault(int status) const -> std::optional<Fault> {
-  auto found = std::ranges::find_if(faults_, &Fault::is_certain);
-  if (found == faults_.end())
-    found = std::ranges::find_if(faults_, [&](const Fault& each) { return each.status != status; });
-  if (found == faults_.end()) return std::nullopt;
-  return Fault{found->step, found->status, found->is_certain || strictness_ == Strictness::always};
+auto CheckedCommand::fault(int status, bool has_errors) const -> std::optional<Fault> {
+  std::vector<Fault> all = faults_;
+  for (const Nested& nested : nested_) {
+    const bool may_have_errors = has_errors || !nested.stage->errors_go_to.empty();
+    const bool counts_doubts = (may_have_errors || strictness_ == Strictness::always) && !nested.pipeline->is_tested;
+    if (auto inner = nested.checked->fault(status, may_have_errors); inner && (inner->is_certain || counts_doubts))
+      all.push_back(std::move(*inner));
+  }
+  auto found = std::ranges::find_if(all, &Fault::is_certain);
+  if (found == all.end()) found = std::ranges::find_if(all, [&](const Fault& each) { return each.status != status; });
+  if (found == all.end()) return std::nullopt;
+  return Fault{found->step, found->status, found->is_certain || (!parent_ && strictness_ == Strictness::always)};
+}
+
+// A program that fails nearly always writes a message, but a redirection may hide that.
+std::string_view CheckedCommand::unchecked_step(bool has_errors) const {
+  for (const Nested& nested : nested_) {
+    const bool may_have_errors = has_errors || !nested.stage->errors_go_to.empty();
+    if (may_have_errors && (nested.is_unchecked || nested.checked->has_changed_)) return text_of(*nested.stage);
+    if (const std::string_view inner = nested.checked->unchecked_step(may_have_errors); !inner.empty()) return inner;
+  }
+  return {};
 }
 
 }  // namespace m31::runtime

@@ -90,13 +90,29 @@ void pump_out(NativeFibril& self, Fd& fd, const bool& wants_rest, const std::fun
   if (!self.cancelled()) fd.reset();
 }
 
-// Returns a warning, which is usually empty, or why the command has failed. `said` is the end of its standard error.
-std::expected<std::string, Failure> verdict_on(const ShCommand& command, const CheckedCommand& checked, int wait_status, const std::string& said) {
+ScriptSearch script_search_for(const ProgramOptions& options) {
+  const auto given = options.variables.find("PATH");
+  if (given != options.variables.end()) return {{options.folder}, given->second.value_or("")};
+  const char* const inherited = std::getenv("PATH");
+  return {{options.folder}, inherited ? inherited : ""};
+}
+
+std::string about_unchecked_script(std::string_view step, const std::string& errors) {
+  if (step.empty()) return "";
+  return "the pipes inside `" + shown_command(std::string(step)) + "` could not be checked, and " +
+         (errors.empty() ? "its standard error was redirected" : "the command wrote: " + errors.substr(0, errors.find_last_not_of('\n') + 1)) +
+         " (run the script with `bash -eo pipefail`, or accept this with `strict: False`)";
+}
+
+// Returns a warning, which is usually empty, or why the command has failed. `said` is the end of its standard error, or of its output without `has_errors`.
+std::expected<std::string, Failure> verdict_on(const ShCommand& command, const CheckedCommand& checked, int wait_status, const std::string& said,
+                                               bool has_errors = true) {
   if (!command.options.is_ok(exit_status_of(wait_status))) return std::unexpected(shell_failure(command, wait_status, said));
   if (!checked.is_understood())
     return "only the last status of `" + shown_command(command.text) + "` was checked, because its syntax is unusual; `strict: False` accepts that";
-  const auto fault = checked.fault(exit_status_of(wait_status));
-  if (!fault) return "";
+  has_errors = has_errors && !said.empty();
+  const auto fault = checked.fault(exit_status_of(wait_status), has_errors);
+  if (!fault) return about_unchecked_script(checked.unchecked_step(has_errors), has_errors ? said : "");
   ShCommand step = command;
   step.text = fault->step;
   Failure failure = shell_failure(step, W_EXITCODE(fault->status, 0), said);
@@ -170,7 +186,7 @@ std::expected<void, Failure> ShDriver::run_with_log(NativeFibril& self, ShComman
   log = {output.last(log_bytes_max), run->errors.last(log_bytes_max)};
   if (!status) return std::unexpected(status.error());
   if (run->program->is_late()) return std::unexpected(Failure{ErrorKind::timeout, "`" + shown_command(command.text) + "` did not end within its timeout, and was stopped"});
-  const auto warning = verdict_on(command, *run->checked, *status, (log.errors.empty() ? output : run->errors).last(tail_bytes_max));
+  const auto warning = verdict_on(command, *run->checked, *status, (log.errors.empty() ? output : run->errors).last(tail_bytes_max), !log.errors.empty());
   if (!warning) return std::unexpected(warning.error());
   log.warning = *warning;
   return {};
@@ -179,7 +195,11 @@ std::expected<void, Failure> ShDriver::run_with_log(NativeFibril& self, ShComman
 // Its wait status.
 std::expected<int, Failure> ShDriver::run_to_its_end(NativeFibril& self, const ShCommand& command, const std::shared_ptr<Run>& run, bool keeps_errors) {
   raise_descriptor_limit(std::size_t{descriptors_per_program} * (queue_.at_once() + open_ + logged_));
-  auto started = ShProgram::start(command, jail_path_, terminal_, io_.jobs(), &run->checked.emplace(command.text, command.strictness));
+  const CheckedCommand* checked = nullptr;
+  const auto check = [&] { checked = &run->checked.emplace(command.text, command.strictness, script_search_for(command.options)); };
+  if (command.strictness == Strictness::never) check();
+  else if (!self.run_blocking(io_.pool(), check) || self.cancelled()) return std::unexpected(call_was_cancelled());
+  auto started = ShProgram::start(command, jail_path_, terminal_, io_.jobs(), checked);
   if (!started) return std::unexpected(started.error());
   run->program = std::move(*started);
   run->charges = command.charges;

@@ -84,7 +84,7 @@ class ShellParser {
         characters_until("\"", true, plain);
         require(take("\""));
       } else {
-        take("\\");
+        if (take("\\") && is_quoted && rest().find_first_of("\\`$\"") != 0) plain += '\\';
         require(!rest().empty());
         plain += rest().substr(0, 1);
         ++at_;
@@ -201,7 +201,11 @@ class ShellParser {
     require(!stage.words.empty() || (next != "!" && next != "[[" && next != "function"));
     const auto name_end = std::ranges::find_if(next, [](unsigned char c) { return !std::isalnum(c) && c != '_'; });
     const bool is_assignment = stage.words.empty() && name_end != next.end() && *name_end == '=';
-    if (std::string text = word(); !is_assignment) stage.words.push_back(std::move(text));
+    const std::size_t begin = at_;
+    std::string text = word();
+    if (is_assignment) return true;
+    stage.words.push_back(std::move(text));
+    stage.word_spans.emplace_back(begin, at_);
     return true;
   }
 
