@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
@@ -14,6 +15,7 @@
 #include "runtime/drivers/hidden_variables.h"
 #include "runtime/drivers/sources/file_search.h"
 #include "runtime/drivers/host_files.h"
+#include "runtime/drivers/tasks/deferred_outputs.h"
 #include "runtime/isolation/sandbox/attenuation.h"
 
 namespace m31::runtime {
@@ -25,11 +27,46 @@ using data::DatumKind;
 // Calls that wait for a pipe must not hold up the others. The pool bounds those that use the disk.
 constexpr unsigned host_at_once_max = 256;
 
+// Only a task can have a deleted intermediate file made again.
+std::optional<Failure> deleted_file_failure(const std::string& pattern) {
+  std::vector<std::string> deleted = DeferredOutputs::of_process().deleted_matches(pattern);
+  if (deleted.empty() && !pattern.empty() && !pattern.contains('*'))
+    deleted = DeferredOutputs::of_process().deleted_matches(pattern + "/**");
+  if (deleted.empty()) return std::nullopt;
+  return Failure{ErrorKind::not_found, "cannot read " + deleted[0] + ", because this intermediate file was deleted: "
+                                       "remove `intermediate: True` from its task to make it again, or read it in another task", ENOENT};
+}
+
+// The result includes deleted intermediate files, so that a task which reads them gets the same inputs in each run.
+Reply listing_of(const std::string& pattern) {
+  std::vector<std::string> paths = DeferredOutputs::of_process().deleted_matches(pattern);
+  const auto present = list_files(pattern);
+  if (!present && (paths.empty() || present.error().kind != ErrorKind::not_found)) return std::unexpected(present.error());
+  if (present) {
+    const auto middle = paths.insert(paths.end(), present->begin(), present->end());
+    std::ranges::inplace_merge(paths, middle);
+  }
+  paths.erase(std::ranges::unique(paths).begin(), paths.end());
+  Datum items = Datum::of_items({});
+  for (const std::string& path : paths) items.items.push_back(Datum::of_text(std::string_view(path)));
+  return items;
+}
+
+// A script that ends by removing its intermediate files finds them deleted in its next run.
+Reply removal_of(const std::string& path) {
+  const bool was_deleted = DeferredOutputs::of_process().forget_deleted(path);
+  if (std::remove(path.c_str()) == 0 || (was_deleted && errno == ENOENT)) return Datum();
+  return std::unexpected(file_failure("remove", path, errno));
+}
+
 // The argument is a pattern or a list of names. The result is an encoded FoundFiles.
 Reply files_of(const Datum& wanted, const Sandbox* sandbox) {
   const auto may_enter = [&](const std::string& folder) { return may_read_below(sandbox, false, folder); };
   std::vector<std::string> names;
   for (const Datum& name : wanted.items) names.emplace_back(name.text.view());
+  if (wanted.kind == DatumKind::text) names.emplace_back(wanted.text.view());
+  for (const std::string& name : names)
+    if (auto failure = deleted_file_failure(name)) return std::unexpected(std::move(*failure));
   auto found = wanted.kind == DatumKind::text ? find_files(std::string(wanted.text.view()), may_enter) : find_each_file(names, may_enter);
   if (!found) return std::unexpected(found.error());
   return Datum::of_text(std::string_view(codec::encode(*found)));
@@ -79,17 +116,13 @@ class HostDriver {
         std::filesystem::create_directories(path, error);
         reply = error ? std::unexpected(file_failure("make the folder", path, error.value())) : Reply(Datum());
       } else if (operation == "remove") {
-        reply = std::remove(path.c_str()) == 0 ? Reply(Datum()) : std::unexpected(file_failure("remove", path, errno));
+        reply = removal_of(path);
       } else if (operation == "size" || operation == "mtime") {
         reply = status_of(path, operation == "size");
       } else if (operation == "exists") {
         reply = Datum::of_bool(access(path.c_str(), F_OK) == 0);
       } else if (operation == "list") {
-        auto paths = list_files(path);
-        if (!paths) return void(reply = std::unexpected(paths.error()));
-        std::vector<Datum> items;
-        for (const std::string& found : *paths) items.push_back(Datum::of_text(std::string_view(found)));
-        reply = Datum::of_items(std::move(items));
+        reply = listing_of(path);
       } else if (operation == "sized") {
         reply = files_of(call.args[0], call.sandbox.get());
       }
@@ -112,6 +145,7 @@ class HostDriver {
     std::expected<data::Text, Failure> text;
     bool ran = self.run_blocking(io_.pool(), [&] {
       file = open_to_read(path);
+      if (!file) file = std::unexpected(deleted_file_failure(path).value_or(file.error()));
       if (file && !file->may_wait) text = read_whole(*file, path);
     });
     if (!ran) return std::unexpected(node_is_stopping());

@@ -24,6 +24,11 @@ TASKS = [
 JOB = "".join(
     f'print(sh.task("{command}", split("{reads}"), split("{writes}"), '
     f"{options}).ran)\n" for command, reads, writes, options in TASKS)
+PARTS = """
+sh.task("echo a > d/a", [], ["d/a"], intermediate: True)
+sh.task("echo b > d/b", [], ["d/b"], intermediate: True)
+sh.task("mkdir -p d/e/f; echo c > d/e/c", [], ["d/e"], intermediate: True)
+"""
 
 
 def outputs_in(folder):
@@ -60,9 +65,11 @@ class WorkflowTest(shell.ShellTest):
     def run_job(self, *options, job=JOB):
         """Returns the numbers of the tasks that have run."""
         with self.begin(*options, job=job) as run:
-            printed, self.said = run.communicate(timeout=60 * shell.PATIENCE)
+            self.printed, self.said = run.communicate(
+                timeout=60 * shell.PATIENCE)
         self.assertEqual(run.returncode, 0, self.said)
-        return [i for i, ran in enumerate(printed.split()) if ran == "True"]
+        return [i for i, ran in enumerate(self.printed.split())
+                if ran == "True"]
 
     def remove(self, *names):
         subprocess.run(["rm", "-rf", *names], cwd=self.project, check=True)
@@ -103,6 +110,31 @@ class WorkflowTest(shell.ShellTest):
         for _ in range(2):
             self.run_job(job=job)
             self.assertEqual((self.project / "report").read_text(), "a\n")
+
+    def test_a_listing_does_not_omit_deleted_intermediate_files(self):
+        patterns = ["d/*", "./d/?", "*/{a,c}", "**/c", "d/**", "d/a", "d/*.x",
+                    "../project/d/*/*", f"{self.project}/d/[ab]"]
+        job = PARTS + "".join(f'print(host.list("{each}"))\n'
+                              for each in patterns)
+        self.run_job(job=job)
+        listed = self.printed
+        self.remove("d/a", "d/e")
+        self.run_job(job=job)
+        self.assertEqual((self.printed, self.said), (listed, ""))
+        for reader in ('files("d/*")', 'files("d")', 'files(["d/b", "d/a"])',
+                       'host.read("d/a")'):
+            self.run_job(job=PARTS + f"try: _ = {reader}\n"
+                         "catch (e: NotFound): print(e.message)")
+            self.assertIn("d/a, because this intermediate file", self.printed)
+        self.run_job(job=PARTS + 'host.remove("d/a"); files("d/*") | count')
+        self.assertEqual(self.printed, "1\n")
+
+    @unittest.skipIf(shell.ATTACHED, "a session has no dry run")
+    def test_a_dry_run_warns_if_the_script_lists_an_output(self):
+        self.run_job("--dry-tasks", job=PARTS + 'host.list("src/*/*")')
+        self.assertNotIn("warning", self.said)
+        self.run_job("--dry-tasks", job=PARTS + 'host.list("d/*")')
+        self.assertRegex(self.said, "this dry run has not made .*d/a")
 
     def test_a_file_from_a_run_under_another_name_does_not_stay(self):
         job = 'sh.task("mkdir -p parts; cd parts; touch %s", [], ["parts"])'

@@ -36,6 +36,15 @@ class DurableTasks(durable.DurableTest):
         self.assertEqual(self.output("print(upper | list, second.ran)"),
                          '["A"] True')
 
+    def test_a_restart_loses_no_intermediate_file(self):
+        self.start_agent()
+        task = 'sh.task(": > a.tmp", [], ["a.tmp"], intermediate: True).ran'
+        self.assert_ok(self.cell(task))
+        os.remove(self.path("a.tmp"))
+        self.assert_ok(self.cell(task))
+        self.kill_session()
+        self.assertEqual(self.output('host.list("*.tmp")'), "a.tmp")
+
 
 if __name__ == "__main__":
     unittest.main()

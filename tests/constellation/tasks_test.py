@@ -22,6 +22,13 @@ tasks = host.list("*.txt") | parallel(f => [
 tasks.append(step("cat", host.list("reversed/*"), "all"))
 print(toJson([t.writes[0]: t.node for t in tasks if t.ran]))
 """
+TIDY = r"""
+for n in ["a", "b"]:
+  sh.task("echo \(n) > d/\(n)", [], ["d/\(n)"], intermediate: True, on: n)
+parts = host.list("d/*")
+sh.task("cat d/* > all", parts, ["all"], on: "a")
+for part in parts: host.remove(part)
+"""
 # It only ends on machines that lack the file `stuck`.
 STUCK = ('sh.task("echo a > out; test -e ~/stuck && sleep 1000; echo b >> out"'
          ', writes: ["out"], on: sys.agents()%s).node')
@@ -70,6 +77,18 @@ class Tasks(agents.AgentTest):
         self.assertEqual(errors.splitlines(), [
             f"sh.task: making {made} again, because {read} has changed"
             for read, made in zip(chain, chain[1:])])
+
+    def test_deleted_intermediate_files_and_a_dry_run(self):
+        self.start_hosts("ab")
+        laptop = self.laptop
+        self.assertEqual(laptop.run(*self.shell, TIDY), (0, "", ""))
+        self.assertEqual(laptop.run(*self.shell, TIDY), (0, "", ""))
+        (laptop.home / "all").unlink()
+        errors = laptop.run("m31sh", "--dry-tasks", *self.shell[1:], TIDY)[2]
+        self.assertEqual(errors.count("would make"), 3, errors)
+        self.assertNotIn("NotFound", errors)
+        self.assertEqual(laptop.run(*self.shell, TIDY)[2].count("making"), 3)
+        self.assertEqual(laptop.output("cat", "all"), "a\nb")
 
     def lose_agent_during(self, code):
         self.start_hosts("ab")

@@ -7,7 +7,9 @@
 #include <atomic>
 #include <map>
 #include <mutex>
+#include <set>
 #include <string>
+#include <vector>
 
 namespace m31::runtime {
 
@@ -20,11 +22,20 @@ class DeferredOutputs {
   // Returns those that are this path, contain it, or lie in it.
   Notes overlapping(const std::string& path) const;
 
+  // A deleted file is one that the script would see if its task had run. `set` forgets those at and below its path.
+  void add_deleted(std::string path);
+  bool forget_deleted(const std::string& path);  // Returns whether it was one.
+  // These take a pattern of `list_files`, and spell the paths as that does. They can block.
+  std::vector<std::string> deleted_matches(const std::string& pattern) const;
+  // In a dry run, returns an output that would be made, and that the pattern may match or enter, or an empty string.
+  std::string pending_match(const std::string& pattern) const;
+
   std::atomic<bool> is_dry_run{false};
 
  private:
   mutable std::mutex mutex_;
   Notes notes_;
+  std::set<std::string> deleted_;
 };
 
 }  // namespace m31::runtime

@@ -11,6 +11,7 @@
 #include "runtime/drivers/sources/file_search.h"
 #include "runtime/drivers/sources/follow_source.h"
 #include "runtime/drivers/sources/stream_source.h"
+#include "runtime/drivers/tasks/deferred_outputs.h"
 #include "runtime/execution/fibrils/fibril_host.h"
 #include "runtime/execution/fibrils/host_streams.h"
 #include "runtime/execution/node/node.h"
@@ -46,9 +47,24 @@ std::string refusal_to_read_live(vm::Fibril& vm, std::string_view capability) {
   return refusal_to_read(vm, capability);
 }
 
+void warn_of_pending_output(const vm::HostCall& call, std::string_view operation) {
+  constexpr std::string_view readers[] = {"host.exists", "host.files",     "host.list",
+                                          "host.read",   "host.readBytes", "host.size"};
+  if (!DeferredOutputs::of_process().is_dry_run || std::ranges::count(readers, operation) == 0) return;
+  const data::Datum wanted = vm::read(call.types[0], call.args[0]);
+  for (const data::Datum& name : wanted.kind == data::DatumKind::text ? std::span(&wanted, 1) : std::span(wanted.items))
+    if (const auto output = DeferredOutputs::of_process().pending_match(std::string(name.text.view())); !output.empty())
+      return vm::warn(
+          call.fibril,
+          fmt::format(
+              "this dry run has not made {}, so the script sees its old state, and a real run may have other tasks",
+              output));
+}
+
 }  // namespace
 
 void look_at_path(Processor& here, const vm::HostCall& call, std::string_view operation) {
+  warn_of_pending_output(call, operation);
   const bool is_stored = operation.starts_with("stored.");
   const std::uint32_t at = operation == "stored.import" || operation.ends_with(".save") ? 1 : 0;
   if (at >= call.arg_count || call.types[at]->kind != types::TypeKind::string) return;

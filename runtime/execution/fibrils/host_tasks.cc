@@ -74,13 +74,19 @@ data::Datum nodes_for_tasks(Node& node, const Sandbox* sandbox) {
 // A note describes a task that its reader may run, so none passes the border of a sandbox.
 bool may_use_notes(const FibrilRecord& fibril) { return !fibril.sandbox || fibril.sandbox->only_slices(); }
 
-// args: the paths and their note. Returns false if the outputs have to be made now.
+// args: the paths, their note, and the files that were deleted there. Returns false if the outputs have to be made now.
 vm::HostStatus defer_outputs(vm::HostCall& call) {
   DeferredOutputs& deferred = DeferredOutputs::of_process();
   const std::string note(vm::text_of(call.args[1]));
-  if (!note.empty() && !deferred.is_dry_run && !may_use_notes(record_of(call.fibril))) return call.answer(0);
+  const FibrilRecord& fibril = record_of(call.fibril);
+  // A durable session would lose its notes at a restart.
+  const bool keeps_notes = may_use_notes(fibril) && !fibril.part->session->is_durable;
+  if (!note.empty() && !deferred.is_dry_run && !keeps_notes) return call.answer(0);
   for (const data::Datum& path : vm::read(call.types[0], call.args[0]).items)
     deferred.set(std::string(path.text.view()), note);
+  if (call.arg_count > 2 && keeps_notes)
+    for (const data::Datum& path : vm::read(call.types[2], call.args[2]).items)
+      deferred.add_deleted(std::string(path.text.view()));
   return call.answer(1);
 }
 
