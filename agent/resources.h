@@ -10,7 +10,7 @@ struct Resources {
   std::size_t memory_bytes = 0;
 };
 
-// Returns all cores and half of the memory, or what a Slurm job or a container has been given.
+// Returns all cores and half of the memory of the machine or container, or what a Slurm job has been given.
 Resources usable_resources();
 
 }  // namespace m31::agent

@@ -3,6 +3,7 @@
 import glob
 import os
 import pathlib
+import re
 import signal
 import subprocess
 import unittest
@@ -36,6 +37,35 @@ while case $1 in -*) ;; *) false ;; esac; do
 done
 export OPTIONS="$OPTIONS $1"
 exec "$@"
+"""
+CONFIGURED_SSH = """#!/bin/sh
+[ "$1" != -G ] || exec echo connecttimeout $LIMIT
+echo "$@" > options
+""" + SSH
+# The fourth job reaches its time limit.
+SHORT_JOBS = """#!/bin/sh
+echo >> jobs
+while [ "$1" != /bin/sh ]; do shift; done
+trap '[ $(wc -l < jobs) != 4 ] || echo "error: DUE TO TIME LIMIT" >&2
+      trap "" USR1; kill $!; wait' USR1
+exec 3<&0
+JOB=$$ "$@" <&3 &
+wait
+"""
+END_JOBS = r"""
+while not startsWith(sys.agents()[0].state, "unreachable"):
+  try: _ = sh("kill -USR1 \(host.env("JOB", on: "slurm-1"))", jail: False)
+  catch e: sys.sleep(10ms)
+"""
+# Its own mount namespace shows a limit of 1 GiB in both versions of cgroups.
+SMALL_POD = """set -e
+echo $$ > pid
+mount -t tmpfs none /sys/fs/cgroup
+mkdir /sys/fs/cgroup/memory
+for file in memory.max memory/memory.limit_in_bytes; do
+  echo 1073741824 > /sys/fs/cgroup/$file
+done
+M31_AGENT_CORES=1 exec "$@"
 """
 # Like kubectl, it adds a line when its command fails.
 KUBECTL = """PATH=$PWD/pod:$PATH "$@" ||
@@ -149,6 +179,52 @@ class Launchers(agents.AgentTest):
         options, = self.in_job("slurm:1", 'host.env("OPTIONS", on: n.name)',
                                EXPORT_ENV="NONE")
         self.assertIn("--export=ALL /bin/sh", options)
+
+    def test_agents_divide_or_share_the_gpus_of_their_job(self):
+        os.chmod(self.write("squeue", "#!/bin/sh\necho $SLURM_ASKED"), 0o755)
+        first = 'split(host.env("OPTIONS", on: n.name))[0]'
+        job = {"NTASKS": 2, "JOB_CPUS_PER_NODE": 4, "CPUS_PER_TASK": 2}
+        for connect, asked, expected in [
+                ("slurm:", "gres:gpu:3", ["--gres=gpu:2", "--gres=gpu:1"]),
+                ("slurm:", "gres/gpu:a100:2", ["--gres=gpu:a100:1"] * 2),
+                ("slurm:", "gres:gpu", ["--overlap"] * 2),
+                ("slurm:1", "gres:gpu:2", ["--overlap"]),
+                ("slurm:1 --gres=none", "gres:gpu:2", ["-u"]),
+                ("slurm:1", "N/A", ["-u"])]:
+            self.assertEqual(self.in_job(connect, first, ASKED=asked, **job),
+                             expected)
+
+    def test_only_failures_in_a_row_end_the_submissions(self):
+        os.chmod(self.write("srun", SHORT_JOBS), 0o755)
+        done = self.on("slurm:1", END_JOBS,
+                       PATH=self.folder + ":" + os.environ["PATH"])
+        self.assertEqual(
+            re.findall(r"submitted again(?:: (.))?", done.complaint),
+            ["1", "2", "3", "", "1", "2", "3", ""], done.complaint)
+
+    def test_an_agent_leaves_room_below_the_limit_of_its_container(self):
+        if subprocess.run(["unshare", "-rm", "true"]).returncode != 0:
+            self.skipTest("this machine refuses user namespaces")
+        pod = "exec:a=unshare -rm sh " + self.write("pod", SMALL_POD)
+        done = self.on(pod, agents.COUNT + """
+_ = sys.gather([spawn count(10ms)])
+sh("ps -o args= --ppid $(cat pid)", jail: False)""", "--place", "agents")
+        # Two processes for turns share 448 MiB. Their arguments show that.
+        self.assertIn(f" {224 << 20}\n", self.assert_ok(done).text)
+
+    def test_a_launcher_may_lose_the_first_output(self):
+        late = self.write("late", '"$@" | { read -r lost; exec cat; }')
+        self.assertEqual(self.assert_ok(self.on(f"exec:a=sh {late}")).text,
+                         "a\n")
+
+    def test_the_timeout_in_the_configuration_of_ssh_holds(self):
+        os.chmod(self.write("ssh", CONFIGURED_SSH), 0o755)
+        for seconds, is_passed in ("60", False), ("none", True):
+            self.assert_ok(self.on(
+                "ssh:a", M31_SSH="", LIMIT=seconds,
+                PATH=self.folder + ":" + os.environ["PATH"]))
+            self.assertEqual("ConnectTimeout" in self.text_of("options"),
+                             is_passed)
 
     def test_empty_items_of_a_list_are_skipped(self):
         for done in (self.on(",ssh:a,,ssh:b,"),

@@ -18,7 +18,7 @@ namespace {
 
 // `m31d --local 3 & m31sh --connect` starts both at once.
 constexpr auto first_local_agent_within = std::chrono::milliseconds(500);
-constexpr std::chrono::milliseconds others_within{10'000}, report_every{1500};
+constexpr std::chrono::milliseconds others_within{10'000}, report_every{1500}, long_wait{20'000};
 constexpr std::size_t awaited_shown_max = 3;
 
 }  // namespace
@@ -133,6 +133,7 @@ bool Constellation::await_named(std::unique_lock<std::mutex>& lock, bool is_need
   using State = WorkerStatus::State;
   SteadyTime deadline = is_needed ? SteadyTime::max() : deadline_after(others_within);
   SteadyTime report_at = deadline_after(report_every);
+  const SteadyTime long_at = deadline_after(long_wait);
   std::vector<std::string> reported;
   for (;; changed_.wait(lock)) {  // for a tick at most
     const bool has_agent = is_any(State::ready, true);
@@ -142,8 +143,9 @@ bool Constellation::await_named(std::unique_lock<std::mutex>& lock, bool is_need
     if (now >= deadline) return false;
     if (now < report_at) continue;
     report_at = now + report_every;
-    // The log of a script only needs the waits that may last for hours.
-    const std::vector<std::string> before = std::exchange(reported, awaited(::isatty(STDERR_FILENO) != 1));
+    // The log of a script only needs the waits that are long, or may last for hours.
+    const std::vector<std::string> before =
+        std::exchange(reported, awaited(::isatty(STDERR_FILENO) != 1 && now < long_at));
     for (const std::string& phrase : reported)
       if (!std::ranges::count(before, phrase)) log_(notice, "waiting for " + phrase);
   }

@@ -12,6 +12,9 @@ constexpr std::uint64_t silent_after_ns = 2'000'000'000, first_backoff_ns = 50'0
 constexpr std::uint64_t first_probe_ns = 2'000'000'000, probe_pause_ns_max = 30'000'000'000;
 constexpr std::uint64_t urgent_probe_ns = 250'000'000;
 constexpr unsigned resubmissions_max = 3;
+// A job that has worked this long ends a series of failures. The shortest time limit of Slurm is a minute.
+constexpr std::uint64_t proven_job_ns = 45'000'000'000;
+constexpr std::string_view reached_time_limit = "its job reached its time limit";
 
 struct Timeouts {
   std::uint64_t dial_ns, silence_ns, backoff_ns_max;
@@ -200,6 +203,7 @@ void Coordinator::opened(ConnectionId id, std::string_view) {
 void Coordinator::waits(ConnectionId id, std::string_view why) {
   WorkerStatus& status = peer_at(id).status;
   if (status.state == WorkerStatus::State::connecting) status.why = why;
+  if (why.contains("DUE TO TIME LIMIT")) status.why = reached_time_limit;
 }
 
 void Coordinator::came(ConnectionId id, std::string_view frame) {
@@ -303,7 +307,8 @@ void Coordinator::disconnect(Peer& peer, std::string_view why, bool ends_link) {
   ends_link = ends_link || peer.status.address.kind != Address::Kind::curve;
   const bool was_open = peer.link.is_open(), was_running = peer.offer.has_value();
   const bool keeps_turns = was_open && !ends_link;
-  if (peer.tried.size() <= 1) peer.status.why = why;  // the first route is the one to mend
+  // The first route is the one to mend.
+  if (peer.tried.size() <= 1 && peer.status.why != reached_time_limit) peer.status.why = why;
   close_connection(peer);
   const bool has_next_route = !was_open && !peer.tried.empty() && next_route(peer);
   if (peer.link.peer_name().empty() && has_next_route) return dial(peer);
@@ -329,9 +334,14 @@ void Coordinator::disconnect(Peer& peer, std::string_view why, bool ends_link) {
 // Each dial submits a job. One that never started would only fail again.
 void Coordinator::resubmit(Peer& peer, bool was_running) {
   const std::string lost = peer.status.name + " was lost (" + peer.status.why + ")";
+  if (was_running && (options_.now_ns() - peer.since_ns >= proven_job_ns || peer.status.why == reached_time_limit)) {
+    peer.resubmissions = 0;
+    options_.log(notice, lost + ", so it is submitted again");
+    return set_state(peer, WorkerStatus::State::connecting);
+  }
   if (was_running && peer.resubmissions < resubmissions_max) {
-    options_.log(notice, fmt::format("{}, so it is submitted again: {} of at most {} times", lost, ++peer.resubmissions,
-                                     resubmissions_max));
+    options_.log(notice, fmt::format("{}, so it is submitted again: {} of at most {} times in a row", lost,
+                                     ++peer.resubmissions, resubmissions_max));
     return set_state(peer, WorkerStatus::State::connecting);
   }
   peer.routes.clear();

@@ -16,6 +16,9 @@
 namespace m31::runtime {
 
 inline constexpr std::string_view upload_request = "m31:upload", agent_is_starting = "m31:ready";
+// `kubectl run -i` loses what its command prints before it has attached. So the script of an `exec:` address first
+// answers each empty line with this one, until it reads a line that is not empty.
+inline constexpr std::string_view script_is_listening = "m31:listening";
 
 struct AgentFile {
   std::string name;

@@ -27,14 +27,24 @@ Words launcher_environment() {
   return settings;
 }
 
+// An option on the command line would override the user's configuration, which `ssh -G` prints without connecting.
+constexpr const char* run_ssh_with_timeout = R"sh(
+command -v ssh >/dev/null || { echo "cannot run ssh: No such file or directory" >&2; exit 127; }
+case $(eval "${M31_SSH:-ssh}" -G '"$@"' </dev/null 2>&1) in
+  *"connecttimeout "[0-9]*) ;;
+  *) set -- -o ConnectTimeout=10 "$@" ;;
+esac
+eval "exec ${M31_SSH:-ssh}" '"$@"')sh";
+constexpr const char* run_other_than_ssh = R"(eval "exec $M31_SSH" -o ConnectTimeout=10 '"$@"')";
+
 KeptCommand ssh_command(const Address& address, const std::string& script) {
   const char* const replacement = std::getenv("M31_SSH");
-  Words words =
-      replacement && *replacement ? Words{"/bin/sh", "-c", R"(eval "exec $M31_SSH" '"$@"')", "sh"} : Words{"ssh"};
-  words.emplace_back("-T");
+  const std::string_view command = replacement && *replacement ? replacement : "ssh";
+  const std::string_view program = command.substr(0, command.find(' '));
+  Words words{"/bin/sh", "-c",
+              program == "ssh" || program == "/usr/bin/ssh" ? run_ssh_with_timeout : run_other_than_ssh, "sh", "-T"};
   // As a master, this ssh would take the user's other connections down with it.
-  for (const char* option :
-       {"BatchMode=yes", "ConnectTimeout=10", "ClearAllForwardings=yes", "ControlMaster=no", "RemoteCommand=none"})
+  for (const char* option : {"BatchMode=yes", "ClearAllForwardings=yes", "ControlMaster=no", "RemoteCommand=none"})
     append(words, {"-o", option});
   if (address.port != 0) append(words, {"-p", std::to_string(address.port)});
   append(words, {"--", address.host, "sh -c '" + script + "'"});
@@ -49,20 +59,20 @@ bool misleads_srun(const std::string& setting) {
 }
 
 KeptCommand srun_command(const Address& address, std::string script) {
-  // Without -u, output waits for a line end.
-  KeptCommand command{
-      {"srun", "-u", "--nodes=1", "--ntasks=1", "--job-name=m31"}, launcher_environment(), srun_time_to_end};
+  const bool is_step = std::getenv("SLURM_JOB_ID") && !std::getenv(own_job_variable);
+  KeptCommand command{is_step ? step_program(address) : Words{"srun"}, launcher_environment(), srun_time_to_end};
   std::erase_if(command.environment, misleads_srun);
   if (std::getenv(own_job_variable)) {
     std::erase_if(command.environment, [](const std::string& setting) {
       return (setting.starts_with("SLURM") && !setting.starts_with("SLURM_CONF")) || setting.starts_with("SRUN_");
     });
-  } else if (!std::getenv("SLURM_JOB_ID")) {
+  } else if (!is_step) {
     // The script sets it, because `--export` may keep the environment of srun from the job.
     script = "export " + std::string(own_job_variable) + "=1; " + script;
-  } else {
-    append(command.words, step_options(address));
   }
+  // Without -u, output waits for a line end.
+  append(command.words, {"-u", "--nodes=1", "--ntasks=1", "--job-name=m31"});
+  if (is_step) append(command.words, step_options(address));
   append(command.words, address.words);
   // With `--export=NONE` there is no PATH in which to find the shell.
   append(command.words, {"/bin/sh", "-c", script});
@@ -91,7 +101,9 @@ KeptCommand launch_command(const Address& address, const std::vector<AgentFile>&
   if (address.kind == Address::Kind::ssh) return ssh_command(address, script);
   if (address.kind == Address::Kind::slurm) return srun_command(address, script);
   Words words = address.words;
-  append(words, {"sh", "-c", script});
+  const std::string await_shell =
+      R"(while read -r l || exit 1; [ -z "$l" ]; do echo )" + std::string(script_is_listening) + "; done; ";
+  append(words, {"sh", "-c", await_shell + script});
   return {words, launcher_environment(), usual_time_to_end};
 }
 

@@ -15,6 +15,7 @@ namespace {
 
 constexpr std::size_t kept_text_bytes = 4096, kept_lines_max = 8;
 constexpr unsigned retries_max = 6, first_retry_ms = 100;
+constexpr std::chrono::milliseconds script_probe_every{500};
 
 bool ends_with_line(std::string_view text, std::string_view line) {
   return text.ends_with('\n') && text.substr(0, text.size() - 1).ends_with(line);
@@ -42,7 +43,21 @@ std::expected<void, std::string> Launcher::start() {
   said_.clear();
   watch_socket(false);
   loop_.watch(errors_.get(), EPOLLIN, [this](std::uint32_t) { read_errors(); });
+  if (address_.kind == Address::Kind::exec) probe();
   return {};
+}
+
+// See script_is_listening. The pauses grow, so that unread lines cannot fill the socket.
+void Launcher::probe() {
+  is_probing_ = true;
+  ::send(socket_.get(), "\n", 1, MSG_DONTWAIT | MSG_NOSIGNAL);
+  retry_timer_ = loop_.add_timer(deadline_after(script_probe_every * ++retries_), [this] { probe(); });
+}
+
+void Launcher::end_probing() {
+  if (!std::exchange(is_probing_, false)) return;
+  loop_.cancel_timer(retry_timer_);
+  ::send(socket_.get(), "go\n", 3, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
 void Launcher::end() {
@@ -69,6 +84,7 @@ void Launcher::read_requests() {
     if (count <= 0) return fail();
     output_ += c;
     if (ends_with_line(output_, agent_is_starting)) return finish();
+    if (ends_with_line(output_, script_is_listening)) end_probing();
     if (ends_with_line(output_, upload_request)) {
       if (next_file_ == 0) handlers_.waits("the agent is being copied");
       watch_socket(next_file_ < agent_files()->size());
@@ -106,6 +122,8 @@ void Launcher::on_error_line(const std::string& line) {
   if (text.empty()) return;
   if (said_.size() == kept_lines_max) said_.erase(said_.begin());
   said_.push_back(text);
+  // The agent may end its link in order, and then nobody asks for the last error.
+  if (address_.kind == Address::Kind::slurm && text.contains("DUE TO TIME LIMIT")) return handlers_.waits(text);
   if (address_.kind != Address::Kind::slurm || !socket_.is_open() || text.contains("error")) return;
   shared_.slurm_queue.unwatch(std::exchange(pending_job_, queued_job(text)));
   if (pending_job_.empty()) return handlers_.waits(text.contains("has been allocated") ? "" : text);
@@ -122,6 +140,7 @@ std::string Launcher::last_error_line() {
 }
 
 void Launcher::finish() {
+  loop_.cancel_timer(retry_timer_);
   loop_.unwatch(socket_.get());
   shared_.slurm_queue.unwatch(pending_job_);
   if (keeper_) keeper_->note_running_agent();

@@ -41,6 +41,8 @@ class Launcher {
  private:
   void end();
   void watch_socket(bool uploads);
+  void probe();
+  void end_probing();
   void read_requests();
   void upload();
   void read_errors();
@@ -59,6 +61,7 @@ class Launcher {
   std::string output_, error_line_;
   std::vector<std::string> said_;  // These are the last lines of standard error.
   std::string pending_job_;
+  bool is_probing_ = false;
   unsigned retries_ = 0;
   EventLoop::TimerId retry_timer_;
 };

@@ -15,7 +15,23 @@ constexpr std::size_t job_nodes_max = 65536;
 
 struct StepPlace {
   std::size_t node = 0, cores = 0;
+  std::size_t sharing = 0, earlier = 0;  // So many agents use that node, and so many of them precede this one.
 };
+
+// By default a step takes all GPUs of its node, and the next one waits. No variable has the `--gres` of salloc, so this
+// asks squeue. The arguments are `sharing`, or 0 if that is unknown, `earlier`, and the node if one is chosen.
+constexpr const char* run_srun_with_gpus = R"sh(
+command -v srun >/dev/null || { echo "cannot run srun: No such file or directory" >&2; exit 127; }
+sharing=$1 earlier=$2 node=$3; shift 3
+gres=$(squeue -h -j "$SLURM_JOB_ID" -o %b 2>/dev/null </dev/null)
+[ -z "$SLURM_GPUS" ] || { [ "$SLURM_JOB_NUM_NODES" = 1 ] && gres=gpu:$SLURM_GPUS || gres=gpu; }
+case $gres in *gpu*) ;; *) exec srun "$@" ;; esac
+unset SLURM_GPUS SLURM_GPUS_PER_NODE
+gres=${gres#gres?}; count=${gres##*[:=]}; share=--overlap
+case $gres in *,*) count=0 ;; esac
+[ "$sharing" -gt 1 ] && [ "$count" -ge "$sharing" ] 2>/dev/null &&
+  share=--gres=${gres%[:=]*}:$((count / sharing + (earlier < count % sharing)))
+exec srun "$share" ${node:+"--relative=$node"} "$@")sh";
 
 // Returns 0 if `text` does not start with a number.
 std::size_t leading_number(std::string_view text) {
@@ -54,18 +70,27 @@ std::vector<std::size_t> assign_nodes(std::vector<std::size_t> free_cores, std::
   return nodes;
 }
 
+std::size_t cores_of_task() { return std::max<std::size_t>(leading_number(slurm_variable("SLURM_CPUS_PER_TASK")), 1); }
+
+// A job may have more cores than tasks, as with `--exclusive`. With one of these variables, it has chosen the size of
+// its tasks, or may not use all the hardware threads that it holds.
+bool divides_all_cores(const Address& address) {
+  constexpr std::array variables = {"SLURM_CPUS_PER_TASK", "SLURM_THREADS_PER_CORE", "SLURM_HINT"};
+  return address.job_shares > 0 && std::ranges::all_of(variables, &std::string_view::empty, slurm_variable);
+}
+
 // Each launcher computes the same assignment, and takes the place of its own agent from it.
 std::optional<StepPlace> place_of_agent(const Address& address, std::size_t cores_per_task) {
   const std::size_t number = leading_number(std::string_view(address.host).substr(address.host.find('-') + 1));
   const std::vector<std::size_t> cores = cores_of_job_nodes();
-  const bool divides = address.job_shares > 0;
+  const bool divides = divides_all_cores(address);
   const auto nodes = assign_nodes(cores, std::max(number, address.job_shares), divides ? 1 : cores_per_task);
   if (number == 0 || number > nodes.size()) return std::nullopt;
   const std::size_t node = nodes[number - 1];
-  if (!divides) return StepPlace{node, cores_per_task};
   const auto sharing = static_cast<std::size_t>(std::ranges::count(nodes, node));
   const auto earlier = static_cast<std::size_t>(std::ranges::count(nodes | std::views::take(number - 1), node));
-  return StepPlace{node, cores[node] / sharing + (earlier < cores[node] % sharing ? 1 : 0)};
+  const std::size_t share = cores[node] / sharing + (earlier < cores[node] % sharing ? 1 : 0);
+  return StepPlace{node, divides ? share : cores_per_task, sharing, earlier};
 }
 
 // A node chosen here could contradict such an option, or lack what it asks for.
@@ -78,11 +103,11 @@ bool affects_placement(const std::string& option) {
 }  // namespace
 
 std::vector<std::string> step_options(const Address& address) {
-  const std::size_t cores_per_task = std::max<std::size_t>(leading_number(slurm_variable("SLURM_CPUS_PER_TASK")), 1);
+  const std::size_t cores_per_task = cores_of_task();
   const bool is_in_step = !slurm_variable("SLURM_STEP_ID").empty();
   // Slurm spreads steps over the nodes by itself only if they are of one size and do not overlap.
   const bool chooses_node =
-      (is_in_step || address.job_shares > 0) && std::ranges::none_of(address.words, affects_placement);
+      (is_in_step || divides_all_cores(address)) && std::ranges::none_of(address.words, affects_placement);
   const auto place = chooses_node ? place_of_agent(address, cores_per_task) : std::nullopt;
 
   // By default a step takes all the cores and memory that the job has on its node, and the next one waits.
@@ -95,6 +120,25 @@ std::vector<std::string> step_options(const Address& address) {
   // Steps inherit `sbatch --export=NONE`, which would leave the agent without PATH and HOME.
   if (std::getenv("SLURM_EXPORT_ENV")) options.emplace_back("--export=ALL");
   return options;
+}
+
+std::vector<std::string> step_program(const Address& address) {
+  const auto names_gpus = [](const std::string& option) {
+    return option.starts_with("-G") || option.starts_with("--gpu") || option.starts_with("--gres");
+  };
+  if (!slurm_variable("SLURM_STEP_ID").empty() || !slurm_variable("SLURM_GPUS_PER_TASK").empty() ||
+      std::ranges::any_of(address.words, names_gpus))
+    return {"srun"};
+  const auto place =
+      std::ranges::none_of(address.words, affects_placement) ? place_of_agent(address, cores_of_task()) : std::nullopt;
+  if (!place) return {"/bin/sh", "-c", run_srun_with_gpus, "sh", "0", "0", ""};
+  return {"/bin/sh",
+          "-c",
+          run_srun_with_gpus,
+          "sh",
+          std::to_string(address.job_shares > 0 ? place->sharing : 0),
+          std::to_string(place->earlier),
+          std::to_string(place->node)};
 }
 
 }  // namespace m31::runtime

@@ -70,12 +70,9 @@ std::string_view tasks_of_job() {
   return {};
 }
 
-// A job may have more cores than tasks, as with `--exclusive`. If there is an agent for each task, they get all cores.
+// If there is an agent for each task, they divide the job's cores and GPUs (runtime/cluster/launchers/slurm_step.h).
 void share_job(std::vector<Address>& addresses) {
   const auto agents = static_cast<std::size_t>(std::ranges::count(addresses, Address::Kind::slurm, &Address::kind));
-  // Such a job has chosen the size of its tasks, or may not use all the hardware threads that it holds.
-  for (const char* variable : {"SLURM_CPUS_PER_TASK", "SLURM_THREADS_PER_CORE", "SLURM_HINT"})
-    if (std::getenv(variable)) return;
   if (range_bound(tasks_of_job()) != agents) return;
   for (Address& address : addresses)
     if (address.kind == Address::Kind::slurm) address.job_shares = agents;
