@@ -200,7 +200,7 @@ add_custom_command(OUTPUT ${build_id_cc} DEPENDS ${build_id_files} ${build_id_li
                    COMMAND ${CMAKE_COMMAND} -DVERSION=${PROJECT_VERSION} -DLIST=${build_id_list} -DZONES=${zones_cc} -DOUTPUT=${build_id_cc}
                            -P runtime/cluster/launchers/build_id.cmake)
 m31_library(m31_runtime SOURCES ${runtime_sources} ${build_id_cc} ${python_cc} runtime/sidecars/serve/frames.cc
-            LINK m31_store m31_kernel ${BOOST_CONTEXT_ARCHIVE} Threads::Threads ${CMAKE_DL_LIBS})
+            LINK m31_store m31_kernel ${BOOST_CONTEXT_ARCHIVE} ${MD_ARCHIVE} Threads::Threads ${CMAKE_DL_LIBS})
 target_compile_options(m31_runtime PRIVATE -Wno-maybe-uninitialized) # g++ 12 misreads the moves of std::expected
 
 m31_sources(shell_sources RECURSE IN shell EXCLUDE "/main\\.cc$" "_main\\.cc$")

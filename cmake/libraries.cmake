@@ -12,6 +12,7 @@ find_library(LZMA_ARCHIVE liblzma.a REQUIRED)
 find_library(BZIP2_ARCHIVE libbz2.a REQUIRED)
 find_library(XXHASH_ARCHIVE libxxhash.a REQUIRED)
 find_library(SODIUM_ARCHIVE libsodium.a REQUIRED)
+find_library(MD_ARCHIVE libmd.a REQUIRED)
 include(cmake/re2.cmake)
 
 # `./m31` shows these lines.
