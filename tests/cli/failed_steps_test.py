@@ -10,6 +10,7 @@ import sys
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import jail  # noqa: E402
 import seeds  # noqa: E402
 import shell  # noqa: E402
 
@@ -149,7 +150,10 @@ class FailedStepsTest(shell.ShellTest):
             "echo | xargs sh s0.sh", "bash s1.sh 2> log", ". ./s0.sh",
             f'sh -c "{pipe} $u"', "cp s0.sh new; sh new", "sh < s0.sh",
             "d=d; mkdir d; cp s0.sh d/s4.sh; cd $d; sh s4.sh",
-            "bash -eo pipefail -c ./s0.sh", '"$PWD/s0.sh"']
+            "bash -eo pipefail -c ./s0.sh", '"$PWD/s0.sh"',
+            'tool=./s0.sh; "$tool"',
+            f"bash -c 'set -o pipefail; {pipe}; false || :'",
+            f"bash -c 'set -o pipefail; a=(1); {pipe}; :'"]
         for _ in range(2):
             self.assert_all(commands, "warns")
         self.assert_all(commands, "passes", "strict: False")
@@ -164,6 +168,10 @@ class FailedStepsTest(shell.ShellTest):
             self.code(block % ("false; cat", ""))).complaint)
         self.assert_fails(self.code(block % ("false; cat", ", strict: True")),
                           "`false` ended")
+
+
+def setUpModule():
+    jail.require()
 
 
 if __name__ == "__main__":

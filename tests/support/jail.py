@@ -2,6 +2,7 @@
 import functools
 import re
 import subprocess
+import unittest
 
 import shell
 
@@ -20,6 +21,12 @@ def is_here(m31sh):
     return False
 
 
+def require():
+    """Skips the running test, class or module unless there is a jail."""
+    if not is_here(shell.SHELL):
+        raise unittest.SkipTest("needs namespaces")
+
+
 def is_wanted(text):
     """Whether a program runs others in a jail."""
-    return any("jail: False" not in line for line in text.splitlines() if re.search(r"\b(sh(\.run|\.start)?|python\.function)\(", line))
+    return any("jail: False" not in line for line in text.splitlines() if re.search(r"\b(sh(\.(run|start|lines|task|map|each|follow))?|python\.function)\(", line))

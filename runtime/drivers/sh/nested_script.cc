@@ -51,13 +51,23 @@ std::string options_set_by(std::string_view code) {
   return letters;
 }
 
-// With `pipefail` alone, a script continues after a pipe has failed.
+std::string code_of(const NestedScript& script) {
+  return script.shell + '\n' + without_comment_lines(script.text.value_or(""));
+}
+
+// With `pipefail` alone, a script continues after a pipe has failed, unless that is its only step.
 bool checks_own_pipes(const NestedScript& script) {
-  const std::string code = script.shell + '\n' + without_comment_lines(script.text.value_or(""));
+  const std::string code = code_of(script);
   if (code.contains("PIPESTATUS")) return true;
-  return code.contains("pipefail") && !code.contains("+o pipefail") &&
-         (!script.can_be_rewritten || mentions_any(code, {"errexit", "$?", "||", "if "}) ||
-          (option_letters_in(script.shell) + options_set_by(code)).contains('e'));
+  if (!code.contains("pipefail") || code.contains("+o pipefail")) return false;
+  const auto steps = pipelines_in(script.text.value_or(""));
+  return code.contains("errexit") || (option_letters_in(script.shell) + options_set_by(code)).contains('e') ||
+         (script.text && steps && steps->size() <= (script.shell.contains("pipefail") ? 1U : 2U));
+}
+
+bool may_handle_failed_pipes(const NestedScript& script) {
+  const std::string code = code_of(script);
+  return checks_own_pipes(script) || (code.contains("pipefail") && mentions_any(code, {"$?", "||", "if "}));
 }
 
 fs::path find_script(const std::string& name, const ScriptSearch& search, bool uses_path) {
@@ -144,7 +154,9 @@ std::optional<NestedScript> script_at_word(const ShellStage& stage, std::size_t 
   const std::string& name = stage.words[index];
   if (is_shell_name(name)) return script_of_shell(stage, index, command, search);
   const std::string_view written = command.substr(0, stage.word_spans[index].second);
-  if (name.empty() && (written.ends_with(".sh") || written.ends_with(".sh\""))) return NestedScript();
+  // A variable may hold the name of a script that the command has mentioned.
+  if (name.empty() && (index == 0 ? written.contains(".sh") : written.ends_with(".sh") || written.ends_with(".sh\"")))
+    return NestedScript();
   if (index > 0 || stage.words.size() == 1 || (name != "." && name != "source" && name != "eval"))
     return script_of_program(name, search);
   // Other operands usually only set up an environment.
@@ -189,7 +201,7 @@ std::optional<NestedScript> script_run_by(const ShellStage& stage, std::string_v
     // A program such as xargs may alter the words that it passes on.
     script->can_be_rewritten = script->can_be_rewritten && i == 0 && is_plain_shell(script->shell) &&
                                !observes_itself(script->text.value_or(""));
-    if (checks_own_pipes(*script)) script->can_be_rewritten = false;
+    if (may_handle_failed_pipes(*script)) script->can_be_rewritten = false;
     return script;
   }
   return std::nullopt;
