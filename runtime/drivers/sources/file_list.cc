@@ -12,6 +12,14 @@ namespace {
 // A log in the folder of a key may be appended to while it is read.
 bool may_be_appended_to(std::string_view path) { return !version_of_part(path) && !path.ends_with(".parquet"); }
 
+// A file that has been replaced twice often has the number of its first inode again.
+bool was_created_after(const FileStamp& listed, int fd) {
+  struct statx status {};
+  return ::statx(fd, "", AT_EMPTY_PATH, STATX_BTIME, &status) == 0 && (status.stx_mask & STATX_BTIME) != 0 &&
+         static_cast<std::uint64_t>(status.stx_btime.tv_sec) * 1'000'000'000 + status.stx_btime.tv_nsec >
+             listed.changed_ns;
+}
+
 }  // namespace
 
 FileStamp FileStamp::of(const struct stat& status) {
@@ -48,7 +56,9 @@ std::string_view FileList::admit(std::size_t file, int fd, const struct stat& st
     return S_ISREG(status.st_mode) && FileStamp::of(status) == stamps_[file]
                ? ""
                : "it differs from the file that the shell sees";
-  if (S_ISREG(status.st_mode) && status.st_ino == stamps_[file].inode) return {};
+  if (S_ISREG(status.st_mode) && status.st_ino == stamps_[file].inode &&
+      (FileStamp::of(status) == stamps_[file] || !was_created_after(stamps_[file], fd)))
+    return {};
   if (offset > 0) return "it was replaced while the flow was running; run the flow again";
   is_replaced_[file] = true;
   return {};

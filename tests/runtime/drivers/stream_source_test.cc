@@ -155,6 +155,21 @@ TEST_CASE("no files are an empty stream; so are empty ones") {
   CHECK(consumer.drain(*empty).empty());
 }
 
+TEST_CASE("a new file with the inode of a listed one is not read from its middle") {
+  Folder folder;
+  const std::string path = folder.write("1", "one");
+  const Fd file(open(path.c_str(), O_RDONLY));
+  struct stat status{};
+  struct statx creation{};
+  REQUIRE(fstat(file.get(), &status) == 0);
+  REQUIRE(statx(file.get(), "", AT_EMPTY_PATH, STATX_BTIME, &creation) == 0);
+  FileStamp listed = FileStamp::of(status);
+  listed.size_bytes = 1;
+  CHECK(FileList({path}, {listed}).admit(0, file.get(), status, 1).empty());
+  listed.changed_ns = 1;
+  CHECK(FileList({path}, {listed}).admit(0, file.get(), status, 1).contains("replaced") == ((creation.stx_mask & STATX_BTIME) != 0));
+}
+
 TEST_CASE("a file that cannot be read fails by name after what came before it") {
   Folder folder;
   IoThread io;
