@@ -4,7 +4,7 @@ import os
 import sys
 import unittest
 
-from parquet_test import WithDuckDB
+from parquet_test import WithDuckDB, shell
 
 sys.path.append(os.path.join(os.path.dirname(__file__), "..", "constellation"))
 import agents  # noqa: E402
@@ -30,6 +30,38 @@ class Keys(WithDuckDB, agents.AgentTest):
                     done = run(f'files("{folder}") | {reader} | {end}',
                                M31_SPLIT_BYTES="40")
                     self.assertEqual(done.text, answer + "\n", done.complaint)
+
+    def test_skipping_files_by_their_keys_changes_no_answer(self):
+        values = ["3", "3.1", '"3"', '"03"', '"10"', '"b"', '"NA"', '"true"',
+                  '"2026-01-02"', '"2026-01"', "time.date(2026, 1, 2)"]
+        tests = [f"{sign} {value}" for sign in ("==", "!=", "<", ">=")
+                 for value in values] + ["in [3, 10]", 'in ["b"]', "!= None"]
+        for number, keys in enumerate([
+                "2, 3, 10, None", '"02", "03", "10"', '"3.1", "3.10", "10"',
+                '"a", "b", "NA", "3", "10"', '"True", "false", ""',
+                '"2025-12-31", "2026-01-02", None']):
+            self.assert_ok(self.code(
+                f"[{{k, n: 2 ** i}} for i, k in enumerate([{keys}])] | "
+                f'host.save("{number}/t.parquet", by: .k)'))
+            chosen = shell.one_in(9, tests[number:] + tests[:number])
+            code = "\n".join(
+                f'print(try: files("{number}") | parquet | filter(r => r.k '
+                f'{test}) | sumBy(.n) catch e: -1)' for test in chosen)
+            plain, fast = (self.assert_ok(self.code(code, M31_TYPED=mode))
+                           .text.split() for mode in ("off", "on"))
+            with self.subTest(keys):
+                self.assertEqual(set(zip(chosen, fast)),
+                                 set(zip(chosen, plain)))
+
+    def test_columns_of_files_count_before_files_are_skipped(self):
+        for folder, row in [("own/k=1", "k: 2"), ("own/k=2", "k: 2"),
+                            ("new/k=1", "n: 1, x: 5"), ("new/k=2", "n: 1")]:
+            os.makedirs(self.path(folder))
+            self.code(f'[{{{row}}}] | host.save("{folder}/t.parquet")')
+        flow = 'print(files("%s") | parquet | filter(r => r.k == 2) | %s)'
+        self.assert_prints(flow % ("own", "count"), "2")
+        self.assert_prints(flow % ("new", "map(.x) | list"), "[None]")
+        self.assert_prints(flow % ("new", "list"), "[{n: 1, k: 2, x: None}]")
 
     def test_a_join_reports_a_code_that_is_not_its_first_miss(self):
         self.write("codes.csv", "m\n01\n03\n11\n")

@@ -49,7 +49,8 @@ std::partial_ordering order_as_strings(std::string_view key, std::string_view va
 
 bool fails_for(KeyTest test, ValueKind kind, std::string_view key, std::string_view value) {
   const bool is_equality = test == KeyTest::equal || test == KeyTest::among;
-  // Two texts with different numbers differ as strings too, although their order may not be the same.
+  if (!is_equality && kind <= ValueKind::real && data::is_code(key)) return false;  // That raises an error.
+  // Two strings with different numbers differ as strings too, although their order may not be the same.
   const bool are_numbers = kind <= ValueKind::real || (kind == ValueKind::text && is_equality && number_in_key(key));
   const std::partial_ordering order = are_numbers ? order_of_known(number_in_key(key), number_in_key(value))
                                       : kind == ValueKind::text ? order_as_strings(key, value)
