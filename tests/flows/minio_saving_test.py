@@ -55,7 +55,10 @@ class Saving(MinioTest):
                                  M31_PART_BYTES="9000000"))
         self.assertEqual(self.keys("p.csv/part"),
                          [f"-00000{n}.csv" for n in range(3)])
-        self.assertEqual(self.server.requests[-1].path, "/data/p.csv/_SUCCESS")
+        writes = [it.path for it in self.server.requests
+                  if it.method in ("PUT", "POST")]
+        self.assertEqual(writes[-1], "/data/p.csv/_SUCCESS")
+        self.assertEqual(self.keys("p.csv/_"), ["SUCCESS"])
         self.assert_fails(self.save("[1]", "p.csv", ", parts: True"),
                           "already has p.csv/_SUCCESS")
         self.assert_prints('(http.files("s3://data/p.csv/") | csv | map(.n) '
@@ -164,7 +167,7 @@ class Saving(MinioTest):
         for is_hit, fault, said in [
                 (lambda it: "partNumber=3" in it.path,
                  lambda it: self.usual(it._replace(body=it.body[::-1])),
-                 "XAmzContentSHA256Mismatch"),
+                 "BadDigest"),
                 (completes_upload, lambda _: Answer(403), "Denied"),
                 (completes_upload, lambda _: Answer(200), "did not confirm"),
                 (lambda it: it.method == "PUT",

@@ -7,6 +7,7 @@
 #include "runtime/drivers/call_queue.h"
 #include "runtime/drivers/or_throw.h"
 #include "runtime/drivers/payload_items.h"
+#include "runtime/drivers/tables/save_marks.h"
 #include "runtime/drivers/tables/table_folder.h"
 
 namespace m31::runtime {
@@ -58,7 +59,9 @@ std::vector<ListedObject> BucketListing::next_page(NativeFibril& self) {
 std::vector<std::string> BucketListing::all_names(NativeFibril& self) {
   std::vector<std::string> names;
   while (has_more()) {
-    for (const ListedObject& object : next_page(self)) names.push_back(object.key.substr(folder_in(prefix_).size()));
+    for (const ListedObject& object : next_page(self))
+      if (!name_in(object.key).starts_with(SaveMarks::prefix) || object.version.size_bytes != 1)
+        names.push_back(object.key.substr(folder_in(prefix_).size()));
     if (names.size() > objects_max)
       throw Failure{ErrorKind::limit_exceeded,
                     fmt::format("cannot list {}: a folder has more than {} objects", place_.name, objects_max)};

@@ -31,7 +31,8 @@ class BucketListing {
   BucketListing(Place place, std::string_view prefix, Depth depth);
   bool has_more() const { return tokens_.empty() || !token_.empty(); }
   std::vector<ListedObject> next_page(NativeFibril& self);
-  std::vector<std::string> all_names(NativeFibril& self);  // They are relative to the folder of the prefix.
+  // They are relative to the folder of the prefix. Marks that a save has overwritten to clear them are left out.
+  std::vector<std::string> all_names(NativeFibril& self);
 
  private:
   std::vector<data::Datum> parse(NativeFibril& self, data::Text xml) const;

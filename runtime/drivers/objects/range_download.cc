@@ -9,6 +9,8 @@ namespace m31::runtime {
 namespace {
 
 constexpr std::string_view was_replaced = "it was replaced while the flow was running; run the flow again";
+constexpr const char* was_deleted =
+    "; it was deleted or its table was replaced while the flow was running; run the flow again";
 
 }  // namespace
 
@@ -22,7 +24,7 @@ void RangeDownload::run(NativeFibril& self, ObjectServer& server) {
     const std::uint64_t before = position_;
     const auto response = server.ask(self, request);
     if (!response)
-      fault_ = response.error().message;
+      fault_ = response.error().message + (response.error().kind == ErrorKind::not_found ? was_deleted : "");
     else if (response->status >= 300)
       fail(was_replaced);
     else if (!has_head_)

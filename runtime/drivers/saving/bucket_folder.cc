@@ -15,6 +15,7 @@
 namespace m31::runtime {
 namespace {
 
+constexpr const char* writer_header = "x-amz-meta-m31-writer";
 constexpr unsigned looks_at_rival_max = 8;
 constexpr std::chrono::milliseconds rival_pause_step{100};
 
@@ -98,14 +99,39 @@ void BucketFolder::begin_next_version(const SaveContext& context) {
   touch(context, mark_);
 }
 
-// A save that may only write its own files does without a mark, which it could not remove again.
-void BucketFolder::begin_update(const SaveContext& context, std::string_view file_name) {
-  const auto marked = or_failure([&] {
-    remove(context, {SaveMarks::updating("")});
-    touch(context, SaveMarks::updating(file_name));
-    mark_ = SaveMarks::updating(file_name);
-  });
+// A policy may only allow writing the files themselves.
+void BucketFolder::begin_update(const SaveContext& context, std::string_view first_file) {
+  mark_ = SaveMarks::updating(first_file);
+  writer_ = std::to_string(random_word());
+  const auto marked = or_failure([&] { write_update_mark(context); });
+  if (!marked) mark_.clear();
   if (!marked && marked.error().kind != ErrorKind::denied) or_throw(marked);
+}
+
+void BucketFolder::write_update_mark(const SaveContext& context) const {
+  const auto headers = [&] { return HttpHeaders{{writer_header, writer_}}; };
+  or_throw(server_->ask(context.self, {.name = address_of(mark_).shown(),
+                                       .target = target_of_mark(),
+                                       .begin = headers,
+                                       .verb = "write",
+                                       .method = "PUT"}));
+}
+
+// If another save has rewritten or removed the mark, some of the files may be its own. Writing the mark again makes
+// that save fail too, if it is still running, and keeps readers away.
+void BucketFolder::end_update(const SaveContext& context) const {
+  if (mark_.empty()) return;
+  const auto mark = server_->ask(context.self, {.target = target_of_mark(), .method = "HEAD"});
+  const std::string writer = mark ? mark->header(writer_header) : "";
+  if (mark ? !writer.empty() && writer != writer_ : mark.error().kind == ErrorKind::not_found) {
+    write_update_mark(context);
+    throw Failure{ErrorKind::io_error, "cannot write " + address_.shown() +
+                                           ": another program has saved the same files at the same time; repeat the "
+                                           "save, or use `parts: True, replace: True`"};
+  }
+  const auto removed = or_failure([&] { remove_mark(context); });
+  if (removed || removed.error().kind != ErrorKind::denied) return or_throw(removed);
+  ObjectUpload(context, server_, address_of(mark_)).write_bytes("\n");  // Only an empty object is a mark.
 }
 
 std::string BucketFolder::target_of_mark() const {

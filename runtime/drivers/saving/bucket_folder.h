@@ -25,13 +25,14 @@ class BucketFolder {
   // A save calls one of these three before it writes its first file.
   void begin_first_version(const SaveContext& context);
   void begin_next_version(const SaveContext& context);
-  void begin_update(const SaveContext& context, std::string_view file_name);
+  void begin_update(const SaveContext& context, std::string_view first_file);
   const std::string& version() const { return version_; }  // The names of the parts include it, unless it is empty.
   std::string target_of_mark() const;                      // It is empty if no mark may have been written.
 
   void write_success(const SaveContext& context) const;
   std::string target_of_success() const;
   void commit_version(const SaveContext& context) const;  // Once this is called, the parts must stay, even if it fails.
+  void end_update(const SaveContext& context) const;
   void remove_mark(const SaveContext& context) const;
 
  private:
@@ -39,13 +40,14 @@ class BucketFolder {
   BucketListing listing(std::string_view prefix, BucketListing::Depth depth) const;
   Names first_names(const SaveContext& context) const;
   [[noreturn]] void refuse_as_used(const Names& names) const;
+  void write_update_mark(const SaveContext& context) const;
   void touch(const SaveContext& context, std::string_view name) const;
   void remove(const SaveContext& context, const Names& names) const;
 
   const std::shared_ptr<ObjectServer> server_;
   ParseClient& parsers_;
   const S3Address address_;
-  std::string mark_, version_;
+  std::string mark_, version_, writer_;
 };
 
 }  // namespace m31::runtime

@@ -12,7 +12,6 @@
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/saving/draft_folder.h"
 #include "runtime/drivers/tables/save_marks.h"
-#include "runtime/drivers/tables/table_folder.h"
 
 namespace m31::runtime {
 namespace {
@@ -55,6 +54,7 @@ class LocalTarget final : public SaveTarget {
       context.block([&] {
         for (const auto& draft : drafts) make_folders(draft->path());
       });
+      mark_path_ = folder() + SaveMarks::updating(drafts[0]->path().substr(folder().size()));
       for (bool may_go_on = false;;) {
         context.block([&] { may_go_on = try_to_mark(); });
         if (may_go_on) break;
@@ -66,25 +66,19 @@ class LocalTarget final : public SaveTarget {
   }
 
   void commit(const SaveContext& context) override {
-    if (has_keys_)
-      context.block([&] {
-        if (mark_.is_open() || (::access(mark_path().c_str(), F_OK) == 0 && try_to_mark()))
-          ::unlink(mark_path().c_str());
-      });
+    if (mark_.is_open()) context.block([&] { ::unlink(mark_path_.c_str()); });
   }
 
  private:
-  std::string mark_path() const { return folder() + SaveMarks::updating(name_in(path())); }
-
   // The mark warns readers, and its lock lets two saves take turns. Returns false while another save has that.
   bool try_to_mark() {
-    Fd mark(::open(mark_path().c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666));
+    Fd mark(::open(mark_path_.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666));
     // That of another user can still be locked, except on NFS.
     if (!mark.is_open() && errno == EACCES)
-      mark.reset(::open(mark_path().c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
-    if (!mark.is_open()) throw file_failure("write", mark_path(), errno);
+      mark.reset(::open(mark_path_.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+    if (!mark.is_open()) throw file_failure("write", mark_path_, errno);
     if (::flock(mark.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) return false;
-    if (file_identity(mark.get(), "", true) == file_identity(AT_FDCWD, mark_path().c_str(), true))
+    if (file_identity(mark.get(), "", true) == file_identity(AT_FDCWD, mark_path_.c_str(), true))
       mark_ = std::move(mark);
     return mark_.is_open();
   }
@@ -107,6 +101,7 @@ class LocalTarget final : public SaveTarget {
   }
 
   const bool has_keys_;
+  std::string mark_path_;
   Fd mark_;
 };
 

@@ -55,7 +55,9 @@ class ObjectTarget final : public SaveTarget {
 
   // The pieces of a large object overlap anyway.
   void publish_all(const SaveContext& context, std::span<const std::unique_ptr<DraftFile>> drafts) override {
-    begin(context, !drafts.empty() && drafts[0]->path() != path());
+    begin(context);
+    if (!has_parts() && drafts.size() > 1 && folder_->target_of_mark().empty())
+      folder_->begin_update(context, drafts[0]->path().substr(folder().size()));
     std::vector<SmallObject> batch;
     std::uint64_t batch_bytes = 0;
     for (const auto& draft : drafts) {
@@ -73,7 +75,7 @@ class ObjectTarget final : public SaveTarget {
   }
 
   void commit(const SaveContext& context) override {
-    if (kind_ == SavedObjects::files) return folder_->remove_mark(context);
+    if (kind_ == SavedObjects::files) return folder_->end_update(context);
     if (kind_ == SavedObjects::new_parts) {
       has_success_ = true;
       folder_->write_success(context);
@@ -88,7 +90,7 @@ class ObjectTarget final : public SaveTarget {
   bool gives_permits(const SaveContext&, bool has_keys) override { return !has_keys && !access_.allows; }
 
   PartPermit::Place permit(const SaveContext& context, const std::string& file, std::uint64_t row_bytes) override {
-    begin(context, false);
+    begin(context);
     return permitted_.try_emplace(file, context, server_, address_of(file)).first->second.permit(row_bytes);
   }
 
@@ -133,12 +135,11 @@ class ObjectTarget final : public SaveTarget {
     folder_ = std::make_unique<BucketFolder>(server_, parsers_, std::move(address));
   }
 
-  void begin(const SaveContext& context, bool has_keys) {
+  void begin(const SaveContext& context) {
     if (folder_) return;
     connect(context);
     if (kind_ == SavedObjects::new_parts) folder_->begin_first_version(context);
     if (kind_ == SavedObjects::replacing_parts) folder_->begin_next_version(context);
-    if (kind_ == SavedObjects::files && has_keys) folder_->begin_update(context, name_in(path()));
   }
 
   S3Address address_of(std::string file) const {

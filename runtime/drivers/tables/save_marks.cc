@@ -26,15 +26,19 @@ std::optional<std::string_view> version_after(std::string_view mark, std::string
   return name.substr(mark.size());
 }
 
+// With the file's own name, patterns such as **/*.csv would match the mark.
+std::string update_prefix(std::string_view path) {
+  return fmt::format("{}{:.8}", update_mark, syntax::hash_bytes(name_in(path)).hex());
+}
+
 }  // namespace
 
 std::string SaveMarks::saving(std::string_view version) { return fmt::format("{}{}", saving_mark, version); }
 std::string SaveMarks::committed(std::string_view version) { return fmt::format("{}{}", commit_mark, version); }
 std::string SaveMarks::first_version(std::uint32_t random) { return save_version(0, random); }
 
-// With the file's own name, patterns such as **/*.csv would match the mark.
-std::string SaveMarks::updating(std::string_view file_name) {
-  return fmt::format("{}{:.16}", update_mark, syntax::hash_bytes(file_name).hex());
+std::string SaveMarks::updating(std::string_view first_file) {
+  return fmt::format("{}{:.8}", update_prefix(first_file), syntax::hash_bytes(first_file).hex());
 }
 
 SaveMarks::SaveMarks(std::span<const std::string> names) {
@@ -47,13 +51,18 @@ SaveMarks::SaveMarks(std::span<const std::string> names) {
 }
 
 auto SaveMarks::verdict_on(std::string_view path) const -> Verdict {
-  if (!updates_.empty() && is_key_folder(folder_in(path)) && updates_.contains(updating(name_in(path))))
-    return Verdict::being_updated;
   const std::optional<std::string_view> version = version_of_part(path);
   if (!version) return name_in(path).starts_with(prefix) ? Verdict::other_version : Verdict::current;
   if (!committed_.empty()) return *version == committed_ ? Verdict::current : Verdict::other_version;
   if (!has_success_ && !begun_.empty()) return Verdict::unfinished;
   return begun_.contains(*version) ? Verdict::other_version : Verdict::current;
+}
+
+std::string_view SaveMarks::update_of(std::string_view path) const {
+  if (updates_.empty() || !is_key_folder(folder_in(path))) return {};
+  const std::string start = update_prefix(path);
+  const auto mark = updates_.lower_bound(start);
+  return mark != updates_.end() && mark->starts_with(start) ? *mark : std::string_view();
 }
 
 bool SaveMarks::has_same_version(const SaveMarks& earlier) const {

@@ -15,8 +15,9 @@ class SaveMarks {
   static constexpr std::string_view prefix = "_M31_", success = "_SUCCESS";
   static std::string saving(std::string_view version);
   static std::string committed(std::string_view version);
-  static std::string updating(
-      std::string_view file_name);  // Files of this name in the folders of keys are being replaced.
+  // Files in the folders of keys are being replaced, beginning with this one. A repetition of the save has the same
+  // mark.
+  static std::string updating(std::string_view first_file);
   // A save that replaces nothing marks the folder with such a version, but its parts have none.
   static std::string first_version(std::uint32_t random);
 
@@ -24,8 +25,10 @@ class SaveMarks {
   explicit SaveMarks(std::span<const std::string> names);  // It ignores other names.
 
   // ---- for readers
-  enum class Verdict : std::uint8_t { current, other_version, unfinished, being_updated };
+  enum class Verdict : std::uint8_t { current, other_version, unfinished };
   Verdict verdict_on(std::string_view path) const;
+  std::string_view update_of(
+      std::string_view path) const;  // Returns the mark for files of this name, or an empty string.
   // If this holds for the marks before and after a listing, then that has all current parts.
   bool has_same_version(const SaveMarks& earlier) const;
 

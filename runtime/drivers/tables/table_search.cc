@@ -154,12 +154,12 @@ class TableSearch {
                     fmt::format("cannot read {}: the table is incomplete, because a save is still running or was "
                                 "interrupted; wait for it, or repeat it with `replace: True`",
                                 shown(folder))};
-    if (verdict == Verdict::being_updated && !is_being_updated_) {
+    if (const std::string mark(marks.update_of(path)); !mark.empty() && !is_being_updated_) {
       is_being_updated_ = true;
       obstacle_ = fmt::format(
           "cannot read {}: only some of the files {} are new, because a save is still running or was "
           "interrupted; wait for it, repeat it, or remove {} to read them as they are",
-          shown(folder), name_in(path), shown(folder + SaveMarks::updating(name_in(path))));
+          shown(folder), name_in(path), shown(folder + mark));
     }
     if (obstacle_.empty() && version_of_part(path) && !storage_.replaces_folders_at_once()) {
       const auto earlier = earlier_marks_.find(folder);
@@ -211,11 +211,10 @@ class TableSearch {
 
   // With a pattern, the program has asked for files and not for a table.
   void refuse(std::string_view format, std::string_view folder, const std::string& why) {
-    const std::string message = fmt::format("cannot read the {} table {}: {}", format, shown(folder), why);
-    if (listing_.is_whole_folder)
-      chosen_.tables.refusal = message;
-    else
-      chosen_.warnings.push_back(message + ". Its files are read as they are, so deleted and outdated rows may appear");
+    const std::string table = fmt::format("the {} table {}", format, shown(folder));
+    const std::string warning = "the files of " + table + " may hold deleted and outdated rows";
+    chosen_.warnings.push_back(listing_.is_whole_folder ? warning : warning + ": " + why);
+    if (listing_.is_whole_folder) chosen_.tables.refusal = "cannot read " + table + ": " + why;
   }
 
   void refuse_foreign_tables() {

@@ -1,0 +1,194 @@
+#!/usr/bin/python3
+"""Tables in a bucket: interrupted and competing saves, and what is fetched."""
+import itertools
+import pathlib
+import threading
+import unittest
+
+from memory_bucket import BucketTest, key_of, query_of
+from object_servers import Answer, shell
+
+READS = 'http.files("s3://b/t.csv")', 'http.files("s3://b/t.csv/*/*.csv")'
+REPLACE = "parts: True, replace: True"
+WAIT_S = 30 * shell.PATIENCE
+
+
+def save(version, options="parts: True", path="t.csv"):
+    """A version has as many rows and keys as its number says."""
+    return (f"0..{version} | map(k => {{k, v: {version}}})"
+            f' | http.save("s3://b/{path}", by: .k, {options})')
+
+
+class Saves(BucketTest):
+    page_size = 3
+
+    def version(self, source=READS[0]):
+        """Returns the version that is read, or else the error."""
+        done = self.code(source + " | csv | map(.v)")
+        rows = done.text.split()
+        if done.status != 0:
+            return done.complaint
+        self.assertEqual(rows, [str(len(rows))] * len(rows))
+        return len(rows)
+
+    def states_during(self, code):
+        """Returns each state in which a kill could leave the bucket."""
+        states, lock = [], threading.Lock()
+
+        def record(request):
+            with lock:
+                answer = self.usual(request)
+                if states[-1:] != [self.objects]:
+                    states.append(self.objects.copy())
+            return answer
+        self.server.answer = record
+        self.assert_ok(self.code(code))
+        self.server.answer = self.usual
+        return states
+
+    def assert_only_holds(self, version):
+        self.assertEqual(self.version(), version)
+        self.assertEqual(sum("part-" in key for key in self.objects), version)
+        self.assertEqual(len(self.objects), version + 2, self.objects)
+
+    def test_a_first_save_is_refused_until_it_is_complete(self):
+        for options in "parts: True", REPLACE:
+            self.objects = {}
+            for self.objects in self.states_during(save(3, options))[2:]:
+                is_whole = any("_SUCCESS" in key or "_VERSION" in key
+                               for key in self.objects)
+                for source in READS:
+                    self.assertRegex(str(self.version(source)),
+                                     "^3$" if is_whole else "is incomplete")
+                self.assert_fails(self.code(save(2)), "replace: True")
+                self.assert_ok(self.code(save(2, REPLACE)))
+                self.assert_only_holds(2)
+
+    def test_a_replaced_table_stays_readable(self):
+        self.assert_ok(self.code(save(2)))
+        for _ in "first", "later":
+            seen = []
+            for self.objects in self.states_during(save(3, REPLACE)):
+                seen += map(self.version, READS)
+                self.assert_ok(self.code(save(2, REPLACE)))
+                self.assert_only_holds(2)
+            self.assertEqual([each for each, _ in itertools.groupby(seen)],
+                             [2, 3])
+
+    def interrupt_at(self, number, action):
+        """Runs the action before that request. Returns a list, which then
+        has its result."""
+        requests, results = itertools.count(), []
+
+        def answer(request):
+            if next(requests) == number:
+                results.append(action())
+            return self.usual(request)
+        self.server.answer = answer
+        return results
+
+    def test_a_replacement_may_come_at_any_step_of_a_read(self):
+        states = self.states_during(save(4))[-1:]
+        states += self.states_during(save(3, REPLACE))
+        for later in shell.one_in(3, states):
+            for step in itertools.count():
+                self.objects = states[0]
+                was_hit = self.interrupt_at(
+                    step, lambda: setattr(self, "objects", later))
+                self.assertRegex(str(self.version()),
+                                 "^[34]$|run the flow again")
+                if not was_hit:
+                    break
+
+    def test_a_second_save_may_come_at_any_step_of_the_first(self):
+        for options in "parts: True", REPLACE:
+            for step in itertools.count(0, 2 if shell.SHORT else 1):
+                self.objects = {}
+                second = self.interrupt_at(
+                    step, lambda: self.code(save(2, options)))
+                first = self.code(save(3, options))
+                self.server.answer = self.usual
+                if not second:
+                    break
+                winners = [version for version, done in [
+                    (3, first), (2, second[0])] if done.status == 0]
+                self.assertEqual(len(winners), 1 + (options == REPLACE))
+                self.assertIn(self.version(), winners)
+                self.assertEqual(sum("part-" in key for key in self.objects),
+                                 self.version())
+
+    def test_files_with_keys_are_refused_while_only_some_are_new(self):
+        code = save(2, "parts: False", "t.csv/rows.csv")
+        self.objects = self.states_during(code)[2]
+        self.assertIn("only some of the files rows.csv", self.version())
+        self.assert_ok(self.code(code))
+        self.assertEqual((self.version(), len(self.objects)), (2, 2))
+        self.server.answer = lambda it: (
+            Answer(403) if it.method == "DELETE" else self.usual(it))
+        self.assert_ok(self.code(code))
+        self.assertEqual(self.version('http.files("s3://b/t.csv/**")'), 2)
+        self.interrupt_at(4, lambda: self.code(code))
+        self.assert_fails(self.code(code), "at the same time")
+        self.assertTrue(any("_UPDATING_" in key for key in self.objects))
+
+    def test_objects_of_others_are_read_in_silence_and_never_replaced(self):
+        for key in "t.csv", "t.csv/k=0/data.csv":
+            self.objects = {key: b"v\n1\n"}
+            self.assert_fails(self.code(save(2, REPLACE)), "s3://b/t.csv/")
+            done = self.code(READS[0] + " | csv | sumBy(.v)")
+            self.assertEqual((done.text, done.complaint), ("1\n", ""))
+
+
+class Requests(BucketTest):
+    page_size = 20
+
+    def test_only_the_folders_that_can_match_are_listed(self):
+        keys = [f"t/{site}/d{day}/{name}" for site in ("e", "w", ".h", "[x]")
+                for day in range(100) for name in ("a", "b/c")]
+        self.objects = {key: key.encode() for key in keys}
+        for pattern, expected in [
+                ("*/d7/*", ["[x]/d7/a", "e/d7/a", "w/d7/a"]),
+                ("{e,n}/d77/**", ["e/d77/a", "e/d77/b/c"]),
+                ("?/d99/a", ["e/d99/a", "w/d99/a"]),
+                ("[x]/d70/a", ["[x]/d70/a"])]:
+            self.server.requests.clear()
+            self.assert_prints(f'http.files("s3://b/t/{pattern}")',
+                               "\n".join("t/" + key for key in expected))
+            self.assertLessEqual(sum("list-type" in query_of(it)
+                                     for it in self.server.requests), 6)
+
+    def require_overlap(self, method, days):
+        meeting = threading.Barrier(len(days), timeout=WAIT_S)
+
+        def answer(request):
+            if request.method == method and any(
+                    f"={day}/" in key_of(request) for day in days):
+                meeting.wait()
+            return self.usual(request)
+        self.server.answer = answer
+
+    @unittest.skipUnless(shell.HAS_DUCKDB, "needs duckdb")
+    def test_small_objects_overlap(self):
+        self.require_overlap("PUT", range(4, 8))
+        self.assert_ok(self.code(save(9, path="t.parquet")))
+        self.require_overlap("GET", range(4, 8))
+        self.assert_prints(
+            'http.files("s3://b/t.parquet") | parquet | sumBy(.v)', "81")
+
+    @unittest.skipUnless(shell.HAS_DUCKDB, "needs duckdb")
+    def test_a_filter_on_a_key_fetches_only_its_folder(self):
+        self.assert_ok(self.code('[{n: 1}, {n: 2}] | host.save("p.parquet")'))
+        data = pathlib.Path(self.path("p.parquet")).read_bytes()
+        self.objects = {f"t/day={day}/p.parquet": data for day in range(100)}
+        for end, answer in [
+                ("filter(r => r.day == 70) | sumBy(.n)", "3"),
+                ("filter(r => r.day in [70, 700]) | map(.n)", "1\n2"),
+                ("filter(r => r.n > 1 and r.day > 69 and r.day < 71) | count",
+                 "1")]:
+            self.assert_prints(f'http.files("s3://b/t/") | parquet | {end}',
+                               answer)
+            self.assertEqual(self.take_fetched(), {"t/day=70/p.parquet"})
+
+
+if __name__ == "__main__":
+    unittest.main()
