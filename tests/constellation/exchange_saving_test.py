@@ -22,7 +22,7 @@ class SavingTest(ExchangeTest):
 
     def contents(self, name):
         reader = name.split(".")[1].replace("jsonl", "json")
-        done = self.code(f'files("{name}") | {reader} | map(show)')
+        done = self.code(f'files("{name}") | {reader} | withKeys | map(show)')
         return done.status, done.text, done.complaint
 
     def assert_holds(self, name, items, options=""):

@@ -154,6 +154,18 @@ while seen == 21: seen = len(fs.list("/o.csv/*"))
 print(seen, fs.files("/o.csv") | csv | sumBy(.n))"""))
         self.assertEqual(output, f"11 {sum(range(61))}")
 
+    def test_two_writers_never_mix_their_parts(self):
+        self.start_members("abc")
+        code = """for _ in 0..40:
+  0..%d | map(k => {k, v: %d}) | fs.save("/o.csv", by: .k, parts: True)
+  print(fs.files("/o.csv") | csv | countBy(.v))"""
+        for writer in [self.laptop.start(*self.command(code % (keys, keys)))
+                       for keys in (2, 5)]:
+            output, errors = writer.communicate()
+            self.assertEqual(writer.returncode, 0, errors)
+            self.assertLessEqual(set(output.splitlines()),
+                                 {"[2: 2]", "[5: 5]"})
+
     def test_a_corpus_that_fits_on_no_member_is_counted_where_it_lies(self):
         a = self.start_members("abcde", "--disk 64MB")
         prose, rng = lines_of_prose(), seeds.generator("corpus")
