@@ -9,7 +9,7 @@ set(release_distributed demo/demo_test constellation/sample_of_
     "constellation/(backups|durable_(names|kills|programs|streams|golden|jobs|tasks))_test$" "store/golden_(homes|services)")
 set(attached_sample "constellation/attached/cli/(ask|sh_terminal|pipes|scripts|modules|interrupt)_test")
 set(release_all "[^ ]*_long$" jupyter/notebook_test jupyter/lab_test serve/browser_test observe/outside_tools_test tables/pyarrow_test constellation/attached/)
-set(release_ci "[^ ]*(_full|/planted_test)$" lint/ architecture/headers constellation/ demo/kill editors/ flows/minio jupyter/tools jupyter/conformance packaging/ "python/(clusters|install|notebook|packages)" tables/older_duckdb_test serve/nginx_test store/golden_shared_services)
+set(release_ci "[^ ]*(_full|/planted_test)$" lint/ architecture/headers constellation/ demo/kill editors/ flows/minio tables/deltalake jupyter/tools jupyter/conformance packaging/ "python/(clusters|install|notebook|packages)" tables/older_duckdb_test serve/nginx_test store/golden_shared_services)
 
 # In the release build, these tests run with M31_SHORT=1, and with the number after the colon as M31_TEST_ROUNDS.
 # `ci` runs each without those settings, as NAME_full. These are whole names, not patterns.
@@ -18,6 +18,7 @@ set(shortened
     cli/bombs_test cli/checker_bombs_test cli/http_test cli/long_session_test cli/memory_test cli/sealed_escapes_test cli/world_test
     architecture/build_test cli/streams_test cli/workflow_test:8 docs/examples_test
     flows/cuts_test:150 flows/objects_test flows/partitions_test:30 flows/resumed_summaries_test flows/scratch_test flows/sorting_test
+    flows/object_tables_test flows/whole_tables_test:3 tables/delta_test tables/folders_test
     flows/spellings_test:3 flows/summaries_test:30 flows/typed_flows_test:3 flows/typed_operators_test:10 flows/typed_skipping_test:20
     fuzz/programs_test:300 jit/compiled_test:1500 jupyter/kernel_test kernel/data/compact_fuzz_test:100000 kernel/vm/heap_test:3
     lang/programs_test lang/programs_test_compiled python/values_test:60

@@ -90,6 +90,21 @@ fs.addSpace({{key: {{id: Int}}, value: {{n: Int}}}})
 for id in 0..{COUNT}: fs.put({{id, n: 2 * id}})"""))
         self.check('fs.files("/a.txt")', 'fs.space("id")')
 
+    @unittest.skipUnless(shell.HAS_DUCKDB, "needs duckdb")
+    def test_the_files_of_a_delta_table_keep_what_its_log_says(self):
+        self.assert_ok(self.code(
+            'host.mkdir("t/_delta_log"); host.save([{n: 1}], "t/a.parquet")'))
+        fields = [{"name": name, "type": "long"} for name in "kn"]
+        self.write(f"t/_delta_log/{0:020}.json", json.dumps({
+            "protocol": {"minReaderVersion": 1},
+            "metaData": {"schemaString": json.dumps({"fields": fields}),
+                         "partitionColumns": ["k"]},
+            "add": {"path": "a.parquet", "partitionValues": {"k": "7"}}}))
+        done = self.cell("""listed = files("t")
+try: sh("kill -9 $PPID", jail: False)
+catch (e: errors.Unknown): print(listed | parquet | list)""")
+        self.assertEqual(done.text, "[{k: 7, n: 1}]\n", done.complaint)
+
     def test_a_file_that_has_changed_is_not_read_on(self):
         self.assert_fails(
             self.run_with_kills('files("*.csv") | csv', "echo >> 2.csv"),

@@ -1,0 +1,48 @@
+#!/usr/bin/python3
+"""M31 reads the same rows as deltalake from the tables that this writes."""
+import pathlib
+import subprocess
+import unittest
+
+from delta_test import DeltaTest
+from flow_agents import bytes_that_agents
+
+HERE = pathlib.Path(__file__).resolve().parent
+PYTHON = HERE.parents[1] / "build/deltalake/bin/python"
+QUESTIONS = """for r in FILES | parquet | sortBy(.id): print(r)
+print(FILES | parquet | filter(r => r.code == "20" and r.n >= 0) | sumBy(.id))
+print(FILES | parquet | filter(r => r.day < time.date(2000, 1, 1)) | count)
+print(FILES | parquet | filter(r => r.city == "x:y") | count)"""
+SUMMARY = """FILES | parquet | filter(r => r.code in ["1", "20"])
+  | summarizeBy(.code, g => {n: g.sumBy(.n), tip: g.sumBy(.tip)})
+  | sortBy(.code) | map(show)"""
+
+
+@unittest.skipUnless(PYTHON.exists(), "needs deltalake")
+class Peer(DeltaTest):
+    def test_each_version_gives_the_same_rows(self):
+        *names, large = subprocess.check_output(
+            [PYTHON, HERE / "delta_peer.py", self.folder], text=True).split()
+        self.assertEqual(len(names), 25)
+        for name in names:
+            expected = self.assert_ok(self.code(QUESTIONS.replace(
+                "FILES", f'files("{name}.parquet")'))).text
+            for source in self.sources(name):
+                with self.subTest(source):
+                    done = self.code(QUESTIONS.replace("FILES", source),
+                                     TZ="Asia/Tokyo")
+                    self.assertEqual(done.complaint, "")
+                    self.assertEqual(done.text.splitlines(),
+                                     expected.splitlines())
+        self.agent()
+        expected = self.assert_ok(self.code(
+            SUMMARY.replace("FILES", f'files("{large}.parquet")'))).text
+        for source in self.sources(large):
+            done = self.on_agents(SUMMARY.replace("FILES", source))
+            self.assertEqual(done.text, expected, done.complaint)
+            self.assertGreater(bytes_that_agents(
+                "read|decoded", done.complaint), 0, done.complaint)
+
+
+if __name__ == "__main__":
+    unittest.main()
