@@ -11,6 +11,7 @@ import tempfile
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import jail  # noqa: E402
 import shell  # noqa: E402
 
 LANDLOCK_VERSION = ctypes.CDLL(None).syscall(444, 0, 0, 1)
@@ -107,6 +108,10 @@ class JailToolsTest(shell.ShellTest):
             shell.eventually(lambda: glob.glob(self.path(".m31-task-*/*/out")))
             os.mkdir(other + "/go")
             self.assertEqual(run.wait(30 * shell.PATIENCE), 0)
+
+
+def setUpModule():
+    jail.require()
 
 
 if __name__ == "__main__":

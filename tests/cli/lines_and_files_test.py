@@ -8,6 +8,7 @@ import sys
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import jail  # noqa: E402
 import shell  # noqa: E402
 
 PIECES = [b"\t", b"\\", b"\\n", b"\\t", b'"', b" ", b"a", b"b", b"\0",
@@ -124,6 +125,7 @@ class Output(shell.ShellTest):
         self.assertFalse(os.path.exists(self.path("b")))
 
     def test_plain_text_under_the_name_of_compressed_data(self):
+        jail.require()
         for code in ['host.write("a.gz", "x")', 'host.append("a.zst", "x")',
                      'host.write("a.xz", ["x"])', 'fs.write("/a.bz2", "x")']:
             self.assertIn("is not compressed",
@@ -141,6 +143,7 @@ class StandardErrorOfPrograms(shell.ShellTest):
     COMMAND = '"echo out; echo oops >&2"'
 
     def test_it_is_shown_after_success(self):
+        jail.require()
         for code in [f"sh({self.COMMAND})", f"stdin | sh({self.COMMAND})",
                      f"sh({self.COMMAND}, timeout: 1h)",
                      f"sandbox({{sh, print}}).run(() => sh({self.COMMAND}),"
@@ -149,11 +152,13 @@ class StandardErrorOfPrograms(shell.ShellTest):
             self.assertEqual((done.text, done.complaint), ("out\n", "oops\n"))
 
     def test_it_comes_between_what_is_printed(self):
+        jail.require()
         process = self.start("-c", f"print(1)\n_ = sh({self.COMMAND})\n2",
                              stderr=subprocess.STDOUT)
         self.assertEqual(process.stdout.read(), b"1\noops\n2\n")
 
     def test_it_is_not_shown_twice_or_without_permission(self):
+        jail.require()
         for code in [f"sh.run({self.COMMAND}).errors",
                      f"sandbox({{sh}}).run(() => sh({self.COMMAND}), [])"]:
             self.assertEqual(self.assert_ok(self.code(code)).complaint, "")
@@ -161,6 +166,7 @@ class StandardErrorOfPrograms(shell.ShellTest):
         self.assertEqual(done.complaint.count("oops"), 1)
 
     def test_only_the_end_of_a_flood_is_kept(self):
+        jail.require()
         done = self.assert_ok(self.code('sh("seq 1000000 >&2")'))
         self.assertIn("bytes of standard error are not shown", done.complaint)
         self.assertTrue(done.err.endswith(b"\n1000000\n"))

@@ -7,6 +7,7 @@ import sys
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import jail  # noqa: E402
 import shell  # noqa: E402
 
 # A call notes that it has begun, and ends when the file of its number exists.
@@ -165,6 +166,7 @@ meet = "touch $$; until [ $(ls | grep -c '^[0-9]') = 40 ]; do sleep 0.1; done"
 sys.gather([spawn sh(meet, jail: False) for _ in 0..40]) | len''', "40")
 
     def test_a_timeout_ends_the_program_and_holds_for_one_call(self):
+        jail.require()
         pid = pathlib.Path(self.write("pid", ""))
         # On a busy machine, the time can be over before the program starts.
         process = self.begin(r'''

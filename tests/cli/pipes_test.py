@@ -7,6 +7,7 @@ import sys
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import jail  # noqa: E402
 import seeds  # noqa: E402
 import shell  # noqa: E402
 
@@ -66,6 +67,7 @@ class Pipes(shell.ShellTest):
         self.check("m31sh -c 'stdin | stdout' <.", "", "1", "Is a directory")
 
     def test_a_failed_stage_fails_the_program(self):
+        jail.require()
         self.check("""echo a | m31sh -c 'stdin | sh("cat; exit 3") | """
                    "stdout'", "a\n", "0 1", "status 3")
 

@@ -7,6 +7,7 @@ import sys
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import jail  # noqa: E402
 import shell  # noqa: E402
 import transcripts  # noqa: E402
 
@@ -34,6 +35,7 @@ class Transcripts(shell.ShellTest):
         self.type_page("README.md")
 
     def test_cookbook(self):
+        jail.require()
         self.type_page("docs/cookbook.md")
 
 

@@ -8,6 +8,7 @@ import tempfile
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+from jail import require as require_jail  # noqa: E402
 import shell  # noqa: E402
 
 COPY = 'sh.task("cat in > out", reads: ["in"], writes: ["out"])'
@@ -291,6 +292,10 @@ class TasksTest(shell.ShellTest):
                 '["x"], memory: 999999gb': "bytes of memory"}.items():
             self.assert_fails(
                 self.code(f'sh.task("touch x", writes: {arguments})'), said)
+
+
+def setUpModule():
+    require_jail()
 
 
 if __name__ == "__main__":

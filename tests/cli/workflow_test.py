@@ -9,6 +9,7 @@ import sys
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import jail  # noqa: E402
 import seeds  # noqa: E402
 import shell  # noqa: E402
 
@@ -213,6 +214,10 @@ class WorkflowTest(shell.ShellTest):
                 {path.read_text()
                  for path in self.project.glob("parts/**/note*")}, self.notes)
             self.assertEqual((self.run_job(), self.said), ([], ""))
+
+
+def setUpModule():
+    jail.require()
 
 
 if __name__ == "__main__":

@@ -68,7 +68,7 @@ def reason_to_skip(code):
     uses_duck = "duck." in code or ".parquet" in code
     if uses_duck and not shell.HAS_DUCKDB:
         return "it needs DuckDB, which this build has left out"
-    if (uses_duck or jail.is_wanted(code)) and not jail.is_here(
+    if ("duck." in code or jail.is_wanted(code)) and not jail.is_here(
             shell.SHELL):
         return "this machine has no jail"
     return None
@@ -80,9 +80,7 @@ class Site(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         self.rfile.read(int(self.headers.get("Content-Length", 0)))
         packed = gzip.compress(SALES.encode(), mtime=0)
-        if "start-after" in self.path:
-            body = b"<ListBucketResult></ListBucketResult>"
-        elif self.path.endswith("?uploads"):
+        if self.path.endswith("?uploads"):
             body = b"<UploadId>1</UploadId>"
         elif "list-type" in self.path:
             body = LISTING.format(len(packed)).encode()
@@ -90,7 +88,8 @@ class Site(http.server.BaseHTTPRequestHandler):
             body = packed
         else:
             body = b'<a href="/items">Items</a>'
-        self.send_response(200)
+        self.send_response(404 if self.path.endswith("/trips.parquet")
+                           else 200)
         self.send_header("Content-Type", "text/html")
         self.send_header("Content-Length", str(len(body)))
         self.send_header("ETag", '"1"')

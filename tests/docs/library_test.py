@@ -50,7 +50,9 @@ def main():
         examples_of_all += len(EXAMPLE.findall("\n".join(paragraphs)))
     said, count = run(m31sh, *paths)
     if not jail.is_here(m31sh):
-        said = [line for line in said if not jail.is_wanted(line) and jail.REFUSAL not in line]
+        print("skipped 'needs namespaces'")
+        reports = re.split(r"\n(?! )", "\n".join(said))
+        said = [each for each in reports if each and not jail.is_wanted(each) and jail.REFUSAL not in each]
     wrong += said
     if count != examples_of_all:
         wrong.append(f"m31sh test ran {count} examples of {examples_of_all}")

@@ -7,6 +7,7 @@ import sys
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import jail  # noqa: E402
 import shell  # noqa: E402
 
 LINES = [f"line {n} " + "x" * (n * n % 23) for n in range(1, 401)]
@@ -174,6 +175,10 @@ class MappedProgramsTest(shell.ShellTest):
                        'sh.map("cat") | json'):
             self.assertIn("output comes to the shell", self.printed(
                 f'explain(files("t") | {stages} | count)'))
+
+
+def setUpModule():
+    jail.require()
 
 
 if __name__ == "__main__":

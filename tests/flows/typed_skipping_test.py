@@ -11,6 +11,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "tables"))
 import decoder_test  # noqa: E402
 import parquet_test  # noqa: E402
+import jail  # noqa: E402
 import seeds  # noqa: E402
 import shell  # noqa: E402
 import typed_tables as tables  # noqa: E402
@@ -43,6 +44,7 @@ def condition(chance):
 
 class Skipping(parquet_test.WithDuckDB):
     def test_under_a_tenth_of_a_sorted_file_is_read(self):
+        jail.require()
         self.duck(SORTED)
         counts = {
             "r.n < 0": 0, "r.n >= limit": 1000, "1000 <= r.n < 1500": 500,

@@ -6,7 +6,6 @@ import os
 import re
 import subprocess
 
-import jail
 import shell
 
 INTS = ["0", "1", "2", "3", "7", "-1", "-7", "100"]
@@ -41,7 +40,7 @@ COLUMNS = {
 
 
 def has_parquet():
-    return shell.HAS_DUCKDB and jail.is_here(shell.SHELL)
+    return shell.HAS_DUCKDB
 
 
 def rows_of(chance, columns, count, form, rarity):

@@ -11,6 +11,7 @@ import unittest
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from kernel_client import KERNEL, SLOW, TIMEOUT_S, Home, Kernel, KernelCase, shell, text_in  # noqa: E402
+import jail  # noqa: E402
 
 
 class Basics(KernelCase):
@@ -107,6 +108,7 @@ class Basics(KernelCase):
         self.assertIn("data", outputs[-1]["content"])
 
     def test_time_bench_and_sh_are_functions(self):
+        jail.require()
         self.assertRegex(self.kernel.text_of("time(() => 1 + 1)"), r"(?s)^.*\d.*\n2\n$")
         self.assertRegex(self.kernel.text_of("bench(() => 1 + 1)"), r"median")
         self.assertEqual(self.kernel.text_of('sh("echo here")'), 'here\n')

@@ -11,6 +11,7 @@ from dateutil import tz
 import python_frames
 import values_test
 from python_case import function, m31
+import jail
 import seeds
 
 VISITS = pandas.DataFrame({
@@ -105,6 +106,10 @@ class Frames(values_test.ValuesTest):
             frame = self.session.run(
                 f"y: List[Any] = same(x); {change}; y", x=VISITS)
             self.assertEqual(list(frame.n), [300.5, 1, 2])
+
+
+def setUpModule():
+    jail.require()
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@ import subprocess
 import unittest
 
 from python_case import PythonTest, function, shell
+from jail import require as require_jail
 
 
 class Calls(PythonTest):
@@ -199,6 +200,10 @@ class Confinement(PythonTest):
             session, "sandbox({sh}, limits: {time: 200ms})"
             ".run(() => loop(), [])"))
         self.await_no()
+
+
+def setUpModule():
+    require_jail()
 
 
 if __name__ == "__main__":

@@ -14,6 +14,7 @@ import pandas
 
 import python_values
 from python_case import PythonTest, function, shell
+import jail
 import seeds
 
 ROUNDS = int(os.environ.get("M31_TEST_ROUNDS") or 200 // shell.SLOW)
@@ -162,6 +163,10 @@ class Pandas(ValuesTest):
             (numpy.arange(4, dtype=">i4")[::2], "[0, 2]"),
             (numpy.longdouble(2), "2.0"),
             (numpy.datetime64(1, "ns"), 'time.Time(1ns, "UTC")'))
+
+
+def setUpModule():
+    jail.require()
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@ import subprocess
 import unittest
 
 from verify import shell
+import jail
 
 SPACE = """
 fs.addSpace({key: {id: Int}, value: {n: Int, text: String},
@@ -23,6 +24,7 @@ print(kept > 0 and fs.count({n: 0..1}) == kept)
 class Failures(shell.ShellTest):
     def script(self, script, code):
         """Runs sh in a mount namespace, with m31sh as $0 and code as $1."""
+        jail.require()
         return subprocess.run(
             ["unshare", "-rm", "sh", "-c", script, shell.SHELL, code],
             cwd=self.folder, env=self.environment, text=True, check=False,

@@ -5,6 +5,7 @@ import unittest
 
 from oracle_test import LITTLE_MEMORY
 from parquet_test import WithDuckDB, shell
+import jail
 
 A, B = 'files("a.csv") | csv', 'files("b.csv") | csv'
 FORMS = (A, A + " | list", A + " | typed")
@@ -245,6 +246,7 @@ class Parquet(Answers, WithDuckDB):
                        f" | filter(r => r.price {test}) | count", "1")
 
     def test_a_query_may_divide_by_zero(self):
+        jail.require()
         self.check('duck.query("select 1 // 0 a, 1 % 0 b")',
                    '[["a": None, "b": None]]')
 

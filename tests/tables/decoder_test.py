@@ -9,6 +9,7 @@ import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import parquet_test  # noqa: E402
+import jail  # noqa: E402
 import shell  # noqa: E402
 
 
@@ -47,6 +48,7 @@ class Decoder(parquet_test.WithDuckDB):
                    "sumBy(.a) catch e: e.message)")
 
     def test_one_confined_process_reads_all_files(self):
+        jail.require()
         self.serve_sums()
         self.assertEqual(self.ask("t.parquet"), "1")
         decoder, = decoders_below(self.process.pid)
@@ -59,14 +61,20 @@ class Decoder(parquet_test.WithDuckDB):
         self.process.communicate()
         self.assertFalse(os.path.exists(f"/proc/{decoder}"))
 
-    def test_that_of_an_agent_cannot_open_a_file(self):
-        # This is a FileOrder of decoder_messages.h, in a frame `file`.
-        order = b"\0\x09t.parquet" + bytes(7)
-        answer = subprocess.run(
-            [os.path.join(shell.BUILD_DIR, "m31-duck"), "--read-confined", "0",
-             str(1 << 31)], cwd=self.folder, capture_output=True, timeout=60,
-            input=b"\1" + len(order).to_bytes(4, "little") + order).stdout
-        self.assertTrue(answer.endswith(b"Operation not permitted"), answer)
+    def test_outside_the_jail_it_cannot_open_a_file(self):
+        def answer(job, tag, contents):
+            return subprocess.run(
+                [os.path.join(shell.BUILD_DIR, "m31-duck"),
+                 f"--{job}-confined", "0", str(1 << 31)],
+                cwd=self.folder, capture_output=True, timeout=60,
+                input=tag + len(contents).to_bytes(4, "little") + contents
+            ).stdout
+        # A FileOrder to open a file of 99 bytes gets `wanted_bytes` for them.
+        order = b"\0\x09t.parquet\0\0\0\x63" + bytes(6)
+        self.assertIn(b"\4\3\0\0\0\0\0\x63", answer("read", b"\1", order))
+        self.assertIn(b"PAR1", answer("write", b"\x09", b"select 1"))
+        self.assertIn(b"No files found",
+                      answer("write", b"\x09", b"from 't.parquet'"))
 
     def test_it_is_replaced_after_an_error_or_its_death(self):
         self.write("bad.parquet", b"PAR1")

@@ -5,6 +5,7 @@ import unittest
 
 from formats_test import ROWS
 from parquet_test import WithDuckDB
+import jail
 
 
 class Queries(WithDuckDB):
@@ -70,6 +71,10 @@ print(duck.query([{x: Float.nan, d: -90min}], "from rows") | list)""",
         self.assert_prints(
             'duck.query("select i, i from range(3) t(i) order by 1 desc;")',
             "2\t2\n1\t1\n0\t0")
+
+
+def setUpModule():
+    jail.require()
 
 
 if __name__ == "__main__":

@@ -14,6 +14,7 @@ import openpyxl
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import jail  # noqa: E402
 import shell  # noqa: E402
 
 READ = 'host.readBytes("a.xlsx") | xlsx'
@@ -302,10 +303,12 @@ for where in ["paid", "paid = 'true'", "day > '30.9.2025'", "zip = 10001",
 
 class Duck(shell.ShellTest):
     def test_says_how_to_install_it(self):
+        jail.require()
         self.assert_fails(self.code('duck.query("select 1")', M31_DUCKDB="/"),
                           "npm install --prefix")
 
     def test_says_why_a_library_does_not_load(self):
+        jail.require()
         path = self.write("broken.so", "x")
         self.assert_fails(self.code('duck.query("select 1")', M31_DUCKDB=path),
                           "broken.so cannot be loaded", "file too short")

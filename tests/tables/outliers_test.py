@@ -5,6 +5,7 @@ import subprocess
 import unittest
 
 from parquet_test import WithDuckDB, seeds, shell
+import jail
 
 # Each list is in ascending order.
 COLUMNS = [
@@ -53,6 +54,7 @@ class Outliers(WithDuckDB):
             env={**self.environment, "TMPDIR": self.folder})
 
     def test_each_way_of_ordering_and_saving(self):
+        jail.require()
         for kind, values in COLUMNS:
             with self.subTest(kind):
                 self.make(kind, values)
@@ -61,6 +63,7 @@ class Outliers(WithDuckDB):
                 }.get(kind, "DECIMAL(38,0)"))
 
     def test_a_comparison_with_a_date(self):
+        jail.require()
         self.make(*COLUMNS[0])
         for rows in ('files("t.parquet") | parquet',
                      """duck.query("from 't.parquet' where rank != 1")"""):

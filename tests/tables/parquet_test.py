@@ -7,7 +7,6 @@ import sys
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
-import jail  # noqa: E402
 import seeds  # noqa: E402
 import shell  # noqa: E402
 
@@ -21,8 +20,6 @@ class WithDuckDB(shell.ShellTest):
         super().setUp()
         if not shell.HAS_DUCKDB:
             self.skipTest("needs duckdb")
-        if not jail.is_here(shell.SHELL):
-            self.skipTest("this machine has no jail")
 
     def duck(self, statement):
         subprocess.run([os.path.join(shell.BUILD_DIR, "m31-duck"), statement],

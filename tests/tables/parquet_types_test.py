@@ -5,6 +5,7 @@ import shutil
 import unittest
 
 from parquet_test import WithDuckDB
+import jail
 
 AWKWARD = os.path.join(os.path.dirname(os.path.abspath(__file__)),
                        "awkward.parquet")
@@ -35,6 +36,7 @@ class AwkwardColumns(WithDuckDB):
             '[{t: 1, T: 2}] | host.save("o.parquet")').complaint)
 
     def test_nanoseconds_with_a_zone(self):
+        jail.require()
         for rows in ROWS, """duck.query("select t from 't.parquet'")""":
             self.assert_prints(rows + " | map(r => r.t.nanosecond())", "1\n2")
 
@@ -47,6 +49,7 @@ class DeclaredTypes(WithDuckDB):
         self.assert_prints(f'{items} | host.save("o.parquet")' + TYPES, types)
 
     def test_columns_without_values(self):
+        jail.require()
         declared = """type Link = {on: time.Date?, next: Link?}
 type Row = {a: Float?, b: Bool?, c: Bytes?, d: List[Int], e: Link?,
             f: Map[String, Duration], g: time.Time?}
@@ -60,10 +63,12 @@ rows"""
         self.assert_types('files("o.parquet") | parquet | take(0)', types)
 
     def test_rows_without_names(self):
+        jail.require()
         self.assert_types("[(1, 0.5)] | take(0)", "BIGINT; DOUBLE")
         self.assert_types("[True] | take(0)", "BOOLEAN")
 
     def test_types_that_a_reader_or_typed_declares(self):
+        jail.require()
         for text in "tip,n\n", "tip,n\n,\n":
             self.write("t.csv", text)
             for stages in "csv", "csv | typed", "csv | list | typed":

@@ -10,6 +10,7 @@ import unittest
 import parquet_test
 import saving_test
 from parquet_test import shell
+import jail
 
 # Each row is so long that a few of them fill a part.
 ROWS = '0..30 | spread | map(n => {n, k: n % 2, s: repeat("x", 200000)})'
@@ -133,6 +134,7 @@ seen""", "20")
 
 class ParquetParts(parquet_test.WithDuckDB):
     def test_all_parts_have_the_types_of_all_rows(self):
+        jail.require()
         self.write("in", (json.dumps({"n": 1, "s": "x" * 200_000}) + "\n") * 20
                    + '{"n": 0.5, "late": true}\n')
         self.assert_prints(

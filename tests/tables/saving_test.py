@@ -13,7 +13,6 @@ import sys
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
-import jail  # noqa: E402
 import seeds  # noqa: E402
 import shell  # noqa: E402
 
@@ -184,8 +183,6 @@ class Formats(Saving):
         self.assertEqual(self.files(), [])
 
     def test_a_missing_duckdb_is_explained(self):
-        if not jail.is_here(shell.SHELL):
-            self.skipTest("this machine has no jail")
         self.write("t.parquet", "PAR1")
         for code in ('[{a: 1}] | host.save("o.parquet")',
                      'files("t.parquet") | parquet | count'):

@@ -22,8 +22,9 @@ class Terminal:
         self.wait('exit=' if arguments.startswith('-c') else 'm31 ' if '--attach' in arguments else 'm31>')
 
     def tmux(self, *arguments):
+        # A user in a container often has no login shell, with which tmux would run the command.
         return subprocess.run(['tmux', '-u', '-S', self.socket, '-f', '/dev/null'] + list(arguments), check=True,
-                              stdout=subprocess.PIPE).stdout.decode()
+                              stdout=subprocess.PIPE, env={**os.environ, 'SHELL': '/bin/bash'}).stdout.decode()
 
     def screen(self):
         return TOOK.sub('', self.tmux('capture-pane', '-p'))
