@@ -131,6 +131,16 @@ class Saves(BucketTest):
         self.assert_fails(self.code(code), "at the same time")
         self.assertTrue(any("_UPDATING_" in key for key in self.objects))
 
+    def test_the_folder_of_one_key_is_replaced_or_refused(self):
+        one_key = ('[{v: 9}] | http.save("s3://b/t.csv/k=1", format: "csv", '
+                   f"{REPLACE})")
+        self.assert_ok(self.code(f"{save(2)}\n{one_key}"))
+        self.assert_prints(READS[0] + " | csv | map(.v)", "2\n9")
+        self.objects = {}
+        self.assert_fails(self.code(f"{save(2, REPLACE)}\n{one_key}"),
+                          "only be replaced as a whole")
+        self.assert_only_holds(2)
+
     def test_objects_of_others_are_read_in_silence_and_never_replaced(self):
         for key in "t.csv", "t.csv/k=0/data.csv":
             self.objects = {key: b"v\n1\n"}

@@ -9,7 +9,6 @@
 #include "runtime/base/concurrency/random.h"
 #include "runtime/drivers/objects/side_by_side.h"
 #include "runtime/drivers/saving/object_upload.h"
-#include "runtime/drivers/tables/save_marks.h"
 #include "runtime/drivers/tables/table_folder.h"
 
 namespace m31::runtime {
@@ -65,6 +64,25 @@ void BucketFolder::require_unused(const SaveContext& context) const {
   if (const Names names = first_names(context); !names.empty()) refuse_as_used(names);
 }
 
+// The commit of the outer table would hide the new parts.
+void BucketFolder::require_no_versions_above(const SaveContext& context) const {
+  for (std::string_view key = address_.key; is_key_folder(key);) {
+    key = parent_of_folder(key);
+    const BucketFolder outer(server_, parsers_, {address_.bucket, std::string(key)});
+    const auto marks = or_failure([&] { return outer.marks(context); });
+    if ((marks || marks.error().kind != ErrorKind::denied) && or_throw(marks).has_commit())
+      throw Failure{
+          ErrorKind::value_error,
+          fmt::format(
+              "cannot write {}: the table {} was saved with `replace: True`, so it can only be replaced as a whole",
+              address_.shown(), outer.address_.shown())};
+  }
+}
+
+SaveMarks BucketFolder::marks(const SaveContext& context) const {
+  return SaveMarks(listing(SaveMarks::prefix, BucketListing::Depth::one_level).all_names(context.self));
+}
+
 void BucketFolder::touch(const SaveContext& context, std::string_view name) const {
   ObjectUpload(context, server_, address_of(name)).write_bytes({});
 }
@@ -93,8 +111,7 @@ void BucketFolder::begin_first_version(const SaveContext& context) {
 }
 
 void BucketFolder::begin_next_version(const SaveContext& context) {
-  const SaveMarks marks(listing(SaveMarks::prefix, BucketListing::Depth::one_level).all_names(context.self));
-  version_ = marks.next_version(static_cast<std::uint32_t>(random_word()));
+  version_ = marks(context).next_version(static_cast<std::uint32_t>(random_word()));
   mark_ = SaveMarks::saving(version_);
   touch(context, mark_);
 }

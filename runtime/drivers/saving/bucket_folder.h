@@ -8,6 +8,7 @@
 
 #include "runtime/drivers/objects/bucket_listing.h"
 #include "runtime/drivers/saving/save_context.h"
+#include "runtime/drivers/tables/save_marks.h"
 
 namespace m31::runtime {
 
@@ -20,6 +21,7 @@ class BucketFolder {
 
   Names list(const SaveContext& context) const;
   bool is_also_an_object(const SaveContext& context) const;
+  void require_no_versions_above(const SaveContext& context) const;
   void require_unused(const SaveContext& context) const;
 
   // A save calls one of these three before it writes its first file.
@@ -38,6 +40,7 @@ class BucketFolder {
  private:
   S3Address address_of(std::string_view name) const { return {address_.bucket, address_.key + std::string(name)}; }
   BucketListing listing(std::string_view prefix, BucketListing::Depth depth) const;
+  SaveMarks marks(const SaveContext& context) const;
   Names first_names(const SaveContext& context) const;
   [[noreturn]] void refuse_as_used(const Names& names) const;
   void write_update_mark(const SaveContext& context) const;

@@ -41,6 +41,7 @@ class ObjectTarget final : public SaveTarget {
     if (kind_ == SavedObjects::new_parts) folder_->require_unused(context);
     if (kind_ == SavedObjects::replacing_parts)
       for (const std::string& name : folder_->list(context)) require_part(name);
+    if (has_parts()) folder_->require_no_versions_above(context);
     // Its address would still lead to the old rows.
     if (has_parts() && folder_->is_also_an_object(context)) refuse_file_as_folder();
     upload_.emplace(context, server_, address_of(path_of("", 0))).begin_pieces();

@@ -33,6 +33,7 @@ class SaveMarks {
   bool has_same_version(const SaveMarks& earlier) const;
 
   // ---- for writers
+  bool has_commit() const { return !committed_.empty(); }
   std::string next_version(std::uint32_t random) const;  // It is greater than all that have begun.
   // Returns whether a part or a mark is older than the last commit, so that no reader will be directed to it.
   bool is_obsolete(std::string_view path) const;
