@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "runtime/base/io/jobs.h"
-#include "runtime/drivers/tasks/deferred_outputs.h"
+#include "runtime/drivers/deferred_outputs.h"
 #include "runtime/sessions/remote/remote_session.h"
 #include "shell/prompt/config.h"
 #include "shell/face.h"

@@ -15,7 +15,7 @@
 #include "runtime/drivers/hidden_variables.h"
 #include "runtime/drivers/sources/file_search.h"
 #include "runtime/drivers/host_files.h"
-#include "runtime/drivers/tasks/deferred_outputs.h"
+#include "runtime/drivers/deferred_outputs.h"
 #include "runtime/isolation/sandbox/attenuation.h"
 
 namespace m31::runtime {

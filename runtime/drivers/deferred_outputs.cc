@@ -1,4 +1,4 @@
-#include "runtime/drivers/tasks/deferred_outputs.h"
+#include "runtime/drivers/deferred_outputs.h"
 
 #include <fnmatch.h>
 
