@@ -15,7 +15,9 @@ import sys
 from terminal import Terminal
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'jupyter'))
+import jail  # noqa: E402
 import kernel_client  # noqa: E402
+import shell  # noqa: E402
 
 TYPED = re.compile(r'([A-Z]) (m31(?: \S+)?>) (.*)')
 
@@ -79,6 +81,10 @@ def main():
     failed = 0
     paths = sorted(glob.glob(os.path.join(os.path.dirname(os.path.abspath(__file__)), '*.transcript')))
     for path in paths:
+        with open(path, encoding='utf-8') as file:
+            if jail.is_wanted(file.read()) and not jail.is_here(shell.SHELL):
+                print("skipped 'needs namespaces'")
+                continue
         try:
             good = replay(path, Terminal) and replay(path, Notebook)
         except AssertionError as error:
