@@ -67,6 +67,9 @@ std::string folder_of(const std::string& path) {
   return slash == path.npos ? "." : path.substr(0, slash + 1);
 }
 
+// A reader of the folder must not take a temporary file for further rows.
+std::string with_hidden_name(std::string path) { return path.insert(path.rfind('/') + 1, "."); }
+
 // Gives a file without a name this one; EEXIST when there is one.
 int name_file(int fd, const std::string& path) {
   return linkat(AT_FDCWD, ("/proc/self/fd/" + std::to_string(fd)).c_str(), AT_FDCWD, path.c_str(), AT_SYMLINK_FOLLOW) ==
@@ -91,7 +94,7 @@ std::optional<int> fill_and_name(const Fd& fd, const std::string& path, const Fi
   static std::atomic<unsigned> count{0};
   std::string aside;
   while (error == EEXIST) {
-    aside = path + "." + std::to_string(getpid()) + "-" + std::to_string(++count);
+    aside = with_hidden_name(path) + "." + std::to_string(getpid()) + "-" + std::to_string(++count);
     error = name_file(fd.get(), aside);
   }
   if (error) return std::nullopt;
@@ -110,6 +113,8 @@ Fd open_aside(const std::string& path, std::string& aside) {
   constexpr int writers_max = 100;
   for (int i = 0; i < writers_max; ++i) {
     aside = path + ".m31-unfinished" + (i ? std::to_string(i) : "");
+    if (access(aside.c_str(), F_OK) != 0)
+      aside = with_hidden_name(aside);  // An earlier release may have left that one.
     Fd fd(open(aside.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0666));
     if (!fd.is_open() && errno != ELOOP) return fd;
     Status opened{}, named{};

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """A local or stored table is read in one version while it is saved again."""
 import os
+import subprocess
 import unittest
 
 from racing_saves import race, shell
@@ -28,6 +29,19 @@ class Local(shell.ShellTest):
     @needs_duckdb
     def test_the_decoder_checks_the_files_that_it_opens(self):
         self.assert_notices_later_saves("parquet", ", parts: True")
+
+    def test_a_kill_before_the_rename_adds_no_rows(self):
+        os.mkdir(self.path("t"))
+        self.write("t/a.txt", "old\n")
+        kill = "--inject=/^rename:error=EIO:signal=KILL"
+        # On NFS, a file without a name cannot be linked.
+        for faults in [kill], [kill, "--inject=linkat:error=EPERM"]:
+            done = subprocess.run(
+                ["strace", "-f", *faults, shell.SHELL, "-c",
+                 '["new"] | host.save("t/a.txt")'], cwd=self.folder,
+                env=self.environment, capture_output=True)
+            self.assertIn(b"killed by SIGKILL", done.stderr)
+            self.assert_prints('files(["t", "t/*"])', "old\nold")
 
     def test_logs_may_still_grow_and_be_replaced(self):
         os.makedirs(self.path("logs/day=1"))
