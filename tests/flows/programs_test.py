@@ -125,6 +125,8 @@ class MappedProgramsTest(shell.ShellTest):
         self.assertEqual(done.text, "a\nb\n")
         done = self.code('files("s") | sh.map("sh", block: 1, ok: [0, 3])')
         self.assertEqual((done.text, done.complaint), ("a\nb\nd\n", "why\n"))
+        self.assertIn("could not be checked", self.code(
+            '["cat gone | wc -l"] | sh.map("sh")').complaint)
 
     def test_a_slow_block_holds_back_an_endless_input(self):
         marker = f"9{os.getpid()}"

@@ -97,6 +97,13 @@ ScriptSearch script_search_for(const ProgramOptions& options) {
   return {{options.folder}, inherited ? inherited : ""};
 }
 
+// The script of a bare shell is its input. It causes no warning unless that may have a pipe, or start another script.
+Strictness strictness_for(const ShCommand& command, std::string_view input) {
+  const bool is_bare_shell = command.text == "sh" || command.text == "bash";
+  const bool is_plain = is_bare_shell && input.find_first_of("|(/") == input.npos && !input.contains("sh");
+  return is_plain ? Strictness::never : command.strictness;
+}
+
 std::string about_unchecked_script(std::string_view step, const std::string& errors) {
   if (step.empty()) return "";
   return "the pipes inside `" + shown_command(std::string(step)) + "` could not be checked, and " +
@@ -196,7 +203,7 @@ std::expected<void, Failure> ShDriver::run_with_log(NativeFibril& self, ShComman
 std::expected<int, Failure> ShDriver::run_to_its_end(NativeFibril& self, const ShCommand& command, const std::shared_ptr<Run>& run, bool keeps_errors) {
   raise_descriptor_limit(std::size_t{descriptors_per_program} * (queue_.at_once() + open_ + logged_));
   const CheckedCommand* checked = nullptr;
-  const auto check = [&] { checked = &run->checked.emplace(command.text, command.strictness, script_search_for(command.options)); };
+  const auto check = [&] { checked = &run->checked.emplace(command.text, strictness_for(command, run->given.view()), script_search_for(command.options)); };
   if (command.strictness == Strictness::never) check();
   else if (!self.run_blocking(io_.pool(), check) || self.cancelled()) return std::unexpected(call_was_cancelled());
   auto started = ShProgram::start(command, jail_path_, terminal_, io_.jobs(), checked);
