@@ -2,13 +2,15 @@
 from __future__ import annotations
 
 from datetime import date
-from typing import Any, Iterable
+from typing import Any, Callable, Iterable, Optional
 
 from ._format import (BOOLEAN, BYTES, DATE, DECIMAL, DURATION, INTEGER, LIST,
-                      MAP, MIXED, NONE, RANGE, REAL, RECORD, SET, TEXT, TUPLE,
-                      ZONED_TIME, Buffer, Column, Reader, Record, unpack_bits,
+                      MAP, NONE, RANGE, REAL, RECORD, SET, TABLE, TEXT,
+                      TUPLE, ZONED_TIME, Column, Record, unpack_bits,
                       warn_once)
 from ._moments import EPOCH_DAY, duration_of, time_of, zone_named
+
+MakeTable = Optional[Callable[[Column], Any]]
 
 
 # In M31, lists, records and Maps can be keys too.
@@ -64,17 +66,9 @@ def strings_of(column: Column) -> list[str]:
             for each in slices_of(column, text)]
 
 
-def rows_of(column: Column, table: str) -> Iterable[tuple[Any, ...]]:
+def rows_of(column: Column, table: MakeTable) -> Iterable[tuple[Any, ...]]:
     fields = [values_of(part, table) for part in column.parts]
     return zip(*fields) if fields else [()] * column.rows
-
-
-def table_of(column: Column, table: str) -> Any:
-    if table == "pandas":
-        from ._pandas import to_pandas
-        return to_pandas(column)
-    from ._arrow import to_arrow, to_polars
-    return to_arrow(column) if table == "arrow" else to_polars(column)
 
 
 def decimals_of(column: Column) -> list[Any]:
@@ -113,7 +107,7 @@ def scalars_of(column: Column) -> list[Any]:
     return [time_of(each * factor, zone) for each in integers_of(column)]
 
 
-def values_of(column: Column, table: str = "records") -> list[Any]:
+def values_of(column: Column, table: MakeTable = None) -> list[Any]:
     kind, parts = column.kind, column.parts
     if kind == NONE:
         return [None] * column.rows
@@ -125,7 +119,9 @@ def values_of(column: Column, table: str = "records") -> list[Any]:
     if kind == RECORD:
         return [Record(zip(column.names, row))
                 for row in rows_of(column, table)]
-    if kind == LIST:
+    if kind == TABLE and table:
+        return [table(column)]
+    if kind in (LIST, TABLE):
         return slices_of(column, values_of(parts[0]))
     if kind == TUPLE:
         return list(rows_of(column, table))
@@ -138,10 +134,8 @@ def values_of(column: Column, table: str = "records") -> list[Any]:
         return [dict(zip(*each)) for each in zip(
             slices_of(column, keys_of(keys)),
             slices_of(column, values_of(values, table)))]
-    if kind == MIXED:
-        sources = [iter(values_of(part, table)) for part in parts]
-        return [next(sources[part]) for part in column.numbers]
-    return [table_of(column, table)]
+    sources = [iter(values_of(part, table)) for part in parts]
+    return [next(sources[part]) for part in column.numbers]
 
 
 def exact_values_of(column: Column) -> list[Any]:
@@ -151,11 +145,6 @@ def exact_values_of(column: Column) -> list[Any]:
         each.is_exact = True
         columns.extend(each.parts)
     return values_of(column)
-
-
-def decode(frame: Buffer, table: str) -> list[Any]:
-    reader = Reader(frame)
-    return values_of(reader.column_with_notes(reader.count()), table)
 
 
 def warn_of_rounded_integers(mixed: Column) -> None:

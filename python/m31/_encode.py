@@ -163,6 +163,8 @@ WRITERS: dict[type, Writer] = {
 SHAPES: dict[type, Callable[[Any], Any]] = {
     Scaled: lambda each: each.start, range: lambda each: each.step == 1,
     tuple: len, Record: tuple, dict: has_string_keys, Prepared: id}
+# _values.py registers a function for the types of each optional package.
+CONVERTERS: dict[str, Callable[[Any, str], Any]] = {}
 # A subclass counts as the first of these that fits.
 BASES: list[tuple[Any, Callable[[Any], Any]]] = [
     (Record, Record), (Mapping, dict), (str, str.__str__), (int, int),
@@ -217,14 +219,9 @@ def plain(value: Any) -> Any:
     if names or isinstance(value, tuple) and hasattr(kind, "_fields"):
         return Record((name, getattr(value, name))
                       for name in names or kind._fields)
-    # These packages are only imported if a value shows that they are in use.
     packages = {base.__module__.partition(".")[0] for base in kind.__mro__}
-    if packages & {"numpy", "pandas"}:
-        from ._pandas import from_pandas
-        value = from_pandas(value)
-    elif packages & {"pyarrow", "polars"}:
-        from ._arrow import from_arrow
-        value = from_arrow(value)
+    if package := next(filter(packages.__contains__, CONVERTERS), None):
+        value = CONVERTERS[package](value, package)
     elif kind.__name__ in ("Decimal", "UUID"):
         value = scaled_decimal(value) if "decimal" in packages else str(value)
     if type(value) is not kind:
@@ -273,9 +270,3 @@ def write_column(out: Chunks, values: Values, level: int) -> None:
     out += head(MIXED), varint(len(parts)), b"\4", part_of_row.tobytes()
     for part in parts:
         WRITERS[type(part[0])](out, part, level)
-
-
-def encode(values: Values) -> Chunks:
-    out: Chunks = [varint(len(values))]
-    write_column(out, values, 0)
-    return out

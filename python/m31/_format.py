@@ -137,6 +137,14 @@ def list_head(items: int, kind: int = LIST, valid: bytes = b"") -> bytes:
     return head(kind, valid) + bytes(4) + items.to_bytes(4, "little")
 
 
+def prepared_list(write_items: Callable[[Chunks, Any, int], Any],
+                  items: Any) -> Prepared:
+    def write(out: Chunks, level: int) -> None:
+        out.append(list_head(len(items)))
+        write_items(out, items, level)
+    return Prepared(write)
+
+
 def table_head(rows: int, columns: int) -> bytes:
     """Begins a column with one table, whose named columns have to follow.
     The bitmap announces that its schema (_schema.py) comes after those."""

@@ -1,4 +1,4 @@
-"""Tables as DataFrames, and NumPy's arrays. Neither needs pyarrow."""
+"""Columns of pandas, and NumPy's arrays. Neither needs pyarrow."""
 from __future__ import annotations
 
 from datetime import timezone
@@ -10,10 +10,8 @@ from ._decode import values_of, warn_of_rounded_integers
 from ._encode import write_column
 from ._format import (BOOLEAN, DATE, DURATION, INTEGER, MIXED, NONE, REAL,
                       TEXT, UNITS_PER_SECOND, ZONED_TIME, Chunks, Column,
-                      Prepared, head, list_head, sized, table_head, varint,
-                      warn_once)
+                      Prepared, head, prepared_list, sized, varint)
 from ._moments import name_of_zone, zone_named
-from ._schema import schema_bytes, schema_of
 
 SAMPLE_ROWS = 2000
 SHORT_BYTES = 24
@@ -147,11 +145,6 @@ def objects_of(values: list[Any]) -> Any:
     return objects
 
 
-def to_pandas(table: Column) -> Any:
-    from ._pandas_schema import frame_of
-    return frame_of(table.parts[0], schema_of(table, "pandas"))
-
-
 def bits_of(flags: Any) -> bytes:
     return bytes(numpy.packbits(flags, bitorder="little"))
 
@@ -207,99 +200,14 @@ def write_series(out: Chunks, series: Any, level: int) -> Any:
     return gaps
 
 
-def has_labels(index: Any) -> bool:
-    """Row numbers, such as those that a filter leaves, are not data."""
-    return index.names != [None] or len(index) > 0 and index.dtype.kind != "i"
-
-
-def is_tally(series: Any) -> bool:
-    """These are the names that `value_counts` gives to its result. A column
-    of a DataFrame may have them too, but is a view of a 2-D array."""
-    return (isinstance(series.name, str)
-            and (series.name, series.dtype.kind) in (("count", "i"),
-                                                     ("proportion", "f"))
-            and type(series.index).__name__ != "RangeIndex"
-            and getattr(series.to_numpy().base, "ndim", 1) == 1)
-
-
-def resembles_keys(index: Any) -> bool:
-    """Returns whether a filter is unlikely to have left these integers. Years
-    and serial numbers lie close together and far from zero."""
-    if len(index) == 0 or type(index).__name__ == "RangeIndex":
-        return False
-    if index.dtype != "int64":
-        return True
-    least, most = int(index.min()), int(index.max())
-    return least < 0 or most >= 10**9 or least > 10 * (most - least) > 0
-
-
-def warn_of_losses(frame: Any) -> None:
-    if not has_labels(frame.index) and resembles_keys(frame.index):
-        warn_once("the integer labels of a DataFrame were taken for row "
-                  "numbers, so its rows in M31 lack them: keep them with "
-                  '`.rename_axis("key")`, or drop them with '
-                  "`.reset_index(drop=True)`")
-    if frame.attrs:
-        warn_once("the `attrs` of a DataFrame were dropped: pass them as a "
-                  "separate value")
-
-
-def name_of_column(label: Any) -> str:
-    if isinstance(label, tuple):
-        return "_".join(str(part) for part in label if part != "")
-    return "index" if label is None else str(label)
-
-
-def write_frame(out: Chunks, frame: Any, level: int) -> None:
-    from ._pandas_schema import describe_dtype, describe_labels, levels_of
-    warn_of_losses(frame)
-    index = frame.index
-    levels = levels_of(index) if has_labels(index) else []
-    columns = [*zip(index.names, levels), *frame.items()]
-    names, dtypes = [name_of_column(label) for label, _ in columns], []
-    out.append(table_head(len(frame), len(columns)))
-    for name, (_, series) in zip(names, columns):
-        out.append(sized(name))
-        dtypes.append(describe_dtype(series, write_series(out, series, level)))
-    out.append(schema_bytes(
-        "pandas", len(frame), names, dtypes, levels=len(levels),
-        index=describe_labels(index, are_columns=bool(levels)),
-        columns=describe_labels(frame.columns)))
-
-
-def from_pandas(value: Any) -> Any:
-    """Returns the value itself if its type is not known here."""
-    def write_list(out: Chunks, level: int) -> None:
-        out.append(list_head(len(value)))
-        if isinstance(value, numpy.ndarray):
-            write_array(out, value, level)
-        else:
-            write_series(out, value, level)
-
+def from_numpy(value: Any) -> Any:
     if isinstance(value, numpy.floating):
         return float(value)
     if isinstance(value, (numpy.generic, numpy.ndarray)):
         if type(value) is numpy.ndarray and value.ndim > 0:
-            return Prepared(write_list)
+            return prepared_list(write_array, value)
         if value.ndim > 0 or value.dtype.kind not in "mM":
             return value.tolist()
         return Prepared(
             lambda out, level: write_array(out, value.reshape(1), level))
-    import pandas
-    if isinstance(value, pandas.DataFrame):
-        return Prepared(lambda out, level: write_frame(out, value, level))
-    if isinstance(value, pandas.Series):
-        if not has_labels(value.index) and not is_tally(value):
-            if not value.index.equals(pandas.RangeIndex(len(value))):
-                warn_once("the integer labels of a Series were taken for row "
-                          "numbers and dropped: keep them with "
-                          '`.rename_axis("key")`, or drop them with '
-                          "`.to_list()`")
-            return Prepared(write_list)
-        if not value.index.is_unique:
-            return value.to_frame(value.name or "value")
-        return {key: None if is_gap else each for key, each, is_gap in zip(
-            value.index, value, value.isna())}
-    if isinstance(value, (pandas.Interval, pandas.Period)):
-        return str(value)
-    return None if value is pandas.NA else value
+    return value

@@ -21,7 +21,6 @@ from ._format import (INTEGER, MIXED, NONE, REAL, TEXT, UNITS_PER_SECOND,
 from ._moments import name_of_zone, nanoseconds_at, zone_named
 from ._pandas import (flags_of, numbers_of, objects_of, series_of, strings_of,
                       write_series)
-from ._schema import Schema
 
 UNSUPPORTED = TypeError, ValueError, OverflowError, NotImplementedError
 UNIT_NAMES = {count: name for name, count in UNITS_PER_SECOND.items()}
@@ -229,24 +228,3 @@ def index_of(labels: Any, columns: Any = ()) -> Any:
             index = type(index)(index, freq=labels["freq"])
     index.names = labels["names"] or list(values_in(labels["other names"]))
     return index
-
-
-def widened(dtype: list[Any] | None) -> list[Any] | None:
-    """The numbers of a derived table have 64 bits, as they do in M31."""
-    if dtype and dtype[0] == "named" and dtype[1].endswith(("8", "16", "32")):
-        return ["named", dtype[1].lstrip("uU").rstrip("0123456789") + "64"]
-    return dtype
-
-
-def frame_of(rows: Column, schema: Schema) -> Any:
-    whole = schema.whole
-    columns = [restored(column, dtype if whole else widened(dtype))
-               for column, dtype in zip(rows.parts, schema.types)]
-    has_labels = whole and whole["index"] and whole["columns"]
-    levels = whole["levels"] if has_labels else 0
-    frame = pandas.DataFrame(dict(zip(rows.names[levels:], columns[levels:])),
-                             index=pandas.RangeIndex(rows.rows), copy=False)
-    if has_labels:
-        frame.index = index_of(whole["index"], columns[:levels])
-        frame.columns = index_of(whole["columns"])
-    return frame

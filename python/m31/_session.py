@@ -9,12 +9,11 @@ from importlib.util import find_spec
 from threading import Lock
 from typing import Any, Iterable, Literal, get_args
 
-from ._decode import decode
 from ._display import Display, picture_in
-from ._encode import encode
 from ._errors import CheckError, Error, SessionEnded
 from ._format import LIST, TABLE, Chunks, frame_of
 from ._shell import ERRORS, OUTPUT, Event, Shell, find_shell
+from ._values import decode, encode
 
 Table = Literal["records", "pandas", "arrow", "polars"]
 TYPE_NAMES = {bool: "Bool", int: "Int", float: "Float", str: "String",

@@ -21,10 +21,9 @@ from io import BufferedReader, TextIOWrapper
 from types import CoroutineType, ModuleType
 from typing import TYPE_CHECKING, Any, Callable
 
-from ._decode import decode
-from ._encode import encode
 from ._format import Chunks, frame_of
 from ._imports import ImportWatch
+from ._values import decode, encode
 
 if TYPE_CHECKING:
     from ._loader import SourceFinder

@@ -1,10 +1,12 @@
 #!/usr/bin/python3
 """Values survive the way to Python and back. M31_TEST_ROUNDS sets how many."""
+import ast
 import collections
 import dataclasses
 import datetime
 import decimal
 import enum
+import graphlib
 import os
 import pathlib
 import unittest
@@ -13,7 +15,7 @@ import numpy
 import pandas
 
 import python_values
-from python_case import PythonTest, function, shell
+from python_case import ROOT, PythonTest, function, shell
 import jail
 import seeds
 
@@ -163,6 +165,18 @@ class Pandas(ValuesTest):
             (numpy.arange(4, dtype=">i4")[::2], "[0, 2]"),
             (numpy.longdouble(2), "2.0"),
             (numpy.datetime64(1, "ns"), 'time.Time(1ns, "UTC")'))
+
+
+class Modules(unittest.TestCase):
+    def test_the_imports_have_no_cycle_even_inside_functions(self):
+        imports = {
+            path.stem: {node.module or alias.name
+                        for node in ast.walk(ast.parse(path.read_text()))
+                        if isinstance(node, ast.ImportFrom) and node.level
+                        for alias in node.names}
+            for path in ROOT.glob("python/m31/*.py")}
+        self.assertIn("_format", imports["_encode"])
+        graphlib.TopologicalSorter(imports).prepare()
 
 
 def setUpModule():

@@ -1,0 +1,84 @@
+"""Tables of pyarrow and Polars."""
+from __future__ import annotations
+
+from contextlib import suppress
+from typing import Any
+
+import pyarrow
+from pyarrow import types
+
+from ._arrow import ARROW_TYPES, array_of, write_arrow, write_named
+from ._arrow_schema import (array_like, describe_arrow, field_and_example,
+                            is_narrow)
+from ._format import (INTEGER, REAL, Chunks, Column, Prepared, prepared_list,
+                      table_head)
+from ._schema import schema_bytes, schema_of
+
+
+def field_of(name: str, column: Column, description: str | None,
+             is_whole: bool) -> tuple[Any, Any]:
+    """Returns the field and its array. The numbers of a derived table have 64
+    bits, as they do in M31."""
+    if description:
+        # A type to which Arrow cannot convert is replaced by the usual one.
+        with suppress(ValueError, TypeError, NotImplementedError):
+            field, example = field_and_example(description)
+            if is_whole or not is_narrow(field.type):
+                return (field if is_whole else field.with_name(name),
+                        array_like(example, column))
+            wide = ARROW_TYPES[INTEGER if types.is_integer(field.type)
+                               else REAL]
+            return pyarrow.field(name, wide), array_of(column).cast(wide)
+    try:
+        array = array_of(column)
+    except (ValueError, TypeError) as error:
+        raise TypeError(f"Arrow cannot hold the column `{name}` ({error}):"
+                        ' convert it, or use "pandas"') from None
+    return pyarrow.field(name, array.type), array
+
+
+def to_arrow(table: Column, library: str = "arrow") -> Any:
+    rows, schema = table.parts[0], schema_of(table, library)
+    pairs = [field_of(*each, bool(schema.whole))
+             for each in zip(rows.names, rows.parts, schema.types)]
+    return pyarrow.Table.from_arrays(
+        [array for _, array in pairs],
+        schema=pyarrow.schema([field for field, _ in pairs]))
+
+
+def drop_offsets(column: Column) -> None:
+    """Polars only knows the zones that have a name."""
+    if column.zone.startswith(("+", "-")):
+        column.zone = "UTC"
+    for part in column.parts:
+        drop_offsets(part)
+
+
+def to_polars(table: Column) -> Any:
+    import polars
+    drop_offsets(table)
+    arrow = to_arrow(table, "polars")
+    frame = polars.from_arrow(arrow)
+    if "" in arrow.schema.names and schema_of(table, "polars").whole:
+        frame.columns = arrow.schema.names  # Polars has replaced that name.
+    return frame
+
+
+def from_arrow(value: Any, library: str = "arrow") -> Any:
+    def write_table(out: Chunks, level: int) -> None:
+        out.append(table_head(value.num_rows, value.num_columns))
+        write_named(out, value.schema.names, value.columns, level)
+        out.append(schema_bytes(
+            library, value.num_rows, value.schema.names,
+            list(map(describe_arrow, value.schema, value.columns))))
+
+    if isinstance(value, (pyarrow.Table, pyarrow.RecordBatch)):
+        return Prepared(write_table)
+    if isinstance(value, (pyarrow.Array, pyarrow.ChunkedArray)):
+        return prepared_list(write_arrow, value)
+    if hasattr(value, "to_arrow"):
+        return from_arrow(value.to_arrow(), "polars")
+    for method in "as_py", "read_all", "collect":
+        if hasattr(value, method):
+            return getattr(value, method)()
+    return value

@@ -1,0 +1,114 @@
+"""DataFrames and Series of pandas, with their labels."""
+from __future__ import annotations
+
+from typing import Any
+
+import pandas
+
+from ._format import (Chunks, Column, Prepared, prepared_list, sized,
+                      table_head, warn_once)
+from ._pandas import write_series
+from ._pandas_schema import (describe_dtype, describe_labels, index_of,
+                             levels_of, restored)
+from ._schema import schema_bytes, schema_of
+
+
+def widened(dtype: list[Any] | None) -> list[Any] | None:
+    """The numbers of a derived table have 64 bits, as they do in M31."""
+    if dtype and dtype[0] == "named" and dtype[1].endswith(("8", "16", "32")):
+        return ["named", dtype[1].lstrip("uU").rstrip("0123456789") + "64"]
+    return dtype
+
+
+def to_pandas(table: Column) -> Any:
+    rows, schema = table.parts[0], schema_of(table, "pandas")
+    whole = schema.whole
+    columns = [restored(column, dtype if whole else widened(dtype))
+               for column, dtype in zip(rows.parts, schema.types)]
+    has_labels = whole and whole["index"] and whole["columns"]
+    levels = whole["levels"] if has_labels else 0
+    frame = pandas.DataFrame(dict(zip(rows.names[levels:], columns[levels:])),
+                             index=pandas.RangeIndex(rows.rows), copy=False)
+    if has_labels:
+        frame.index = index_of(whole["index"], columns[:levels])
+        frame.columns = index_of(whole["columns"])
+    return frame
+
+
+def has_labels(index: Any) -> bool:
+    """Row numbers, such as those that a filter leaves, are not data."""
+    return index.names != [None] or len(index) > 0 and index.dtype.kind != "i"
+
+
+def is_tally(series: Any) -> bool:
+    """These are the names that `value_counts` gives to its result. A column
+    of a DataFrame may have them too, but is a view of a 2-D array."""
+    return (isinstance(series.name, str)
+            and (series.name, series.dtype.kind) in (("count", "i"),
+                                                     ("proportion", "f"))
+            and type(series.index).__name__ != "RangeIndex"
+            and getattr(series.to_numpy().base, "ndim", 1) == 1)
+
+
+def resembles_keys(index: Any) -> bool:
+    """Returns whether a filter is unlikely to have left these integers. Years
+    and serial numbers lie close together and far from zero."""
+    if len(index) == 0 or type(index).__name__ == "RangeIndex":
+        return False
+    if index.dtype != "int64":
+        return True
+    least, most = int(index.min()), int(index.max())
+    return least < 0 or most >= 10**9 or least > 10 * (most - least) > 0
+
+
+def warn_of_losses(frame: Any) -> None:
+    if not has_labels(frame.index) and resembles_keys(frame.index):
+        warn_once("the integer labels of a DataFrame were taken for row "
+                  "numbers, so its rows in M31 lack them: keep them with "
+                  '`.rename_axis("key")`, or drop them with '
+                  "`.reset_index(drop=True)`")
+    if frame.attrs:
+        warn_once("the `attrs` of a DataFrame were dropped: pass them as a "
+                  "separate value")
+
+
+def name_of_column(label: Any) -> str:
+    if isinstance(label, tuple):
+        return "_".join(str(part) for part in label if part != "")
+    return "index" if label is None else str(label)
+
+
+def write_frame(out: Chunks, frame: Any, level: int) -> None:
+    warn_of_losses(frame)
+    index = frame.index
+    levels = levels_of(index) if has_labels(index) else []
+    columns = [*zip(index.names, levels), *frame.items()]
+    names, dtypes = [name_of_column(label) for label, _ in columns], []
+    out.append(table_head(len(frame), len(columns)))
+    for name, (_, series) in zip(names, columns):
+        out.append(sized(name))
+        dtypes.append(describe_dtype(series, write_series(out, series, level)))
+    out.append(schema_bytes(
+        "pandas", len(frame), names, dtypes, levels=len(levels),
+        index=describe_labels(index, are_columns=bool(levels)),
+        columns=describe_labels(frame.columns)))
+
+
+def from_pandas(value: Any) -> Any:
+    if isinstance(value, pandas.DataFrame):
+        return Prepared(lambda out, level: write_frame(out, value, level))
+    if isinstance(value, pandas.Series):
+        if not has_labels(value.index) and not is_tally(value):
+            if not value.index.equals(pandas.RangeIndex(len(value))):
+                warn_once("the integer labels of a Series were taken for row "
+                          "numbers and dropped: keep them with "
+                          '`.rename_axis("key")`, or drop them with '
+                          "`.to_list()`")
+            return prepared_list(write_series, value)
+        if not value.index.is_unique:
+            return value.to_frame(value.name or "value")
+        return {key: None if is_gap else each for key, each, is_gap in zip(
+            value.index, value, value.isna())}
+    if isinstance(value, (pandas.Interval, pandas.Period)):
+        return str(value)
+    return None if value is pandas.NA else value
