@@ -17,7 +17,7 @@ var name = /^[A-Za-z_\u00a1-\uffff][\w\u00a1-\uffff]*/;
 var number = new RegExp('^(?:0[xX][0-9a-fA-F_]+|0[bB][01_]+|0[oO][0-7_]+|' +
                         '[0-9][0-9_]*(?:\\.[0-9][0-9_]*)?(?:[eE][+-]?[0-9]+)?(?:ns|us|ms|s|min|h|d|kib|mib|gib|tib|kb|mb|gb|tb)?)' +
                         '(?![\\w\\u00a1-\\uffff])');
-var operator = /^(?:\.\.\.|\.\.=|\.\.|\?\.|\?\?|=>|->|==|!=|<=|>=|\*\*=?|\/\/=?|[+\-*]%=?|[+\-*\/%]=?|[=<>|?])/;
+var operator = /^(?:\.\.\.|\.\.=|\.\.|\?\.|\?\?|=>|->|==|!=|<=|>=|\*\*=?|\/\/=?|[+\-*]%=?|[+\-*/%]=?|[=<>|?])/;
 
 function last(stack) { return stack[stack.length - 1]; }
 
@@ -93,7 +93,7 @@ function lexeme(stream, state, first) {
   if (first && stream.match(/^:[A-Za-z]\w*/)) return 'meta';
   var top = last(state.stack), before = state.after;
   state.after = '';
-  if (stream.match(/^[(\[{]/)) {
+  if (stream.match(/^[([{]/)) {
     if (top && top.hole) top.depth += 1;
     state.brackets.push({indent: state.lineIndent});
     return 'bracket';
@@ -116,7 +116,7 @@ function lexeme(stream, state, first) {
     if (before === 'fn') return 'def';
     if (before === 'type') return 'def';
     if (keywords[word]) return 'keyword';
-    if (contextual[word] && stream.match(/^ +[\w"'({\[]/, false) && !stream.match(/^ +(?:in|if|and|or|for)\b/, false)) return 'keyword';
+    if (contextual[word] && stream.match(/^ +[\w"'({[]/, false) && !stream.match(/^ +(?:in|if|and|or|for)\b/, false)) return 'keyword';
     if (atoms[word]) return 'atom';
     if (/^[A-Z]/.test(word)) return /^[A-Z][A-Z0-9_]+$/.test(word) ? 'variable-2' : 'variable-3';
     if (builtins[word]) return 'builtin';

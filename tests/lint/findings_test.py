@@ -54,12 +54,12 @@ class Findings(unittest.TestCase):
         mistakes = {"new.h": "int  n;\n", "tests/new.py": "n=1\n",
                     "new_types.py": 'n: int = ""\n',
                     "new_script": "#!/bin/sh\nrm $1\n",
-                    "new.go": "package  main\n"}
+                    "new.go": "package  main\n", "new.js": "absent();\n"}
         for name, text in mistakes.items():
             self.write(name, text)
         self.assert_lint(
             "check", 1, *mistakes,
-            "Failed: clang-format, flake8, mypy, shellcheck, gofmt")
+            "Failed: clang-format, flake8, mypy, shellcheck, gofmt, eslint")
 
     def test_go_vet_reports_a_changed_file(self):
         self.write("new.go", "package main\nfunc f(n int) { n = n }\n")

@@ -11,7 +11,7 @@ from tidy import clang_tidy
 
 FAST = {"clang-format": linters.clang_format, "flake8": linters.flake8,
         "mypy": linters.mypy, "shellcheck": linters.shellcheck,
-        "gofmt": linters.gofmt}
+        "gofmt": linters.gofmt, "eslint": linters.eslint}
 SLOW = {"go vet": linters.go_vet, "clang-tidy": clang_tidy}
 
 

@@ -27,6 +27,9 @@ class Lint(unittest.TestCase):
     def test_shellcheck(self):
         self.check(linters.shellcheck)
 
+    def test_eslint(self):
+        self.check(linters.eslint)
+
     def test_flake8(self):
         self.check(linters.flake8)
 

@@ -62,6 +62,14 @@ def shellcheck(paths):
     return run_on(list(filter(is_shell, paths)), "shellcheck")
 
 
+def eslint(paths):
+    here = pathlib.Path(__file__).resolve().parent
+    modules = here.parents[1] / "build/eslint/node_modules"
+    return run_on(ending_in(paths, ".js", ".mjs", ".cjs"), "env",
+                  f"NODE_PATH={modules}", modules / ".bin/eslint",
+                  "--max-warnings=0", "--config", here / "eslint.config.cjs")
+
+
 def gofmt(paths):
     # gofmt succeeds even if it would change the file.
     return run_on(ending_in(paths, ".go"), "sh", "-c",
