@@ -11,7 +11,7 @@ from ._encode import write_column
 from ._format import (BOOLEAN, BYTES, DATE, DURATION, INTEGER, LIST, MAP,
                       MIXED, NONE, REAL, RECORD, STRING_MAP, TEXT,
                       UNITS_PER_SECOND, ZONED_TIME, Buffer, Chunks, Column,
-                      head, sized, varint)
+                      head, sized, varint, warn_once)
 from ._moments import time_of_day
 
 ARROW_TYPES = {
@@ -41,6 +41,8 @@ def mixed_array_of(column: Column) -> Any:
         warn_of_rounded_integers(column)
         common = pyarrow.float64()
     elif kinds == {ZONED_TIME}:
+        warn_once("the times of a column differ in their zone or precision, "
+                  'so Arrow has them in UTC: use the table type "pandas"')
         is_distant = any(each.unit == "us" for each in found)
         common = pyarrow.timestamp("us" if is_distant else "ns", "UTC")
     elif kinds == {RECORD}:

@@ -11,8 +11,8 @@ from ._arrow import ARROW_TYPES, array_of, write_arrow, write_named
 from ._arrow_schema import (array_like, describe_arrow, field_and_example,
                             is_narrow)
 from ._format import (INTEGER, REAL, Chunks, Column, Prepared, prepared_list,
-                      table_head)
-from ._schema import schema_bytes, schema_of
+                      table_head, warn_once)
+from ._schema import LOST_TYPE, schema_bytes, schema_of
 
 
 def field_of(name: str, column: Column, description: str | None,
@@ -20,7 +20,6 @@ def field_of(name: str, column: Column, description: str | None,
     """Returns the field and its array. The numbers of a derived table have 64
     bits, as they do in M31."""
     if description:
-        # A type to which Arrow cannot convert is replaced by the usual one.
         with suppress(ValueError, TypeError, NotImplementedError):
             field, example = field_and_example(description)
             if is_whole or not is_narrow(field.type):
@@ -29,6 +28,7 @@ def field_of(name: str, column: Column, description: str | None,
             wide = ARROW_TYPES[INTEGER if types.is_integer(field.type)
                                else REAL]
             return pyarrow.field(name, wide), array_of(column).cast(wide)
+        warn_once(LOST_TYPE)
     try:
         array = array_of(column)
     except (ValueError, TypeError) as error:
@@ -41,14 +41,21 @@ def to_arrow(table: Column, library: str = "arrow") -> Any:
     rows, schema = table.parts[0], schema_of(table, library)
     pairs = [field_of(*each, bool(schema.whole))
              for each in zip(rows.names, rows.parts, schema.types)]
-    return pyarrow.Table.from_arrays(
-        [array for _, array in pairs],
-        schema=pyarrow.schema([field for field, _ in pairs]))
+    metadata = {key.encode("latin-1"): value.encode("latin-1")
+                for key, value in schema.metadata.items()} or None
+    if not pairs:  # A table takes its number of rows from a column.
+        return pyarrow.table({"": pyarrow.nulls(rows.rows)},
+                             metadata=metadata).select([])
+    fields, arrays = zip(*pairs)
+    return pyarrow.table(list(arrays), schema=pyarrow.schema(fields, metadata))
 
 
 def drop_offsets(column: Column) -> None:
     """Polars only knows the zones that have a name."""
     if column.zone.startswith(("+", "-")):
+        if column.zone.strip("+-:0"):
+            warn_once("Polars has no zone for a UTC offset, so those times "
+                      'are in UTC: use a zone such as "Europe/Paris"')
         column.zone = "UTC"
     for part in column.parts:
         drop_offsets(part)
@@ -70,7 +77,9 @@ def from_arrow(value: Any, library: str = "arrow") -> Any:
         write_named(out, value.schema.names, value.columns, level)
         out.append(schema_bytes(
             library, value.num_rows, value.schema.names,
-            list(map(describe_arrow, value.schema, value.columns))))
+            list(map(describe_arrow, value.schema, value.columns)),
+            {key.decode("latin-1"): each.decode("latin-1")
+             for key, each in (value.schema.metadata or {}).items()}))
 
     if isinstance(value, (pyarrow.Table, pyarrow.RecordBatch)):
         return Prepared(write_table)

@@ -1,13 +1,13 @@
 """Describes the dtypes and labels of a DataFrame, and gives them to it again.
 
 A dtype is described by a list that begins with its family. The description is
-None for a dtype or for labels that cannot be restored.
+None for labels that cannot be restored.
 """
 from __future__ import annotations
 
 from base64 import b64decode, b64encode
 from contextlib import suppress
-from datetime import datetime, time, timezone
+from datetime import date, datetime, time, timedelta, timezone
 from decimal import Decimal
 from typing import Any, Callable
 from uuid import UUID
@@ -16,11 +16,13 @@ import numpy
 import pandas
 
 from ._decode import exact_values_of
+from ._encode import TUPLE_ITEMS_MAX
 from ._format import (INTEGER, MIXED, NONE, REAL, TEXT, UNITS_PER_SECOND,
-                      Chunks, Column, Reader)
+                      Chunks, Column, Reader, warn_once)
 from ._moments import name_of_zone, nanoseconds_at, zone_named
 from ._pandas import (flags_of, numbers_of, objects_of, series_of, strings_of,
                       write_series)
+from ._schema import LOST_TYPE
 
 UNSUPPORTED = TypeError, ValueError, OverflowError, NotImplementedError
 UNIT_NAMES = {count: name for name, count in UNITS_PER_SECOND.items()}
@@ -32,6 +34,23 @@ OBJECTS: dict[str, Callable[[Any], Any]] = {
     "Decimal": lambda each: Decimal(each) if type(each) is int else each,
     "datetime": lambda each: each.replace(tzinfo=None),
     "Timestamp": lambda each: pandas.Timestamp(nanoseconds_at(each))}
+EXACT_TYPES = (type(None), int, float, str, bytes, Decimal, date, timedelta,
+               bool, numpy.number, numpy.bool_)
+
+
+def changed_type(cell: Any) -> str | None:
+    """Names a type in the cell that returns from M31 as another one."""
+    if isinstance(cell, dict):
+        cell = [*cell, *cell.values()]
+    kind = type(cell)
+    if kind in (list, set) or (kind is tuple
+                               and 2 <= len(cell) <= TUPLE_ITEMS_MAX):
+        if set(map(type, cell)).issubset(EXACT_TYPES):
+            return None
+        return next(filter(None, map(changed_type, cell)), None)
+    is_exact = (cell.tzinfo if isinstance(cell, datetime)
+                else isinstance(cell, EXACT_TYPES))
+    return None if is_exact else kind.__name__
 
 
 def describe_objects(values: Any, gaps: Any) -> list[Any]:
@@ -43,18 +62,24 @@ def describe_objects(values: Any, gaps: Any) -> list[Any]:
             type(each) is type(first) and not getattr(each, "tzinfo", None)
             for each in values[~gaps]):
         form = type(first).__name__
-    return ["object", gap if gap in GAPS else None, form]
+    loss = None
+    if len(set(map(type, values[gaps]))) > 1:
+        loss = "several kinds of gaps, which all became its first kind"
+    elif not form and pandas.api.types.infer_dtype(values) != "string":
+        if name := changed_type(values[~gaps].tolist()):
+            loss = f"values of the type {name}, which became another type"
+    return ["object", gap if gap in GAPS else None, form, loss]
 
 
-def describe_dtype(series: Any, gaps: Any = None) -> list[Any] | None:
+def describe_dtype(series: Any, gaps: Any = None) -> list[Any]:
     dtype = series.dtype
     if isinstance(dtype, numpy.dtype):
         if dtype.kind == "O":
             return describe_objects(series.to_numpy(), gaps)
         return ["time" if dtype.kind == "M" else "named", dtype.name]
     if isinstance(dtype, pandas.CategoricalDtype):
-        labels = describe_labels(dtype.categories)
-        return ["category", labels, bool(dtype.ordered)] if labels else None
+        return ["category", describe_labels(dtype.categories),
+                bool(dtype.ordered)]
     if isinstance(dtype, pandas.DatetimeTZDtype):
         return ["time", dtype.base.name, name_of_zone(dtype.tz)]
     if isinstance(dtype, pandas.StringDtype):
@@ -78,6 +103,16 @@ def describe_values(index: Any) -> list[Any]:
             describe_dtype(index)]
 
 
+def describe_frequency(index: Any) -> str | None:
+    """Returns "?" for one that its name does not define, as with holidays."""
+    if isinstance(index, pandas.PeriodIndex) or not getattr(index, "freq", 0):
+        return None
+    with suppress(ValueError):
+        if pandas.tseries.frequencies.to_offset(index.freqstr) == index.freq:
+            return str(index.freqstr)
+    return "?"
+
+
 def describe_labels(index: Any, are_columns: bool = False) -> Any:
     """With `are_columns`, the table's first columns have the values."""
     try:
@@ -88,8 +123,7 @@ def describe_labels(index: Any, are_columns: bool = False) -> Any:
             "other names": None if is_plain else describe_values(
                 pandas.Series(objects_of(names), dtype=object)),
             "multi": isinstance(index, pandas.MultiIndex),
-            "freq": index.freqstr if isinstance(index, (
-                pandas.DatetimeIndex, pandas.TimedeltaIndex)) else None,
+            "freq": describe_frequency(index),
             "levels": None if are_columns else [
                 describe_values(level) for level in levels_of(index)]}
     except UNSUPPORTED:
@@ -104,7 +138,11 @@ def levels_of(index: Any) -> list[Any]:
     return list(map(unnamed.get_level_values, range(index.nlevels)))
 
 
-def as_objects(column: Column, gap: str | None, form: str | None) -> Any:
+def as_objects(column: Column, gap: str | None, form: str | None,
+               loss: str | None = None) -> Any:
+    if loss:
+        warn_once(f"a column with the dtype object had {loss}: convert them "
+                  "back with `.map`")
     values = (strings_of(column) if column.kind == TEXT
               else objects_of(exact_values_of(column)))
     if form:
@@ -207,6 +245,7 @@ def restored(column: Column, dtype: list[Any] | None) -> Any:
     if dtype:
         with suppress(*UNSUPPORTED, ImportError, LookupError):
             return FAMILIES[dtype[0]](column, *dtype[1:])
+        warn_once(LOST_TYPE)
     return series_of(column)
 
 
@@ -224,7 +263,10 @@ def index_of(labels: Any, columns: Any = ()) -> Any:
     index = (pandas.MultiIndex.from_arrays(levels) if labels["multi"]
              else levels[0])
     if labels["freq"]:
-        with suppress(ValueError):  # Its name does not list custom holidays.
+        try:
             index = type(index)(index, freq=labels["freq"])
+        except ValueError:
+            warn_once("an index lost its custom frequency: assign it to "
+                      "`index.freq` again")
     index.names = labels["names"] or list(values_in(labels["other names"]))
     return index

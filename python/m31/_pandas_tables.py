@@ -25,13 +25,18 @@ def to_pandas(table: Column) -> Any:
     whole = schema.whole
     columns = [restored(column, dtype if whole else widened(dtype))
                for column, dtype in zip(rows.parts, schema.types)]
-    has_labels = whole and whole["index"] and whole["columns"]
-    levels = whole["levels"] if has_labels else 0
+    is_labelled = whole and whole["index"] and whole["columns"]
+    levels = whole["levels"] if is_labelled else 0
     frame = pandas.DataFrame(dict(zip(rows.names[levels:], columns[levels:])),
                              index=pandas.RangeIndex(rows.rows), copy=False)
-    if has_labels:
+    if is_labelled:
         frame.index = index_of(whole["index"], columns[:levels])
         frame.columns = index_of(whole["columns"])
+    elif whole:
+        warn_once("the labels of a DataFrame could not be restored: use "
+                  "strings, numbers or times as labels and as their names")
+    if schema.metadata:
+        frame.flags.allows_duplicate_labels = False
     return frame
 
 
@@ -50,26 +55,13 @@ def is_tally(series: Any) -> bool:
             and getattr(series.to_numpy().base, "ndim", 1) == 1)
 
 
-def resembles_keys(index: Any) -> bool:
-    """Returns whether a filter is unlikely to have left these integers. Years
-    and serial numbers lie close together and far from zero."""
-    if len(index) == 0 or type(index).__name__ == "RangeIndex":
-        return False
-    if index.dtype != "int64":
-        return True
-    least, most = int(index.min()), int(index.max())
-    return least < 0 or most >= 10**9 or least > 10 * (most - least) > 0
-
-
-def warn_of_losses(frame: Any) -> None:
-    if not has_labels(frame.index) and resembles_keys(frame.index):
-        warn_once("the integer labels of a DataFrame were taken for row "
+def warn_of_lost_labels(index: Any, owner: str) -> None:
+    """Keys cannot be distinguished from the numbers that a filter leaves."""
+    if len(index) and not index.equals(pandas.RangeIndex(len(index))):
+        warn_once(f"the integer labels of a {owner} were taken for row "
                   "numbers, so its rows in M31 lack them: keep them with "
                   '`.rename_axis("key")`, or drop them with '
                   "`.reset_index(drop=True)`")
-    if frame.attrs:
-        warn_once("the `attrs` of a DataFrame were dropped: pass them as a "
-                  "separate value")
 
 
 def name_of_column(label: Any) -> str:
@@ -79,31 +71,34 @@ def name_of_column(label: Any) -> str:
 
 
 def write_frame(out: Chunks, frame: Any, level: int) -> None:
-    warn_of_losses(frame)
     index = frame.index
     levels = levels_of(index) if has_labels(index) else []
+    if not levels:
+        warn_of_lost_labels(index, "DataFrame")
     columns = [*zip(index.names, levels), *frame.items()]
     names, dtypes = [name_of_column(label) for label, _ in columns], []
     out.append(table_head(len(frame), len(columns)))
     for name, (_, series) in zip(names, columns):
         out.append(sized(name))
         dtypes.append(describe_dtype(series, write_series(out, series, level)))
+    flags = {} if frame.flags.allows_duplicate_labels else {"unique": True}
     out.append(schema_bytes(
-        "pandas", len(frame), names, dtypes, levels=len(levels),
+        "pandas", len(frame), names, dtypes, flags, levels=len(levels),
+        has_labels=any(each.names != [None] or each.dtype.kind not in "iO"
+                       for each in frame.axes),
         index=describe_labels(index, are_columns=bool(levels)),
         columns=describe_labels(frame.columns)))
 
 
 def from_pandas(value: Any) -> Any:
+    if getattr(value, "attrs", None):
+        warn_once("the `attrs` of a DataFrame or a Series were dropped: pass "
+                  "them as a separate value")
     if isinstance(value, pandas.DataFrame):
         return Prepared(lambda out, level: write_frame(out, value, level))
     if isinstance(value, pandas.Series):
         if not has_labels(value.index) and not is_tally(value):
-            if not value.index.equals(pandas.RangeIndex(len(value))):
-                warn_once("the integer labels of a Series were taken for row "
-                          "numbers and dropped: keep them with "
-                          '`.rename_axis("key")`, or drop them with '
-                          "`.to_list()`")
+            warn_of_lost_labels(value.index, "Series")
             return prepared_list(write_series, value)
         if not value.index.is_unique:
             return value.to_frame(value.name or "value")

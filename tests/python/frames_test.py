@@ -3,6 +3,7 @@
 import contextlib
 import io
 import unittest
+import uuid
 from decimal import Decimal
 
 import pandas
@@ -63,10 +64,10 @@ class Frames(values_test.ValuesTest):
                 assert_equal(self.session.run(code, x=VISITS),
                              flat.iloc[rows].reset_index(drop=True))
 
-    def warnings_of(self, value):
+    def warnings_of(self, value, code="x"):
         m31._format.warn_once.cache_clear()
         with contextlib.redirect_stderr(io.StringIO()) as errors:
-            self.session.run("x", x=value)
+            self.session.run(code, x=value)
         return errors.getvalue()
 
     def test_a_loss_of_digits_or_labels_causes_a_warning(self):
@@ -79,9 +80,51 @@ class Frames(values_test.ValuesTest):
                 (rows[:2].set_axis([2020, 2024]), "labels of a DataFrame"),
                 ([{"n": 2**53 + 1}, {"n": 0.5}], "above 2^53")]:
             self.assertIn(warning, self.warnings_of(value))
-        for value in (Decimal("1e60"), rows[rows.n % 7 > 3], rows.tail(2),
-                      rows.sample(frac=1), [{"n": 2**53}, {"n": 0.5}]):
+        for value in (Decimal("1e60"), rows[rows.n < 7], rows[rows.n < 0],
+                      rows.tail(2).rename_axis("key"), pandas.DataFrame(),
+                      VISITS, [{"n": 2**53}, {"n": 0.5}]):
             self.assertEqual(self.warnings_of(value), "")
+
+    def test_any_integer_labels_that_the_rows_lack_cause_a_warning(self):
+        self.open("pandas")
+        for labels in [101, 205, 309], [2, 0, 1], range(2020, 2023):
+            self.assertIn("labels of a DataFrame", self.warnings_of(
+                VISITS.set_axis(labels), "x[0].n"))
+
+    def test_a_decimal_that_becomes_a_float_causes_one_warning(self):
+        self.open("pandas")
+        for code in ("x | map(r => {...r, n: 0})", "x[1].price",
+                     "[x[0], {...x[1], n: 0}]", "len(same([x[0].price]))"):
+            self.assertEqual(self.warnings_of(VISITS, code).count(
+                "decimals became floats"), 1, code)
+        for code in "take(x, 2)", "toFloat(x[1].price)":
+            self.assertEqual(self.warnings_of(VISITS, code), "")
+        self.assertEqual(self.session.run("show(x[1].price)"),
+                         str(VISITS.price["y"]))
+
+    def test_a_frame_keeps_its_flags(self):
+        self.open("pandas")
+        frame = VISITS.set_flags(allows_duplicate_labels=False)
+        for code in "x", "same(x)", "take(x, 1)":
+            self.assertEqual(self.session.run(code, x=frame).flags,
+                             frame.flags)
+
+    def test_a_frame_that_returns_changed_causes_a_warning(self):
+        self.open("pandas")
+        days = pandas.bdate_range("2024-03-01", periods=3, freq="C",
+                                  holidays=["2024-12-25"])
+        for frame, warning in [
+                (VISITS.set_axis(days), "frequency"),
+                (VISITS.rename_axis(1j), "labels of a DataFrame could"),
+                (pandas.DataFrame().rename_axis(columns="k"), "neither rows"),
+                (VISITS.assign(o=[b"a", None, pandas.NA]), "kinds of gaps"),
+                (VISITS.assign(o=[1, uuid.UUID(int=7), 2]), "UUID"),
+                (VISITS.assign(o=[[], python_frames.TIMES, []]), "datetime"),
+                (VISITS.assign(o=[VISITS.n.to_numpy()] * 3), "ndarray")]:
+            with self.subTest(warning):
+                self.assertIn(warning, self.warnings_of(frame))
+        many = pandas.DataFrame({"n": range(9000)}, dtype="category")
+        self.assertIn("categories", self.warnings_of(many, "take(x, 1)"))
 
     def test_a_zone_of_dateutil_keeps_its_name(self):
         self.open("pandas")

@@ -75,6 +75,27 @@ class Packages(values_test.Pandas, frames_test.Frames):
         self.assertTrue(self.session.run(
             't = [{at: time.Time(1s, "+05:30")}]; same(t)[0].at == t[0].at'))
 
+    def test_a_table_of_arrow_keeps_its_metadata(self):
+        import pyarrow
+        self.open("arrow")
+        table = pyarrow.table({"n": [1, 2]}, metadata={b"unit": b"\xff"})
+        for code in "x", "same(x)", "take(x, 1)":
+            self.assertEqual(self.session.run(code, x=table).schema.metadata,
+                             table.schema.metadata)
+        self.assertEqual(len(self.session.run("x", x=table.select([]))), 2)
+
+    def test_a_lost_zone_or_type_causes_a_warning(self):
+        import pyarrow
+        code = "[{at: time.Time(1s, zone)} for zone in x]"
+        self.open("polars")
+        self.assertIn("UTC", self.warnings_of(["+05:30"], code))
+        self.open("arrow")
+        self.assertIn("UTC", self.warnings_of(["UTC", "Asia/Tokyo"], code))
+        union = pyarrow.UnionArray.from_sparse(
+            pyarrow.array([0], "int8"), [pyarrow.array([1])])
+        self.assertIn("could not be restored",
+                      self.warnings_of(pyarrow.table({"u": union})))
+
     def test_twenty_models_here_and_on_two_agents(self):
         site_models.write_inputs(self.folder, 200)
         expected = subprocess.check_output(

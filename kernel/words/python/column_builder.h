@@ -4,8 +4,10 @@
 // A part may have a note. The notes follow the outermost column, where a reader that does not know them ignores them:
 //
 //   note         the offset of its part's column from the start of the outermost one, the size, and the bytes
-//   of a table   a byte that says whether it is whole and unchanged, and the sized schemas of its rows
-//   of Floats    the digits of each as a decimal, followed by a space
+//   of a table   a byte that says whether it is whole and unchanged, and the sized schemas of its rows, unless
+//                those are too large
+//   of Floats    the digits of each as a decimal, followed by a space; or only a space, if some were decimals
+//                outside a row with a schema
 #pragma once
 
 #include <cstdint>

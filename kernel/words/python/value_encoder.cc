@@ -62,6 +62,12 @@ void add_moment(ColumnBuilder& to, vm::Held x) {
   to.add_row(ColumnKind::date).add(static_cast<std::int32_t>(day.number()));
 }
 
+void add_decimal_as_float(ColumnBuilder& to, vm::Held x) {
+  ColumnBuilder::Part& part = to.add_row(ColumnKind::real);
+  part.add(x.value);
+  if (part.note.empty()) part.note.append(' ');
+}
+
 // Collects the schemas of a table's rows for its note (column_builder.h).
 class RowSchemas {
  public:
@@ -83,13 +89,13 @@ class RowSchemas {
     if (!is_complete_ || schemas_.empty()) return;
     const bool is_whole = is_whole_ && schemas_.size() == 1;
     const std::size_t line_bytes_max = 32'768 + 512 * (rows + columns);
+    note.append(static_cast<char>(is_whole));
     std::set<std::string_view> needed;
     for (const std::string_view schema : schemas_) {
       const std::size_t size = is_whole ? schema.size() : schema.substr(0, line_bytes_max).find('\n');
       if (size == std::string_view::npos) return;
       needed.insert(schema.substr(0, size));
     }
-    note.append(static_cast<char>(is_whole));
     for (const std::string_view schema : needed) {
       append_count(schema.size(), note);
       note.append(schema);
@@ -121,8 +127,8 @@ void ValueEncoder::add(ColumnBuilder& to, vm::Held declared, Place place) {
   if (kind == TypeKind::string) return add_string(to, x);
   if ((kind != TypeKind::int_ && kind != TypeKind::float_) || vm::cell_format(x.box) == data::label_cell)
     return add_other(to, x, place);
-  if ((vm::cell_format(x.box) & data::decimal_mark) != 0 && kind == TypeKind::float_ && place.has_schema)
-    return add_decimal(to, x);
+  if ((vm::cell_format(x.box) & data::decimal_mark) != 0 && kind == TypeKind::float_)
+    return place.has_schema ? add_decimal(to, x) : add_decimal_as_float(to, x);
   to.add_row(kind == TypeKind::int_ ? ColumnKind::integer : ColumnKind::real).add(x.value);
 }
 
