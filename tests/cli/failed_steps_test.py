@@ -158,6 +158,36 @@ class FailedStepsTest(shell.ShellTest):
             self.assert_all(commands, "warns")
         self.assert_all(commands, "passes", "strict: False")
 
+    def test_a_script_whose_name_is_computed_causes_a_warning(self):
+        self.scripts("", [LOSING[0], LOSING[1]])
+        env = 'env: {x: "./s0.sh", logs: "./s1.sh", SH: "sh", CAT: "cat"}'
+        self.assert_all([
+            'sh "$x"', '"$x"', 'env "${x}"', '. "$x"', 'eval "$x"', "$logs",
+            "$SH s0.sh", "for CAT in ./s0*; do $CAT; done", "$(echo ./s0*)",
+            "CAT=cat; CAT=$x; $CAT", ". " + self.path("s0.sh")], "warns", env)
+        self.assert_all(["echo a | $CAT >&2", 'd=/bin; "$d/echo" a >&2',
+                         'eval "$(: conda)"; echo a >&2'], "passes", env)
+
+    def test_a_script_is_checked_in_a_sandbox(self):
+        self.scripts("", LOSING[:1])
+        for call in ('sh.task("%s > o", ["s0.sh", "cut.gz"], ["o"]).ran',
+                     '["a"] | sh.map("%s") | count'):
+            code = "sandbox({sh, fs, host, print}).run(() => %s)" % call
+            self.assert_fails(self.code(code % "sh s0.sh"), "`gzip -dc cut")
+            self.assertIn("could not be checked", self.assert_ok(
+                self.code(code % "x=s0.sh; sh $x")).complaint)
+            muted = self.code(code.replace(", print", "") % "x=s0.sh; sh $x")
+            self.assertIn("sandbox caused a warning", muted.complaint)
+            self.assertNotIn("gzip", muted.complaint)
+
+    def test_a_block_that_ends_in_a_quoted_cell_causes_one_warning(self):
+        for row, count in (('1,"a ""b""\nc"\n', 1), ('1,12" disk\n', 0),
+                           ('1,"a,"\n', 0), ('1,""\n', 0)):
+            self.write("t.csv", row * 3)
+            done = self.code('files("t.csv") | sh.map("cat", block: 1)')
+            self.assertEqual(done.text, row * 3)
+            self.assertEqual(done.complaint.count("quoted CSV cell"), count)
+
     def test_a_block_is_checked_like_a_task(self):
         block = '["a", "b"] | sh.map("%s", block: 1%s) | count'
         self.assert_fails(self.code(block % ("gzip -d | cat", "")),

@@ -45,6 +45,18 @@ class DurableTasks(durable.DurableTest):
         self.kill_session()
         self.assertEqual(self.output('host.list("*.tmp")'), "a.tmp")
 
+    def test_a_nested_script_is_checked_before_and_after_a_restart(self):
+        self.start_agent()
+        self.write("s.sh", "cat gone | wc -l\n")
+        for _ in range(2):
+            for code in ('sh.task("%s > o", ["s.sh"], ["o"]).ran',
+                         '["a"] | sh.map("%s") | count'):
+                self.assertIn("`cat gone` ended with status 1",
+                              self.cell(code % "sh s.sh").complaint)
+                self.assertIn("could not be checked", self.assert_ok(
+                    self.cell(code % "x=s.sh; sh $x")).complaint)
+            self.kill_session()
+
 
 if __name__ == "__main__":
     unittest.main()

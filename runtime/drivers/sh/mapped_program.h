@@ -1,6 +1,8 @@
 // MappedProgram: runs the command of `sh.map` on blocks, through the driver `sh`, in the shell or on an agent.
 #pragma once
 
+#include <atomic>
+
 #include "kernel/words/programs/block_program.h"
 #include "runtime/drivers/sh/private_folder.h"
 #include "runtime/drivers/sh/program_flow.h"
@@ -9,6 +11,8 @@ namespace m31::runtime {
 
 class MappedProgram final : public words::BlockProgram {
  public:
+  static constexpr std::string_view warning_prefix = "warning: sh.map: ";
+
   // An agent has none of these, because its reader is a mapper.
   struct Reader {
     MakeWake make_wake;
@@ -38,6 +42,7 @@ class MappedProgram final : public words::BlockProgram {
   const ShCommand command_;
   const Reader reader_;
   std::string encoded_;
+  std::atomic<bool> has_cut_cell_ = false;
   std::optional<Fault> unusable_;  // Its files could not be written.
 };
 

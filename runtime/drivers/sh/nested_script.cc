@@ -78,7 +78,8 @@ fs::path find_script(const std::string& name, const ScriptSearch& search, bool u
         return path;
     return fs::path();
   };
-  return uses_path ? file_in(std::views::split(search.path, ':')) : file_in(search.folders);
+  const std::string path_folders = search.variable("PATH").value_or("");
+  return uses_path ? file_in(std::views::split(path_folders, ':')) : file_in(search.folders);
 }
 
 bool is_installed_program(const fs::path& path) {
@@ -149,19 +150,46 @@ std::optional<NestedScript> script_of_program(const std::string& name, const Scr
   return script;
 }
 
+// Expands a word such as "$TOOLS/bwa", whose variable is from the environment or is assigned once. It returns an empty
+// string for any other word.
+std::string expansion_of(std::string word, std::string_view command, const ScriptSearch& search) {
+  std::erase_if(word, [](char c) { return c == '"' || c == '{' || c == '}'; });
+  if (!word.starts_with('$')) return "";
+  const std::string name = word.substr(1, word.find('/') - 1);
+  auto value = name == "PWD" ? "." : search.variable(name);
+  if (const std::size_t at = command.find(name + "="); at != command.npos) {
+    const std::string_view rest = command.substr(at + name.size() + 1);
+    if (rest.contains(name + "=") || (at > 0 && !std::string_view(" \t\n;(").contains(command[at - 1]))) return "";
+    value = rest.substr(0, rest.find_first_of(";\n"));
+    std::erase(*value, '"');
+  }
+  if (!value || mentions_any(command, {"for " + name + " ", "read "})) return "";
+  word.replace(0, name.size() + 1, *value);
+  return word.find_first_of("$`'*? ") == word.npos ? word : "";
+}
+
 std::optional<NestedScript> script_at_word(const ShellStage& stage, std::size_t index, std::string_view command,
                                            const ScriptSearch& search) {
   const std::string& name = stage.words[index];
   if (is_shell_name(name)) return script_of_shell(stage, index, command, search);
-  const std::string_view written = command.substr(0, stage.word_spans[index].second);
-  // A variable may hold the name of a script that the command has mentioned.
-  if (name.empty() && (index == 0 ? written.contains(".sh") : written.ends_with(".sh") || written.ends_with(".sh\"")))
-    return NestedScript();
+  if (name.empty()) {
+    const auto [begin, end] = stage.word_spans[index];
+    const std::string written(command.substr(begin, end - begin)), program = expansion_of(written, command, search);
+    // After a program such as `timeout`, most unknown words are arguments.
+    if (program.empty() ? index == 0 || written.ends_with(".sh") || written.ends_with(".sh\"") : is_shell_name(program))
+      return NestedScript();
+    auto script = script_of_program(program, search);
+    if (script) script->can_be_rewritten = false;
+    return script;
+  }
   if (index > 0 || stage.words.size() == 1 || (name != "." && name != "source" && name != "eval"))
     return script_of_program(name, search);
-  // Other operands usually only set up an environment.
+  // These only set up an environment.
+  if (mentions_any(command.substr(stage.begin, stage.end - stage.begin),
+                   {"activate", "conda", "mamba", "/etc/", "profile", "bashrc"}))
+    return std::nullopt;
   const std::string& operand = stage.words[1];
-  if (operand.empty() || operand.starts_with('/') || operand.starts_with('~')) return std::nullopt;
+  if (operand.empty()) return NestedScript();
   return NestedScript{.text = name == "eval" ? operand : text_of_script(find_script(operand, search, false))};
 }
 

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 
 #include "runtime/drivers/sh/shell_syntax.h"
 
@@ -12,7 +13,7 @@ namespace m31::runtime {
 
 struct ScriptSearch {
   std::vector<std::string> folders;  // These are the working folder, and those that the command may change to.
-  std::string path;                  // This is the value of $PATH.
+  std::function<std::optional<std::string>(const std::string&)> variable;  // It reads the environment.
 };
 
 struct NestedScript {

@@ -91,10 +91,11 @@ void pump_out(NativeFibril& self, Fd& fd, const bool& wants_rest, const std::fun
 }
 
 ScriptSearch script_search_for(const ProgramOptions& options) {
-  const auto given = options.variables.find("PATH");
-  if (given != options.variables.end()) return {{options.folder}, given->second.value_or("")};
-  const char* const inherited = std::getenv("PATH");
-  return {{options.folder}, inherited ? inherited : ""};
+  return {{options.folder}, [&options](const std::string& name) {
+            if (const auto given = options.variables.find(name); given != options.variables.end()) return given->second;
+            const char* const inherited = std::getenv(name.c_str());
+            return inherited ? std::optional<std::string>(inherited) : std::nullopt;
+          }};
 }
 
 // The script of a bare shell is its input. It causes no warning unless that may have a pipe, or start another script.

@@ -18,6 +18,12 @@ namespace {
 
 constexpr std::uint64_t mapped_block_bytes_max = std::uint64_t{64} << 20, mapped_copies_max = 256;
 
+// A sandbox without `print` shows no standard error, but it has to report that there was a warning.
+void show_errors_of_block(vm::Fibril& reader, std::string_view errors) {
+  if (errors.contains(MappedProgram::warning_prefix) && is_muted(record_of(reader))) vm::warn(reader, errors);
+  show_errors(reader, errors);
+}
+
 }  // namespace
 
 vm::HostStatus map_through_program(vm::HostCall& call, std::shared_ptr<Sandbox> sandbox) {
@@ -71,7 +77,7 @@ vm::HostStatus map_through_program(vm::HostCall& call, std::shared_ptr<Sandbox> 
   run.strictness = static_cast<Strictness>(call.args[strictness]);
   auto program = std::make_shared<MappedProgram>(
       *node.driver("sh"), std::move(run), settings,
-      MappedProgram::Reader{make_wake, refusal_to_read, show_errors, std::move(sandbox)});
+      MappedProgram::Reader{make_wake, refusal_to_read, show_errors_of_block, std::move(sandbox)});
   std::vector<std::string> paths(vm::list_count(call.args[reads]));
   for (std::size_t i = 0; i < paths.size(); ++i) paths[i] = vm::text_of(vm::list_at(call.args[reads], i));
   if (const auto packed = program->pack(paths); !packed) return call.raise(packed.error().kind, packed.error().message);
