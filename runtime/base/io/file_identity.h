@@ -15,7 +15,7 @@ inline constexpr std::uint64_t identity_of_missing_file = 1;
 
 // The arguments are those of openat, and an empty path means `fd` itself. The result is never 0.
 // A file system soon reuses the number of an inode, so the time of creation counts too. Where that is not known,
-// as on NFS, the time of the last change stands in for it, unless the file `may_grow`.
+// as on NFS, the time of the last change is used instead, unless the file `may_grow`.
 inline std::uint64_t file_identity(int fd, const char* path, bool may_grow) {
   struct statx status {};
   if (::statx(fd, path, AT_EMPTY_PATH, STATX_INO | STATX_BTIME | STATX_MTIME, &status) != 0)

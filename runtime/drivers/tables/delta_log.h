@@ -13,7 +13,7 @@ namespace m31::runtime {
 
 inline constexpr std::string_view delta_log_folder = "_delta_log/";
 
-// Of the names in that folder, it returns the last complete checkpoint and all later commits, in order.
+// Takes the names of the files in that folder. Returns the last complete checkpoint and all later commits, in order.
 std::expected<std::vector<std::string>, std::string> files_to_replay(std::span<const std::string> names);
 
 // It blocks.
