@@ -14,12 +14,16 @@ def key_of(request):
     return urllib.parse.unquote(request.path.partition("?")[0])[len("/b/"):]
 
 
+def etag_of(data):
+    return f'"{hashlib.md5(data[:4096]).hexdigest()}"'
+
+
 def entry_of(key, data):
     name = urllib.parse.quote(key)
     if data is None:
         return f"<CommonPrefixes><Prefix>{name}</Prefix></CommonPrefixes>"
     return (f"<Contents><Key>{name}</Key><Size>{len(data)}</Size><ETag>"
-            f'"{hashlib.md5(data[:4096]).hexdigest()}"</ETag></Contents>')
+            f"{etag_of(data)}</ETag></Contents>")
 
 
 class BucketTest(ObjectTest):
@@ -27,7 +31,7 @@ class BucketTest(ObjectTest):
 
     def setUp(self):
         super().setUp()
-        self.objects = {}
+        self.objects, self.metadata = {}, {}
         self.server.answer = self.usual
 
     def listing(self, query):
@@ -49,6 +53,16 @@ class BucketTest(ObjectTest):
         return ("<ListBucketResult><EncodingType>url</EncodingType>"
                 f"{text}</ListBucketResult>").encode()
 
+    def put(self, key, request):
+        etag = etag_of(self.objects[key]) if key in self.objects else None
+        if request.headers.get("if-match", etag) != etag or (
+                etag and "if-none-match" in request.headers):
+            return Answer(412)
+        self.metadata[key] = {name: value for name, value
+                              in request.headers.items() if "-meta-" in name}
+        self.objects[key] = request.body
+        return Answer(200, etag=etag_of(request.body))
+
     def usual(self, request):
         key, query = key_of(request), query_of(request)
         if "list-type" in query:
@@ -56,15 +70,15 @@ class BucketTest(ObjectTest):
         if "uploads" in query or "uploadId" in query:
             return Answer(200, b"<UploadId>1</UploadId>")
         if request.method == "PUT":
-            self.objects[key] = request.body
-            return Answer(200, etag='"1"')
+            return self.put(key, request)
         if request.method == "DELETE":
             self.objects.pop(key, None)
             return Answer(204)
         if (data := self.objects.get(key)) is None:
             return Answer(404)
         if request.method == "HEAD":
-            return Answer(200)
+            return Answer(200, etag=etag_of(data),
+                          **self.metadata.get(key, {}))
         return from_memory({"/b/" + key: data}, request)
 
     def take_fetched(self):

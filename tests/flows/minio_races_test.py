@@ -13,6 +13,11 @@ SAVE = 'http.save("s3://data/%s", parts: True, replace: True%s)'
 GROUPS = """map(r => {...r, note: "x".repeat(200)}) | host.save("in\\(v).csv")
   files("in\\(v).csv") | csv
     | summarizeBy(r => (r.n, r.note), g => {v: g.sumBy(.v)}) | """
+UPDATER = """for v in FIRST..FIRST + 1000:
+  try: 0..v | map(n => {v, n, k: n % KEYS}) | SAVE
+  catch e:
+    if not e.message.contains("at the same time"): raise e
+  print(v)"""
 
 
 class Races(MinioTest):
@@ -23,6 +28,10 @@ class Races(MinioTest):
     def test_in_a_bucket(self):
         race(self, SAVE % ("t.csv", ", by: .k"),
              'http.files("s3://data/t.csv") | csv')
+
+    def test_files_with_keys(self):
+        race(self, 'http.save("s3://data/u/rows.csv", by: .k)',
+             'http.files("s3://data/u/") | csv', keys="5", writer=UPDATER)
 
     def test_with_agents(self):
         self.local("a", cores=2)

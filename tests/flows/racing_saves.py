@@ -20,9 +20,9 @@ READER = """for _ in 0..5:
 EXPLANATIONS = "run the flow again|a save is still running or was interrupted"
 
 
-def race(test, save, read, *options, keys="2 + v % 5"):
+def race(test, save, read, *options, keys="2 + v % 5", writer=WRITER):
     """Returns the number of refused reads."""
-    writer = WRITER.replace("SAVE", save).replace("KEYS", keys)
+    writer = writer.replace("SAVE", save).replace("KEYS", keys)
     reader = READER.replace("READ", read)
     has_ended = threading.Event()
 

@@ -43,6 +43,27 @@ class Local(shell.ShellTest):
             self.assertIn(b"killed by SIGKILL", done.stderr)
             self.assert_prints('files(["t", "t/*"])', "old\nold")
 
+    def test_only_a_save_of_all_its_keys_completes_a_failed_one(self):
+        def save(keys):
+            return self.code(f"{keys} | map(k => {{k, v: 1}})"
+                             ' | host.save("t/rows.csv", by: .k)')
+        os.makedirs(self.path("t/k=3/rows.csv"))
+        self.assert_fails(save([1, 2, 3]), "k=3")
+        os.rmdir(self.path("t/k=3/rows.csv"))
+        self.assert_ok(save([1, 4]))
+        self.assert_fails(self.code('files("t")'), "only some of the files")
+        self.write("t/note", "a")
+        self.assertEqual(self.code('files("t/*")').text, "a\n")
+        self.assert_ok(save([0, 1, 2, 3]))
+        self.assert_prints('files("t/*/*") | csv | count', "5")
+
+    def test_saves_with_different_first_keys_take_turns(self):
+        self.assert_prints("""fn save(v: Int):
+  ([v] + list(300..400)) | map(k => {k, v}) | host.save("t/r.csv", by: .k)
+for _ in 0..10:
+  _ = [1, 2] | parallel(save, jobs: 2)
+  print(files("t/k=3*/*") | csv | countBy(.v) | len)""", "\n".join("1" * 10))
+
     def test_logs_may_still_grow_and_be_replaced(self):
         os.makedirs(self.path("logs/day=1"))
         for name in "logs/day=1/a", "logs/b":

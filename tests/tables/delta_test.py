@@ -6,6 +6,7 @@ import pathlib
 import shutil
 import sys
 import unittest
+import uuid
 
 from parquet_test import WithDuckDB, seeds, shell
 
@@ -74,9 +75,11 @@ class Logs(DeltaTest):
     def test_rows_have_the_files_and_the_schema_of_the_log(self):
         for source in self.sources("t"):
             done = self.code(f"print({source} | parquet | list)")
-            self.assertEqual(done.complaint + done.text, (
+            self.assertEqual(done.text, (
                 '[{k: "2", n: 2, later: None}, {k: "4", n: 4, later: None}]\n'
             ))
+            self.assertRegex(done.complaint, r"^[^\n]*1.parquet is not read")
+            self.assertEqual(done.complaint.count("warning"), 1)
         for source in self.sources("t", "/**/*.parquet"):
             self.assertEqual(self.read(source).text, "6\n")
         self.assertEqual(
@@ -85,6 +88,18 @@ class Logs(DeltaTest):
         self.assert_prints('http.files("s3://b/t") | parquet'
                            ' | filter(r => r.k == "4") | list | len', "1")
         self.assertNotIn("t/a b/2.parquet", self.take_fetched())
+
+    def test_a_file_that_is_saved_into_the_table_causes_a_warning(self):
+        for n in 1, 8:
+            os.rename(self.path(f"t/a b/{n}.parquet"),
+                      self.path(f"t/part-{uuid.UUID(int=n)}.parquet"))
+        for source in self.sources("t"):
+            self.assertEqual(self.read(source).complaint, "")
+        self.assert_ok(self.code('[{n: 16}] | host.save("t/new.parquet")'))
+        for source in self.sources("t") + self.sources("t", "/**/*.parquet"):
+            done = self.read(source)
+            self.assertEqual(done.text, "6\n")
+            self.assertIn("t/new.parquet is not read", done.complaint)
 
     def test_a_table_may_be_empty(self):
         self.commit(2, remove(2), remove(4))

@@ -21,6 +21,13 @@ constexpr std::chrono::milliseconds rival_pause_step{100};
 // A console makes a folder by writing an object with its name.
 bool is_folder_object(const std::string& name) { return name.empty() || name.ends_with('/'); }
 
+// Returns false if the request was denied, and throws any other failure.
+template <class T>
+bool is_allowed(const std::expected<T, Failure>& outcome) {
+  if (!outcome && outcome.error().kind != ErrorKind::denied) throw Failure(outcome.error());
+  return outcome.has_value();
+}
+
 }  // namespace
 
 BucketListing BucketFolder::listing(std::string_view prefix, BucketListing::Depth depth) const {
@@ -97,15 +104,15 @@ void BucketFolder::remove(const SaveContext& context, const Names& names) const 
   });
 }
 
-// Of two saves that begin together, at least one sees the other's mark. The one with the greater mark gives way.
+// Of two saves that begin together, at least one sees the other's mark. The one with the greater mark fails.
 void BucketFolder::begin_first_version(const SaveContext& context) {
   mark_ = SaveMarks::saving(SaveMarks::first_version(static_cast<std::uint32_t>(random_word())));
   touch(context, mark_);
   for (unsigned looks = 1;; ++looks) {
     const Names others = first_names(context);
     if (others.empty()) return;
-    const bool may_give_way = SaveMarks(others).begun().size() == others.size() && std::ranges::min(others) > mark_;
-    if (!may_give_way || looks == looks_at_rival_max) refuse_as_used(others);
+    const bool has_priority = SaveMarks(others).begun().size() == others.size() && std::ranges::min(others) > mark_;
+    if (!has_priority || looks == looks_at_rival_max) refuse_as_used(others);
     context.self.sleep_until(deadline_after(looks * rival_pause_step));
   }
 }
@@ -116,39 +123,76 @@ void BucketFolder::begin_next_version(const SaveContext& context) {
   touch(context, mark_);
 }
 
-// A policy may only allow writing the files themselves.
-void BucketFolder::begin_update(const SaveContext& context, std::string_view first_file) {
-  mark_ = SaveMarks::updating(first_file);
-  writer_ = std::to_string(random_word());
-  const auto marked = or_failure([&] { write_update_mark(context); });
-  if (!marked) mark_.clear();
-  if (!marked && marked.error().kind != ErrorKind::denied) or_throw(marked);
+// Of two updates that overlap in time, at least one finds the other's mark. If the policy forbids listing, the mark has
+// a fixed name, so that a repetition still removes it.
+void BucketFolder::begin_update(const SaveContext& context, std::string_view file, const UpdatedKeys& keys) {
+  const auto list_marks = [&] {
+    return listing(SaveMarks::updating(file), BucketListing::Depth::one_level).all_names(context.self);
+  };
+  writer_ = fmt::format("{:016x}", random_word());
+  keys_text_ = keys.text();
+  mark_prefix_ = keys.mark_for(file);
+  const bool may_list = is_allowed(or_failure(list_marks));
+  mark_ = may_list ? mark_prefix_ + writer_ : mark_prefix_;
+  if (!write_update_mark(context, mark_, keys_text_)) return mark_.clear();
+  for (const std::string& rival : may_list ? list_marks() : Names())
+    if (rival != mark_) revoke_if_overlapping(context, rival, keys);
 }
 
-void BucketFolder::write_update_mark(const SaveContext& context) const {
+// The other update may be dead or only slow. It stops once its mark names another writer.
+void BucketFolder::revoke_if_overlapping(const SaveContext& context, const std::string& rival,
+                                         const UpdatedKeys& keys) {
+  std::string text = keys_text_;
+  if (!rival.starts_with(mark_prefix_)) {
+    const S3Address address = address_of(rival);
+    const auto mark = server_->ask(context.self, {.name = address.shown(), .target = or_throw(address.target("read"))});
+    if ((!mark && mark.error().kind == ErrorKind::not_found) || !is_allowed(mark)) return;
+    text = mark->body.view();
+  }
+  const UpdatedKeys::Overlap overlap = keys.overlap_with(text);
+  if (overlap != UpdatedKeys::Overlap::none) write_update_mark(context, rival, text);
+  if (overlap == UpdatedKeys::Overlap::all) superseded_.push_back(rival);
+}
+
+// Returns false if the policy only allows writing the files themselves.
+bool BucketFolder::write_update_mark(const SaveContext& context, const std::string& name, std::string_view keys) const {
   const auto headers = [&] { return HttpHeaders{{writer_header, writer_}}; };
-  or_throw(server_->ask(context.self, {.name = address_of(mark_).shown(),
-                                       .target = target_of_mark(),
-                                       .begin = headers,
-                                       .verb = "write",
-                                       .method = "PUT"}));
+  return is_allowed(server_->ask(context.self, {.name = address_of(name).shown(),
+                                                .target = or_throw(address_of(name).target("write")),
+                                                .begin = headers,
+                                                .verb = "write",
+                                                .method = "PUT",
+                                                .body = data::Text(std::string(keys))}));
 }
 
-// If another save has rewritten or removed the mark, some of the files may be its own. Writing the mark again makes
-// that save fail too, if it is still running, and keeps readers away.
+// A server may have ignored the condition of a late write. So a revoked update leaves a new mark, which the other
+// update does not remove.
+void BucketFolder::require_own_mark(const SaveContext& context) const {
+  const auto mark =
+      server_->ask(context.self, {.name = address_of(mark_).shown(), .target = target_of_mark(), .method = "HEAD"});
+  if (mark || mark.error().kind != ErrorKind::not_found) {
+    const std::string writer = is_allowed(mark) ? mark->header(writer_header) : "";
+    if (writer.empty() || writer == writer_) return;
+  }
+  write_update_mark(context, mark_ == mark_prefix_ ? mark_ : mark_ + "_REVOKED", keys_text_);
+  throw Failure{ErrorKind::io_error, "cannot write " + address_.shown() +
+                                         ": another program has saved the same files at the same time; repeat the "
+                                         "save, or use `parts: True, replace: True`"};
+}
+
+ObjectUpload::Guard BucketFolder::guard() const {
+  if (writer_.empty() || mark_.empty()) return nullptr;
+  return [this](const SaveContext& context) { require_own_mark(context); };
+}
+
 void BucketFolder::end_update(const SaveContext& context) const {
   if (mark_.empty()) return;
-  const auto mark = server_->ask(context.self, {.target = target_of_mark(), .method = "HEAD"});
-  const std::string writer = mark ? mark->header(writer_header) : "";
-  if (mark ? !writer.empty() && writer != writer_ : mark.error().kind == ErrorKind::not_found) {
-    write_update_mark(context);
-    throw Failure{ErrorKind::io_error, "cannot write " + address_.shown() +
-                                           ": another program has saved the same files at the same time; repeat the "
-                                           "save, or use `parts: True, replace: True`"};
-  }
-  const auto removed = or_failure([&] { remove_mark(context); });
-  if (removed || removed.error().kind != ErrorKind::denied) return or_throw(removed);
-  ObjectUpload(context, server_, address_of(mark_)).write_bytes("\n");  // Only an empty object is a mark.
+  require_own_mark(context);
+  Names names = superseded_;
+  names.push_back(mark_);
+  if (is_allowed(or_failure([&] { remove(context, names); }))) return;
+  // An object of one byte does not count as a mark.
+  for (const std::string& name : names) write_update_mark(context, name, "\n");
 }
 
 std::string BucketFolder::target_of_mark() const {

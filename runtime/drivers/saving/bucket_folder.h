@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "runtime/drivers/objects/bucket_listing.h"
+#include "runtime/drivers/saving/object_upload.h"
 #include "runtime/drivers/saving/save_context.h"
 #include "runtime/drivers/tables/save_marks.h"
 
@@ -27,7 +28,8 @@ class BucketFolder {
   // A save calls one of these three before it writes its first file.
   void begin_first_version(const SaveContext& context);
   void begin_next_version(const SaveContext& context);
-  void begin_update(const SaveContext& context, std::string_view first_file);
+  void begin_update(const SaveContext& context, std::string_view file, const UpdatedKeys& keys);
+  ObjectUpload::Guard guard() const;                       // It is null unless an update has written its mark.
   const std::string& version() const { return version_; }  // The names of the parts include it, unless it is empty.
   std::string target_of_mark() const;                      // It is empty if no mark may have been written.
 
@@ -43,14 +45,18 @@ class BucketFolder {
   SaveMarks marks(const SaveContext& context) const;
   Names first_names(const SaveContext& context) const;
   [[noreturn]] void refuse_as_used(const Names& names) const;
-  void write_update_mark(const SaveContext& context) const;
+  bool write_update_mark(const SaveContext& context, const std::string& name, std::string_view keys) const;
+  void revoke_if_overlapping(const SaveContext& context, const std::string& rival, const UpdatedKeys& keys);
+  void require_own_mark(const SaveContext& context) const;
   void touch(const SaveContext& context, std::string_view name) const;
   void remove(const SaveContext& context, const Names& names) const;
 
   const std::shared_ptr<ObjectServer> server_;
   ParseClient& parsers_;
   const S3Address address_;
-  std::string mark_, version_, writer_;
+  std::string mark_, version_;
+  std::string writer_, keys_text_, mark_prefix_;  // Only an update has these.
+  Names superseded_;                              // These are the marks of updates whose files it replaces completely.
 };
 
 }  // namespace m31::runtime

@@ -49,38 +49,51 @@ class LocalTarget final : public SaveTarget {
   }
 
   void publish_all(const SaveContext& context, std::span<const std::unique_ptr<DraftFile>> drafts) override {
-    if (drafts.size() > 1 && !mark_.is_open()) {
+    if (updated_keys().need_mark() && !lock_.is_open()) {
       // What can fail is done first, because the mark stays after a failure.
       context.block([&] {
         for (const auto& draft : drafts) make_folders(draft->path());
       });
-      mark_path_ = folder() + SaveMarks::updating(drafts[0]->path().substr(folder().size()));
       for (bool may_go_on = false;;) {
-        context.block([&] { may_go_on = try_to_mark(); });
+        context.block([&] { may_go_on = try_to_lock(); });
         if (may_go_on) break;
         if (context.self.sleep_until(deadline_after(std::chrono::milliseconds(10))) == Wake::cancelled)
           throw call_was_cancelled();
       }
+      context.block([&] { or_throw(write_whole(folder() + updated_keys().mark_for(path()), updated_keys().text())); });
     }
     SaveTarget::publish_all(context, drafts);
   }
 
   void commit(const SaveContext& context) override {
-    if (mark_.is_open()) context.block([&] { ::unlink(mark_path_.c_str()); });
+    if (lock_.is_open()) context.block([&] { remove_marks(); });
   }
 
  private:
-  // The mark warns readers, and its lock lets two saves take turns. Returns false while another save has that.
-  bool try_to_mark() {
-    Fd mark(::open(mark_path_.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666));
-    // That of another user can still be locked, except on NFS.
-    if (!mark.is_open() && errno == EACCES)
-      mark.reset(::open(mark_path_.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
-    if (!mark.is_open()) throw file_failure("write", mark_path_, errno);
-    if (::flock(mark.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) return false;
-    if (file_identity(mark.get(), "", true) == file_identity(AT_FDCWD, mark_path_.c_str(), true))
-      mark_ = std::move(mark);
-    return mark_.is_open();
+  // Updates take turns. Returns false while another one has the lock.
+  bool try_to_lock() {
+    Fd lock(::open(lock_path_.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666));
+    // The file of another user can still be locked, except on NFS.
+    if (!lock.is_open() && errno == EACCES)
+      lock.reset(::open(lock_path_.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+    if (!lock.is_open()) throw file_failure("write", lock_path_, errno);
+    if (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) return false;
+    if (file_identity(lock.get(), "", true) == file_identity(AT_FDCWD, lock_path_.c_str(), true))
+      lock_ = std::move(lock);
+    return lock_.is_open();
+  }
+
+  // This also removes the marks of interrupted updates whose files have now all been replaced.
+  void remove_marks() const {
+    ::unlink((folder() + updated_keys().mark_for(path())).c_str());
+    std::error_code error, ignored;
+    for (std::filesystem::directory_iterator at(folder() + ".", error), end; !error && at != end; at.increment(error)) {
+      const std::string mark = folder() + at->path().filename().native();
+      if (!mark.starts_with(lock_path_) || mark == lock_path_ || !at->is_regular_file(ignored)) continue;
+      const auto text = or_failure([&] { return or_throw(read_whole(or_throw(open_to_read(mark)), mark)); });
+      if (text && updated_keys().overlap_with(text->view()) == UpdatedKeys::Overlap::all) ::unlink(mark.c_str());
+    }
+    ::unlink(lock_path_.c_str());
   }
 
   std::string draft_folder() const { return has_keys_ ? nearest_existing(folder()) : folder(); }
@@ -101,8 +114,8 @@ class LocalTarget final : public SaveTarget {
   }
 
   const bool has_keys_;
-  std::string mark_path_;
-  Fd mark_;
+  const std::string lock_path_ = folder() + SaveMarks::updating(path());
+  Fd lock_;
 };
 
 class LocalParts final : public SaveTarget {

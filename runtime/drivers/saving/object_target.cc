@@ -49,7 +49,7 @@ class ObjectTarget final : public SaveTarget {
   }
 
   void publish(const SaveContext& context, const DraftFile& draft) override {
-    ObjectUpload& upload = upload_.emplace(context, server_, address_of(draft.path()));
+    ObjectUpload& upload = upload_.emplace(context, server_, address_of(draft.path()), folder_->guard());
     if (has_parts()) written_.push_back(upload.target());
     upload.write(draft);
   }
@@ -57,8 +57,6 @@ class ObjectTarget final : public SaveTarget {
   // The pieces of a large object overlap anyway.
   void publish_all(const SaveContext& context, std::span<const std::unique_ptr<DraftFile>> drafts) override {
     begin(context);
-    if (!has_parts() && drafts.size() > 1 && folder_->target_of_mark().empty())
-      folder_->begin_update(context, drafts[0]->path().substr(folder().size()));
     std::vector<SmallObject> batch;
     std::uint64_t batch_bytes = 0;
     for (const auto& draft : drafts) {
@@ -141,6 +139,7 @@ class ObjectTarget final : public SaveTarget {
     connect(context);
     if (kind_ == SavedObjects::new_parts) folder_->begin_first_version(context);
     if (kind_ == SavedObjects::replacing_parts) folder_->begin_next_version(context);
+    if (!has_parts() && updated_keys().need_mark()) folder_->begin_update(context, path(), updated_keys());
   }
 
   S3Address address_of(std::string file) const {
@@ -151,7 +150,7 @@ class ObjectTarget final : public SaveTarget {
   void write_side_by_side(const SaveContext& context, std::vector<SmallObject> objects) {
     const auto write = [&](NativeFibril& worker, std::size_t i) {
       const SaveContext own{worker, context.io, context.threads, context.sandbox};
-      ObjectUpload upload(own, server_, objects[i].address);
+      ObjectUpload upload(own, server_, objects[i].address, folder_->guard());
       if (has_parts()) written_.push_back(upload.target());
       upload.write_bytes(std::move(objects[i].bytes));
     };

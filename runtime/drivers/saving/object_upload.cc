@@ -13,7 +13,7 @@ namespace m31::runtime {
 namespace {
 
 constexpr std::uint64_t upload_piece_bytes = std::uint64_t{8} << 20, upload_pieces_max = 10'000;
-constexpr std::size_t pieces_at_once_max = 4, upload_id_bytes_max = 2048;
+constexpr std::size_t pieces_at_once_max = 4, upload_id_bytes_max = 2048, conditional_tries_max = 2;
 constexpr const char* upload_mark_header = "x-amz-meta-m31-upload";
 
 Failure is_not_like_s3(const std::string& name, const HttpResponse& response) {
@@ -25,12 +25,11 @@ Failure is_not_like_s3(const std::string& name, const HttpResponse& response) {
 }
 
 // Returns the ETag, which is safe to put into XML.
-std::expected<std::string, Failure> put_object_bytes(NativeFibril& self, ObjectServer& server,
-                                                     const ObjectServer::Request& request) {
-  const auto response = server.ask(self, request);
+std::expected<std::string, Failure> etag_of_put(const std::string& name,
+                                                const std::expected<HttpResponse, Failure>& response) {
   if (!response) return std::unexpected(response.error());
   std::string etag = response->header("etag");
-  if (response->status >= 300 || !is_safe_etag(etag)) return std::unexpected(is_not_like_s3(request.name, *response));
+  if (response->status >= 300 || !is_safe_etag(etag)) return std::unexpected(is_not_like_s3(name, *response));
   return etag;
 }
 
@@ -46,7 +45,7 @@ std::vector<std::string> put_pieces(const SaveContext& context, ObjectServer& se
     ObjectServer::Request put{.name = draft.path(), .target = urls[etags.size()], .method = "PUT"};
     put.body = data::Text(draft.bytes(offset, std::min(step, size - offset)));
     context.block([&] { put.checksum = content_md5(put.body.view()); });
-    etags.push_back(or_throw(put_object_bytes(context.self, server, put)));
+    etags.push_back(or_throw(etag_of_put(put.name, server.ask(context.self, put))));
   }
   return etags;
 }
@@ -57,19 +56,21 @@ struct ObjectUpload::Pieces {
   std::optional<Failure> failure;
 
   void send(NativeFibril& self, ObjectServer& server, std::size_t number, const ObjectServer::Request& request) {
-    auto etag = put_object_bytes(self, server, request);
+    auto etag = etag_of_put(request.name, server.ask(self, request));
     if (!etag && !failure) failure = etag.error();
     etags[number] = etag.value_or("");
     senders.erase(number);
   }
 };
 
-ObjectUpload::ObjectUpload(const SaveContext& context, std::shared_ptr<ObjectServer> server, const S3Address& address)
+ObjectUpload::ObjectUpload(const SaveContext& context, std::shared_ptr<ObjectServer> server, const S3Address& address,
+                           Guard guard)
     : context_(context),
       server_(std::move(server)),
       name_(address.shown()),
       target_(or_throw(address.target("write"))),
-      mark_(fmt::format("{:016x}", random_word())) {}
+      mark_(fmt::format("{:016x}", random_word())),
+      guard_(std::move(guard)) {}
 
 // The server compares the signed hash with what it receives.
 ObjectServer::Request ObjectUpload::request(std::string method, std::string target, std::string body) const {
@@ -126,6 +127,24 @@ void ObjectUpload::send_pieces(const DraftFile& draft, const std::shared_ptr<Pie
   await_fewer_than(1);
 }
 
+// The condition also fails if a response was lost, and some servers reject all conditions. The last try has none.
+std::expected<HttpResponse, Failure> ObjectUpload::ask_guarded(const ObjectServer::Request& last) {
+  for (unsigned tries = 0; guard_; ++tries) {
+    const auto old = server_->ask(context_.self, {.target = target_, .method = "HEAD"});
+    guard_(context_);
+    const bool is_known = old ? !old->header("etag").empty() : old.error().kind == ErrorKind::not_found;
+    if (!is_known || tries == conditional_tries_max) break;
+    ObjectServer::Request conditional = last;
+    conditional.begin = [&] {
+      return HttpHeaders{{old ? "if-match" : "if-none-match", old ? old->header("etag") : "*"}};
+    };
+    auto response = server_->ask(context_.self, conditional);
+    const std::int64_t status = response ? response->status : response.error().code;
+    if (status < 400 || status == 500 || status > 501) return response;
+  }
+  return server_->ask(context_.self, last);
+}
+
 bool ObjectUpload::has_arrived() {
   const auto response = server_->ask(context_.self, request("HEAD", target_));
   return response && response->header(upload_mark_header) == mark_;
@@ -135,8 +154,8 @@ void ObjectUpload::complete(const std::vector<std::string>& etags) {
   std::string list;
   for (std::size_t i = 0; i < etags.size(); ++i)
     list += fmt::format("<Part><PartNumber>{}</PartNumber><ETag>{}</ETag></Part>", i + 1, etags[i]);
-  const auto response = server_->ask(
-      context_.self, request("POST", unfinished_, "<CompleteMultipartUpload>" + list + "</CompleteMultipartUpload>"));
+  const auto response =
+      ask_guarded(request("POST", unfinished_, "<CompleteMultipartUpload>" + list + "</CompleteMultipartUpload>"));
   const bool is_confirmed = response && response->body.view().contains("</CompleteMultipartUploadResult>");
   // If only the answer to an earlier try was lost, the server no longer knows the upload.
   if (!is_confirmed && !has_arrived()) throw response ? is_not_like_s3(name_, *response) : response.error();
@@ -144,7 +163,7 @@ void ObjectUpload::complete(const std::vector<std::string>& etags) {
 }
 
 void ObjectUpload::write_bytes(std::string bytes) {
-  or_throw(put_object_bytes(context_.self, *server_, request("PUT", target_, std::move(bytes))));
+  or_throw(etag_of_put(name_, ask_guarded(request("PUT", target_, std::move(bytes)))));
 }
 
 void ObjectUpload::write(const DraftFile& draft) {

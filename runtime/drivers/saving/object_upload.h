@@ -2,6 +2,7 @@
 // pieces are sent side by side.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -14,7 +15,10 @@ namespace m31::runtime {
 
 class ObjectUpload {
  public:
-  ObjectUpload(const SaveContext& context, std::shared_ptr<ObjectServer> server, const S3Address& address);
+  // A guard throws if the object must no longer be written. A write that it has allowed does not replace a later one.
+  using Guard = std::function<void(const SaveContext&)>;
+  ObjectUpload(const SaveContext& context, std::shared_ptr<ObjectServer> server, const S3Address& address,
+               Guard guard = nullptr);
 
   void begin_pieces();  // It also shows whether the object may be written.
   void write(const DraftFile& draft);
@@ -31,12 +35,14 @@ class ObjectUpload {
   struct Pieces;
   ObjectServer::Request request(std::string method, std::string target, std::string body = {}) const;
   void send_pieces(const DraftFile& draft, const std::shared_ptr<Pieces>& pieces);
+  std::expected<HttpResponse, Failure> ask_guarded(const ObjectServer::Request& last);
   bool has_arrived();
 
   const SaveContext& context_;
   const std::shared_ptr<ObjectServer> server_;
   const std::string name_, target_;
   const std::string mark_;  // It is random, and is kept with the object.
+  const Guard guard_;
   std::string unfinished_;
   std::uint64_t signed_generation_ = 0;  // See AwsKeys.
 };

@@ -164,6 +164,7 @@ void PartWriter::adopt(const std::vector<std::string>& written_elsewhere) {
 
 void PartWriter::finish(const std::vector<std::string>& written_elsewhere) {
   if (!written_elsewhere.empty()) adopt(written_elsewhere);
+  for (const auto& [keys, files] : files_) target_->announce(keys);
   const auto publish = [&] {
     target_->publish_all(context_, finished_);
     context_.block([&] { finished_.clear(); });

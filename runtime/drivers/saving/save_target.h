@@ -7,6 +7,7 @@
 
 #include "runtime/drivers/saving/draft_file.h"
 #include "runtime/drivers/saving/part_permit.h"
+#include "runtime/drivers/tables/save_marks.h"
 
 namespace m31::runtime {
 
@@ -22,6 +23,8 @@ class SaveTarget {
   bool has_parts() const { return has_parts_; }
   // Returns the path of a file that has rows with these keys, such as "year=2026/". They may be empty.
   std::string path_of(const std::string& keys, std::size_t part) const;
+
+  void announce(const std::string& keys) { keys_.add(keys); }  // All keys are announced before a file is published.
 
   virtual void check(const SaveContext& context) = 0;  // Fails if it is clear already that nothing can be written.
   virtual Fd open_draft();                             // It waits for the disk.
@@ -40,6 +43,7 @@ class SaveTarget {
   [[noreturn]] void refuse_report() const;
 
  protected:
+  const UpdatedKeys& updated_keys() const { return keys_; }
   std::string folder() const { return path_.substr(0, path_.rfind('/') + 1); }  // It is empty, or ends in a slash.
   // Fails unless a save with parts could have written this file. Its path is relative to the folder.
   void require_part(std::string_view file) const;
@@ -50,6 +54,7 @@ class SaveTarget {
 
   const std::string path_;
   const bool has_parts_;
+  UpdatedKeys keys_;
 };
 
 }  // namespace m31::runtime

@@ -1,6 +1,7 @@
 #include "runtime/drivers/tables/save_marks.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -26,19 +27,15 @@ std::optional<std::string_view> version_after(std::string_view mark, std::string
   return name.substr(mark.size());
 }
 
-// With the file's own name, patterns such as **/*.csv would match the mark.
-std::string update_prefix(std::string_view path) {
-  return fmt::format("{}{:.8}", update_mark, syntax::hash_bytes(name_in(path)).hex());
-}
-
 }  // namespace
 
 std::string SaveMarks::saving(std::string_view version) { return fmt::format("{}{}", saving_mark, version); }
 std::string SaveMarks::committed(std::string_view version) { return fmt::format("{}{}", commit_mark, version); }
 std::string SaveMarks::first_version(std::uint32_t random) { return save_version(0, random); }
 
-std::string SaveMarks::updating(std::string_view first_file) {
-  return fmt::format("{}{:.8}", update_prefix(first_file), syntax::hash_bytes(first_file).hex());
+// With the file's own name, patterns such as **/*.csv would match the mark.
+std::string SaveMarks::updating(std::string_view file) {
+  return fmt::format("{}{:.8}", update_mark, syntax::hash_bytes(name_in(file)).hex());
 }
 
 SaveMarks::SaveMarks(std::span<const std::string> names) {
@@ -52,17 +49,17 @@ SaveMarks::SaveMarks(std::span<const std::string> names) {
 
 auto SaveMarks::verdict_on(std::string_view path) const -> Verdict {
   const std::optional<std::string_view> version = version_of_part(path);
-  if (!version) return name_in(path).starts_with(prefix) ? Verdict::other_version : Verdict::current;
+  if (!version) return Verdict::current;
   if (!committed_.empty()) return *version == committed_ ? Verdict::current : Verdict::other_version;
   if (!has_success_ && !begun_.empty()) return Verdict::unfinished;
   return begun_.contains(*version) ? Verdict::other_version : Verdict::current;
 }
 
-std::string_view SaveMarks::update_of(std::string_view path) const {
-  if (updates_.empty() || !is_key_folder(folder_in(path))) return {};
-  const std::string start = update_prefix(path);
+bool SaveMarks::is_being_updated(std::string_view path) const {
+  if (updates_.empty() || !is_key_folder(folder_in(path))) return false;
+  const std::string start = updating(path);
   const auto mark = updates_.lower_bound(start);
-  return mark != updates_.end() && mark->starts_with(start) ? *mark : std::string_view();
+  return mark != updates_.end() && mark->starts_with(start);
 }
 
 bool SaveMarks::has_same_version(const SaveMarks& earlier) const {
@@ -79,6 +76,19 @@ bool SaveMarks::is_obsolete(std::string_view path) const {
   if (const auto version = version_after(commit_mark, name_in(path))) return *version < committed_;
   const std::optional<std::string_view> version = version_of_part(path);
   return version && *version < committed_;
+}
+
+std::string UpdatedKeys::text() const { return fmt::to_string(fmt::join(folders_, "\n")); }
+
+std::string UpdatedKeys::mark_for(std::string_view file) const {
+  return fmt::format("{}{:.16}", SaveMarks::updating(file), syntax::hash_bytes(text()).hex());
+}
+
+auto UpdatedKeys::overlap_with(std::string_view other_text) const -> Overlap {
+  auto lines = std::views::split(other_text, '\n');
+  const auto is_replaced = [&](const auto& line) { return folders_.contains(std::string_view(line)); };
+  if (std::ranges::all_of(lines, is_replaced)) return Overlap::all;
+  return std::ranges::any_of(lines, is_replaced) ? Overlap::some : Overlap::none;
 }
 
 }  // namespace m31::runtime

@@ -1,4 +1,4 @@
-// SaveMarks: the empty files with which a save shows its progress where it cannot replace a folder at once. README.md
+// SaveMarks: the files with which a save shows its progress where it cannot replace a folder at once. README.md
 // in this folder describes the protocol. This class only decides, from their names.
 #pragma once
 
@@ -15,9 +15,8 @@ class SaveMarks {
   static constexpr std::string_view prefix = "_M31_", success = "_SUCCESS";
   static std::string saving(std::string_view version);
   static std::string committed(std::string_view version);
-  // Files in the folders of keys are being replaced, beginning with this one. A repetition of the save has the same
-  // mark.
-  static std::string updating(std::string_view first_file);
+  // A save with keys but without parts is an update. The marks of all updates of files with this name begin so.
+  static std::string updating(std::string_view file);
   // A save that replaces nothing marks the folder with such a version, but its parts have none.
   static std::string first_version(std::uint32_t random);
 
@@ -27,8 +26,7 @@ class SaveMarks {
   // ---- for readers
   enum class Verdict : std::uint8_t { current, other_version, unfinished };
   Verdict verdict_on(std::string_view path) const;
-  std::string_view update_of(
-      std::string_view path) const;  // Returns the mark for files of this name, or an empty string.
+  bool is_being_updated(std::string_view path) const;
   // If this holds for the marks before and after a listing, then that has all current parts.
   bool has_same_version(const SaveMarks& earlier) const;
 
@@ -43,6 +41,21 @@ class SaveMarks {
   std::string committed_;  // This is the greatest committed version, if there is one.
   std::set<std::string, std::less<>> begun_, updates_;
   bool has_success_ = false;
+};
+
+// The folders, such as "year=2026/", in which an update replaces a file. Its mark lists them, one on each line.
+class UpdatedKeys {
+ public:
+  void add(std::string folder) { folders_.insert(std::move(folder)); }
+  bool need_mark() const { return folders_.size() > 1; }
+  std::string text() const;
+  std::string mark_for(std::string_view file) const;  // Updates of the same files have the same result.
+
+  enum class Overlap : std::uint8_t { none, some, all };
+  Overlap overlap_with(std::string_view other_text) const;  // Returns how many of the other's files are replaced.
+
+ private:
+  std::set<std::string, std::less<>> folders_;
 };
 
 }  // namespace m31::runtime

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 #include <thread>
 
 #include "runtime/drivers/or_throw.h"
@@ -16,7 +17,7 @@ namespace {
 using Names = TableStorage::Names;
 using Verdict = SaveMarks::Verdict;
 
-constexpr unsigned table_listings_max = 8;
+constexpr unsigned table_listings_max = 8, growing_listings_max = 4;
 constexpr std::chrono::milliseconds update_pause_step{50};
 
 bool is_parquet_file(std::string_view path) { return path.ends_with(".parquet"); }
@@ -40,23 +41,35 @@ bool is_named_by_hudi(std::string_view path) {
   return (instant_digits == 14 || instant_digits == 17) && std::ranges::count(name_in(stem), '-') >= 4;
 }
 
+bool has_uuid(std::string_view name) {
+  constexpr std::string_view shape = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
+  const auto fits = [](unsigned char c, char wanted) { return wanted == '-' ? c == '-' : std::isxdigit(c) != 0; };
+  return !std::ranges::search(name, shape, fits).empty();
+}
+
 class TableSearch {
  public:
   explicit TableSearch(TableStorage& storage) : storage_(storage) {}
 
   ChosenFiles run() {
-    for (unsigned listings = 1;; ++listings) {
-      listing_ = storage_.list();
+    for (unsigned listings = 1, changes = 0;; ++listings) {
+      const Names earlier_paths = std::exchange(listing_, storage_.list()).paths;
+      const bool was_being_updated = std::exchange(is_being_updated_, false);
       if (listing_.is_single_file) return {.numbers = {0}};
       chosen_ = {};
       obstacle_.clear();
-      is_being_updated_ = false;
       look_into_folders();
       for (std::size_t i = 0; i < listing_.paths.size(); ++i)
         if (is_current(listing_.paths[i]) && is_in_log(listing_.paths[i])) chosen_.numbers.push_back(i);
       for (auto& [folder, log] : logs_) check_log(folder, log);
-      if (obstacle_.empty()) break;
-      if (listings == table_listings_max) throw Failure{ErrorKind::io_error, obstacle_};
+      if (obstacle_.empty()) {
+        // Other programs may add files to the folders of keys all the time.
+        const bool is_confirmed =
+            !was_being_updated && (listing_.paths == earlier_paths || ++changes == growing_listings_max);
+        if (is_confirmed || !may_lack_files_of_update()) break;
+        continue;
+      }
+      if (listings >= table_listings_max) throw Failure{ErrorKind::io_error, obstacle_};
       if (is_being_updated_) storage_.pause(listings * update_pause_step);
     }
     refuse_foreign_tables();
@@ -73,6 +86,13 @@ class TableSearch {
 
   std::string shown(std::string_view folder) const { return storage_.shown(std::string(folder)); }
 
+  // An update may have ended between the listing and the search for its mark.
+  bool may_lack_files_of_update() {
+    return !storage_.replaces_folders_at_once() && std::ranges::any_of(listing_.paths, [&](const std::string& path) {
+      return is_key_folder(folder_in(path)) && !version_of_part(path) && !log_of(path);
+    });
+  }
+
   bool was_searched(std::string_view folder) const {
     const auto after = listing_.searched.upper_bound(folder);
     return after != listing_.searched.begin() && folder.starts_with(*std::prev(after));
@@ -86,7 +106,7 @@ class TableSearch {
     };
     for (const std::string& path : listing_.paths) {
       const std::string_view top = table_folder_of(path);
-      if (version_of_part(path) && !storage_.replaces_folders_at_once()) folders.emplace(top);
+      if (is_part_of_table(path) && !storage_.replaces_folders_at_once()) folders.emplace(top);
       if (is_parquet_file(path)) add(listing_.folder);
       for (std::string_view folder = folder_in(path);; folder = parent_of_folder(folder)) {
         if (listing_.marked.contains(folder)) folders.emplace(folder);
@@ -139,6 +159,7 @@ class TableSearch {
   }
 
   bool is_current(const std::string& path) {
+    if (name_in(path).starts_with(SaveMarks::prefix)) return false;
     for (std::string_view folder = folder_in(path);; folder = parent_of_folder(folder)) {
       if (const auto marks = marks_.find(folder);
           marks != marks_.end() && !is_current_in(marks->first, marks->second, path))
@@ -154,12 +175,12 @@ class TableSearch {
                     fmt::format("cannot read {}: the table is incomplete, because a save is still running or was "
                                 "interrupted; wait for it, or repeat it with `replace: True`",
                                 shown(folder))};
-    if (const std::string mark(marks.update_of(path)); !mark.empty() && !is_being_updated_) {
+    if (!is_being_updated_ && marks.is_being_updated(path)) {
       is_being_updated_ = true;
       obstacle_ = fmt::format(
           "cannot read {}: only some of the files {} are new, because a save is still running or was "
-          "interrupted; wait for it, repeat it, or remove {} to read them as they are",
-          shown(folder), name_in(path), shown(folder + mark));
+          "interrupted; wait for it, repeat it, or remove {}* to read them as they are",
+          shown(folder), name_in(path), shown(folder + SaveMarks::updating(path)));
     }
     if (obstacle_.empty() && version_of_part(path) && !storage_.replaces_folders_at_once()) {
       const auto earlier = earlier_marks_.find(folder);
@@ -187,8 +208,16 @@ class TableSearch {
     const std::vector<DeltaSnapshot::File>& files = log.snapshot->files;
     const std::string_view relative = path.substr(table->first.size());
     const auto file = std::ranges::lower_bound(files, relative, {}, &DeltaSnapshot::File::path);
-    if (file == files.end() || file->path != relative)
-      return !is_parquet_file(path) && !(listing_.is_whole_folder && listing_.folder == table->first);
+    if (file == files.end() || file->path != relative) {
+      if (!is_parquet_file(path) && !(listing_.is_whole_folder && listing_.folder == table->first)) return true;
+      // Writers of Delta tables put a UUID into each name. Such a file is outdated or not yet committed.
+      if (chosen_.warnings.empty() && is_data_of_folder(relative) && !has_uuid(name_in(path)))
+        chosen_.warnings.push_back(
+            fmt::format("{} is not read, because the log of the Delta table {} does not list it; move it out of that "
+                        "folder, or add its rows with a program that writes Delta tables",
+                        shown(path), shown(table->first)));
+      return false;
+    }
     log.is_listed[file - files.begin()] = true;
     chosen_.tables.files.push_back({chosen_.numbers.size(), log.schema, file->keys});
     return true;
