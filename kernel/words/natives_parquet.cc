@@ -8,7 +8,9 @@
 #include "kernel/data/moment.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/held.h"
+#include "kernel/vm/keyed_files.h"
 #include "kernel/vm/layout.h"
+#include "kernel/words/json/json_lines.h"
 #include "kernel/words/parquet/parquet_stream.h"
 
 namespace m31::words {
@@ -64,10 +66,31 @@ bool add_value(data::RowCondition& condition, vm::Held x) {
   return day.exists() && add(Kind::date, day.number());
 }
 
+// Earlier files determine how a CSV cell without a type is read, and whether the day of a date comes first.
+NativeStatus skip_text_files(NativeCall& call, RowStream& rows, std::vector<data::RowCondition> conditions) {
+  const types::Type* const row = call.types[0]->args[0];
+  const bool is_json = dynamic_cast<JsonLines*>(&rows) != nullptr;
+  vm::KeyedFiles::Filter filter{std::move(conditions), {}, is_json && row->kind == types::TypeKind::any};
+  if (!filter.may_hide_keys) {
+    const auto shape = RowShape::of(row);
+    if (!shape || shape->columns().empty()) return done(call, 0);
+    for (const Column& column : shape->columns()) {
+      if (column.kind == Column::Kind::any || column.kind == Column::Kind::moment) return done(call, 0);
+      std::erase_if(filter.conditions, [&](const data::RowCondition& each) { return each.column == column.name; });
+      if (!is_json) filter.header.emplace_back(column.name);
+    }
+  }
+  using State = vm::ChunkSource::State;
+  auto* const files = dynamic_cast<vm::KeyedFiles*>(const_cast<vm::ChunkSource*>(&rows.texts().source().host_source()));
+  const State state = files ? files->skip_files(call.fibril, filter) : State::end;
+  if (state == State::end) return done(call, 0);
+  return state == State::wait ? NativeStatus::blocked : NativeStatus::again;
+}
+
 // args: a reader, and then a name, a test and an Any for each condition (kernel/code/flows/row_conditions.h).
 NativeStatus parquet_where(NativeCall& call) {
   using Test = data::RowCondition::Test;
-  auto* const rows = code::are_typed_loops_on() ? native_object<ParquetStream>(call.args[0]) : nullptr;
+  auto* const rows = code::are_typed_loops_on() ? native_object<RowStream>(call.args[0]) : nullptr;
   std::vector<data::RowCondition> conditions;
   for (std::uint32_t i = 1; rows && i < call.arg_count; i += 3) {
     data::RowCondition condition{std::string(vm::text_of(call.args[i])), static_cast<Test>(call.args[i + 1])};
@@ -76,7 +99,9 @@ NativeStatus parquet_where(NativeCall& call) {
     if (condition.test < Test::not_none && !(is_plain && add_value(condition, vm::held(value)))) break;
     conditions.push_back(std::move(condition));
   }
-  return rows ? rows->set_conditions(call, std::move(conditions)) : done(call, 0);
+  if (auto* const columns = dynamic_cast<ParquetStream*>(rows))
+    return columns->set_conditions(call, std::move(conditions));
+  return rows ? skip_text_files(call, *rows, std::move(conditions)) : done(call, 0);
 }
 
 constexpr vm::NativeEntry parquet_entries[] = {{"parquet.where", parquet_where}, {"parquet.stream", parquet_stream}};

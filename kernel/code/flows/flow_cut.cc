@@ -36,8 +36,9 @@ class Cutter {
     const ExprBuilder build(arena_, function_, expr);
     if (plan && plan->mode == Plan::Mode::reduced) return call_of_end(build, *plan);
     if (plan && plan->mode == Plan::Mode::in_order) return call_in_order(build, *plan);
-    return build.with_changed_parts(expr,
-                                    [&](const Expr& part) { return visit(part, reading_of(part, expr, reading)); });
+    const Expr* const visited =
+        build.with_changed_parts(expr, [&](const Expr& part) { return visit(part, reading_of(part, expr, reading)); });
+    return reading.is_here ? with_key_conditions(build, visited, reading.loop_body != nullptr) : visited;
   }
 
  private:

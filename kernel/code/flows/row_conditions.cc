@@ -154,16 +154,20 @@ class ConditionFinder {
   std::size_t steps_ = 0;
 };
 
-bool reads_parquet(const Expr& head) {
-  return is_narrowing(head) ? reads_parquet(*head.kids[0]) : is_reader(head) && head.text.starts_with("parquet.");
-}
+const Expr& without_narrowing(const Expr& head) { return is_narrowing(head) ? without_narrowing(*head.kids[0]) : head; }
+
+bool adds_keys(const Expr& stage) { return is_library_call(stage) && stage.callee->name == "withKeys"; }
 
 }  // namespace
 
 const Expr* with_row_conditions(const ExprBuilder& build, const Expr* head, const FlowChain& chain) {
-  if (!reads_parquet(value_of(*chain.head))) return head;
+  const Expr& source = without_narrowing(value_of(*chain.head));
+  if (!is_reader(source) || chain.middle.empty()) return head;
+  // Other formats than Parquet only use conditions on keys, and only if no variable holds the reader.
+  const bool has_keys = adds_keys(*chain.middle[0]);
+  if (!source.text.starts_with("parquet.") && (!has_keys || source.text.ends_with(".opened"))) return head;
   ConditionFinder finder(build);
-  for (const Expr* stage : chain.middle)
+  for (const Expr* stage : std::span(chain.middle).subspan(has_keys ? 1 : 0))
     if (!finder.add_stage(*stage)) break;
   if (finder.arguments.empty()) return head;
   const std::uint32_t reader = build.add_local(head->type);
@@ -173,6 +177,18 @@ const Expr* with_row_conditions(const ExprBuilder& build, const Expr* head, cons
   const Expr* const tell = build.make(Op::try_, ExprBuilder::none_type(), {build.block(finder.evaluated), build.none()},
                                       build.add_local(types::basic(types::TypeKind::any)));
   return build.block({build.set(reader, head), tell, build.read(reader)});
+}
+
+const Expr* with_key_conditions(const ExprBuilder& build, const Expr* stage, bool may_globals_change) {
+  if (!is_library_call(*stage) || stage->callee->name != "filter" || !adds_keys(*stage->kids[0]) ||
+      (may_globals_change && !stage->callee->globals.empty()))
+    return stage;
+  const auto with_input = [&](const Expr& call, const Expr* input) {
+    return build.with_kids(call, [&](const Expr& kid) { return &kid == call.kids[0] ? input : &kid; });
+  };
+  const Expr& keys = *stage->kids[0];
+  const FlowChain chain{keys.kids[0], {&keys, stage}};
+  return with_input(*stage, with_input(keys, with_row_conditions(build, chain.head, chain)));
 }
 
 }  // namespace m31::code

@@ -17,8 +17,14 @@ constexpr std::size_t downloads_max = 16, ahead_bytes_max = 8 * range_bytes;
 // Apart from what a ChunkProducer allows on any thread, it is used on the I/O thread.
 class ObjectProducer final : public ChunkProducer, public std::enable_shared_from_this<ObjectProducer> {
  public:
-  ObjectProducer(IoThread& io, std::shared_ptr<ObjectSet> set, const vm::TextRange& range)
-      : io_(io), set_(std::move(set)), range_(range), next_(range.first), offset_(range.offset) {}
+  using Numbers = std::shared_ptr<const std::deque<std::size_t>>;
+  ObjectProducer(IoThread& io, std::shared_ptr<ObjectSet> set, const vm::TextRange& range, Numbers kept = nullptr)
+      : io_(io),
+        set_(std::move(set)),
+        kept_(std::move(kept)),
+        range_(range),
+        next_(range.first),
+        offset_(range.offset) {}
 
   void start() override {
     if (!intake.claim()) return;
@@ -34,7 +40,11 @@ class ObjectProducer final : public ChunkProducer, public std::enable_shared_fro
   }
 
   std::shared_ptr<ChunkProducer> reopen(const vm::TextRange& range) const override {
-    return std::make_shared<ObjectProducer>(io_, set_, range);
+    return std::make_shared<ObjectProducer>(io_, set_, range, kept_);
+  }
+  std::shared_ptr<ChunkProducer> only(const std::deque<std::size_t>& texts) const override {
+    return std::make_shared<ObjectProducer>(io_, set_, vm::TextRange{0, texts.size()},
+                                            std::make_shared<std::deque<std::size_t>>(texts));
   }
 
   // A reader that was stopped at the end of its range must be able to read on, even if another reader has found since
@@ -43,7 +53,7 @@ class ObjectProducer final : public ChunkProducer, public std::enable_shared_fro
 
   // Without an ETag an agent could not know that it gets the same object.
   std::optional<TextAddress> address_of(std::size_t text, bool is_on_this_machine) const override {
-    const RemoteObject& object = set_->objects[text];
+    const RemoteObject& object = object_at(text);
     std::optional<std::string> url = set_->server.url_for_agent(object.target, is_on_this_machine);
     if (!url || object.version.etag.empty() || !object.version.size_bytes) return std::nullopt;
     return TextAddress{true, std::move(*url), {*object.version.size_bytes}, object.version.etag};
@@ -57,6 +67,8 @@ class ObjectProducer final : public ChunkProducer, public std::enable_shared_fro
     std::size_t object = 0, size_bytes = 0;
     bool begins_object = false;
   };
+
+  RemoteObject& object_at(std::size_t text) const { return set_->objects[kept_ ? (*kept_)[text] : text]; }
 
   void note_news() {
     if (std::exchange(has_news_, true)) return;
@@ -86,7 +98,7 @@ class ObjectProducer final : public ChunkProducer, public std::enable_shared_fro
 
   void plan() {
     while (follows_leader() && next_ < range_.end && has_room()) {
-      const RemoteObject& object = set_->objects[next_];
+      const RemoteObject& object = object_at(next_);
       const std::uint64_t whole_bytes = object.version.size_bytes.value_or(RangeDownload::no_end);
       const std::uint64_t size_bytes =
           range_.expected_end > 0 && set_->has_ranges ? std::min(whole_bytes, range_.expected_end) : whole_bytes;
@@ -119,7 +131,7 @@ class ObjectProducer final : public ChunkProducer, public std::enable_shared_fro
   }
 
   void download(std::uint64_t end, std::size_t size_bytes) {
-    auto download = std::make_shared<RangeDownload>(set_->objects[next_], offset_, end, [this] { note_news(); });
+    auto download = std::make_shared<RangeDownload>(object_at(next_), offset_, end, [this] { note_news(); });
     parts_.push_back({download, next_, size_bytes, offset_ == 0 || offset_ == range_.offset});
     planned_bytes_ += size_bytes;
     io_.fibrils().start(
@@ -168,6 +180,7 @@ class ObjectProducer final : public ChunkProducer, public std::enable_shared_fro
 
   IoThread& io_;
   const std::shared_ptr<ObjectSet> set_;
+  const Numbers kept_;  // Unless it is null, only these objects of the set are read.
   const vm::TextRange range_;
   std::size_t next_;  // This object is planned up to offset_.
   std::uint64_t offset_;

@@ -8,7 +8,7 @@
 #include "kernel/data/codec.h"
 #include "kernel/words/parquet/file_columns.h"
 #include "runtime/drivers/parquet/batch_source.h"
-#include "runtime/drivers/parquet/file_pruning.h"
+#include "runtime/drivers/sources/file_pruning.h"
 #include "runtime/drivers/tables/table_folder.h"
 
 namespace m31::runtime {
@@ -139,6 +139,13 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
     const std::deque<std::size_t> all = files_with_rows(*files().flow());  // A filter does not change the columns.
     if (all.size() < 2 || files().flow()->tables.is_one_table(all.size()) || way_ == FileOrder::Way::streamed)
       return nullptr;
+    // The parts of one save have the same columns, and only those have the same version.
+    const auto version_of = [&](std::size_t text) { return version_of_part(files().text_name(text)).value_or(""); };
+    const auto is_like_first = [&](std::size_t text) {
+      return version_of(text) == version_of(all[0]) &&
+             table_folder_of(files().text_name(text)) == table_folder_of(files().text_name(all[0]));
+    };
+    if (!version_of(all[0]).empty() && std::ranges::all_of(all, is_like_first)) return survey_of({texts_.front()});
     std::deque<std::size_t> texts;
     for (const std::size_t number : vm::surveyed_inputs(all.size())) texts.push_back(all[number]);
     return survey_of(std::move(texts));

@@ -19,6 +19,7 @@
 #include "runtime/base/io/fd.h"
 #include "kernel/words/streams/cached_files.h"
 #include "runtime/drivers/sources/cached_range.h"
+#include "runtime/drivers/sources/text_pruning.h"
 #include "runtime/base/io/file_identity.h"
 
 namespace m31::runtime {
@@ -76,6 +77,13 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
       return part;
     }
     return std::make_shared<Reader>(io_, files_, range);
+  }
+  std::shared_ptr<ChunkProducer> only(const std::deque<std::size_t>& texts) const override {
+    auto files = std::make_shared<FileList>(items_at(files_->paths(), texts), items_at(files_->stamps(), texts));
+    std::vector<std::uint64_t> identities(texts.size());
+    std::ranges::transform(texts, identities.begin(), [&](std::size_t text) { return pinned_identity(text); });
+    files->pin(std::move(identities));
+    return std::make_shared<Reader>(io_, std::move(files), vm::TextRange{0, texts.size()});
   }
   std::shared_ptr<const void> hold_open(std::size_t text) const override {
     const std::shared_ptr<const Fd> file = files_ ? files_->shared(text) : nullptr;
@@ -270,7 +278,7 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
   bool is_new_file_ = false;             // of which nothing was read yet
 };
 
-class StreamSource final : public FlowSource, public words::CachedFiles, private vm::InputSet {
+class StreamSource final : public FlowSource, public words::CachedFiles, public vm::KeyedFiles, private vm::InputSet {
  public:
   StreamSource(std::shared_ptr<ChunkProducer> producer, std::shared_ptr<Flow> flow, MakeWake make_wake)
       : producer_(std::move(producer)), flow_(std::move(flow)), make_wake_(std::move(make_wake)), identity_(++identities_) {}
@@ -304,11 +312,19 @@ class StreamSource final : public FlowSource, public words::CachedFiles, private
     return part;
   }
 
+  State skip_files(vm::Fibril& fibril, const Filter& filter) override {
+    if (is_part_ || !TextPruning::applies_to(*this) || (refusal_ && !refusal_(fibril, capability_).empty())) return State::end;
+    if (!pruning_) pruning_ = std::make_unique<TextPruning>(*this, filter, make_wake_);
+    if (const State state = pruning_->read_sample(fibril); state != State::end) return state;
+    if (auto fewer = std::exchange(pruning_, nullptr)->apply()) std::exchange(producer_, std::move(fewer))->abandon();
+    return State::end;
+  }
+
   State next_chunk(vm::Fibril& fibril, bool may_wait) {
     if (refusal_ && !(refused_ = refusal_(fibril, capability_)).empty()) return State::failed;
     if (has_chunk_) return State::ready;
     if (first_ && !std::exchange(has_asked_, true)) warn_if_read_before(fibril);
-    flow_->has_begun.store(true, std::memory_order_relaxed);
+    flow_->has_begun.store(true, std::memory_order_release);
     producer_->read_at_once();
     auto next = producer_->intake.next(chunk_, [&] { return may_wait ? make_wake_(fibril) : nullptr; });
     if (next == ChunkIntake::Next::ended && reads_on()) return next_chunk(fibril, may_wait);
@@ -384,6 +400,7 @@ class StreamSource final : public FlowSource, public words::CachedFiles, private
   bool is_part_ = false;                 // It reads some of the files of another source's flow.
   vm::TextRange range_;                  // This is that part. Its offset advances with what is taken.
   std::uint64_t extension_bytes_ = 0;
+  std::unique_ptr<TextPruning> pruning_;
 };
 
 }  // namespace

@@ -14,6 +14,7 @@
 #pragma once
 
 #include <atomic>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -49,13 +50,14 @@ using Refusal = std::string (*)(vm::Fibril& fibril, std::string_view capability)
 struct StoredLayout;
 
 // What a source reads, and how far its consumer has come: for explain, fs.import and the progress bar. Those up to `activity` are set
-// before anybody else sees it; any thread may look at the others.
+// before it has begun; any thread may look at the others.
 struct Flow {
   enum class From : std::uint8_t { descriptor, files, stored, objects, space } from = From::descriptor;
   std::vector<std::string> paths;          // of files; of a descriptor and a space its name
   std::vector<std::uint64_t> sizes;        // There is one for each path if they can be read again, and none otherwise.
   std::vector<FileStamp> stamps;           // Local and stored files have one for each size.
   TableFacts tables;
+  bool is_pruned = false;                  // TextPruning has removed files.
   vm::About about;
   std::shared_ptr<const StoredLayout> layout;   // It is null unless members of a shared store hold the files.
   // These are the names and labels to which rules of `fs.place` confine some of the stored files, if that was looked up.
@@ -103,6 +105,8 @@ class ChunkProducer {
   virtual bool can_seek(std::size_t) const { return false; }
   // Returns nothing if an agent, on this machine or on another one, must not be told where this text is. I/O thread.
   virtual std::optional<TextAddress> address_of(std::size_t, bool /*is_on_this_machine*/) const { return std::nullopt; }
+  // Returns a producer of only these local files or objects, which it numbers from 0.
+  virtual std::shared_ptr<ChunkProducer> only(const std::deque<std::size_t>&) const { return nullptr; }
   ChunkIntake intake;
 };
 
@@ -120,7 +124,7 @@ class FlowSource : public vm::ChunkSource, public words::SavedSource {
   std::string plan() const final { return plan_of(*flow()); }
   vm::About about() const final { return flow()->about; }
   std::uint64_t size_bytes() const final { return flow()->total; }
-  bool is_of_several() const final { return flow()->paths.size() > 1; }
+  bool is_of_several() const final { return flow()->paths.size() > 1 || flow()->is_pruned; }
   virtual const std::shared_ptr<Flow>& flow() const = 0;
   virtual const std::shared_ptr<ChunkProducer>& producer() const = 0;
   // What the sandbox of who reads has to grant. Before anybody reads.

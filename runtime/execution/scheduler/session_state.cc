@@ -85,7 +85,7 @@ std::vector<std::shared_ptr<Flow>> SessionState::running_flows() {
   std::lock_guard lock(flows_mutex);
   std::vector<std::shared_ptr<Flow>> running;
   for (const std::weak_ptr<Flow>& each : flows)
-    if (auto flow = each.lock(); flow && flow->has_begun.load(std::memory_order_relaxed) && !flow->has_ended.load(std::memory_order_relaxed))
+    if (auto flow = each.lock(); flow && flow->has_begun.load(std::memory_order_acquire) && !flow->has_ended.load(std::memory_order_relaxed))
       running.push_back(std::move(flow));
   return running;
 }

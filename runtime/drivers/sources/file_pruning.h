@@ -1,4 +1,4 @@
-// FilePruning: leaves out the Parquet files whose keys a filter rejects.
+// FilePruning: leaves out the files whose keys a filter rejects.
 //
 // A file's own column hides a key of the same name, and a column that the program uses may only occur in the files that
 // would be left out. So the columns of one remaining file have to be known first, unless a Delta log describes it.

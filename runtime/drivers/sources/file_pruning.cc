@@ -1,4 +1,4 @@
-#include "runtime/drivers/parquet/file_pruning.h"
+#include "runtime/drivers/sources/file_pruning.h"
 
 #include <algorithm>
 
