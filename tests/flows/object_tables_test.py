@@ -1,6 +1,8 @@
 #!/usr/bin/python3
 """Tables in a bucket: interrupted and competing saves, and what is fetched."""
+import gzip
 import itertools
+import json
 import pathlib
 import threading
 import unittest
@@ -17,6 +19,11 @@ def save(version, options="parts: True", path="t.csv"):
     """A version has as many rows and keys as its number says."""
     return (f"0..{version} | map(k => {{k, v: {version}}})"
             f' | http.save("s3://b/{path}", by: .k, {options})')
+
+
+def update(version, keys):
+    return (f"{keys} | map(k => {{k, v: {version}}})"
+            ' | http.save("s3://b/t.csv/rows.csv", by: .k)')
 
 
 class Saves(BucketTest):
@@ -131,6 +138,66 @@ class Saves(BucketTest):
         self.assert_fails(self.code(code), "at the same time")
         self.assertTrue(any("_UPDATING_" in key for key in self.objects))
 
+    def overtake_update(self, code):
+        """Runs the code while the second file of an update is in transit.
+        Returns the update's result, and what a kill would have left."""
+        self.objects, self.server.answer = {}, self.usual
+        self.assert_ok(self.code(update(7, [1, 2])))
+        has_first, killed = threading.Event(), {}
+
+        def answer(request):
+            is_late = request.body == b"v\n8\n" and "k=2" in key_of(request)
+            if is_late and not killed:
+                has_first.wait(WAIT_S)
+                self.assert_ok(self.code(code))
+            result = self.usual(request)
+            if is_late and not killed:
+                killed.update(self.objects)
+            if request.body == b"v\n8\n":
+                has_first.set()
+            return result
+        self.server.answer = answer
+        return self.code(update(8, [1, 2])), killed
+
+    def test_an_overtaken_update_leaves_no_mixture(self):
+        for keys in [1, 2], [0, 1, 2]:
+            with self.subTest(keys):
+                done, self.objects = self.overtake_update(
+                    update(len(keys), keys))
+                self.assertEqual(self.version(), len(keys))
+                self.assert_fails(done, "at the same time")
+
+    def test_an_update_of_some_keys_does_not_complete_another(self):
+        _, self.objects = self.overtake_update(update(9, [1, 3]))
+        self.assertIn("only some of the files", self.version())
+        self.assert_ok(self.code(update(4, [0, 1, 2, 3])))
+        self.assertEqual((self.version(), len(self.objects)), (4, 4))
+
+    def test_updates_of_disjoint_keys_may_overlap(self):
+        self.assert_ok(self.overtake_update(update(9, [0, 3]))[0])
+        self.assert_prints(READS[0] + " | csv | map(.v)", "9\n8\n8\n9")
+
+    def test_an_update_is_repeated_with_few_rights_or_features(self):
+        for status, is_refused in [
+                (501, lambda it: "if-match" in it.headers),
+                (403, lambda it: it.method in ("GET", "HEAD")),
+                (403, lambda it: it.method in ("GET", "HEAD") and key_of(it))]:
+            for broken in "k=2", "nothing":
+                self.server.answer = lambda it: (
+                    Answer(400) if broken in key_of(it) else
+                    Answer(status) if is_refused(it) else self.usual(it))
+                self.assertEqual(self.code(update(2, [1, 2])).status,
+                                 broken == "k=2")
+            self.server.answer = self.usual
+            self.assertEqual(self.version(), 2)
+
+    def test_an_update_may_end_at_any_step_of_a_read(self):
+        *_, half, _, whole = self.states_during(update(2, [1, 2]))
+        for step in range(4):
+            self.objects = half
+            self.interrupt_at(step, lambda: setattr(self, "objects", whole))
+            self.assertEqual(self.version(), 2)
+
     def test_the_folder_of_one_key_is_replaced_or_refused(self):
         one_key = ('[{v: 9}] | http.save("s3://b/t.csv/k=1", format: "csv", '
                    f"{REPLACE})")
@@ -198,6 +265,49 @@ class Requests(BucketTest):
             self.assert_prints(f'http.files("s3://b/t/") | parquet | {end}',
                                answer)
             self.assertEqual(self.take_fetched(), {"t/day=70/p.parquet"})
+
+    @unittest.skipUnless(shell.HAS_DUCKDB, "needs duckdb")
+    def test_whole_rows_of_one_version_need_no_other_footer(self):
+        self.assert_ok(self.code(save(9, REPLACE, "t.parquet")))
+        self.assert_prints('print(http.files("s3://b/t.parquet/") | parquet'
+                           " | filter(r => r.k == 7) | list)",
+                           "[{v: 9, k: 7}]")
+        self.assertEqual(len(self.take_fetched()), 1)
+
+    def assert_filters(self, reader, test, expected):
+        for key, data in self.objects.items():
+            pathlib.Path(self.path(key)).parent.mkdir(0o777, True, True)
+            self.write(key, data)
+        for source in 'files("t")', 'http.files("s3://b/t/")':
+            self.assert_prints(f"print({source} | {reader} | withKeys"
+                               f" | filter(r => {test}) | list | toJson)",
+                               json.dumps(expected, separators=",:"))
+
+    def test_text_files_are_skipped_by_their_keys(self):
+        for reader, data in [("csv({n: Int?})", b"m,n\r\n0,1\r\n"),
+                             ("tsv({n: Int})", gzip.compress(b"n\n1\n")),
+                             ("json({n: Int})", b'{"n": 1, "k": 5}\n'),
+                             ("json", b'{"n": 1}\n')]:
+            with self.subTest(reader):
+                self.objects = {f"t/k={k:02}/a": data for k in range(100)}
+                self.take_fetched()
+                self.assert_filters(reader, "r.k == 70", [{"n": 1, "k": "70"}])
+                self.assertEqual(self.take_fetched(), {"t/k=70/a"})
+                self.assert_prints(
+                    f'http.files("s3://b/t/") | {reader} | withKeys'
+                    " | filter(r => r.k in [20, 90]) | sumBy(.n)", "2")
+                self.assertEqual(len(self.take_fetched()), 2)
+                self.assert_filters(reader, "r.k == 700", [])
+
+    def test_text_files_that_affect_the_answer_are_not_skipped(self):
+        for reader, first, second, row in [
+                ("csv", b"n\n01001\n", b"n\n12345\n", {"n": "12345"}),
+                ("csv({n: Int})", b"n\n1\n", b"5\n", {"n": 5}),
+                ("csv({k: Int})", b"k\n2\n", b"k\n1\n", {}),
+                ("json", b'{"k": 2}\n', b'{"k": 1}\n', {})]:
+            with self.subTest(reader):
+                self.objects = {"t/k=1/a": first, "t/k=2/a": second}
+                self.assert_filters(reader, "r.k == 2", [row | {"k": 2}])
 
 
 if __name__ == "__main__":
