@@ -5,7 +5,7 @@
 #include "kernel/assist/place.h"
 #include "kernel/base/utf8.h"
 #include "kernel/data/rows.h"
-#include "kernel/words/csv/table_cells.h"
+#include "kernel/formats/csv/table_cells.h"
 
 namespace m31::assist {
 

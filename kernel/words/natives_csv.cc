@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "kernel/vm/held.h"
-#include "kernel/words/csv/table_stream.h"
+#include "kernel/formats/csv/table_stream.h"
 
 namespace m31::words {
 namespace {

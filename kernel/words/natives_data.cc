@@ -16,7 +16,7 @@
 #include "kernel/vm/held.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/short_text.h"
-#include "kernel/words/json/direct_json.h"
+#include "kernel/formats/json/direct_json.h"
 #include "kernel/words/streams/row_columns.h"
 #include "kernel/words/streams/text_job.h"
 

@@ -2,8 +2,8 @@
 #include "kernel/data/json_events.h"
 #include "kernel/vm/fibril.h"
 #include "kernel/vm/layout.h"
-#include "kernel/words/json/heap_json.h"
-#include "kernel/words/json/json_lines.h"
+#include "kernel/formats/json/heap_json.h"
+#include "kernel/formats/json/json_lines.h"
 #include "kernel/words/streams/record_stream.h"
 #include "kernel/words/text/text_decoder.h"
 

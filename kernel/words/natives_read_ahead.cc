@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <vector>
 
+#include "kernel/formats/last_row.h"
 #include "kernel/vm/warning_hold.h"
 #include "kernel/words/flows/effectless_host.h"
-#include "kernel/words/last_row.h"
 #include "kernel/words/streams/record_stream.h"
 
 namespace m31::words {

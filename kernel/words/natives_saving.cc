@@ -3,13 +3,13 @@
 
 #include "kernel/base/utf8.h"
 #include "kernel/data/codec.h"
+#include "kernel/formats/saving/folder_keys.h"
+#include "kernel/formats/saving/row_fields.h"
+#include "kernel/formats/saving/saver.h"
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/ops.h"
 #include "kernel/words/flows/mapper.h"
 #include "kernel/words/part_files/exchanged_save.h"
-#include "kernel/words/saving/folder_keys.h"
-#include "kernel/words/saving/row_fields.h"
-#include "kernel/words/saving/saver.h"
 #include "kernel/words/streams/bytes_result.h"
 #include "kernel/words/streams/record_stream.h"
 

@@ -61,7 +61,7 @@ class Reader:
         return str(self.take(self.count()), "utf-8", "surrogateescape")
 
     def column_with_notes(self, rows: int) -> Column:
-        """See kernel/words/python/column_builder.h for the notes."""
+        """See kernel/formats/python/column_builder.h for the notes."""
         start, column = self.at, self.column(rows)
         while self.at < len(self.frame):
             noted = self.columns[start + self.count()]

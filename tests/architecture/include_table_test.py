@@ -36,7 +36,8 @@ RUNTIME_LAYERS = {
 # The folders of each part, as its README lists them: a file includes only its own folder and those before it. "" is the part's top.
 ORDER = {
     "kernel": ["base", "syntax", "types", "calendar", "data", "code", "code/flows", "code/typed", "vm", "jit", "words/text", "words/streams", "words/regex",
-               "words/csv", "words/json", "words/saving", "words/parquet", "words/python", "words/programs", "words/flows", "words/keyed", "words/typed", "words/exchange", "words/sorting", "words/partitions", "words/shards", "words/part_files", "words",
+               "words/csv", "words/json", "formats/csv", "formats/json", "formats/saving", "formats/parquet", "formats/python", "formats/columns", "formats",
+               "words/programs", "words/flows", "words/keyed", "words/typed", "words/exchange", "words/sorting", "words/partitions", "words/shards", "words/part_files", "words",
                "checker", "checker/infer", "shipping", "assist"],
     "runtime": ["", *(f"{layer}/{folder}".rstrip("/") for layer, folders in RUNTIME_LAYERS.items() for folder in folders)],
     "shell": ["editor", "", "prompt", "top", "tools", "lsp"],
@@ -198,7 +199,7 @@ class IncludeTable(unittest.TestCase):
             ("runtime/a.cc", "", "no folder"),
             ("runtime/drivers/ftp/a.cc", "", "no folder"),
             ("runtime/drivers/a.cc", '#include "runtime/drivers/store/fs.h"\n', "comes after"),
-            ("kernel/words/text/a.cc", '#include "kernel/words/csv/table_form.h"\n', "comes after"),
+            ("kernel/words/text/a.cc", '#include "kernel/formats/csv/table_form.h"\n', "comes after"),
             ("kernel/words/a.cc", '#include "kernel/checker/program.h"\n', "comes after"),
             ("kernel/checker/a.h", heading + '#include "kernel/checker/infer/inference.h"\n', "comes after"),
             ("shell/editor/a.cc", '#include "shell/tools/tools.h"\n', "comes after"),

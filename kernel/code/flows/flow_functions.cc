@@ -301,7 +301,7 @@ const FnInstance* FlowFunctions::in_order(const FlowChain& chain, const FnInstan
   if (const auto known = by_identity_.find(identity); known != by_identity_.end()) return known->second;
   const Expr& last = chain.middle.empty() ? *chain.head : *chain.middle.back();
   // Whoever looks for the reader behind a stream knows that `filter` changes no row, and that `withKeys` only adds
-  // columns (kernel/words/natives_row_source.cc).
+  // columns (kernel/formats/natives_row_source.cc).
   const char* const name = chain.keeps_rows() ? "filter" : chain.keeps_rows(true) ? "withKeys" : "map";
   FnInstance& function = add(stage_function(name, {}, operand_types(chain), last.type), std::move(identity), chain);
   const FnInstance* const collector = collector_of(function, sieve, chain);

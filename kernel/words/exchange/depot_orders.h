@@ -72,7 +72,7 @@ struct Start {
   bool is_for_owner = false;
   Arrangement arrangement;
   KeyBounds bounds;
-  std::string permit;  // With this, a task writes its rows (kernel/words/saving/parts_elsewhere.h).
+  std::string permit;  // With this, a task writes its rows (kernel/formats/saving/parts_elsewhere.h).
   // These are only sent if they have changed since the depot's last task.
   std::optional<std::vector<Source>> sources;
   std::optional<std::string_view> job;

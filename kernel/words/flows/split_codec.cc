@@ -4,14 +4,14 @@
 
 #include "kernel/data/codec.h"
 #include "kernel/data/compression.h"
+#include "kernel/formats/csv/table_state.h"
+#include "kernel/formats/json/json_lines.h"
+#include "kernel/formats/parquet/parquet_stream.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/state_code.h"
 #include "kernel/vm/verify.h"
-#include "kernel/words/csv/table_state.h"
 #include "kernel/words/flows/counted_texts.h"
 #include "kernel/words/flows/part_packing.h"
-#include "kernel/words/json/json_lines.h"
-#include "kernel/words/parquet/parquet_stream.h"
 
 namespace m31::words {
 namespace {

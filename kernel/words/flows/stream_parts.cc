@@ -2,13 +2,13 @@
 
 #include <algorithm>
 
+#include "kernel/formats/csv/table_stream.h"
+#include "kernel/formats/json/json_lines.h"
+#include "kernel/formats/parquet/parquet_stream.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/lazy_stream.h"
 #include "kernel/vm/ops.h"
-#include "kernel/words/csv/table_stream.h"
 #include "kernel/words/flows/flow_run.h"
-#include "kernel/words/json/json_lines.h"
-#include "kernel/words/parquet/parquet_stream.h"
 #include "kernel/words/streams/text_stage.h"
 
 namespace m31::words {

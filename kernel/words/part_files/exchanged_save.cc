@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "kernel/data/codec.h"
-#include "kernel/words/saving/row_fields.h"
+#include "kernel/formats/saving/row_fields.h"
 
 namespace m31::words {
 namespace {

@@ -2,9 +2,9 @@
 // and Parquet types depend on all rows, so depots only write the parts once the owner's encoder has seen all summaries.
 #pragma once
 
+#include "kernel/formats/saving/parts_elsewhere.h"
+#include "kernel/formats/saving/row_encoder.h"
 #include "kernel/words/exchange/task_repeater.h"
-#include "kernel/words/saving/parts_elsewhere.h"
-#include "kernel/words/saving/row_encoder.h"
 #include "kernel/words/streams/native_state.h"
 
 namespace m31::words {

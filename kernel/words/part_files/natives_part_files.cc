@@ -1,8 +1,8 @@
 // The native functions with which share/m31/saving_words.m31 lets depots write part files.
 #include "kernel/data/codec.h"
+#include "kernel/formats/saving/saver.h"
 #include "kernel/words/part_files/exchanged_save.h"
 #include "kernel/words/part_files/sorted_rows_job.h"
-#include "kernel/words/saving/saver.h"
 #include "kernel/words/sorting/stream_sorter.h"
 #include "kernel/words/streams/run_report.h"
 

@@ -2,9 +2,9 @@
 
 #include "kernel/code/code.h"
 #include "kernel/data/codec.h"
+#include "kernel/formats/saving/row_encoder.h"
+#include "kernel/formats/saving/row_fields.h"
 #include "kernel/words/flows/attempt.h"
-#include "kernel/words/saving/row_encoder.h"
-#include "kernel/words/saving/row_fields.h"
 #include "kernel/words/sorting/item_records.h"
 
 namespace m31::words {

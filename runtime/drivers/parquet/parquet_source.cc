@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "kernel/data/codec.h"
-#include "kernel/words/parquet/file_columns.h"
+#include "kernel/formats/parquet/file_columns.h"
 #include "runtime/drivers/parquet/batch_source.h"
 #include "runtime/drivers/sources/file_pruning.h"
 #include "runtime/drivers/tables/table_folder.h"

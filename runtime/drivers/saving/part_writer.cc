@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "kernel/data/codec.h"
-#include "kernel/words/saving/row_widener.h"
+#include "kernel/formats/saving/row_widener.h"
 #include "runtime/sidecars/plugins/duck/duck_frames.h"
 
 namespace m31::runtime {

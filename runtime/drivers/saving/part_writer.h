@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "kernel/words/saving/saved_part.h"
+#include "kernel/formats/saving/saved_part.h"
 #include "runtime/drivers/saving/parquet_writer.h"
 #include "runtime/drivers/saving/save_target.h"
 

@@ -4,7 +4,7 @@
 
 #include <memory>
 
-#include "kernel/words/saving/parts_elsewhere.h"
+#include "kernel/formats/saving/parts_elsewhere.h"
 #include "runtime/drivers/saving/save_target.h"
 #include "runtime/drivers/sh/sh_driver.h"
 

@@ -12,7 +12,7 @@
 #include <optional>
 
 #include "kernel/vm/fibril.h"
-#include "kernel/words/saving/folder_keys.h"
+#include "kernel/formats/saving/folder_keys.h"
 #include "runtime/base/concurrency/progress_text.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/terminal_loan.h"

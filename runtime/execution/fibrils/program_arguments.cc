@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "kernel/data/rows.h"
-#include "kernel/words/saving/row_fields.h"
+#include "kernel/formats/saving/row_fields.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/sh/program_environment.h"
 #include "runtime/execution/fibrils/fibril_record.h"

@@ -2,7 +2,7 @@
 
 #include <new>
 
-#include "kernel/words/last_row.h"
+#include "kernel/formats/last_row.h"
 #include "runtime/execution/inspect/error_report.h"
 #include "runtime/execution/scheduler/session_state.h"
 

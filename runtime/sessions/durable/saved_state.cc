@@ -1,8 +1,8 @@
 #include "runtime/sessions/durable/saved_state.h"
 
 #include "kernel/data/codec.h"
+#include "kernel/formats/saving/saver.h"
 #include "kernel/vm/saved_state.h"
-#include "kernel/words/saving/saver.h"
 #include "runtime/cluster/offload/turn_state.h"
 #include "runtime/drivers/hidden_variables.h"
 #include "runtime/drivers/store/record_flow.h"

@@ -6,9 +6,9 @@
 #include <fstream>
 
 #include "kernel/assist/place.h"
+#include "kernel/formats/csv/table_form.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/map_ops.h"
-#include "kernel/words/csv/table_form.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/store/fs.h"
 #include "runtime/drivers/store/stored_driver.h"

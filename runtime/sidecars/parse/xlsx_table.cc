@@ -8,7 +8,7 @@
 
 #include "kernel/base/utf8.h"
 #include "kernel/data/moment.h"
-#include "kernel/words/csv/table_form.h"
+#include "kernel/formats/csv/table_form.h"
 #include "runtime/sidecars/parse/xlsx_sheet.h"
 
 namespace m31::runtime {

@@ -1,0 +1,351 @@
+// A table column by column (column_lists.h) to and from its rows, and from a csv stream: what the functions of
+// share/m31/table_words.m31 work on.
+#include <fmt/format.h>
+
+#include <charconv>
+#include <unordered_map>
+
+#include "kernel/base/memory.h"
+#include "kernel/data/packed_table.h"
+#include "kernel/data/rows.h"
+#include "kernel/formats/columns/column_lists.h"
+#include "kernel/formats/csv/table_stream.h"
+#include "kernel/vm/cell_box.h"
+#include "kernel/vm/empty_table.h"
+#include "kernel/vm/held.h"
+#include "kernel/vm/key_rules.h"
+#include "kernel/vm/map_ops.h"
+#include "kernel/vm/ops.h"
+#include "kernel/vm/value_ops.h"
+#include "kernel/vm/work.h"
+#include "kernel/words/streams/native_state.h"
+
+namespace m31::words {
+namespace {
+
+using types::Type;
+using types::TypeKind;
+using vm::Held;
+using vm::Root;
+
+constexpr std::size_t discarded_cells = 1 << 18;
+
+void add_empty_columns(vm::Heap& heap, Root& table, const Type* row, std::size_t count = 0) {
+  if (!row) return;
+  for (const std::string_view name : types::field_names(row)) column_named(heap, table, name, count);
+}
+
+// Returns the type of the rows if they are records of Anys that all have it, and otherwise null.
+const Type* common_row_type(const Type* item, Slot rows) {
+  if (vm::list_count(rows) == 0) return nullptr;
+  const Type* const type = vm::held(item, vm::list_at(rows, 0)).type;
+  const auto has_type = [&](Slot row) { return cancellable_work(sizeof(vm::Box)), vm::held(item, row).type == type; };
+  return type->kind == TypeKind::record && !type->args.empty() && std::ranges::all_of(type->args, vm::is_boxed) &&
+                 std::all_of(vm::items_of(rows), vm::items_of(rows) + vm::list_count(rows), has_type)
+             ? type
+             : nullptr;
+}
+
+NativeStatus split_like_rows(NativeCall& call, const Type* type) {
+  const std::size_t count = vm::list_count(call.args[0]), width = type->args.size();
+  Root table(call.heap, vm::make_map(call.heap, true, true, width));
+  for (const std::string_view name : type->names) {
+    const Root key(call.heap, vm::make_string(call.heap, name));
+    const Slot cells = list_of_nones(call.heap, count);
+    vm::map_append(call.heap, table, {vm::hash_text(name), key.get(), cells});
+  }
+  for (std::size_t i = 0; i < count; ++i) {
+    vm::note_cancellable_work(cell_work * width);
+    const Slot* cell = &vm::field_slot(vm::held(call.types[0]->args[0], vm::list_at(call.args[0], i)).value, 0);
+    for (const vm::MapEntry& column : vm::entries_of(table.get())) vm::share(vm::items_of(column.value)[i] = *cell++);
+  }
+  return done(call, table.get());
+}
+
+// args: the rows, the word that asks.
+NativeStatus split_rows(NativeCall& call) {
+  if (const Type* const type = common_row_type(call.types[0]->args[0], call.args[0]))
+    return split_like_rows(call, type);
+  const std::size_t count = vm::list_count(call.args[0]);
+  Root table(call.heap, vm::make_map(call.heap, true, true, 0));
+  if (const Type* const item = call.types[0]->args[0]; count == 0)
+    add_empty_columns(call.heap, table, item->kind == TypeKind::any ? vm::row_type_of_empty(call.args[0]) : item);
+  const Type* last = nullptr;
+  std::vector<std::size_t> places;
+  for (std::size_t i = 0; i < count; ++i) {
+    const auto row = [&] { return vm::held(call.types[0]->args[0], vm::list_at(call.args[0], i)); };
+    const auto put = [&](std::size_t place, Slot cell) { vm::items_of(column_at(table.get(), place))[i] = cell; };
+    const Type* const type = row().type;
+    if (type->kind == TypeKind::map) {
+      for (std::size_t e = 0; e < vm::entries_of(row().value).size(); ++e) {
+        vm::note_cancellable_work(cell_work);
+        if (!vm::entries_of(row().value)[e].hash) continue;
+        const Held key = vm::held(type->args[0], vm::entries_of(row().value)[e].key);
+        const std::size_t place =
+            key.type->kind == TypeKind::string
+                ? column_named(call.heap, table, vm::text_of(key.value), count)
+                : column_named(call.heap, table, data::display(key.type, vm::read(key.type, key.value)), count);
+        put(place, shared_box(call.heap, type->args[1], vm::entries_of(row().value)[e].value));
+      }
+      continue;
+    }
+    if (type->kind == TypeKind::none) continue;
+    if (type != last && !data::has_cells(type))
+      return call.raise(
+          ErrorKind::type_error,
+          fmt::format(
+              "`{}` takes rows, such as records: item {} is {}{}", vm::text_of(call.args[1]), i, types::show(type),
+              type->kind == TypeKind::list ? "; add `flatten` before it to get the items of a JSON array" : ""));
+    const auto fields = vm::field_types(type, 0);
+    if (std::exchange(last, type) != type) {
+      places.clear();
+      for (std::size_t f = 0; f < fields.size(); ++f)
+        places.push_back(column_named(
+            call.heap, table,
+            type->kind == TypeKind::tuple ? fmt::format("column {}", f + 1) : std::string(data::cell_names(type)[f]),
+            count));
+    }
+    vm::note_cancellable_work(cell_work * fields.size());
+    Root record(call.heap, row().value);
+    for (std::uint32_t f = 0; f < fields.size(); ++f)
+      put(places[f], shared_box(call.heap, fields[f], vm::field_slot(record.get(), f)));
+  }
+  return done(call, table.get());
+}
+
+// REQUIRES: no entry was removed. If it `consumes` them, nobody reads the columns afterwards: their pages become rows.
+template <bool consumes>
+NativeStatus zip_columns(NativeCall& call) {
+  std::vector<std::string_view> names;
+  names.reserve(vm::entries_of(call.args[0]).size());
+  for (const vm::MapEntry& entry : vm::entries_of(call.args[0])) {
+    if (!entry.hash || names.size() == data::table_columns_max)
+      return call.raise(ErrorKind::limit_exceeded, "a table can have at most 16,384 columns");
+    names.push_back(vm::text_of(entry.key));
+    if (const std::size_t first = vm::list_count(column_at(call.args[0], 0)); vm::list_count(entry.value) != first)
+      return call.raise(ErrorKind::value_error,
+                        fmt::format("the columns differ in length: `{}` has {}, `{}` has {}", names[0], first,
+                                    names.back(), vm::list_count(entry.value)));
+  }
+  const std::size_t width = names.size(), count = width ? vm::list_count(column_at(call.args[0], 0)) : 0;
+  // Each group of a table asks for the same type, and finding one takes a lock.
+  thread_local const Type* last_type = nullptr;
+  if (!last_type || !std::ranges::equal(last_type->names, names))
+    last_type = types::record_of(names, std::vector(width, types::basic(TypeKind::any)));
+  const Type* const type = last_type;
+  if (count == 0) return done(call, vm::make_empty_table(call.heap, width ? type : nullptr));
+  Root rows(call.heap, list_of_nones(call.heap, count));
+  vm::make_room_to_keep(call.heap, count * (sizeof(vm::Box) + 8 + 8 * width));
+  for (std::size_t i = 0; i < count; ++i) {
+    vm::note_cancellable_work(cell_work * width);
+    const Slot row = vm::make_row_record(call.heap, type);
+    Slot* field = &vm::field_slot(row, 0);
+    for (const vm::MapEntry& column : vm::entries_of(call.args[0])) vm::share(*field++ = vm::list_at(column.value, i));
+    const Slot box = vm::make_box(call.heap, type->id, row, true);
+    vm::items_of(rows.get())[i] = box;
+    if (consumes && (i + 1) % discarded_cells == 0)
+      for (const vm::MapEntry& column : vm::entries_of(call.args[0]))
+        discard_pages(vm::items_of(column.value), sizeof(Slot) * i);
+  }
+  return done(call, rows.get());
+}
+
+// args: an Any. The result is a copy of its Map, so no name is hashed again.
+NativeStatus plain_columns(NativeCall& call) {
+  const Held given = vm::held(call.args[0]);
+  const auto is_column = [](const vm::MapEntry& entry) {
+    return entry.hash && vm::held(entry.value).type->kind == TypeKind::list;
+  };
+  if (given.type->kind != TypeKind::map || given.type->args[0]->kind != TypeKind::string ||
+      given.type->args[1]->kind != TypeKind::any || !std::ranges::all_of(vm::entries_of(given.value), is_column))
+    return done(call, vm::make_map(call.heap, true, true, 0));
+  vm::share(given.value);
+  const Root table(call.heap, vm::own(call.heap, given.value));
+  for (std::size_t i = 0; i < vm::entries_of(table.get()).size(); ++i) {
+    const Type* const item = vm::held(column_at(table.get(), i)).type->args[0];
+    const Root list(call.heap, vm::held(column_at(table.get(), i)).value);
+    const Root cells(call.heap, vm::is_boxed(item) ? list.get() : list_of_nones(call.heap, vm::list_count(list.get())));
+    for (std::size_t k = 0; !vm::is_boxed(item) && k < vm::list_count(list.get()); ++k) {
+      vm::note_cancellable_work(cell_work);
+      const Slot cell = shared_box(call.heap, item, vm::list_at(list.get(), k));
+      vm::items_of(cells.get())[k] = cell;
+    }
+    vm::share(column_at(table.get(), i) = cells.get());
+  }
+  return done(call, table.get());
+}
+
+// If it returns True, the caller goes on to read the rows without a loop.
+NativeStatus is_csv(NativeCall& call) {
+  auto* const table = native_object<TableStream>(call.args[0]);
+  if (table) table->begin_reading(call.fibril);
+  return done(call, table != nullptr);
+}
+
+// Texts and small numbers come again and again.
+Slot cached_cell(vm::Heap& heap, Root& cache, const Cell& cell) {
+  const bool is_text = cell.state == Cell::State::text && (cell.format & cell_with_origin) == 0;
+  if (!is_text && (cell.state != Cell::State::integer || cell.format != data::plain_cell ||
+                   static_cast<std::uint64_t>(cell.integer) >= shared_boxes / 2))
+    return boxed_cell(heap, cell);
+  const std::size_t place =
+      is_text ? shared_boxes / 2 + (vm::hash_text(cell.text) >> 50) % (shared_boxes / 2) : cell.integer;
+  Slot box = vm::list_at(cache.get(), place);
+  if (box &&
+      (!is_text || (vm::cell_format(box) == cell.format && vm::text_of(vm::as<vm::Box>(box)->value) == cell.text)))
+    return box;
+  box = boxed_cell(heap, cell);
+  vm::share(box);
+  return vm::items_of(cache.get())[place] = box;
+}
+
+// args: the rows, whether `typed` gets the columns.
+NativeStatus read_columns(NativeCall& call) {
+  enum : std::uint32_t { of_stream, of_table, of_cache, of_count, slots };
+  if (!resumed(call)) {
+    suspend_with(call, slots, 3);
+    state_slot(call, of_table) = vm::make_map(call.heap, true, true, 0);
+    state_slot(call, of_cache) = list_of_nones(call.heap, shared_boxes);
+  }
+  auto* const stream = native_object<TableStream>(state_slot(call, of_stream));
+  if (!stream) return call.raise(ErrorKind::type_error, "this is not a stream of CSV rows");
+  if (call.args[1]) stream->expect_typed();
+  stream->was_read_by_cells = true;
+  Root table(call.heap, state_slot(call, of_table)), cache(call.heap, state_slot(call, of_cache));
+  const Type* last = nullptr;
+  std::vector<std::size_t> places;
+  do {
+    bool found = false;
+    if (const NativeStatus status = stream->read_next(call, found); status != NativeStatus::done) return status;
+    stream->use.note(found);
+    if (!found) {
+      // A file without rows has columns too.
+      add_empty_columns(call.heap, table, stream->row_type(), state_slot(call, of_count));
+      return done(call, table.get());
+    }
+    const std::size_t before = state_slot(call, of_count)++;
+    stream->note_place(before);
+    vm::make_room_to_keep(call.heap, vm::large_bytes, before * stream->all_cells().size() * sizeof(vm::Box));
+    if (std::exchange(last, stream->row_type()) != stream->row_type()) {
+      places.clear();
+      for (const std::string_view name : types::field_names(last))
+        places.push_back(column_named(call.heap, table, name, before));
+    }
+    for (std::size_t i = 0; i < places.size(); ++i) {
+      const Slot cell = cached_cell(call.heap, cache, stream->all_cells()[i]);
+      append_cell(call.heap, column_at(table.get(), places[i]), cell);
+    }
+  } while (call.fuel >= 0);
+  return NativeStatus::again;
+}
+
+NativeStatus is_missing(NativeCall& call) { return done(call, vm::is_missing_number(call.args[0])); }
+
+// args: a List[Any].
+NativeStatus are_words_missing(NativeCall& call) { return done(call, are_words_missing_in(call.args[0])); }
+
+// args: a row, and a Map[String, String?] with the new name of some columns, or None for those to leave out.
+NativeStatus reshape_row(NativeCall& call) {
+  const auto row = [&] { return vm::held(call.args[0]); };
+  const Type* const type = row().type;
+  const bool is_map = type->kind == TypeKind::map && type->args[0]->kind == TypeKind::string;
+  if (!is_map && (!data::has_cells(type) || type->kind == TypeKind::tuple))
+    return call.raise(ErrorKind::type_error, "a row must be a record or a Map, not " + types::show(type));
+  const std::size_t width = is_map ? vm::entries_of(row().value).size() : data::cell_names(type).size();
+  vm::note_cancellable_work(cell_work * width);
+  std::vector<std::string_view> names;
+  std::vector<std::uint32_t> kept;
+  for (std::uint32_t i = 0; i < width; ++i) {
+    if (is_map && !vm::entries_of(row().value)[i].hash) continue;
+    const std::string_view name = is_map ? vm::text_of(vm::entries_of(row().value)[i].key) : data::cell_names(type)[i];
+    const vm::MapEntry* const change = vm::map_find_text(call.args[1], name);
+    if (change && !change->value) continue;
+    names.push_back(change ? vm::text_of(vm::held(change->value).value) : name);
+    kept.push_back(i);
+  }
+  std::vector<std::string_view> sorted = names;
+  std::ranges::sort(sorted);
+  if (const auto twice = std::ranges::adjacent_find(sorted); twice != sorted.end())
+    return call.raise(ErrorKind::value_error, fmt::format("renameColumns: two columns would be called `{}`", *twice));
+  const Type* const any = types::basic(TypeKind::any);
+  const Type* const made_type =
+      is_map ? types::map_of(type->args[0], any) : types::record_of(names, std::vector(names.size(), any));
+  const std::vector<std::string> keys(names.begin(), is_map ? names.end() : names.begin());
+  Root made(call.heap,
+            is_map ? vm::make_map(call.heap, true, true, keys.size()) : vm::make_record(call.heap, made_type, 0));
+  for (std::uint32_t i = 0; i < kept.size(); ++i) {
+    if (is_map) {
+      const Slot cell = shared_box(call.heap, type->args[1], vm::entries_of(row().value)[kept[i]].value);
+      vm::map_put_text(call.heap, made, keys[i], cell);
+    } else {
+      const Slot cell = shared_box(call.heap, vm::field_types(type, 0)[kept[i]], vm::field_slot(row().value, kept[i]));
+      vm::field_slot(made.get(), i) = cell;
+    }
+  }
+  return done(call, vm::make_box(call.heap, made_type->id, made.get(), true));
+}
+
+// args: a row, and a List[String]. Returns the first of these names that the row has, or None.
+NativeStatus shared_field(NativeCall& call) {
+  const Held row = vm::held(call.args[0]);
+  const bool is_map = row.type->kind == TypeKind::map && row.type->args[0]->kind == TypeKind::string;
+  for (std::size_t i = 0; i < vm::list_count(call.args[1]); ++i) {
+    vm::note_cancellable_work(cell_work);
+    const Slot name = vm::list_at(call.args[1], i);
+    if (is_map ? vm::map_find_text(row.value, vm::text_of(name)) != nullptr
+               : types::field_index(row.type, vm::text_of(name)) >= 0)
+      return done(call, shared_box(call.heap, types::basic(TypeKind::string), name));
+  }
+  return done(call, 0);
+}
+
+// args: two lists of keys. Returns a code of the first, such as 09, whose number is in the second, or None.
+NativeStatus code_among_numbers(NativeCall& call) {
+  const std::span codes(vm::items_of(call.args[0]), vm::list_count(call.args[0]));
+  const std::span numbers(vm::items_of(call.args[1]), vm::list_count(call.args[1]));
+  const auto first = std::ranges::find_if(numbers, [](Slot key) { return key && !vm::is_missing_cell(key); });
+  if (first == numbers.end() || vm::held(*first).type->kind != TypeKind::int_) return done(call, 0);
+  std::unordered_map<Slot, Slot> by_number;
+  for (const Slot key : codes) {
+    cancellable_work(sizeof(vm::Box));
+    if (!data::is_code_cell(vm::cell_format(key))) continue;
+    const std::string_view text = vm::text_of(vm::held(key).value);
+    if (std::int64_t number = 0;
+        std::from_chars(text.begin(), text.end(), number).ptr == text.end() && text.size() < 19)
+      by_number.emplace(number, key);
+  }
+  for (std::size_t i = 0; i < numbers.size() && !by_number.empty(); ++i) {
+    cancellable_work(sizeof(vm::Box));
+    const Held key = vm::held(numbers[i]);
+    if (const auto found = by_number.find(key.value); found != by_number.end() && key.type->kind == TypeKind::int_)
+      return vm::share(found->second), done(call, found->second);
+  }
+  return done(call, 0);
+}
+
+// args: the message.
+NativeStatus warn_of_table(NativeCall& call) {
+  vm::warn(call.fibril, std::string(vm::text_of(call.args[0])));
+  return done(call, 0);
+}
+
+constexpr vm::NativeEntry columns_entries[] = {{"columns.split", split_rows},
+                                               {"columns.zip", zip_columns<false>},
+                                               {"columns.consume", zip_columns<true>},
+                                               {"columns.plain", plain_columns},
+                                               {"columns.isCsv", is_csv},
+                                               {"columns.read", read_columns},
+                                               {"columns.isMissing", is_missing},
+                                               {"columns.areWordsMissing", are_words_missing},
+                                               {"columns.reshape", reshape_row},
+                                               {"columns.sharedField", shared_field},
+                                               {"columns.codeAmong", code_among_numbers},
+                                               {"columns.warn", warn_of_table}};
+
+}  // namespace
+}  // namespace m31::words
+
+namespace m31::vm {
+extern const NativeTable columns_natives;
+const NativeTable columns_natives = words::columns_entries;
+}  // namespace m31::vm

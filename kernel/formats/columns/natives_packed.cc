@@ -1,0 +1,205 @@
+// Tables to and from their packed form (kernel/data/packed_table.h), in which they reach SQLite and workbooks.
+#include <fmt/format.h>
+
+#include <unordered_map>
+
+#include "kernel/base/utf8.h"
+#include "kernel/data/column_names.h"
+#include "kernel/data/moment.h"
+#include "kernel/data/packed_table.h"
+#include "kernel/formats/columns/column_lists.h"
+#include "kernel/vm/cell_box.h"
+#include "kernel/vm/work.h"
+#include "kernel/words/streams/record_stream.h"
+
+namespace m31::words {
+namespace {
+
+using types::TypeKind;
+using Packed = data::PackedCell;
+
+// How the cells of one column are packed.
+class ColumnPacker {
+ public:
+  // `query` is in lower case.
+  ColumnPacker(Slot column, std::string_view query) : column_(column) {
+    for (std::size_t i = 0; i < vm::list_count(column); ++i) {
+      cancellable_work(sizeof(vm::Box));
+      const Slot cell = vm::list_at(column, i);
+      const types::Type* const type = vm::held(cell).type;
+      has_values_ = has_values_ || (cell && type->kind != TypeKind::string);
+      if (vm::cell_format(cell) == data::label_cell) note_label(cell);
+      if (type->kind == TypeKind::string) note_string(vm::text_of(vm::held(cell).value));
+      if (vm::cell_format(cell) != data::kept_text) continue;
+      // A query that compares with the string 'true' was written for a column of strings.
+      if (type->kind == TypeKind::boolean) keeps_texts_ = query.contains("'true'") || query.contains("'false'");
+      if (data::is_moment(type) && !has_spelt_dates_) {
+        vm::CellText room;
+        has_spelt_dates_ = vm::text_of_cell(cell, room) != data::iso_of(type, vm::read(type, vm::held(cell).value));
+      }
+    }
+    keeps_texts_ = keeps_texts_ || (has_versions_ && !labels_.empty());
+  }
+
+  bool has_spelt_dates() const { return has_spelt_dates_; }
+
+  Packed pack(std::size_t row, std::string& room) const {
+    const Slot cell = row < vm::list_count(column_) ? vm::list_at(column_, row) : 0;
+    if (!cell || (has_values_ && vm::is_missing_cell(cell))) return {};
+    if (vm::CellText unused; keeps_texts_ && data::keeps_text(vm::cell_format(cell)))
+      return {Packed::Kind::text, 0, vm::text_of_cell(cell, unused)};
+    const auto [type, value] = vm::held(cell);
+    switch (type->kind) {
+      case TypeKind::int_:
+        return {Packed::Kind::integer, value};
+      case TypeKind::float_:
+        return {Packed::Kind::real, value};
+      case TypeKind::boolean:
+        return {Packed::Kind::boolean, value};
+      case TypeKind::duration:
+        return {Packed::Kind::duration, value};
+      case TypeKind::string:
+        return {Packed::Kind::text, 0, vm::text_of(value)};
+      case TypeKind::bytes:
+        return {Packed::Kind::bytes, 0, vm::text_of(value)};
+      default:
+        room = data::display(type, vm::read(type, value));
+        return {data::is_time(type)     ? Packed::Kind::time
+                : data::is_moment(type) ? Packed::Kind::day
+                                        : Packed::Kind::text,
+                0, room};
+    }
+  }
+
+ private:
+  // Labels go as numbers, so that prices beside "sold out" can be added, unless that would merge 3.1 and 3.10.
+  void note_label(Slot cell) {
+    if (keeps_texts_) return;
+    vm::CellText unused;
+    const std::string_view text = vm::text_of_cell(cell, unused);
+    const auto [known, is_new] = labels_.try_emplace(vm::hash_value(types::basic(TypeKind::any), cell), text);
+    keeps_texts_ = !is_new && known->second != text;
+  }
+  void note_string(std::string_view text) {
+    has_versions_ =
+        has_versions_ || (text.size() >= 5 && text[0] >= '0' && text[0] <= '9' &&
+                          text.find_first_not_of("0123456789.") == std::string_view::npos && text.contains('.'));
+  }
+
+  const Slot column_;
+  std::unordered_map<std::uint64_t, std::string_view> labels_;
+  bool has_values_ = false, has_versions_ = false, keeps_texts_ = false, has_spelt_dates_ = false;
+};
+
+// args: a Map of tables by their names, and the query that reads them. Each becomes a sized name and a sized table.
+NativeStatus pack_tables(NativeCall& call) {
+  const std::string query = lower(vm::text_of(call.args[1]));
+  const bool cuts_strings = query.contains("substr") || query.contains(" like ") || query.contains(" glob ");
+  std::string all, room;
+  for (const vm::MapEntry& table : vm::entries_of(call.args[0])) {
+    if (!table.hash) continue;
+    std::vector<std::string_view> names;
+    std::vector<ColumnPacker> columns;
+    std::size_t rows = 0;
+    for (const vm::MapEntry& column : vm::entries_of(table.value)) {
+      if (!column.hash) continue;
+      names.push_back(vm::text_of(column.key));
+      rows = std::max<std::size_t>(rows, vm::list_count(column.value));
+      if (columns.emplace_back(column.value, query).has_spelt_dates() && cuts_strings &&
+          query.contains(lower(names.back())))
+        vm::warn(call.fibril,
+                 fmt::format("sql: `{}` holds dates, which the query sees as 2026-01-31, however they were "
+                             "spelt; `typed({{{}: String}})` keeps them as they were",
+                             names.back(), names.back()));
+    }
+    std::string bytes;
+    data::write_column_names(names, bytes);
+    for (std::size_t row = 0; row < rows; ++row)
+      for (const ColumnPacker& column : columns) {
+        const Packed packed = column.pack(row, room);
+        packed.write(bytes);
+        cancellable_work(cell_work + packed.text.size(), all.size() + bytes.size());
+      }
+    data::write_sized(vm::text_of(table.key), all);
+    data::write_sized(bytes, all);
+  }
+  return done(call, vm::make_string(call.heap, all, true));
+}
+
+// Returns 0 if the text is not such a date or time.
+Slot unpacked_moment(NativeCall& call, const Packed& cell) {
+  const bool is_time = cell.kind == Packed::Kind::time || cell.kind == Packed::Kind::computed_time;
+  const types::Type* type = call.types[is_time ? 2 : 1]->args[0];
+  data::CellFormat format = cell.kind >= Packed::Kind::computed_day ? data::kept_text : data::plain_cell;
+  auto moment = data::iso_moment_of(type, cell.text);
+  if (!moment && is_time && (cell.text < "1678" || cell.text > "2262")) {
+    type = call.types[1]->args[0];
+    format = data::kept_text;
+    moment = data::iso_moment_of(type, cell.text.substr(0, 10));
+    if (moment)
+      vm::warn(call.fibril, fmt::format("a time on {} lies outside the years 1677 to 2262, and is read as its date",
+                                        cell.text.substr(0, 10)));
+  }
+  return moment ? vm::make_cell(call.heap, type, vm::build(call.heap, type, *moment), format, cell.text) : 0;
+}
+
+Slot unpacked_cell(NativeCall& call, const Packed& cell) {
+  constexpr TypeKind kinds[] = {TypeKind::none,     TypeKind::int_,   TypeKind::float_, TypeKind::boolean,
+                                TypeKind::duration, TypeKind::string, TypeKind::bytes};
+  const bool is_moment = cell.kind >= Packed::Kind::day;
+  if (const Slot moment = is_moment ? unpacked_moment(call, cell) : 0) return moment;
+  const types::Type* const type = types::basic(is_moment ? TypeKind::string : kinds[static_cast<int>(cell.kind)]);
+  if (cell.kind == Packed::Kind::boolean) return vm::make_cell(call.heap, type, cell.bits != 0, data::plain_cell);
+  return shared_box(call.heap, type,
+                    type->is_ref ? vm::make_string(call.heap, cell.text, cell.kind == Packed::Kind::bytes) : cell.bits);
+}
+
+// args: the helper's answer, which it made of hostile bytes; Type[time.Date], Type[time.Time].
+NativeStatus unpack_table(NativeCall& call) {
+  const data::Text kept = counted_text(call.args[0]);
+  std::string_view bytes = kept.view();
+  for (const std::string& warning : data::read_column_names(bytes)) vm::warn(call.fibril, warning);
+  std::vector<std::string> names = data::read_column_names(bytes);
+  data::make_names_distinct(names);
+  vm::Root table(call.heap, vm::make_map(call.heap, true, true, 0));
+  for (const std::string& name : names) column_named(call.heap, table, name, 0);
+  for (std::size_t i = 0; !bytes.empty(); i = (i + 1) % names.size()) {
+    Packed packed;
+    if (names.empty() || !packed.read(bytes)) return call.raise(ErrorKind::bad_data, "the parser's reply is malformed");
+    vm::note_cancellable_work(cell_work);
+    const Slot cell = unpacked_cell(call, packed);
+    vm::share(cell);
+    append_cell(call.heap, column_at(table.get(), i), cell);
+  }
+  return done(call, table.get());
+}
+
+// args: the columns of a sheet, which no program has seen. Among numbers or dates, NA and its like become missing
+// cells, as in CSV.
+NativeStatus mark_missing_words(NativeCall& call) {
+  for (const vm::MapEntry& column : vm::entries_of(call.args[0])) {
+    vm::note_cancellable_work(sizeof(vm::Box) * vm::list_count(column.value));
+    const std::span cells(vm::items_of(column.value), vm::list_count(column.value));
+    const auto is_string = [](Slot cell) { return vm::held(cell).type->kind == TypeKind::string; };
+    const auto is_word = [&](Slot cell) {
+      return is_string(cell) && data::is_missing(vm::text_of(vm::held(cell).value));
+    };
+    if (std::ranges::all_of(cells, [&](Slot cell) { return !cell || is_string(cell); })) continue;
+    const bool has_strings = std::ranges::any_of(cells, [&](Slot cell) { return is_string(cell) && !is_word(cell); });
+    for (const Slot cell : cells)
+      if (is_word(cell))
+        vm::object(cell)->header |= Slot{has_strings ? data::missing_string_cell : data::missing_value_cell} << 16;
+  }
+  return done(call, call.args[0]);
+}
+
+constexpr vm::NativeEntry packed_entries[] = {
+    {"columns.markMissing", mark_missing_words, 1}, {"columns.pack", pack_tables}, {"columns.unpack", unpack_table}};
+
+}  // namespace
+}  // namespace m31::words
+
+namespace m31::vm {
+extern const NativeTable packed_natives;
+const NativeTable packed_natives = words::packed_entries;
+}  // namespace m31::vm

@@ -1,0 +1,344 @@
+#include "kernel/formats/csv/row_scanner.h"
+
+#include <algorithm>
+
+#include "kernel/data/column_names.h"
+#include "kernel/formats/csv/usual_cells.h"
+#include "kernel/vm/ops.h"
+#include "kernel/words/text/windows_1252.h"
+
+namespace m31::words {
+namespace {
+
+bool is_utf8(std::string_view record) {
+  const std::size_t ascii = ascii_prefix(record);
+  return ascii == record.size() || decode(record.data() + ascii, record.data() + record.size()).well_formed;
+}
+
+}  // namespace
+
+void RowScanner::begin_text(const TableForm& form) {
+  cutter_ = TableCells(form.without_preamble(), options_.is_tsv(form));
+  encoding_ = Encoding::utf8;
+}
+
+void RowScanner::remember(const Memory& memory) {
+  begin_text(memory.form);
+  cutter_.remember(memory.cutter);
+  encoding_ = memory.encoding;
+  has_blank_runs_ = false;
+  has_surveyed_ = true;
+  bind_columns();
+}
+
+void RowScanner::bind_columns() {
+  const std::span<Column> columns = header_.shape().columns();
+  const std::span<const int> places = header_.places();
+  cells_.resize(columns.size());
+  targets_.clear();
+  std::vector<bool> is_in_text(columns.size());
+  for (std::size_t i = 0; i < places.size(); ++i) {
+    if (places[i] < 0) continue;
+    const auto place = static_cast<std::size_t>(places[i]);
+    is_in_text[place] = true;
+    targets_.push_back({i, &columns[place], &cells_[place]});
+  }
+  for (std::size_t i = 0; i < columns.size(); ++i) {
+    columns[i].met_odd_cell = &has_odd_cell_;
+    if (!is_in_text[i]) read_cell(columns[i], {}, cells_[i]);
+  }
+  bind_used_columns();
+}
+
+// If a column is missing, rows are made whole, so that the error can list the columns that there are.
+void RowScanner::bind_used_columns() {
+  const RowShape& shape = header_.shape();
+  const auto exists = [&](const std::string& name) { return shape.find(name) >= 0; };
+  narrow_type_ = nullptr;
+  narrow_cells_.clear();
+  block_cells_.clear();
+  block_fields_.clear();
+  if (options_.only && std::ranges::all_of(*options_.only, exists)) {
+    narrow_type_ = RowShape::of_cells(*options_.only).type();
+    for (const std::string& name : *options_.only)
+      narrow_cells_.push_back(&cells_[static_cast<std::size_t>(shape.find(name))]);
+  }
+  filled_.clear();
+  for (std::uint32_t i = 0; options_.filled && i < shape.columns().size(); ++i)
+    if (is_used(shape.columns()[i])) filled_.push_back(i);
+  used_.clear();
+  unused_.clear();
+  for (const Target& target : targets_) (is_used(*target.column) ? used_ : unused_).push_back(target);
+  unused_bits_ = 0;
+  for (std::size_t i = 0; i < unused_.size() && unused_[i].number < unused_places_.size(); ++i) {
+    unused_bits_ |= std::uint64_t{1} << unused_[i].number;
+    unused_places_[unused_[i].number] = static_cast<std::uint8_t>(i);
+  }
+}
+
+bool RowScanner::is_used(const Column& column) const {
+  if (options_.filled) return data::may_be_used(column.name, *options_.filled);
+  return !narrow_type_ || types::field_index(narrow_type_, column.name) >= 0;
+}
+
+// The first code of a column is reported, whether or not the program looks at it.
+inline bool RowScanner::has_new_code(std::string_view record) const {
+  const CsvMarks& marks = *cutter_.marks();
+  const auto is_new_code = [&](const Target& target) {
+    const std::string_view text = marks.cell(record, target.number);
+    // A code starts with a zero, or has too many digits for an Int. A sign, a blank or a quote may come before that.
+    if (text.size() < 2 || text[0] > '9' || (text[0] > '0' && text.size() + (text[0] == '9' ? 1 : 0) < 20) ||
+        target.column->is_code)
+      return false;
+    return data::is_code(text[0] == '"' ? text.substr(1, text.size() - 2) : text);
+  };
+  if (marks.possible_codes() == UINT64_MAX) return std::ranges::any_of(unused_, is_new_code);
+  for (std::uint64_t left = marks.possible_codes() & unused_bits_; left != 0; left &= left - 1)
+    if (is_new_code(unused_[unused_places_[std::countr_zero(left)]])) return true;
+  return false;
+}
+
+// Only the cells of `targets` are looked at. REQUIRES: the row has as many cuts as the text has columns.
+template <class Read>
+[[gnu::always_inline]] inline bool RowScanner::read_cut_row(std::string_view record, std::span<const Target> targets,
+                                                            Read read) {
+  for (const Target& target : targets) {
+    std::string_view text = cutter_.marks()->cell(record, target.number);
+    auto at = static_cast<std::size_t>(text.data() - record.data());
+    if (!text.empty() && text[0] == '"' && !cutter_.take_quoted(record, at, text)) return false;
+    if (!read(*target.column, text, *target.cell)) return false;
+  }
+  return true;
+}
+
+[[gnu::always_inline]] inline bool RowScanner::has_usual_form(std::string_view record) const {
+  if (!cutter_.marks() || cutter_.marks()->cuts().size() + 1 != header_.width() || record.empty()) return false;
+  if (record[0] == form().separator || record[0] == ' ' || header_.is_repeated_by(record)) return false;
+  return (cutter_.is_ascii() || is_utf8(record)) && !has_new_code(record);
+}
+
+bool RowScanner::read_usual(std::string_view record) {
+  if (!has_usual_form(record)) return false;
+  cutter_.begin_row();
+  if (!read_cut_row(record, used_, read_cell)) return false;
+  // report_odd_cells looks at all cells, and those that were not read still point into an earlier row.
+  if (has_odd_cell_) [[unlikely]]
+    for (const Target& target : unused_) target.cell->state = Cell::State::absent;
+  return true;
+}
+
+bool RowScanner::looks_ahead(std::string_view record) const {
+  return (!cutter_.knows_backslashes() && record.contains('\\')) ||
+         (encoding_ == Encoding::utf8 && !cutter_.is_ascii() && !is_utf8(record));
+}
+
+std::string_view RowScanner::as_utf8(vm::Fibril& fibril, std::string_view record, std::string_view ahead) {
+  is_cut_ = cutter_.marks() != nullptr;
+  if (cutter_.is_ascii() || encoding_ == Encoding::unknown || is_utf8(record)) return record;
+  if (encoding_ == Encoding::utf8) {
+    if (!is_windows_1252(record) || !is_windows_1252(ahead)) {
+      encoding_ = Encoding::unknown;
+      report_.warn_at_line(fibril,
+                           "the text is neither UTF-8 nor Windows-1252: invalid UTF-8 bytes are left unchanged "
+                           "(`iconv` converts other encodings)");
+      return record;
+    }
+    encoding_ = Encoding::windows_1252;
+    report_.warn_at_line(fibril, "the text is not UTF-8, and is read as Windows-1252");
+  }
+  is_cut_ = false;
+  decoded_.clear();
+  append_windows_1252(decoded_, record);
+  return decoded_;
+}
+
+void RowScanner::begin_row(std::string_view record) {
+  cutter_.begin_row();
+  if (has_plain_numbers()) return;
+  doubtful_ = {};
+  numbers_.clear();
+  numbers_.reserve(record.size());
+}
+
+bool RowScanner::put(const Column& column, std::string_view text, Cell& cell) {
+  if (options_.said.is_missing(text)) {
+    cell = {.state = Cell::State::none};
+    return accept(column, cell);
+  }
+  if (options_.said.is_formatted && read_formatted_cell(column, text, form().decimal, cell)) return true;
+  return has_plain_numbers() ? read_cell(column, text, cell) : put_figure(column, text, cell);
+}
+
+bool RowScanner::put_figure(const Column& column, std::string_view text, Cell& cell) {
+  if (column.kind == Column::Kind::text || column.kind == Column::Kind::moment) return read_cell(column, text, cell);
+  if (with_point(text, form(), number_text_)) {
+    const std::size_t kept = numbers_.size();
+    numbers_ += number_text_;  // There is room, because it is never longer than the cell.
+    if (!read_cell(column, std::string_view(numbers_).substr(kept), cell)) return false;
+    if (form().decimal == '.' && cell.format != 0 && cell.state != Cell::State::text) {
+      cell.format = data::kept_text;
+      cell.text = text;
+    }
+    return true;
+  }
+  data::CellNumber with_a_point;
+  if (form().decimal == '.' || !text.contains('.') || !data::read_number(text, with_a_point))
+    return read_cell(column, text, cell);
+  cell.text = text;
+  cell.state = Cell::State::text;
+  cell.format = data::ambiguous_cell;
+  doubtful_ = text;
+  return column.kind == Column::Kind::any;
+}
+
+bool RowScanner::read_empty_row() {
+  for (const Target& target : targets_)
+    if (!read_cell(*target.column, {}, *target.cell)) return report_.fail(misfit(*target.column, *target.cell));
+  return true;
+}
+
+bool RowScanner::read(vm::Fibril& fibril, std::string_view record, std::string_view ahead, bool& is_row) {
+  is_row = record.find_first_not_of(' ') != std::string_view::npos && !(form().is_fenced && is_remark(record, form()));
+  if (!is_row) return true;
+  begin_row(record);
+  const std::size_t spare = header_.first_spare();
+  const bool is_even = is_cut_ && cutter_.marks()->cuts().size() + 1 == header_.width();
+  const bool has_spare =
+      is_even && spare > 0 &&
+      record.find_first_not_of(form().separator, cutter_.marks()->cuts()[spare - 1]) != std::string_view::npos;
+  const auto put_cell = [this](const Column& column, std::string_view text, Cell& cell) {
+    return put(column, text, cell);
+  };
+  if (is_even && !has_spare && read_cut_row(record, targets_, put_cell)) return true;
+  if (!cutter_.knows_backslashes() && record.contains('\\'))
+    cutter_.look_at_backslashes(std::string(record) + '\n' + std::string(ahead));
+  return read_cell_by_cell(fibril, record, is_row);
+}
+
+bool RowScanner::read_cell_by_cell(vm::Fibril& fibril, std::string_view record, bool& is_row) {
+  begin_row(record);
+  for (const Target& target : targets_) target.cell->state = Cell::State::absent;
+  const std::size_t width = header_.width(), spare = header_.first_spare();
+  std::size_t number = 0;
+  for (std::size_t at = 0; at <= record.size(); ++number) {
+    const int place = number < width ? header_.places()[number] : -1;
+    std::string_view text;
+    const std::size_t begin = at;
+    if (!cutter_.take(record, at, place >= 0, text)) return report_.fail(cutter_.fault());
+    // The output of ps and ls ends in a column that may contain blanks.
+    if (has_blank_runs_ && number + 1 == width && at <= record.size()) {
+      text = record.substr(begin);
+      at = record.size() + 1;
+      if (report_.is_new(TableReport::Oddity::long_rows))
+        report_.warn_at_line(fibril,
+                             "the row has more cells than there are columns, so the last column takes the rest");
+    }
+    if (number >= width && !trim(text).empty()) {
+      while (at <= record.size() && cutter_.take(record, at, false, text)) ++number;
+      return refuse_count(record, number + 1, is_row);
+    }
+    if (place < 0) {
+      if (spare == 0 || number < spare || trim(text).empty()) continue;
+      header_.name_spare(fibril, report_);
+      bind_columns();
+      return read(fibril, record, {}, is_row);
+    }
+    const Column& column = header_.shape().columns()[static_cast<std::size_t>(place)];
+    Cell& cell = cells_[static_cast<std::size_t>(place)];
+    if (!put(column, text, cell)) return report_.fail(misfit(column, cell));
+  }
+  if (cutter_.has_odd_backslash()) [[unlikely]]
+    report_.warn_at_line(fibril,
+                         "a backslash here does not begin \\t \\n \\r or \\\\, but earlier ones were read as escapes");
+  return number >= width || fill_short_row(fibril, record, number, is_row);
+}
+
+bool RowScanner::fill_short_row(vm::Fibril& fibril, std::string_view record, std::size_t count, bool& is_row) {
+  is_row = !is_remark(record, form());
+  if (!is_row) return true;
+  for (const auto& [number, column, cell] : targets_) {
+    if (column->kind == Column::Kind::any && cell->state == Cell::State::absent) read_cell(*column, {}, *cell);
+    if (!accept(*column, *cell)) return refuse_count(record, count, is_row);
+  }
+  if (report_.is_new(TableReport::Oddity::short_rows))
+    report_.warn_at_line(fibril,
+                         "the row has fewer cells than there are columns; such rows are padded with empty cells");
+  return true;
+}
+
+bool RowScanner::refuse_count(std::string_view record, std::size_t count, bool& is_row) {
+  is_row = !is_remark(record, form());
+  if (!is_row) return true;
+  const std::string width = std::to_string(header_.width());
+  if (count > header_.width()) return report_.fail("it has more cells than there are columns (" + width + ")");
+  return report_.fail("it has " + std::to_string(count) + " cells, and there are " + width + " columns");
+}
+
+void RowScanner::begin_block(CellBlock& block) {
+  const types::Type* const type = narrow_type_ ? narrow_type_ : header_.shape().type();
+  if (block_cells_.empty()) {
+    const std::span<const Column> columns = header_.shape().columns();
+    std::vector<bool> is_added(columns.size());
+    const auto add = [&](std::size_t place) {
+      is_added[place] = true;
+      block_cells_.push_back(&cells_[place]);
+      block_fields_.push_back(narrow_type_ ? types::field_index(type, columns[place].name) : place);
+    };
+    for (const Target& target : used_) add(static_cast<std::size_t>(target.cell - cells_.data()));
+    for (std::size_t place = 0; place < columns.size(); ++place)
+      if (!is_added[place] && is_used(columns[place])) add(place);
+  }
+  block.begin(type, block_fields_);
+}
+
+void RowScanner::copy_cells_to(CellBlock& block) const {
+  std::ranges::transform(block_cells_, block.next_cells(), [](const Cell* cell) { return *cell; });
+  block.keep_strings();
+}
+
+bool RowScanner::read_usual_to(std::string_view record, CellBlock& block) {
+  if (has_odd_cell_ || !has_usual_form(record)) return false;
+  cutter_.begin_row();
+  Cell* next = block.next_cells();
+  bool is_in_record = true;
+  const CsvMarks& marks = *cutter_.marks();
+  const bool is_read = std::ranges::all_of(used_, [&](const Target& target) {
+    Cell& cell = *next++;
+    std::string_view text = marks.cell(record, target.number);
+    if (!text.starts_with('"'))
+      return read_usual_cell(*target.column, record, text, cell) || read_cell(*target.column, text, cell);
+    const char* const inside = text.data() + 1;
+    auto at = static_cast<std::size_t>(text.data() - record.data());
+    if (!cutter_.take_quoted(record, at, text)) return false;
+    is_in_record &= text.data() == inside;
+    return read_cell(*target.column, text, cell);
+  });
+  if (std::exchange(has_odd_cell_, false) || !is_read) return false;
+  // The text lacks these columns.
+  for (std::size_t i = used_.size(); i < block_cells_.size(); ++i) *next++ = *block_cells_[i];
+  if (!is_in_record || used_.size() < block_cells_.size()) block.keep_strings(record);
+  return true;
+}
+
+vm::Slot RowScanner::make_row(vm::Heap& heap) const {
+  if (narrow_type_) {
+    const vm::Root narrow(heap, vm::make_row_record(heap, narrow_type_));
+    for (std::uint32_t i = 0; i < narrow_cells_.size(); ++i) {
+      const vm::Slot cell = boxed_cell(heap, *narrow_cells_[i]);
+      vm::field_slot(narrow.get(), i) = cell;
+    }
+    return vm::make_box(heap, narrow_type_->id, narrow.get(), true);
+  }
+  if (options_.filled) {
+    const vm::Root sparse(heap, vm::make_row_record(heap, header_.shape().type()));
+    for (const std::uint32_t i : filled_) {
+      const vm::Slot cell = boxed_cell(heap, cells_[i]);
+      vm::field_slot(sparse.get(), i) = cell;
+    }
+    return vm::make_box(heap, header_.shape().type()->id, sparse.get(), true);
+  }
+  const vm::Slot row = header_.shape().make(heap, cells_);
+  return header_.is_dynamic() ? vm::make_box(heap, header_.shape().type()->id, row, true) : row;
+}
+
+}  // namespace m31::words

@@ -1,0 +1,60 @@
+#include "kernel/formats/csv/table_state.h"
+
+#include "kernel/data/codec.h"
+#include "kernel/formats/csv/table_stream.h"
+#include "kernel/words/csv/csv_marks.h"
+
+namespace m31::words {
+namespace {
+
+constexpr std::size_t sound_rows_wanted = 8, lines_tried_max = 256;
+
+// Inside a quoted cell, the lines that follow hardly ever look like several rows of the right width.
+bool starts_with_sound_rows(CsvMarks& marks, std::string_view text, std::size_t width) {
+  for (std::size_t row = 0; row < sound_rows_wanted; ++row) {
+    const std::size_t size = marks.find(text);
+    if (size == 0) return row > 0 && !text.contains('\n');
+    if (marks.cuts().size() + 1 != width) return false;
+    text.remove_prefix(size);
+  }
+  return true;
+}
+
+}  // namespace
+
+bool TableState::equals(const ReaderState& other, bool before_text) const {
+  const auto& that = static_cast<const TableState&>(other);
+  if (!before_text)
+    return is_in_text == that.is_in_text && reported == that.reported && scanner == that.scanner &&
+           header == that.header;
+  return scanner.form.has_names == that.scanner.form.has_names && header.between_texts() == that.header.between_texts();
+}
+
+std::string TableState::encode() const { return tag + codec::encode(*this); }
+
+SharedState TableState::decode(std::string_view bytes) {
+  auto state = std::make_shared<TableState>(TableOptions(), TableHeader(nullptr));
+  bytes.remove_prefix(1);
+  return codec::read(bytes, *state) && state->options.row ? state : nullptr;
+}
+
+RowStream* TableState::open(ChunkReader input) const {
+  auto* const reader = new TableStream(std::move(input), options);
+  reader->start_in(*this);
+  return reader;
+}
+
+RowStream* TableState::open_at_start(ChunkReader input) const { return new TableStream(std::move(input), options); }
+
+std::size_t TableState::guess_begin(std::string_view text) const {
+  CsvMarks marks(scanner.form.separator);
+  std::size_t at = 0;
+  for (std::size_t tried = 0; tried < lines_tried_max; ++tried) {
+    if (starts_with_sound_rows(marks, text.substr(at), header.width())) return at;
+    at = text.find('\n', at) + 1;
+    if (at == 0) break;
+  }
+  return 0;  // The table is ragged, and mostly a line is a row all the same.
+}
+
+}  // namespace m31::words

@@ -1,0 +1,29 @@
+// TableState: the ReaderState of a TableStream.
+#pragma once
+
+#include "kernel/formats/csv/row_scanner.h"
+#include "kernel/words/streams/reader_state.h"
+
+namespace m31::words {
+
+struct TableState final : ReaderState {
+  TableState(TableOptions its_options, TableHeader its_header)
+      : options(std::move(its_options)), header(std::move(its_header)) {}
+
+  bool equals(const ReaderState& other, bool before_text) const override;
+  RowStream* open(ChunkReader input) const override;
+  RowStream* open_at_start(ChunkReader input) const override;
+  std::size_t guess_begin(std::string_view text) const override;
+  static constexpr char tag = 't';
+  std::string encode() const override;
+  static SharedState decode(std::string_view bytes);  // Returns null if they are malformed.
+
+  TableOptions options;
+  TableHeader header;
+  RowScanner::Memory scanner;
+  std::uint8_t reported = 0;  // These are the oddities that have been reported for the text.
+  bool is_in_text = false;
+  auto fields() { return std::tie(options, header, scanner, reported, is_in_text); }
+};
+
+}  // namespace m31::words

@@ -1,0 +1,408 @@
+#include "kernel/formats/csv/table_stream.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "kernel/data/folder_names.h"
+#include "kernel/formats/csv/escaped_quotes.h"
+#include "kernel/formats/csv/table_spacing.h"
+#include "kernel/formats/csv/table_state.h"
+
+namespace m31::words {
+namespace {
+
+constexpr std::string_view byte_order_mark = "\uFEFF";
+
+}  // namespace
+
+NativeStatus TableStream::next(NativeCall& call) {
+  bool found = false;
+  if (const NativeStatus status = read_next(call, found); status != NativeStatus::done) return status;
+  call.args[1] = found;
+  return done(call, found ? scanner_.make_row(call.heap) : 0);
+}
+
+NativeStatus TableStream::next_row(NativeCall& call, std::span<const std::string> wanted, Row& row) {
+  if (!header_.is_known() && header_.is_dynamic()) header_.select(wanted);
+  bool found = false;
+  if (const NativeStatus status = read_next(call, found); status != NativeStatus::done) return status;
+  row = found ? Row::cells : Row::end;
+  if (!found) return NativeStatus::done;
+  if (given_from_.empty()) {
+    for (const std::string& name : wanted) given_from_.push_back(static_cast<std::size_t>(header_.shape().find(name)));
+    given_.resize(given_from_.size());
+  }
+  for (std::size_t i = 0; i < given_.size(); ++i) given_[i] = scanner_.cells()[given_from_[i]];
+  return NativeStatus::done;
+}
+
+void TableStream::expect_columns(std::vector<std::string> names) {
+  if (!header_.is_known() && options_.said.has_names != false)
+    survey_.emplace(texts_->source().inputs(), std::move(names));
+}
+
+void TableStream::read_sparse(std::vector<std::string> names) {
+  expect_columns(names);
+  options_.filled = std::move(names);
+  if (header_.is_known()) scanner_.bind_columns();
+}
+
+void TableStream::read_all() {
+  options_.only = options_.filled = std::nullopt;
+  survey_.reset();
+  if (header_.is_known()) scanner_.bind_columns();
+}
+
+NativeStatus TableStream::read_type(NativeCall& call, const types::Type*& row, bool& may_grow) {
+  bool found = false;
+  wants_type_ = true;
+  const NativeStatus status = header_.is_known() ? NativeStatus::done : read_next(call, found);
+  wants_type_ = false;
+  row = row_type();
+  may_grow = header_.first_spare() > 0 || !texts_->is_single();
+  return status;
+}
+
+NativeStatus TableStream::read_next(NativeCall& call, bool& found) {
+  if (has_rows_to_skip() && !wants_type_) [[unlikely]]
+    if (const NativeStatus status = skip_rows(call); status != NativeStatus::done) return status;
+  for (;;) {
+    if (!unusual_.empty()) [[unlikely]] {
+      const NativeStatus status = read_unusual(call, found);
+      if (status != NativeStatus::done || found || (wants_type_ && header_.is_known())) return status;
+    }
+    if (!held_record_.empty()) [[unlikely]] {
+      if (const NativeStatus status = read_held(call, found); status != NativeStatus::done || found) return status;
+    }
+    if (!source_) [[unlikely]] {
+      bool has_text = false;
+      const NativeStatus status = begin_text(call, has_text);
+      if (status != NativeStatus::done || !has_text) return status;
+    }
+    switch (source_->next(call.fibril, scanner_.cutter())) {
+      case RecordSource::Step::some:
+        break;
+      case RecordSource::Step::wait:
+        return NativeStatus::blocked;
+      case RecordSource::Step::again: {
+        const bool can_stop = source_->is_between_records() && !is_first_row_ && !is_rewritten_ && holds_nothing_back();
+        return answer_to(call, vm::ChunkSource::State::again, can_stop);
+      }
+      case RecordSource::Step::failed:
+        return call.raise(source_->failure());
+      case RecordSource::Step::too_long:
+        report_.point_at_next_line();
+        report_.fail("the row is longer than 64 MiB: perhaps a quote is missing at the end of a cell");
+        return call.raise(ErrorKind::limit_exceeded, report_.fault());
+      case RecordSource::Step::end:
+        end_text(call.fibril);
+        if (call.fuel < 0) return NativeStatus::again;
+        continue;
+    }
+    std::string_view record = source_->record();
+    call.fuel -= static_cast<std::int64_t>(record.size() / 16 + 1);
+    if (is_regular_ && scanner_.read_usual(record)) [[likely]] {
+      report_.begin_record(scanner_.cutter().inner_line_ends(record));
+      report_.count_row();
+      finish_row(call.fibril, record);
+      found = true;
+      return NativeStatus::done;
+    }
+    if (scanner_.cutter().is_open() && !close_row(record)) continue;
+    report_.begin_record(scanner_.cutter().inner_line_ends(record));
+    report_.forget_place();
+    unusual_ = record;
+  }
+}
+
+inline void TableStream::finish_row(vm::Fibril& fibril, std::string_view record) {
+  is_total_ = may_be_total(record) && header_.width() > 1 && is_total(record, scanner_.form());
+  scanner_.finish_row(fibril);
+}
+
+// The first row may be of any kind. The others are the usual rows that follow it in the same chunk.
+NativeStatus TableStream::next_block(NativeCall& call, ColumnBlock*& block) {
+  bool found = false;
+  if (const NativeStatus status = read_next(call, found); status != NativeStatus::done) return status;
+  block = found ? &block_ : nullptr;
+  if (!found) return NativeStatus::done;
+  scanner_.begin_block(block_);
+  scanner_.copy_cells_to(block_);
+  block_.add_row(report_.line());
+  if (!is_regular_ || !source_ || !held_record_.empty()) return NativeStatus::done;
+  while (!block_.is_full() && source_->next_in_chunk(scanner_.cutter())) {
+    const std::string_view record = source_->record();
+    call.fuel -= static_cast<std::int64_t>(record.size() / 16 + 1);
+    const bool is_in_block = scanner_.read_usual_to(record, block_);
+    const bool is_usual = is_in_block || scanner_.read_usual(record);
+    report_.begin_record(scanner_.cutter().inner_line_ends(record));
+    if (!is_usual) {
+      report_.forget_place();
+      unusual_ = record;
+      break;
+    }
+    report_.count_row();
+    finish_row(call.fibril, record);
+    if (!is_in_block) scanner_.copy_cells_to(block_);
+    block_.add_row(report_.line());
+  }
+  return NativeStatus::done;
+}
+
+NativeStatus TableStream::read_unusual(NativeCall& call, bool& found) {
+  if (is_first_row_ || scanner_.looks_ahead(unusual_))
+    if (const NativeStatus status = look_ahead(call); status != NativeStatus::done) return status;
+  const std::string_view record = scanner_.as_utf8(call.fibril, std::exchange(unusual_, {}), ahead_);
+  const NativeStatus status = sort_record(call, record, found);
+  is_regular_ = can_read_usual_rows();
+  return status;
+}
+
+bool TableStream::can_read_usual_rows() const {
+  return scanner_.has_plain_cells() && !scanner_.form().is_fenced && header_.first_spare() == 0 && empty_rows_ == 0 &&
+         !report_.keeps_place();
+}
+
+bool TableStream::holds_nothing_back() const {
+  return header_.is_known() && !wants_type_ && empty_rows_ == 0 && !is_total_ && !report_.keeps_place();
+}
+
+// REQUIRES: look_ahead has been called for the first row of a text.
+bool TableStream::has_seen_whole_table() const {
+  return ahead_.size() < form_bytes_max && texts_->is_single() &&
+         (options_.is_of_text || texts_->source().is_all_there());
+}
+
+// Returns `done` unless the input has ended inside a row, or without a column that the program uses.
+NativeStatus TableStream::refuse_end(NativeCall& call) {
+  if (!open_row_.empty()) {
+    const bool has_backslash = std::exchange(open_row_, {}).contains("\\\"");
+    report_.fail(has_backslash
+                     ? "a quote is not closed: a backslash before a quote escapes it only if the first 64 KiB "
+                       "of the file are malformed otherwise"
+                     : "a quote is not closed");
+    return call.raise(ErrorKind::bad_data, report_.fault());
+  }
+  const std::string missing = header_.missing_column();
+  // Whole rows have no declared columns, so for them this is the error about a field that a record lacks.
+  return missing.empty() ? NativeStatus::done
+                         : call.raise(header_.is_dynamic() ? ErrorKind::type_error : ErrorKind::bad_data, missing);
+}
+
+SharedState TableStream::state() const {
+  auto state = std::make_shared<TableState>(options_, header_);
+  state->scanner = scanner_.memory();
+  state->reported = report_.reported();
+  state->is_in_text = source_ != nullptr;
+  return state;
+}
+
+void TableStream::take_over(const ReaderState& state, const ReadCounts& counts) {
+  const auto& table = static_cast<const TableState&>(state);
+  header_ = table.header;
+  scanner_.remember(table.scanner);
+  report_.take_over(counts, table.reported);
+  is_first_row_ = is_rewritten_ = false;
+  is_regular_ = can_read_usual_rows();
+  source_.reset();
+  if (table.is_in_text) begin_records(false);
+}
+
+void TableStream::start_in(const ReaderState& state) {
+  take_over(state, {});
+  report_.lose_count();
+  texts_->stand_in(0, source_ != nullptr);
+}
+
+NativeStatus TableStream::look_ahead(NativeCall& call) {
+  ahead_ = source_->behind().substr(0, form_bytes_max);
+  if (ahead_.size() == form_bytes_max) return NativeStatus::done;
+  const std::size_t lacking = form_bytes_max - ahead_.size();
+  const NativeStatus status = answer_to(call, texts_->look_ahead(call.fibril, lacking));
+  if (status != NativeStatus::done || texts_->head().empty()) return status;
+  ahead_ = joined_ahead_.assign(ahead_).append(texts_->head().substr(0, lacking));
+  return NativeStatus::done;
+}
+
+// The record may hold names, be held back, or be a row.
+NativeStatus TableStream::sort_record(NativeCall& call, std::string_view record, bool& found) {
+  if (std::exchange(is_first_row_, false)) {
+    bool is_data = false;
+    const bool is_first_text = !header_.is_known();
+    if (is_first_text && !texts_->is_single())
+      header_.expect_later_texts(options_.only.value_or(survey_ ? survey_->found() : std::vector<std::string>()));
+    const bool is_read = header_.read_first_row(call.fibril, report_, scanner_.cutter(), record, is_data);
+    scanner_.bind_columns();
+    if (!is_read) return call.raise(ErrorKind::bad_data, report_.fault());
+    if (is_first_text) warn_of_folder_keys(call.fibril);
+    scanner_.find_kinds(call.fibril, is_data ? record : std::string_view(), ahead_, has_seen_whole_table());
+    if (!is_data) return NativeStatus::done;
+    if (wants_type_) {
+      held_record_ = record;
+      return NativeStatus::done;
+    }
+  }
+  // Rows of separators alone are data only where others follow: spreadsheets leave them below a table.
+  if (header_.width() > 1 && record.find_first_not_of(scanner_.form().separator) == std::string_view::npos) {
+    ++empty_rows_;
+    return NativeStatus::done;
+  }
+  if (empty_rows_ == 0) return read_record(call, record, found);
+  held_record_ = record;
+  return NativeStatus::done;
+}
+
+// A program that only reads some fields gets an error if one of them is a key. One that names a single file knows its
+// key.
+void TableStream::warn_of_folder_keys(vm::Fibril& fibril) const {
+  if (was_asked_for_file || texts_->is_single() || !header_.is_dynamic() || options_.only || options_.filled) return;
+  for (const data::FolderKey& key : data::folder_keys_of(file_name()))
+    if (header_.shape().find(key.name) < 0)
+      return report_.warn_of_text(
+          fibril, "the rows lack the key `" + key.name + "` of their folders; add `| withKeys` to make it a column");
+}
+
+NativeStatus TableStream::read_held(NativeCall& call, bool& found) {
+  if (empty_rows_ == 0) return read_record(call, std::exchange(held_record_, {}), found);
+  --empty_rows_;
+  report_.count_row();
+  found = true;
+  return scanner_.read_empty_row() ? NativeStatus::done : call.raise(ErrorKind::bad_data, report_.fault());
+}
+
+NativeStatus TableStream::read_record(NativeCall& call, std::string_view record, bool& found) {
+  report_.count_row();
+  if (!scanner_.read(call.fibril, record, ahead_, found)) return call.raise(ErrorKind::bad_data, report_.fault());
+  if (header_.is_repeated_by(record))
+    report_.warn_at_line(call.fibril, "the header is repeated here, and is read as a data row");
+  if (found) {
+    finish_row(call.fibril, record);
+  } else {
+    report_.uncount_row();
+    scanner_.finish_row(call.fibril);
+  }
+  return NativeStatus::done;
+}
+
+void TableStream::end_text(vm::Fibril& fibril) {
+  if (const std::uint64_t count = std::exchange(empty_rows_, 0))
+    report_.warn_of_text(fibril, "below the table " +
+                                     (count == 1 ? "is a row" : "are " + std::to_string(count) + " rows") +
+                                     " of empty cells, which the reader skips");
+  if (std::exchange(is_total_, false))
+    report_.warn_at_line(fibril, "the last row seems to hold totals, but is read as a data row");
+  source_.reset();
+}
+
+// Returns `done` if the source is ready or has ended, or if the stream ends at a cut.
+NativeStatus TableStream::answer_to(NativeCall& call, vm::ChunkSource::State state, bool can_stop) {
+  using State = vm::ChunkSource::State;
+  if (state == State::failed) return call.raise(texts_->failure());
+  if (state == State::again && !texts_->stops_at_cut(can_stop)) return NativeStatus::again;
+  return state == State::wait ? NativeStatus::blocked : NativeStatus::done;
+}
+
+NativeStatus TableStream::begin_text(NativeCall& call, bool& has_text) {
+  using State = vm::ChunkSource::State;
+  if (const State state = survey_ ? survey_->run(call.fibril) : State::ready; state != State::ready)
+    return state == State::wait ? NativeStatus::blocked : NativeStatus::again;
+  if (!is_begun_) {
+    const State state = texts_->begin(call.fibril);
+    if (state == State::end) return refuse_end(call);
+    if (state != State::ready) return answer_to(call, state, holds_nothing_back());
+    if (texts_->head().starts_with(byte_order_mark)) texts_->skip(byte_order_mark.size());
+    is_begun_ = true;
+    is_rewritten_ = false;
+    scanner_.expect_blank_runs(false);
+  }
+  if (open_row_.empty()) {
+    if (const NativeStatus status = find_form(call); status != NativeStatus::done) return status;
+  } else {
+    // A row that a file ends in goes on in the next, and so do its columns.
+    report_.continue_row(std::ranges::count(open_row_, '\n'));
+    texts_->put_before(std::exchange(open_row_, {}));
+  }
+  is_begun_ = is_whole_ = is_regular_ = false;
+  has_text = true;
+  begin_records();
+  return NativeStatus::done;
+}
+
+NativeStatus TableStream::find_form(NativeCall& call) {
+  using State = vm::ChunkSource::State;
+  for (;;) {
+    if (const State state = texts_->look_ahead(call.fibril, form_bytes_max); state != State::ready)
+      return answer_to(call, state);
+    if (!is_rewritten_) {
+      find_spacing();
+      if (is_rewritten_) continue;
+    }
+    if (const std::optional<TableForm> found = form_of(texts_->head(), is_whole_, options_.usual, options_.said)) {
+      take_form(call.fibril, *found);
+      return NativeStatus::done;
+    }
+    const State state = texts_->more(call.fibril);
+    is_whole_ = state == State::end;
+    if (state != State::ready && !is_whole_) return answer_to(call, state);
+  }
+}
+
+void TableStream::find_spacing() {
+  const std::string_view head = texts_->head();
+  // form_of waits for as much.
+  if (!is_whole_ && head.size() < form_bytes_max && head.find('\n', head.find('\n') + 1) == std::string_view::npos)
+    return;
+  const bool has_blank_runs =
+      options_.said.has_blank_runs || (options_.said.separator == ' ' && has_runs_of_blanks(head));
+  scanner_.expect_blank_runs(has_blank_runs);
+  const std::string separators = options_.said.separator ? std::string(1, *options_.said.separator) : ",;\t|";
+  is_rewritten_ = true;
+  if (has_blank_runs) {
+    texts_->rewrite(BlankSqueezer());
+  } else if (options_.usual == ',' && has_escaped_quotes(head, separators)) {
+    texts_->rewrite(QuoteDoubler(separators));
+  } else if (has_rows_ending_in_cr(head)) {
+    texts_->rewrite(with_rows_ending_in_lf);
+  } else {
+    is_rewritten_ = false;
+  }
+}
+
+void TableStream::take_form(vm::Fibril& fibril, const TableForm& found) {
+  const TableForm form = header_.begin_text(texts_->head(), found, scanner_.form().has_names, options_);
+  is_first_row_ = true;
+  report_.begin_text(form.skipped_lines);
+  scanner_.begin_text(form);
+  texts_->skip(form.skipped_bytes);
+  if (!form.told.empty()) report_.warn_of_text(fibril, form.told);
+  if (header_.seems_foreign(texts_->head().substr(0, form_bytes_max - form.skipped_bytes), form))
+    report_.warn_at_line(fibril, "this line names no column of the earlier files, so it is read as a data row");
+}
+
+void TableStream::begin_records(bool is_at_start) {
+  texts_->retain();
+  source_ = std::make_unique<RecordSource>(ChunkReader(texts_.get()), is_at_start);
+}
+
+bool TableStream::close_row(std::string_view& record) {
+  const std::size_t size = scanner_.cutter().first_row(record);
+  if (!options_.is_tsv(scanner_.form())) {
+    open_row_ = std::string(record) + '\n';
+    report_.point_at_next_line();
+    if (!is_first_row_) report_.count_row();
+    report_.keep_place();
+    source_.reset();
+    return false;
+  }
+  if (size == record.size()) return true;
+  const std::string rest(record.substr(size));
+  closed_row_ = record.substr(0, size);
+  texts_->put_before(rest);
+  begin_records();
+  record = closed_row_;
+  while (record.ends_with('\n') || record.ends_with('\r')) record.remove_suffix(1);
+  return true;
+}
+
+}  // namespace m31::words

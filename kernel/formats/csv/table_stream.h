@@ -1,0 +1,119 @@
+// TableStream: the rows of csv and tsv, made one by one from the texts of a source. It finds how the table stands in
+// each text (table_form.h) and cuts the text into records. A TableHeader reads the names of the columns, a RowScanner
+// the cells, and a TableReport words the warnings and errors.
+//
+// Some decisions need the text that follows. For a file that is always the next 64 KiB, so that the result does not
+// depend on where buffers end. For a pipe it is as much of that as has arrived.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "kernel/formats/csv/header_survey.h"
+#include "kernel/formats/csv/row_places.h"
+#include "kernel/formats/csv/row_scanner.h"
+#include "kernel/words/streams/each_text.h"
+#include "kernel/words/streams/record_stream.h"
+
+namespace m31::words {
+
+class TableStream final : public RowStream {
+ public:
+  TableStream(ChunkReader reader, TableOptions options)
+      : texts_(new EachText(std::move(reader))), options_(std::move(options)) {}
+
+  NativeStatus next(NativeCall& call) override;
+  NativeStatus next_row(NativeCall& call, std::span<const std::string> wanted, Row& row) override;
+  std::span<const Cell> cells() const override { return given_; }
+  NativeStatus read_type(NativeCall& call, const types::Type*& row, bool& may_grow) override;
+  std::string_view file_name() const override { return texts_->name(); }
+  std::int64_t line() const override { return report_.line(); }
+  void expect_typed() { scanner_.expect_typed(); }
+  void expect_columns(std::vector<std::string> names);  // All rows get those of them that a later file has.
+  void read_only(std::vector<std::string> names) override { options_.only = std::move(names); }
+  void read_sparse(std::vector<std::string> names) override;
+  const std::vector<std::string>* sparse_fields() const override {
+    return options_.filled ? &*options_.filled : nullptr;
+  }
+  EachText& texts() override { return *texts_; }
+  SharedState state() const override;
+  ReadCounts counts() const override {
+    ReadCounts counts = report_.counts();
+    counts.kinds_have_changed = scanner_.kinds_have_changed();
+    return counts;
+  }
+  void take_over(const ReaderState& state, const ReadCounts& counts) override;
+  bool has_blocks() const override { return header_.is_dynamic() && scanner_.has_plain_cells(); }
+  NativeStatus next_block(NativeCall& call, ColumnBlock*& block) override;
+  void start_in(const ReaderState& state);  // It is new, and reads a split for another reader.
+
+  // Reads the cells of the next row. `found` stays false if there is none, or if read_type is asking.
+  NativeStatus read_next(NativeCall& call, bool& found);
+  const types::Type* row_type() const { return header_.shape().type(); }
+  std::span<const Cell> all_cells() const { return scanner_.cells(); }
+  // Remembers the place of the row that was read last, as the row with this number.
+  void note_place(std::uint64_t row) {
+    if (report_.row() == 1) file_ = file_name();
+    places_.add(row, file_, report_.line());
+  }
+  const RowPlaces& places() const { return places_; }
+
+ private:
+  void read_all() override;
+  NativeStatus answer_to(NativeCall& call, vm::ChunkSource::State state, bool can_stop = false);
+  bool holds_nothing_back() const;
+  bool has_seen_whole_table() const;
+  NativeStatus refuse_end(NativeCall& call);
+  bool can_read_usual_rows() const;
+  NativeStatus begin_text(NativeCall& call, bool& has_text);
+  NativeStatus find_form(NativeCall& call);
+  void warn_of_folder_keys(vm::Fibril& fibril) const;
+  void find_spacing();
+  void take_form(vm::Fibril& fibril, const TableForm& found);
+  void begin_records(bool is_at_start = true);
+  void end_text(vm::Fibril& fibril);
+  // A quote is open where the text ends. In CSV the row goes on in the next file; in TSV the quote was a letter, and
+  // rows may follow. Returns false if there is no row yet.
+  bool close_row(std::string_view& record);
+  NativeStatus read_unusual(NativeCall& call, bool& found);
+  NativeStatus look_ahead(NativeCall& call);
+  NativeStatus sort_record(NativeCall& call, std::string_view record, bool& found);
+  NativeStatus read_held(NativeCall& call, bool& found);
+  NativeStatus read_record(NativeCall& call, std::string_view record, bool& found);
+  void finish_row(vm::Fibril& fibril, std::string_view record);
+
+  Counted<EachText> texts_;
+  TableOptions options_;
+  std::optional<HeaderSurvey> survey_;
+  TableReport report_{*texts_, options_};
+  TableHeader header_{options_.row};
+  RowScanner scanner_{options_, header_, report_};
+  std::unique_ptr<RecordSource> source_;  // It is null between two texts.
+
+  // These are for the beginning of a text.
+  bool is_begun_ = false, is_whole_ = false, is_rewritten_ = false, is_first_row_ = false;
+  bool wants_type_ = false;  // read_type is asking, so no row is wanted yet.
+  bool is_regular_ = false;  // Rows may be given to read_usual.
+  bool is_total_ = false;    // The row that was read last looks like the sums of those above it.
+
+  // These hold what has been taken from the text and is not read yet.
+  std::string_view unusual_;      // This record may be waiting for the text ahead of it.
+  std::uint64_t empty_rows_ = 0;  // They only count once another row follows them.
+  std::string_view held_record_;  // This is that other row.
+  std::string open_row_;          // A CSV text ended inside this row, which goes on in the next.
+  std::string closed_row_;        // This is such a row of TSV, without the rows that follow it.
+  std::string_view ahead_;
+  std::string joined_ahead_;
+
+  std::vector<Cell> given_;  // These are the cells that next_row was asked for.
+  std::vector<std::size_t> given_from_;
+  CellBlock block_;
+  RowPlaces places_;
+  std::string_view file_;  // This is the file of the last row in places_.
+};
+
+}  // namespace m31::words

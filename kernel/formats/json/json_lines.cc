@@ -1,0 +1,372 @@
+#include "kernel/formats/json/json_lines.h"
+
+#include <algorithm>
+#include <numeric>
+#include <utility>
+
+#include "kernel/data/codec.h"
+#include "kernel/vm/convert.h"
+#include "kernel/vm/ops.h"
+
+namespace m31::words {
+namespace {
+
+using TokenKind = data::JsonToken::Kind;
+
+void replay(std::span<const data::JsonToken> tokens, HeapJson& events) {
+  for (const data::JsonToken& token : tokens) {
+    switch (token.kind) {
+      case TokenKind::absent:
+      case TokenKind::none:
+        events.none();
+        break;
+      case TokenKind::boolean:
+        events.boolean(token.integer != 0);
+        break;
+      case TokenKind::integer:
+        events.integer(token.integer);
+        break;
+      case TokenKind::real:
+        events.real(token.real);
+        break;
+      case TokenKind::text:
+        events.text(token.text());
+        break;
+      case TokenKind::key:
+        events.key(token.text());
+        break;
+      case TokenKind::begin_object:
+        events.begin_object();
+        break;
+      case TokenKind::end_object:
+        events.end_object();
+        break;
+      case TokenKind::begin_list:
+        events.begin_list();
+        break;
+      case TokenKind::end_list:
+        events.end_list();
+        break;
+    }
+  }
+}
+
+}  // namespace
+
+JsonLines::JsonLines(ChunkReader reader, const types::Type* item)
+    : documents_(std::move(reader), !types::field_names(item).empty() || item->kind == types::TypeKind::named),
+      item_(item) {
+  if (item == any_type()) return;
+  auto shape = RowShape::of(item);
+  const auto is_scalar = [](const Column& column) { return column.kind < Column::Kind::moment; };
+  if (shape && std::ranges::all_of(shape->columns(), is_scalar)) want(std::move(*shape));
+}
+
+struct JsonLines::State final : ReaderState {
+  bool equals(const ReaderState& other, bool before_text) const override {
+    const JsonDocuments::Memory& theirs = static_cast<const State&>(other).documents;
+    return documents.is_in_list == theirs.is_in_list && (before_text || documents.is_in_text == theirs.is_in_text);
+  }
+  JsonLines* open_at_start(ChunkReader input) const override {
+    auto* const reader = new JsonLines(std::move(input), item);
+    if (only) reader->read_only(*only);
+    return reader;
+  }
+  RowStream* open(ChunkReader input) const override {
+    JsonLines* const reader = open_at_start(std::move(input));
+    reader->take_over(*this, {});
+    reader->texts().stand_in(0, documents.is_in_text);
+    reader->bytes_before_quick_ = 0;
+    return reader;
+  }
+  std::size_t guess_begin(std::string_view text) const override { return documents.guess_begin(text); }
+  std::string encode() const override { return state_tag + codec::encode(*this); }
+
+  const types::Type* item = nullptr;
+  std::optional<std::vector<std::string>> only;
+  JsonDocuments::Memory documents;
+  auto fields() { return std::tie(item, only, documents); }
+};
+
+SharedState JsonLines::decode_state(std::string_view bytes) {
+  auto state = std::make_shared<State>();
+  bytes.remove_prefix(1);
+  return codec::read(bytes, *state) && state->item ? state : nullptr;
+}
+
+SharedState JsonLines::state() const {
+  auto state = std::make_shared<State>();
+  state->item = item_;
+  if (is_narrow_) state->only.emplace(names_.begin(), names_.end());
+  state->documents = documents_.memory();
+  return state;
+}
+
+void JsonLines::take_over(const ReaderState& state, const ReadCounts& counts) {
+  documents_.take_over(static_cast<const State&>(state).documents, counts);
+}
+
+void JsonLines::want(RowShape shape) {
+  shape_ = std::move(shape);
+  for (const Column& column : shape_.columns()) names_.push_back(column.name);
+  row_ = std::make_unique<RowJson>(shape_);
+}
+
+void JsonLines::read_all() {
+  is_narrow_ = false;
+  row_.reset();
+  names_.clear();
+  patterns_ = {};
+}
+
+void JsonLines::read_only(std::vector<std::string> names) {
+  read_all();
+  want(RowShape::of_cells(names));
+  is_narrow_ = true;
+}
+
+NativeStatus JsonLines::next(NativeCall& call) {
+  if (has_rows_to_skip()) [[unlikely]]
+    if (const NativeStatus status = skip_rows(call); status != NativeStatus::done) return status;
+  for (;;) {
+    bool found = false;
+    if (const NativeStatus status = read_next(call, found); status != NativeStatus::done) return status;
+    call.args[1] = found;
+    if (!found) return done(call, 0);
+    if (const Answer answer = is_narrow_ ? give_narrow_row(call)
+                              : row_     ? give_typed_row(call)
+                                         : give_whole(call, item_))
+      return *answer;
+  }
+}
+
+NativeStatus JsonLines::next_row(NativeCall& call, std::span<const std::string> wanted, Row& row) {
+  if (has_rows_to_skip()) [[unlikely]]
+    if (const NativeStatus status = skip_rows(call); status != NativeStatus::done) return status;
+  if (!row_) want(RowShape::of_cells(wanted));
+  for (;;) {
+    bool found = false;
+    if (const NativeStatus status = read_next(call, found); status != NativeStatus::done) return status;
+    row = Row::end;
+    if (!found) return NativeStatus::done;
+    if (!read_cells(call)) {
+      if (const Answer answer = refuse(call)) return *answer;
+      continue;
+    }
+    row = row_->is_object() && row_->bad_column() < 0 && has_all_cells() ? Row::cells : Row::whole;
+    if (row == Row::cells) return NativeStatus::done;
+    if (row_->is_list())
+      vm::warn(call.fibril, (documents_.name().empty() ? "json" : std::string(documents_.name())) +
+                                ": a list is read as one value; use `json | flatten` to get its items");
+    if (const Answer answer = give_whole(call, shape_.type())) return *answer;
+  }
+}
+
+// A block ends with its chunk, into which its strings point. An error only has the mapper read its split row by row.
+NativeStatus JsonLines::next_block(NativeCall& call, ColumnBlock*& block) {
+  bool found = false;
+  if (const NativeStatus status = read_next(call, found); status != NativeStatus::done) return status;
+  block = found ? &block_ : nullptr;
+  std::vector<std::uint32_t> fields(names_.size());
+  std::iota(fields.begin(), fields.end(), 0);
+  block_.begin(shape_.type(), fields);
+  const std::string_view chunk = documents_.lines_behind();
+  const std::size_t unfinished_bytes = chunk.size() - (chunk.rfind('\n') + 1);
+  while (found) {
+    if (!(match_pattern() || take_scalars(quick_fields(call))) || !has_all_cells())
+      return call.raise(ErrorKind::bad_data, where() + "a field is absent, or is not a scalar");
+    std::ranges::copy(row_->cells(), block_.next_cells());
+    block_.keep_strings(chunk);
+    block_.add_row(line());
+    const std::string_view left = documents_.lines_behind();
+    found = !block_.is_full() && left.size() > unfinished_bytes && left[0] == '{' &&
+            documents_.next(call.fibril, call.fuel) == RecordSource::Step::some;
+  }
+  return NativeStatus::done;
+}
+
+NativeStatus JsonLines::read_next(NativeCall& call, bool& found) {
+  switch (documents_.next(call.fibril, call.fuel)) {
+    case RecordSource::Step::some:
+      found = true;
+      break;
+    case RecordSource::Step::wait:
+      return NativeStatus::blocked;
+    case RecordSource::Step::again:
+      return documents_.stops_at_cut() ? NativeStatus::done : NativeStatus::again;
+    case RecordSource::Step::failed:
+      return call.raise(documents_.failure());
+    case RecordSource::Step::too_long:
+      return call.raise(ErrorKind::limit_exceeded,
+                        file() + "the value in line " + std::to_string(documents_.line()) +
+                            " is longer than 64 MiB: `json` of a stream holds one value at a time");
+    case RecordSource::Step::end:
+      break;
+  }
+  return NativeStatus::done;
+}
+
+// The parser has refused the text. `name` is the last key that it read.
+JsonLines::Answer JsonLines::refuse(NativeCall& call, std::string_view name) {
+  if (error_.is_syntax && documents_.look_again()) return std::nullopt;
+  const std::string_view text = documents_.text();
+  if (documents_.is_in_list() && !text.empty() && text[0] != '{')
+    return call.raise(ErrorKind::bad_data, where() + "expected an object");
+  std::string message = file() + json_refusal(error_, name, text, documents_.line(), documents_.bytes_before());
+  if (!name.empty() && !error_.is_syntax) message += "; json({name: Type}) reads only the fields that it names";
+  return call.raise(ErrorKind::bad_data, message);
+}
+
+bool JsonLines::match_pattern() {
+  // While most lines fit no pattern, only some are tried.
+  constexpr unsigned misses_max = 32, tried_one_in = 16;
+  if (misses_ >= misses_max && unmatched_ % tried_one_in != 0) return false;
+  for (std::size_t i = 0; i < patterns_.size() && patterns_[i].known(); ++i) {
+    row_->begin();
+    if (!patterns_[i].match(documents_.text(), row_->cells(), is_narrow_)) continue;
+    if (i > 0) std::swap(patterns_[i], patterns_[i - 1]);  // Those that fit often come first.
+    misses_ -= std::min(misses_, 1U);
+    return true;
+  }
+  misses_ = std::min(misses_ + 1, misses_max);
+  return false;
+}
+
+// The new pattern replaces the one that fitted least. REQUIRES: the text is a valid object.
+void JsonLines::learn_pattern() {
+  // Where most lines differ in their structure, learning is wasted.
+  ++unmatched_;
+  if (unmatched_ > 32 && unmatched_ % 256 != 0) return;
+  JsonPattern pattern;
+  pattern.learn(documents_.text(), shape_);
+  if (!pattern.known()) return;
+  std::size_t i = 0;
+  while (i + 1 < patterns_.size() && patterns_[i].known()) ++i;
+  patterns_[i] = std::move(pattern);
+}
+
+data::JsonParser* JsonLines::quick_parser(NativeCall& call) {
+  if (has_asked_for_quick_) return quick_parser_.get();
+  bytes_before_quick_ -= std::min(bytes_before_quick_, documents_.text().size());
+  if (bytes_before_quick_ > 0) return nullptr;
+  has_asked_for_quick_ = true;
+  if (const data::MakeJsonParser make = call.fibril.host->json_parser_maker())
+    quick_parser_.reset(make(data::json_plugin_version));
+  return quick_parser_.get();
+}
+
+JsonLines::Tokens JsonLines::quick_fields(NativeCall& call) {
+  data::JsonParser* const parser = quick_parser(call);
+  const Tokens tokens = parser ? parser->read_fields(documents_.text(), names_, is_narrow_) : Tokens();
+  if (!tokens.empty()) learn_pattern();
+  return tokens;
+}
+
+bool JsonLines::take_scalars(Tokens tokens) {
+  if (tokens.size() != names_.size() + 1) return false;
+  row_->begin();
+  for (std::size_t i = 0; i < names_.size(); ++i) {
+    const data::JsonToken& token = tokens[i];
+    Cell& cell = row_->cells()[i];
+    if (token.kind == TokenKind::text) {
+      cell.state = Cell::State::text;
+      cell.text = token.text();
+    } else if (token.kind == TokenKind::real) {
+      cell.state = Cell::State::real;
+      cell.real = token.real;
+    } else if (token.kind != TokenKind::absent) {
+      cell.state = token.kind == TokenKind::integer   ? Cell::State::integer
+                   : token.kind == TokenKind::boolean ? Cell::State::boolean
+                                                      : Cell::State::none;
+      cell.integer = token.integer;
+    }
+  }
+  return true;
+}
+
+bool JsonLines::parse_cells() {
+  row_->begin();
+  text_.assign(documents_.text());
+  auto read = data::read_json(text_.data(), text_.size(), *row_);
+  if (!read) error_ = std::move(read.error());
+  if (read && row_->is_object()) learn_pattern();
+  return read.has_value();
+}
+
+bool JsonLines::read_cells(NativeCall& call) {
+  return match_pattern() || take_scalars(quick_fields(call)) || parse_cells();
+}
+
+bool JsonLines::has_all_cells() const {
+  return std::ranges::none_of(row_->cells(), [](const Cell& cell) { return cell.state == Cell::State::absent; });
+}
+
+JsonLines::Answer JsonLines::give_typed_row(NativeCall& call) {
+  if (!read_cells(call)) return refuse(call);
+  if (!row_->is_object()) return call.raise(ErrorKind::bad_data, where() + "expected an object");
+  const std::span<const Column> columns = shape_.columns();
+  const std::span<Cell> cells = row_->cells();
+  for (std::size_t i = 0; i < cells.size(); ++i) {
+    if (row_->bad_column() == static_cast<int>(i))
+      return call.raise(ErrorKind::bad_data, where() + "column `" + std::string(columns[i].name) + "`: expected " +
+                                                 types::show(columns[i].type) + ", found " +
+                                                 std::string(row_->found().substr(0, 60)));
+    if (!accept(columns[i], cells[i])) return call.raise(ErrorKind::bad_data, where() + misfit(columns[i], cells[i]));
+  }
+  return done(call, shape_.make(call.heap, cells));
+}
+
+// A value that lacks one of the fields is made whole, so that the error about it is the same.
+JsonLines::Answer JsonLines::give_narrow_row(NativeCall& call) {
+  if (!match_pattern()) {
+    const Tokens tokens = quick_fields(call);
+    if (tokens.empty()) {
+      const Answer answer = give_whole(call, item_);
+      if (answer == NativeStatus::done && documents_.text().starts_with('{')) learn_pattern();
+      return answer;
+    }
+    if (!take_scalars(tokens)) {
+      const bool lacks_field = std::ranges::count(tokens, TokenKind::absent, &data::JsonToken::kind) > 0;
+      return lacks_field ? give_whole(call, item_) : give_nested_fields(call, tokens);
+    }
+  }
+  if (!has_all_cells()) return give_whole(call, item_);
+  return done(call, vm::make_box(call.heap, shape_.type()->id, shape_.make(call.heap, row_->cells()), true));
+}
+
+NativeStatus JsonLines::give_nested_fields(NativeCall& call, Tokens tokens) {
+  begins_.clear();
+  HeapJson events(call.heap, vm::make_list(call.heap, true, 16), begins_);
+  replay(tokens.first(tokens.size() - 1), events);
+  if (events.over_memory()) return call.raise(ErrorKind::limit_exceeded, json_over_memory);
+  const Slot row = vm::make_record(call.heap, shape_.type(), 0);
+  for (std::uint32_t i = 0; i < names_.size(); ++i) vm::field_slot(row, i) = vm::list_at(events.stack(), i);
+  return done(call, vm::make_box(call.heap, shape_.type()->id, row, true));
+}
+
+// `asked` says which numbers have to be exact.
+JsonLines::Answer JsonLines::give_whole(NativeCall& call, const types::Type* asked) {
+  begins_.clear();
+  HeapJson events(call.heap, vm::make_list(call.heap, true, 16), begins_, asked);
+  data::JsonParser* const parser = quick_parser(call);
+  std::expected<void, data::JsonError> read;
+  if (const Tokens tokens = parser ? parser->read_value(documents_.text()) : Tokens(); !tokens.empty()) {
+    replay(tokens, events);
+  } else {
+    text_.assign(documents_.text());
+    read = data::read_json(text_.data(), text_.size(), events);
+  }
+  if (events.over_memory()) return call.raise(ErrorKind::limit_exceeded, json_over_memory);
+  if (!read) {
+    error_ = std::move(read.error());
+    return refuse(call, events.name());
+  }
+  if (item_ == any_type()) return done(call, events.value());
+  data::Datum converted;
+  std::string misfit;
+  if (!vm::convert(any_type(), vm::read(any_type(), events.value()), item_, converted, &misfit, vm::Casting::reading))
+    return call.raise(ErrorKind::bad_data, where() + misfit);
+  return done(call, vm::build(call.heap, item_, converted));
+}
+
+}  // namespace m31::words

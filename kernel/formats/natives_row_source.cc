@@ -1,0 +1,166 @@
+// What the reader behind a stream of rows knows: its columns and its file. It is found through the functions of the
+// library that leave rows out but change none, so that `csv | filter(..)` has columns even if no row passes.
+#include "kernel/code/flows/flow_roles.h"
+#include "kernel/formats/csv/table_stream.h"
+#include "kernel/vm/empty_table.h"
+#include "kernel/vm/held.h"
+
+namespace m31::words {
+namespace {
+
+// It takes the place of a reader for a stream of the rows of an empty table.
+struct ColumnsOnly final : ItemStream {
+  NativeStatus next(NativeCall& call) override { return done(call, call.args[1] = 0); }
+  const types::Type* row = nullptr;
+};
+
+// args: an empty List[Any].
+NativeStatus columns_as_source(NativeCall& call) {
+  auto* const source = new ColumnsOnly;
+  source->row = vm::row_type_of_empty(call.args[0]);
+  return done(call, vm::make_handle(call.heap, source));
+}
+
+// args: a Stream[Any] that has not been read. Returns the reader's stream, or another one if there is no reader.
+// With a second argument, it also looks through stages that add columns, provided that they will run to their end.
+NativeStatus row_source(NativeCall& call) {
+  Slot stream = call.args[0];
+  bool may_add = call.arg_count > 1;
+  while (!native_object<RowStream>(stream)) {
+    const vm::StreamStage stage = vm::stage_of(stream);
+    if (!stage.input || !code::keeps_columns(stage.library_function, may_add)) break;
+    may_add = may_add && !stage.library_function.starts_with("take");
+    stream = stage.input;
+  }
+  if (auto* const rows = native_object<RowStream>(stream)) rows->restore_fields(call.fibril);
+  vm::share(stream);
+  return done(call, stream);
+}
+
+// args: a reader's stream. Returns an empty table with the columns that all of its rows have, which are read first
+// if necessary, or None if they are not known.
+NativeStatus source_columns(NativeCall& call) {
+  auto* const rows = native_object<RowStream>(call.args[0]);
+  const types::Type* row = nullptr;
+  bool may_grow = true;
+  if (rows)
+    if (const NativeStatus status = rows->read_type(call, row, may_grow); status != NativeStatus::done) return status;
+  if (!row || may_grow || rows->extended_type) return done(call, 0);
+  const Slot empty = vm::make_empty_table(call.heap, row);
+  return done(call, vm::make_box(call.heap, types::list_of(types::basic(types::TypeKind::any))->id, empty, true));
+}
+
+// args: a List[Any], and the reader's stream that it came from. Returns the list, with the reader's columns if it is
+// empty.
+NativeStatus rows_or_columns(NativeCall& call) {
+  if (const auto* const table = native_object<ColumnsOnly>(call.args[1]); table && vm::list_count(call.args[0]) == 0)
+    return done(call, vm::make_empty_table(call.heap, table->row));
+  auto* const rows = vm::list_count(call.args[0]) == 0 ? native_object<RowStream>(call.args[1]) : nullptr;
+  const types::Type* row = nullptr;
+  bool may_grow = true;
+  if (rows)
+    if (const NativeStatus status = rows->read_type(call, row, may_grow); status != NativeStatus::done) return status;
+  if (row) return done(call, vm::make_empty_table(call.heap, rows->extended_type ? rows->extended_type : row));
+  vm::share(call.args[0]);
+  return done(call, call.args[0]);
+}
+
+// args: a reader's stream, and an Any with the columns that a later stage gives to its rows.
+NativeStatus note_extended_row(NativeCall& call) {
+  const types::Type* const row = vm::held(call.args[1]).type;
+  if (auto* const rows = native_object<RowStream>(call.args[0]); rows && row->kind == types::TypeKind::record)
+    rows->extended_type = row;
+  return done(call, 0);
+}
+
+// args: a reader's stream. Returns whether only a segment of its flow has ended, and not its input.
+NativeStatus source_is_at_cut(NativeCall& call) {
+  auto* const rows = native_object<RowStream>(call.args[0]);
+  const auto* const cuts = rows ? dynamic_cast<const CutSource*>(&rows->texts().source()) : nullptr;
+  return done(call, cuts && cuts->cut() != CutSource::Cut::none);
+}
+
+// args: a reader's stream. Returns the file of the row that was read last, or "".
+NativeStatus source_file(NativeCall& call) {
+  if (const auto* const lines = native_object<TextStream>(call.args[0]))
+    return done(call, vm::make_string(call.heap, lines->file_name()));
+  auto* const rows = native_object<RowStream>(call.args[0]);
+  if (rows) rows->was_asked_for_file = true;
+  return done(call, vm::make_string(call.heap, rows ? rows->file_name() : std::string_view()));
+}
+
+// args: the result of `files`. Returns the path and the size of each file.
+NativeStatus inputs_of_lines(NativeCall& call) {
+  const vm::InputSet& inputs = TextStream::behind(call.args[0])->source()->inputs();
+  if (inputs.count() == 0) return call.raise(ErrorKind::io_error, "fs.import only stores regular files");
+  std::vector<data::Datum> files(inputs.count());
+  for (std::size_t i = 0; i < files.size(); ++i)
+    files[i] = data::Datum::of_items(
+        {data::Datum::of_text(inputs.name_of(i)), data::Datum::of_int(static_cast<std::int64_t>(inputs.bytes_of(i)))});
+  return done(call, vm::build(call.heap, call.result_type, data::Datum::of_items(std::move(files))));
+}
+
+std::vector<std::string> fields_named_in(const NativeCall& call) {
+  std::vector<std::string> names;
+  for (std::uint32_t i = 1; i < call.arg_count; ++i) names.emplace_back(vm::text_of(call.args[i]));
+  return names;
+}
+
+// args: a reader's stream, and the names of the fields that the program looks at (kernel/code/flows/used_fields.h).
+template <void (RowStream::*read)(std::vector<std::string>)>
+NativeStatus narrow_rows(NativeCall& call) {
+  if (auto* const rows = native_object<RowStream>(call.args[0]); rows->begin_narrowing())
+    (rows->*read)(fields_named_in(call));
+  return done(call, call.args[0]);
+}
+
+// It has the same arguments, but the program also uses the rows as a whole.
+NativeStatus expect_fields(NativeCall& call) {
+  if (auto* const table = native_object<TableStream>(call.args[0])) table->expect_columns(fields_named_in(call));
+  return done(call, call.args[0]);
+}
+
+// args: a reader's stream. Returns the fields that the program looks at if its rows are sparse, and otherwise None.
+NativeStatus used_fields(NativeCall& call) {
+  const auto* const rows = native_object<RowStream>(call.args[0]);
+  const std::vector<std::string>* const fields = rows ? rows->sparse_fields() : nullptr;
+  if (!fields) return done(call, 0);
+  vm::Root names(call.heap, vm::make_list(call.heap, true, fields->size()));
+  for (const std::string& field : *fields) vm::list_append(call.heap, names, vm::make_string(call.heap, field));
+  const types::Type* const type = types::list_of(types::basic(types::TypeKind::string));
+  return done(call, vm::make_box(call.heap, type->id, names.get(), true));
+}
+
+// args: a List[Any]. Returns one without rows that has the same columns.
+NativeStatus without_rows(NativeCall& call) { return done(call, vm::empty_table_like(call.heap, call.args[0])); }
+
+// args: a List[Any]. Returns it as an Any. If it is empty, its type then says its columns, for those who write it.
+NativeStatus with_column_type(NativeCall& call) {
+  const types::Type* const row = vm::row_type_of_empty(call.args[0]);
+  if (!row) return done(call, vm::boxed_part(call.heap, call.types[0], call.args[0]));
+  const Slot empty = vm::make_list(call.heap, true, 0);
+  return done(call, vm::make_box(call.heap, types::list_of(row)->id, empty, true));
+}
+
+constexpr vm::NativeEntry row_source_entries[] = {{"rows.source", row_source},
+                                                  {"rows.asSource", columns_as_source},
+                                                  {"rows.columns", source_columns},
+                                                  {"rows.orColumns", rows_or_columns},
+                                                  {"rows.only", narrow_rows<&RowStream::read_only>, 1},
+                                                  {"rows.sparse", narrow_rows<&RowStream::read_sparse>, 1},
+                                                  {"rows.expect", expect_fields, 1},
+                                                  {"rows.file", source_file},
+                                                  {"lines.inputs", inputs_of_lines},
+                                                  {"rows.extended", note_extended_row},
+                                                  {"rows.used", used_fields},
+                                                  {"rows.isAtCut", source_is_at_cut},
+                                                  {"rows.none", without_rows},
+                                                  {"rows.withColumnType", with_column_type}};
+
+}  // namespace
+}  // namespace m31::words
+
+namespace m31::vm {
+extern const NativeTable row_source_natives;
+const NativeTable row_source_natives = words::row_source_entries;
+}  // namespace m31::vm

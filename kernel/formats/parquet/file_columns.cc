@@ -1,0 +1,80 @@
+#include "kernel/formats/parquet/file_columns.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "kernel/data/folder_names.h"
+#include "kernel/data/varint.h"
+
+namespace m31::words {
+namespace {
+
+constexpr std::size_t united_columns_max = 10'000;
+
+// Values with the same result can be compared and added, whatever their exact types.
+std::string_view values_of_kind(data::ColumnKind kind) {
+  using enum data::ColumnKind;
+  switch (kind) {
+    case boolean:
+      return "Bools";
+    case real:
+    case integer:
+    case decimal:
+      return "numbers";
+    case duration:
+      return "durations";
+    case date:
+      return "dates";
+    case time:
+      return "times";
+    case text:
+      return "strings";
+    case bytes:
+      return "bytes";
+    default:
+      return "collections";
+  }
+}
+
+}  // namespace
+
+SurveyedFile SurveyedFile::of(std::string_view batch) {
+  if (!batch.starts_with(static_cast<char>(data::BatchTag::rows))) return {};
+  batch.remove_prefix(1);
+  std::string_view file;
+  std::uint64_t earlier_rows = 0, count = 0;
+  BatchColumn row;
+  if (!data::read_sized(batch, file) || !data::read_varint(batch, earlier_rows) || !data::read_varint(batch, count) ||
+      !row.read(batch, 0))
+    return {};
+  return {std::string(file), row.names()};
+}
+
+void FileColumns::add_names(std::string_view batch) {
+  const SurveyedFile file = SurveyedFile::of(batch);
+  std::set<std::string> known(names_.begin(), names_.end());
+  const auto add = [&](const std::string& name) {
+    if (names_.size() < united_columns_max && known.insert(name).second) names_.push_back(name);
+  };
+  std::ranges::for_each(file.columns, add);
+  std::ranges::for_each(data::folder_keys_of(file.path), add, &data::FolderKey::name);
+}
+
+std::string FileColumns::add_kind(const std::string& name, const BatchColumn& column) {
+  if (!column.shows_kind()) return {};
+  const std::string_view values = values_of_kind(column.kind());
+  const auto known = std::ranges::lower_bound(kinds_, name, {}, &Kind::column);
+  if (known == kinds_.end() || known->column != name) {
+    if (kinds_.size() < united_columns_max) kinds_.insert(known, {name, std::string(values)});
+    return {};
+  }
+  if (known->values.empty() || known->values == values) return {};
+  return fmt::format(
+      "the column `{}` has {}, but an earlier file has {} there, and those are different keys; add `| typed` to "
+      "convert them",
+      name, values, std::exchange(known->values, {}));
+}
+
+}  // namespace m31::words

@@ -1,0 +1,101 @@
+// ParquetStream: the rows of Parquet files, made from the batches of columns that the host's DuckDB sends
+// (kernel/data/column_batch.h). The keys in the folders of a file are further columns, and those that only other files
+// have are None.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "kernel/formats/parquet/batch_column.h"
+#include "kernel/formats/parquet/file_columns.h"
+#include "kernel/formats/saving/folder_keys.h"
+#include "kernel/vm/column_source.h"
+#include "kernel/words/streams/record_stream.h"
+
+namespace m31::words {
+
+class ParquetStream final : public RowStream, private ColumnBlock {
+ public:
+  // `columns` is the source of `reader`, or null if the batches have been asked for already.
+  ParquetStream(ChunkReader reader, vm::ColumnSource* columns, MomentTypes moments);
+
+  NativeStatus next(NativeCall& call) override;
+  NativeStatus next_row(NativeCall& call, std::span<const std::string> wanted, Row& row) override;
+  std::span<const Cell> cells() const override { return cells_; }
+  NativeStatus read_type(NativeCall& call, const types::Type*& row, bool& may_grow) override;
+  const types::Type* declared_type() const override { return row_type_ ? rows_.declared_type(moments_) : nullptr; }
+  void read_only(std::vector<std::string> names) override;
+  void read_sparse(std::vector<std::string> names) override;
+  const std::vector<std::string>* sparse_fields() const override { return sparse_ ? &*sparse_ : nullptr; }
+  std::string_view file_name() const override { return file_; }
+  std::int64_t line() const override { return line_of(next_row_ - 1); }  // It is the row.
+  NativeStatus set_conditions(NativeCall& call, std::vector<data::RowCondition> conditions);
+  bool has_several_files() const { return columns_ && columns_->files().is_of_several(); }
+  EachText& texts() override { return *texts_; }
+  SharedState state() const override;
+  ReadCounts counts() const override { return {}; }
+  void take_over(const ReaderState& state, const ReadCounts& counts) override;
+  bool has_blocks() const override { return true; }
+  NativeStatus next_block(NativeCall& call, ColumnBlock*& block) override;
+  static constexpr char state_tag = 'p';
+  static SharedState decode_state(std::string_view bytes);  // Returns null if they are malformed.
+
+ private:
+  struct State;
+  bool can_read_all_later() const override {
+    return is_unread_ && !has_selected_ && columns_->files().inputs().count() > 0;
+  }
+  void read_all() override;
+  NativeStatus survey_files(NativeCall& call);
+  NativeStatus find_row(NativeCall& call, bool& found);
+  NativeStatus answer_to(NativeCall& call, vm::ChunkSource::State state);
+  NativeStatus read_batch(NativeCall& call);
+  bool read_rows(std::string_view bytes);
+  bool read_notice(NativeCall& call, data::BatchTag tag, std::string_view bytes);
+  void note_found(std::string_view column);
+  void find_columns();
+
+  // The batch at hand is a block.
+  const types::Type* row_type() const override { return row_type_; }
+  std::size_t row_count() const override { return row_count_; }
+  std::int64_t line_of(std::size_t row) const override;
+  ColumnGuess guess(std::size_t field) const override;
+  void write_words(std::size_t field, ColumnGuess wanted, Slot* to) const override;
+  Slot make_row(vm::Heap& heap, std::size_t row) const override;
+  Slot make_cell(vm::Heap& heap, std::size_t field, std::size_t row) const override;
+  bool is_small(std::size_t field, std::size_t row) const override;
+  // Returns null unless the field is a key in the file's folders, or a column of other files.
+  const Cell* key_at(std::size_t field) const {
+    return field < rows_.names().size() ? nullptr : &key_cells_[field - rows_.names().size()];
+  }
+
+  Counted<EachText> texts_;
+  Counted<vm::ColumnSource> columns_;  // It is null in a mapper.
+  std::uint64_t repeated_rows_ = 0;    // After read_all, so many rows come that have been read already.
+  std::optional<std::vector<std::string>> sparse_;
+  const MomentTypes moments_;
+  Counted<vm::ColumnSource> survey_;
+  FileColumns all_columns_;
+  bool is_unread_, is_in_text_ = false, has_selected_ = false;
+  // The decoder of a range does not know what those of the earlier ranges have said.
+  std::vector<std::string> warnings_, found_columns_;
+
+  data::Text batch_;
+  std::string file_;
+  BatchColumn rows_, numbers_;
+  bool has_numbers_ = false;
+  std::vector<std::uint32_t> filled_;  // These fields of `rows_` have cells.
+  std::uint64_t earlier_rows_ = 0, row_count_ = 0, next_row_ = 0;
+  std::vector<data::FolderKey> keys_;
+  std::vector<Cell> key_cells_;
+  const types::Type* row_type_ = nullptr;  // It has the fields of `rows_`, and then the keys.
+  std::vector<int> wanted_;                // These are the fields that next_row is asked for, or -1 for a missing one.
+  std::vector<Cell> cells_;
+};
+
+}  // namespace m31::words
