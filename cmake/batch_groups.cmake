@@ -24,9 +24,10 @@ m31_batch_group(syntax cold "kernel/(syntax|types)/")
 m31_batch_group(data hot "kernel/(data|calendar)/")
 # natives_freq.cc names the slots of its state as natives_order.cc does.
 m31_batch_group(text hot "kernel/words/(text|streams|regex)/" kernel/words/natives_freq)
-m31_batch_group(formats hot kernel/formats/ "kernel/words/(csv|json|typed)/")
-m31_batch_group(flows cold "kernel/words/(flows|exchange|part_files|programs)/" "kernel/words/(natives_(explain|flow|plot|share)|saved_streams)")
-m31_batch_group(keyed hottest "kernel/words/(keyed|partitions|shards|sorting)/")
+m31_batch_group(columns hot kernel/formats/columns/ kernel/dataflow/sums/ "kernel/dataflow/.*/natives_(carry|read_ahead|saving|stream_parts)")
+m31_batch_group(formats hot kernel/formats/ "kernel/words/(csv|json)/" kernel/dataflow/typed/)
+m31_batch_group(keyed hottest "kernel/dataflow/(keyed|partitions|shards|sorting)/")
+m31_batch_group(flows cold kernel/dataflow/ kernel/words/natives_plot)
 
 m31_batch_group(store hot store/)
 
@@ -50,7 +51,7 @@ m31_batch_group(jupyter cold jupyter/)
 
 m31_batch_group(tests-language test "tests/kernel/(assist|checker|code|jit|shipping|vm)/")
 m31_batch_group(tests-syntax test tests/kernel/syntax/)
-m31_batch_group(tests-words test "tests/kernel/(words|formats)/")
+m31_batch_group(tests-words test "tests/kernel/(words|formats|dataflow)/")
 m31_batch_group(tests-data test tests/kernel/)
 m31_batch_group(tests-drivers test tests/runtime/drivers/)
 m31_batch_group(tests-cluster test "tests/runtime/(base|cluster)/")

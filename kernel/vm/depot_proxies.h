@@ -1,5 +1,5 @@
-// DepotProxies: the coordinator's handle on the depots of one exchange (kernel/words/exchange). It carries their orders
-// and reports without looking into them. When it is destroyed, the depots end, and their data vanishes.
+// DepotProxies: the coordinator's handle on the depots of one exchange (kernel/dataflow/exchange). It carries their
+// orders and reports without looking into them. When it is destroyed, the depots end, and their data vanishes.
 //
 // It is used by one fibril. No function waits.
 #pragma once

@@ -1,5 +1,5 @@
-// FlowBudget: what the mappers of one flow may use of the sandbox in which its owner runs (kernel/words/flows). Their
-// work is a guess until the owner commits it, and the sandbox's code can make every guess fail.
+// FlowBudget: what the mappers of one flow may use of the sandbox in which its owner runs (kernel/dataflow/splits).
+// Their work is a guess until the owner commits it, and the sandbox's code can make every guess fail.
 #pragma once
 
 #include <cstddef>

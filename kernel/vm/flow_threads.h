@@ -1,4 +1,4 @@
-// FlowThreads: the threads that a host lends to flows, which run their splits on them (kernel/words/flows).
+// FlowThreads: the threads that a host lends to flows, which run their splits on them (kernel/dataflow/splits).
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
 // InputSet: the files or objects that a source reads, if they can be opened again. A flow that is split divides its
-// work by them (kernel/words/flows).
+// work by them (kernel/dataflow/splits).
 //
 // It belongs to its source and lives as long. Any thread may use it.
 #pragma once

@@ -55,7 +55,7 @@ class LazyStream final : public ChunkSource, public ItemSource {
   data::Text take() override;
   SourceFailure failure() const override { return {}; }
 
-  // A consumer has taken over the function's work (kernel/words/flows/stream_parts.h). Unless the function can begin in the middle of its
+  // A consumer has taken over the function's work (kernel/dataflow/splits/stream_parts.h). Unless the function can begin in the middle of its
   // input, the stream counts as failed until `end` is called.
   void lend(bool is_resumable) { is_lent_ = true, runs_ = !is_resumable; }
   bool is_lent() const { return is_lent_; }

@@ -1,5 +1,6 @@
-// MapperProxies: the coordinator's handle on the mappers that one flow has in processes on agents (kernel/words/flows).
-// It carries their orders and answers without looking into them. When it is destroyed, the processes end.
+// MapperProxies: the coordinator's handle on the mappers that one flow has in processes on agents
+// (kernel/dataflow/splits). It carries their orders and answers without looking into them. When it is destroyed, the
+// processes end.
 //
 // Thread: any. No function waits, or calls Events before it returns.
 #pragma once

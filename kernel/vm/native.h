@@ -127,7 +127,7 @@ class ChunkSource : public HostObject {
   virtual const data::FolderKinds* folder_kinds() const { return nullptr; }   // They are about the names of all its texts.
   virtual std::uint64_t size_bytes() const { return 0; }                 // It is 0 if that is not known.
 
-  // ---- for flows that are split (kernel/words/flows)
+  // ---- for flows that are split (kernel/dataflow/splits)
   virtual bool can_look() const { return false; }        // Only then are the next two of use.
   virtual State look(Fibril&) { return State::wait; }    // It is like poll, but nobody is woken after `wait`.
   // What wakes this fibril, once and from any thread, after a word of it returns `blocked`; it may come before that.

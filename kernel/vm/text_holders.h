@@ -1,5 +1,5 @@
 // TextHolders: which agents have which bytes of a flow's texts on their own disks. A flow over such held texts runs its
-// splits at their holders (kernel/words/flows). This is only a hint: any byte can also be read through the source.
+// splits at their holders (kernel/dataflow/splits). This is only a hint: any byte can also be read through the source.
 //
 // It does not change once it is filled, so any thread may read it.
 #pragma once

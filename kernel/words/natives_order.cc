@@ -5,8 +5,8 @@
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/map_ops.h"
-#include "kernel/words/sorting/order_warnings.h"
-#include "kernel/words/radix_order.h"
+#include "kernel/dataflow/sorting/order_warnings.h"
+#include "kernel/dataflow/sorting/radix_order.h"
 #include "kernel/words/slot_order.h"
 
 namespace m31::words {

@@ -11,8 +11,8 @@
 #include "kernel/vm/ops.h"
 #include "kernel/vm/spelt_number.h"
 #include "kernel/vm/value_ops.h"
-#include "kernel/words/keyed/key_table.h"
-#include "kernel/words/running_sum.h"
+#include "kernel/dataflow/keyed/key_table.h"
+#include "kernel/dataflow/sums/running_sum.h"
 #include "kernel/words/streams/record_stream.h"
 
 namespace m31::words {

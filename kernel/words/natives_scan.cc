@@ -14,7 +14,7 @@
 #include "kernel/vm/held_errors.h"
 #include "kernel/vm/spelt_number.h"
 #include "kernel/vm/value_ops.h"
-#include "kernel/words/sorting/order_warnings.h"
+#include "kernel/dataflow/sorting/order_warnings.h"
 #include "kernel/words/slot_order.h"
 #include "kernel/words/streams/native_state.h"
 

@@ -1,6 +1,6 @@
 // Words on streams of text: those that add a stage, those that make a stream of one text, and the loop's own (stream.next).
 #include "kernel/vm/fibril.h"
-#include "kernel/words/flows/stream_parts.h"
+#include "kernel/dataflow/splits/stream_parts.h"
 #include "kernel/words/streams/native_state.h"
 #include "kernel/words/streams/one_text.h"
 #include "kernel/words/streams/program_output.h"

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "kernel/vm/value_ops.h"
-#include "kernel/words/sorting/cell_order.h"
+#include "kernel/dataflow/sorting/cell_order.h"
 #include "kernel/words/streams/native_state.h"
 #include "kernel/words/streams/step_sort.h"
 

@@ -9,7 +9,7 @@
 #include <span>
 #include <utility>
 
-#include "kernel/words/exchange/shuffle_schedule.h"
+#include "kernel/dataflow/exchange/shuffle_schedule.h"
 #include "tests/sim/world.h"
 
 namespace m31::sim {

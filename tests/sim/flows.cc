@@ -5,8 +5,8 @@
 #include <deque>
 #include <utility>
 
-#include "kernel/words/flows/flow_plan.h"
-#include "kernel/words/flows/split_schedule.h"
+#include "kernel/dataflow/splits/flow_plan.h"
+#include "kernel/dataflow/splits/split_schedule.h"
 #include "tests/sim/world.h"
 
 namespace m31::sim {

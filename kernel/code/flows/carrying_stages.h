@@ -1,5 +1,5 @@
 // `enumerate`, `window` and `chunk` as stages of a split flow. Each sets one variable before its loop, and that state
-// has to be carried from one split to the next (kernel/words/flows/carry.h).
+// has to be carried from one split to the next (kernel/dataflow/splits/carry.h).
 //
 // A mapper first runs the stages before this one, and keeps their items. It then gets the state from the mapper before
 // it, works out the state for the next, and only then runs the remaining stages. So nothing is computed twice, and only

@@ -1,5 +1,5 @@
-// FlowFunctions: makes the functions in which flows can be split (kernel/words/flows/flow_run.h has the loop that they
-// run). The owner and the mappers run the same code, into which the Inliner later joins the stages.
+// FlowFunctions: makes the functions in which flows can be split (kernel/dataflow/splits/flow_run.h has the loop that
+// they run). The owner and the mappers run the same code, into which the Inliner later joins the stages.
 //
 // The first parameter of such a function is the head of the flow. If stages have arguments, then in an end it is a
 // tuple of the head and those arguments.

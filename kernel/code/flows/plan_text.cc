@@ -161,7 +161,7 @@ class PlanWriter {
     return build_.if_else(may_spill, text(with_disk), text(without));
   }
 
-  // kernel/words/natives_explain.cc adds what is only known when the program runs.
+  // kernel/dataflow/splits/natives_explain.cc adds what is only known when the program runs.
   const Expr* splits(std::uint32_t opened, const Plan* plan) const {
     const std::string split = plan ? split_steps(*plan) : "";
     const std::vector<const Expr*> steps = steps_of(split.empty() ? *explain_.kids[explained_flow] : *plan->chain.head);

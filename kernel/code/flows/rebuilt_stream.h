@@ -1,4 +1,4 @@
-// RebuiltStream: the code that takes one stream apart (kernel/words/flows/stream_parts.h), and applies its stages
+// RebuiltStream: the code that takes one stream apart (kernel/dataflow/splits/stream_parts.h), and applies its stages
 // again.
 #pragma once
 

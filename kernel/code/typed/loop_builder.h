@@ -1,5 +1,5 @@
 // LoopBuilder: collects the statements of a function with a typed loop, and converts between LoopValues, words and
-// ordinary values. The native functions that it calls are in kernel/words/typed.
+// ordinary values. The native functions that it calls are in kernel/dataflow/typed.
 #pragma once
 
 #include <functional>

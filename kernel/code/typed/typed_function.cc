@@ -215,7 +215,8 @@ class Specializer {
     return nothing();
   }
 
-  // These are the native functions of kernel/words/natives_flow.cc as a mapper sees them, and those about streams.
+  // These are the native functions of kernel/dataflow/splits/natives_flow.cc as a mapper sees them, and those about
+  // streams.
   LoopValue native(const Expr& expr, Frame& frame) {
     if (expr.text == "flow.collectsItem") return LoopValue::of(build_.at_row("block.collects", expr.type));
     if (expr.text.starts_with("carry.") || (gives_item(expr) && !frame.taker)) throw NoTypedLoop();

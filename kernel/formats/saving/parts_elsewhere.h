@@ -1,5 +1,5 @@
 // PartsElsewhere: the `_SavedFile` that the host returns, as far as it lets depots write part files
-// (kernel/words/part_files). The host only touches these members while the program waits for one of its steps.
+// (kernel/dataflow/part_files). The host only touches these members while the program waits for one of its steps.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,5 @@
-// CutSource: a source of text that stops at cuts, where its reader may hand over to another one (kernel/words/flows).
+// CutSource: a source of text that stops at cuts, where its reader may hand over to another one
+// (kernel/dataflow/splits).
 //
 // At a cut, poll returns `again` until somebody calls pass. A reader that is between two records there ends its stream
 // for the time being. Any other reader passes the cut and reads on.

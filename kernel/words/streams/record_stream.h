@@ -89,7 +89,7 @@ class RowStream : public ItemStream {
   std::uint64_t mapped_taken = 0;
   ItemPlaces::Place replayed_place;   // Unless its line is 0, a stage has read ahead, and the program works on this row.
 
-  // ---- for checkpoints (kernel/words/saved_streams.h)
+  // ---- for checkpoints (kernel/dataflow/splits/saved_streams.h)
   void mark_positions_in(MarkedSource& source);   // It takes the place of the source of texts().
   void skip(std::uint64_t rows) { to_skip_ = rows; }   // `use` has counted them already.
   bool was_read_by_cells = false;   // A native function has read it in a way of its own, which skipping would not repeat.

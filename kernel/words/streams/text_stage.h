@@ -1,5 +1,5 @@
 // TextStage: records how a native stage, such as `column(3)`, has made a stream of text. As long as nothing has been
-// read, a flow can then apply that stage to each split instead (kernel/words/flows/stream_parts.h).
+// read, a flow can then apply that stage to each split instead (kernel/dataflow/splits/stream_parts.h).
 #pragma once
 
 #include <memory>

@@ -172,7 +172,7 @@ class TextStream final : public NativeObject {
   vm::SourceFailure failure() const { return reader_.failure(); }
   vm::StreamUse& loop_use() { return loop_use_; }
 
-  // ---- for checkpoints (kernel/words/saved_streams.h)
+  // ---- for checkpoints (kernel/dataflow/splits/saved_streams.h)
   bool has_ended() const { return ended_ && !has_more_at_hand(); }
   std::uint64_t pulled() const { return earlier_pieces_ + next_piece_ + to_skip_; }
   // It is new, and its source begins after `before` items. It goes on after `pulled` items.

@@ -3,7 +3,7 @@
 
 #include <atomic>
 
-#include "kernel/words/programs/block_program.h"
+#include "kernel/dataflow/programs/block_program.h"
 #include "runtime/drivers/sh/private_folder.h"
 #include "runtime/drivers/sh/program_flow.h"
 

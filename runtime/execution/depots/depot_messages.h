@@ -1,4 +1,4 @@
-// What a depot says to the processes around it (kernel/words/exchange/README.md). All of it is in frames, except for
+// What a depot says to the processes around it (kernel/dataflow/exchange/README.md). All of it is in frames, except for
 // the agent's packets.
 #pragma once
 
@@ -9,7 +9,7 @@
 #include <variant>
 #include <vector>
 
-#include "kernel/words/exchange/lookups.h"
+#include "kernel/dataflow/exchange/lookups.h"
 #include "runtime/base/processes/child_process.h"
 
 namespace m31::runtime::depot {

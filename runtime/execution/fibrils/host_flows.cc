@@ -1,4 +1,4 @@
-// What a flow may use to run its splits (kernel/words/flows): the threads of this node, and its agents.
+// What a flow may use to run its splits (kernel/dataflow/splits): the threads of this node, and its agents.
 #include <sys/resource.h>
 
 #include <algorithm>

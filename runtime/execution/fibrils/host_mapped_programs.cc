@@ -1,9 +1,9 @@
-// The operation behind `sh.map` (kernel/words/programs).
+// The operation behind `sh.map` (kernel/dataflow/programs).
 #include "kernel/data/codec.h"
+#include "kernel/dataflow/programs/mapped_output.h"
+#include "kernel/dataflow/splits/split_codec.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/lazy_stream.h"
-#include "kernel/words/flows/split_codec.h"
-#include "kernel/words/programs/mapped_output.h"
 #include "runtime/drivers/sh/mapped_program.h"
 #include "runtime/execution/fibrils/fibril_host.h"
 #include "runtime/execution/fibrils/host_streams.h"

@@ -1,7 +1,7 @@
 // HostStreams: saves and reopens the streams whose input is the runtime's: local files, stored files and records.
 #pragma once
 
-#include "kernel/words/saved_streams.h"
+#include "kernel/dataflow/splits/saved_streams.h"
 
 namespace m31::runtime {
 

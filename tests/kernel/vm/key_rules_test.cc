@@ -8,11 +8,11 @@
 #include <random>
 
 #include "kernel/data/order.h"
+#include "kernel/dataflow/keyed/join_keys.h"
+#include "kernel/dataflow/keyed/packed_values.h"
+#include "kernel/dataflow/sorting/key_bytes.h"
+#include "kernel/dataflow/sorting/radix_order.h"
 #include "kernel/vm/value_ops.h"
-#include "kernel/words/keyed/join_keys.h"
-#include "kernel/words/keyed/packed_values.h"
-#include "kernel/words/radix_order.h"
-#include "kernel/words/sorting/key_bytes.h"
 #include "kernel/words/streams/row_shape.h"
 #include "tests/kernel/vm/core_builder.h"
 #include "tests/support/seed.h"

@@ -1,5 +1,5 @@
-// The process that keeps the parcels of one exchange on one machine (kernel/words/exchange/README.md). It ends when the
-// shell closes its tunnel.
+// The process that keeps the parcels of one exchange on one machine (kernel/dataflow/exchange/README.md). It ends when
+// the shell closes its tunnel.
 #pragma once
 
 namespace m31::runtime::depot {

@@ -4,7 +4,7 @@
 
 #include <memory>
 
-#include "kernel/words/partitions/partition.h"
+#include "kernel/dataflow/partitions/partition.h"
 #include "runtime/execution/depots/depot_messages.h"
 
 namespace m31::runtime::depot {

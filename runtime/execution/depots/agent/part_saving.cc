@@ -3,7 +3,7 @@
 #include <future>
 
 #include "kernel/data/codec.h"
-#include "kernel/words/part_files/exchanged_save.h"
+#include "kernel/dataflow/part_files/exchanged_save.h"
 #include "runtime/base/processes/beside.h"
 #include "runtime/drivers/drivers.h"
 #include "runtime/drivers/saving/permitted_target.h"

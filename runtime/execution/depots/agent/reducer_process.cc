@@ -4,9 +4,9 @@
 
 #include "kernel/base/memory.h"
 #include "kernel/data/codec.h"
+#include "kernel/dataflow/part_files/sorted_rows_job.h"
+#include "kernel/dataflow/partitions/agent_side_reducer.h"
 #include "kernel/shipping/received_code.h"
-#include "kernel/words/part_files/sorted_rows_job.h"
-#include "kernel/words/partitions/agent_side_reducer.h"
 #include "runtime/cluster/offload/turn_process.h"
 #include "runtime/drivers/json_loader.h"
 

@@ -4,7 +4,7 @@
 
 #include <memory>
 
-#include "kernel/words/exchange/depot_job.h"
+#include "kernel/dataflow/exchange/depot_job.h"
 #include "runtime/execution/depots/depot_messages.h"
 
 namespace m31::runtime::depot {

@@ -1,5 +1,5 @@
-// Shards: the rows of a distant table that a depot has indexed (kernel/words/shards). They are sorted by hash, and only
-// the first hash of each page has to stay in memory. Its functions throw ScratchFailure. Thread: any.
+// Shards: the rows of a distant table that a depot has indexed (kernel/dataflow/shards). They are sorted by hash, and
+// only the first hash of each page has to stay in memory. Its functions throw ScratchFailure. Thread: any.
 #pragma once
 
 #include <map>

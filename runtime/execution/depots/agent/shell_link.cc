@@ -3,7 +3,7 @@
 #include <thread>
 
 #include "kernel/data/codec.h"
-#include "kernel/words/sorting/scratch_jobs.h"
+#include "kernel/dataflow/sorting/scratch_jobs.h"
 
 namespace m31::runtime::depot {
 

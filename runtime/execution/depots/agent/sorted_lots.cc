@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <bit>
 
-#include "kernel/words/sorting/run_merge.h"
+#include "kernel/dataflow/sorting/run_merge.h"
 #include "kernel/words/streams/bytes_result.h"
 
 namespace m31::runtime::depot {

@@ -8,9 +8,9 @@
 
 #include "kernel/base/memory.h"
 #include "kernel/data/codec.h"
+#include "kernel/dataflow/splits/agent_side_mapper.h"
+#include "kernel/dataflow/splits/split_codec.h"
 #include "kernel/shipping/received_code.h"
-#include "kernel/words/flows/agent_side_mapper.h"
-#include "kernel/words/flows/split_codec.h"
 #include "runtime/base/concurrency/event_count.h"
 #include "runtime/base/io/frame_stream.h"
 #include "runtime/base/processes/beside.h"

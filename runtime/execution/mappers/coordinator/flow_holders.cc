@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "kernel/words/flows/file_ranges.h"
+#include "kernel/dataflow/splits/file_ranges.h"
 #include "runtime/execution/mappers/coordinator/holder_report.h"
 
 namespace m31::runtime {

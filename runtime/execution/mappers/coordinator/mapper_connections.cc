@@ -4,7 +4,7 @@
 #include <set>
 
 #include "kernel/data/codec.h"
-#include "kernel/words/flows/split_codec.h"
+#include "kernel/dataflow/splits/split_codec.h"
 #include "runtime/base/concurrency/event_count.h"
 #include "runtime/base/io/descriptor_limit.h"
 #include "runtime/cluster/launchers/duckdb_copy.h"

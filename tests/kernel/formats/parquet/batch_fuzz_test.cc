@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "kernel/data/varint.h"
+#include "kernel/dataflow/splits/attempt.h"
 #include "kernel/formats/parquet/parquet_stream.h"
 #include "kernel/vm/held.h"
-#include "kernel/words/flows/attempt.h"
 #include "tests/kernel/vm/whole_program.h"
 #include "tests/support/seed.h"
 

@@ -1,0 +1,144 @@
+// The native parts of share/m31/key_tables.m31.
+#include <bit>
+#include <utility>
+
+#include "kernel/code/typed/cell_words.h"
+#include "kernel/dataflow/keyed/key_table.h"
+#include "kernel/vm/map_ops.h"
+#include "kernel/vm/value_ops.h"
+#include "kernel/vm/work.h"
+
+namespace m31::words {
+namespace {
+
+constexpr std::size_t entry_work_bytes = 256;
+
+KeyTable table_in(vm::NativeCall& call, std::size_t argument) {
+  return {call.heap, call.args[argument], call.types[argument]};
+}
+
+// args: a table (var), a key.
+vm::NativeStatus number_of_key(vm::NativeCall& call) { return done(call, table_in(call, 0).number_of(call.args[1])); }
+
+template <types::TypeKind kind>
+std::int64_t fast_number_of_key(vm::Stepper&, Slot& result, Slot table, Slot key, Slot) noexcept {
+  const Slot box = kind == types::TypeKind::any ? key : 0;
+  const vm::Held x = kind == types::TypeKind::any ? vm::held(key) : vm::Held{types::basic(kind), key};
+  const Slot known = x.type->kind == types::TypeKind::string ? KeyTable::find_string(table, x.value, box)
+                                                             : KeyTable::recall(table, x, box);
+  if (known != 0) result = known - 1;
+  return known != 0;
+}
+
+vm::FastPath fast_path_of_number(std::span<const types::Type* const> types) {
+  using types::TypeKind;
+  if (vm::is_boxed(types[1])) return fast_number_of_key<TypeKind::any>;
+  if (types[1]->kind == TypeKind::string) return fast_number_of_key<TypeKind::string>;
+  return types[1]->kind == TypeKind::int_ ? fast_number_of_key<TypeKind::int_> : nullptr;
+}
+
+// args: a table (var), the shape of a key from a typed loop, and its parts. Returns -1 if the key has to be made.
+vm::NativeStatus number_of_words(vm::NativeCall& call) {
+  PackedKey key;
+  const bool is_text = call.args[1] == std::to_underlying(code::KeyPart::text);
+  if (!key.pack_words(call.args[1], call.args + 2, false)) return done(call, SIZE_MAX);
+  return done(call, table_in(call, 0).number_of_words(key, is_text).value_or(SIZE_MAX));
+}
+
+template <bool has_one_part>
+[[gnu::flatten]] std::int64_t fast_number_of_words(vm::Stepper&, Slot& result, Slot table, Slot shape,
+                                                   Slot parts) noexcept {
+  PackedKey key;
+  if (!key.pack_words(shape, has_one_part ? &parts : std::bit_cast<const Slot*>(parts), false))
+    return result = SIZE_MAX, 1;
+  const Slot known = KeyTable::find_words(table, key);
+  if (known != 0) result = known - 1;
+  return known != 0;
+}
+
+std::int64_t fast_number_of_word(vm::Stepper& stepper, Slot& result, Slot table, Slot shape, Slot word) noexcept {
+  if (shape == std::to_underlying(code::KeyPart::text) || !KeyTable::would_recall(table, word))
+    return fast_number_of_words<true>(stepper, result, table, shape, word);
+  result = KeyTable::recall(table, {types::basic(types::TypeKind::int_), word}, 0) - 1;
+  return 1;
+}
+
+vm::FastPath fast_path_of_words(std::span<const types::Type* const> types) {
+  if (vm::is_boxed(types[0]->args[0])) return fast_number_of_word;
+  return types.size() == 3 ? fast_number_of_words<true> : fast_number_of_words<false>;
+}
+
+// args: a table (var), a list of keys. Returns their numbers.
+vm::NativeStatus number_each_key(vm::NativeCall& call) {
+  const std::size_t count = vm::list_count(call.args[1]);
+  const vm::Root numbers(call.heap, vm::make_list(call.heap, false, count));
+  vm::Root reference(call.heap, 0);
+  Slot scalar = 0;
+  Slot& key = call.types[1]->args[0]->is_ref ? vm::Heap::slot(&reference) : scalar;
+  for (std::size_t i = 0; i < count; ++i) {
+    vm::note_cancellable_work(entry_work_bytes);
+    if (i % KeyTable::keys_ahead == 0) table_in(call, 0).expect(call.args[1], i);
+    key = vm::list_at(call.args[1], i);
+    const std::size_t number = table_in(call, 0).number_of(key);
+    vm::items_of(numbers.get())[numbers.as<vm::List>()->count++] = number;
+  }
+  return done(call, numbers.get());
+}
+
+// args: a table, the table of a part.
+vm::NativeStatus numbers_of_keys(vm::NativeCall& call) {
+  KeyTable part = table_in(call, 1);
+  const std::vector<Slot> numbers = table_in(call, 0).numbers_of(part);
+  const Slot list = vm::make_list(call.heap, false, numbers.size());
+  std::ranges::copy(numbers, vm::items_of(list));
+  vm::as<vm::List>(list)->count = numbers.size();
+  return done(call, list);
+}
+
+// args: a table (var), the table of a part, the numbers of its keys.
+vm::NativeStatus adopt_keys(vm::NativeCall& call) {
+  KeyTable part = table_in(call, 1);
+  table_in(call, 0).adopt(part, call.args[2]);
+  return done(call, 0);
+}
+
+// args: a table, a list with a value for each key.
+vm::NativeStatus keys_to_map(vm::NativeCall& call) {
+  KeyTable table = table_in(call, 0);
+  const types::Type *const key_type = call.result_type->args[0], *const value_type = call.result_type->args[1];
+  vm::Root map(call.heap, vm::make_map(call.heap, key_type->is_ref, value_type->is_ref, table.count()));
+  if (value_type->is_ref) vm::share_items(call.args[1]);
+  for (std::size_t i = 0, entry = 0; i < table.count(); ++i, entry = table.entry_after(entry)) {
+    vm::note_cancellable_work(entry_work_bytes);
+    const Slot key = table.key_at(entry);
+    vm::map_append(call.heap, map, {vm::hash_value(key_type, key), key, vm::list_at(call.args[1], i)});
+  }
+  return done(call, map.get());
+}
+
+// args: a table.
+vm::NativeStatus keys_to_list(vm::NativeCall& call) {
+  KeyTable table = table_in(call, 0);
+  vm::Root keys(call.heap, vm::make_list(call.heap, call.result_type->args[0]->is_ref, table.count()));
+  for (std::size_t i = 0, entry = 0; i < table.count(); ++i, entry = table.entry_after(entry)) {
+    vm::note_cancellable_work(entry_work_bytes);
+    vm::list_append(call.heap, keys, table.key_at(entry));
+  }
+  return done(call, keys.get());
+}
+
+constexpr vm::NativeEntry keys_entries[] = {{"keys.numberEach", number_each_key, 0, 1},
+                                            {"keys.numberOfWords", number_of_words, 0, 1, fast_path_of_words},
+                                            {"keys.toList", keys_to_list},
+                                            {"keys.numberOf", number_of_key, 0b10, 1, fast_path_of_number},
+                                            {"keys.numbersOf", numbers_of_keys},
+                                            {"keys.adopt", adopt_keys, 0, 1},
+                                            {"keys.toMap", keys_to_map}};
+
+}  // namespace
+}  // namespace m31::words
+
+namespace m31::vm {
+extern const NativeTable keys_natives;
+const NativeTable keys_natives = words::keys_entries;
+}  // namespace m31::vm

@@ -1,0 +1,185 @@
+// The native functions behind `host.save`, `fs.save` and `withKeys` (share/m31/saving_words.m31).
+#include <fmt/format.h>
+
+#include "kernel/base/utf8.h"
+#include "kernel/data/codec.h"
+#include "kernel/dataflow/part_files/exchanged_save.h"
+#include "kernel/dataflow/splits/mapper.h"
+#include "kernel/formats/saving/folder_keys.h"
+#include "kernel/formats/saving/row_fields.h"
+#include "kernel/formats/saving/saver.h"
+#include "kernel/vm/empty_table.h"
+#include "kernel/vm/ops.h"
+#include "kernel/words/streams/bytes_result.h"
+#include "kernel/words/streams/record_stream.h"
+
+namespace m31::words {
+namespace {
+
+// The fields of rows._Saving.
+enum SavingField : std::uint8_t {
+  function_field,
+  path_field,
+  format_field,
+  spreadsheet_field,
+  keys_field,
+  parts_field
+};
+
+SaveFormat format_for(std::string_view path, std::string_view named, bool is_for_spreadsheet, const types::Type* row) {
+  const FileKind kind = FileKind::of(named.empty() ? path : "." + std::string(named));
+  if (!named.empty() && named != "lines" && (kind.format == SaveFormat::lines || named.contains('.')))
+    throw UnsavableRow{
+        fmt::format(R"(there is no format `{}`; use "lines", "csv", "tsv", "jsonl", "json" or "parquet")", named)};
+  if (named.empty() && lower(path).ends_with(".xlsx"))
+    throw UnsavableRow{"a workbook cannot be written row by row; use `host.write(path, toXlsx(rows))`"};
+  if (kind.format == SaveFormat::parquet && FileKind::of(path).compression != data::FileCompression::none)
+    throw UnsavableRow{
+        "a Parquet file is compressed inside, and could not be read in another wrapping; end its name in .parquet"};
+  if (is_for_spreadsheet && !is_table_format(kind.format))
+    throw UnsavableRow{"`spreadsheet: True` only applies to CSV and TSV; end the name of the file in .csv or .tsv"};
+  // Strings are usually the lines of another file in that format.
+  const bool are_lines = row->kind == types::TypeKind::string && named.empty() && !is_for_spreadsheet;
+  return are_lines && kind.format != SaveFormat::parquet ? SaveFormat::lines : kind.format;
+}
+
+// args: a rows._Saving, an empty list of rows, and an empty list of keys.
+NativeStatus start_saving(NativeCall& call) {
+  const auto field = [&](SavingField which) { return vm::field_slot(call.args[0], which); };
+  const std::string name = fmt::format("{}: {}", vm::text_of(field(function_field)), vm::text_of(field(path_field)));
+  std::vector<std::string> names(vm::list_count(field(keys_field)));
+  for (std::size_t i = 0; i < names.size(); ++i) names[i] = vm::text_of(vm::list_at(field(keys_field), i));
+  try {
+    const bool is_for_spreadsheet = field(spreadsheet_field) != 0;
+    RowEncoder encoder(format_for(vm::text_of(field(path_field)), vm::text_of(field(format_field)), is_for_spreadsheet,
+                                  call.types[1]->args[0]),
+                       is_for_spreadsheet, RowKeys(std::move(names), call.types[2]->args[0]));
+    const bool is_in_mapper = dynamic_cast<Mapper*>(call.fibril.host) != nullptr;
+    return done(call, vm::make_handle(call.heap, new Saver(name, is_in_mapper, std::move(encoder))));
+  } catch (const UnsavableRow& refusal) {
+    return call.raise(ErrorKind::value_error, name + ": " + refusal.reason);
+  }
+}
+
+// The first argument is a list of one Saver. The result says whether it is time to write a part.
+template <class Change>
+NativeStatus change_saver(NativeCall& call, Change change) {
+  Saver& saver = *native_object<Saver>(call.args[0]);
+  const std::size_t before = saver.encoder.size_bytes();
+  try {
+    change(saver.encoder);
+  } catch (const UnsavableRow& refusal) {
+    return call.raise(ErrorKind::value_error, saver.name + ": " + refusal.reason);
+  }
+  spent(call, saver.encoder.size_bytes() - before);
+  if (saver.is_in_mapper && saver.encoder.size_bytes() > Mapper::items_bytes_max)
+    return call.raise(ErrorKind::limit_exceeded, "only the owner can write this split");
+  return done(call, !saver.is_in_mapper && saver.encoder.is_full());
+}
+
+void warn_if_array_of_objects(vm::Fibril& fibril, Slot boxed) {
+  if (is_array_of_objects(boxed))
+    vm::warn(fibril,
+             "an item is a whole list of objects, such as a JSON array, and becomes one row of the table; add `| "
+             "flatten` to get a row for each object");
+}
+
+// args: an Any that is written as a row.
+NativeStatus check_written_row(NativeCall& call) {
+  warn_if_array_of_objects(call.fibril, call.args[0]);
+  return done(call, 0);
+}
+
+// args: the saver, a row, and its key.
+NativeStatus save_row(NativeCall& call) {
+  return change_saver(call, [&](RowEncoder& encoder) {
+    if (encoder.size_bytes() == 0 && encoder.has_columns() && vm::is_boxed(call.types[1]))
+      warn_if_array_of_objects(call.fibril, call.args[1]);
+    encoder.add({call.types[1], call.args[1]}, {call.types[2], call.args[2]});
+  });
+}
+
+// args: the saver, and what `save.take` has returned in a mapper.
+NativeStatus save_mapped_part(NativeCall& call) {
+  const auto part = codec::decode<SavedPart>(vm::text_of(call.args[1]));
+  if (!part) return call.raise(ErrorKind::io_error, "an agent returned rows that cannot be decoded");
+  return change_saver(call, [&](RowEncoder& encoder) { encoder.add(*part); });
+}
+
+// args: the saver, and a list whose type or whose mark may say the columns.
+NativeStatus save_columns(NativeCall& call) {
+  const types::Type* row = call.types[1]->args[0];
+  if (row->kind == types::TypeKind::any) row = vm::row_type_of_empty(call.args[1]);
+  return change_saver(call, [&](RowEncoder& encoder) {
+    if (row) encoder.add_columns(row);
+    if (const std::string renamed = encoder.about_renamed_column(); !renamed.empty()) vm::warn(call.fibril, renamed);
+  });
+}
+
+// args: the saver, and the Type of a record or the stream of a reader.
+NativeStatus declare_saved_types(NativeCall& call) {
+  const types::Type* record = call.types[1]->args[0];
+  if (call.types[1]->kind == types::TypeKind::stream) {
+    const auto* const reader = native_object<RowStream>(call.args[1]);
+    record = reader ? reader->declared_type() : nullptr;
+  }
+  return record ? change_saver(call, [&](RowEncoder& encoder) { encoder.declare_types(record); }) : done(call, 0);
+}
+
+NativeStatus take_saved_part(NativeCall& call) {
+  RowEncoder& encoder = native_object<Saver>(call.args[0])->encoder;
+  if (auto* const mapper = dynamic_cast<Mapper*>(call.fibril.host); mapper && mapper->leaves_parcel()) {
+    const std::string left = mapper->leave_parcel(take_parcel_of_rows(encoder));
+    if (std::string_view parcel = parcel_of_part(left), part; data::read_sized(parcel, part))
+      return done_with_bytes(call, std::string(part));
+  }
+  return done_with_bytes(call, encoder.take_part());
+}
+
+// args: a rows._Saving. Returns whether it saves strings as the lines of one file.
+NativeStatus saves_lines(NativeCall& call) {
+  const auto field = [&](SavingField which) { return vm::field_slot(call.args[0], which); };
+  const std::string_view named = vm::text_of(field(format_field));
+  const bool is_parquet = FileKind::of(vm::text_of(field(path_field))).format == SaveFormat::parquet;
+  return done(call, named.empty() && !is_parquet && !field(spreadsheet_field) && !field(parts_field) &&
+                        vm::list_count(field(keys_field)) == 0);
+}
+
+// args: a string. Returns a part that has exactly these bytes.
+NativeStatus part_of_bytes(NativeCall& call) {
+  return done_with_bytes(call, codec::encode(SavedPart{.sections = {{.text = vm::text_of(call.args[0])}}}));
+}
+
+// args: a reader's stream, and a row in an Any. Returns a record of the keys in the path of its file for which the row
+// has no column.
+NativeStatus keys_in_path(NativeCall& call) {
+  auto* const reader = native_object<RowStream>(call.args[0]);
+  std::vector<data::FolderKey> keys = data::folder_keys_of(reader ? reader->file_name() : "");
+  const data::FolderKinds* const kinds = reader ? reader->texts().source().folder_kinds() : nullptr;
+  if (const vm::Held row = vm::held(call.args[1]); has_named_fields(row))
+    each_field(row, [&](std::string_view name, vm::Held) {
+      std::erase_if(keys, [&](const data::FolderKey& key) { return key.name == name; });
+    });
+  std::vector<std::string> names;
+  std::vector<Cell> cells;
+  for (const data::FolderKey& key : keys) {
+    names.push_back(key.name);
+    cells.push_back(cell_of_key(key, kinds));
+  }
+  const RowShape shape = RowShape::of_cells(names);
+  return done(call, vm::make_box(call.heap, shape.type()->id, shape.make(call.heap, cells), true));
+}
+
+constexpr vm::NativeEntry saving_entries[] = {{"save.start", start_saving},        {"save.row", save_row},
+                                              {"save.part", save_mapped_part},     {"save.columns", save_columns},
+                                              {"save.take", take_saved_part},      {"rows.folderKeys", keys_in_path},
+                                              {"save.isLines", saves_lines},       {"save.bytes", part_of_bytes},
+                                              {"save.types", declare_saved_types}, {"rows.check", check_written_row}};
+
+}  // namespace
+}  // namespace m31::words
+
+namespace m31::vm {
+extern const NativeTable saving_natives;
+const NativeTable saving_natives = words::saving_entries;
+}  // namespace m31::vm

@@ -1,0 +1,99 @@
+// The native functions that sort a stream of any size (share/m31/sorting_words.m31). A sorter is passed as a list of
+// one handle.
+#include "kernel/dataflow/sorting/stream_sorter.h"
+#include "kernel/dataflow/splits/mapper.h"
+#include "kernel/vm/cell_box.h"
+#include "kernel/vm/lazy_stream.h"
+#include "kernel/words/streams/bytes_result.h"
+
+namespace m31::words {
+namespace {
+
+StreamSorter& sorter_in(Slot list) { return *native_object<StreamSorter>(vm::list_at(list, 0)); }
+
+NativeStatus may_spill(NativeCall& call) {
+  return done(call, call.fibril.host && call.fibril.host->scratch(call.fibril));
+}
+
+// args: an empty list of items, an empty list of keys, whether the keys count, and whether the order is descending.
+NativeStatus start_sorter(NativeCall& call) {
+  ItemRecords records(call.types[0]->args[0], call.args[2] ? call.types[1]->args[0] : nullptr, call.args[3] != 0);
+  const bool is_in_mapper = dynamic_cast<Mapper*>(call.fibril.host) != nullptr;
+  return done(call, vm::make_handle(call.heap, new StreamSorter(std::move(records), is_in_mapper)));
+}
+
+// args: the items that stay in the heap (var), the sorter, an item, and its key.
+NativeStatus add_to_sorter(NativeCall& call) {
+  return sorter_in(call.args[1]).add(call, call.args[0], call.args[2], call.args[3]);
+}
+
+// The list is empty if the items are sorted in the heap.
+NativeStatus take_sorter_part(NativeCall& call) {
+  std::string part = vm::list_count(call.args[0]) > 0 ? sorter_in(call.args[0]).take_part() : "";
+  auto* const mapper = dynamic_cast<Mapper*>(call.fibril.host);
+  return done_with_bytes(call, mapper ? mapper->leave_parcel(std::move(part)) : std::move(part));
+}
+
+// args: the sorter, and what `flow.itself` has returned.
+NativeStatus review_sorter(NativeCall& call) {
+  if (auto* const run = native_object<FlowRun>(call.args[1]))
+    sorter_in(call.args[0]).consider_exchange(*run, call.fibril);
+  return done(call, 0);
+}
+
+// args: a stream. Returns its sorter if it is an unread `_inOrder` whose items are all there, and otherwise the stream.
+NativeStatus sorter_of_stream(NativeCall& call) {
+  const Slot stream = call.args[0];
+  const bool is_sorted = vm::stage_of(stream).library_function == "_inOrder" && vm::unread_function_of(stream) &&
+                         vm::list_count(vm::argument_of(stream, 1)) == 0 &&
+                         vm::list_count(vm::argument_of(stream, 2)) > 0;
+  const Slot found = is_sorted ? vm::list_at(vm::argument_of(stream, 2), 0) : stream;
+  return done(call, vm::make_handle(call.heap, retained(*vm::as<vm::Handle>(found)->object).release()));
+}
+
+// args: what `stream.sorter` has returned.
+NativeStatus close_sorter(NativeCall& call) {
+  if (auto* const sorter = native_object<StreamSorter>(call.args[0])) sorter->clear();
+  return done(call, 0);
+}
+
+// args: the sorter, and what `sorter.take` has returned in a mapper.
+NativeStatus add_sorter_part(NativeCall& call) {
+  return sorter_in(call.args[0]).add_part(call, counted_text(call.args[1]));
+}
+
+// args: the items that have stayed in the heap, and the sorter.
+NativeStatus next_sorted(NativeCall& call) { return sorter_in(call.args[1]).next(call, call.args[0]); }
+
+NativeStatus keeps_equals(NativeCall& call) { return done(call, sorter_in(call.args[0]).keeps_equals_together()); }
+
+// args: a key. Returns Bytes that have the opposite order.
+NativeStatus descending_key(NativeCall& call) {
+  OrderWarnings().check(call.fibril, {call.types[0], call.args[0]});
+  RecordBytes ascending;
+  KeyBytes().append({call.types[0], call.args[0]}, ascending, vm::key_order_for(call.types[0], true, true));
+  std::string bytes(ascending.view());
+  for (char& byte : bytes) byte = static_cast<char>(~byte);
+  spent(call, bytes.size());
+  return done(call, vm::make_string(call.heap, bytes, true));
+}
+
+constexpr vm::NativeEntry sorting_entries[] = {{"sort.descending", descending_key},
+                                               {"sorter.maySpill", may_spill},
+                                               {"sorter.review", review_sorter},
+                                               {"stream.sorter", sorter_of_stream},
+                                               {"sorter.close", close_sorter},
+                                               {"sorter.start", start_sorter},
+                                               {"sorter.add", add_to_sorter, 0b100, 0b1},
+                                               {"sorter.take", take_sorter_part},
+                                               {"sorter.part", add_sorter_part},
+                                               {"sorter.next", next_sorted},
+                                               {"sorter.keepsEquals", keeps_equals}};
+
+}  // namespace
+}  // namespace m31::words
+
+namespace m31::vm {
+extern const NativeTable sorting_natives;
+const NativeTable sorting_natives = words::sorting_entries;
+}  // namespace m31::vm

@@ -1,0 +1,197 @@
+#include "kernel/dataflow/sorting/radix_order.h"
+
+#include <algorithm>
+#include <bit>
+#include <cmath>
+#include <numeric>
+
+#include "kernel/base/memory.h"
+#include "kernel/vm/held.h"
+#include "kernel/vm/outlier.h"
+#include "kernel/vm/value_ops.h"
+#include "kernel/vm/work.h"
+
+namespace m31::words {
+
+namespace {
+
+using types::TypeKind;
+using vm::Slot;
+
+// Large arrays come in huge pages: page faults would take longer than the sort.
+template <class T>
+struct PagedAllocator {
+  using value_type = T;
+  T* allocate(std::size_t count) { return static_cast<T*>(take_memory(count * sizeof(T))); }
+  void deallocate(T* memory, std::size_t) { std::free(memory); }
+  bool operator==(const PagedAllocator&) const = default;
+};
+using Words = std::vector<std::uint64_t, PagedAllocator<std::uint64_t>>;
+
+constexpr std::uint64_t sign_bit = std::uint64_t{1} << 63;
+
+std::uint64_t ordered_bits(double real) {
+  const Slot bits = vm::slot_of_float(real + 0.0);
+  return std::isnan(real) ? UINT64_MAX : bits & sign_bit ? ~bits : bits | sign_bit;
+}
+
+// Each text becomes its rank among the different ones.
+void rank_texts(Words& texts) {
+  struct Distinct {
+    std::uint64_t prefix;
+    std::string_view text;
+    std::uint32_t number;
+  };
+  std::vector<Distinct> all;
+  std::vector<std::uint32_t> recent(1 << 16);  // by hash; one that is not found here stands in `all` twice
+  for (std::uint64_t& each : texts) {
+    const std::string_view text = vm::text_of(each);
+    cancellable_work(text.size() + sizeof(Distinct));
+    std::uint32_t& known = recent[vm::hash_text(text) >> 48];
+    if (all.empty() || all[known].text != text) {
+      std::uint64_t prefix = 0;
+      text.copy(reinterpret_cast<char*>(&prefix), sizeof prefix);
+      known = all.size();
+      all.push_back({std::byteswap(prefix), text, known});
+    }
+    each = known;
+  }
+  std::ranges::sort(all, [](const Distinct& a, const Distinct& b) {
+    cancellable_work(a.text.size() + 1);
+    return a.prefix != b.prefix ? a.prefix < b.prefix : a.text < b.text;
+  });
+  std::vector<std::uint32_t> ranks(all.size());
+  for (std::size_t i = 1; i < all.size(); ++i)
+    ranks[all[i].number] =
+        ranks[all[i - 1].number] + (all[i].prefix != all[i - 1].prefix || all[i].text != all[i - 1].text);
+  for (std::uint64_t& each : texts) each = ranks[each];
+}
+
+// An item is one word: its number in the low bits, and above them as many bits of its key as fit. It is sorted by those
+// when they are full.
+class RadixSort {
+ public:
+  RadixSort(std::size_t count, vm::KeyOrder order)
+      : order_(order), items_(count), number_bits_(std::bit_width(count)), used_bits_(number_bits_) {
+    std::iota(items_.begin(), items_.end(), 0);
+  }
+
+  // More significant than all before.
+  bool add(const types::Type* type, Words values) {
+    constexpr unsigned parts_max = 24;
+    if (++parts_ > parts_max) return false;
+    vm::note_cancellable_work(values.size() * 32);
+    switch (type->kind) {
+      case TypeKind::any:
+      case TypeKind::union_:
+        return add_boxed(std::move(values));
+      case TypeKind::tuple:
+      case TypeKind::record:
+      case TypeKind::named:
+        return !vm::is_sum(type) && add_fields(vm::compared_fields(type, 0), values);
+      case TypeKind::int_:
+      case TypeKind::boolean:
+      case TypeKind::duration:
+        for (std::uint64_t& each : values) each ^= sign_bit;
+        break;
+      case TypeKind::float_:
+        for (std::uint64_t& each : values) each = ordered_bits(vm::float_of(each));
+        break;
+      case TypeKind::string:
+        rank_texts(values);
+        break;
+      default:
+        return false;
+    }
+    add_numbers(values);
+    return true;
+  }
+
+  std::vector<std::uint32_t> finish() {
+    sort();
+    return {items_.begin(), items_.end()};
+  }
+
+ private:
+  bool add_fields(std::span<const types::Type* const> fields, const Words& records) {
+    for (std::uint32_t f = fields.size(); f-- > 0;) {
+      Words values = records;
+      for (std::uint64_t& each : values) each = vm::field_slot(each, f);
+      if (!add(fields[f], std::move(values))) return false;
+    }
+    return true;
+  }
+
+  bool add_boxed(Words values) {
+    const bool has_ranks = order_ != vm::KeyOrder::plain, is_null_last = order_ == vm::KeyOrder::nulls_last;
+    const auto is_null = [&](Slot cell) { return has_ranks ? vm::is_null(cell) : !cell; };
+    const auto first = std::ranges::find_if_not(values, is_null);
+    if (first == values.end()) return true;
+    const vm::Box some = *vm::as<vm::Box>(*first);
+    Words is_last;
+    for (std::size_t i = 0; i < values.size(); ++i) {
+      const Slot cell = values[i];
+      if (is_null(cell)) {
+        is_last.resize(values.size(), !is_null_last);
+        is_last[i] = is_null_last;
+        values[i] = some.value;
+        continue;
+      }
+      if (vm::as<vm::Box>(cell)->type_id != some.type_id || vm::is_outlier(cell) || vm::exact_whole(cell)) return false;
+      values[i] = vm::as<vm::Box>(cell)->value;
+    }
+    if (!add(types::by_id(some.type_id), std::move(values))) return false;
+    if (!is_last.empty()) add_numbers(is_last);
+    return true;
+  }
+
+  void add_numbers(const Words& values) {
+    const std::uint64_t least = std::ranges::min(values);
+    std::uint64_t differing = 0;
+    for (const std::uint64_t each : values) differing |= each - least;
+    for (unsigned from = std::countr_zero(differing), end = std::bit_width(differing); from < end;) {
+      if (used_bits_ == 64) sort();
+      const unsigned shift = used_bits_, taken = std::min(end - from, 64 - shift);
+      for (const std::uint64_t mask = number_mask(); std::uint64_t & item : items_)
+        item |= (values[item & mask] - least) >> from << shift;
+      used_bits_ += taken;
+      from += taken;
+    }
+  }
+
+  void sort() {
+    constexpr unsigned digit_bits = 11, digits = 1 << digit_bits;
+    other_.resize(items_.size());
+    for (unsigned shift = number_bits_; shift < used_bits_; shift += digit_bits) {
+      vm::note_cancellable_work(items_.size() * 16);
+      std::vector<std::uint32_t> places(digits);
+      for (const std::uint64_t item : items_) ++places[(item >> shift) % digits];
+      std::exclusive_scan(places.begin(), places.end(), places.begin(), 0U);
+      for (const std::uint64_t item : items_) other_[places[(item >> shift) % digits]++] = item;
+      items_.swap(other_);
+    }
+    for (const std::uint64_t mask = number_mask(); std::uint64_t & item : items_) item &= mask;
+    used_bits_ = number_bits_;
+  }
+
+  std::uint64_t number_mask() const { return (std::uint64_t{1} << number_bits_) - 1; }
+
+  const vm::KeyOrder order_;
+  Words items_, other_;
+  const unsigned number_bits_;
+  unsigned used_bits_, parts_ = 0;
+};
+
+}  // namespace
+
+std::optional<std::vector<std::uint32_t>> radix_order(const types::Type* type, std::span<const Slot> keys,
+                                                      vm::KeyOrder order) {
+  // Of more, one pass between two cancellation points would take longer than Ctrl-C may.
+  constexpr std::size_t keys_min = 512, keys_max = std::size_t{1} << 22;
+  if (keys.size() < keys_min || keys.size() > keys_max) return std::nullopt;
+  vm::expect_work(keys.size() * 256);
+  RadixSort sort(keys.size(), order);
+  return sort.add(type, {keys.begin(), keys.end()}) ? std::optional(sort.finish()) : std::nullopt;
+}
+
+}  // namespace m31::words

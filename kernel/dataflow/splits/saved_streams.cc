@@ -1,0 +1,191 @@
+#include "kernel/dataflow/splits/saved_streams.h"
+
+#include "kernel/data/codec.h"
+#include "kernel/dataflow/splits/split_codec.h"
+#include "kernel/words/streams/one_text.h"
+#include "kernel/words/streams/record_stream.h"
+#include "kernel/words/text/text_source.h"
+
+namespace m31::words {
+namespace {
+
+constexpr std::string_view input_is_lost = "it was not reading files, stored files, records or a string";
+
+std::string lost_stream_message(std::string_view why) {
+  return "the session was restarted, and this stream cannot go on: " + std::string(why);
+}
+
+class LostSource final : public vm::ChunkSource {
+ public:
+  explicit LostSource(std::string_view why) : message_(lost_stream_message(why)) {}
+  void retain() override { ++count_; }
+  void drop() override {
+    if (--count_ == 0) delete this;
+  }
+  std::uint8_t role() const override { return static_cast<std::uint8_t>(vm::HandleRole::stream); }
+  State poll(vm::Fibril&) override { return State::failed; }
+  data::Text take() override { return {}; }
+  vm::SourceFailure failure() const override { return {message_, ErrorKind::unknown}; }
+
+ private:
+  std::atomic<std::uint32_t> count_{1};
+  const std::string message_;
+};
+
+class LostItems final : public ItemStream {
+ public:
+  NativeStatus next(NativeCall& call) override {
+    return call.raise(ErrorKind::unknown, lost_stream_message(input_is_lost));
+  }
+};
+
+struct StreamRecord {
+  enum class Reader : std::uint8_t { lazy, source, texts, used_texts, rows, items, last = items } reader{};
+  enum class Input : std::uint8_t { lost, ended, text, encoded_text, host, last = host } input{};
+  std::string content;  // This is the text, the host's description, or the fields of a LazyStream.
+  std::optional<StreamMark> mark;
+  std::vector<std::uint8_t> stages;
+  std::string state;  // The options of a reader of rows are part of it.
+  bool is_plain_text = false, is_pulled = false;
+  std::uint64_t pulled = 0;
+  vm::StreamUse use;
+  auto fields() {
+    return std::tie(reader, input, content, mark, stages, state, is_plain_text, is_pulled, pulled, use.taken,
+                    use.is_at_item, use.is_continued, use.reported_in, use.was_reported);
+  }
+};
+using SavedReader = StreamRecord::Reader;
+using SavedInput = StreamRecord::Input;
+
+void describe_input(const vm::ChunkSource& source, bool is_unread, StreamOrigins& origins, StreamRecord& record) {
+  const auto* const marked = dynamic_cast<const MarkedSource*>(&source);
+  if (!marked && dynamic_cast<const CutSource*>(&source)) return;  // Mappers may have read some of it.
+  if (const auto* const text = dynamic_cast<const OneText*>(&source.host_source())) {
+    record.input = text == &source ? SavedInput::text : SavedInput::encoded_text;
+    record.content = text->text();
+  } else if (auto description = origins.describe(source.host_source(), is_unread)) {
+    record.input = SavedInput::host;
+    record.content = std::move(*description);
+    if (marked) record.mark = marked->last_mark();
+  }
+}
+
+StreamRecord record_of_texts(TextStream& texts, StreamOrigins& origins) {
+  if (!texts.can_pull()) return {SavedReader::used_texts, SavedInput::ended};
+  StreamRecord record{.reader = SavedReader::texts,
+                      .is_plain_text = texts.is_plain_text(),
+                      .is_pulled = !texts.can_use(),
+                      .pulled = texts.pulled(),
+                      .use = texts.loop_use()};
+  for (const Stage stage : texts.stages()) record.stages.push_back(std::to_underlying(stage));
+  if (texts.has_ended())
+    record.input = SavedInput::ended;
+  else if (!texts.was_pulled_as_text())
+    describe_input(*texts.source(), false, origins, record);
+  return record;
+}
+
+StreamRecord record_of_rows(RowStream& rows, StreamOrigins& origins) {
+  StreamRecord record{.reader = SavedReader::rows, .state = rows.state()->encode(), .use = rows.use};
+  if (rows.texts().has_ended())
+    record.input = SavedInput::ended;
+  else if (!rows.was_read_by_cells)
+    describe_input(rows.texts().source(), false, origins, record);
+  return record;
+}
+
+std::optional<StreamRecord> record_of_stream(vm::HostObject& object, StreamOrigins& origins) {
+  if (auto* const lazy = dynamic_cast<vm::LazyStream*>(&object))
+    return StreamRecord{SavedReader::lazy, SavedInput::ended, codec::encode(*lazy), {}, {}, {}, {}, {}, {}, lazy->use};
+  if (auto* const texts = dynamic_cast<TextStream*>(&object)) return record_of_texts(*texts, origins);
+  if (auto* const rows = dynamic_cast<RowStream*>(&object)) return record_of_rows(*rows, origins);
+  if (object.items()) return StreamRecord{SavedReader::items};
+  const auto* const source = dynamic_cast<const vm::ChunkSource*>(&object);
+  if (!source) return std::nullopt;
+  StreamRecord record{SavedReader::source};
+  describe_input(*source, true, origins, record);
+  return record;
+}
+
+// Afterwards the record only has a mark if the source begins there, and its input is `lost` if it could not be opened.
+Counted<vm::ChunkSource> open_input(StreamRecord& record, StreamOrigins& origins) {
+  using Source = Counted<vm::ChunkSource>;
+  if (record.input == SavedInput::lost) return Source(new LostSource(input_is_lost));
+  if (record.input != SavedInput::host) {
+    auto* const text = new OneText(data::Text(std::string_view(record.content)));
+    return record.input == SavedInput::encoded_text ? Source(new TextSource(text)) : Source(text);
+  }
+  auto source = origins.reopen(record.content, record.mark.value_or(StreamMark()));
+  if (!source) {
+    record.input = SavedInput::lost;
+    record.mark.reset();
+    return Source(new LostSource(source.error()));
+  }
+  if (!record.mark) return std::move(*source);
+  return Source(new MarkedSource(Source(new TextSource(source->release())), *record.mark));
+}
+
+// Returns whether the items that were taken have to be read again.
+bool is_read_again(const StreamRecord& record) {
+  return record.input != SavedInput::lost && record.input != SavedInput::ended;
+}
+
+TextStream* restore_texts(const StreamRecord& record, ChunkReader input) {
+  std::vector<Stage> stages(record.stages.size());
+  std::ranges::transform(record.stages, stages.begin(), [](std::uint8_t stage) { return Stage{stage}; });
+  auto* const texts = new TextStream(std::move(input), std::move(stages));
+  texts->set_plain_text(record.is_plain_text);
+  texts->loop_use() = record.use;
+  if (record.reader == SavedReader::used_texts) texts->hand_on();
+  const std::uint64_t before = record.mark ? record.mark->taken : is_read_again(record) ? 0 : record.pulled;
+  if (record.is_pulled) texts->resume(before, record.pulled);
+  return texts;
+}
+
+RowStream* restore_rows(const StreamRecord& record, ChunkReader input) {
+  const SharedState state = decode_state(record.mark ? record.mark->state : record.state);
+  if (!state) return nullptr;
+  input.read_text();
+  vm::ChunkSource& source = *input.source();
+  RowStream* const rows = record.mark ? state->open(std::move(input)) : state->open_at_start(std::move(input));
+  rows->use = record.use;
+  if (is_read_again(record)) rows->skip(record.use.taken - (record.mark ? record.mark->taken : 0));
+  if (record.mark) {
+    ReadCounts counts = record.mark->counts;
+    counts.are_absolute = true;
+    rows->take_over(*state, counts);
+    rows->texts().stand_in(record.mark->text, record.mark->offset > 0);
+    rows->mark_positions_in(static_cast<MarkedSource&>(source));
+  } else if (is_saved(source) && record.use.taken > 0) {
+    rows->mark_positions_in(*Counted<MarkedSource>(new MarkedSource(retained(source), 0)));
+  }
+  return rows;
+}
+
+}  // namespace
+
+std::optional<SavedStream> save_stream(vm::HostObject& object, StreamOrigins& origins) {
+  const std::optional<StreamRecord> record = record_of_stream(object, origins);
+  if (!record) return std::nullopt;
+  return SavedStream{codec::encode(*record), record->input != SavedInput::lost};
+}
+
+Counted<vm::HostObject> restore_stream(std::string_view bytes, StreamOrigins& origins) {
+  using Object = Counted<vm::HostObject>;
+  auto record = codec::decode<StreamRecord>(bytes);
+  if (!record) return nullptr;
+  if (record->reader == SavedReader::items) return Object(new LostItems);
+  if (record->reader == SavedReader::lazy) {
+    Counted<vm::LazyStream> lazy(new vm::LazyStream);
+    lazy->use = record->use;
+    std::string_view fields = record->content;
+    return codec::read(fields, *lazy) ? Object(std::move(lazy)) : nullptr;
+  }
+  Counted<vm::ChunkSource> source = open_input(*record, origins);
+  if (record->reader == SavedReader::source) return source;
+  ChunkReader input(source.release());
+  if (record->reader == SavedReader::rows) return Object(restore_rows(*record, std::move(input)));
+  return Object(restore_texts(*record, std::move(input)));
+}
+
+}  // namespace m31::words

@@ -1,0 +1,60 @@
+// The native functions with which a typed loop reads its rows (kernel/code/typed/loop_builder.h). They only run in a
+// mapper. A block is passed as its address, which is safe because such a function is never saved or moved.
+#include "kernel/dataflow/keyed/word_lists.h"
+#include "kernel/dataflow/splits/mapper.h"
+#include "kernel/vm/fast_paths.h"
+
+namespace m31::words {
+namespace {
+
+Mapper& mapper_at_work(const NativeCall& call) { return static_cast<Mapper&>(*call.fibril.host); }
+const ColumnBlock& block_at(Slot address) { return *std::bit_cast<const ColumnBlock*>(address); }
+
+NativeStatus next_block(NativeCall& call) { return mapper_at_work(call).next_block(call); }
+NativeStatus give_up_block(NativeCall& call) { return mapper_at_work(call).give_up(); }
+NativeStatus count_of_block(NativeCall& call) { return done(call, block_at(call.args[0]).row_count()); }
+
+// args: a list that nothing else refers to (var), a block, a field, a CellKind, the format of Ints.
+NativeStatus words_of_block(NativeCall& call) {
+  const ColumnBlock& block = block_at(call.args[1]);
+  if (vm::list_count(call.args[0]) < block.row_count()) lengthen(call.heap, call.args[0], block.row_count());
+  const ColumnGuess wanted{static_cast<code::CellKind>(call.args[3]), static_cast<data::CellFormat>(call.args[4])};
+  block.write_words(call.args[2], wanted, vm::items_of(call.args[0]));
+  return done(call, 0);
+}
+
+// The arguments of the others begin with a block and the number of a row.
+NativeStatus row_of_block(NativeCall& call) {
+  return done(call, block_at(call.args[0]).make_row(call.heap, call.args[1]));
+}
+
+NativeStatus cell_of_block(NativeCall& call) {
+  return done(call, block_at(call.args[0]).make_cell(call.heap, call.args[2], call.args[1]));
+}
+std::int64_t fast_cell_of_block(vm::Stepper& stepper, Slot& result, Slot block, Slot row, Slot field) noexcept {
+  vm::Heap& heap = stepper.fibril->heap;
+  if (!vm::has_room(heap, ColumnBlock::small_cell_bytes) || !block_at(block).is_small(field, row)) return 0;
+  result = block_at(block).make_cell(heap, field, row);
+  return 1;
+}
+
+NativeStatus collects_from_block(NativeCall& call) {
+  mapper_at_work(call).note_item_in(block_at(call.args[0]).line_of(call.args[1]));
+  return done(call, 0);
+}
+
+constexpr vm::NativeEntry block_entries[] = {{"block.next", next_block},
+                                             {"block.giveUp", give_up_block},
+                                             {"block.count", count_of_block},
+                                             {"block.words", words_of_block, 0, 1},
+                                             {"block.row", row_of_block},
+                                             {"block.cell", cell_of_block, 0, 0, vm::for_all_types<fast_cell_of_block>},
+                                             {"block.collects", collects_from_block}};
+
+}  // namespace
+}  // namespace m31::words
+
+namespace m31::vm {
+extern const NativeTable block_natives;
+const NativeTable block_natives = words::block_entries;
+}  // namespace m31::vm
