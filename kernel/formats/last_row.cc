@@ -15,7 +15,7 @@ namespace {
 // A reader that was abandoned earlier, as by `take`, is also at a row, but has nothing to do with the error.
 bool reads_stream(const vm::FrameInfo& frame) {
   return frame.code && std::ranges::any_of(frame.code->call_sites, [](const code::FnCode::CallSite& site) {
-           return site.name == "stream.next" || site.name == "rows.sums";
+           return site.name == "stream.next";
          });
 }
 

@@ -120,6 +120,16 @@ NativeStatus expect_fields(NativeCall& call) {
   return done(call, call.args[0]);
 }
 
+// args: any stream, and a list of names.
+NativeStatus require_fields(NativeCall& call) {
+  std::vector<std::string> names(vm::list_count(call.args[1]));
+  for (std::size_t i = 0; i < names.size(); ++i) names[i] = vm::text_of(vm::list_at(call.args[1], i));
+  auto* const rows = native_object<RowStream>(call.args[0]);
+  if (rows && !names.empty() && call.types[0]->args[0]->kind == types::TypeKind::any)
+    rows->require_fields(std::move(names));
+  return done(call, 0);
+}
+
 // args: a reader's stream. Returns the fields that the program looks at if its rows are sparse, and otherwise None.
 NativeStatus used_fields(NativeCall& call) {
   const auto* const rows = native_object<RowStream>(call.args[0]);
@@ -149,6 +159,7 @@ constexpr vm::NativeEntry row_source_entries[] = {{"rows.source", row_source},
                                                   {"rows.only", narrow_rows<&RowStream::read_only>, 1},
                                                   {"rows.sparse", narrow_rows<&RowStream::read_sparse>, 1},
                                                   {"rows.expect", expect_fields, 1},
+                                                  {"rows.require", require_fields},
                                                   {"rows.file", source_file},
                                                   {"lines.inputs", inputs_of_lines},
                                                   {"rows.extended", note_extended_row},

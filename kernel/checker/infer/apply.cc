@@ -81,6 +81,7 @@ Expr* Inference::apply(Expr* callee, std::vector<Arg> args, const Node& node, Sp
     }
     return error(callee_span, "the type " + show(of) + " cannot be called as a function");
   }
+  if (type->kind == TypeKind::named && is_callable(type) && args.size() == 1) return call_word("_readField", {callee, value_of(args[0])}, node.span);
   if (type->kind == TypeKind::any) return call_held(callee, std::move(args), node, callee_span);
   for (Arg& arg : args) value_of(arg);
   return error(callee_span, "a value of type " + show(type) + " cannot be called");

@@ -78,7 +78,9 @@ Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const No
       Arg& arg = args[static_cast<std::size_t>(at)];
       bool is_function = is_template(vars.resolve(arg.value->type));
       if ((is_function ? 2 : binds_last(match, arg.value, types[i]) ? 1 : 0) != pass) continue;
-      values[i] = types[i] ? coerce(arg.value, types[i], arg.span.end ? arg.span : arg.value->span,
+      // The library gets an example with its own type, from which the compiler learns the fields to read.
+      const bool is_example = types[i] && !is_function && def.context.module->is_library && is_row_argument(vars.resolve(arg.value->type), types[i]);
+      values[i] = types[i] && !is_example ? coerce(arg.value, types[i], arg.span.end ? arg.span : arg.value->span,
                                     "argument `" + std::string(def.params[i].name) + "`")
                            : arg.value;
     }

@@ -49,7 +49,7 @@ bool groups_stream(Inference& in, const Expr& call) {
   const std::string_view name = called_name(call);
   if (input_kind_of(in, call) != TypeKind::stream) return name == "_wholeGroups";
   if (name == "freq") return in.vars.zonk(call.type)->args[0]->kind != TypeKind::string;
-  return name == "groupBy" || is_grouping_stage(name) || name == "countBy" || name == "_sumByFields" ||
+  return name == "groupBy" || is_grouping_stage(name) || name == "countBy" ||
          ((name == "sumBy" || name == "meanBy") && call.kids.size() == 3);
 }
 
@@ -117,8 +117,7 @@ class GroupedFlow {
     };
     std::vector<Expr*> kids = changeable_kids(*first_);
     if (name == "_wholeGroups") return call("_summaryEntries", {with_partitions(in_, *kids[0])});
-    if (name == "sumBy" || name == "_sumByFields")
-      return call("_sumEntries", {call(name == "sumBy" ? "_sumGroups" : "_sumGroupsByFields", kids)});
+    if (name == "sumBy") return call("_sumEntries", {call("_sumGroups", kids)});
     if (kids.size() == 1) kids.push_back(call("_itself", {}));
     if (is_grouping_stage(name)) kids.resize(2);
     GroupPlan plan;

@@ -39,6 +39,7 @@ bool needs_capability(const Qualifier& qualifier, std::string_view function) {
 
 bool Inference::is_callable(const Type* type) {
   type = vars.resolve(type);
+  if (type->kind == TypeKind::named && type->decl->module == "rows" && type->decl->name == "rows.Field") return true;
   return is_template(type) || type->kind == TypeKind::fn || type->kind == TypeKind::type_value || type->kind == TypeKind::never;
 }
 

@@ -232,11 +232,7 @@ std::optional<Match> Inference::match(const FnDef& def, std::vector<Arg>& args, 
     // Only a Float, or what may hold one, is waited for.
     const Type* bound = vars.resolve(types[i]);
     const bool is_other = turn >= def.params.size() && !is_variable(bound) && bound->kind != TypeKind::int_ && !is_subset(basic(TypeKind::float_), bound);
-    // Behind a function such as `filter` no reader can be asked for a field, so there `.name` stays a function.
-    const bool is_behind_function = i > 0 && is_row_argument(vars.resolve(value->type), bound) && is_template(vars.resolve(value->type)) &&
-                                    args[0].value && args[0].value->op == Op::call &&
-                                    (args[0].value->callee->gives_items || is_stage_of_rows(*this, *args[0].value));
-    int score = is_other || is_behind_function ? -1 : match_arg(value, types[i], generic, mixes && !def.params[i].is_var);
+    int score = is_other ? -1 : match_arg(value, types[i], generic, mixes && !def.params[i].is_var);
     if (score < 0) {
       std::string text = "expected " + show(types[i]) + ", found " + show(value->type);
       vars.rollback(mark);
@@ -290,7 +286,6 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
   if (!args.empty() && is_reducer(callable)) {
     args[0].value = as_flow(*this, args[0].value);
     if (callable.name == "save") args[0].value = as_typed_later(*this, args[0].value);
-    if (Expr* sums = sum_by_fields(*this, callable, args, node.span)) return sums;
   }
   // Which collection an Any is, and so which `remove` changes it, is seen when it runs.
   if (callable.name == "remove" && args.size() == 2 && vars.resolve(args[0].value->type)->kind == TypeKind::any && total > 0 && callable.levels[0][0]->context.module->is_library &&

@@ -51,28 +51,6 @@ Expr* as_typed_later(Inference& in, Expr* rows) {
   return has_columns ? in.call_word("_typedLater", kids, rows->span) : rows;
 }
 
-bool is_stage_of_rows(Inference& in, const Expr& call) {
-  if (library_callee(call).empty() || call.kids.empty()) return false;
-  const Type* const input = in.vars.zonk(call.kids[0]->type);
-  return call.callee->name == "joinBy" || (input->kind == TypeKind::stream && input->args[0]->kind == TypeKind::any);
-}
-
-Expr* sum_by_fields(Inference& in, const Callable& callable, const std::vector<Arg>& args, syntax::Span span) {
-  if (callable.name != "sumBy" || args.size() != 3 || in.context.module->is_library) return nullptr;
-  const Expr& rows = *args[0].value;
-  if (rows.op == Op::native || !library_callee(rows).empty() || in.vars.resolve(rows.type)->kind != TypeKind::stream)
-    return nullptr;
-  const auto is_field = [](const Arg& arg) { return arg.name.empty() && arg.value->op == Op::none; };
-  if (!is_field(args[1]) || !is_field(args[2])) return nullptr;
-  const auto copy = [&](const Arg& arg) { return in.checker.arena.make<Expr>(*arg.value); };
-  const auto call = [&] {
-    return in.call_word("_sumByFields", {args[0].value, copy(args[1]), copy(args[2]), copy(args[1]), copy(args[2])},
-                        span);
-  };
-  return in.vars.zonk(rows.type)->args[0]->kind != TypeKind::any || in.try_inferring(call).has_errors ? nullptr
-                                                                                                      : call();
-}
-
 bool may_be_program_output(Inference& in, const Expr& value) {
   if (in.checker.environment.at_prompt) return false;
   if (value.op == Op::block && !value.kids.empty()) return may_be_program_output(in, *value.kids.back());

@@ -20,13 +20,6 @@ Expr* as_flow(Inference& in, Expr* rows);
 // call, which `save` converts in batches (share/m31/typed_saving.m31). Otherwise it returns `rows`.
 Expr* as_typed_later(Inference& in, Expr* rows);
 
-// Returns whether this calls `joinBy`, or another library function that takes a stream of rows.
-bool is_stage_of_rows(Inference& in, const Expr& call);
-
-// Returns null unless this is `sumBy(.key, .value)` of a stream from a variable or a function. Only the code generator
-// knows whether stages come after its reader (kernel/code/flows/followed_streams.h), so the call has both forms.
-Expr* sum_by_fields(Inference& in, const Callable& callable, const std::vector<Arg>& args, syntax::Span span);
-
 // Makes the value of a cell write itself as CSV or as a JSON array, without a list of all rows.
 Expr* as_written_rows(Inference& in, Expr* value, StreamValue form);
 

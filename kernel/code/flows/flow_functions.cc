@@ -223,6 +223,9 @@ class EndRewriter {
   const Expr* with_stream(const Expr& expr, const std::function<const Expr*(const Expr*)>& input,
                           bool reads_ahead = false) const {
     return substituted(arena_, function_, expr, [&](const ExprBuilder& build, const Expr& each) -> const Expr* {
+      if (asks_for_reader(each) && each.text == "rows.require")
+        return chain_.middle.empty() ? build.native(each.text, each.type, {parameter(build, 0), each.kids[1]})
+                                     : build.none();
       if (asks_for_reader(each) && each.text == "stream.isOutput")
         return chain_.middle.empty() ? build.native(each.text, each.type, {parameter(build, 0)}) : build.boolean(false);
       if (asks_for_reader(each) &&

@@ -18,7 +18,7 @@ using core::Expr;
 using core::FnInstance;
 using core::Op;
 
-constexpr unsigned calls_to_end_max = 6;
+constexpr unsigned calls_to_end_max = 8;
 
 bool is_first_parameter(const Expr& expr) { return expr.op == Op::local && expr.index == 0; }
 
@@ -181,7 +181,8 @@ bool is_split_call(const Expr& expr) {
 }
 
 bool only_asks_stream(std::string_view native) {
-  return native == "rows.source" || native == "stream.isOutput" || native == "stream.sorter";
+  return native == "rows.source" || native == "rows.require" || native == "stream.isOutput" ||
+         native == "stream.sorter";
 }
 
 bool asks_for_reader(const Expr& expr) {

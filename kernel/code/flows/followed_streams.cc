@@ -106,11 +106,6 @@ class Follower {
   const Expr* followed(const ExprBuilder& build, const Expr& flow) {
     Operands operands;
     auto [rebuilt, written] = origin_of(flow) ? forms_of(flow, operands) : forms_of_call(flow, operands);
-    if (is_library_call(flow) && flow.callee->name.ends_with("ByFields") && !origin_of(*flow.kids[0])->inputs.empty())
-      rebuilt =
-          build.call(*called_in(*flow.callee->body,
-                                flow.callee->name == "_sumByFields" ? "_sumByFunctions" : "_sumGroupsByFunctions"),
-                     {rebuilt->kids[0], rebuilt->kids[3], rebuilt->kids[4]});
     const Expr* test = nullptr;
     for (const RebuiltStream& stream : std::views::reverse(operands.streams)) {
       test = test ? build.if_else(stream.test(), test, build.boolean(false)) : stream.test();

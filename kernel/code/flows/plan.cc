@@ -64,12 +64,6 @@ bool can_run_ahead(const FlowChain& chain, const Reading& reading) {
   });
 }
 
-// `sumBy(.key, .value)` and `count(example)` first ask their stream whether it is a reader, and then call an end.
-bool reads_cells(const Expr& expr) {
-  return (expr.op == Op::native && expr.text == "rows.areRows") ||
-         std::ranges::any_of(expr.kids, [](const Expr* kid) { return reads_cells(*kid); });
-}
-
 }  // namespace
 
 Reading reading_of(const Expr& part, const Expr& expr, const Reading& of_result) {
@@ -84,8 +78,6 @@ std::optional<Plan> plan_of(const Expr& expr, const Reading& reading) {
   if (is_split_call(expr)) return Plan{Plan::Mode::reduced, FlowChain::of(*expr.kids[0]), &expr};
   if (FlowChain chain = FlowChain::of(expr); can_run_ahead(chain, reading))
     return Plan{Plan::Mode::in_order, std::move(chain), nullptr, reading.sieve};
-  if (is_library_call(expr) && !is_stream(expr) && may_be_source(*expr.kids[0]) && reads_cells(*expr.callee->body))
-    return Plan{Plan::Mode::by_cells, {expr.kids[0]}, &expr};
   return std::nullopt;
 }
 

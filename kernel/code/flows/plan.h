@@ -13,7 +13,6 @@ struct Plan {
   enum class Mode : std::uint8_t {
     reduced,   // Mappers run the stages and the consumer, and the owner merges their results.
     in_order,  // Mappers run the stages, and the consumer takes their items in order.
-    by_cells,  // The consumer splits the flow by itself, and reads cells without making rows.
   };
   Mode mode = Mode::reduced;
   FlowChain chain;                          // This has the source and the stages.

@@ -23,10 +23,8 @@ constexpr unsigned opening_depth_max = 8;
 
 // The checker puts these functions in the place of those that the program calls.
 constexpr std::pair<std::string_view, std::string_view> written_names[] = {
-    {"set_words._members", "Set"},        {"_sortFlow", "sort"},
-    {"_sortFlowDistinct", "sort | uniq"}, {"_sortFlowBy", "sortBy(..)"},
-    {"_deltaFlow", "deltas(..)"},         {"_typedLater", "typed(..)"},
-    {"_sumByFields", "sumBy(..)"},        {"_sumByFunctions", "sumBy(..)"},
+    {"set_words._members", "Set"}, {"_sortFlow", "sort"},        {"_sortFlowDistinct", "sort | uniq"},
+    {"_sortFlowBy", "sortBy(..)"}, {"_deltaFlow", "deltas(..)"}, {"_typedLater", "typed(..)"},
 };
 
 std::string shown(const Expr& call) {

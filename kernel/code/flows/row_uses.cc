@@ -75,6 +75,7 @@ constexpr Move moves[] = {
     {"rows.asSource", 0, "", "", nowhere},
     {"rows.none", 0, "", ""},
     {"rows.orColumns", 0, "", ""},
+    {"rows.require", 0, "", "", nowhere},
     {"rows.source", 0, "", "", nowhere},
     {"sort.keys", 0, "", ""},
     {"sorter.add", 0, "", "", nowhere},
@@ -211,6 +212,9 @@ class RowTracker {
           moves, [&](const Move& each) { return each.native == native.text && each.argument == i; });
       if (const Expr* const name = field_read_by(native); name && i == 0) {
         uses_.fields.insert(name->text);
+      } else if (native.text == "rows.isLike" && i == 0 && native.kids[1]->type->kind == types::TypeKind::record) {
+        uses_.fields.insert(native.kids[1]->type->names.begin(), native.kids[1]->type->names.end());
+        uses_.is_stored = true;  // It is not an error if a row lacks such a field.
       } else if (native.text == "stream.give") {
         add(frame.result, outside(item_step, arguments[i]));
       } else if (move == std::end(moves)) {

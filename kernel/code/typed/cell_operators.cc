@@ -252,6 +252,10 @@ std::optional<LoopValue> replace_fits(const LoopOperation& operation) {
 
 }  // namespace
 
+const Expr* equal_cells(LoopBuilder& build, const LoopValue& a, const LoopValue& b, const Expr* ordinary) {
+  return compared(build, "==", a, b, ordinary);
+}
+
 Replacement cell_replacement(const Expr& expr) {
   if (expr.op == Op::cast || expr.op == Op::unbox) return replace_cast;
   if (expr.op == Op::is_type) return replace_type_test;

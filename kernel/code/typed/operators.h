@@ -22,6 +22,9 @@ struct LoopOperation {
   }
 };
 
+// Returns a test for equality that evaluates `ordinary` if a cell is odd, or null if there is none for their kinds.
+const core::Expr* equal_cells(LoopBuilder& build, const LoopValue& a, const LoopValue& b, const core::Expr* ordinary);
+
 // It returns nothing if the operation stays as it is.
 using Replacement = std::optional<LoopValue> (*)(const LoopOperation& operation);
 

@@ -96,6 +96,26 @@ std::optional<LoopValue> replace_field(const LoopOperation& operation) {
   return field_of(operation.build, row, name.expr->text);
 }
 
+// This is `count({name: value})`.
+std::optional<LoopValue> replace_likeness(const LoopOperation& operation) {
+  LoopBuilder& build = operation.build;
+  const LoopValue &row = operation.operands[0], &example = operation.operands[1];
+  if (row.form != LoopValue::Form::row || example.type->kind != TypeKind::record) return std::nullopt;
+  const Expr* all = build.boolean(true);
+  for (std::uint32_t i = 0; all && i < example.type->names.size(); ++i) {
+    const std::string_view name = example.type->names[i];
+    if (!surely_has(build, row, name) ||
+        (example.type->args[i]->is_ref && example.type->args[i]->kind != TypeKind::string))
+      return std::nullopt;
+    LoopValue wanted = part_of(build, example, i);
+    wanted.is_invariant = example.is_invariant;
+    const Expr* const same =
+        equal_cells(build, field_of(build, row, name), as_any(build, wanted), operation.ordinary());
+    all = same ? build.if_else(all, same, build.boolean(false)) : nullptr;
+  }
+  return all ? std::optional(LoopValue::of(all)) : std::nullopt;
+}
+
 std::optional<LoopValue> delay_list_of_rows(const LoopOperation& operation) {
   return std::ranges::all_of(operation.operands, is_unmade_row) ? delay(operation) : std::nullopt;
 }
@@ -201,6 +221,7 @@ constexpr std::pair<std::string_view, Replacement> replaced_natives[] = {{"any.f
                                                                          {"any.merge", delay_merge},
                                                                          {"join.probe", replace_probe},
                                                                          {"keys.numberOf", replace_number_of_key},
+                                                                         {"rows.isLike", replace_likeness},
                                                                          {"sum.add", replace_addition<1, false>},
                                                                          {"sum.addCell", replace_addition<1, true>},
                                                                          {"sums.add", replace_addition<2, false>}};

@@ -216,19 +216,6 @@ std::size_t KeyTable::number_of(const Slot& key) {
   }
 }
 
-std::optional<std::size_t> KeyTable::find_cell(Slot cell) {
-  if (const Slot known = recall(table_, vm::held(cell), cell)) return known - 1;
-  if (const vm::Held x = vm::held(cell); x.type->kind == types::TypeKind::string) {
-    const std::string_view text = vm::text_of(x.value);
-    if (vm::ShortText::fits(text.size()) && is_hashed_as_text(cell, text))
-      if (const Slot known = find_text(fields(), vm::ShortText::of(text), cell)) return known - 1;
-  }
-  PackedKey packed;
-  const auto number =
-      packed.pack_scalar(cell) ? find(packed.hash(), packed.words(), [&] { return cell; }) : std::nullopt;
-  return is_match_loose_ ? std::nullopt : number;
-}
-
 Slot KeyTable::find_string(Slot table, Slot string, Slot box) {
   if (!vm::ShortText::is_one(string) || !is_hashed_as_text(box, vm::text_of(string))) return 0;
   return find_text(*vm::as<Fields>(table), vm::ShortText::of(string), box);

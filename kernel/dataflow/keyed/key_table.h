@@ -19,8 +19,6 @@ class KeyTable {
   std::size_t count() const { return fields().count; }
   // Returns the number of the key, which is added if it is new. `key` must be a root. May collect.
   std::size_t number_of(const Slot& key);
-  // Returns the number of a cell that does not lie in the heap, if it is there in this form. May collect.
-  std::optional<std::size_t> find_cell(Slot cell);
   // Returns the number plus one of a small Int that was looked up before, and otherwise 0. Such keys are common, and
   // this reads much less memory than a lookup by hash.
   static Slot recall(Slot table, vm::Held key, Slot box) {

@@ -210,7 +210,7 @@ NativeStatus read_columns(NativeCall& call) {
   auto* const stream = native_object<TableStream>(state_slot(call, of_stream));
   if (!stream) return call.raise(ErrorKind::type_error, "this is not a stream of CSV rows");
   if (call.args[1]) stream->expect_typed();
-  stream->was_read_by_cells = true;
+  stream->was_read_as_columns = true;
   Root table(call.heap, state_slot(call, of_table)), cache(call.heap, state_slot(call, of_cache));
   const Type* last = nullptr;
   std::vector<std::size_t> places;

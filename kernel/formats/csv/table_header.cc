@@ -50,9 +50,9 @@ TableHeader TableHeader::between_texts() const {
   return header;
 }
 
-void TableHeader::select(std::span<const std::string> names) {
-  is_declared_ = false;
-  row_ = RowShape::of_cells(names).type();
+bool TableHeader::has_columns(TableReport& report, std::span<const std::string> names) const {
+  return std::ranges::all_of(
+      names, [&](const std::string& name) { return shape_.find(name) >= 0 || report.fail(no_column(name, names_)); });
 }
 
 bool TableHeader::has_names(std::string_view head, const TableForm& form, const TableOptions& options) {
@@ -133,7 +133,7 @@ void TableHeader::name_spare(vm::Fibril& fibril, TableReport& report) {
 // The columns stand in the order of the row type, or are numbered.
 bool TableHeader::read_nameless(vm::Fibril& fibril, TableReport& report, std::size_t count) {
   std::vector<std::string> names;
-  if (!is_dynamic() && is_declared_) {
+  if (!is_dynamic()) {
     if (const auto shape = RowShape::of(row_))
       for (const Column& column : shape->columns()) names.emplace_back(column.name);
     if (names.size() > count)
@@ -166,17 +166,12 @@ bool TableHeader::read_names(vm::Fibril& fibril, TableReport& report, std::vecto
     if (!shape) return report.fail_anywhere(shape.error());
     shape_ = std::move(*shape);
   }
-  places_.clear();
-  if (is_declared_) {
-    std::vector<std::string> declared;
-    for (const Column& column : shape_.columns()) declared.emplace_back(column.name);
-    places_ = match_columns(names, declared);
-    for (std::size_t i = 0; i < names.size(); ++i)
-      if (places_[i] < 0 && shape_.find(written[i]) >= 0)
-        report.warn_at_line(fibril, "two columns have the name `" + written[i] + "`: the first is read");
-  } else {
-    for (const std::string& name : names) places_.push_back(shape_.find(name));
-  }
+  std::vector<std::string> declared;
+  for (const Column& column : shape_.columns()) declared.emplace_back(column.name);
+  places_ = match_columns(names, declared);
+  for (std::size_t i = 0; i < names.size(); ++i)
+    if (places_[i] < 0 && shape_.find(written[i]) >= 0)
+      report.warn_at_line(fibril, "two columns have the name `" + written[i] + "`: the first is read");
   names_ = names;
   place_of_name_ = places_;
   for (std::size_t i = 0; i < shape_.columns().size(); ++i) {

@@ -22,13 +22,11 @@ class TableHeader {
   explicit TableHeader(const types::Type* row) : row_(row) {}
   bool operator==(const TableHeader&) const = default;
   auto fields() {
-    return std::tie(row_, is_declared_, shape_, names_, place_of_name_, places_, first_places_, spare_, first_spare_,
-                    first_form_, line_, first_width_, begins_with_data_, awaited_);
+    return std::tie(row_, shape_, names_, place_of_name_, places_, first_places_, spare_, first_spare_, first_form_,
+                    line_, first_width_, begins_with_data_, awaited_);
   }
   TableHeader between_texts() const;  // Returns a copy without what the next text sets anew.
 
-  // From now on a row has these fields only. REQUIRES: is_dynamic, and not is_known.
-  void select(std::span<const std::string> names);
   bool is_dynamic() const { return row_->kind == types::TypeKind::any; }
   bool is_known() const { return shape_.type() != nullptr; }  // The first row has been read.
   const RowShape& shape() const { return shape_; }
@@ -47,6 +45,7 @@ class TableHeader {
   void expect_later_texts(std::span<const std::string> used) { awaited_.emplace(used.begin(), used.end()); }
   // Returns the error about a column that the program uses and no text has had, or an empty string.
   std::string missing_column() const;
+  bool has_columns(TableReport& report, std::span<const std::string> names) const;  // If not, `report` has a fault.
   bool is_repeated_by(std::string_view record) const { return record == line_; }
 
   // For each column of the text at hand this has the column of the shape, or -1.
@@ -67,7 +66,6 @@ class TableHeader {
   bool has_place(std::size_t column) const;
 
   const types::Type* row_;
-  bool is_declared_ = true;  // The program gave row_; select did not make it.
   RowShape shape_;
   std::vector<std::string> names_;  // These are all columns so far.
   std::vector<int> place_of_name_;  // For each of them this has the column of the shape, or -1.

@@ -23,20 +23,6 @@ NativeStatus TableStream::next(NativeCall& call) {
   return done(call, found ? scanner_.make_row(call.heap) : 0);
 }
 
-NativeStatus TableStream::next_row(NativeCall& call, std::span<const std::string> wanted, Row& row) {
-  if (!header_.is_known() && header_.is_dynamic()) header_.select(wanted);
-  bool found = false;
-  if (const NativeStatus status = read_next(call, found); status != NativeStatus::done) return status;
-  row = found ? Row::cells : Row::end;
-  if (!found) return NativeStatus::done;
-  if (given_from_.empty()) {
-    for (const std::string& name : wanted) given_from_.push_back(static_cast<std::size_t>(header_.shape().find(name)));
-    given_.resize(given_from_.size());
-  }
-  for (std::size_t i = 0; i < given_.size(); ++i) given_[i] = scanner_.cells()[given_from_[i]];
-  return NativeStatus::done;
-}
-
 void TableStream::expect_columns(std::vector<std::string> names) {
   if (!header_.is_known() && options_.said.has_names != false)
     survey_.emplace(texts_->source().inputs(), std::move(names));
@@ -186,8 +172,10 @@ NativeStatus TableStream::refuse_end(NativeCall& call) {
   }
   const std::string missing = header_.missing_column();
   // Whole rows have no declared columns, so for them this is the error about a field that a record lacks.
-  return missing.empty() ? NativeStatus::done
-                         : call.raise(header_.is_dynamic() ? ErrorKind::type_error : ErrorKind::bad_data, missing);
+  return missing.empty()
+             ? NativeStatus::done
+             : call.raise(header_.is_dynamic() && required_.empty() ? ErrorKind::type_error : ErrorKind::bad_data,
+                          missing);
 }
 
 SharedState TableStream::state() const {
@@ -231,8 +219,9 @@ NativeStatus TableStream::sort_record(NativeCall& call, std::string_view record,
     bool is_data = false;
     const bool is_first_text = !header_.is_known();
     if (is_first_text && !texts_->is_single())
-      header_.expect_later_texts(options_.only.value_or(survey_ ? survey_->found() : std::vector<std::string>()));
-    const bool is_read = header_.read_first_row(call.fibril, report_, scanner_.cutter(), record, is_data);
+      header_.expect_later_texts(options_.only.value_or(survey_ && required_.empty() ? survey_->found() : required_));
+    const bool is_read = header_.read_first_row(call.fibril, report_, scanner_.cutter(), record, is_data) &&
+                         (!is_first_text || header_.has_columns(report_, required_));
     scanner_.bind_columns();
     if (!is_read) return call.raise(ErrorKind::bad_data, report_.fault());
     if (is_first_text) warn_of_folder_keys(call.fibril);

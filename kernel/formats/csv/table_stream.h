@@ -27,13 +27,12 @@ class TableStream final : public RowStream {
       : texts_(new EachText(std::move(reader))), options_(std::move(options)) {}
 
   NativeStatus next(NativeCall& call) override;
-  NativeStatus next_row(NativeCall& call, std::span<const std::string> wanted, Row& row) override;
-  std::span<const Cell> cells() const override { return given_; }
   NativeStatus read_type(NativeCall& call, const types::Type*& row, bool& may_grow) override;
   std::string_view file_name() const override { return texts_->name(); }
   std::int64_t line() const override { return report_.line(); }
   void expect_typed() { scanner_.expect_typed(); }
   void expect_columns(std::vector<std::string> names);  // All rows get those of them that a later file has.
+  void require_fields(std::vector<std::string> names) override { required_ = std::move(names); }
   void read_only(std::vector<std::string> names) override { options_.only = std::move(names); }
   void read_sparse(std::vector<std::string> names) override;
   const std::vector<std::string>* sparse_fields() const override {
@@ -109,8 +108,7 @@ class TableStream final : public RowStream {
   std::string_view ahead_;
   std::string joined_ahead_;
 
-  std::vector<Cell> given_;  // These are the cells that next_row was asked for.
-  std::vector<std::size_t> given_from_;
+  std::vector<std::string> required_;
   CellBlock block_;
   RowPlaces places_;
   std::string_view file_;  // This is the file of the last row in places_.

@@ -70,6 +70,7 @@ struct JsonLines::State final : ReaderState {
   JsonLines* open_at_start(ChunkReader input) const override {
     auto* const reader = new JsonLines(std::move(input), item);
     if (only) reader->read_only(*only);
+    reader->exact_ = exact;
     return reader;
   }
   RowStream* open(ChunkReader input) const override {
@@ -82,21 +83,22 @@ struct JsonLines::State final : ReaderState {
   std::size_t guess_begin(std::string_view text) const override { return documents.guess_begin(text); }
   std::string encode() const override { return state_tag + codec::encode(*this); }
 
-  const types::Type* item = nullptr;
+  const types::Type *item = nullptr, *exact = nullptr;
   std::optional<std::vector<std::string>> only;
   JsonDocuments::Memory documents;
-  auto fields() { return std::tie(item, only, documents); }
+  auto fields() { return std::tie(item, exact, only, documents); }
 };
 
 SharedState JsonLines::decode_state(std::string_view bytes) {
   auto state = std::make_shared<State>();
   bytes.remove_prefix(1);
-  return codec::read(bytes, *state) && state->item ? state : nullptr;
+  return codec::read(bytes, *state) && state->item && state->exact ? state : nullptr;
 }
 
 SharedState JsonLines::state() const {
   auto state = std::make_shared<State>();
   state->item = item_;
+  state->exact = exact_;
   if (is_narrow_) state->only.emplace(names_.begin(), names_.end());
   state->documents = documents_.memory();
   return state;
@@ -114,6 +116,7 @@ void JsonLines::want(RowShape shape) {
 
 void JsonLines::read_all() {
   is_narrow_ = false;
+  exact_ = item_;
   row_.reset();
   names_.clear();
   patterns_ = {};
@@ -133,32 +136,8 @@ NativeStatus JsonLines::next(NativeCall& call) {
     if (const NativeStatus status = read_next(call, found); status != NativeStatus::done) return status;
     call.args[1] = found;
     if (!found) return done(call, 0);
-    if (const Answer answer = is_narrow_ ? give_narrow_row(call)
-                              : row_     ? give_typed_row(call)
-                                         : give_whole(call, item_))
+    if (const Answer answer = is_narrow_ ? give_narrow_row(call) : row_ ? give_typed_row(call) : give_whole(call))
       return *answer;
-  }
-}
-
-NativeStatus JsonLines::next_row(NativeCall& call, std::span<const std::string> wanted, Row& row) {
-  if (has_rows_to_skip()) [[unlikely]]
-    if (const NativeStatus status = skip_rows(call); status != NativeStatus::done) return status;
-  if (!row_) want(RowShape::of_cells(wanted));
-  for (;;) {
-    bool found = false;
-    if (const NativeStatus status = read_next(call, found); status != NativeStatus::done) return status;
-    row = Row::end;
-    if (!found) return NativeStatus::done;
-    if (!read_cells(call)) {
-      if (const Answer answer = refuse(call)) return *answer;
-      continue;
-    }
-    row = row_->is_object() && row_->bad_column() < 0 && has_all_cells() ? Row::cells : Row::whole;
-    if (row == Row::cells) return NativeStatus::done;
-    if (row_->is_list())
-      vm::warn(call.fibril, (documents_.name().empty() ? "json" : std::string(documents_.name())) +
-                                ": a list is read as one value; use `json | flatten` to get its items");
-    if (const Answer answer = give_whole(call, shape_.type())) return *answer;
   }
 }
 
@@ -257,7 +236,8 @@ data::JsonParser* JsonLines::quick_parser(NativeCall& call) {
 
 JsonLines::Tokens JsonLines::quick_fields(NativeCall& call) {
   data::JsonParser* const parser = quick_parser(call);
-  const Tokens tokens = parser ? parser->read_fields(documents_.text(), names_, is_narrow_) : Tokens();
+  const Tokens tokens =
+      parser ? parser->read_fields(documents_.text(), names_, is_narrow_ && exact_ == item_) : Tokens();
   if (!tokens.empty()) learn_pattern();
   return tokens;
 }
@@ -321,16 +301,16 @@ JsonLines::Answer JsonLines::give_narrow_row(NativeCall& call) {
   if (!match_pattern()) {
     const Tokens tokens = quick_fields(call);
     if (tokens.empty()) {
-      const Answer answer = give_whole(call, item_);
+      const Answer answer = give_whole(call);
       if (answer == NativeStatus::done && documents_.text().starts_with('{')) learn_pattern();
       return answer;
     }
     if (!take_scalars(tokens)) {
       const bool lacks_field = std::ranges::count(tokens, TokenKind::absent, &data::JsonToken::kind) > 0;
-      return lacks_field ? give_whole(call, item_) : give_nested_fields(call, tokens);
+      return lacks_field ? give_whole(call) : give_nested_fields(call, tokens);
     }
   }
-  if (!has_all_cells()) return give_whole(call, item_);
+  if (!has_all_cells()) return give_whole(call);
   return done(call, vm::make_box(call.heap, shape_.type()->id, shape_.make(call.heap, row_->cells()), true));
 }
 
@@ -344,10 +324,9 @@ NativeStatus JsonLines::give_nested_fields(NativeCall& call, Tokens tokens) {
   return done(call, vm::make_box(call.heap, shape_.type()->id, row, true));
 }
 
-// `asked` says which numbers have to be exact.
-JsonLines::Answer JsonLines::give_whole(NativeCall& call, const types::Type* asked) {
+JsonLines::Answer JsonLines::give_whole(NativeCall& call) {
   begins_.clear();
-  HeapJson events(call.heap, vm::make_list(call.heap, true, 16), begins_, asked);
+  HeapJson events(call.heap, vm::make_list(call.heap, true, 16), begins_, exact_);
   data::JsonParser* const parser = quick_parser(call);
   std::expected<void, data::JsonError> read;
   if (const Tokens tokens = parser ? parser->read_value(documents_.text()) : Tokens(); !tokens.empty()) {

@@ -25,10 +25,9 @@ class JsonLines final : public RowStream {
   JsonLines(ChunkReader reader, const types::Type* item);
 
   NativeStatus next(NativeCall& call) override;
-  NativeStatus next_row(NativeCall& call, std::span<const std::string> wanted, Row& row) override;
-  std::span<const Cell> cells() const override { return row_->cells(); }
   std::string_view file_name() const override { return documents_.name(); }
   std::int64_t line() const override { return static_cast<std::int64_t>(documents_.line()); }
+  void require_fields(std::vector<std::string> names) override { exact_ = RowShape::of_cells(names).type(); }
   void read_only(std::vector<std::string> names) override;
   EachText& texts() override { return documents_.texts(); }
   SharedState state() const override;
@@ -68,10 +67,11 @@ class JsonLines final : public RowStream {
   Answer give_typed_row(NativeCall& call);
   Answer give_narrow_row(NativeCall& call);
   NativeStatus give_nested_fields(NativeCall& call, Tokens tokens);
-  Answer give_whole(NativeCall& call, const types::Type* asked);
+  Answer give_whole(NativeCall& call);
 
   JsonDocuments documents_;
   const types::Type* item_;
+  const types::Type* exact_ = item_;     // Only the numbers that this type has a place for must fit.
   RowShape shape_;                       // These are the fields that are wanted, if row_ is set.
   std::vector<std::string_view> names_;  // These are their names.
   std::unique_ptr<RowJson> row_;

@@ -18,12 +18,10 @@ class RowJson final : public data::JsonEvents {
     for (Cell& cell : cells_) cell.state = Cell::State::absent;
     level_ = 0;
     is_object_ = true;
-    is_list_ = false;
     bad_ = -1;
     found_ = {};
   }
   bool is_object() const { return is_object_; }
-  bool is_list() const { return is_list_; }
   // A column whose value is none of the cells that there are, and what it is.
   int bad_column() const { return bad_; }
   std::string_view found() const { return found_; }
@@ -70,10 +68,7 @@ class RowJson final : public data::JsonEvents {
     return level_ == 1 && at_ >= 0 ? &cells_[static_cast<std::size_t>(at_)] : nullptr;
   }
   void open(bool object) {
-    if (level_ == 0 && !object) {
-      is_object_ = false;
-      is_list_ = true;
-    }
+    if (level_ == 0 && !object) is_object_ = false;
     if (level_ == 1 && at_ >= 0) {
       bad_ = at_;
       found_ = "a list or object";
@@ -86,7 +81,7 @@ class RowJson final : public data::JsonEvents {
   unsigned level_ = 0;
   int at_ = -1, bad_ = -1;
   std::string_view found_;
-  bool is_object_ = true, is_list_ = false;
+  bool is_object_ = true;
 };
 
 }  // namespace m31::words

@@ -128,7 +128,6 @@ void ParquetStream::find_columns() {
     key_cells_.push_back(cell_of_key(key, texts_->source().folder_kinds()));
   }
   row_type_ = RowShape::of_cells(names).type();
-  wanted_.clear();
 }
 
 bool ParquetStream::read_rows(std::string_view bytes) {
@@ -275,27 +274,6 @@ NativeStatus ParquetStream::next(NativeCall& call) {
   if (const NativeStatus status = find_row(call, found); status != NativeStatus::done) return status;
   call.args[1] = found;
   return done(call, found ? make_row(call.heap, next_row_ - 1) : 0);
-}
-
-NativeStatus ParquetStream::next_row(NativeCall& call, std::span<const std::string> wanted, Row& row) {
-  if (is_unread_) read_only({wanted.begin(), wanted.end()});
-  bool found = false;
-  if (const NativeStatus status = find_row(call, found); status != NativeStatus::done) return status;
-  row = found ? Row::cells : Row::end;
-  if (!found) return NativeStatus::done;
-  for (std::size_t i = wanted_.size(); i < wanted.size(); ++i)
-    wanted_.push_back(types::field_index(row_type_, wanted[i]));
-  cells_.resize(wanted.size());
-  const auto own = static_cast<int>(rows_.names().size());
-  for (std::size_t i = 0; i < wanted.size(); ++i) {
-    if (wanted_[i] >= own) {
-      cells_[i] = key_cells_[wanted_[i] - own];
-    } else if (wanted_[i] < 0 || !rows_.field(wanted_[i]).read_cell(next_row_ - 1, cells_[i])) {
-      row = Row::whole;
-      return done(call, make_row(call.heap, next_row_ - 1));
-    }
-  }
-  return NativeStatus::done;
 }
 
 }  // namespace m31::words

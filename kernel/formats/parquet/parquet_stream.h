@@ -25,8 +25,6 @@ class ParquetStream final : public RowStream, private ColumnBlock {
   ParquetStream(ChunkReader reader, vm::ColumnSource* columns, MomentTypes moments);
 
   NativeStatus next(NativeCall& call) override;
-  NativeStatus next_row(NativeCall& call, std::span<const std::string> wanted, Row& row) override;
-  std::span<const Cell> cells() const override { return cells_; }
   NativeStatus read_type(NativeCall& call, const types::Type*& row, bool& may_grow) override;
   const types::Type* declared_type() const override { return row_type_ ? rows_.declared_type(moments_) : nullptr; }
   void read_only(std::vector<std::string> names) override;
@@ -94,8 +92,6 @@ class ParquetStream final : public RowStream, private ColumnBlock {
   std::vector<data::FolderKey> keys_;
   std::vector<Cell> key_cells_;
   const types::Type* row_type_ = nullptr;  // It has the fields of `rows_`, and then the keys.
-  std::vector<int> wanted_;                // These are the fields that next_row is asked for, or -1 for a missing one.
-  std::vector<Cell> cells_;
 };
 
 }  // namespace m31::words

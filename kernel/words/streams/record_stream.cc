@@ -27,18 +27,10 @@ void RowStream::restore_fields(vm::Fibril& fibril) {
 }
 
 void RowStream::begin_reading(vm::Fibril& fibril) {
-  begin_use(fibril);
-  mark_positions();
-}
-
-void RowStream::begin_use(vm::Fibril& fibril) {
   restore_fields(fibril);
   if (RunReport* const report = RunReport::of(fibril)) report->add(*this);
   mapped_taken = 0;
   use.begin(fibril, texts().is_single() ? file_name() : std::string_view(), "row");
-}
-
-void RowStream::mark_positions() {
   if (texts().has_cuts() || !is_saved(texts().source())) return;
   const Counted<MarkedSource> marked(new MarkedSource(retained(texts().source()), texts().last_fetched()));
   mark_positions_in(*marked);

@@ -30,17 +30,9 @@ class ItemStream : public NativeObject, public vm::ItemSource {
   vm::ItemSource* items() final { return this; }
 };
 
-// A stream of rows, as a word reads it that wants some of their fields only: nothing is made in the heap for a usual row.
+// A stream of rows from a reader, which can skip the fields that the program does not use.
 class RowStream : public ItemStream {
  public:
-  enum class Row : std::uint8_t {
-    cells,   // cells(), one for each field that is wanted
-    whole,   // *call.result is the row, an Any: it lacks a field, or one of them is no scalar
-    end,
-  };
-  // Done: `row` says what came. The fields that are wanted are the same at each call of one stream, and no two of them are equal. The words'
-  // own arguments are left alone.
-  virtual NativeStatus next_row(NativeCall& call, std::span<const std::string> wanted, Row& row) = 0;
   // Done: `row` is the type of the rows that follow, or null: they may differ. May_grow: later ones may have more columns. If no row has been read,
   // it reads the names of the columns.
   virtual NativeStatus read_type(NativeCall&, const types::Type*& row, bool& may_grow) {
@@ -58,7 +50,9 @@ class RowStream : public ItemStream {
   // This is like read_only, but the rows keep all their columns, and the unused cells may be None.
   virtual void read_sparse(std::vector<std::string>) {}
   virtual const std::vector<std::string>* sparse_fields() const { return nullptr; }   // Returns what that was given.
-  // Returns whether one of those two may be called now. It returns true once at most.
+  // The consumer names exactly these fields. A CSV table that lacks one is BadData, and other JSON numbers may have any size.
+  virtual void require_fields(std::vector<std::string>) {}
+  // Returns whether read_only or read_sparse may be called now. It returns true once at most.
   bool begin_narrowing();
   // Others may read on after the next consumer, and they need all fields. The loan also ends with the fibril's cell, as after Ctrl-C.
   void lend(vm::Fibril& fibril);
@@ -68,12 +62,8 @@ class RowStream : public ItemStream {
   virtual std::string_view file_name() const = 0;   // Returns the file of the row that was read last, or an empty string.
   bool was_asked_for_file = false;                  // A later stage adds the file, or the keys of its folders.
   virtual std::int64_t line() const = 0;            // That row begins in this line.
-  void begin_reading(vm::Fibril& fibril) final;     // It calls the next two.
-  void begin_use(vm::Fibril& fibril);
-  // In a durable session, it starts to note where a restored reader can resume. No flow can split the stream afterwards.
-  void mark_positions();
-  // In the order of `wanted`; they point into the row's text, until the next call.
-  virtual std::span<const Cell> cells() const = 0;
+  // In a durable session, it also starts to note where a restored reader can resume. No flow can split the stream afterwards.
+  void begin_reading(vm::Fibril& fibril) final;
 
   // ---- for flows that are split. The last three require that the stream has ended at a cut (cut_source.h).
   virtual EachText& texts() = 0;
@@ -92,7 +82,7 @@ class RowStream : public ItemStream {
   // ---- for checkpoints (kernel/dataflow/splits/saved_streams.h)
   void mark_positions_in(MarkedSource& source);   // It takes the place of the source of texts().
   void skip(std::uint64_t rows) { to_skip_ = rows; }   // `use` has counted them already.
-  bool was_read_by_cells = false;   // A native function has read it in a way of its own, which skipping would not repeat.
+  bool was_read_as_columns = false;   // `typed` or its like has read it without making rows, which skipping would not repeat.
 
  protected:
   virtual bool can_read_all_later() const { return true; }

@@ -359,7 +359,8 @@ const std::set<std::string_view> short_words = {
     "column.stream",
     "column.text",
     "json.lines",
-    "rows.areRows",
+    "rows.exampleNames",
+    "rows.require",
     "rows.isLike",
     "rows.columns",
     "rows.orColumns",
@@ -518,8 +519,6 @@ const std::map<std::string_view, std::string_view> long_words = {
     {"join.cursors",
      "len(_cursorsOf(_startJoin([{k: i} for i in 0..200000], .k, .k, False, None, None, False).table))"},
     {"join.orderByTime", "_startJoin([{k: i} for i in 0..50000], .k, .k, False, None, .k, False).table.width"},
-    {"rows.sums", "spread([\"a,b\"] + [\"1,2\" for _ in 0..30000]) | csv | sumBy(.a, .b)"},
-    {"rows.count", "spread([\"a,b\"] + [\"1,2\" for _ in 0..30000]) | csv | count({a: 1})"},
 };
 
 // The native word that a fibril stands at; empty: it is at something else.
