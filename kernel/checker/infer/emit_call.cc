@@ -13,6 +13,7 @@
 #include "kernel/checker/infer/shown_functions.h"
 #include "kernel/code/purity.h"
 #include "kernel/code/flows/flow_shape.h"
+#include "kernel/checker/infer/group_fusion.h"
 
 namespace m31::types {
 
@@ -173,6 +174,7 @@ Expr* Inference::emit_call(const FnDef& def, const std::vector<Expr*>& values, c
       if (effect == "chan" || effect == "any") instance.effects.insert(std::string(effect));
       else if (!use_capability(effect, name_span)) return poison(node.span);
     }
+  if (def.native == "plan.aggregate") return call_of_aggregate(*this, values, node.span);
   if (!def.native.empty()) {
     Expr* call = make_with(Op::native, result ? result : basic(TypeKind::none), node.span, values);
     call->text = def.native;

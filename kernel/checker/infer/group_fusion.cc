@@ -94,6 +94,7 @@ struct Fusion {
     function.inside(in, [&] {
       for (const Node* argument : plan.arguments()) (values.emplace_back(in.infer(*argument)))->span = span;
     });
+    values.push_back(in.bool_const(false, span));
     return in.call_word("_wholeGroups", {call_of_plan(in, plan, grouper.name, values, span)}, span);
   }
 
@@ -151,7 +152,7 @@ Expr* fuse_groups(Inference& in, const Node& node) {
 }
 
 // `explain` finds the program's own name at the end of the function's name.
-Expr* call_of_plan(Inference& in, const GroupPlan& plan, std::string_view written, std::vector<Expr*> values,
+Expr* call_of_plan(Inference& in, const GroupPlan& plan, std::string_view written, const std::vector<Expr*>& values,
                    syntax::Span span) {
   const std::string hash = syntax::hash_bytes(plan.end_named("", "", "")).hex();
   const std::string_view absorber = in.checker.arena.copy(std::string_view("_absorber" + hash));
@@ -162,9 +163,14 @@ Expr* call_of_plan(Inference& in, const GroupPlan& plan, std::string_view writte
     in.checker.library.add_function(module, absorber, plan.absorber_named(absorber));
     in.checker.library.add_function(module, name, plan.end_named(name, absorber, written));
   }
-  values.push_back(in.string_const(plan.description(), span));
-  values.push_back(in.bool_const(false, span));
   return in.call_word(name, values, span, "group_words");
+}
+
+Expr* call_of_aggregate(Inference& in, const std::vector<Expr*>& values, syntax::Span span) {
+  const bool has_function = in.vars.resolve(values[2]->type)->kind != TypeKind::none;
+  std::vector<Expr*> passed(values.begin(), values.begin() + (has_function ? 3 : 2));
+  passed.push_back(values[5]);
+  return call_of_plan(in, GroupPlan::of_one(values[3]->text, has_function), values[4]->text, passed, span);
 }
 
 Expr* with_partitions(Inference& in, const Expr& call) {

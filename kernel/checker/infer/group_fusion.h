@@ -14,10 +14,11 @@ namespace m31::types {
 // Returns the value of this call or pipe if its groups can be fused, and otherwise null.
 Expr* fuse_groups(Inference& in, const syntax::Node& node);
 
-// Returns a call of the plan's end, which keeps one table. `values` are the stream, the key function and the plan's
-// arguments, and `written` is the function that the program has called.
-Expr* call_of_plan(Inference& in, const GroupPlan& plan, std::string_view written, std::vector<Expr*> values,
+// Returns a call of the plan's end with these values. `written` is the function that the program has called.
+Expr* call_of_plan(Inference& in, const GroupPlan& plan, std::string_view written, const std::vector<Expr*>& values,
                    syntax::Span span);
+// Returns such a call for the arguments of `_aggregated` (share/m31/group_words.m31).
+Expr* call_of_aggregate(Inference& in, const std::vector<Expr*>& values, syntax::Span span);
 Expr* with_partitions(Inference& in, const Expr& call);  // Returns a copy of such a call that may use partitions.
 
 // The rewritten program calls the library's private functions by names that no program can write. Returns null for

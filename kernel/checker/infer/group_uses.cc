@@ -12,39 +12,8 @@ using syntax::Node;
 
 namespace {
 
-using StepKind = GroupPlan::Kind;
 using NameSet = std::multiset<std::string_view>;
 
-struct Reduction {
-  std::string_view name;
-  StepKind kind;
-  std::optional<StepKind> stage;  // Its first argument is a function, and is applied in this way.
-  std::string_view reader;        // This function of the library reads the accumulator.
-  bool is_applied_again =
-      false;  // The reader returns a short list, to which the reduction is applied as it was written.
-};
-constexpr Reduction reductions[] = {
-    {"len", StepKind::count, {}, "_countOf"},
-    {"count", StepKind::count, {}, "_countOf"},
-    {"count", StepKind::count, StepKind::filter, "_countOf"},
-    {"sum", StepKind::sum, {}, "_groupSum"},
-    {"sumBy", StepKind::sum, StepKind::map, "_groupSum"},
-    {"mean", StepKind::mean, {}, "_groupMean"},
-    {"meanBy", StepKind::mean, StepKind::map, "_groupMean"},
-    {"min", StepKind::smallest, {}, "_leadersOf", true},
-    {"minBy", StepKind::smallest, StepKind::map, "_leadersOf", true},
-    {"max", StepKind::largest, {}, "_leadersOf", true},
-    {"maxBy", StepKind::largest, StepKind::map, "_leadersOf", true},
-    {"top", StepKind::top, {}, "_leadersOf", true},
-    {"topBy", StepKind::top, StepKind::map_backwards, "_leadersOf", true},
-    {"first", StepKind::first, {}, "_valuesOf", true},
-    {"last", StepKind::last, {}, "_valuesOf", true},
-    {"toSet", StepKind::distinct, {}, "_distinctOf", true},
-    {"uniq", StepKind::distinct, {}, "_distinctOf", true},
-    {"distinct", StepKind::distinct, {}, "_distinctOf", true},
-    {"freq", StepKind::counts_by_key, {}, "_keyCountsOf"},
-    {"countBy", StepKind::counts_by_key, StepKind::map, "_keyCountsOf"},
-};
 constexpr std::int64_t usual_top_count = 10;
 
 bool is_function_literal(const Node& node) { return node.is(Kind::lambda) || node.is(Kind::field_fn); }
@@ -87,12 +56,12 @@ class GroupRewriter {
   const Node* rewritten(const Node& node) {
     if (!uses_name(node, group_)) return &node;
     if (const std::optional<CallStep> call = library_call(node)) {
-      if (const Reduction* const reduction = reduction_of(*call); reduction && is_chain(*call->input))
-        return reduced(*call, *reduction);
+      if (const Aggregate* const aggregate = aggregate_of(*call); aggregate && is_chain(*call->input))
+        return reduced(*call, *aggregate);
       const bool has_two_functions = call->arguments.size() == 2 && can_lift_arguments(*call) && is_chain(*call->input);
       if (has_two_functions && call->name == "correlation") return correlated(*call);
       if (has_two_functions && call->name == "sumBy" && plan_.has_one_group()) return summed_by_key(*call);
-      if (call->name == "map" && is_chain(node)) return read("_valuesOf", chain_of(node), {StepKind::values}, node);
+      if (call->name == "map" && is_chain(node)) return read(chain_of(node), {&aggregate_named("_values")}, node);
     }
     // A nested function is known by its place in the tree, so it cannot be replaced.
     needs_rows_ |= node.is(Kind::name) || is_function_literal(node) || node.is(Kind::fn);
@@ -123,49 +92,52 @@ class GroupRewriter {
            can_lift(*call->arguments[0]) && is_chain(*call->input);
   }
 
-  const Reduction* reduction_of(const CallStep& call) {
-    if (!can_lift_arguments(call)) return nullptr;
-    const auto* const found = std::ranges::find_if(reductions, [&](const Reduction& each) {
-      const std::size_t count = each.stage ? 1 : 0;
-      return each.name == call.name &&
-             (call.arguments.size() == count || (each.kind == StepKind::top && call.arguments.size() == count + 1));
+  static bool has_function(const CallStep& call, const Aggregate& aggregate) {
+    return call.name == aggregate.name_by && !call.arguments.empty();
+  }
+
+  const Aggregate* aggregate_of(const CallStep& call) {
+    if (!can_lift_arguments(call) || call.name.starts_with('_')) return nullptr;
+    const auto found = std::ranges::find_if(all_aggregates(), [&](const Aggregate& each) {
+      const std::size_t functions = has_function(call, each) ? 1 : 0;
+      return (functions > 0 || each.has_name(call.name)) &&
+             call.arguments.size() <= functions + (each.takes_count ? 1 : 0);
     });
-    if (found == std::end(reductions) || (found->kind == StepKind::counts_by_key && !plan_.has_one_group()))
-      return nullptr;
+    if (found == all_aggregates().end() || (found->needs_one_group && !plan_.has_one_group())) return nullptr;
     // If no row passes a filter, its result still has the columns of the table, and these reductions would keep them.
     const std::optional<CallStep> before = CallStep::of(*call.input);
-    const bool returns_list = found->kind == StepKind::top || found->kind == StepKind::distinct;
-    return returns_list && before && before->name == "filter" ? nullptr : found;
+    return found->returns_list && before && before->name == "filter" ? nullptr : &*found;
   }
 
   Chain chain_of(const Node& node) {
     const std::optional<CallStep> call = CallStep::of(node);
     if (!call) return {0, group_node_ = &node};
-    return with_stage(chain_of(*call->input), call->name == "map" ? StepKind::map : StepKind::filter, *call);
+    return with_stage(chain_of(*call->input), call->name == "map" ? GroupStage::map : GroupStage::filter, *call);
   }
 
-  Chain with_stage(const Chain& input, StepKind kind, const CallStep& call, std::size_t argument = 0) {
-    const std::size_t step = plan_.add({kind, input.step, call.arguments[argument]});
-    return {step, group_call(arena_, kind == StepKind::filter ? "_afterFilter" : "_afterMap", call.node->span,
+  Chain with_stage(const Chain& input, GroupStage kind, const CallStep& call, std::size_t argument = 0) {
+    const std::size_t step = plan_.add({nullptr, kind, input.step, call.arguments[argument]});
+    return {step, group_call(arena_, kind == GroupStage::filter ? "_afterFilter" : "_afterMap", call.node->span,
                              {input.checked, state_of(step), call.arguments[argument]})};
   }
 
-  const Node* reduced(const CallStep& call, const Reduction& reduction) {
+  const Node* reduced(const CallStep& call, const Aggregate& aggregate) {
     Chain chain = chain_of(*call.input);
-    if (reduction.stage) chain = with_stage(chain, *reduction.stage, call);
-    GroupPlan::Step step{.kind = reduction.kind, .keeps_source = reduction.stage && reduction.is_applied_again};
-    if (reduction.kind == StepKind::top)
-      step.argument = call.arguments.size() > (reduction.stage ? 1 : 0) ? call.arguments.back()
-                                                                        : number(usual_top_count, call.node->span);
-    const Node* const value = read(reduction.reader, chain, step, *call.node);
-    return reduction.is_applied_again ? call.with(arena_, value) : value;
+    const bool has_stage = has_function(call, aggregate);
+    if (has_stage) chain = with_stage(chain, aggregate.stage, call);
+    GroupPlan::Step step{.aggregate = &aggregate, .keeps_source = has_stage && aggregate.is_applied_again};
+    if (aggregate.takes_count)
+      step.argument = call.arguments.size() > (has_stage ? 1 : 0) ? call.arguments.back()
+                                                                  : number(usual_top_count, call.node->span);
+    const Node* const value = read(chain, step, *call.node);
+    return aggregate.is_applied_again ? call.with(arena_, value) : value;
   }
 
   // `correlation(rows, f, g)` only needs the values of its two functions.
   const Node* correlated(const CallStep& call) {
     const Chain chain = chain_of(*call.input);
     const auto values_of = [&](std::size_t argument) {
-      return read("_valuesOf", with_stage(chain, StepKind::map, call, argument), {StepKind::values}, *call.node);
+      return read(with_stage(chain, GroupStage::map, call, argument), {&aggregate_named("_values")}, *call.node);
     };
     return group_call(arena_, "_groupCorrelation", call.node->span, {values_of(0), values_of(1)});
   }
@@ -173,12 +145,15 @@ class GroupRewriter {
   const Node* summed_by_key(CallStep call) {
     const Node* const both = group_call(arena_, "_bothOf", call.node->span, {call.arguments[0], call.arguments[1]});
     call.arguments = {&both, 1};
-    return read("_keySumsOf", with_stage(chain_of(*call.input), StepKind::map, call), {StepKind::sums_by_key},
-                *call.node);
+    return read(with_stage(chain_of(*call.input), GroupStage::map, call), {&aggregate_named("_sumsByKey")}, *call.node);
   }
 
-  const Node* read(std::string_view reader, const Chain& chain, GroupPlan::Step step, const Node& use) {
+  const Node* read(const Chain& chain, GroupPlan::Step step, const Node& use) {
     step.parent = chain.step;
+    const std::string_view reader =
+        arena_.copy(std::string_view("_readAggregate" + std::to_string(step.aggregate - all_aggregates().data())));
+    Library& library = in_.checker.library;
+    library.add_function(*library.find("group_words"), reader, GroupPlan::reader_named(reader, *step.aggregate));
     return group_call(arena_, reader, use.span, {chain.checked, state_of(plan_.add(step))});
   }
 

@@ -110,26 +110,21 @@ class GroupedFlow {
   }
 
   Expr* entries() const {
-    using Step = GroupPlan::Kind;
     const std::string_view name = called_name(*first_);
     const auto call = [&](std::string_view function, const std::vector<Expr*>& values) {
       return in_.call_word(function, values, first_->span);
     };
     std::vector<Expr*> kids = changeable_kids(*first_);
-    if (name == "_wholeGroups") return call("_summaryEntries", {with_partitions(in_, *kids[0])});
-    if (name == "sumBy") return call("_sumEntries", {call("_sumGroups", kids)});
+    if (name == "_wholeGroups") return call("_entries", {with_partitions(in_, *kids[0])});
     if (kids.size() == 1) kids.push_back(call("_itself", {}));
     if (is_grouping_stage(name)) kids.resize(2);
-    GroupPlan plan;
-    const auto end = [&] { return with_partitions(in_, *call_of_plan(in_, plan, name, kids, first_->span)); };
-    if (name == "meanBy") {
-      plan.add({Step::keyed_mean, plan.add({Step::cell})});
-      return call("_meanEntries", {end()});
-    }
-    if (in_.vars.resolve(first_->type)->kind == TypeKind::stream) return call("_noEntries", {end()});
+    kids.push_back(in_.bool_const(true, first_->span));
+    if (name == "sumBy" || name == "meanBy")
+      return call("_entries", {call(name == "sumBy" ? "_sumGroups" : "_meanGroups", kids)});
+    const auto end = [&](const GroupPlan& plan) { return call_of_plan(in_, plan, name, kids, first_->span); };
+    if (in_.vars.resolve(first_->type)->kind == TypeKind::stream) return call("_noEntries", {end(GroupPlan())});
     const bool counts = name == "countBy" || name == "freq";
-    plan.add({counts ? Step::count : Step::values});
-    Expr* const kept = call("_keptEntries", {end()});
+    Expr* const kept = call("_entries", {end(GroupPlan::of_one(counts ? "count" : "_values", false))});
     return counts && needs_order_ ? call("_thenInKeyOrder", {kept}) : kept;
   }
 
