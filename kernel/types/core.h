@@ -62,6 +62,21 @@ struct SelectArm {
   const Expr* body = nullptr;
 };
 
+// What a call does in a flow, for `explain` (kernel/checker/infer/flow_operators.h).
+struct Operator {
+  enum class Kind : std::uint8_t {
+    grouping, sort, join, buffer,     // These hold data, and `explain` lists them.
+    on_groups,                        // It runs on one partition at a time.
+    prelude,                          // It does a part of the next step.
+    other,
+  } kind = Kind::other;
+  std::string_view written;           // This is the program's call, as in "sortBy(..)".
+  std::string_view keeps;
+  bool is_as_written = false;         // The checker has not replaced the call.
+  bool may_use_disk = false;
+  std::string_view why_not;           // It is empty if no particular reason is known.
+};
+
 struct Expr {
   Op op = Op::none;
   std::uint16_t site = 0;             // the code generator's: which function this was inlined from
@@ -78,6 +93,7 @@ struct Expr {
   const types::Type* tested = nullptr;
   const Place* place = nullptr;
   std::span<const SelectArm> arms;
+  Operator* described = nullptr;
 };
 
 struct Local {
@@ -111,6 +127,7 @@ struct FnInstance {
   bool gives_items = false;           // it is a stream, even where each `give` is optimised away
   bool is_of_library = false;
   bool is_hidden = false;             // The compiler made it, and traces leave it out.
+  bool defers_errors = false;         // It catches errors only to raise them later, and a mapper's result is then refused.
   bool is_last_cell = false;          // It is a cell after which no code can read its variables.
   const types::Type* in = nullptr;    // what PARENT.recv gives; never when it is not used
   const types::Type* out = nullptr;   // union of what is sent to PARENT and the result

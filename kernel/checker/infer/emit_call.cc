@@ -14,6 +14,7 @@
 #include "kernel/code/purity.h"
 #include "kernel/code/flows/flow_shape.h"
 #include "kernel/checker/infer/group_fusion.h"
+#include "kernel/checker/infer/flow_operators.h"
 
 namespace m31::types {
 
@@ -262,6 +263,7 @@ Expr* Inference::emit_call(const FnDef& def, const std::vector<Expr*>& values, c
                              }});
   if (result && !def.context.module->is_library) call->type = result;
   else if (result) call->type = vars.zonk(result);
+  if (!context.module->is_library) describe_written_call(*this, *call);
   return call;
 }
 

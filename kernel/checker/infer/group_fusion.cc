@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kernel/checker/infer/flow_operators.h"
 #include "kernel/checker/infer/group_uses.h"
 #include "kernel/checker/infer/sorted_flows.h"
 #include "kernel/checker/infer/summary_function.h"
@@ -151,7 +152,6 @@ Expr* fuse_groups(Inference& in, const Node& node) {
   return trial.has_errors || trial.type != plain.type ? nullptr : fusion.whole(group);
 }
 
-// `explain` finds the program's own name at the end of the function's name.
 Expr* call_of_plan(Inference& in, const GroupPlan& plan, std::string_view written, const std::vector<Expr*>& values,
                    syntax::Span span) {
   const std::string hash = syntax::hash_bytes(plan.end_named("", "", "")).hex();
@@ -163,7 +163,10 @@ Expr* call_of_plan(Inference& in, const GroupPlan& plan, std::string_view writte
     in.checker.library.add_function(module, absorber, plan.absorber_named(absorber));
     in.checker.library.add_function(module, name, plan.end_named(name, absorber, written));
   }
-  return in.call_word(name, values, span, "group_words");
+  Expr* const call = in.call_word(name, values, span, "group_words");
+  if (call->op == Op::call) const_cast<core::FnInstance*>(call->callee)->defers_errors = true;
+  using enum core::Operator::Kind;
+  return described(in, call, {plan.has_one_group() ? other : grouping, written, plan.description()});
 }
 
 Expr* call_of_aggregate(Inference& in, const std::vector<Expr*>& values, syntax::Span span) {

@@ -2,6 +2,7 @@
 // steps (range_words.m31). Their words are found by the types of arguments, so `add` and `step` stay free as names.
 #include <algorithm>
 
+#include "kernel/checker/infer/flow_operators.h"
 #include "kernel/checker/infer/inference.h"
 
 namespace m31::types {
@@ -28,7 +29,8 @@ Expr* Inference::make_set(std::vector<Arg> args, const Node& node, Span name_spa
   if (args.size() > 1 || kind == TypeKind::int_ || kind == TypeKind::float_)
     return error_rewrite(name_span, "`Set` takes one collection", node.span, "Set([" + given + "])");
   if (args[0].value->op == Op::make_list && args[0].value->kids.empty()) return make_set({}, node, name_span);
-  Expr* members = call_word("_members", {args[0].value}, node.span, "set_words");
+  Expr* members =
+      types::described(*this, call_word("_members", {args[0].value}, node.span, "set_words"), {.written = "Set"}, true);
   const Type* map = vars.resolve(members->type);
   return map->kind == TypeKind::map ? make(Op::make_record, instance_of(def, {map->args[0]}), node.span, {members})
                                     : members;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "kernel/checker/infer/flow_operators.h"
 #include "kernel/code/flows/flow_roles.h"
 #include "kernel/code/flows/flow_shape.h"
 
@@ -34,7 +35,7 @@ Expr* as_flow(Inference& in, Expr* rows) {
   }
   const std::string_view name = library_callee(*rows);
   if (name == "deltas" && in.vars.resolve(kids[0]->type)->kind == TypeKind::stream)
-    return in.call_word("_deltaFlow", kids, rows->span, "table_words");
+    return described(in, in.call_word("_deltaFlow", kids, rows->span), {.written = "deltas"}, true);
   if (!code::has_role(name, code::Role::also_for_lists)) return rows;
   Expr* const input = std::exchange(kids[0], as_flow(in, kids[0]));
   return kids[0] == input ? rows : in.call_word(name, kids, rows->span, "streams");
@@ -48,7 +49,9 @@ Expr* as_typed_later(Inference& in, Expr* rows) {
   }
   const bool has_columns =
       library_callee(*rows) == "typed" && in.vars.resolve(kids[1]->type)->kind == TypeKind::type_value;
-  return has_columns ? in.call_word("_typedLater", kids, rows->span) : rows;
+  return has_columns
+             ? described(in, in.call_word("_typedLater", kids, rows->span), {core::Operator::Kind::prelude, "typed"})
+             : rows;
 }
 
 bool may_be_program_output(Inference& in, const Expr& value) {

@@ -1,5 +1,6 @@
 #include "kernel/code/flows/pass_text.h"
 
+#include <set>
 #include <utility>
 
 #include "kernel/code/flows/plan_text.h"
@@ -20,22 +21,35 @@ const Expr* made_of(const Expr& step, const Expr& expr, const Test& test) {
   return nullptr;
 }
 
-bool is_call_of(const Expr& expr, std::string_view prefix) {
-  return is_library_call(expr) && expr.callee->name.starts_with(prefix);
+using Operator = core::Operator;
+
+bool has_kind(const Expr& expr, Operator::Kind kind) { return expr.described && expr.described->kind == kind; }
+bool is_on_groups(const Expr& expr) { return has_kind(expr, Operator::Kind::on_groups); }
+// Returns whether the checker has put this in place of a call, and it reads all of its input before it returns.
+bool gathers(const Expr& expr) {
+  return expr.described && !expr.described->is_as_written && !expr.described->keeps.empty();
 }
 
-// See share/m31/group_stages.m31.
-bool is_on_groups(const Expr& expr) {
-  if (!is_call_of(expr, "_")) return false;
-  const std::string& name = expr.callee->name;
-  return name.starts_with("_then") || name.ends_with("OfGroups") ||
-         (name.ends_with("Entries") && expr.kids.size() == 1);
+std::string line_about(const Operator& step, bool has_scratch_file) {
+  constexpr const char* labels[] = {"\ngroups   ", "\nsort     ", "\njoin     ", "\nbuffer   "};
+  const bool groups = step.kind == Operator::Kind::grouping;
+  std::string line = labels[std::to_underlying(step.kind)];
+  if (step.may_use_disk && has_scratch_file)
+    line += groups ? "in partitions if they are many, and on disk if they do not fit in memory"
+                   : "on disk if it does not fit in memory";
+  else
+    line.append(groups ? "in one table " : "")
+        .append("in memory, because ")
+        .append(step.may_use_disk      ? "this code gets no scratch file"
+                : step.why_not.empty() ? "its whole result is kept"
+                                       : step.why_not);
+  return line.append("; ").append(step.written).append(groups ? " keeps for each key: " : " keeps ").append(step.keeps);
 }
 
 // Conversions and default arguments have the span of their step too.
 bool is_result(const Expr& expr) {
   if (expr.kids.empty() || expr.op == Op::box || expr.op == Op::cast || expr.op == Op::set_local) return false;
-  return !is_call_of(expr, "_firstItems") && !is_call_of(last_step_of(expr), "_typedLater");
+  return !has_kind(last_step_of(expr), Operator::Kind::prelude);
 }
 
 // `count` and `freq` of strings are functions of the library, but a native word does their work.
@@ -70,11 +84,15 @@ class PassWriter {
       if (!made && step == steps.back()) made = &flow_;
       // The values of fused groups are no lists, so their type would mean nothing to the reader.
       if (!made || (std::exchange(has_fused_groups_, false) && step->text == "values")) continue;
+      note_operators(*made);
       add(*step, std::exchange(written, {}), last_step_of(*made));
+      if (native_.empty() && in_vm_.empty()) list_operators();
       if (step == steps.front() && advises_parallel(last_step_of(*made)))
         lines_ += "\ncores    `map` uses one core here; for a slow function, `parallel` uses them all";
     }
-    if (!native_.empty() || !in_vm_.empty()) end_pass("nothing is kept");
+    note_operators(flow_);
+    if (!native_.empty() || !in_vm_.empty()) end_pass();
+    list_operators();
     if (is_streaming_) lines_ += "\nruns     when it is shown, or when a loop or a function such as `count` reads it";
     return lines_;
   }
@@ -82,17 +100,12 @@ class PassWriter {
  private:
   void add(const Expr& step, const std::string& written, const Expr& made) {
     if (is_mapped_program(made)) {
-      if (!native_.empty() || !in_vm_.empty()) end_pass("nothing is kept");
+      if (!native_.empty() || !in_vm_.empty()) end_pass();
       lines_ += "\nprogram  " + written + ": one copy for each block, several at a time";
       is_streaming_ = true;
     } else if (std::exchange(is_streaming_, is_stream(made))) {
       add_step(is_native_word(made) && in_vm_.empty() ? native_ : in_vm_, written);
-      if (!is_streaming_ || is_call_of(made, "_sortFlow") || is_on_groups(made))
-        end_pass("kept: " + kept_by(step, made));
-      if (is_on_groups(made))
-        lines_ += has_scratch_file_
-                      ? "\ngroups   in partitions if they are many, and on disk if they do not fit in memory"
-                      : "\ngroups   in one table in memory, because this code gets no scratch file";
+      if (!is_streaming_ || gathers(made) || is_on_groups(made)) end_pass(kept_by(step, made));
     } else if (is_on_groups(made)) {
       lines_ +=
           "\nthen     " + written + ": in the VM, " + (has_scratch_file_ ? "partition by partition" : "in memory");
@@ -104,26 +117,39 @@ class PassWriter {
     }
   }
 
-  std::string kept_by(const Expr& step, const Expr& made) {
-    if (is_call_of(made, "_sortFlow"))
-      return has_scratch_file_ ? "all items, on disk if they do not fit in memory" : "all items, in memory";
-    const Expr* const fused = made_of(step, made, [](const Expr& each) { return is_call_of(each, "_accumulate"); });
-    has_fused_groups_ = fused && (is_call_of(made, "_wholeGroups") || is_call_of(made, "_summaryEntries"));
-    if (fused)
-      return (fused->callee->name.ends_with("_summarize") ? "" : "for each key: ") +
-             std::string(fused->kids[fused->kids.size() - 2]->text);
-    if (is_on_groups(made)) return "for each key: sum";
-    if (is_call_of(made, "summarize")) return "all rows, because the function needs them";
-    return (is_call_of(made, "groupBy") ? "all rows, as " : "") + types::show(made.type);
+  void note_operators(const Expr& expr) {
+    for (const Operator* each : operators_of(expr))
+      if (noted_.insert(each).second) unlisted_.push_back(each);
   }
 
-  void end_pass(const std::string& kept) {
+  void list_operators() {
+    for (const Operator* each : std::exchange(unlisted_, {})) lines_ += line_about(*each, has_scratch_file_);
+  }
+
+  std::string kept_by(const Expr& step, const Expr& made) {
+    if (const Expr* const found = made_of(step, made, gathers)) {
+      const Operator& gatherer = *found->described;
+      const std::string keeps(gatherer.keeps);
+      has_fused_groups_ = gatherer.written == "groupBy(..)" && keeps != "all rows";
+      if (gatherer.kind == Operator::Kind::grouping) return "for each key: " + keeps;
+      return !gatherer.may_use_disk
+                 ? keeps
+                 : keeps + (has_scratch_file_ ? ", on disk if they do not fit in memory" : ", in memory");
+    }
+    if (is_on_groups(made)) return {};  // They are made in a function of the program.
+    if (is_library_call(made) && made.callee->name.starts_with("summarize"))
+      return "all rows, because the function needs them";
+    return (is_library_call(made) && made.callee->name == "groupBy" ? "all rows, as " : "") + types::show(made.type);
+  }
+
+  void end_pass(std::string kept = {}) {
+    if (kept.empty() && !unlisted_.empty()) kept = unlisted_.back()->keeps;
     lines_ += "\npass     ";
     if (in_vm_.empty())
       lines_ += native_ + ": native, one pass over the data as it comes";
     else
       lines_ += (native_.empty() ? "" : native_ + ": native; ") + in_vm_ + ": in the VM, one item at a time";
-    lines_ += "; " + kept;
+    lines_ += kept.empty() ? "; nothing is kept" : "; kept: " + kept;
     native_.clear();
     in_vm_.clear();
   }
@@ -131,6 +157,8 @@ class PassWriter {
   const Expr& flow_;
   const bool has_scratch_file_;
   bool is_streaming_, has_fused_groups_ = false;
+  std::set<const Operator*> noted_;
+  std::vector<const Operator*> unlisted_;
   std::string lines_, native_, in_vm_;  // The last two are the steps of the pass that is open.
 };
 

@@ -1,6 +1,7 @@
 #include "kernel/code/flows/plan.h"
 
 #include <algorithm>
+#include <set>
 
 #include "kernel/code/flows/flow_effects.h"
 #include "kernel/code/flows/flow_roles.h"
@@ -64,7 +65,22 @@ bool can_run_ahead(const FlowChain& chain, const Reading& reading) {
   });
 }
 
+void add_operators(const Expr& expr, std::vector<const core::Operator*>& found,
+                   std::set<const core::FnInstance*>& seen) {
+  for (const Expr* kid : expr.kids) add_operators(*kid, found, seen);
+  if (expr.op == Op::call && !is_library_call(expr) && seen.insert(expr.callee).second)
+    add_operators(*expr.callee->body, found, seen);
+  if (expr.described && expr.described->kind < core::Operator::Kind::on_groups) found.push_back(expr.described);
+}
+
 }  // namespace
+
+std::vector<const core::Operator*> operators_of(const Expr& expr) {
+  std::vector<const core::Operator*> found;
+  std::set<const core::FnInstance*> seen;
+  add_operators(expr, found, seen);
+  return found;
+}
 
 Reading reading_of(const Expr& part, const Expr& expr, const Reading& of_result) {
   if (!is_stream(part) || expr.kids.empty()) return {};

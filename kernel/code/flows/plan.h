@@ -34,4 +34,8 @@ Reading reading_of(const core::Expr& part, const core::Expr& expr, const Reading
 // Returns nothing unless a flow that can be split ends in this expression.
 std::optional<Plan> plan_of(const core::Expr& expr, const Reading& reading);
 
+// Returns the operators that hold data while `expr` runs, in that order. It includes those of the second table of a
+// join, and those in the program's functions.
+std::vector<const core::Operator*> operators_of(const core::Expr& expr);
+
 }  // namespace m31::code

@@ -21,21 +21,9 @@ using Steps = std::span<const Expr* const>;
 
 constexpr unsigned opening_depth_max = 8;
 
-// The checker puts these functions in the place of those that the program calls.
-constexpr std::pair<std::string_view, std::string_view> written_names[] = {
-    {"set_words._members", "Set"}, {"_sortFlow", "sort"},        {"_sortFlowDistinct", "sort | uniq"},
-    {"_sortFlowBy", "sortBy(..)"}, {"_deltaFlow", "deltas(..)"}, {"_typedLater", "typed(..)"},
-};
-
 std::string shown(const Expr& call) {
-  const std::string_view name = stage_name(call);
-  for (const auto& [own, written] : written_names)
-    if (name == own) return std::string(written);
-  if (name.starts_with("_sumGroups")) return "sumBy(..)";
-  if (name.ends_with("_distinct") || name.ends_with("_uniq")) return "distinct | count";
-  if (name.ends_with("_freq")) return "freq";
-  if (name.starts_with("_accumulate")) return std::string(name.substr(name.rfind('_') + 1)) + "(..)";
-  return std::string(name) + (call.kids.size() > 1 && !is_reader(call) ? "(..)" : "");
+  if (call.described) return std::string(call.described->written);
+  return std::string(stage_name(call)) + (call.kids.size() > 1 && !is_reader(call) ? "(..)" : "");
 }
 
 bool has_stream(const Expr* expr) { return is_stream(*expr) || std::ranges::any_of(expr->kids, has_stream); }

@@ -73,8 +73,10 @@ const Expr* RebuiltStream::rebuilt(const OriginPtr& origin, std::int64_t& counte
     if (i < step.kids.size())
       arguments.push_back(step.kids[i]->op == Op::none ? build_.make(Op::none, part->type) : part);
   }
-  const Expr* const stage =
-      step.op == Op::call ? build_.call(*step.callee, arguments) : build_.native(step.text, step.type, arguments);
+  Expr* const stage = build_.like(
+      *(step.op == Op::call ? build_.call(*step.callee, arguments) : build_.native(step.text, step.type, arguments)),
+      arguments);
+  stage->described = step.described;
   return count && origin->is_in_variable ? build_.call(functions_.counter(step.type, counters++), {stage, count})
                                          : stage;
 }

@@ -142,9 +142,7 @@ class Specializer {
         build_.add(build_.set(*frame.result, code_of(*expr.kids[0], frame)));
         return LoopValue::of(build_.make(Op::break_, expr.type));
       case Op::try_:
-        // A summary keeps the rows on which it has failed, but the owner refuses such a part anyway.
-        return frame.function.name.starts_with("_accumulate") ? as_result(visit(*expr.kids[0], frame), expr.type)
-                                                              : control(expr, frame);
+        return frame.function.defers_errors ? as_result(visit(*expr.kids[0], frame), expr.type) : control(expr, frame);
       case Op::while_:
       case Op::for_range:
       case Op::for_list:
