@@ -410,6 +410,23 @@ Instance* Checker::instantiate(const Template& lambda, std::vector<const Type*> 
   return ensure_checked(instance, use);
 }
 
+Instance* Checker::instantiate_again(const Instance& first, const std::string& form, ResultRewrite rewrite, const Use& use) {
+  Instance& second = *find_or_make("r" + std::to_string(reinterpret_cast<std::uintptr_t>(&first)) + form);
+  if (second.state == Instance::State::fresh) {
+    std::tie(second.def, second.lambda, second.context, second.params, second.shown) = std::tie(first.def, first.lambda, first.context, first.params, first.shown);
+    second.context.identity += form;
+    second.rewrite_result = std::move(rewrite);
+    *second.core = {.name = first.core->name, .source = first.core->source, .span = first.core->span, .node = first.core->node};
+  }
+  return ensure_checked(second, use);
+}
+
+Instance& Checker::instance_of(const core::FnInstance* function) {
+  const auto found = std::ranges::find(instances_, function, &Instance::core);
+  ENSURE(found != instances_.end());
+  return *found;
+}
+
 Instance* Checker::synthesize(std::string key, std::string name, const Use& use) {
   Instance& instance = *find_or_make("s" + key);
   core::FnInstance& core = *instance.core;

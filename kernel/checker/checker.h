@@ -16,6 +16,7 @@
 #include <unordered_map>
 #include <unordered_set>
 #include <vector>
+#include <functional>
 
 #include "kernel/base/arena.h"
 #include "kernel/checker/definitions.h"
@@ -50,6 +51,9 @@ struct Widening {                          // of a variable (infer/widening.h)
   bool is_of_earlier_cell = false;
 };
 
+class Inference;
+using ResultRewrite = std::function<core::Expr*(Inference&, const core::Expr&)>;   // It may return null.
+
 struct Instance {
   core::FnInstance* core = nullptr;
   const FnDef* def = nullptr;              // or a template's lambda, or neither: a cell
@@ -57,6 +61,7 @@ struct Instance {
   Context context;                         // what its code sees
   std::vector<const Type*> params;         // as the checker sees them
   const Type* forced_out = nullptr;        // what PARENT of the fibril that runs it takes, when that is wider than its own
+  ResultRewrite rewrite_result;            // See Checker::instantiate_again.
   // what is known of it
   const Type* result = nullptr;
   const Type* in = nullptr;                // Never: nothing is received
@@ -135,6 +140,9 @@ class Checker {
   Instance* instantiate(const FnDef& def, std::vector<const Type*> params, const TypeArgs& type_args, const Type* forced_out,
                         const Use& use);
   Instance* instantiate(const Template& lambda, std::vector<const Type*> params, const Type* forced_out, const Use& use);
+  // Returns a second instance of the same function, whose last expression is rewritten. `form` names the rewrite.
+  Instance* instantiate_again(const Instance& first, const std::string& form, ResultRewrite rewrite, const Use& use);
+  Instance& instance_of(const core::FnInstance* function);   // REQUIRES: this checker has made it.
   // A made-up instance around others (conversion of templates to closures, results to messages).
   Instance* synthesize(std::string key, std::string name, const Use& use);
 

@@ -4,7 +4,7 @@
 
 #include "kernel/checker/infer/flow_operators.h"
 #include "kernel/checker/infer/group_uses.h"
-#include "kernel/checker/infer/sorted_flows.h"
+#include "kernel/checker/infer/read_once.h"
 #include "kernel/checker/infer/summary_function.h"
 #include "kernel/checker/infer/visible_names.h"
 #include "kernel/syntax/fingerprint.h"
@@ -84,7 +84,7 @@ Expr* infer_as_written(Inference& in, const Node& node) {
 
 // Each of its functions checks its part of the fused program again.
 struct Fusion {
-  Expr* input() const { return as_sorted_flow(in, in.infer(*grouping.grouper.input), false); }
+  Expr* input() const { return as_read_once(in, in.infer(*grouping.grouper.input), false); }
 
   // Returns the call that takes the place of `groupBy`.
   Expr* accumulated(Expr* stream) const {
@@ -174,15 +174,6 @@ Expr* call_of_aggregate(Inference& in, const std::vector<Expr*>& values, syntax:
   std::vector<Expr*> passed(values.begin(), values.begin() + (has_function ? 3 : 2));
   passed.push_back(values[5]);
   return call_of_plan(in, GroupPlan::of_one(values[3]->text, has_function), values[4]->text, passed, span);
-}
-
-Expr* with_partitions(Inference& in, const Expr& call) {
-  if (call.op != Op::call) return in.poison(call.span);
-  std::vector<const Expr*> kids(call.kids.begin(), call.kids.end());
-  kids.back() = in.bool_const(true, call.span);
-  Expr* const made = in.checker.arena.make<Expr>(call);
-  made->kids = in.checker.arena.copy<const Expr*>(kids);
-  return made;
 }
 
 Expr* call_group_function(Inference& in, std::string_view name, std::vector<Arg>& args, const Node& node) {

@@ -19,7 +19,6 @@ Expr* call_of_plan(Inference& in, const GroupPlan& plan, std::string_view writte
                    syntax::Span span);
 // Returns such a call for the arguments of `_aggregated` (share/m31/group_words.m31).
 Expr* call_of_aggregate(Inference& in, const std::vector<Expr*>& values, syntax::Span span);
-Expr* with_partitions(Inference& in, const Expr& call);  // Returns a copy of such a call that may use partitions.
 
 // The rewritten program calls the library's private functions by names that no program can write. Returns null for
 // any other name.

@@ -1,45 +1,22 @@
 #include "kernel/checker/infer/grouped_flows.h"
 
 #include <algorithm>
-#include <functional>
 #include <optional>
-#include <ranges>
 
+#include "kernel/checker/infer/flow_operators.h"
+#include "kernel/checker/infer/flow_rewrites.h"
 #include "kernel/checker/infer/group_fusion.h"
 #include "kernel/checker/infer/written_rows.h"
 #include "kernel/code/flows/flow_roles.h"
-#include "kernel/code/purity.h"
+#include "kernel/code/flows/flow_shape.h"
 
 namespace m31::types {
 namespace {
 
-constexpr std::pair<std::string_view, std::string_view> group_stages[] = {
-    {"_mapEntries", "_thenMapEntries"},
-    {"_summarized", "_thenSummarize"},
-    {"filter", "_thenFilter"},
-    {"flatMap", "_thenFlatMap"},
-    {"map", "_thenMap"},
-    {"map.keys", "_thenKeys"},
-    {"map.pairs", "_thenPairs"},
-    {"map.values", "_thenValues"},
-    {"mapValues", "_thenMapValues"},
-    {"summarizeBy", "_thenSummarize"},
-    {"columnsBy", "_thenColumns"},
-};
-
-std::string_view called_name(const Expr& call) { return call.op == Op::native ? call.text : library_callee(call); }
+constexpr core::Operator on_groups{core::Operator::Kind::on_groups};
 
 TypeKind input_kind_of(Inference& in, const Expr& call) {
   return call.kids.empty() ? TypeKind::never : in.vars.resolve(call.kids[0]->type)->kind;
-}
-
-// Such arguments can be evaluated earlier, or twice.
-bool has_plain_arguments(const Expr& call) {
-  const std::function<bool(const Expr*)> is_plain = [&](const Expr* each) {
-    return code::is_constant(*each) || each->op == Op::none || each->op == Op::local || each->op == Op::global ||
-           (each->op == Op::make_tuple && std::ranges::all_of(each->kids, is_plain));
-  };
-  return std::ranges::all_of(call.kids.subspan(1), is_plain);
 }
 
 bool is_grouping_stage(std::string_view name) { return name == "summarizeBy" || name == "columnsBy"; }
@@ -57,80 +34,112 @@ bool groups_stream(Inference& in, const Expr& call) {
 class GroupedFlow {
  public:
   static std::optional<GroupedFlow> of(Inference& in, const Expr& last) {
-    GroupedFlow flow(in);
-    for (const Expr* call = &last;; call = call->kids[0]) {
-      const std::string_view name = called_name(*call);
-      if (name.empty()) return std::nullopt;
-      const auto* const stage =
-          std::ranges::find_if(group_stages, [&](const auto& each) { return each.first == name; });
-      const bool is_stage = stage != std::end(group_stages), is_first = groups_stream(in, *call);
-      if (is_stage && !has_plain_arguments(*call)) return std::nullopt;
-      if (is_stage) flow.stages_.emplace_back(call, stage->second);
-      flow.first_ = call;
-      if (is_first) return flow;
-      // `flatMap` of a Map gets its keys.
-      if (!is_stage || is_grouping_stage(name) || (name == "flatMap" && input_kind_of(in, *call) == TypeKind::map))
-        return std::nullopt;
-    }
+    const std::string_view name = called_name(last), stage = code::other_forms_of(name).on_groups;
+    const bool is_first = groups_stream(in, last) || (returns_held_data(in, last) &&
+                                                      operator_behind(last)->kind == core::Operator::Kind::grouping);
+    // `flatMap` of a Map gets its keys.
+    if (!is_first &&
+        (stage.empty() || is_grouping_stage(name) || (name == "flatMap" && input_kind_of(in, last) == TypeKind::map)))
+      return std::nullopt;
+    std::optional<GroupedFlow> flow = is_first ? GroupedFlow(in, last) : of(in, *last.kids[0]);
+    return flow && (stage.empty() || flow->add_stage(last, stage)) ? flow : std::nullopt;
   }
   static GroupedFlow of_distinct(Inference& in, const Expr& count) {
     Expr* const both = in.checker.arena.make<Expr>(*count.kids[0]);
     both->span = count.span;
-    GroupedFlow flow(in);
-    flow.first_ = both;
-    return flow;
+    return {in, *both};
   }
 
   bool has_function() const {
-    return std::ranges::any_of(stages_, [](const auto& stage) { return stage.first->kids.size() > 1; });
+    return std::ranges::any_of(stages_, [](const Stage& stage) { return stage.call->kids.size() > 1; });
   }
   void ignore_order() { needs_order_ = has_function(); }
-  void add_stage(const Expr& call, std::string_view function) { stages_.emplace(stages_.begin(), &call, function); }
+
+  // The arguments of a stage are evaluated before the earlier stages run. The key of the first one is evaluated twice.
+  bool add_stage(const Expr& call, std::string_view function) {
+    const bool follows_function = has_function() || called_name(*first_).empty();
+    const auto is_fixed = [&](const Expr* argument) { return follows_function && has_any_effect(in_, *argument); };
+    stages_.push_back({&call, function, follows_function});
+    if (std::ranges::none_of(call.kids.subspan(1), is_fixed) &&
+        (&call != first_ || !has_any_effect(in_, *call.kids[1])))
+      return true;
+    declined(in_, call, "an argument of a later step has effects");
+    return false;
+  }
 
   // Returns null unless the call of `function` on the last stage has this type, and no errors or effects.
   Expr* finished(std::string_view function, const Type* type, syntax::Span span) const {
     Expr* tried = nullptr;
     if (in_.vars.is_open(type) || in_.try_inferring([&] { return tried = staged(); }).has_errors) return nullptr;
     const Inference::Trial trial = in_.try_inferring([&] { return in_.call_word(function, {tried}, span); });
-    if (trial.has_errors || trial.has_effects || trial.type != in_.vars.zonk(type)) return nullptr;
-    return in_.call_word(function, {staged()}, span);
+    if (trial.has_effects) return declined(in_, *first_, "a function that gets the groups has effects");
+    if (trial.has_errors || trial.type != in_.vars.zonk(type))
+      return called_name(*first_) == "sumBy" ? declined(in_, *first_, "its values are not numbers") : nullptr;
+    return described(in_, in_.call_word(function, {staged()}, span), on_groups);
   }
 
  private:
-  explicit GroupedFlow(Inference& in) : in_(in) {}
+  struct Stage {
+    const Expr* call;
+    std::string_view function;
+    bool follows_function;
+  };
+
+  GroupedFlow(Inference& in, const Expr& first) : in_(in), first_(&first) {}
 
   Expr* staged() const {
-    Expr* grouped = entries();
-    for (const auto& [call, function] : std::views::reverse(stages_)) {
+    Expr* grouped = called_name(*first_).empty() ? groups_of_function() : entries();
+    for (const auto& [call, function, follows_function] : stages_) {
       std::vector<Expr*> values{grouped};
-      for (const Expr* argument : call->kids.subspan(1)) values.push_back(in_.checker.arena.make<Expr>(*argument));
-      grouped = in_.call_word(function, values, call->span);
+      for (const Expr* argument : call->kids.subspan(1)) values.push_back(&(*in_.none_const({}) = *argument));
+      grouped =
+          call_after_stages(in_, function, values, follows_function ? "_countOfGroups" : "", on_groups, call->span);
     }
     return grouped;
+  }
+
+  Expr* groups_of_function() const {
+    Expr* const call = call_with_result(in_, *first_, needs_order_ ? "groups" : "unordered",
+                                        [needs_order = needs_order_](Inference& inner, const Expr& result) {
+                                          std::optional<GroupedFlow> flow = of(inner, result);
+                                          if (flow && !needs_order) flow->ignore_order();
+                                          return flow ? flow->staged() : nullptr;
+                                        });
+    return described(in_, call, {on_groups.kind, first_->callee->name}, first_->kids.size() == 1);
   }
 
   Expr* entries() const {
     const std::string_view name = called_name(*first_);
     const auto call = [&](std::string_view function, const std::vector<Expr*>& values) {
-      return in_.call_word(function, values, first_->span);
+      return described(in_, in_.call_word(function, values, first_->span), on_groups);
     };
-    std::vector<Expr*> kids = changeable_kids(*first_);
-    if (name == "_wholeGroups") return call("_entries", {with_partitions(in_, *kids[0])});
-    if (kids.size() == 1) kids.push_back(call("_itself", {}));
+    const bool is_sieve = in_.vars.resolve(first_->type)->kind == TypeKind::stream,
+               counts = name == "countBy" || name == "freq";
+    const Expr& written = name == "_wholeGroups" ? *first_->kids[0] : *first_;
+    if (!written.described) return in_.error(written.span, "this is not a grouping");
+    std::vector<Expr*> kids = changeable_kids(written);
+    if (kids.size() == 1) kids.push_back(in_.call_word("_itself", {}, written.span));
     if (is_grouping_stage(name)) kids.resize(2);
-    kids.push_back(in_.bool_const(true, first_->span));
-    if (name == "sumBy" || name == "meanBy")
-      return call("_entries", {call(name == "sumBy" ? "_sumGroups" : "_meanGroups", kids)});
-    const auto end = [&](const GroupPlan& plan) { return call_of_plan(in_, plan, name, kids, first_->span); };
-    if (in_.vars.resolve(first_->type)->kind == TypeKind::stream) return call("_noEntries", {end(GroupPlan())});
-    const bool counts = name == "countBy" || name == "freq";
-    Expr* const kept = call("_entries", {end(GroupPlan::of_one(counts ? "count" : "_values", false))});
+    if (name == "_wholeGroups") kids.pop_back();
+    kids.push_back(in_.bool_const(true, written.span));
+    Expr* const end =
+        name == "_wholeGroups" ? in_.call_instance(&in_.checker.instance_of(written.callee), kids, written.span)
+        : name == "sumBy" || name == "meanBy"
+            ? call(name == "sumBy" ? "_sumGroups" : "_meanGroups", kids)
+            : call_of_plan(in_, is_sieve ? GroupPlan() : GroupPlan::of_one(counts ? "count" : "_values", false), name,
+                           kids, written.span);
+    described(
+        in_, end,
+        {core::Operator::Kind::grouping, is_sieve && name != "uniqBy" ? "distinct | count" : written.described->written,
+         is_sieve ? "only the key" : written.described->keeps, false, true},
+        true);
+    Expr* const kept = call(is_sieve ? "_noEntries" : "_entries", {end});
     return counts && needs_order_ ? call("_thenInKeyOrder", {kept}) : kept;
   }
 
   Inference& in_;
-  const Expr* first_ = nullptr;
-  std::vector<std::pair<const Expr*, std::string_view>> stages_;  // The last one comes first.
+  const Expr* first_;
+  std::vector<Stage> stages_;
   bool needs_order_ = true;
 };
 
@@ -149,20 +158,27 @@ Expr* counted_groups(Inference& in, const Expr& count) {
   return flow ? flow->finished("_countOfGroups", count.type, count.span) : nullptr;
 }
 
-// Returns a short list or Map from which this call of `topBy` or `top` chooses the same.
-Expr* best_groups(Inference& in, const Expr& top) {
-  std::optional<GroupedFlow> flow = has_plain_arguments(top) ? GroupedFlow::of(in, *top.kids[0]) : std::nullopt;
-  if (!flow) return nullptr;
-  if (top.op == Op::native) flow->ignore_order();
-  flow->add_stage(top, top.op == Op::native ? "_thenBestEntries" : "_thenBest");
-  return collected_groups(in, *flow, *top.kids[0]);
-}
-
 void replace_groups(const Expr& written, const Expr* made) {
   if (made) const_cast<Expr&>(written) = *made;
 }
 
+// Passes this call of `topBy` or `top` a short list or Map from which it chooses the same.
+void keep_best_groups(Inference& in, Expr& top) {
+  std::optional<GroupedFlow> flow = GroupedFlow::of(in, *top.kids[0]);
+  if (!flow) return;
+  if (top.op == Op::native) flow->ignore_order();
+  std::vector<Expr*> early = changeable_kids(top), late = early;
+  for (std::size_t i = 1; i < early.size(); ++i) std::tie(early[i], late[i]) = evaluated_once(in, *top.kids[i]);
+  if (!flow->add_stage(*in.make_with(Op::native, top.type, top.span, early),
+                       top.op == Op::native ? "_thenBestEntries" : "_thenBest"))
+    return;
+  late[0] = collected_groups(in, *flow, *top.kids[0]);
+  if (late[0]) top.kids = in.make_with(top.op, top.type, top.span, late)->kids;
+}
+
 }  // namespace
+
+bool is_made_of_groups(Inference& in, const Expr& collection) { return GroupedFlow::of(in, collection).has_value(); }
 
 Expr* stream_of_groups(Inference& in, const Expr& collection) {
   const auto flow = in.context.module->is_library ? std::nullopt : GroupedFlow::of(in, collection);
@@ -180,9 +196,12 @@ void partition_groups_in(Inference& in, Expr& body) {
   if (is_count && body.kids.size() == 1)
     replace_groups(body, counted_groups(in, body));
   else if (name == "top.map" || (name == "topBy" && input_kind_of(in, body) == TypeKind::list))
-    replace_groups(*body.kids[0], best_groups(in, body));
+    keep_best_groups(in, body);
   else if (const auto flow = GroupedFlow::of(in, body); flow && flow->has_function())
     replace_groups(body, collected_groups(in, *flow, body));
+  if (!name.empty() && !name.starts_with('_') && !body.kids.empty() && !is_stage_of_list(body) &&
+      code::other_forms_of(name).name.empty() && name != "explain.plan")
+    declined(in, *body.kids[0], "`" + std::string(code::stage_name(body)) + "` needs its whole result");
   for (const Expr* kid : body.kids) partition_groups_in(in, const_cast<Expr&>(*kid));
 }
 

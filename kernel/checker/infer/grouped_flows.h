@@ -11,6 +11,7 @@
 
 namespace m31::types {
 
+bool is_made_of_groups(Inference& in, const Expr& collection);
 // Returns a stream of the items of this list, or of the pairs of this Map. Returns null unless it is made of groups.
 Expr* stream_of_groups(Inference& in, const Expr& collection);
 

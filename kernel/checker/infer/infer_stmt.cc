@@ -4,7 +4,7 @@
 #include "kernel/checker/habits.h"
 #include "kernel/checker/infer/grouped_flows.h"
 #include "kernel/checker/infer/inference.h"
-#include "kernel/checker/infer/sorted_flows.h"
+#include "kernel/checker/infer/read_once.h"
 #include "kernel/checker/infer/store_calls.h"
 #include "kernel/checker/infer/pattern_checker.h"
 #include "kernel/checker/infer/written_rows.h"
@@ -97,7 +97,7 @@ Expr* Inference::infer_if(const Node& node, const Type* expected, bool wanted) {
 Expr* Inference::loop_over(const Node& iterable, const Node* pattern, Span span, const std::function<Expr*()>& body, const Node* repeated) {
   Expr* items = infer(iterable);
   if (Expr* pairs = pattern->is(Kind::pat_tuple) && pattern->size() == 2 ? stream_of_groups(*this, *items) : nullptr) items = pairs;
-  items = as_flow(*this, as_sorted_flow(*this, items, true));
+  items = as_flow(*this, as_read_once(*this, items, is_cell_));
   const Type* type = known(items->type, iterable.span);
   const bool is_of_set = is_set(type);
   if (is_of_set) items = map_of_set(items);

@@ -9,9 +9,11 @@
 #include "kernel/checker/infer/serve_call.h"
 #include "kernel/checker/infer/pattern_checker.h"
 #include "kernel/checker/infer/shown_functions.h"
-#include "kernel/checker/infer/sorted_flows.h"
+#include "kernel/checker/infer/read_once.h"
 #include "kernel/checker/infer/widening.h"
 #include "kernel/checker/infer/written_rows.h"
+#include "kernel/checker/infer/flow_rewrites.h"
+#include "kernel/code/flows/flow_shape.h"
 
 namespace m31::types {
 
@@ -176,6 +178,12 @@ void Inference::begin_params(const std::vector<ParamDef>& params, const std::vec
 }
 
 void Inference::set_result(Expr* body, const Type* declared) {
+  const bool has_one_exit = returns_.empty() || (returns_.size() == 1 && returns_[0] == &code::value_of(*body));
+  if (Expr* other = instance.rewrite_result && has_one_exit ? with_last_value(*this, *body, instance.rewrite_result) : nullptr) {
+    body = other;
+    declared = nullptr;
+    returns_.clear();
+  }
   const Type* result = declared;
   core_fn.gives_items = given_;
   core_fn.is_of_library = instance.context.module && instance.context.module->is_library;

@@ -12,7 +12,7 @@
 #include "kernel/checker/infer/part_conversions.h"
 #include "kernel/checker/infer/python_calls.h"
 #include "kernel/checker/infer/secret_calls.h"
-#include "kernel/checker/infer/sorted_flows.h"
+#include "kernel/checker/infer/read_once.h"
 #include "kernel/checker/infer/widening.h"
 #include "kernel/checker/infer/written_rows.h"
 
@@ -282,7 +282,7 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
     parts.push_back(poison(node.span));
     return block_of(parts, node.span);
   }
-  if (!args.empty()) args[0].value = sorted_argument(*this, callable, args);
+  if (!args.empty()) args[0].value = argument_read_once(*this, callable, args);
   if (!args.empty() && is_reducer(callable)) {
     args[0].value = as_flow(*this, args[0].value);
     if (callable.name == "save") args[0].value = as_typed_later(*this, args[0].value);

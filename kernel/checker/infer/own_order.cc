@@ -60,7 +60,7 @@ Expr* call_with_own_order(Inference& in, const Match& match, const std::vector<A
     return list->args.empty() || in.vars.is_open(list) ? basic(TypeKind::never) : list->args.back();
   };
   if (function == "_ranked" && defines_less(in, item_of(0), span)) return in.call_word("_ranks", {args[0].value}, span);
-  // A sort on disk is only tried out (sorted_flows.h), so after this error the stream is sorted in memory.
+  // A sort on disk is only tried out (read_once.h), so after this error the stream is sorted in memory.
   if (function == "sorter.start" && has_own_order(in, item_of(item_of(1)->kind == TypeKind::none ? 0 : 1), span))
     return in.error(span, "a type that defines `<` cannot be sorted on disk");
   if (function == "sort.descending" && has_own_order(in, in.vars.zonk(args[0].value->type), span))

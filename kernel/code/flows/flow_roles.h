@@ -25,6 +25,7 @@ enum class Role : std::uint32_t {
   stops_early = 1 << 14,     // It may leave the rest of its stream unread.
   shows_items = 1 << 15,     // It prints all items, and has no other effect.
   carries = 1 << 16,         // It is a stage whose state can pass from split to split (carrying_stages.h).
+  in_order = 1 << 17,        // It is a further stage that returns the same items for a stream as for a list.
 };
 
 struct FlowRoles {
@@ -71,12 +72,14 @@ inline constexpr FlowRoles flow_roles[] = {
     with_roles("_counted", Role::lazy_stage, Role::drops_items),
     with_roles("_inOrder", Role::drops_items),
     with_roles("_onceInOrder", Role::drops_items),
+    with_roles("_withHeader", Role::drops_items),
     with_roles("chunk", Role::carries),
     with_roles("distinct", Role::sieve),
     with_roles("drop", Role::drops_items, Role::also_for_lists),
     with_roles("dropWhile", Role::drops_items),
     with_roles("enumerate", Role::carries),
     with_roles("first", Role::stops_early),
+    with_roles("scan", Role::in_order),
     with_roles("take", Role::drops_items, Role::stops_early),
     with_roles("takeWhile", Role::drops_items, Role::stops_early),
     with_roles("uniq", Role::sieve),
@@ -120,10 +123,34 @@ inline constexpr FlowRoles flow_roles[] = {
     with_roles("sumBy", Role::mergeable, Role::reads_once, Role::reads_sorted),
     with_roles("toMap", Role::mergeable, Role::reads_sorted),
     with_roles("toSet", Role::mergeable, Role::reads_sorted),
-    with_roles("top", Role::mergeable, Role::reads_once),
-    with_roles("topBy", Role::mergeable, Role::reads_once),
+    with_roles("top", Role::mergeable, Role::reads_once, Role::reads_sorted),
+    with_roles("topBy", Role::mergeable, Role::reads_once, Role::reads_sorted),
     with_roles("variance", Role::reads_once),
 };
+
+// If a result is read once, the checker calls these functions instead (kernel/checker/infer/read_once.h).
+struct OtherForms {
+  std::string_view name;
+  std::string_view on_groups;  // It adds a stage that runs on each partition.
+  std::string_view on_stream;  // It returns a stream.
+  bool reads_all_first = false;
+};
+// clang-format off
+inline constexpr OtherForms other_forms[] = {
+    {"map", "_thenMap"}, {"filter", "_thenFilter"}, {"flatMap", "_thenFlatMap"}, {"mapValues", "_thenMapValues"},
+    {"_mapEntries", "_thenMapEntries"}, {"map.keys", "_thenKeys"}, {"map.pairs", "_thenPairs"},
+    {"map.values", "_thenValues"}, {"summarizeBy", "_thenSummarize"}, {"_summarized", "_thenSummarize"},
+    {"columnsBy", "_thenColumns"},
+    {"sort", "", "_sortFlow", true}, {"sortBy", "", "_sortFlowBy", true},
+    {"dropColumns", "", "_dropColumnsFlow"}, {"renameColumns", "", "_renameColumnsFlow"},
+};
+// clang-format on
+
+constexpr OtherForms other_forms_of(std::string_view function) {
+  for (const OtherForms& each : other_forms)
+    if (each.name == function) return each;
+  return {};
+}
 
 constexpr bool has_role(std::string_view function, Role role) {
   for (const FlowRoles& each : flow_roles)
