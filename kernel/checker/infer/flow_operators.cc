@@ -19,6 +19,8 @@ constexpr Operator written_operators[] = {
     {Holder::sort, "sort", "all items"}, {Holder::sort, "sortBy", "all items"},
     {Holder::sort, "median", "all numbers", true, true}, {Holder::sort, "quantile", "all numbers", true, true},
     {Holder::join, "joinBy", "the rows of ", true, true},
+    {Holder::buffer, "reverse", "all items"}, {Holder::buffer, "columns", "all rows"},
+    {Holder::buffer, "unpivot", "all rows"}, {Holder::buffer, "changes", "both tables", true, true},
     {Holder::buffer, "uniq", "the distinct items", true, true},
     {Holder::buffer, "distinct", "the distinct items", true, true},
     {Holder::buffer, "uniqBy", "the distinct keys", true, true},
@@ -62,7 +64,7 @@ void describe_written_call(Inference& in, Expr& call) {
   const std::string keeps = std::string(what.keeps) + (is_join ? in.reporter.source_text(call.kids[1]->span) : "");
   what.keeps = std::string_view(keeps).substr(0, keeps.find('\n'));
   what.is_as_written = true;
-  if (is_join && !is_stream(*call.kids[1])) what.why_not = "its second table is not a stream";
+  if ((is_join || name == "changes") && !is_stream(*call.kids[1])) what.why_not = "its second table is not a stream";
   if (!is_stream(*call.kids[0])) what.why_not = "its input is not a stream";
   if (name == "freq" && in.vars.zonk(call.type) == map_of(basic(TypeKind::string), basic(TypeKind::int_))) return;
   what.may_use_disk &= what.why_not.empty();

@@ -6,7 +6,9 @@
 
 #include "kernel/checker/infer/flow_operators.h"
 #include "kernel/checker/infer/flow_rewrites.h"
+#include "kernel/checker/infer/group_uses.h"
 #include "kernel/checker/infer/grouped_flows.h"
+#include "kernel/checker/infer/visible_names.h"
 #include "kernel/checker/infer/written_rows.h"
 #include "kernel/code/flows/flow_roles.h"
 #include "kernel/code/flows/flow_shape.h"
@@ -51,6 +53,34 @@ Expr* pure_call(Inference& in, std::string_view name, const std::vector<Expr*>& 
   return call();
 }
 
+// Returns the `steps` of `_columnsFlow` for a function such as `t => {...t, total: cumulative(t.n)}`, or else null.
+Expr* running_columns(Inference& in, const Expr& function) {
+  using syntax::Kind;
+  constexpr std::string_view running[] = {"cumulative", "fill", "deltas", "lag"};
+  const Template* const written =
+      is_template(in.vars.resolve(function.type)) ? template_of(in.vars.resolve(function.type)) : nullptr;
+  if (!written || written->kind != Template::Kind::lambda || !written->captures.empty() ||
+      written->context.module != in.context.module || written->context.local_fns || (*written->node)[0][1])
+    return nullptr;
+  const syntax::Node* record = written->node->kids[1];
+  while ((record->is(Kind::block) || record->is(Kind::expr_stmt)) && record->size() == 1) record = record->kids[0];
+  if (!record->is(Kind::record) || record->kids.empty()) return nullptr;
+  const auto text = [&](std::string_view name) { return in.string_const(name, function.span); };
+  std::vector<Expr*> steps;
+  for (const syntax::Node* part : record->kids) {
+    const bool is_spread = part->is(Kind::spread);
+    const CallStep call = CallStep::of((*part)[0]).value_or(CallStep{.input = part->kids[0]});
+    if (call.node && (is_spread || !call.arguments.empty() || std::ranges::count(running, call.name) == 0 ||
+                      !means_library_function(in, call.name)))
+      return nullptr;
+    const syntax::Node& table = is_spread ? *call.input : call.input->is(Kind::member) ? (*call.input)[0] : *part;
+    if (!table.is(Kind::name) || table.text != (*written->node)[0].text) return nullptr;
+    steps.push_back(in.make(Op::make_tuple, tuple_of(std::vector(3, basic(TypeKind::string))), function.span,
+                            {text(is_spread ? "" : part->text), text(call.name), text(call.input->text)}));
+  }
+  return in.make_with(Op::make_list, list_of(steps[0]->type), function.span, steps);
+}
+
 Expr* flow_of(Inference& in, const Expr& list, ListReader reader);
 
 // `list` is a call such as a sort, which reads all of its input before it returns an item.
@@ -64,6 +94,8 @@ Expr* gathered_flow(Inference& in, const Expr& list, std::string_view form, List
   if (input != TypeKind::stream)
     kids[0] = sorts && input == TypeKind::map ? stream_of_groups(in, *kids[0]) : flow_of(in, *kids[0], {});
   if (!kids[0]) return nullptr;
+  if (name == "columns" && !kids.emplace_back(running_columns(in, *kids[1])))
+    return declined(in, list, "its function does more than apply `cumulative`, `fill`, `deltas` or `lag` to columns");
   if (sorts && kids.size() == (name == "sort" ? 1 : 2)) kids.push_back(in.bool_const(false, list.span));
   Expr* const flow = pure_call(in, form, kids, list, true);
   using enum core::Operator::Kind;
@@ -134,7 +166,10 @@ Expr* as_shown_flow(Inference& in, Expr* value) {
   Expr* const flow = flow_of(
       in, *value,
       {.groups = looks_the_same ? Groups::before_no_function : Groups::nowhere, .takes_only_sort = !looks_the_same});
-  return flow ? flow : value;
+  Expr* const rows = !flow && !looks_the_same && in.vars.zonk(value->type) == list_of(basic(TypeKind::any))
+                         ? flow_of(in, *value, {})
+                         : nullptr;
+  return rows ? in.call_word("_printedIfLarge", {rows}, value->span) : flow ? flow : value;
 }
 
 Expr* as_read_once(Inference& in, Expr* list, bool may_change_globals) {

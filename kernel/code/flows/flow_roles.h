@@ -142,6 +142,8 @@ inline constexpr OtherForms other_forms[] = {
     {"map.values", "_thenValues"}, {"summarizeBy", "_thenSummarize"}, {"_summarized", "_thenSummarize"},
     {"columnsBy", "_thenColumns"},
     {"sort", "", "_sortFlow", true}, {"sortBy", "", "_sortFlowBy", true},
+    {"reverse", "", "_reverseFlow", true}, {"columns", "", "_columnsFlow", true}, {"changes", "", "_changesFlow", true},
+    {"unpivot", "", "_unpivotFlow", true}, {"fillMissing", "", "_fillMissingFlow", true},
     {"dropColumns", "", "_dropColumnsFlow"}, {"renameColumns", "", "_renameColumnsFlow"},
 };
 // clang-format on
