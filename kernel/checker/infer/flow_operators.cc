@@ -65,7 +65,7 @@ void describe_written_call(Inference& in, Expr& call) {
   what.keeps = std::string_view(keeps).substr(0, keeps.find('\n'));
   what.is_as_written = true;
   if ((is_join || name == "changes") && !is_stream(*call.kids[1])) what.why_not = "its second table is not a stream";
-  if (!is_stream(*call.kids[0])) what.why_not = "its input is not a stream";
+  if (!is_join && !is_stream(*call.kids[0])) what.why_not = "its input is not a stream";
   if (name == "freq" && in.vars.zonk(call.type) == map_of(basic(TypeKind::string), basic(TypeKind::int_))) return;
   what.may_use_disk &= what.why_not.empty();
   described(in, &call, what, call.kids.size() == 1);
