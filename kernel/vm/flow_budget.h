@@ -2,6 +2,7 @@
 // Their work is a guess until the owner commits it, and the sandbox's code can make every guess fail.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -11,10 +12,18 @@ namespace m31::vm {
 
 class FlowBudget {
  public:
+  static constexpr std::int64_t bytes_per_mapper_min = 12 << 20;
   struct Limits {
     std::size_t mappers = SIZE_MAX;
     std::size_t heap_bytes = SIZE_MAX, stack_bytes = SIZE_MAX;  // These are for each mapper.
     auto fields() { return std::tie(mappers, heap_bytes, stack_bytes); }
+
+    // Shares so much memory among as many of the mappers as it suffices for. Each has the program's values, its heap,
+    // three results that wait for their turn, and the text of those splits.
+    void fit_into(std::size_t bytes, std::size_t cores) {
+      mappers = std::min({mappers, cores, bytes / bytes_per_mapper_min});
+      heap_bytes = std::min(heap_bytes, bytes / 6 / std::max<std::size_t>(mappers, 1));
+    }
   };
   virtual ~FlowBudget() = default;
 

@@ -39,6 +39,7 @@ class FlowThreads {
   virtual void submit(std::function<void()> job, std::uint64_t group) = 0;
   void submit(std::function<void()> job) { submit(std::move(job), 0); }
   virtual bool has_free_memory(std::size_t bytes) const = 0;
+  virtual std::size_t free_bytes() const = 0;
   // Tests can have every flow split from its first byte on, into pieces of this size. It is 0 otherwise.
   virtual std::size_t forced_split_bytes() const = 0;
   // The owner calls this once for each flow that can be split.

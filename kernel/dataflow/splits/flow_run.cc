@@ -182,9 +182,13 @@ void FlowRun::leave_parcels(std::function<void(const Attempt&, const Receipt&)> 
   cancel_attempts();
 }
 
+// Mappers with limits are dismissed once the owner may need their memory.
 bool FlowRun::is_within_budget() {
-  if (recruiter_) return job_.budget->spend(0);
-  job_.limits = job_.budget->reserve();
+  if (recruiter_ && job_.budget) return job_.budget->spend(0);
+  if (recruiter_)
+    return job_.limits.heap_bytes == SIZE_MAX ||
+           threads_.has_free_memory(8 * job_.limits.mappers * job_.limits.heap_bytes);
+  job_.limits = within_free_memory(job_.budget ? job_.budget->reserve() : vm::FlowBudget::Limits(), threads_);
   if (job_.limits.mappers > 0) queue_->plan().restrict_to(job_.limits.mappers, job_.limits.heap_bytes);
   return job_.limits.mappers > 0;
 }
@@ -381,10 +385,10 @@ NativeStatus FlowRun::next_part(NativeCall& call, const code::FnCode* code, std:
   }
   if (queue_->cut() == CutSource::Cut::none) return done(call, 0);
   if (const NativeStatus status = follow_tables(call); status != NativeStatus::done) return status;
-  if (job_.budget && !is_within_budget()) {
+  if (!is_within_budget()) {
     dismiss_mappers();
     // The text that was read ahead, and the ranges of mappers, do not pass the source's own check.
-    const std::string refusal = job_.budget->refusal();
+    const std::string refusal = job_.budget ? job_.budget->refusal() : "";
     return refusal.empty() ? done(call, 0) : call.raise(ErrorKind::denied, refusal);
   }
   if (!std::exchange(is_at_cut_, true)) at_cut_since_ = std::chrono::steady_clock::now();

@@ -111,17 +111,19 @@ NativeStatus explain_splits(NativeCall& call) {
     return say("none", "a durable session only splits reductions, so that checkpoints can save the reader's position");
   if (const auto budget = threads->budget_of(call.fibril, *source); budget && budget->reserve().mappers == 0)
     return say("none", "the sandbox has too little memory or time left for other cores");
+  const auto cores = static_cast<unsigned>(within_free_memory({threads->count()}, *threads).mappers);
+  if (cores == 0) return say("none", "too little memory is free for other cores");
   if (!host.insight(call.fibril).has_nodes) return say(stages, "on several cores");
   const vm::ChunkSource& files = vm::files_behind(*source);
   if (const auto agents = is_parquet ? host.mapper_proxies(call.fibril, files) : nullptr;
       agents && !wants_row_ranges(call.fibril, *threads, files, *agents))
-    return say(stages, where_it_runs(threads->count(), agents.get()),
+    return say(stages, where_it_runs(cores, agents.get()),
                "this machine decodes the Parquet files, and sends rows to agents if that pays");
   const auto& survey = job_of<AgentSurvey>(
       call, [&] { return new AgentSurvey(host.mapper_proxies(call.fibril, files), runs_program, is_parquet); });
   const std::optional<std::string> agents = survey.await(call.fibril, *source);
   if (!agents) return NativeStatus::blocked;
-  return say(stages, where_it_runs(threads->count(), survey.agents.get()),
+  return say(stages, where_it_runs(cores, survey.agents.get()),
              *agents + about_exchange(call.fibril, stages, survey.agents.get()));
 }
 

@@ -14,7 +14,7 @@ namespace {
 
 // Copying a value to a mapper takes about this long for each byte of the heap.
 constexpr std::uint64_t copy_ns_per_byte = 2;
-// Splits and their results take memory that the sequential run would not, so they are left out where it is scarce.
+// With so much free memory, splits and their results need no limits.
 constexpr std::size_t spare_bytes_min = std::size_t{256} << 20;
 // Values this small are copied without a thought.
 constexpr std::size_t free_copy_bytes = std::size_t{64} << 10;
@@ -29,6 +29,11 @@ bool wants_row_ranges(vm::Fibril& owner, vm::FlowThreads& threads, const vm::Chu
   if (!files.inputs().can_seek(0) || !agents.adds_cores() || (!is_for_agents && threads.budget_of(owner, files)))
     return false;
   return threads.forced_split_bytes() > 0 || files.size_bytes() >= (is_for_agents ? bytes_for_agents_min : bytes_min);
+}
+
+vm::FlowBudget::Limits within_free_memory(vm::FlowBudget::Limits limits, const vm::FlowThreads& threads) {
+  if (!threads.has_free_memory(spare_bytes_min)) limits.fit_into(threads.free_bytes() / 4, threads.count());
+  return limits;
 }
 
 std::uint64_t ns_for_tables(const FlowJob& job) {
@@ -108,7 +113,7 @@ SplitSchedule::Reach Recruiter::farthest_reach(const Split& split) const {
 // Returns null if there is no mapper to be had at present.
 std::unique_ptr<Mapper> Recruiter::make_mapper(vm::Fibril& owner, std::span<const Slot> arguments) {
   FlowPlan& plan = queue_.plan();
-  if (!threads_.has_free_memory(spare_bytes_min)) return plan.go_alone(), nullptr;
+  if (!threads_.has_free_memory(std::min(spare_bytes_min, job_.limits.heap_bytes))) return plan.go_alone(), nullptr;
   if (values_.copied_bytes > job_.limits.heap_bytes) return queue_.stop_cutting(), nullptr;
   // The first mapper becomes the job of the holders, without which all of the text would cross the network.
   const bool is_affordable = ((is_held() || (is_exclusive() && queue_.divided_rows())) && !sent_job_) ||
@@ -132,7 +137,8 @@ std::unique_ptr<Mapper> Recruiter::make_mapper(vm::Fibril& owner, std::span<cons
 }
 
 void Recruiter::recruit_here(vm::Fibril& owner, std::span<const Slot> arguments, std::size_t wanted) {
-  if (job_.budget && queue_.divided_rows()) return;  // Their decoders would count against the memory of the sandbox.
+  // Their decoders would not keep within the limits.
+  if ((job_.budget || job_.limits.heap_bytes != SIZE_MAX) && queue_.divided_rows()) return;
   if (!job_.tables.empty()) return;  // If the owner has much to read, it copies them, and its mappers share that copy.
   for (; counts_.here < wanted; ++counts_.here) {
     std::unique_ptr<Mapper> mapper = make_mapper(owner, arguments);

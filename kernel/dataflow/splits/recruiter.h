@@ -19,6 +19,9 @@ bool wants_row_ranges(vm::Fibril& owner, vm::FlowThreads& threads, const vm::Chu
 // Returns the agents that should read this range. `group_bytes` is as for a FlowPlan.
 vm::HolderSet holders_of_range(const vm::TextHolders& holders, const FileRange& range, std::uint64_t group_bytes);
 
+// Lowers the limits if memory is short, so that the mappers take at most a quarter of it.
+vm::FlowBudget::Limits within_free_memory(vm::FlowBudget::Limits limits, const vm::FlowThreads& threads);
+
 // A split may take so much longer, because its mapper fetches rows of distant tables.
 std::uint64_t ns_for_tables(const FlowJob& job);
 

@@ -81,5 +81,6 @@ std::shared_ptr<vm::FlowBudget> MapperThreads::budget_of(vm::Fibril& owner, cons
 }
 
 bool MapperThreads::has_free_memory(std::size_t bytes) const { return runtime::has_free_memory(bytes); }
+std::size_t MapperThreads::free_bytes() const { return free_memory_bytes(); }
 
 }  // namespace m31::runtime

@@ -8,8 +8,6 @@
 namespace m31::runtime {
 namespace {
 
-// A mapper has the program's values, its heap, three results that wait for their turn, and the text of those splits.
-constexpr std::int64_t heaps_per_mapper = 6, mapper_heap_bytes_min = 2 << 20;
 // This is twice what the splits of one mapper take before the first of them is committed.
 constexpr std::int64_t unsettled_ns_per_mapper = 120'000'000;
 
@@ -45,12 +43,10 @@ auto SandboxBudget::reserve() -> Limits {
   // The owner's stack is not empty when the flow begins, so a mapper must give up well before the owner would fail.
   if (const std::int64_t stack = sandbox_->least(Resource::stack); stack != INT64_MAX) limits.stack_bytes = stack / 2;
   const std::int64_t ns = spare_ns(), bytes = spare_bytes(2);
-  if (ns <= 0 || bytes < 2 * heaps_per_mapper * mapper_heap_bytes_min) return {.mappers = 0};
+  if (ns <= 0 || bytes < 2 * bytes_per_mapper_min) return {.mappers = 0};
   if (ns != INT64_MAX) limits.mappers = std::max<std::int64_t>(ns / unsettled_ns_per_mapper, 2);
   if (bytes == INT64_MAX) return limits;
-  const auto heap_bytes = static_cast<std::size_t>(bytes / heaps_per_mapper);
-  limits.mappers = std::min({limits.mappers, cores_, heap_bytes / mapper_heap_bytes_min});
-  limits.heap_bytes = heap_bytes / limits.mappers;
+  limits.fit_into(bytes, cores_);
   add(&Sandbox::lent_bytes, reserved_bytes_ = bytes);
   if (spare_bytes(2) > -bytes / 2) return limits;
   release();  // Another flow has taken the same memory at the same moment.
