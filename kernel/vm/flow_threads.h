@@ -9,6 +9,8 @@
 #include <string>
 #include <utility>
 
+#include "kernel/vm/flow_sizes.h"
+
 namespace m31::vm {
 
 class ChunkSource;
@@ -40,8 +42,7 @@ class FlowThreads {
   void submit(std::function<void()> job) { submit(std::move(job), 0); }
   virtual bool has_free_memory(std::size_t bytes) const = 0;
   virtual std::size_t free_bytes() const = 0;
-  // Tests can have every flow split from its first byte on, into pieces of this size. It is 0 otherwise.
-  virtual std::size_t forced_split_bytes() const = 0;
+  virtual SplitSizes sizes() const = 0;
   // The owner calls this once for each flow that can be split.
   virtual std::shared_ptr<SplitLog> begin_flow(Fibril& owner, const ChunkSource& source) = 0;
   // Returns null unless the owner is in a sandbox.

@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 
+#include "kernel/vm/flow_sizes.h"
 #include "kernel/vm/stage_figures.h"
 
 namespace m31::vm {
@@ -33,8 +34,7 @@ class Scratch : public virtual ScratchFile {
   virtual std::size_t memory_bytes() = 0;      // The borrower may take so much. Each call returns the same.
   virtual std::size_t free_bytes() const = 0;  // The fibril could still allocate so much.
   virtual unsigned thread_count() const = 0;
-  // Tests can have each table moved to partitions at so many keys. It is 0 otherwise.
-  virtual std::size_t forced_table_keys() const = 0;
+  virtual TableSizes sizes() const = 0;
   // Returns what wakes the fibril after a native function has returned `blocked`. It may be called on any thread.
   virtual std::function<void()> wake_of(Fibril& fibril) = 0;
   // `activity` is a literal, such as "sorting".

@@ -38,7 +38,7 @@ class TinyScratch final : public vm::Scratch {
   std::size_t memory_bytes() override { return 64; }
   std::size_t free_bytes() const override { return std::size_t{64} << 20; }
   unsigned thread_count() const override { return 2; }
-  std::size_t forced_table_keys() const override { return 2; }
+  vm::TableSizes sizes() const override { return vm::TableSizes::for_tests(2); }
   std::function<void()> wake_of(vm::Fibril&) override { return nullptr; }
   void show_progress(vm::Fibril&, std::string_view, std::uint64_t, std::uint64_t) override {}
   void submit(std::function<void()> job) override { host_.jobs.push_back(std::move(job)); }

@@ -151,7 +151,7 @@ class SimulatedFlow {
   World world_;
   const std::size_t nodes_;
   std::uint64_t left_bytes_, committed_ns_ = world_.now_ns();
-  FlowPlan plan_{1, false, 0};
+  FlowPlan plan_{1, false, {}};
   SplitSchedule schedule_;
   std::vector<Core> cores_;
   std::deque<Waiting> window_;

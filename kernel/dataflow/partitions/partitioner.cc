@@ -20,7 +20,7 @@ constexpr std::size_t moved_bytes_min = std::size_t{256} << 10;
 Partitioner::Partitioner(std::shared_ptr<vm::Scratch> scratch, std::string_view function, const vm::Fibril& fibril)
     : scratch_(std::move(scratch)),
       function_(function),
-      forced_keys_(scratch_ ? scratch_->forced_table_keys() : 0),
+      sizes_(scratch_ ? scratch_->sizes() : vm::TableSizes()),
       first_heap_bytes_(vm::used_bytes(fibril)) {}
 
 void Partitioner::close() {
@@ -44,10 +44,10 @@ bool Partitioner::is_memory_short(const vm::Fibril& fibril, std::uint64_t weight
 
 bool Partitioner::is_full(vm::Fibril& fibril, FlowRun* flow, const TableLimits::Size& size, bool is_reluctant) {
   const bool is_large = limits_.is_too_large(size) || (is_in_mapper() && TableLimits::fails_trial_in_split(size));
-  const bool is_due = forced_keys_ > 0 ? size.weight() >= forced_keys_
-                      : limits_.keeps_tables_small(size.rows)
-                          ? is_large
-                          : (is_large && !is_reluctant) || is_memory_short(fibril, size.weight(), is_reluctant);
+  const bool is_due = size.weight() >= sizes_.keys_max ||
+                      (limits_.keeps_tables_small(size.rows)
+                           ? is_large
+                           : (is_large && !is_reluctant) || is_memory_short(fibril, size.weight(), is_reluctant));
   const bool is_early = flow && !set_ && TableLimits::suggests_exchange(size, flow->projected(size.rows));
   if (flow && (is_due || is_early) && !is_reluctant && early_parts_.expect(*flow, fibril, *scratch_))
     flow->offer_exchange(std::bind_front(&Partitioner::begin_exchange, std::shared_ptr(retained(*this))));
@@ -60,7 +60,7 @@ bool Partitioner::is_full(vm::Fibril& fibril, FlowRun* flow, const TableLimits::
 
 // Building the index takes `bytes` more, and as much has to be left for the rest of the flow.
 bool Partitioner::is_too_large_for_join(std::size_t rows, std::size_t bytes) {
-  return forced_keys_ > 0 ? rows >= forced_keys_ : bytes > moved_bytes_min && bytes > scratch_->free_bytes() / 2;
+  return rows >= sizes_.keys_max || (bytes > moved_bytes_min && bytes > scratch_->free_bytes() / 2);
 }
 
 bool Partitioner::write_records(NativeCall& call) {

@@ -26,7 +26,7 @@ class Partitioner final : public NativeObject {
   void keep_tables_small() { limits_.keep_tables_small(); }
   bool is_too_large_for_join(std::size_t rows, std::size_t bytes);
   bool keeps_tables_small(std::uint64_t rows) const { return !is_stuck_ && limits_.keeps_tables_small(rows); }
-  std::uint64_t rows_between_reviews() const { return forced_keys_ > 0 ? 1 : 512; }
+  std::uint64_t rows_between_reviews() const { return sizes_.rows_between_reviews; }
   bool is_in_mapper() const { return !scratch_; }
   bool is_stuck() const { return is_stuck_; }  // A value could not leave the heap, so nothing more is moved.
 
@@ -50,7 +50,8 @@ class Partitioner final : public NativeObject {
 
   std::shared_ptr<vm::Scratch> scratch_;
   const std::string function_;
-  const std::size_t forced_keys_, first_heap_bytes_;
+  const vm::TableSizes sizes_;
+  const std::size_t first_heap_bytes_;
   TableLimits limits_;
   RecordWriter writer_;
   std::uint64_t checked_weight_ = 0;

@@ -8,9 +8,6 @@
 namespace m31::words {
 namespace {
 
-// A smaller index is sent to the agents in less time than depots need to start.
-constexpr std::uint64_t distant_bytes_min = std::uint64_t{4} << 20;
-
 ShardedTable& sharded_table_of(const NativeCall& call) { return *native_object<ShardedTable>(call.args[0]); }
 // Returns null in a mapper.
 ShardedTable* table_of_shards(Slot shards) { return native_object<ShardedTable>(vm::as<ShardFacts>(shards)->table); }
@@ -19,7 +16,7 @@ NativeStatus offer_shards(NativeCall& call) {
   vm::Root made(call.heap, vm::make_list(call.heap, true, 1));
   auto* const run = native_object<FlowRun>(call.args[0]);
   const std::shared_ptr<vm::Scratch> scratch = run ? call.fibril.host->scratch(call.fibril) : nullptr;
-  if (scratch && (scratch->forced_table_keys() > 0 || run->projected(call.args[1]) >= distant_bytes_min) &&
+  if (scratch && run->projected(call.args[1]) >= scratch->sizes().sharded_bytes_min &&
       run->may_get_depots(call.fibril)) {
     Counted<ShardedTable> table(new ShardedTable(scratch, call.args[2] != 0));
     run->offer_exchange(std::bind_front(&ShardedTable::begin_exchange, std::shared_ptr(retained(*table))));
@@ -73,7 +70,7 @@ NativeStatus is_copy_due(NativeCall& call) {
   const std::uint64_t fetched = call.args[1], count = call.args[2];
   const ShardedTable* const table = table_of_shards(call.args[0]);
   if (!table) return done(call, fetched > count / mappers_share);
-  const bool is_long = fetched > count && table->scratch().forced_table_keys() == 0;
+  const bool is_long = fetched > count * table->scratch().sizes().fetches_per_row_max;
   return done(call, is_long || !table->has_readers_on_agents());
 }
 

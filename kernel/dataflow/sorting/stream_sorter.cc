@@ -17,7 +17,6 @@ constexpr std::size_t own_sort_bytes_max = 256;
 constexpr std::size_t own_sort_bytes_max = std::size_t{32} << 10;
 #endif
 constexpr std::size_t sorted_items_at_once = 64;
-constexpr std::uint64_t exchanged_bytes_min = std::uint64_t{16} << 20;
 
 }  // namespace
 
@@ -52,8 +51,7 @@ void StreamSorter::consider_exchange(FlowRun& flow, vm::Fibril& fibril) {
 }
 
 bool StreamSorter::begin_exchange(const std::shared_ptr<vm::Scratch>& scratch, FlowRun& flow, vm::Fibril& fibril) {
-  if (flow.projected(passed_bytes_ + block_.size()) < exchanged_bytes_min && scratch->forced_table_keys() == 0)
-    return false;
+  if (flow.projected(passed_bytes_ + block_.size()) < scratch->sizes().exchanged_sort_bytes_min) return false;
   std::shared_ptr<Shuffle> shuffle = early_parts_.shuffle(flow, purpose(scratch, true));
   if (!shuffle) return true;
   if (RunReport* const report = RunReport::of(fibril)) report->add(scratch);

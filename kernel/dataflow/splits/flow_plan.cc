@@ -23,9 +23,8 @@ constexpr std::size_t held_items_text_bytes = std::size_t{128} << 10;
 constexpr std::size_t window_bytes_max = std::size_t{24} << 20;
 constexpr std::size_t first_portion_bytes = 4096, plenty_bytes = std::size_t{256} << 10;
 constexpr unsigned commits_before_judging = 6, failures_max = 4;
-// Forced splits double in size after so many, so that tests with large inputs still end.
-constexpr std::uint64_t forced_steps_per_size = 256;
-constexpr double forced_ns_per_byte_max = 2000;
+// Fixed splits double in size after so many, so that tests with large inputs still end.
+constexpr std::uint64_t fixed_steps_per_size = 256;
 // The owner reads so much of a held text to learn its form and its cost. That still lies in the first stored chunk.
 constexpr std::uint64_t held_sample_bytes = std::uint64_t{96} << 10;
 // Each range of a held text costs a result on the network, so these are longer than other ranges.
@@ -166,10 +165,11 @@ void FlowPlan::guess_failed() {
 }
 
 void FlowPlan::cut_was_in_vain() {
-  // A reader of tables passes a cut at each line of its first 64 KiB. Forced splits must still be small after that.
+  // A reader of tables passes a cut at each line of its first 64 KiB. Fixed splits must still be small after that.
   steps_ -= std::min<std::uint64_t>(steps_, 1);
-  const bool tries_again_at_once = forced_bytes_ > 0 || is_in_first_held_chunk();
-  pause_bytes_ = tries_again_at_once ? 0 : std::clamp(2 * pause_bytes_, split_bytes_min, split_bytes_max);
+  pause_bytes_ = is_in_first_held_chunk()
+                     ? 0
+                     : sizes_.cost_factor * std::clamp(2 * pause_bytes_, split_bytes_min, split_bytes_max);
   alone_until_bytes_ = std::max(alone_until_bytes_, bytes_ + pause_bytes_);
 }
 
@@ -180,7 +180,7 @@ void FlowPlan::set_mappers(std::size_t here, std::size_t on_agents) {
 
 // What a hundred agents have read in a second would keep the owner busy for minutes, so it goes by the time instead.
 void FlowPlan::go_alone(unsigned times) {
-  if (forced_bytes_ == 0) alone_until_bytes_ = std::max(alone_until_bytes_, bytes_ + times * (bytes_ - saved_bytes_));
+  alone_until_bytes_ = std::max(alone_until_bytes_, bytes_ + (bytes_ - saved_bytes_) * times * sizes_.cost_factor);
   commits_ = failures_ = 0;
   split_ns_ = first_split_ns;
   split_work_ = {};
@@ -194,55 +194,56 @@ void FlowPlan::parts_get_cheaper() {
 }
 
 bool FlowPlan::is_bound_by_reading() const {
-  return static_cast<double>(own_ns_ + waited_ns_) < reading_ns_per_byte * static_cast<double>(own_bytes_);
+  return static_cast<double>(own_ns_ + waited_ns_) <
+         sizes_.cost_factor * reading_ns_per_byte * static_cast<double>(own_bytes_);
 }
 
 bool FlowPlan::wants_splits() const {
-  if (forced_bytes_ > 0 || runs_programs()) return true;
+  if (runs_programs()) return true;
   if (bytes_ < alone_until_bytes_) return false;
   if (row_ranges_) return true;
-  return is_held_ ? work_ns_ >= alone_ns || bytes_ >= held_sample_bytes
-                  : work_ns_ >= alone_ns && !is_bound_by_reading();
+  const bool has_lasted = work_ns_ >= sizes_.cost_factor * alone_ns;
+  return is_held_ ? has_lasted || bytes_ >= held_sample_bytes : has_lasted && !is_bound_by_reading();
 }
 
 bool FlowPlan::is_worth_splitting(std::size_t bytes) const {
-  return forced_bytes_ > 0 || is_held_ || bytes >= plenty_bytes ||
+  return is_held_ || bytes >= sizes_.cost_factor * plenty_bytes ||
          static_cast<double>(bytes) * ns_per_byte_ >= static_cast<double>(alone_ns);
 }
 
 // A range has a margin, and buffers of its own. That does not suit small splits, or a sandbox with a limit.
 bool FlowPlan::gains_from_own_copies() const {
   constexpr double ns_per_byte_max = 12;
-  return !holds_items_ && text_bytes_max_ == SIZE_MAX && (forced_bytes_ > 0 || ns_per_byte_ < ns_per_byte_max);
+  return !holds_items_ && text_bytes_max_ == SIZE_MAX && sizes_.cost_factor * ns_per_byte_ < ns_per_byte_max;
 }
 
 // All copies together stay below a tenth of the work so far, in case the input ends soon after.
 bool FlowPlan::affords_mapper(std::uint64_t ns) const {
-  return forced_bytes_ > 0 || runs_programs() || mappers_ns_ + ns <= work_ns_ / 10;
+  return runs_programs() || sizes_.cost_factor * (mappers_ns_ + ns) <= work_ns_ / 10;
 }
 
-std::size_t FlowPlan::forced_size() const {
-  return forced_bytes_ << std::min<std::uint64_t>(steps_ / forced_steps_per_size, 20);
+std::optional<std::size_t> FlowPlan::fixed_size() const {
+  if (sizes_.fixed_bytes == 0) return std::nullopt;
+  return sizes_.fixed_bytes << std::min<std::uint64_t>(steps_ / fixed_steps_per_size, 20);
 }
 
 // A cut may fall inside of a quoted cell. With held texts the next one has to follow soon, or more chunks are fetched.
 bool FlowPlan::is_in_first_held_chunk() const { return is_held_ && bytes_ < plenty_bytes; }
 
 std::size_t FlowPlan::portion_bytes() const {
-  if (forced_bytes_ > 0) return forced_size();
+  if (const auto fixed = fixed_size()) return *fixed;
   if (is_in_first_held_chunk()) return first_portion_bytes;
   return std::max<std::size_t>(first_portion_bytes, (bytes_ - saved_bytes_) / 2);
 }
 
 std::uint64_t FlowPlan::owners_range_bytes(Input left) const {
-  return row_ranges_ && forced_bytes_ == 0 ? row_ranges_->for_owner(left.bytes) : portion_bytes();
+  return row_ranges_ && !fixed_size() ? row_ranges_->for_owner(left.bytes) : portion_bytes();
 }
 
-// Forced splits begin after a few bytes, and a rate that was measured on so few is mostly the cost of starting.
 FlowPlan::Patience FlowPlan::patience() const {
   if (runs_programs()) return {static_cast<double>(unmeasured_program_ns)};
   const double measured = row_ranges_ ? row_ranges_->owners_ns_per_decoded_byte() : ns_per_byte_;
-  const double rate = forced_bytes_ > 0 ? std::min(measured, forced_ns_per_byte_max) : measured;
+  const double rate = std::min(measured, sizes_.patience_ns_per_byte_max);
   return {rate + (is_held_ ? slow_disk_ns_per_byte : 0)};
 }
 
@@ -296,7 +297,7 @@ std::size_t FlowPlan::split_bytes() const {
   const std::size_t most =
       std::min({holds_items_ && on_agents_ == 0 ? held_items_text_bytes : split_bytes_max,
                 text_bytes_max_ / splits_per_thread, (on_agents_ > 0 ? 4 : 1) * window_bytes_max / window()});
-  if (forced_bytes_ > 0) return std::min(forced_size(), most);
+  if (const auto fixed = fixed_size()) return std::min(*fixed, most);
   // Nobody knows when a pipe will end, so its splits stay short.
   const double split_ns = std::min(wanted_split_ns({}), 2 * usual_split_ns);
   const double wanted = ns_per_byte_ > 0 ? split_ns / ns_per_byte_ : static_cast<double>(most);
@@ -327,7 +328,7 @@ std::uint64_t FlowPlan::range_bytes(Input left) const {
 
 std::uint64_t FlowPlan::range_bytes_by_time(Input left) const {
   if (is_unmeasured_program()) return 1;
-  if (forced_bytes_ > 0) return forced_size() * (1 + steps_ % 2 * (left.is_packed ? first_portion_bytes : 0));
+  if (const auto fixed = fixed_size()) return *fixed * (1 + steps_ % 2 * (left.is_packed ? first_portion_bytes : 0));
   using enum RowRangeSizes::Items;
   if (row_ranges_)
     return row_ranges_->for_mapper(left.bytes, mappers_, holds_items_ ? held : gives_items_ ? given : reduced);
@@ -341,15 +342,15 @@ std::uint64_t FlowPlan::range_bytes_by_time(Input left) const {
 
 // A flow that has lasted is taken to last as long again, even if the size of its input says otherwise or is unknown.
 std::size_t FlowPlan::mappers_worth_starting(Input left, std::size_t job_bytes) const {
-  if (forced_bytes_ > 0) return SIZE_MAX;
+  const double cost_ns = sizes_.cost_factor * (mapper_start_ns + sending_ns_per_byte * static_cast<double>(job_bytes));
+  if (cost_ns == 0) return SIZE_MAX;
   if (runs_programs()) return program_blocks_;
-  const double cost_ns = mapper_start_ns + sending_ns_per_byte * static_cast<double>(job_bytes);
   return static_cast<std::size_t>(static_cast<double>(std::max(expected_ns(left), work_ns_)) / (4 * cost_ns));
 }
 
 bool FlowPlan::is_worth_sending(bool is_packed) const {
-  return forced_bytes_ > 0 || is_unmeasured_program() || row_ranges_ ||
-         ns_per_byte(is_packed) >= 4 * sending_ns_per_byte;
+  return is_unmeasured_program() || row_ranges_ ||
+         ns_per_byte(is_packed) >= 4 * sizes_.cost_factor * sending_ns_per_byte;
 }
 
 }  // namespace m31::words

@@ -9,14 +9,14 @@
 #include <optional>
 
 #include "kernel/dataflow/splits/row_range_sizes.h"
+#include "kernel/vm/flow_sizes.h"
 
 namespace m31::words {
 
 class FlowPlan {
  public:
-  // With `forced_bytes` it splits whatever that costs, from the first byte on.
-  FlowPlan(unsigned threads, bool gives_items, std::size_t forced_bytes)
-      : threads_(threads), gives_items_(gives_items), forced_bytes_(forced_bytes) {}
+  FlowPlan(unsigned threads, bool gives_items, const vm::SplitSizes& sizes)
+      : threads_(threads), gives_items_(gives_items), sizes_(sizes) {}
 
   using Work = SplitWork;
   struct Input {
@@ -87,14 +87,13 @@ class FlowPlan {
   Patience patience() const;
   void parcels_stay_on_agents();  // The flow has begun an exchange.
   std::size_t window() const;     // So many splits may be waiting for their turn.
-  // Tests want wrong guesses too.
-  bool spoils_guess(std::uint64_t split) const { return forced_bytes_ > 0 && split % 3 == 2; }
+  bool spoils_guess(std::uint64_t split) const { return (split + 1) % sizes_.splits_per_wrong_guess == 0; }
 
  private:
   static constexpr double first_split_ns = 2e6;
   bool runs_programs() const { return program_blocks_ > 0; }
   bool is_unmeasured_program() const { return runs_programs() && commits_ == 0; }
-  std::size_t forced_size() const;
+  std::optional<std::size_t> fixed_size() const;
   double ns_per_byte(bool is_packed) const;
   double wanted_split_ns(Input left) const;
   std::uint64_t range_bytes_by_time(Input left) const;
@@ -109,7 +108,7 @@ class FlowPlan {
 
   const unsigned threads_;
   const bool gives_items_;
-  const std::size_t forced_bytes_;
+  const vm::SplitSizes sizes_;
   std::uint64_t bytes_ = 0, work_ns_ = 0, mappers_ns_ = 0, steps_ = 0;
   std::uint64_t alone_until_bytes_ = 0, program_blocks_ = 0;
   std::optional<RowRangeSizes> row_ranges_;

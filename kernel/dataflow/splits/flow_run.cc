@@ -44,7 +44,7 @@ FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items) {
   if (gives_items && is_saved(rows ? rows->texts().source() : *lines->source())) return nullptr;
 
   Counted<FlowRun> run(new FlowRun(*threads));
-  const FlowPlan plan(threads->count(), gives_items, threads->forced_split_bytes());
+  const FlowPlan plan(threads->count(), gives_items, threads->sizes());
   if (rows) {
     run->rows_ = retained(*rows);
     run->divide_rows(fibril);

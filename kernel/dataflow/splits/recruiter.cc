@@ -28,7 +28,7 @@ bool wants_row_ranges(vm::Fibril& owner, vm::FlowThreads& threads, const vm::Chu
   const bool is_for_agents = agents.is_exclusive() || agents.holding().holders;
   if (!files.inputs().can_seek(0) || !agents.adds_cores() || (!is_for_agents && threads.budget_of(owner, files)))
     return false;
-  return threads.forced_split_bytes() > 0 || files.size_bytes() >= (is_for_agents ? bytes_for_agents_min : bytes_min);
+  return files.size_bytes() >= threads.sizes().cost_factor * (is_for_agents ? bytes_for_agents_min : bytes_min);
 }
 
 vm::FlowBudget::Limits within_free_memory(vm::FlowBudget::Limits limits, const vm::FlowThreads& threads) {
@@ -78,10 +78,10 @@ bool Recruiter::has_mappers_on_agents() const {
 
 bool Recruiter::has_mappers() const { return counts_.here > 0 || has_mappers_on_agents(); }
 
-// Tests want every agent to have its share of a tiny input.
+// If waiting costs nothing, every agent gets its share even of a tiny input.
 bool Recruiter::awaits_agents() const {
   if (is_held()) return is_starting_ && counts_.sharing == 0;
-  return is_starting_ && ((is_exclusive() && counts_.all() == 0) || threads_.forced_split_bytes() > 0);
+  return is_starting_ && ((is_exclusive() && counts_.all() == 0) || threads_.sizes().cost_factor == 0);
 }
 
 void Recruiter::submit(std::shared_ptr<Attempt> attempt) {

@@ -55,9 +55,9 @@ class LentScratch final : public vm::Scratch, public UnnamedScratchFile {
     return std::min<std::uint64_t>(free_memory_bytes(), allowed);
   }
   unsigned thread_count() const override { return sandbox_ ? 1 : threads_.count(); }
-  std::size_t forced_table_keys() const override {
+  vm::TableSizes sizes() const override {
     const char* const set = std::getenv("M31_TABLE_KEYS");
-    return set ? std::strtoull(set, nullptr, 10) : 0;
+    return vm::TableSizes::for_tests(set ? std::strtoull(set, nullptr, 10) : 0);
   }
   std::function<void()> wake_of(vm::Fibril& fibril) override { return make_wake(fibril); }
 

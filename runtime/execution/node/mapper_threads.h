@@ -19,7 +19,7 @@ class MapperThreads final : public vm::FlowThreads {
   void submit(std::function<void()> job, std::uint64_t group) override;
   bool has_free_memory(std::size_t bytes) const override;
   std::size_t free_bytes() const override;
-  std::size_t forced_split_bytes() const override { return forced_split_bytes_; }
+  vm::SplitSizes sizes() const override { return vm::SplitSizes::for_tests(forced_split_bytes_); }
   std::shared_ptr<vm::SplitLog> begin_flow(vm::Fibril& owner, const vm::ChunkSource& source) override;
   std::shared_ptr<vm::FlowBudget> budget_of(vm::Fibril& owner, const vm::ChunkSource& source) override;
 

@@ -9,7 +9,7 @@ constexpr std::size_t megabyte = std::size_t{1} << 20;
 constexpr std::uint64_t ms = 1'000'000;
 
 FlowPlan plan_after_a_megabyte(unsigned threads, bool gives_items) {
-  FlowPlan plan(threads, gives_items, 0);
+  FlowPlan plan(threads, gives_items, {});
   plan.owner_read(megabyte, 10 * ms);
   return plan;
 }
@@ -22,7 +22,7 @@ void commit_splits(FlowPlan& plan, int count, std::uint64_t merge_ns, std::uint6
 }  // namespace
 
 TEST_CASE("the owner reads alone for five milliseconds") {
-  FlowPlan plan(2, false, 0);
+  FlowPlan plan(2, false, {});
   plan.owner_read(megabyte, 4 * ms);
   CHECK_FALSE(plan.wants_splits());
   plan.owner_read(megabyte, ms);
@@ -72,7 +72,7 @@ TEST_CASE("splits that cost next to nothing go on while other programs keep the 
 }
 
 TEST_CASE("a flow that is as quick as reading is not split, unless it waits for its files to be unpacked") {
-  FlowPlan plan(2, false, 0);
+  FlowPlan plan(2, false, {});
   plan.owner_read(40 * megabyte, 10 * ms);
   CHECK_FALSE(plan.wants_splits());
   plan.owner_waited(100 * ms);
@@ -117,7 +117,7 @@ TEST_CASE("a short flow starts no agents, and large values make it need longer")
 }
 
 TEST_CASE("text that is quick to read is only worth sending while it is packed") {
-  FlowPlan quick = plan_after_a_megabyte(2, false), slow(2, false, 0);
+  FlowPlan quick = plan_after_a_megabyte(2, false), slow(2, false, {});
   CHECK_FALSE(quick.is_worth_sending(false));
   CHECK(quick.is_worth_sending(true));
   slow.owner_read(megabyte, 20 * ms);
@@ -126,7 +126,7 @@ TEST_CASE("text that is quick to read is only worth sending while it is packed")
 
 TEST_CASE("whether packed files are worth sending depends on how well they were packed") {
   // At 2 ns for each byte of text, the usual ratio of 5 does not reach the 16 ns that make sending pay.
-  FlowPlan plan(1, false, 0);
+  FlowPlan plan(1, false, {});
   plan.owner_read(10'000'000, 20 * ms);
   CHECK_FALSE(plan.is_worth_sending(true));
   plan.owner_unpacked(0, 1'000'000);
@@ -174,7 +174,7 @@ TEST_CASE("after many agents, the owner goes alone for as long as the flow has r
 
 TEST_CASE("a mapper may take longer for a long split than for a short one, also when splits are forced") {
   for (const std::size_t forced_bytes : {0UL, 4000UL}) {
-    FlowPlan plan(1, false, forced_bytes);
+    FlowPlan plan(1, false, m31::vm::SplitSizes::for_tests(forced_bytes));
     plan.owner_read(megabyte, 1000 * ms);
     CHECK(plan.patience().is_over(100, 500 * ms));
     CHECK_FALSE(plan.patience().is_over(megabyte / 8, 500 * ms));
@@ -183,7 +183,7 @@ TEST_CASE("a mapper may take longer for a long split than for a short one, also 
 
 TEST_CASE("a flow over held texts stays at the holders unless its results are larger than its input") {
   const auto stays_with = [](std::uint64_t result_bytes) {
-    FlowPlan plan(2, true, 0);
+    FlowPlan plan(2, true, {});
     plan.texts_are_held();
     plan.owner_read(megabyte / 8, ms / 100);
     plan.set_mappers(0, 5);
@@ -196,7 +196,7 @@ TEST_CASE("a flow over held texts stays at the holders unless its results are la
 }
 
 TEST_CASE("cuts that fall into quoted cells are repeated at once while the owner is in the first stored chunk") {
-  FlowPlan plan(2, false, 0);
+  FlowPlan plan(2, false, {});
   plan.texts_are_held();
   plan.owner_read(96 << 10, ms / 100);
   for (int i = 0; i < 30; ++i) {
