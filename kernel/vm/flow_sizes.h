@@ -21,7 +21,8 @@ struct SplitSizes {
 struct TableSizes {
   std::uint64_t keys_max = UINT64_MAX;  // A table is moved to partitions at so many keys, if not earlier.
   std::uint64_t rows_between_reviews = 512;
-  std::uint64_t sharded_bytes_min = std::uint64_t{4} << 20;  // A smaller table of a join is copied to each mapper.
+  // A smaller index of a join is sent to the agents in less time than depots need to start.
+  std::uint64_t sharded_bytes_min = std::uint64_t{4} << 20;
   std::uint64_t exchanged_sort_bytes_min = std::uint64_t{16} << 20;
   std::uint64_t fetches_per_row_max = 1;  // After so many, the owner copies a sharded table.
 

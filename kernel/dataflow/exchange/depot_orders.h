@@ -103,9 +103,10 @@ struct Kept {
 
 struct Sealed {
   LotId lot = 0;
-  std::string route;                 // This tells other depots how to reach this one.
-  std::vector<std::string> samples;  // These are keys of a sort.
-  auto fields() { return std::tie(lot, route, samples); }
+  std::string route;                     // This tells other depots how to reach this one.
+  std::vector<std::string> samples;      // These are keys of a sort.
+  std::uint64_t bytes = 0, records = 0;  // Its parcels had so many.
+  auto fields() { return std::tie(lot, route, samples, bytes, records); }
 };
 
 // It covers the keys from the end of the task's last result up to `to`.
@@ -118,8 +119,9 @@ struct Result {
 };
 
 struct Gathered {
-  std::uint64_t direct_bytes = 0, relayed_bytes = 0;
-  auto fields() { return std::tie(direct_bytes, relayed_bytes); }
+  std::uint64_t direct_bytes = 0, relayed_bytes = 0, records = 0;
+  KeySpan keys;  // It is empty if the task has stalled.
+  auto fields() { return std::tie(direct_bytes, relayed_bytes, records, keys); }
 };
 
 struct Ended {

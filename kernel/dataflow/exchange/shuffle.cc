@@ -67,17 +67,20 @@ void Shuffle::put(ParcelNumber number, std::string_view part) {
   if (!part.empty()) summaries_.emplace(part_without_parcel(part));
   const std::string_view parcel = parcel_of_part(part);
   if (parcel.empty()) return;
-  count(number, {vm::depot_here, parcel.size()});
   unkept_bytes_ += parcel.size();
-  send(vm::depot_here,
-       depot::Commit{arrangement_, schedule_.place(number, vm::depot_here).value_or(0), number, 0, parcel});
+  commit({vm::depot_here, parcel.size()}, {arrangement_, 0, number, 0, parcel});
 }
 
 void Shuffle::put(ParcelNumber number, const Receipt& receipt) {
   exchange_->take_events();
-  count(number, {receipt.depot, receipt.bytes});
-  if (const auto lot = schedule_.place(number, receipt.depot))
-    send(receipt.depot, depot::Commit{arrangement_, *lot, number, receipt.ticket});
+  commit({receipt.depot, receipt.bytes}, {arrangement_, 0, number, receipt.ticket});
+}
+
+void Shuffle::commit(Placed placed, depot::Commit order) {
+  count(order.number, placed);
+  order.lot = schedule_.place(order.number, placed.depot).value_or(0);
+  audit_.placed(order.lot, placed.bytes);
+  if (order.lot != 0) send(placed.depot, order);
 }
 
 void Shuffle::note_change() {
@@ -94,6 +97,7 @@ NativeStatus Shuffle::refuse_change(NativeCall& call) const {
 
 std::uint64_t Shuffle::end_input(std::uint64_t task_bytes) {
   if (task_count_ > 0) return task_count_;
+  if (next_parcel_ > 0) audit_.compare(next_parcel_, figures_->parcels, "parcels");
   schedule_.end_round();
   return task_count_ = schedule_.task_count(figures_->bytes, task_bytes);
 }
@@ -102,6 +106,7 @@ void Shuffle::hear(vm::DepotId, depot::Kept kept) { unkept_bytes_ -= std::min(un
 
 void Shuffle::hear(vm::DepotId from, depot::Sealed sealed) {
   if (!schedule_.sealed(from, sealed.lot)) return;
+  audit_.sealed(sealed.lot, sealed.bytes, sealed.records);
   depots_[from].route = std::move(sealed.route);
   splitters_.add(sealed.lot, std::move(sealed.samples));
 }
@@ -129,6 +134,7 @@ void Shuffle::cancel_work() {
 }
 
 void Shuffle::carry_out(const ShuffleSchedule::Start& order) {
+  audit_.started(schedule_);
   depot::Start start{order.task, order.work.keys, order.work.is_for_owner, arrangement_};
   if (arrangement_.kind == depot::Arrangement::Kind::sorted)
     start.bounds = splitters_.bounds(start.keys.from, task_count_, schedule_.lots());
@@ -146,6 +152,7 @@ void Shuffle::carry_out(const ShuffleSchedule::Start& order) {
 }
 
 void Shuffle::hear(vm::DepotId, depot::Gathered gathered) {
+  audit_.gathered(gathered.keys, gathered.records, schedule_);
   figures_->direct_bytes += gathered.direct_bytes;
   figures_->relayed_bytes += gathered.relayed_bytes;
 }
@@ -163,6 +170,7 @@ NativeStatus Shuffle::catch_up(NativeCall& call) {
     exchange_->budget()->commit(0, ns_since(*since) * schedule_.running_tasks());
   exchange_->take_events();
   if (!exchange_->failure().empty()) return raise(call, exchange_->failure());
+  if (!audit_.failure().empty()) return raise(call, audit_.failure());
   while (const auto order = schedule_.next_order()) std::visit([this](const auto& each) { carry_out(each); }, *order);
   return NativeStatus::done;
 }

@@ -9,6 +9,7 @@
 
 #include "kernel/dataflow/exchange/exchange.h"
 #include "kernel/dataflow/exchange/key_splitters.h"
+#include "kernel/dataflow/exchange/stage_audit.h"
 #include "kernel/vm/native.h"
 #include "kernel/vm/scratch.h"
 
@@ -59,8 +60,10 @@ class Shuffle {
 
   // ---- tasks
   void assign(std::string job);
-  void add_work(ShuffleSchedule::Work work) { schedule_.add(work); }
-  void add_writing(KeySpan parcels, std::optional<vm::DepotId> near) { schedule_.add({parcels}, near); }
+  void add_work(ShuffleSchedule::Work work, std::optional<vm::DepotId> near = {}) {
+    audit_.planned(work.keys);
+    schedule_.add(work, near);
+  }
   void set_permit(KeySpan parcels, std::string permit) { permits_[parcels.from] = {std::move(permit)}; }
   bool has_sent_permit(KeySpan parcels) const { return permits_.at(parcels.from).is_sent; }
   void cancel_work();
@@ -98,6 +101,7 @@ class Shuffle {
   void carry_out(const ShuffleSchedule::Cancel& order) const { send(order.depot, depot::Cancel{order.task}); }
   void carry_out(const ShuffleSchedule::Repeat& order);
   void carry_out(const ShuffleSchedule::Start& order);
+  void commit(Placed placed, depot::Commit order);
   void count(ParcelNumber number, Placed placed);
   vm::NativeStatus catch_up(vm::NativeCall& call);
   vm::NativeStatus wait(vm::NativeCall& call) const;
@@ -110,6 +114,7 @@ class Shuffle {
   const std::shared_ptr<vm::StageFigures> figures_ = std::make_shared<vm::StageFigures>();
   const depot::StageId stage_;
   ShuffleSchedule schedule_;
+  StageAudit audit_;
   std::map<vm::DepotId, Informed> depots_;
   std::set<std::string, std::less<>> summaries_;
   KeySplitters splitters_;

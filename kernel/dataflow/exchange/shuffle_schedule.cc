@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "kernel/base/ensure.h"
+
 namespace m31::words {
 namespace {
 
@@ -44,6 +46,7 @@ void ShuffleSchedule::remove_depot(vm::DepotId depot) {
 }
 
 std::optional<LotId> ShuffleSchedule::place(ParcelNumber parcel, vm::DepotId depot) {
+  ENSURE(is_in_round_, parcel);
   const auto found = depots_.find(depot);
   (found == depots_.end() ? lost_ : found->second.parcels).push_back(parcel);
   if (found == depots_.end()) return std::nullopt;
@@ -89,6 +92,7 @@ std::optional<KeySpan> ShuffleSchedule::advanced(vm::DepotId depot, TaskId task,
 
 void ShuffleSchedule::take_back(const Task& task) {
   if (task.is_cancelled) return;
+  ENSURE(wanted_tasks_ > 0);
   --wanted_tasks_;
   if (const KeySpan keys = task.work.keys; keys.from < keys.to)
     (task.work.is_for_owner ? for_owner_ : waiting_).push_front(keys);
@@ -121,6 +125,7 @@ void ShuffleSchedule::cancel_work() {
 auto ShuffleSchedule::start(vm::DepotId depot, bool is_for_owner) -> Start {
   std::deque<KeySpan>& near = depots_[depot].near;
   std::deque<KeySpan>& queue = is_for_owner ? for_owner_ : near.empty() ? waiting_ : near;
+  ENSURE(is_sealed() && lost_.empty() && !queue.empty() && near.size() <= near_count_);
   if (&queue == &near) --near_count_;
   const Work work{queue.front(), is_for_owner};
   queue.pop_front();
@@ -143,6 +148,7 @@ auto ShuffleSchedule::next_order() -> std::optional<Order> {
   if (!lost_.empty()) {
     is_in_round_ = true;
     std::ranges::sort(lost_);
+    ENSURE(std::ranges::adjacent_find(lost_) == lost_.end());
     return Repeat{std::exchange(lost_, {})};
   }
   if (!unsealed_.empty()) return std::nullopt;

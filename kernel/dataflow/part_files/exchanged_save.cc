@@ -91,7 +91,7 @@ void ExchangedSave::start_writing(const RowEncoder& encoder) {
   WritingJob job{plan_->terms};
   encoder.write_to(job.encoder);
   rows_->assign(codec::encode(job));
-  for (std::size_t i = 0; i < plan_->permits.size(); ++i) rows_->add_writing(parts_[i].parcels, parts_[i].near);
+  for (std::size_t i = 0; i < plan_->permits.size(); ++i) rows_->add_work({parts_[i].parcels}, parts_[i].near);
 }
 
 NativeStatus ExchangedSave::write(NativeCall& call, const RowEncoder& encoder) {
@@ -118,7 +118,7 @@ NativeStatus ExchangedSave::write(NativeCall& call, const RowEncoder& encoder) {
 NativeStatus ExchangedSave::repeat_part(NativeCall& call, KeySpan parcels) {
   const auto part = std::ranges::find(parts_, parcels.from, [](const Part& each) { return each.parcels.from; });
   if (part == parts_.end() || ++part->expiries > expiries_per_part_max) return leave_to_host(call);
-  rows_->add_writing(part->parcels, part->near);
+  rows_->add_work({part->parcels}, part->near);
   return rows_->has_sent_permit(parcels) ? done(call, needs_permits) : NativeStatus::again;
 }
 

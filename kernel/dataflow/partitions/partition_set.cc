@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <bit>
 
+#include "kernel/base/ensure.h"
+
 namespace m31::words {
 namespace {
 
@@ -45,6 +47,7 @@ bool PartitionSet::add(const data::Text& part) {
 
 void PartitionSet::add_records(data::Text records) {
   const std::lock_guard lock(mutex);
+  ENSURE(!is_taken_in_);
   waiting_bytes_ += records.view().size();
   waiting_parts_.push_back(std::move(records));
   if (!has_failed()) start_due_jobs();
@@ -61,6 +64,7 @@ vm::NativeStatus PartitionSet::finish(vm::NativeCall& call) {
 }
 
 std::vector<const Partition*> PartitionSet::partitions() const {
+  ENSURE(is_taken_in_ && waiting_bytes_ == 0 && to_divide_.empty());
   std::vector<const Partition*> all;
   all.reserve(finished_.size());
   for (const Partition& each : finished_) all.push_back(&each);
@@ -105,7 +109,10 @@ void PartitionSet::divide(Partition& large) {
     if (is_abandoned()) return;
     divider.take(std::move(block));
   }
-  keep(divider.finish());
+  std::vector<Partition> parts = divider.finish();
+  for (const Partition& each : parts) large.bytes -= each.bytes;
+  ENSURE(large.bytes == 0, large.bytes);
+  keep(std::move(parts));
 }
 
 void PartitionSet::keep(std::vector<Partition> made) {

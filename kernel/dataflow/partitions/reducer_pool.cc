@@ -4,6 +4,8 @@
 #include <chrono>
 #include <utility>
 
+#include "kernel/base/ensure.h"
+
 namespace m31::words {
 namespace {
 
@@ -53,6 +55,7 @@ NativeStatus ReducerPool::run(NativeCall& call, vm::Held function, StreamSorter&
   scratch->charge_memory(held_bytes);
   scratch->show_progress(call.fibril, set_->activity(), has_ended ? total_bytes_ : ended_bytes_, total_bytes_);
   if (!has_ended) return wait(call);
+  ENSURE(ended_bytes_ == taken_bytes_ || findings_->needs_one_table() || is_abandoned(), ended_bytes_, taken_bytes_);
   for (; !waiting_.empty(); waiting_.pop_back()) leftovers_.emplace(StagePlace(), Leftover{set_, waiting_.back()});
   lock.unlock();
   close();
@@ -121,6 +124,7 @@ void ReducerPool::end_task(Worker& worker, Reducer::Progress progress) {
   if (progress == Reducer::Progress::failed)
     leftovers_.emplace(task.place(), Leftover{set_, worker.partition, task.progress()});
   ended_bytes_ += std::exchange(worker.partition, nullptr)->bytes;
+  ENSURE(ended_bytes_ <= taken_bytes_ && taken_bytes_ <= total_bytes_);
   worker.has_begun = false;
   if (worker.reducer->is_broken()) worker.reducer.reset();
 }

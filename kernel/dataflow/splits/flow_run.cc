@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "kernel/base/ensure.h"
 #include "kernel/code/register_types.h"
 #include "kernel/dataflow/splits/split_codec.h"
 #include "kernel/vm/layout.h"
@@ -228,6 +229,7 @@ NativeStatus FlowRun::take_part(NativeCall& call) {
 void FlowRun::commit(vm::Fibril& fibril) {
   const std::shared_ptr<Attempt> attempt = std::move(taken_);
   Outcome& outcome = attempt->outcome;
+  ENSURE(outcome.has_succeeded && attempt->number == queue_->first_number(), attempt->number);
   if (attempt->split.range.is_packed) outcome.work.packed_bytes = attempt->split.range.bytes;
   if (attempt->split.range.has_rows)
     outcome.work.decoded_bytes = std::exchange(outcome.work.bytes, attempt->split.range.bytes);

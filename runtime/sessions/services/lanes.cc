@@ -1,5 +1,6 @@
 #include "runtime/sessions/services/lanes.h"
 
+#include "kernel/base/ensure.h"
 #include "kernel/data/codec.h"
 
 namespace m31::runtime::services {
@@ -17,6 +18,7 @@ const Lane* Lanes::find(std::uint64_t id) const {
 void Lanes::set(std::uint64_t id, Lane lane, std::uint64_t now_ns) {
   if (!by_id_.contains(id)) by_id_[id] = by_age_.emplace(by_age_.end());
   const auto entry = by_id_[id];
+  ENSURE(by_id_.size() == by_age_.size() && responses_bytes_ >= response_bytes(entry->lane));
   responses_bytes_ = responses_bytes_ - response_bytes(entry->lane) + response_bytes(lane);
   *entry = {id, now_ns, std::move(lane)};
   by_age_.splice(by_age_.end(), by_age_, entry);

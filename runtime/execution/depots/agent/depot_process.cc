@@ -94,7 +94,7 @@ class DepotServer {
   }
 
   void carry_out(StageId stage, const Seal& order) {
-    depot_.shell.report({stage, Sealed{order.lot, depot_.peers.route(), depot_.holdings.seal(stage, order)}});
+    depot_.shell.report({stage, depot_.holdings.seal(stage, order, depot_.peers.route())});
   }
 
   void carry_out(StageId stage, Start order) {

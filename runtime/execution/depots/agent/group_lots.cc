@@ -39,6 +39,7 @@ class GroupLot final : public Lot {
     for (std::uint64_t position = number << index_bits; !parcel.empty(); divider_.add(record)) {
       if (!record.take_from(parcel)) throw words::ScratchFailure{"a mapper returned groups that cannot be decoded"};
       record.position = position++;
+      ++record_count;
     }
   }
 
@@ -134,8 +135,7 @@ void each_small_partition(BlockStore& store, std::vector<Run> runs, words::KeySp
                           const std::function<void(const Partition&)>& visit) {
   for (auto& [bucket, its_runs] : buckets_of(store, std::move(runs))) {
     Partition whole{.prefix = common_prefix(bucket, hashes)};
-    for (const Partition& run : its_runs)
-      for (const BlockStore::Block& block : run.blocks) whole.bytes += block.size;
+    for (const Partition& run : its_runs) whole.bytes += bytes_in(run.blocks);
     Divider divider(store, whole.prefix, whole.bits_to_divide(reduced_partition_bytes));
     merge_bucket(store, its_runs, [&](std::string_view block) { divider.add_all(block); });
     visit_when_small(store, divider.finish(), visit);

@@ -58,8 +58,7 @@ std::optional<words::Receipt> Holdings::deposit(std::string_view parcel) {
 }
 
 words::Receipt Holdings::keep(Run parcel) {
-  std::uint64_t bytes = 0;
-  for (const words::BlockStore::Block& block : parcel) bytes += block.size;
+  const std::uint64_t bytes = bytes_in(parcel);
   const std::lock_guard lock(mutex_);
   parcels_[++last_ticket_] = std::move(parcel);
   return {id_, last_ticket_, bytes};
@@ -83,16 +82,18 @@ void Holdings::commit(StageId stage, const Commit& order) {
   if (!lot) lot = make_lot(order.arrangement);
   Run parcel = order.ticket == 0 ? Run() : withdraw(order.ticket);
   append_to_run(for_parcels_, order.parcel, parcel);
+  lot->parcel_bytes += bytes_in(parcel);
   lot->add(order.number, for_parcels_, std::move(parcel));
 }
 
-std::vector<std::string> Holdings::seal(StageId stage, const Seal& order) {
+Sealed Holdings::seal(StageId stage, const Seal& order, std::string route) {
   auto lot = open_.extract({stage, order.lot});
   if (!lot) throw words::ScratchFailure{"the shell has named records that are not here"};
-  std::vector<std::string> samples = lot.mapped()->seal(order);
+  Sealed report{order.lot, std::move(route), lot.mapped()->seal(order), lot.mapped()->parcel_bytes,
+                lot.mapped()->record_count};
   const std::lock_guard lock(mutex_);
   sealed_.insert(std::move(lot));
-  return samples;
+  return report;
 }
 
 std::optional<Fetched> Holdings::read(const Fetch& fetch) {

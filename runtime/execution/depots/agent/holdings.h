@@ -24,7 +24,7 @@ class Holdings {
 
   // ---- on one thread
   void commit(StageId stage, const Commit& order);
-  std::vector<std::string> seal(StageId stage, const Seal& order);
+  Sealed seal(StageId stage, const Seal& order, std::string route);
 
  private:
   class LimitedFile;

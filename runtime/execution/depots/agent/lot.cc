@@ -18,6 +18,12 @@ void discard_run(words::BlockStore& store, Run run) {
   for (words::BlockStore::Block& block : run) store.discard(std::move(block));
 }
 
+std::uint64_t bytes_in(const Run& run) {
+  std::uint64_t bytes = 0;
+  for (const words::BlockStore::Block& block : run) bytes += block.size;
+  return bytes;
+}
+
 std::string take_run(words::BlockStore& store, Run run) {
   std::string bytes, buffer;
   bytes.reserve(run.empty() ? 0 : run.size() * run.front().size);

@@ -17,6 +17,7 @@ using Run = std::vector<words::BlockStore::Block>;
 void append_to_run(words::BlockStore& store, std::string_view bytes, Run& run);
 std::string take_block(words::BlockStore& store, words::BlockStore::Block& block);
 void discard_run(words::BlockStore& store, Run run);
+std::uint64_t bytes_in(const Run& run);
 std::string take_run(words::BlockStore& store, Run run);
 
 class Lot {
@@ -25,6 +26,8 @@ class Lot {
   virtual void add(words::ParcelNumber number, words::BlockStore& store, Run parcel) = 0;
   virtual std::vector<std::string> seal(const Seal& order) = 0;  // Returns the samples of a Sealed.
   virtual Fetched read(const Fetch& fetch) const = 0;            // REQUIRES: it is sealed. Thread: any.
+
+  std::uint64_t parcel_bytes = 0, record_count = 0;  // See StageAudit. `add` counts the records.
 };
 
 }  // namespace m31::runtime::depot

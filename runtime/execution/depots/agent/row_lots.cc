@@ -9,6 +9,7 @@ class RowLot final : public Lot {
  public:
   void add(words::ParcelNumber number, words::BlockStore& store, Run parcel) override {
     store_ = &store;
+    record_count += bytes_in(parcel);
     runs_[number] = std::move(parcel);
   }
 

@@ -95,6 +95,7 @@ class SortedLot final : public Lot {
     std::string_view parcel = bytes;
     std::uint64_t count = 0;
     data::read_varint(parcel, count);
+    record_count += count;
     std::string key;
     for (std::uint64_t i = 0; i < count; ++i) {
       SortRecord record;

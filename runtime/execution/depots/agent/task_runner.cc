@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kernel/dataflow/sorting/sort_record.h"
 #include "runtime/execution/depots/agent/group_lots.h"
 #include "runtime/execution/depots/agent/part_saving.h"
 #include "runtime/execution/depots/agent/row_lots.h"
@@ -13,6 +14,15 @@ namespace {
 // A result covers so many bytes of records. If one of them makes the reducer fail, the owner has to fetch all.
 constexpr std::uint64_t bytes_per_result = std::uint64_t{2} << 20;
 constexpr std::size_t reducer_bytes_min = std::size_t{128} << 20;
+
+std::uint64_t records_in(std::string_view block, Arrangement::Kind kind) {
+  if (kind == Arrangement::Kind::rows) return block.size();
+  std::uint64_t count = 0;
+  while (kind == Arrangement::Kind::sorted ? words::SortRecord().take_from(block)
+                                           : words::KeyedRecord().take_from(block))
+    ++count;
+  return count;
+}
 
 }  // namespace
 
@@ -58,6 +68,7 @@ std::vector<Run> TaskRunner::gather() {
   Gathered moved;
   for (const Source* const source : sources)
     if (!early_end_ && numbered.size() < runs_max) gather_from(*source, numbered, moved);
+  if (!early_end_) moved.keys = task_.keys;
   depot_.shell.report({task_.stage, moved});
   std::vector<Run> runs;
   for (auto& [number, run] : numbered)
@@ -77,6 +88,7 @@ void TaskRunner::gather_from(const Source& source, NumberedRuns& runs, Gathered&
     for (const auto& [run, records] : fetched->blocks) {
       if (records.empty()) continue;
       if (last == runs.end() || last->first != run) last = runs.emplace(run, Run());
+      moved.records += records_in(records, task_.arrangement.kind);
       last->second.push_back(store_.put(records));
     }
     at = fetched->next;
