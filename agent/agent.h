@@ -13,6 +13,7 @@
 #include "runtime/cluster/constellation/constellation.h"
 #include "runtime/cluster/constellation/worker.h"
 #include "runtime/cluster/offload/turn_process.h"
+#include "runtime/execution/mappers/map_request.h"
 #include "runtime/sessions/remote/login_process.h"
 #include "runtime/shared_store/client/routes.h"
 
@@ -82,13 +83,13 @@ class Agent {
   Served relay(const Identity& peer, const std::string& to);
   Served accept_relayed(const runtime::Key& relay, const std::string& from);  // any thread
   Served log_in(const Identity& peer, runtime::Service service, const std::string& argument,
-                std::span<const runtime::Fd> inlets = {});
+                const runtime::MapRequest& map = {}, std::span<const runtime::Fd> inlets = {});
   Served serve_questions(const Identity& peer, const std::string& argument);
   runtime::LoginOptions login_options() const { return {options_.name, options_.memory_bytes_max, is_member()}; }
 
   // ---- flow_services.cc
   Served serve_flow(Client& client, runtime::Service service, const std::string& argument);
-  Served start_mapper(Client& client, const std::string& purpose, std::span<const runtime::Fd> inlets);
+  Served start_mapper(Client& client, const runtime::MapRequest& request, std::span<const runtime::Fd> inlets);
   Served start_depot(Client& client, const std::string& argument);
   Served admit_to_depot(const runtime::Key& peer, const std::string& token);  // Any thread may call it.
   void reap_flows();

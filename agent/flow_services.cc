@@ -1,12 +1,9 @@
 // The services for flows (services.cc): the processes of mappers, and the depots of exchanges.
-#include <ranges>
-
 #include "agent/agent.h"
 #include "kernel/data/codec.h"
 #include "runtime/drivers/decoder_environment.h"
 #include "runtime/execution/mappers/agent/confined_decoder.h"
 #include "runtime/execution/mappers/agent/split_server.h"
-#include "runtime/execution/mappers/split_messages.h"
 
 namespace m31::agent {
 
@@ -19,29 +16,28 @@ Agent::Served Agent::serve_flow(Client& client, Service service, const std::stri
     return std::unexpected("the key of this machine does not have the run role");
   reap_flows();
   if (service == Service::depot) return start_depot(client, argument);
-  std::vector<std::string> parts;
-  for (const auto part : std::views::split(argument, before_flow_name)) parts.emplace_back(part.begin(), part.end());
-  if (parts.size() > 1 + depots_max) return std::unexpected("the request is malformed");
+  const std::optional<MapRequest> request = codec::decode<MapRequest>(argument);
+  if (!request || request->flows.size() > depots_max) return std::unexpected("the request is malformed");
   std::vector<Fd> inlets;
-  for (const std::string& flow : parts | std::views::drop(1))
+  for (const std::string& flow : request->flows)
     if (!inlets.emplace_back(client.depots.make_inlet(flow)).is_open())
       return std::unexpected("the agent has too many open files");
-  return start_mapper(client, parts.empty() ? "" : parts.front(), inlets);
+  return start_mapper(client, *request, inlets);
 }
 
-Agent::Served Agent::start_mapper(Client& client, const std::string& purpose, std::span<const Fd> inlets) {
-  const bool reads_stored_files = purpose.starts_with(for_held_texts);
+Agent::Served Agent::start_mapper(Client& client, const MapRequest& request, std::span<const Fd> inlets) {
   const bool may_log_in = access_.roles_of(client.identity).value_or(0) & login_role;
-  if ((may_log_in && !reads_stored_files) || purpose == for_programs_on_held_texts)
-    return log_in(client.identity, Service::map, purpose, inlets);
+  if (request.reads_stored_files ? request.runs_programs : may_log_in)
+    return log_in(client.identity, Service::map, {}, request, inlets);
   if (client.confined_mappers.size() >= slot_count())
     return std::unexpected("the agent has no free slot for another mapper");
   std::expected<Fd, std::string> lender;
-  if (reads_stored_files) lender = lend_blocks(client.identity);
+  if (request.reads_stored_files) lender = lend_blocks(client.identity);
   if (!lender) return std::unexpected(lender.error());
   HelperCommand command = turn_command("/proc/self/exe", bytes_per_slot(), true, confined_mapper_flag);
-  command.process.arguments.push_back(purpose);
-  if (purpose.ends_with(with_decoder)) command.process.environment = environment_for_decoder();
+  for (const bool flag : {request.reads_stored_files, request.needs_decoder})
+    command.process.arguments.emplace_back(flag ? "1" : "0");
+  if (request.needs_decoder) command.process.environment = environment_for_decoder();
   command.process.descriptors[lender_fd] = lender->get();
   depot::pass_inlets(inlets, command.process.descriptors);
   auto socket = client.confined_mappers.emplace_back().start(std::move(command));

@@ -26,8 +26,6 @@
 #include "agent/agent.h"
 #include "kernel/data/codec.h"
 #include "runtime/cluster/launchers/build_id.h"
-#include "runtime/execution/imports/import_messages.h"
-#include "runtime/execution/mappers/split_messages.h"
 #include "runtime/execution/services/sockets.h"
 #include "runtime/execution/top/sockets.h"
 #include "runtime/sessions/remote/session_folder.h"
@@ -178,7 +176,7 @@ Agent::Served Agent::serve_questions(const Identity& peer, const std::string& ar
   return std::unexpected("its process is not running at " + options_.name);
 }
 
-Agent::Served Agent::log_in(const Identity& peer, Service service, const std::string& argument,
+Agent::Served Agent::log_in(const Identity& peer, Service service, const std::string& argument, const MapRequest& map,
                             std::span<const Fd> inlets) {
   const std::string who = access_.is_owner(peer) ? "this user" : "the key " + key_text(peer.key);
   if (!(access_.roles_of(peer).value_or(0) & login_role)) {
@@ -188,17 +186,16 @@ Agent::Served Agent::log_in(const Identity& peer, Service service, const std::st
   if (service == Service::sessions) return codec::encode(list_sessions(argument));
   if (service == Service::keep_session) return keep_session_ticket(argument);
   const LoginOptions options = login_options();
-  const bool is_import = service == Service::map && argument == for_import;
-  log_("login", who + (is_import                    ? " imports files"
+  log_("login", who + (map.is_import                ? " imports files"
                        : service == Service::call   ? " uses programs and files"
                        : service == Service::map    ? " runs the splits of a flow"
                        : service == Service::attach ? " attaches a session"
                        : service == Service::top    ? " watches a session"
                                                     : " ends a session"));
   if (service == Service::call) return logins_.start_for_calls(argument, options);
-  if (is_import) return logins_.start_for_import(options);
+  if (map.is_import) return logins_.start_for_import(options);
   if (service == Service::map) {
-    const auto lender = argument == for_programs_on_held_texts ? lend_blocks(peer) : Fd();
+    const auto lender = map.reads_stored_files ? lend_blocks(peer) : Fd();
     return lender ? logins_.start_for_splits(options, *lender, inlets) : std::unexpected(lender.error());
   }
   if (service == Service::attach) return logins_.open_session(argument, options);

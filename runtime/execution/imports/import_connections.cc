@@ -11,6 +11,7 @@
 #include "runtime/base/io/frame_stream.h"
 #include "runtime/cluster/wire/value_codec.h"
 #include "runtime/execution/imports/import_messages.h"
+#include "runtime/execution/mappers/map_request.h"
 
 namespace m31::runtime {
 namespace {
@@ -67,7 +68,7 @@ class ImportConnections : public std::enable_shared_from_this<ImportConnections>
 
   void connect(const Constellation::Working& agent) {
     raise_descriptor_limit(8 * (importers_.size() + 1));
-    TunnelEnd end = constellation_.open(agent.worker, Service::map, for_import);
+    TunnelEnd end = constellation_.open(agent.worker, Service::map, codec::encode(MapRequest{.is_import = true}));
     if (!end.socket.is_open()) return;
     FrameStream::Handlers handlers{[this, id = agent.worker](std::string_view frame) { on_frame(id, frame); },
                                    [this, id = agent.worker](const std::string&) {

@@ -6,7 +6,6 @@
 
 namespace m31::runtime {
 
-inline constexpr std::string_view for_import = "import";  // With this argument, Service::map starts such a process.
 inline constexpr std::size_t import_message_bytes_max = std::size_t{64} << 20;
 
 struct ImportOrder {

@@ -19,15 +19,6 @@ namespace m31::runtime {
 
 inline constexpr std::size_t split_message_bytes_max = std::size_t{640} << 20;
 inline constexpr std::size_t sample_bytes = std::size_t{64} << 10;
-// With this argument, Service::map starts a process that reads the stored files that its member holds.
-inline constexpr std::string_view for_held_texts = "stored";
-// With this one, that process can also run the program of `sh.map`, so it needs the role `login`.
-inline constexpr std::string_view for_programs_on_held_texts = "stored programs";
-// If the argument ends in this, a confined process starts a decoder before it confines itself.
-inline constexpr std::string_view with_decoder = " parquet";
-// After all of that come this character and the name of the flow (depot::Opening), and the same for each of its distant
-// tables.
-inline constexpr char before_flow_name = '\n';
 
 struct StartMapper {
   // The agent shares the flow's files if it finds this one, and its first `sample_bytes` have this hash.

@@ -208,11 +208,11 @@ class SplitServer {
 
 }  // namespace
 
-void confined_mapper_main(int parent_pid, std::size_t memory_bytes_max, std::string_view purpose) {
-  const int lender = purpose.starts_with(for_held_texts) ? lender_fd : -1;
+void confined_mapper_main(int parent_pid, std::size_t memory_bytes_max, bool has_lender, bool has_decoder) {
+  const int lender = has_lender ? lender_fd : -1;
   ::prctl(PR_SET_NAME, lender >= 0 ? "m31d-stored" : "m31d-blocks");
   load_json_plugin();
-  auto decoder = purpose.ends_with(with_decoder) ? std::make_unique<ConfinedDecoder>(memory_bytes_max) : nullptr;
+  auto decoder = has_decoder ? std::make_unique<ConfinedDecoder>(memory_bytes_max) : nullptr;
   replication::HeldFiles held{Fd(lender)};
   const int socket = confine_as_turn_process(parent_pid, memory_bytes_max, lender);
   SplitServer(socket, nullptr, lender >= 0 ? &held : nullptr, std::move(decoder)).serve();

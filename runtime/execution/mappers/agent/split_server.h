@@ -7,12 +7,12 @@
 
 namespace m31::runtime {
 
-// Its arguments are those of a turn process, and then that of Service::map.
+// Its arguments are those of a turn process, and then the two flags below as 0 or 1.
 inline constexpr const char* confined_mapper_flag = "--splits";
 
-// This one is confined like a turn process, so it can only read the text that it is sent. If its purpose says so,
+// This one is confined like a turn process, so it can only read the text that it is sent. With a lender,
 // m31-store also lends it the blocks that its member holds (runtime/shared_store/client/held_files.h).
-[[noreturn]] void confined_mapper_main(int parent_pid, std::size_t memory_bytes_max, std::string_view purpose);
+[[noreturn]] void confined_mapper_main(int parent_pid, std::size_t memory_bytes_max, bool has_lender, bool has_decoder);
 // This one also reads files and URLs, and runs programs. It is for a key with the role `login`.
 [[noreturn]] void serve_splits_with_files(int socket, const std::string& agent_name, bool has_lender);
 

@@ -6,6 +6,7 @@
 #include "runtime/base/io/descriptor_limit.h"
 #include "runtime/base/io/frame_stream.h"
 #include "runtime/execution/mappers/coordinator/agent_report.h"
+#include "runtime/execution/mappers/map_request.h"
 
 namespace m31::runtime {
 namespace {
@@ -52,7 +53,7 @@ class AgentSurvey : public std::enable_shared_from_this<AgentSurvey> {
   }
 
   void ask(std::size_t agent, const StartMapper& request) {
-    TunnelEnd end = constellation_.open(agents_[agent].worker, Service::map);
+    TunnelEnd end = constellation_.open(agents_[agent].worker, Service::map, codec::encode(MapRequest()));
     if (!end.socket.is_open()) return;
     FrameStream::Handlers handlers{
         [this, agent](std::string_view frame) { note(agent, codec::decode<FromMapper>(frame)); },

@@ -8,6 +8,7 @@
 #include "runtime/base/concurrency/event_count.h"
 #include "runtime/base/io/descriptor_limit.h"
 #include "runtime/cluster/launchers/duckdb_copy.h"
+#include "runtime/execution/mappers/map_request.h"
 #include "runtime/isolation/recording/flow_log.h"
 
 namespace m31::runtime {
@@ -97,13 +98,14 @@ bool MapperConnections::launch(const Constellation::Working& agent, StartMapper 
       processes_[id] = {.agent = agent, .holder = holder, .slot = *slot, .since = std::chrono::steady_clock::now()};
   ++agents_[agent.worker].processes;
   ++pending_;
-  std::string argument(!holder ? "" : sharing_->needs_logins() ? for_programs_on_held_texts : for_held_texts);
   request.needs_decoder = sharing_->needs_decoders();
-  if (request.needs_decoder) argument += with_decoder;
   if (request.needs_decoder) request.duckdb_bytes = own_duckdb_bytes();
-  (argument += before_flow_name) += depots_->flow();
-  for (const auto& table : tables_) (argument += before_flow_name) += table->flow();
-  TunnelEnd end = constellation_.open(agent.worker, Service::map, argument);
+  MapRequest asked{.reads_stored_files = static_cast<bool>(holder),
+                   .runs_programs = sharing_->needs_logins(),
+                   .needs_decoder = request.needs_decoder,
+                   .flows = {depots_->flow()}};
+  for (const auto& table : tables_) asked.flows.push_back(table->flow());
+  TunnelEnd end = constellation_.open(agent.worker, Service::map, codec::encode(asked));
   if (!end.socket.is_open()) return remove(id), false;
   FrameStream::Handlers handlers{[this, id](std::string_view frame) { on_frame(id, frame); },
                                  [this, id](const std::string&) { replace(id); }};
