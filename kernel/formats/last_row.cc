@@ -42,6 +42,15 @@ std::optional<ItemPlaces::Place> place_of_row(RowStream& rows) {
   return ItemPlaces::Place{std::string(rows.file_name()), rows.line(), rows.counts().are_absolute};
 }
 
+std::string_view failed_operation(const vm::Fibril& trapped) {
+  const std::vector<vm::FrameInfo> frames = vm::trace(trapped);
+  if (frames.empty() || frames[0].pc >= frames[0].code->instructions.size()) return {};
+  const code::Instruction& failed = frames[0].code->instructions[frames[0].pc];
+  const auto op = static_cast<code::Op>(failed.op);
+  return op == code::Op::native || op == code::Op::host ? frames[0].code->call_sites[failed.b].name
+                                                        : std::string_view();
+}
+
 std::string about_last_row(vm::Fibril& trapped, std::string_view headline) {
   RowStream* const rows = latest_reader(vm::heap_of(trapped));
   if (!rows || !std::ranges::any_of(vm::trace(trapped), reads_stream)) return {};
@@ -55,7 +64,7 @@ std::string about_last_row(vm::Fibril& trapped, std::string_view headline) {
   const auto* const parquet = dynamic_cast<ParquetStream*>(rows);
   const bool has_several =
       parquet ? parquet->has_several_files() : dynamic_cast<TableStream*>(rows) && !rows->texts().is_single();
-  if (headline.contains(" has no field ") && has_several)
+  if ((failed_operation(trapped).starts_with("any.field") || failed_operation(trapped) == "any.index") && has_several)
     about += "  if only later files have this column, add `| typed` after the reader\n";
   return about;
 }

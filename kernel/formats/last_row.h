@@ -14,6 +14,9 @@ namespace m31::words {
 RowStream* latest_reader(const vm::Heap& heap);  // Returns the one on whose row the fibril works, or null.
 std::optional<ItemPlaces::Place> place_of_row(RowStream& rows);
 
+// Returns the native function or host operation that has raised the error of this fibril, or "".
+std::string_view failed_operation(const vm::Fibril& trapped);
+
 // Returns lines for the report of the error that has ended this fibril, such as "  while reading hits.jsonl, line 3\n".
 // The result is empty if the fibril was not working on a row, or if `headline` names a line already.
 std::string about_last_row(vm::Fibril& trapped, std::string_view headline);

@@ -5,6 +5,7 @@
 #include "kernel/dataflow/splits/node_sources.h"
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/layout.h"
+#include "kernel/vm/raise.h"
 #include "kernel/words/streams/bytes_result.h"
 
 namespace m31::words {
@@ -108,7 +109,10 @@ NativeStatus agree_on_fact(NativeCall& call) {
   return done(call, 0);
 }
 
-constexpr vm::NativeEntry partition_entries[] = {{"partitioner.start", start_partitioner},
+NativeStatus error_of_memory(NativeCall& call) { return done(call, vm::memory_error()); }
+
+constexpr vm::NativeEntry partition_entries[] = {{"partitioner.memoryError", error_of_memory},
+                                                 {"partitioner.start", start_partitioner},
                                                  {"partitioner.review", review_table},
                                                  {"partitioner.reviewJoin", review_join},
                                                  {"partitioner.isInMapper", is_mappers_partitioner},

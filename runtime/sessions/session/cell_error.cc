@@ -4,8 +4,8 @@
 
 #include "kernel/base/utf8.h"
 #include "kernel/code/code.h"
+#include "kernel/formats/last_row.h"
 #include "kernel/vm/look.h"
-#include "runtime/base/io/fd.h"
 #include "runtime/base/io/local_sockets.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/execution/inspect/error_report.h"
@@ -38,9 +38,10 @@ std::string about_failed_item(const FibrilRecord& root, std::string_view what) {
 }
 
 // The user of an attached session may be thinking of the files of another machine.
-std::string about_missing_file(Node& node, std::string_view what) {
-  const bool is_missing = what.contains("no file matches ") || what.contains(system_message(ENOENT));
-  if (!is_missing || node.options().name.empty() || what.substr(what.find(':') + 1).starts_with(" on ")) return {};
+std::string about_missing_file(const FibrilRecord& root, Node& node, std::string_view what) {
+  const bool is_missing =
+      what.starts_with(name_of(ErrorKind::not_found)) && words::failed_operation(*root.vm).starts_with("host.");
+  if (!is_missing || node.options().name.empty()) return {};
   return "  this session runs on " + machine_name() + ", and looks for files there, in " +
          words::escape_controls(working_folder().value_or(".")) + "\n";
 }
@@ -50,7 +51,8 @@ std::string about_missing_file(Node& node, std::string_view what) {
 Event error_of_cell(const FibrilRecord& root, const SessionState& session) {
   const std::string what = headline(vm::error_datum(*root.vm));
   ErrorReport report = report_error(what, vm::trace(*root.vm));
-  report.text += about_failed_row(root, what) + about_failed_item(root, what) + about_missing_file(*session.node, what);
+  report.text +=
+      about_failed_row(root, what) + about_failed_item(root, what) + about_missing_file(root, *session.node, what);
   if (session.trouble) add_details(report, *session.trouble);
   return {
       .kind = Event::Kind::error, .text = std::move(report.text), .diagnostics = std::move(report.places), .ok = false};

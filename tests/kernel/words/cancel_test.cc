@@ -359,6 +359,7 @@ const std::set<std::string_view> short_words = {
     "column.stream",
     "column.text",
     "json.lines",
+    "partitioner.memoryError",
     "rows.exampleNames",
     "rows.require",
     "rows.isLike",
