@@ -72,7 +72,8 @@ COLLECTIONS = [
     "G.map(N).median()", "G.map(N).stdev()", "range2(G.map(N))", "G.map(C)",
     "G.map(C).distinct()", "G.map(C).last(2)", "G.countBy(.c)", "g[0].id",
     "G.sortBy(N).map(.id)", "G.count(r => r.id > g.meanBy(.id))",
-    "G.sumBy(r => len(g))", "[r.id for r in G]", "G.count({b: 1})"]
+    "G.sumBy(r => len(g))", "[r.id for r in G]", "G.count({b: 1})",
+    "G.isEmpty()"]
 GUARDS = ["(if len(g) > 3: X else: None)", "(if len(g) < 0: X else: None)",
           "(if g.count(r => r.b == 0) == 0: X else: None)",
           "(len(g) > 3 and X != 0)", "(try: X catch e: None)",

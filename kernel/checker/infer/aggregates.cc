@@ -35,6 +35,9 @@ constexpr Aggregate aggregates[] = {
     {.names = "count len", .name_by = "count", .label = "count", .start = "_noCounts()",
      .add = "if at < len({s}): {s}[at] += 1 else: _countFirst({s}, at)",
      .merge = "_mergeGroupCounts({s}, more.{s}, places)", .read = "{s}.get(at, 0)", .stage = GroupStage::filter},
+    {.names = "isEmpty", .label = "count", .start = "_noCounts()",
+     .add = "if at < len({s}): {s}[at] += 1 else: _countFirst({s}, at)",
+     .merge = "_mergeGroupCounts({s}, more.{s}, places)", .read = "{s}.get(at, 0) == 0"},
     on_sums({.names = "sum", .name_by = "sumBy", .label = "sum", .read = "_groupSum(at, {s})"}),
     on_sums({.names = "mean", .name_by = "meanBy", .label = "mean", .read = "_groupMean(at, {s})"}),
     on_leaders({.names = "min", .name_by = "minBy", .label = "min", .start = "_noLeaders({like}, {likeItem}, 1, 0)"}),
@@ -64,7 +67,7 @@ constexpr Aggregate aggregates[] = {
     // or none, which suffices for the only aggregate of a plan.
     on_sums({.names = "_keyedMean", .label = "mean",
              .add = "if not _addToGroup({s}, at, {x}) and not _addUnusual({s}, keys, at, {x}): "
-                    "_ = _checkedSum(at, {s}, watch.function)",
+                    "_ = _checkedSum(at, {s}, \"meanBy\")",
              .read = "_meanOfCells(_checkedSum(at, {s}, \"meanBy\"), True)"}),
     {.names = "_keyedSum", .label = "sum", .start = "[_firstSum(x) for x in {like}]",
      .add = "if at == len({s}): {s}.append(_firstSum({x})) else: _addTo({s}[at], {x})",

@@ -175,7 +175,8 @@ Expr* Inference::emit_call(const FnDef& def, const std::vector<Expr*>& values, c
       if (effect == "chan" || effect == "any") instance.effects.insert(std::string(effect));
       else if (!use_capability(effect, name_span)) return poison(node.span);
     }
-  if (def.native == "plan.aggregate") return call_of_aggregate(*this, values, node.span);
+  if (def.native == "plan.aggregate")
+    return call_of_plan(*this, GroupPlan::of_one(values[3]->text, true), values[4]->text, {values[0], values[1], values[2], values[5]}, node.span);
   if (!def.native.empty()) {
     Expr* call = make_with(Op::native, result ? result : basic(TypeKind::none), node.span, values);
     call->text = def.native;

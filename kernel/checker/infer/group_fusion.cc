@@ -154,26 +154,17 @@ Expr* fuse_groups(Inference& in, const Node& node) {
 
 Expr* call_of_plan(Inference& in, const GroupPlan& plan, std::string_view written, const std::vector<Expr*>& values,
                    syntax::Span span) {
-  const std::string hash = syntax::hash_bytes(plan.end_named("", "", "")).hex();
-  const std::string_view absorber = in.checker.arena.copy(std::string_view("_absorber" + hash));
-  const std::string_view name =
-      in.checker.arena.copy(std::string_view("_accumulate" + hash + "_" + std::string(written)));
+  const bool has_partitions = in.vars.resolve(values.back()->type)->kind != TypeKind::none;
+  const std::string hash = syntax::hash_bytes(plan.end_named("", has_partitions ? "_" : "", written)).hex();
+  const std::string_view absorber = has_partitions ? in.checker.arena.copy(std::string_view("_absorber" + hash)) : "";
+  const std::string_view name = in.checker.arena.copy(std::string_view("_accumulate" + hash));
   Module& module = *in.checker.library.find("group_words");
-  if (!module.fns.contains(name)) {
-    in.checker.library.add_function(module, absorber, plan.absorber_named(absorber));
-    in.checker.library.add_function(module, name, plan.end_named(name, absorber, written));
-  }
+  if (has_partitions) in.checker.library.add_function(module, absorber, plan.absorber_named(absorber));
+  in.checker.library.add_function(module, name, plan.end_named(name, absorber, written));
   Expr* const call = in.call_word(name, values, span, "group_words");
   if (call->op == Op::call) const_cast<core::FnInstance*>(call->callee)->defers_errors = true;
   using enum core::Operator::Kind;
   return described(in, call, {plan.has_one_group() ? other : grouping, written, plan.description()});
-}
-
-Expr* call_of_aggregate(Inference& in, const std::vector<Expr*>& values, syntax::Span span) {
-  const bool has_function = in.vars.resolve(values[2]->type)->kind != TypeKind::none;
-  std::vector<Expr*> passed(values.begin(), values.begin() + (has_function ? 3 : 2));
-  passed.push_back(values[5]);
-  return call_of_plan(in, GroupPlan::of_one(values[3]->text, has_function), values[4]->text, passed, span);
 }
 
 Expr* call_group_function(Inference& in, std::string_view name, std::vector<Arg>& args, const Node& node) {

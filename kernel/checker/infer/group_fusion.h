@@ -17,8 +17,6 @@ Expr* fuse_groups(Inference& in, const syntax::Node& node);
 // Returns a call of the plan's end with these values. `written` is the function that the program has called.
 Expr* call_of_plan(Inference& in, const GroupPlan& plan, std::string_view written, const std::vector<Expr*>& values,
                    syntax::Span span);
-// Returns such a call for the arguments of `_aggregated` (share/m31/group_words.m31).
-Expr* call_of_aggregate(Inference& in, const std::vector<Expr*>& values, syntax::Span span);
 
 // The rewritten program calls the library's private functions by names that no program can write. Returns null for
 // any other name.

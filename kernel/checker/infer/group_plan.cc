@@ -20,28 +20,25 @@ Aggregate code_of(const GroupPlan::Step& step) {
                         : "for i, x in more.{s}: if places[i] not in {s}: {s}[places[i]] = x"};
 }
 
-constexpr std::string_view end_pattern =
-    R"(fn {name}[T](xs: Stream[T], key{parameters}, mayPartition: Bool):
+// A line that begins with {p} is a comment in a plan that never uses partitions, which saves a one-liner milliseconds.
+constexpr std::string_view end_pattern = R"(fn {name}[T](xs: Stream[T], key{parameters}, mayPartition):
   like0: List[T] = []
-  keys, hasFailed = _keyTable([key(x) for x in like0]), False
-{starts}  watch, rowCount, valueCount, due = _watch("{written}", mayPartition), 0, 0, 0
-  form = {{columns: states => {{{moved}}}, emptied: states => {{states.hasFailed{emptied}}}, absorbed: {absorber}}}
+  keys, hasFailed, watch, form = _keyTable([key(x) for x in like0]), False, {watch}, {form}
+{starts}  rowCount, valueCount, due = 0, 0, 0
   for x0 in xs:
     at = _numberOf(keys, key(x0))
-{adds}    rowCount += 1
-    if rowCount >= due:
-      due = {review}
-      if watch.isFull: {move}
+{adds}    {p}rowCount += 1
+    {p}if rowCount >= due:
+      {p}due = {review}
+      {p}if watch.isFull: {move}
   for part in _parts(_partOfGroups(watch, {table}, form, (rowCount, valueCount))):
-    due = {review}
-    if _mustMoveFor(watch, keys, part): {move}
+    {p}due = {review}
+    {p}if _mustMoveFor(watch, keys, part): {move}
     places, more = _numbersOf(keys, part.keys), part.states
     if more.hasFailed or not _canFollow(_thisFlow(), keys, part){refusals}: _refusePart()
     else:
       _adoptKeys(keys, part.keys, places)
-      _follow(watch, part)
-      rowCount += part.counts[0]
-      valueCount += part.counts[1]
+      {p}_follow(watch, part); rowCount += part.counts[0]; valueCount += part.counts[1]
 {merges}  {{watch, table: {table}, form, valueAt: (states, at) => {value}}}
 )";
 
@@ -153,12 +150,16 @@ std::string GroupPlan::end_named(std::string_view name, std::string_view absorbe
   const std::string value = is_of_one_ ? fmt::format(fmt::runtime(code_of(steps_.back()).read),
                                                      fmt::arg("s", "states." + field_of(steps_.size() - 1)))
                                        : "(at, states)";
-  return fmt::format(end_pattern, fmt::arg("value", value), fmt::arg("name", name), fmt::arg("absorber", absorber),
-                     fmt::arg("written", written), fmt::arg("parameters", parameters), fmt::arg("starts", starts),
-                     fmt::arg("moved", moved), fmt::arg("emptied", for_each_state(", {s}: _emptied(states.{s})")),
-                     fmt::arg("adds", statements_below(0, "    ")), fmt::arg("table", table),
-                     fmt::arg("review", review), fmt::arg("move", move), fmt::arg("refusals", refusals),
-                     fmt::arg("merges", merges));
+  const std::string form =
+      fmt::format("{{columns: states => {{{}}}, emptied: states => {{states.hasFailed{}}}, absorbed: {}}}", moved,
+                  for_each_state(", {s}: _emptied(states.{s})"), absorber);
+  const bool stays = absorber.empty();
+  return fmt::format(
+      end_pattern, fmt::arg("name", name), fmt::arg("p", stays ? "# " : ""),
+      fmt::arg("watch", stays ? "None" : fmt::format("_watch(\"{}\", mayPartition)", written)),
+      fmt::arg("form", stays ? "None" : form), fmt::arg("value", value), fmt::arg("parameters", parameters),
+      fmt::arg("starts", starts), fmt::arg("adds", statements_below(0, "    ")), fmt::arg("table", table),
+      fmt::arg("review", review), fmt::arg("move", move), fmt::arg("refusals", refusals), fmt::arg("merges", merges));
 }
 
 std::string GroupPlan::absorber_named(std::string_view name) const {

@@ -32,7 +32,7 @@ class GroupPlan {
 
   // Returns the source of an end that takes a stream, a key function, the arguments, and whether it may
   // use partitions. Its states are a record with the field field_of(n) for each step (share/m31/group_partitions.m31).
-  // It calls `absorber`, and errors name the function `written`.
+  // Without an `absorber`, it has no code for partitions. Errors name the function `written`.
   std::string end_named(std::string_view name, std::string_view absorber, std::string_view written) const;
   std::string absorber_named(std::string_view name) const;
   // Returns the source of a function that takes a group and the state, and returns the result.
