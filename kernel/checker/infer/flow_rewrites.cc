@@ -53,22 +53,18 @@ std::pair<Expr*, Expr*> evaluated_once(Inference& in, const Expr& argument) {
 
 Expr* call_after_stages(Inference& in, std::string_view function, std::vector<Expr*> values, std::string_view finisher,
                         const core::Operator& what, syntax::Span span) {
-  std::vector<Expr*> statements;
-  std::uint32_t input = 0;
-  const auto read_input = [&] { return in.read_local(input, values[0]->type, {}); };
   for (Expr*& argument : std::span(values).subspan(1)) {
     if (finisher.empty() || is_plain_argument(*argument)) continue;
-    if (statements.empty()) statements.push_back(in.copy_to_temp(values[0], input));
-    values[0] = read_input();
+    const auto [input, again] = evaluated_once(in, *values[0]);
+    values[0] = input;
     const std::uint32_t error = in.fresh_local(basic(TypeKind::any));
     Expr* const raise = in.make(Op::raise, basic(TypeKind::never), argument->span,
                                 {in.read_local(error, basic(TypeKind::any), argument->span)});
     argument = in.make(Op::try_, argument->type, argument->span,
-                       {argument, in.block_of({in.call_word(finisher, {read_input()}, span), raise}, span)});
+                       {argument, in.block_of({in.call_word(finisher, {again}, span), raise}, span)});
     argument->index = error;
   }
-  statements.push_back(described(in, in.call_word(function, values, span), what));
-  return statements.size() == 1 ? statements[0] : in.block_of(statements, span);
+  return described(in, in.call_word(function, values, span), what);
 }
 
 Expr* with_last_value(Inference& in, const Expr& block, const ResultRewrite& rewrite) {

@@ -8,7 +8,6 @@
 #include "kernel/checker/infer/group_fusion.h"
 #include "kernel/checker/infer/written_rows.h"
 #include "kernel/code/flows/flow_roles.h"
-#include "kernel/code/flows/flow_shape.h"
 
 namespace m31::types {
 namespace {
@@ -201,7 +200,7 @@ void partition_groups_in(Inference& in, Expr& body) {
     replace_groups(body, collected_groups(in, *flow, body));
   if (!name.empty() && !name.starts_with('_') && !body.kids.empty() && !is_stage_of_list(body) &&
       code::other_forms_of(name).name.empty() && name != "explain.plan")
-    declined(in, *body.kids[0], "`" + std::string(code::stage_name(body)) + "` needs its whole result");
+    declined(in, *body.kids[0], "a later step needs its whole result");
   for (const Expr* kid : body.kids) partition_groups_in(in, const_cast<Expr&>(*kid));
 }
 

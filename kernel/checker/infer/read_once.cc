@@ -114,7 +114,9 @@ Expr* flow_of(Inference& in, const Expr& list, ListReader reader) {
     const std::string form = "stream" + std::to_string(std::to_underlying(reader.stages)) +
                              std::to_string(std::to_underlying(reader.groups));
     const auto call = [&] { return call_with_result(in, list, form, rewrite); };
-    return has_items_of(in, in.try_inferring(call), list) ? call() : nullptr;
+    return has_items_of(in, in.try_inferring(call), list)
+               ? described(in, call(), {.written = list.callee->name, .keeps = "all items", .may_use_disk = true}, true)
+               : nullptr;
   }
   const std::string_view name = list_function_of(list);
   const code::OtherForms forms = code::other_forms_of(name);

@@ -70,9 +70,9 @@ class Cutter {
     plans_.clear();
     visit(flow, reading);
     for (const Expr* step : steps_of(flow)) {
+      if (step->op == Op::call && expects_streams(*step->callee)) return first_plan_in(*step->callee);
       for (const Plan& plan : plans_)
         if (&last_step_of(*plan.chain.head) == step) return plan;
-      if (step->op == Op::call && expects_streams(*step->callee)) return first_plan_in(*step->callee);
     }
     return std::nullopt;
   }

@@ -136,7 +136,7 @@ class PassWriter {
                  ? keeps
                  : keeps + (has_scratch_file_ ? ", on disk if they do not fit in memory" : ", in memory");
     }
-    if (is_on_groups(made)) return {};  // They are made in a function of the program.
+    if (is_on_groups(made)) return "its groups";  // They are made in a function of the program.
     if (is_library_call(made) && made.callee->name.starts_with("summarize"))
       return "all rows, because the function needs them";
     return (is_library_call(made) && made.callee->name == "groupBy" ? "all rows, as " : "") + types::show(made.type);

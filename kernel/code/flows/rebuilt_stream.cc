@@ -76,7 +76,7 @@ const Expr* RebuiltStream::rebuilt(const OriginPtr& origin, std::int64_t& counte
   Expr* const stage = build_.like(
       *(step.op == Op::call ? build_.call(*step.callee, arguments) : build_.native(step.text, step.type, arguments)),
       arguments);
-  stage->described = step.described;
+  stage->described = origin->described;
   return count && origin->is_in_variable ? build_.call(functions_.counter(step.type, counters++), {stage, count})
                                          : stage;
 }

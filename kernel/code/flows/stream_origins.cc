@@ -148,10 +148,10 @@ class OriginFinder {
     if (callee.is_of_library && callee.body->op == Op::block && callee.body->kids.size() > 1) return nullptr;
     if (depth_ == call_depth_max || ++search_.calls > followed_calls_max) return nullptr;
     OriginPtr origin = OriginFinder(callee, arguments, search_, depth_ + 1).result();
-    if (!origin || !callee.is_of_library || call.kids.size() > 1 || origin->size != arguments[0]->size + 1)
-      return origin;
+    if (!origin || !callee.is_of_library) return origin;
     const auto renamed = std::make_shared<Origin>(*origin);  // `uniq` has roles that `uniqBy` lacks.
-    renamed->step = &call;
+    if (call.kids.size() == 1 && origin->size == arguments[0]->size + 1) renamed->step = &call;
+    renamed->described = call.described;
     return renamed;
   }
 

@@ -20,11 +20,12 @@ using OriginPtr = std::shared_ptr<const Origin>;  // It is null if nothing is kn
 struct Origin {
   const core::Expr* step = nullptr;  // This opens the source, or applies the last stage. It may be in any function.
   std::string_view maker;            // The run recognises the stream by this (kernel/dataflow/splits/stream_parts.h).
-  const core::FnInstance* frame = nullptr;  // This function gives the items, unless a native function does.
-  std::vector<OriginPtr> inputs;            // A stage has one for each argument, and a source has none.
-  std::size_t size = 1;                     // It counts the whole tree.
-  bool is_in_variable = false;              // Other code can read this very stream afterwards.
-  bool is_shared = false;                   // That holds for it or for one of its inputs.
+  const core::FnInstance* frame = nullptr;      // This function gives the items, unless a native function does.
+  std::vector<OriginPtr> inputs;                // A stage has one for each argument, and a source has none.
+  std::size_t size = 1;                         // It counts the whole tree.
+  bool is_in_variable = false;                  // Other code can read this very stream afterwards.
+  bool is_shared = false;                       // That holds for it or for one of its inputs.
+  core::Operator* described = step->described;  // `step` may be inside the function that the program has called.
 };
 
 // These are the top-level variables that hold such a stream after the cells so far.
