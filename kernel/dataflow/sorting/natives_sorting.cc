@@ -1,7 +1,9 @@
 // The native functions that sort a stream of any size (share/m31/sorting_words.m31). A sorter is passed as a list of
 // one handle.
 #include "kernel/dataflow/sorting/stream_sorter.h"
+#include "kernel/dataflow/splits/file_ranges.h"
 #include "kernel/dataflow/splits/mapper.h"
+#include "kernel/formats/csv/table_stream.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/lazy_stream.h"
 #include "kernel/words/streams/bytes_result.h"
@@ -13,6 +15,17 @@ StreamSorter& sorter_in(Slot list) { return *native_object<StreamSorter>(vm::lis
 
 NativeStatus may_spill(NativeCall& call) {
   return done(call, call.fibril.host && call.fibril.host->scratch(call.fibril));
+}
+
+// args: a stream. Returns whether it is a reader of CSV files whose rows surely fit in memory, or have to.
+NativeStatus is_small_table(NativeCall& call) {
+  constexpr std::uint64_t heap_bytes_per_byte = 40;
+  const auto scratch = call.fibril.host ? call.fibril.host->scratch(call.fibril) : nullptr;
+  auto* const table = native_object<TableStream>(call.args[0]);
+  if (!scratch || !table) return done(call, !scratch);
+  const vm::ChunkSource& files = table->texts().source();
+  return done(call, files.inputs().count() > 0 && !seems_packed(files.inputs(), 0) &&
+                        files.size_bytes() < scratch->memory_bytes() / heap_bytes_per_byte);
 }
 
 // args: an empty list of items, an empty list of keys, whether the keys count, and whether the order is descending.
@@ -80,6 +93,7 @@ NativeStatus descending_key(NativeCall& call) {
 
 constexpr vm::NativeEntry sorting_entries[] = {{"sort.descending", descending_key},
                                                {"sorter.maySpill", may_spill},
+                                               {"sorter.isSmallTable", is_small_table},
                                                {"sorter.review", review_sorter},
                                                {"stream.sorter", sorter_of_stream},
                                                {"sorter.close", close_sorter},

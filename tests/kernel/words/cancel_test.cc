@@ -362,6 +362,7 @@ const std::set<std::string_view> short_words = {
     "partitioner.memoryError",
     "rows.exampleNames",
     "rows.require",
+    "sorter.isSmallTable",
     "rows.isLike",
     "rows.columns",
     "rows.orColumns",
