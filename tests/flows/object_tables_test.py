@@ -286,8 +286,7 @@ class Requests(BucketTest):
     def test_text_files_are_skipped_by_their_keys(self):
         for reader, data in [("csv({n: Int?})", b"m,n\r\n0,1\r\n"),
                              ("tsv({n: Int})", gzip.compress(b"n\n1\n")),
-                             ("json({n: Int})", b'{"n": 1, "k": 5}\n'),
-                             ("json", b'{"n": 1}\n')]:
+                             ("json({n: Int})", b'{"n": 1, "k": 5}\n')]:
             with self.subTest(reader):
                 self.objects = {f"t/k={k:02}/a": data for k in range(100)}
                 self.take_fetched()
@@ -308,6 +307,11 @@ class Requests(BucketTest):
             with self.subTest(reader):
                 self.objects = {"t/k=1/a": first, "t/k=2/a": second}
                 self.assert_filters(reader, "r.k == 2", [row | {"k": 2}])
+
+    def test_a_json_field_in_another_folder_still_hides_the_key(self):
+        self.objects = {"t/k=1/a": b'{"k": 2}\n', "t/k=2/a": b'{"n": 1}\n'}
+        self.assert_prints('http.files("s3://b/t/") | json | withKeys'
+                           " | filter(r => r.k == 2) | count", "2")
 
 
 if __name__ == "__main__":

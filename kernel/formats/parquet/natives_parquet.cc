@@ -66,19 +66,16 @@ bool add_value(data::RowCondition& condition, vm::Held x) {
   return day.exists() && add(Kind::date, day.number());
 }
 
-// Earlier files determine how a CSV cell without a type is read, and whether the day of a date comes first.
+// Earlier files determine how a CSV cell without a type is read, and whether the day of a date comes first. Without
+// a row type, any JSON object may have a field that hides a key.
 NativeStatus skip_text_files(NativeCall& call, RowStream& rows, std::vector<data::RowCondition> conditions) {
-  const types::Type* const row = call.types[0]->args[0];
-  const bool is_json = dynamic_cast<JsonLines*>(&rows) != nullptr;
-  vm::KeyedFiles::Filter filter{std::move(conditions), {}, is_json && row->kind == types::TypeKind::any};
-  if (!filter.may_hide_keys) {
-    const auto shape = RowShape::of(row);
-    if (!shape || shape->columns().empty()) return done(call, 0);
-    for (const Column& column : shape->columns()) {
-      if (column.kind == Column::Kind::any || column.kind == Column::Kind::moment) return done(call, 0);
-      std::erase_if(filter.conditions, [&](const data::RowCondition& each) { return each.column == column.name; });
-      if (!is_json) filter.header.emplace_back(column.name);
-    }
+  vm::KeyedFiles::Filter filter{std::move(conditions)};
+  const auto shape = RowShape::of(call.types[0]->args[0]);
+  if (!shape || shape->columns().empty()) return done(call, 0);
+  for (const Column& column : shape->columns()) {
+    if (column.kind == Column::Kind::any || column.kind == Column::Kind::moment) return done(call, 0);
+    std::erase_if(filter.conditions, [&](const data::RowCondition& each) { return each.column == column.name; });
+    if (!dynamic_cast<JsonLines*>(&rows)) filter.header.emplace_back(column.name);
   }
   using State = vm::ChunkSource::State;
   auto* const files = dynamic_cast<vm::KeyedFiles*>(const_cast<vm::ChunkSource*>(&rows.texts().source().host_source()));

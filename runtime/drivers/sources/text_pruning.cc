@@ -40,7 +40,7 @@ TextPruning::TextPruning(const FlowSource& source, vm::KeyedFiles::Filter filter
     : source_(source),
       filter_(std::move(filter)),
       files_(*source.flow(), all_files_of(*source.flow()), filter_.conditions) {
-  if (!files_.needs_sample() || (filter_.header.empty() && !filter_.may_hide_keys)) return;
+  if (!files_.needs_sample() || filter_.header.empty()) return;
   const std::size_t first = files_.kept().front();
   const auto flow = std::make_shared<Flow>();
   flow->from = source.flow()->from;
@@ -61,14 +61,7 @@ vm::ChunkSource::State TextPruning::read_sample(vm::Fibril& fibril) {
 
 bool TextPruning::is_safe() const {
   const std::string_view line = std::string_view(head_).substr(0, head_.find('\n'));
-  // JSON may escape the characters of a name that are not ASCII.
-  const auto may_be_hidden = [&](const data::RowCondition& each) {
-    const bool is_ascii = std::ranges::all_of(each.column, [](unsigned char c) { return c < 0x80; });
-    return files_.has_used(each.column) &&
-           (!is_ascii || !head_.contains('\n') || head_.contains('"' + each.column + '"'));
-  };
-  return std::ranges::all_of(filter_.header, [&](const std::string& name) { return header_has_column(line, name); }) &&
-         !(filter_.may_hide_keys && std::ranges::any_of(filter_.conditions, may_be_hidden));
+  return std::ranges::all_of(filter_.header, [&](const std::string& name) { return header_has_column(line, name); });
 }
 
 std::shared_ptr<ChunkProducer> TextPruning::apply() const {
