@@ -123,7 +123,7 @@ inline constexpr FlowRoles flow_roles[] = {
     with_roles("sumBy", Role::mergeable, Role::reads_once, Role::reads_sorted),
     with_roles("toMap", Role::mergeable, Role::reads_sorted),
     with_roles("toSet", Role::mergeable, Role::reads_sorted),
-    with_roles("top", Role::mergeable, Role::reads_once, Role::reads_sorted),
+    with_roles("top", Role::mergeable, Role::reads_once),
     with_roles("topBy", Role::mergeable, Role::reads_once, Role::reads_sorted),
     with_roles("variance", Role::reads_once),
 };

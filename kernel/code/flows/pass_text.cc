@@ -74,7 +74,7 @@ class PassWriter {
   PassWriter(const Expr& explain, bool has_scratch_file)
       : flow_(*explain.kids[explained_flow]),
         has_scratch_file_(has_scratch_file),
-        is_streaming_(is_stream(*explain.kids[explained_source])) {}
+        reads_stream_(is_stream(*explain.kids[explained_source])) {}
 
   std::string write(std::span<const Expr* const> steps) {
     std::string written;
@@ -117,9 +117,11 @@ class PassWriter {
     }
   }
 
+  // If the source is in memory, the operators that stay there are not listed.
   void note_operators(const Expr& expr) {
     for (const Operator* each : operators_of(expr))
-      if (noted_.insert(each).second) unlisted_.push_back(each);
+      if ((reads_stream_ || !each->is_as_written || each->may_use_disk) && noted_.insert(each).second)
+        unlisted_.push_back(each);
   }
 
   void list_operators() {
@@ -155,8 +157,8 @@ class PassWriter {
   }
 
   const Expr& flow_;
-  const bool has_scratch_file_;
-  bool is_streaming_, has_fused_groups_ = false;
+  const bool has_scratch_file_, reads_stream_;
+  bool is_streaming_ = reads_stream_, has_fused_groups_ = false;
   std::set<const Operator*> noted_;
   std::vector<const Operator*> unlisted_;
   std::string lines_, native_, in_vm_;  // The last two are the steps of the pass that is open.

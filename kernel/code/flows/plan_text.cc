@@ -20,6 +20,10 @@ using core::Op;
 using Steps = std::span<const Expr* const>;
 
 constexpr unsigned opening_depth_max = 8;
+// Like the splits, this is only reported for a large input.
+constexpr const char* string_counts_line =
+    "\ngroups   in one table in memory, because it has a compact table for strings, unlike countBy(x => x); freq keeps "
+    "for each key: count";
 
 std::string shown(const Expr& call) {
   if (call.described) return std::string(call.described->written);
@@ -155,10 +159,12 @@ class PlanWriter {
                                         ? build_.native("parts.match", types::basic(types::TypeKind::boolean),
                                                         {build_.read(opened), explain_.kids[explained_pattern]})
                                         : build_.boolean(false);
-    return build_.native(
-        "explain.splits", explain_.type,
-        {build_.read(opened), text(split), text(split.empty() ? why_not_split(steps) : ""), text(fields_read_by(steps)),
-         build_.boolean(plan && plan->mode == Plan::Mode::in_order), is_followed});
+    const bool counts_strings =
+        plan && plan->consumer && stage_name(*plan->consumer) == "freq" && !plan->consumer->described;
+    return build_.native("explain.splits", explain_.type,
+                         {build_.read(opened), text(split), text(split.empty() ? why_not_split(steps) : ""),
+                          text(fields_read_by(steps)), build_.boolean(plan && plan->mode == Plan::Mode::in_order),
+                          is_followed, text(counts_strings ? string_counts_line : "")});
   }
 
   const Expr& explain_;

@@ -79,11 +79,12 @@ enum SplitsArgument : std::uint8_t {
   why_argument,
   fields_argument,
   items_argument,
-  followed_argument
+  followed_argument,
+  earlier_argument
 };
 
 // args: a source that has not been read, the stages that are split, why none is, the fields that are read, whether
-// mappers hand over items, and whether the consumer will take the source apart.
+// mappers hand over items, whether the consumer will take the source apart, and lines that come first.
 NativeStatus explain_splits(NativeCall& call) {
   const StreamRoot root = root_of(call.heap, first_argument(call));
   vm::ChunkSource* const source = root.source.get();
@@ -97,8 +98,9 @@ NativeStatus explain_splits(NativeCall& call) {
   const bool has_all_fields = is_followed ? root.has_rows && is_saved(*source) : root.has_rows;
   const std::string fields(has_all_fields ? "" : vm::text_of(call.args[fields_argument]));
   const auto say = [&](std::string_view what, std::string_view where, std::string_view agents = {}) {
-    return done(call, vm::make_string(call.heap, fmt::format("\nsplits   {}: {}{}{}{}", what, where, fields,
-                                                             agents.empty() ? "" : "\nagents   ", agents)));
+    return done(call, vm::make_string(call.heap,
+                                      fmt::format("{}\nsplits   {}: {}{}{}{}", vm::text_of(call.args[earlier_argument]),
+                                                  what, where, fields, agents.empty() ? "" : "\nagents   ", agents)));
   };
   vm::Host& host = *call.fibril.host;
   vm::FlowThreads* const threads = host.flow_threads(call.fibril);
