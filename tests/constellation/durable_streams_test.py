@@ -69,6 +69,12 @@ read()""", name=f"work{number}")
             'files("*.csv") | csv | map(r => r.id) | filter(n => n % 3 > 0)',
             'files("plain.txt") | drop(7) | flatMap(l => [l, l]) | take(999)')
 
+    def test_results_that_are_read_once(self):
+        self.check(*(f'files("*.csv") | csv | {steps}' for steps in (
+            '(rows => sortBy(rows, .id)) | dropColumns(["name"])',
+            "reverse | fillMissing({id: 0})",
+            "columns(t => {...t, sum: cumulative(t.id)})")))
+
     def test_reductions_of_fields_are_split(self):
         self.own_agent.kill()
         self.own_agent = self.agent(

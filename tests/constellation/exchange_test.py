@@ -26,6 +26,8 @@ class Groups(ExchangeTest):
                 TRIPS + " | columnsBy(.user, t => {sum: cumulative(t.km)})",
                 TRIPS + " | enumerate | sumBy(p => p[1].user, p => p[0])"
                 " | top(3)",
+                "fn counts(rows): rows | countBy(.user)\n"
+                f"{TRIPS} | counts | top(1 + 2)",
                 f"fn most(n: Int): {SUMMARY} | filter(r => r.n > n)\nmost(4)",
                 f"sandbox({{host}}).run(() => {SUMMARY} | count)"])
 
@@ -73,6 +75,8 @@ class Sorts(ExchangeTest):
         texts = TRIPS + r' | map(r => replace("\(r.id % 200)", "1", "\u{0}"))'
         self.assert_run_by_two_agents("sorting", [
                 TRIPS + " | sortBy(.km)", TRIPS + " | sortBy(.city)",
+                "fn tidy(rows): rows | sortBy(.km)\n"
+                f'{TRIPS} | tidy | reverse | dropColumns(["km"])',
                 TRIPS + " | sortBy(.city, descending: True)",
                 TRIPS + " | sortBy(r => (r.city, -r.id)) | take(5)",
                 TRIPS + ' | sortBy(r => repeat("x", 300) + "\\(r.user)")',

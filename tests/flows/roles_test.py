@@ -56,6 +56,13 @@ SPLIT = {
 }
 SPLIT_ROLES = ("reader", "text_stage", "lazy_stage", "adds_columns",
                "mergeable", "carries", "sieve")
+# These have a form for streams, but no role.
+WITHOUT_ROLE = {
+    "they hold all items": "join list table timeline toCsv toJson toTsv",
+    "they have effects": "gather import parallel progress sh stderr",
+    "they sort on disk by themselves": "median quantile",
+    "they carry a state that cannot be merged": "countRuns cumulative product",
+}
 
 
 class RolesTest(shell.ShellTest):
@@ -80,6 +87,15 @@ class RolesTest(shell.ShellTest):
             with self.subTest(name):
                 self.assertRegex(plan, rf"splits .*\b{name}\b")
                 self.assertRegex(plan, rf"splits .*{last}(\(..\))?: on 2 co")
+
+    def test_each_function_for_streams_has_a_role_or_a_reason(self):
+        library = "".join(each.read_text() for each in
+                          (ROLES.parents[3] / "share/m31").glob("*.m31"))
+        names = re.findall(r"(?m)^fn ([a-z]\w*)(?:\[.*?])?\(\w+: Stream",
+                           library)
+        self.assertEqual(
+            {name for name in names if f'"{name}"' not in ROLES.read_text()},
+            set(" ".join(WITHOUT_ROLE.values()).split()))
 
     def test_a_mapper_reads_a_split_of_each_flow(self):
         # The ends that stop at their first hit must not find one at once.
@@ -107,6 +123,7 @@ class RolesTest(shell.ShellTest):
             "{n: g.map(.n).uniq().len()}": "for each key: distinct values",
             "{m: g.map(.n).median()}": "for each key: all values",
             "{r: correlation(g, .n, .k)}": "key: all values, all values",
+            "{e: g.filter(r => r.n > 1).isEmpty()}": "for each key: count",
             "{n: g[0].n}": "all rows",
             "{n: g.sumBy(r => (print(r.n); 1))}": "all rows",
             "{n: (m = 2; g.sumBy(r => r.n * m))}": "all rows",
