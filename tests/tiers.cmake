@@ -18,7 +18,7 @@ set(shortened
     cli/bombs_test cli/checker_bombs_test cli/http_test cli/long_session_test cli/memory_test cli/sealed_escapes_test cli/world_test
     architecture/build_test cli/streams_test cli/workflow_test:8 docs/examples_test
     flows/cuts_test:150 flows/objects_test flows/partitions_test:30 flows/resumed_summaries_test flows/scratch_test flows/sorting_test
-    flows/object_tables_test flows/whole_tables_test:3 tables/delta_test tables/folders_test
+    flows/little_memory_test flows/object_tables_test flows/whole_tables_test:3 tables/delta_test tables/folders_test
     flows/spellings_test:3 flows/summaries_test:30 flows/typed_flows_test:3 flows/typed_operators_test:10 flows/typed_skipping_test:20
     fuzz/programs_test:300 jit/compiled_test:1500 jupyter/kernel_test kernel/data/compact_fuzz_test:100000 kernel/vm/heap_test:3
     lang/programs_test lang/programs_test_compiled python/values_test:60
@@ -29,7 +29,7 @@ set(shortened
 
 # The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`. The rest of `tsan` has the label `named`, and only
 # runs in `./m31 test tsan NAME`.
-set(torment_ci allocations/ kernel/ store/ runtime/ "replica/(damaged_logs|full_store|fuzz|raft_log|restores|scenarios|voters)" shell/ lang/ "flows/(cuts|partitions|scratch|sorting|spellings|summaries|text_tools|programs|typed)" tables/answers tables/oracle tables/saving tables/windows fuzz/ jit/ sim/ states/ demo/figure2 "cli/(failed_steps|list_index|long_session|parallel|session_model|tasks)" "python/(frames|functions|session|values)" "constellation/(mapped_programs|turns|remote_calls|parquet_flows|exchange(_saving|_joins)?_test|many_nodes|steering|random_steering|residents|secrets|services|moved_loops|durable_(names|kills|streams|jobs|servers))")
+set(torment_ci allocations/ kernel/ store/ runtime/ "replica/(damaged_logs|full_store|fuzz|raft_log|restores|scenarios|voters)" shell/ lang/ "flows/(cuts|keyed_sums|partitions|read_once|scratch|sorting|spellings|summaries|text_tools|programs|typed)" tables/answers tables/oracle tables/saving tables/windows fuzz/ jit/ sim/ states/ demo/figure2 "cli/(failed_steps|list_index|long_session|parallel|session_model|tasks)" "python/(frames|functions|session|values)" "constellation/(mapped_programs|turns|remote_calls|parquet_flows|exchange(_saving|_joins)?_test|many_nodes|steering|random_steering|residents|secrets|services|moved_loops|durable_(names|kills|streams|jobs|servers))")
 # This one takes minutes, and `ci` has the same programs interpreted, and the tests of jit/, in that build.
 set(torment_all lang/programs_test_compiled)
 set(tsan_ci runtime/ store/ "flows/(cuts|objects|partitions|sandboxes|scratch|sorting|summaries|programs|typed_flows)" tables/decoder tables/fetched_parquet tables/saving cli/tasks "python/(functions|session)" "constellation/(mapped_programs|turns|remote_calls|agent_flows|parquet_flows|exchange(_saving|_joins)?_test|random_steering|residents|services)" "constellation/attached/cli/(ask|sh_terminal)_test")

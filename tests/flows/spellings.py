@@ -94,6 +94,11 @@ def spellings(r, written):
             [], inline, "sandbox({host, print, sys}, "
             "limits: {memory: 500mb, time: 600s}).run(() => %s)"),
     }
+    if " | " in end:
+        first, rest = end.split(" | ", 1)
+        found["half of the end in a function"] = Spelling(
+            ["fn prepare(xs): " + piped("xs", *late, first)],
+            piped(*early, "prepare", rest))
     if "SUMMARY" in end:
         named = piped(*early, *late, end.replace("SUMMARY", "stats"))
         found["named summary"] = Spelling(["fn stats(g): " + SUMMARY], named)
