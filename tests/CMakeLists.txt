@@ -103,9 +103,10 @@ if(M31_HAS_MACHINE_CODE)
 endif()
 if(M31_STATIC)
   set(planted_cc ${CMAKE_BINARY_DIR}/generated/m31sh_planted.cc)
-  set(planted_in ${CMAKE_SOURCE_DIR}/kernel/dataflow/splits/flow_run.cc)
+  set(planted_in ${CMAKE_SOURCE_DIR}/kernel/dataflow/splits/flow_run.cc ${CMAKE_SOURCE_DIR}/kernel/dataflow/exchange/shuffle.cc)
   add_custom_command(OUTPUT ${planted_cc} DEPENDS flows/bugs.py ${planted_in}
                      COMMAND ${python} -B ${CMAKE_CURRENT_SOURCE_DIR}/flows/bugs.py ${planted_cc} ${planted_in})
+  set_source_files_properties(${planted_cc} PROPERTIES COMPILE_OPTIONS -w)
   m31_planted_executable(m31sh_planted SOURCES ${shell_main} ${planted_cc} LINK m31_shell)
 
   set(planted_cc ${CMAKE_BINARY_DIR}/generated/m31d_planted.cc)

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Writes FlowRun with bugs in it, for cuts_test.py to find. $M31_PLANTED
-names the one that is on.
+"""Writes FlowRun and Shuffle with bugs in them, for planted_test.py.
+$M31_PLANTED names the one that is on.
 
     bugs.py OUTPUT SOURCE...
 """
@@ -22,6 +22,22 @@ BUGS = {
         "vm::warn(fibril, warning);",
         "if (!PLANTED) vm::warn(fibril, warning);")],
 }
+SEND = "if (order.lot != 0) send(placed.depot, order);"
+COUNT = "  count(order.number, placed);"
+SOURCES = "sources.push_back({lot, depot, depots_[depot].route});"
+EXCHANGE_BUGS = {
+    "a parcel is forgotten": [(
+        COUNT, "if (PLANTED && order.number == 5) return;" + COUNT)],
+    "a parcel is not committed": [(
+        SEND, "if (PLANTED && order.number == 5) return;" + SEND)],
+    "a parcel is committed twice": [(
+        SEND, "if (PLANTED && order.ticket == 0) send(placed.depot, order);"
+        + SEND)],
+    "the tasks skip a lot": [(
+        SOURCES, SOURCES + "if (PLANTED) sources.pop_back();")],
+    "the tasks read a lot twice": [(
+        SOURCES, SOURCES + "if (PLANTED) sources.push_back(sources[0]);")],
+}
 
 if __name__ == "__main__":
-    plant.main(*sys.argv[1:], bugs=BUGS, head="")
+    plant.main(*sys.argv[1:], bugs=BUGS | EXCHANGE_BUGS, head="")
