@@ -159,12 +159,14 @@ class PlanWriter {
                                         ? build_.native("parts.match", types::basic(types::TypeKind::boolean),
                                                         {build_.read(opened), explain_.kids[explained_pattern]})
                                         : build_.boolean(false);
+    const std::string fields = fields_read_by(steps);  // If a function returns the rows, only its caller knows these.
     const bool counts_strings =
         plan && plan->consumer && stage_name(*plan->consumer) == "freq" && !plan->consumer->described;
     return build_.native("explain.splits", explain_.type,
                          {build_.read(opened), text(split), text(split.empty() ? why_not_split(steps) : ""),
-                          text(fields_read_by(steps)), build_.boolean(plan && plan->mode == Plan::Mode::in_order),
-                          is_followed, text(counts_strings ? string_counts_line : "")});
+                          text(fields.empty() ? fields_read_by(steps_of(*explain_.kids[explained_flow])) : fields),
+                          build_.boolean(plan && plan->mode == Plan::Mode::in_order), is_followed,
+                          text(counts_strings ? string_counts_line : "")});
   }
 
   const Expr& explain_;
