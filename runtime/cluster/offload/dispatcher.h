@@ -50,8 +50,10 @@ class Dispatcher {
   void refuse(WorkerId worker);  // It has no slots from now on, whatever it offers.
   void set_round_trip(WorkerId worker, std::uint64_t ns) { loads_[worker].round_trip_ns = ns; }
   void came(WorkerId worker, TurnResult result, std::uint64_t now_ns);
-  void give_up_turns(WorkerId worker);                                  // it may be alive, and is told to stop them
-  void forget_code(WorkerId worker) { workers_[worker].code.clear(); }  // it has none any more
+  // The worker may still be alive, so it is asked to stop its turns.
+  void give_up_turns(WorkerId worker);
+  // Records that the worker has lost the code that was sent to it.
+  void forget_code(WorkerId worker) { workers_[worker].code.clear(); }
 
   const WorkerLoad& load(WorkerId worker) const { return loads_[worker]; }
   std::uint64_t turns_run(WorkerId worker) const { return workers_[worker].turns_run; }
