@@ -12,7 +12,8 @@ from ._arrow_schema import (array_like, describe_arrow, field_and_example,
                             is_narrow)
 from ._format import (INTEGER, REAL, Chunks, Column, Prepared, prepared_list,
                       table_head, warn_once)
-from ._schema import LOST_TYPE, schema_bytes, schema_of
+from ._schema import (CATEGORICAL, LOST_TYPE, NAIVE, PLAIN, note_sent_columns,
+                      schema_bytes, schema_of)
 
 
 def field_of(name: str, column: Column, description: str | None,
@@ -71,10 +72,18 @@ def to_polars(table: Column) -> Any:
     return frame
 
 
+def kind_of_type(own: Any) -> int:
+    if types.is_timestamp(own) and not own.tz:
+        return NAIVE
+    return CATEGORICAL if types.is_dictionary(own) else PLAIN
+
+
 def from_arrow(value: Any, library: str = "arrow") -> Any:
     def write_table(out: Chunks, level: int) -> None:
         out.append(table_head(value.num_rows, value.num_columns))
         write_named(out, value.schema.names, value.columns, level)
+        note_sent_columns(value.schema.names,
+                          map(kind_of_type, value.schema.types))
         out.append(schema_bytes(
             library, value.num_rows, value.schema.names,
             list(map(describe_arrow, value.schema, value.columns)),

@@ -10,7 +10,8 @@ from ._format import (Chunks, Column, Prepared, prepared_list, sized,
 from ._pandas import write_series
 from ._pandas_schema import (describe_dtype, describe_labels, index_of,
                              levels_of, restored)
-from ._schema import schema_bytes, schema_of
+from ._schema import (CATEGORICAL, NAIVE, PLAIN, note_sent_columns,
+                      schema_bytes, schema_of)
 
 
 def widened(dtype: list[Any] | None) -> list[Any] | None:
@@ -70,6 +71,16 @@ def name_of_column(label: Any) -> str:
     return "index" if label is None else str(label)
 
 
+def kind_of_series(series: Any, dtype: list[Any]) -> int:
+    if dtype[0] == "arrow":
+        from ._arrow_tables import kind_of_type
+        return kind_of_type(series.dtype.pyarrow_dtype)
+    if (dtype[0] == "time" and len(dtype) == 2
+            or dtype[0] == "object" and dtype[2] in ("datetime", "Timestamp")):
+        return NAIVE
+    return CATEGORICAL if dtype[0] == "category" else PLAIN
+
+
 def write_frame(out: Chunks, frame: Any, level: int) -> None:
     index = frame.index
     levels = levels_of(index) if has_labels(index) else []
@@ -81,6 +92,8 @@ def write_frame(out: Chunks, frame: Any, level: int) -> None:
     for name, (_, series) in zip(names, columns):
         out.append(sized(name))
         dtypes.append(describe_dtype(series, write_series(out, series, level)))
+    note_sent_columns(names, (kind_of_series(series, dtype)
+                              for (_, series), dtype in zip(columns, dtypes)))
     flags = {} if frame.flags.allows_duplicate_labels else {"unique": True}
     out.append(schema_bytes(
         "pandas", len(frame), names, dtypes, flags, levels=len(levels),

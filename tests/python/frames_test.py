@@ -102,6 +102,19 @@ class Frames(values_test.ValuesTest):
         self.assertEqual(self.session.run("show(x[1].price)"),
                          str(VISITS.price["y"]))
 
+    def test_changed_rows_warn_of_lost_categories_and_added_zones(self):
+        self.open("pandas")
+        for code, warning in [
+                ("x | map(r => {size: r.size})", "`size` lost its categories"),
+                ("[x[0], {...x[1], n: 0}]", "`size` lost its categories"),
+                ("x | map(r => {at: r.at})", "`at` is in UTC"),
+                ("x | map(r => {began: r.at})", "`began` is in UTC")]:
+            self.assertEqual(self.warnings_of(VISITS, code).count(warning), 1)
+        plain = VISITS.astype({"size": str}).assign(
+            utc=VISITS["at"].dt.tz_localize("UTC"))
+        self.assertEqual(self.warnings_of(
+            plain, "x | map(r => {size: r.size, utc: r.utc, at: 1})"), "")
+
     def test_a_frame_keeps_its_flags(self):
         self.open("pandas")
         frame = VISITS.set_flags(allows_duplicate_labels=False)

@@ -96,6 +96,15 @@ class Packages(values_test.Pandas, frames_test.Frames):
         self.assertIn("could not be restored",
                       self.warnings_of(pyarrow.table({"u": union})))
 
+    def test_changed_rows_of_polars_warn_of_their_lost_types(self):
+        import polars
+        self.open("polars")
+        frame = polars.DataFrame({"grade": ["a"], "seen": [1]}).cast(
+            {"grade": polars.Categorical, "seen": polars.Datetime})
+        self.assertEqual(self.warnings_of(frame, "take(x, 1)"), "")
+        self.assertRegex(self.warnings_of(frame, "[{...x[0], n: 1}]"),
+                         "(?s)`grade` lost its categories.*`seen` is in UTC")
+
     def test_twenty_models_here_and_on_two_agents(self):
         site_models.write_inputs(self.folder, 200)
         expected = subprocess.check_output(
