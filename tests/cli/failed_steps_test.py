@@ -158,6 +158,14 @@ class FailedStepsTest(shell.ShellTest):
             self.assert_all(commands, "warns")
         self.assert_all(commands, "passes", "strict: False")
 
+    def test_a_strict_task_warns_of_a_silent_script_that_is_unchecked(self):
+        commands = self.scripts("./{file}", [
+            "a=(1); false | cat", "set -eo pipefail; a=(1); : | cat", ": | :"])
+        for _ in range(2):
+            self.assertEqual(
+                list(self.outcomes(commands, "strict: True").values()),
+                ["warns", "passes", "passes"])
+
     def test_a_script_whose_name_is_computed_causes_a_warning(self):
         self.scripts("", [LOSING[0], LOSING[1]])
         env = 'env: {x: "./s0.sh", logs: "./s1.sh", SH: "sh", CAT: "cat"}'

@@ -293,8 +293,8 @@ std::string_view CheckedCommand::unchecked_step(bool has_errors) const {
   for (const Nested& nested : nested_) {
     const bool may_have_errors = has_errors || !nested.stage->errors_go_to.empty();
     const bool redirects = nested.checked->command_.contains("2>") || nested.checked->command_.contains("&>");
-    if ((may_have_errors || redirects) && (nested.is_unchecked || nested.checked->has_changed_))
-      return text_of(*nested.stage);
+    const bool counts_doubts = may_have_errors || redirects || strictness_ == Strictness::always;
+    if (counts_doubts && (nested.is_unchecked || nested.checked->has_changed_)) return text_of(*nested.stage);
     if (const std::string_view inner = nested.checked->unchecked_step(may_have_errors); !inner.empty()) return inner;
   }
   return {};

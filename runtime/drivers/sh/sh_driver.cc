@@ -108,7 +108,7 @@ Strictness strictness_for(const ShCommand& command, std::string_view input) {
 std::string about_unchecked_script(std::string_view step, const std::string& errors) {
   if (step.empty()) return "";
   return "the pipes inside `" + shown_command(std::string(step)) + "` could not be checked, and " +
-         (errors.empty() ? "its standard error was redirected" : "the command wrote: " + errors.substr(0, errors.find_last_not_of('\n') + 1)) +
+         (errors.empty() ? "a failure may not have appeared on standard error" : "the command wrote: " + errors.substr(0, errors.find_last_not_of('\n') + 1)) +
          " (run the script with `bash -eo pipefail`, or accept this with `strict: False`)";
 }
 
