@@ -124,12 +124,19 @@ class Saves(BucketTest):
                 self.assertEqual(sum("part-" in key for key in self.objects),
                                  self.version())
 
+    def assert_repaired(self, version):
+        """Only the files and one list of the revoked updates are left."""
+        self.assertEqual(self.version(), version)
+        self.assertEqual(sum("/_M31_REVOKED_" in key
+                             for key in self.objects), 1)
+        self.assertEqual(len(self.objects), version + 1)
+
     def test_files_with_keys_are_refused_while_only_some_are_new(self):
         code = save(2, "parts: False", "t.csv/rows.csv")
         self.objects = self.states_during(code)[2]
         self.assertIn("only some of the files rows.csv", self.version())
         self.assert_ok(self.code(code))
-        self.assertEqual((self.version(), len(self.objects)), (2, 2))
+        self.assert_repaired(2)
         self.server.answer = lambda it: (
             Answer(403) if it.method == "DELETE" else self.usual(it))
         self.assert_ok(self.code(code))
@@ -167,11 +174,46 @@ class Saves(BucketTest):
                 self.assertEqual(self.version(), len(keys))
                 self.assert_fails(done, "at the same time")
 
+    def write_in_transit(self):
+        """Returns a request of an update that has ended without sending any
+        later one, and has been replaced by an update with the old rows."""
+        self.assert_ok(self.code(update(2, [1, 2])))
+        held = []
+
+        def answer(request):
+            if request.method == "PUT" and "k=2" in key_of(request):
+                held.append(request)
+            return Answer(400) if held else self.usual(request)
+        self.server.answer = answer
+        self.assertNotEqual(self.code(update(8, [1, 2])).status, 0)
+        self.server.answer = self.usual
+        self.assert_ok(self.code(update(2, [1, 2])))
+        return held[0]
+
+    def test_a_late_write_of_a_killed_update_is_refused(self):
+        late = self.write_in_transit()
+        for keys in [1, 2], [1, 2, 3], [1, 2, 3, 4]:
+            self.usual(late)
+            for source in READS:
+                self.assertRegex(self.version(source), "delayed write.*k=2/")
+            self.assert_ok(self.code(update(len(keys), keys)))
+            self.assert_repaired(len(keys))
+            late.headers.pop("if-match", None)  # Some servers ignore it.
+
+    def test_other_writes_are_not_taken_for_late_ones(self):
+        self.write_in_transit()
+        self.assert_ok(self.code(update(5, [2, 3])))
+        self.server.requests.clear()
+        self.assert_prints(READS[1] + " | csv | map(.v)", "2\n5\n5")
+        self.assertNotIn("HEAD", [it.method for it in self.server.requests])
+        self.assert_ok(self.code(update(6, [2])))
+        self.assert_prints(READS[1] + " | csv | map(.v)", "2\n6\n5")
+
     def test_an_update_of_some_keys_does_not_complete_another(self):
         _, self.objects = self.overtake_update(update(9, [1, 3]))
         self.assertIn("only some of the files", self.version())
         self.assert_ok(self.code(update(4, [0, 1, 2, 3])))
-        self.assertEqual((self.version(), len(self.objects)), (4, 4))
+        self.assert_repaired(4)
 
     def test_updates_of_disjoint_keys_may_overlap(self):
         self.assert_ok(self.overtake_update(update(9, [0, 3]))[0])
@@ -273,6 +315,21 @@ class Requests(BucketTest):
                            " | filter(r => r.k == 7) | list)",
                            "[{v: 9, k: 7}]")
         self.assertEqual(len(self.take_fetched()), 1)
+
+    @unittest.skipUnless(shell.HAS_DUCKDB, "needs duckdb")
+    def test_a_parquet_column_in_another_folder_still_hides_the_key(self):
+        for save_to, files, folder in [("host", "files", "t"),
+                                       ("fs", "fs.files", "/t")]:
+            self.assert_prints(f"""
+0..50 | map(k => {{k, n: 1}}) | {save_to}.save("{folder}/p.parquet", by: .k)
+{save_to}.write("{folder}/k=30/p.parquet", "damaged")
+print({files}("{folder}") | parquet | filter(r => r.k == 7) | sumBy(.n))
+[{{k: 7, n: 10}}] | {save_to}.save("{folder}/k=30/p.parquet")
+print({files}("{folder}") | parquet | filter(r => r.k == 7) | sumBy(.n))
+""", "1\n11")
+        self.write("t/k=3/p.parquet", "damaged")
+        self.assert_fails(self.code('files("t") | parquet'
+                                    " | filter(r => r.k == 7) | count"), "k=3")
 
     def assert_filters(self, reader, test, expected):
         for key, data in self.objects.items():

@@ -17,7 +17,8 @@ WRITER = """for v in FIRST..FIRST + 1000:
 READER = """for _ in 0..5:
   try: print(READ | countBy(.v))
   catch e: print("refused:", e.message)"""
-EXPLANATIONS = "run the flow again|a save is still running or was interrupted"
+EXPLANATIONS = ("run the flow again|its delayed write has replaced"
+                "|a save is still running or was interrupted")
 
 
 def race(test, save, read, *options, keys="2 + v % 5", writer=WRITER):

@@ -19,6 +19,7 @@ class KeySearch {
 
   TableListing run(NativeFibril& self, IoThread& io);                       // It is called once.
   std::vector<ListedObject> take_matches() { return std::move(matches_); }  // They are in the order of their keys.
+  const ListedObject& match(std::size_t number) const { return matches_[number]; }
   Failure none_matches() const;
 
  private:

@@ -11,6 +11,7 @@
 #include "runtime/drivers/objects/key_search.h"
 #include "runtime/drivers/objects/side_by_side.h"
 #include "runtime/drivers/or_throw.h"
+#include "runtime/drivers/tables/revoked_updates.h"
 
 namespace m31::runtime {
 namespace {
@@ -110,6 +111,17 @@ class BucketStorage final : public TableStorage {
     return contents;
   }
 
+  Names writers_of(const std::vector<std::size_t>& numbers) override {
+    Names writers(numbers.size());
+    side_by_side(self_, io_, numbers.size(), [&](NativeFibril& worker, std::size_t i) {
+      const RemoteObject object = or_throw(object_in(address_.bucket, search_->match(numbers[i]).key));
+      const auto head = place_.server.ask(worker, {.name = object.name, .target = object.target, .method = "HEAD"});
+      writers[i] = or_throw(head).header(upload_mark_header);
+    });
+    return writers;
+  }
+
+  std::string etag_of(std::size_t number) const override { return search_->match(number).version.etag; }
   bool replaces_folders_at_once() const override { return false; }
   std::string shown(const std::string& path) const override { return S3Address{address_.bucket, path}.shown(); }
   void run_blocking(const std::function<void()>& job) override { self_.run_blocking(io_.pool(), job); }

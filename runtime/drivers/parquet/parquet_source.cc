@@ -116,14 +116,17 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
       pruning_ = std::make_unique<FilePruning>(*files().flow(), texts_, conditions);
       if (way_ != FileOrder::Way::streamed && pruning_->needs_sample())
         sample_.reset(survey_of({pruning_->kept().front()}));
+      // In a bucket, that check would cost a request for each skipped object.
+      const Flow::From from = files().flow()->from;
+      if (sample_ && (from == Flow::From::files || from == Flow::From::stored)) unchecked_ = pruning_->skipped();
     }
     for (State state{}; sample_ && (state = sample_->poll(fibril)) != State::end && state != State::failed;) {
       if (state != State::ready) return state;
       pruning_->add_columns(words::SurveyedFile::of(sample_->take().view()).columns);
     }
     sample_.reset();
-    const bool is_named = flow_->selection.columns == ColumnSelection::Columns::named;
-    if (pruning_->is_safe(is_named ? flow_->selection.names : std::vector<std::string>())) {
+    if (const State state = check_skipped_files(fibril); state != State::end) return state;
+    if (can_prune()) {
       texts_ = pruning_->kept();
       // The decoder would give up at the first condition on a column that is not in the file.
       std::erase_if(conditions, [&](const data::RowCondition& each) { return pruning_->has_used(each.column); });
@@ -186,6 +189,32 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
 
  private:
   using Reader = ColumnSelection::Reader;
+
+  bool can_prune() const {
+    const bool is_named = flow_->selection.columns == ColumnSelection::Columns::named;
+    return pruning_->is_safe(is_named ? flow_->selection.names : std::vector<std::string>());
+  }
+
+  // A damaged file ends a survey, so another survey begins after it.
+  State check_skipped_files(vm::Fibril& fibril) {
+    while ((footers_ || !unchecked_.empty()) && can_prune()) {
+      if (!footers_) footers_.reset(survey_of(unchecked_));
+      const State state = footers_->poll(fibril);
+      if (state == State::wait || state == State::again) return state;
+      if (state == State::end) break;
+      if (state == State::ready) {
+        const auto file = words::SurveyedFile::of(footers_->take().view());
+        if (file.path.empty()) continue;
+        pruning_->add_skipped_columns(file.columns);
+      } else {
+        footers_.reset();
+      }
+      if (!unchecked_.empty()) unchecked_.pop_front();
+    }
+    footers_.reset();
+    unchecked_.clear();
+    return State::end;
+  }
 
   ParquetSource* survey_of(std::deque<std::size_t> texts) const {
     Counted<ParquetSource> survey(new ParquetSource(files(), flow_->reader, true));
@@ -251,7 +280,8 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
   bool is_divided_ = false;
   Counted<BatchSource> whole_;
   std::unique_ptr<FilePruning> pruning_;
-  Counted<ColumnSource> sample_;
+  Counted<ColumnSource> sample_, footers_;
+  std::deque<std::size_t> unchecked_;  // The footers of these skipped files have yet to be read.
 };
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "runtime/base/concurrency/random.h"
 #include "runtime/drivers/objects/side_by_side.h"
 #include "runtime/drivers/saving/object_upload.h"
+#include "runtime/drivers/tables/revoked_updates.h"
 #include "runtime/drivers/tables/table_folder.h"
 
 namespace m31::runtime {
@@ -104,7 +105,7 @@ void BucketFolder::remove(const SaveContext& context, const Names& names) const 
   });
 }
 
-// Of two saves that begin together, at least one sees the other's mark. The one with the greater mark fails.
+// If two saves begin at the same time, at least one sees the other's mark. The save with the greater mark fails.
 void BucketFolder::begin_first_version(const SaveContext& context) {
   mark_ = SaveMarks::saving(SaveMarks::first_version(static_cast<std::uint32_t>(random_word())));
   touch(context, mark_);
@@ -123,11 +124,11 @@ void BucketFolder::begin_next_version(const SaveContext& context) {
   touch(context, mark_);
 }
 
-// Of two updates that overlap in time, at least one finds the other's mark. If the policy forbids listing, the mark has
+// If two updates overlap in time, at least one finds the other's mark. If the policy forbids listing, the mark has
 // a fixed name, so that a repetition still removes it.
 void BucketFolder::begin_update(const SaveContext& context, std::string_view file, const UpdatedKeys& keys) {
   const auto list_marks = [&] {
-    return listing(SaveMarks::updating(file), BucketListing::Depth::one_level).all_names(context.self);
+    return listing(SaveMarks::prefix, BucketListing::Depth::one_level).all_names(context.self);
   };
   writer_ = fmt::format("{:016x}", random_word());
   keys_text_ = keys.text();
@@ -135,22 +136,27 @@ void BucketFolder::begin_update(const SaveContext& context, std::string_view fil
   const bool may_list = is_allowed(or_failure(list_marks));
   mark_ = may_list ? mark_prefix_ + writer_ : mark_prefix_;
   if (!write_update_mark(context, mark_, keys_text_)) return mark_.clear();
-  for (const std::string& rival : may_list ? list_marks() : Names())
-    if (rival != mark_) revoke_if_overlapping(context, rival, keys);
+  const Names names = may_list ? list_marks() : Names();
+  revocations_ = SaveMarks(names).revocations_of(file);
+  for (const std::string& rival : names)
+    if (rival != mark_ && rival.starts_with(SaveMarks::updating(file))) revoke_if_overlapping(context, rival, keys);
+}
+
+// Returns nothing if the mark is gone, or if the policy forbids reading it.
+std::optional<std::string> BucketFolder::read_mark(const SaveContext& context, const std::string& name) const {
+  const S3Address address = address_of(name);
+  const auto mark = server_->ask(context.self, {.name = address.shown(), .target = or_throw(address.target("read"))});
+  if ((!mark && mark.error().kind == ErrorKind::not_found) || !is_allowed(mark)) return std::nullopt;
+  return std::string(mark->body.view());
 }
 
 // The other update may be dead or only slow. It stops once its mark names another writer.
 void BucketFolder::revoke_if_overlapping(const SaveContext& context, const std::string& rival,
                                          const UpdatedKeys& keys) {
-  std::string text = keys_text_;
-  if (!rival.starts_with(mark_prefix_)) {
-    const S3Address address = address_of(rival);
-    const auto mark = server_->ask(context.self, {.name = address.shown(), .target = or_throw(address.target("read"))});
-    if ((!mark && mark.error().kind == ErrorKind::not_found) || !is_allowed(mark)) return;
-    text = mark->body.view();
-  }
-  const UpdatedKeys::Overlap overlap = keys.overlap_with(text);
-  if (overlap != UpdatedKeys::Overlap::none) write_update_mark(context, rival, text);
+  const std::optional<std::string> text = rival.starts_with(mark_prefix_) ? keys_text_ : read_mark(context, rival);
+  if (!text) return;
+  const UpdatedKeys::Overlap overlap = keys.overlap_with(*text);
+  if (overlap != UpdatedKeys::Overlap::none) write_update_mark(context, rival, *text);
   if (overlap == UpdatedKeys::Overlap::all) superseded_.push_back(rival);
 }
 
@@ -181,14 +187,36 @@ void BucketFolder::require_own_mark(const SaveContext& context) const {
 }
 
 ObjectUpload::Guard BucketFolder::guard() const {
-  if (writer_.empty() || mark_.empty()) return nullptr;
-  return [this](const SaveContext& context) { require_own_mark(context); };
+  if (writer_.empty() || mark_.empty()) return {};
+  return {[this](const SaveContext& context) { require_own_mark(context); }, writer_};
 }
 
-void BucketFolder::end_update(const SaveContext& context) const {
+// A write of a superseded update may still be in transit. Returns the earlier marks that the new one includes.
+auto BucketFolder::record_revoked(const SaveContext& context, std::string_view file, const UpdatedKeys& keys) const
+    -> Names {
+  RevokedUpdates revoked;
+  Names merged;
+  for (const std::string& name : revocations_)
+    if (const auto text = read_mark(context, name)) {
+      revoked.merge(*text);
+      merged.push_back(name);
+    }
+  if (merged.empty() && superseded_.empty()) return {};
+  for (const std::string& rival : superseded_) revoked.add_writer(SaveMarks::writer_of_update(rival));
+  const Names folders = keys.folders();
+  side_by_side(context.self, context.io, folders.size(), [&](NativeFibril& worker, std::size_t i) {
+    const S3Address address = address_of(folders[i] + std::string(name_in(file)));
+    const auto head = server_->ask(worker, {.target = or_throw(address.target("read")), .method = "HEAD"});
+    revoked.set_etag(folders[i], head && head->header(upload_mark_header) == writer_ ? head->header("etag") : "");
+  });
+  return write_update_mark(context, SaveMarks::revoked(file) + writer_, revoked.text()) ? merged : Names();
+}
+
+void BucketFolder::end_update(const SaveContext& context, std::string_view file, const UpdatedKeys& keys) const {
   if (mark_.empty()) return;
   require_own_mark(context);
-  Names names = superseded_;
+  Names names = record_revoked(context, file, keys);
+  names.insert(names.end(), superseded_.begin(), superseded_.end());
   names.push_back(mark_);
   if (is_allowed(or_failure([&] { remove(context, names); }))) return;
   // An object of one byte does not count as a mark.

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -29,14 +30,14 @@ class BucketFolder {
   void begin_first_version(const SaveContext& context);
   void begin_next_version(const SaveContext& context);
   void begin_update(const SaveContext& context, std::string_view file, const UpdatedKeys& keys);
-  ObjectUpload::Guard guard() const;                       // It is null unless an update has written its mark.
+  ObjectUpload::Guard guard() const;                       // It is empty unless an update has written its mark.
   const std::string& version() const { return version_; }  // The names of the parts include it, unless it is empty.
   std::string target_of_mark() const;                      // It is empty if no mark may have been written.
 
   void write_success(const SaveContext& context) const;
   std::string target_of_success() const;
   void commit_version(const SaveContext& context) const;  // Once this is called, the parts must stay, even if it fails.
-  void end_update(const SaveContext& context) const;
+  void end_update(const SaveContext& context, std::string_view file, const UpdatedKeys& keys) const;
   void remove_mark(const SaveContext& context) const;
 
  private:
@@ -47,6 +48,8 @@ class BucketFolder {
   [[noreturn]] void refuse_as_used(const Names& names) const;
   bool write_update_mark(const SaveContext& context, const std::string& name, std::string_view keys) const;
   void revoke_if_overlapping(const SaveContext& context, const std::string& rival, const UpdatedKeys& keys);
+  std::optional<std::string> read_mark(const SaveContext& context, const std::string& name) const;
+  Names record_revoked(const SaveContext& context, std::string_view file, const UpdatedKeys& keys) const;
   void require_own_mark(const SaveContext& context) const;
   void touch(const SaveContext& context, std::string_view name) const;
   void remove(const SaveContext& context, const Names& names) const;
@@ -57,6 +60,7 @@ class BucketFolder {
   std::string mark_, version_;
   std::string writer_, keys_text_, mark_prefix_;  // Only an update has these.
   Names superseded_;                              // These are the marks of updates whose files it replaces completely.
+  Names revocations_;                             // These marks contain the RevokedUpdates of earlier updates.
 };
 
 }  // namespace m31::runtime

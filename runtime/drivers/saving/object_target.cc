@@ -74,7 +74,7 @@ class ObjectTarget final : public SaveTarget {
   }
 
   void commit(const SaveContext& context) override {
-    if (kind_ == SavedObjects::files) return folder_->end_update(context);
+    if (kind_ == SavedObjects::files) return folder_->end_update(context, path(), updated_keys());
     if (kind_ == SavedObjects::new_parts) {
       has_success_ = true;
       folder_->write_success(context);

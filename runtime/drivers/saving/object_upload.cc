@@ -8,13 +8,13 @@
 #include "runtime/base/concurrency/random.h"
 #include "runtime/drivers/objects/s3_checksum.h"
 #include "runtime/drivers/objects/s3_signature.h"
+#include "runtime/drivers/tables/revoked_updates.h"
 
 namespace m31::runtime {
 namespace {
 
 constexpr std::uint64_t upload_piece_bytes = std::uint64_t{8} << 20, upload_pieces_max = 10'000;
 constexpr std::size_t pieces_at_once_max = 4, upload_id_bytes_max = 2048, conditional_tries_max = 2;
-constexpr const char* upload_mark_header = "x-amz-meta-m31-upload";
 
 Failure is_not_like_s3(const std::string& name, const HttpResponse& response) {
   return {ErrorKind::http_error,
@@ -69,7 +69,7 @@ ObjectUpload::ObjectUpload(const SaveContext& context, std::shared_ptr<ObjectSer
       server_(std::move(server)),
       name_(address.shown()),
       target_(or_throw(address.target("write"))),
-      mark_(fmt::format("{:016x}", random_word())),
+      mark_(guard.check ? guard.writer : fmt::format("{:016x}", random_word())),
       guard_(std::move(guard)) {}
 
 // The server compares the signed hash with what it receives.
@@ -129,14 +129,16 @@ void ObjectUpload::send_pieces(const DraftFile& draft, const std::shared_ptr<Pie
 
 // The condition also fails if a response was lost, and some servers reject all conditions. The last try has none.
 std::expected<HttpResponse, Failure> ObjectUpload::ask_guarded(const ObjectServer::Request& last) {
-  for (unsigned tries = 0; guard_; ++tries) {
+  for (unsigned tries = 0; guard_.check; ++tries) {
     const auto old = server_->ask(context_.self, {.target = target_, .method = "HEAD"});
-    guard_(context_);
+    guard_.check(context_);
     const bool is_known = old ? !old->header("etag").empty() : old.error().kind == ErrorKind::not_found;
     if (!is_known || tries == conditional_tries_max) break;
     ObjectServer::Request conditional = last;
     conditional.begin = [&] {
-      return HttpHeaders{{old ? "if-match" : "if-none-match", old ? old->header("etag") : "*"}};
+      HttpHeaders headers = last.begin ? last.begin() : HttpHeaders();
+      headers.emplace_back(old ? "if-match" : "if-none-match", old ? old->header("etag") : "*");
+      return headers;
     };
     auto response = server_->ask(context_.self, conditional);
     const std::int64_t status = response ? response->status : response.error().code;
@@ -163,7 +165,9 @@ void ObjectUpload::complete(const std::vector<std::string>& etags) {
 }
 
 void ObjectUpload::write_bytes(std::string bytes) {
-  or_throw(etag_of_put(name_, ask_guarded(request("PUT", target_, std::move(bytes)))));
+  ObjectServer::Request put = request("PUT", target_, std::move(bytes));
+  if (guard_.check) put.begin = [&] { return HttpHeaders{{upload_mark_header, mark_}}; };
+  or_throw(etag_of_put(name_, ask_guarded(put)));
 }
 
 void ObjectUpload::write(const DraftFile& draft) {

@@ -15,10 +15,13 @@ namespace m31::runtime {
 
 class ObjectUpload {
  public:
-  // A guard throws if the object must no longer be written. A write that it has allowed does not replace a later one.
-  using Guard = std::function<void(const SaveContext&)>;
+  struct Guard {
+    // It throws if the object must no longer be written. Otherwise the write is conditional on the object's ETag.
+    std::function<void(const SaveContext&)> check;
+    std::string writer;  // This random ID is kept with the object.
+  };
   ObjectUpload(const SaveContext& context, std::shared_ptr<ObjectServer> server, const S3Address& address,
-               Guard guard = nullptr);
+               Guard guard = {});
 
   void begin_pieces();  // It also shows whether the object may be written.
   void write(const DraftFile& draft);

@@ -12,7 +12,8 @@
 namespace m31::runtime {
 namespace {
 
-constexpr std::string_view saving_mark = "_M31_SAVING_", commit_mark = "_M31_VERSION_", update_mark = "_M31_UPDATING_";
+constexpr std::string_view saving_mark = "_M31_SAVING_", commit_mark = "_M31_VERSION_", update_mark = "_M31_UPDATING_",
+                           revocation_mark = "_M31_REVOKED_";
 
 // A version is a sequence number and a random number, with eight hexadecimal digits each.
 std::string save_version(std::uint32_t sequence, std::uint32_t random) {
@@ -38,12 +39,22 @@ std::string SaveMarks::updating(std::string_view file) {
   return fmt::format("{}{:.8}", update_mark, syntax::hash_bytes(name_in(file)).hex());
 }
 
+std::string SaveMarks::revoked(std::string_view file) {
+  return updating(file).replace(0, update_mark.size(), revocation_mark);
+}
+
+std::string_view SaveMarks::writer_of_update(std::string_view mark) {
+  constexpr std::size_t hash_digits = 8 + 16, writer_digits = 16;
+  return mark.substr(std::min(mark.size(), update_mark.size() + hash_digits), writer_digits);
+}
+
 SaveMarks::SaveMarks(std::span<const std::string> names) {
   for (const std::string& name : names) {
     has_success_ = has_success_ || name == success;
     if (const auto version = version_after(saving_mark, name)) begun_.emplace(*version);
     if (const auto version = version_after(commit_mark, name); version && *version > committed_) committed_ = *version;
     if (name.starts_with(update_mark)) updates_.insert(name);
+    if (name.starts_with(revocation_mark)) revocations_.insert(name);
   }
 }
 
@@ -60,6 +71,15 @@ bool SaveMarks::is_being_updated(std::string_view path) const {
   const std::string start = updating(path);
   const auto mark = updates_.lower_bound(start);
   return mark != updates_.end() && mark->starts_with(start);
+}
+
+std::vector<std::string> SaveMarks::revocations_of(std::string_view file) const {
+  std::vector<std::string> names;
+  if (revocations_.empty()) return names;
+  const std::string start = revoked(file);
+  for (auto mark = revocations_.lower_bound(start); mark != revocations_.end() && mark->starts_with(start); ++mark)
+    names.push_back(*mark);
+  return names;
 }
 
 bool SaveMarks::has_same_version(const SaveMarks& earlier) const {

@@ -7,6 +7,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace m31::runtime {
 
@@ -17,6 +18,8 @@ class SaveMarks {
   static std::string committed(std::string_view version);
   // A save with keys but without parts is an update. The marks of all updates of files with this name begin so.
   static std::string updating(std::string_view file);
+  static std::string revoked(std::string_view file);  // The marks that contain RevokedUpdates begin with this.
+  static std::string_view writer_of_update(std::string_view mark);  // It is empty if the name has no writer.
   // A save that replaces nothing marks the folder with such a version, but its parts have none.
   static std::string first_version(std::uint32_t random);
 
@@ -27,6 +30,7 @@ class SaveMarks {
   enum class Verdict : std::uint8_t { current, other_version, unfinished };
   Verdict verdict_on(std::string_view path) const;
   bool is_being_updated(std::string_view path) const;
+  std::vector<std::string> revocations_of(std::string_view file) const;  // Returns the names of those marks.
   // If this holds for the marks before and after a listing, then that has all current parts.
   bool has_same_version(const SaveMarks& earlier) const;
 
@@ -39,7 +43,7 @@ class SaveMarks {
 
  private:
   std::string committed_;  // This is the greatest committed version, if there is one.
-  std::set<std::string, std::less<>> begun_, updates_;
+  std::set<std::string, std::less<>> begun_, updates_, revocations_;
   bool has_success_ = false;
 };
 
@@ -48,6 +52,7 @@ class UpdatedKeys {
  public:
   void add(std::string folder) { folders_.insert(std::move(folder)); }
   bool need_mark() const { return folders_.size() > 1; }
+  std::vector<std::string> folders() const { return {folders_.begin(), folders_.end()}; }
   std::string text() const;
   std::string mark_for(std::string_view file) const;  // Updates of the same files have the same result.
 

@@ -8,6 +8,7 @@
 
 #include "runtime/drivers/or_throw.h"
 #include "runtime/drivers/tables/delta_log.h"
+#include "runtime/drivers/tables/revoked_updates.h"
 #include "runtime/drivers/tables/save_marks.h"
 #include "runtime/drivers/tables/table_folder.h"
 
@@ -65,9 +66,10 @@ class TableSearch {
       if (obstacle_.empty()) {
         // Other programs may add files to the folders of keys all the time.
         const bool is_confirmed =
-            !was_being_updated && (listing_.paths == earlier_paths || ++changes == growing_listings_max);
-        if (is_confirmed || !may_lack_files_of_update()) break;
-        continue;
+            !was_being_updated && (listing_.paths == earlier_paths || ++changes >= growing_listings_max);
+        if (!is_confirmed && may_lack_files_of_update()) continue;
+        if (!storage_.replaces_folders_at_once()) refuse_late_writes();
+        if (obstacle_.empty()) break;
       }
       if (listings >= table_listings_max) throw Failure{ErrorKind::io_error, obstacle_};
       if (is_being_updated_) storage_.pause(listings * update_pause_step);
@@ -189,6 +191,46 @@ class TableSearch {
                                 shown(folder));
     }
     return verdict == Verdict::current;
+  }
+
+  void refuse_late_writes() {
+    std::map<std::string, std::vector<std::size_t>> files_by_mark;
+    for (const std::size_t number : chosen_.numbers)
+      for (std::string_view folder = folder_in(listing_.paths[number]); is_key_folder(folder);) {
+        folder = parent_of_folder(folder);
+        if (const auto marks = marks_.find(folder); marks != marks_.end())
+          for (const std::string& name : marks->second.revocations_of(listing_.paths[number]))
+            files_by_mark[marks->first + name].push_back(number);
+      }
+    for (auto& files : files_by_mark) {
+      const auto checked = or_failure([&] { refuse_revoked_files(files.first, std::move(files.second)); });
+      if (checked) continue;
+      if (checked.error().kind == ErrorKind::not_found)
+        obstacle_ = fmt::format("cannot read {}: it keeps changing; run the flow again", shown(folder_in(files.first)));
+      else if (checked.error().kind == ErrorKind::denied)
+        chosen_.warnings.push_back("the table was not checked for files of an interrupted save: " +
+                                   checked.error().message);
+      else
+        throw Failure(checked.error());
+    }
+  }
+
+  void refuse_revoked_files(const std::string& mark, std::vector<std::size_t> numbers) {
+    const std::string_view folder = folder_in(mark);
+    RevokedUpdates revoked;
+    revoked.merge(storage_.read({mark})[0]);
+    std::erase_if(numbers, [&](std::size_t number) {
+      return !revoked.may_have_written(folder_in(listing_.paths[number]).substr(folder.size()),
+                                       storage_.etag_of(number));
+    });
+    const Names writers = storage_.writers_of(numbers);
+    for (std::size_t i = 0; i < numbers.size(); ++i)
+      if (revoked.has_writer(writers[i]))
+        throw Failure{
+            ErrorKind::io_error,
+            fmt::format("cannot read {}: an earlier save was interrupted, and its delayed write has replaced {}; "
+                        "repeat the last save, or remove {} to read the files as they are",
+                        shown(folder), shown(listing_.paths[numbers[i]]), shown(mark))};
   }
 
   // Returns the log of the innermost Delta table around the file.

@@ -43,6 +43,9 @@ class TableStorage {
   virtual std::vector<Names> names_with(const Names& prefixes) = 0;
   virtual std::vector<std::string> read(const Names& paths) = 0;  // It calls `count_read` before it keeps any bytes.
   virtual bool replaces_folders_at_once() const { return true; }
+  // Only a bucket has these two. The numbers refer to the paths of the last listing.
+  virtual std::string etag_of(std::size_t /*number*/) const { return {}; }
+  virtual Names writers_of(const std::vector<std::size_t>& numbers) { return Names(numbers.size()); }
   virtual std::string shown(const std::string& path) const { return path.empty() ? "./" : path; }
   // The defaults of these two are for a thread that may block.
   virtual void run_blocking(const std::function<void()>& job) { job(); }
