@@ -276,6 +276,15 @@ class Requests(BucketTest):
             self.assertLessEqual(sum("list-type" in query_of(it)
                                      for it in self.server.requests), 6)
 
+    def test_only_the_levels_with_keys_are_listed_twice(self):
+        for site, listings in ("", 2), ("site=", 4):
+            self.objects = {f"t/{site}{name}/day={day}/a": b"x"
+                            for name in "ew" for day in range(100)}
+            self.server.requests.clear()
+            self.assert_prints('http.files("s3://b/t/*/day=7/*")', "x\nx")
+            self.assertEqual(sum(query_of(it).get("prefix") == "t/"
+                                 for it in self.server.requests), listings)
+
     def require_overlap(self, method, days):
         meeting = threading.Barrier(len(days), timeout=WAIT_S)
 

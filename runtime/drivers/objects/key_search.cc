@@ -39,11 +39,12 @@ bool has_few_folders(const std::vector<ListedObject>& page, std::size_t prefix_b
 
 }  // namespace
 
-KeySearch::KeySearch(BucketListing::Place place, const std::string& key)
+KeySearch::KeySearch(BucketListing::Place place, const std::string& key, Levels known)
     : place_(std::move(place)),
       written_(key.ends_with('/') ? key + "**" : key),
       pattern_(key_pattern(written_)),
-      is_folder_(key.ends_with('/')) {
+      is_folder_(key.ends_with('/')),
+      plain_levels_(std::move(known)) {
   listing_.folder = folder_in(key.substr(0, key.find_first_of(wildcards)));
   listing_.is_whole_folder = listing_.folder == key;
 }
@@ -52,6 +53,7 @@ void KeySearch::search(NativeFibril& self, const Branch& branch) {
   const std::size_t wildcard = std::min(written_.find_first_of(wildcards, branch.offset), written_.size());
   const std::string prefix = branch.folder + written_.substr(branch.offset, wildcard - branch.offset);
   const std::string_view rest = std::string_view(written_).substr(wildcard), part = rest.substr(0, rest.find('/'));
+  if (plain_levels_.contains(prefix)) return add_branches(self, prefix, wildcard + part.size());
   BucketListing pages(place_, prefix, part == rest && !rest.contains("**") ? Depth::one_level : Depth::all);
   std::vector<ListedObject> first = pages.next_page(self);
   if (pages.has_more() && part != rest && matches_one_name(part) && has_few_folders(first, prefix.size()))
@@ -63,7 +65,10 @@ void KeySearch::search(NativeFibril& self, const Branch& branch) {
 
 void KeySearch::add_branches(NativeFibril& self, const std::string& prefix, std::size_t slash) {
   const PathPattern of_folders = key_pattern(written_.substr(0, slash));
-  const std::vector<std::string> names = BucketListing(place_, prefix, Depth::one_level).all_names(self);
+  const std::vector<std::string> names = plain_levels_.contains(prefix)
+                                             ? plain_levels_[prefix]
+                                             : BucketListing(place_, prefix, Depth::one_level).all_names(self);
+  if (std::ranges::none_of(names, is_key_folder)) plain_levels_[prefix] = names;
   for (const std::string& name : std::set(names.begin(), names.end())) {
     const std::string path = std::string(folder_in(prefix)) + name;
     listing_.note(path);

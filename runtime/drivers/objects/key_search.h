@@ -4,6 +4,7 @@
 // goes on level by level, and only lists the folders that can match, side by side.
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -15,11 +16,15 @@ namespace m31::runtime {
 
 class KeySearch {
  public:
-  KeySearch(BucketListing::Place place, const std::string& key);  // A key that ends in a slash names a table's folder.
+  using Levels = std::map<std::string, std::vector<std::string>>;  // It has the names that begin with each prefix.
+
+  // A key that ends in a slash names a table's folder. The known levels are not listed again.
+  KeySearch(BucketListing::Place place, const std::string& key, Levels known);
 
   TableListing run(NativeFibril& self, IoThread& io);                       // It is called once.
   std::vector<ListedObject> take_matches() { return std::move(matches_); }  // They are in the order of their keys.
   const ListedObject& match(std::size_t number) const { return matches_[number]; }
+  Levels take_plain_levels() { return std::move(plain_levels_); }  // These contain no folder of a key.
   Failure none_matches() const;
 
  private:
@@ -36,6 +41,7 @@ class KeySearch {
   const std::string written_;
   const PathPattern pattern_;
   const bool is_folder_;
+  Levels plain_levels_;
   TableListing listing_;
   std::vector<Branch> branches_;
   std::vector<ListedObject> matches_, literal_;

@@ -74,8 +74,11 @@ class BucketStorage final : public TableStorage {
   }
 
  private:
-  TableListing list() override {
-    search_ = std::make_unique<KeySearch>(place_, address_.key);
+  TableListing list() override { return search({}); }
+  TableListing list_after_update() override { return search(search_->take_plain_levels()); }
+
+  TableListing search(KeySearch::Levels known) {
+    search_ = std::make_unique<KeySearch>(place_, address_.key, std::move(known));
     return search_->run(self_, io_);
   }
 

@@ -54,7 +54,9 @@ class TableSearch {
 
   ChosenFiles run() {
     for (unsigned listings = 1, changes = 0;; ++listings) {
-      const Names earlier_paths = std::exchange(listing_, storage_.list()).paths;
+      const bool is_confirmation = listings > 1 && obstacle_.empty();
+      const Names earlier_paths =
+          std::exchange(listing_, is_confirmation ? storage_.list_after_update() : storage_.list()).paths;
       const bool was_being_updated = std::exchange(is_being_updated_, false);
       if (listing_.is_single_file) return {.numbers = {0}};
       chosen_ = {};

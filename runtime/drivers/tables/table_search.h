@@ -39,6 +39,8 @@ class TableStorage {
   static constexpr std::size_t read_bytes_max = std::size_t{1} << 30;
 
   virtual TableListing list() = 0;
+  // It only has to find what an update may have added since the last listing, which are files in the folders of keys.
+  virtual TableListing list_after_update() { return list(); }
   // Returns for each prefix the entries of its folder that begin with it, or none if that may not be listed.
   virtual std::vector<Names> names_with(const Names& prefixes) = 0;
   virtual std::vector<std::string> read(const Names& paths) = 0;  // It calls `count_read` before it keeps any bytes.
