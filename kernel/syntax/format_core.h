@@ -81,7 +81,6 @@ class Layout {
   std::vector<Bracket> brackets_;
   std::string out_;
   unsigned line_indent_ = 0;
-  std::size_t line_first_ = 0;
 };
 
 }  // namespace m31::syntax

@@ -3,6 +3,7 @@
 
 #include "kernel/syntax/format.h"
 #include "kernel/syntax/format_core.h"
+#include "kernel/syntax/parser_core.h"
 
 namespace m31::syntax {
 
@@ -12,12 +13,6 @@ constexpr unsigned step = 2;
 constexpr unsigned step_after_operator = 4;   // apart from the block that may follow
 
 bool is_end_of_line_opener(Tok kind) { return kind == Tok::colon || kind == Tok::fat_arrow; }
-bool begins_continuation(Tok kind) {
-  return kind == Tok::bar || kind == Tok::dot || kind == Tok::safe_dot || kind == Tok::comma;
-}
-bool continues_block(Tok kind) {
-  return kind == Tok::word_else_ || kind == Tok::word_elif_ || kind == Tok::word_catch_ || kind == Tok::word_finally_;
-}
 
 }  // namespace
 
@@ -79,10 +74,10 @@ unsigned Layout::indent_of(std::size_t at) {
   }
   const Block& block = blocks_.back();
   if (brackets_.size() > block.brackets) {
-    if (left && continues_block(piece.kind)) return opener_indent;
+    if (left && continues_a_block(piece.kind)) return opener_indent;
     return inside(brackets_.back(), at);
   }
-  if (begins_continuation(piece.kind)) return left ? block.indent : block.indent + step;
+  if (continues_a_line(piece.kind)) return left ? block.indent : block.indent + step;
   if (before == Tok::assign || before == Tok::assign_op) return block.indent + step;
   if (is_binary_operator(pieces_, at - 1) || pieces_[at - 1].kind == Tok::comma) return block.indent + step_after_operator;
   return block.indent;
@@ -172,7 +167,6 @@ std::string Layout::write() {
     const unsigned indent = indent_of(first);
     comments_above(first, before, indent);
     line_indent_ = indent;
-    line_first_ = first;
     std::size_t end = line_end(first);
     if (may_break_)
       if (const std::size_t at = break_of(first, end, indent); at > 0) {

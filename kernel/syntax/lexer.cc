@@ -83,13 +83,8 @@ Lexer::Lexer(const SourcePtr& source, Arena& arena, Lexed& out)
 void Lexer::error(std::uint32_t begin, std::uint32_t end, std::string message, std::string advice,
                   std::vector<Edit> edits) {
   if (out_.diagnostics.size() >= diagnostics_max) return;
-  Diagnostic diagnostic;
-  diagnostic.source = source_;
-  diagnostic.span = {begin, end};
-  diagnostic.message = std::move(message);
-  diagnostic.advice = std::move(advice);
-  diagnostic.edits = std::move(edits);
-  out_.diagnostics.push_back(std::move(diagnostic));
+  out_.diagnostics.push_back(
+      {.source = source_, .span = {begin, end}, .message = std::move(message), .advice = std::move(advice), .edits = std::move(edits)});
 }
 
 Token& Lexer::push(Tok kind, std::uint32_t begin) {

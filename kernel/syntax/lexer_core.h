@@ -70,7 +70,6 @@ class Lexer {
   bool at_quote(const StringForm& form) const;
 
   char peek(std::uint32_t ahead = 0) const { return at_ + ahead < size_ ? text_[at_ + ahead] : '\0'; }
-  bool ends_at(std::uint32_t offset) const { return offset >= size_; }
   std::string_view slice(std::uint32_t begin, std::uint32_t end) const { return text_.substr(begin, end - begin); }
 
   SourcePtr source_;

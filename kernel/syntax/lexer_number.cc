@@ -3,6 +3,7 @@
 #include <charconv>
 #include <cmath>
 
+#include "kernel/base/strings.h"
 #include "kernel/syntax/lexer_core.h"
 
 namespace m31::syntax {
@@ -82,10 +83,7 @@ void Lexer::based_number(unsigned base) {
   for (; at_ < size_ && is_name_char(text_[at_]); ++at_) {
     char c = text_[at_];
     if (c == '_') continue;
-    unsigned digit = is_digit(c) ? static_cast<unsigned>(c - '0')
-                     : (c >= 'a' && c <= 'f') ? static_cast<unsigned>(c - 'a' + 10)
-                     : (c >= 'A' && c <= 'F') ? static_cast<unsigned>(c - 'A' + 10)
-                                              : 99;
+    const auto digit = static_cast<unsigned>(hex_digit(c));   // Any other character exceeds every base.
     if (digit >= base) {
       wrong = true;
       continue;

@@ -90,13 +90,8 @@ std::string Parser::found() const {
 
 Diagnostic* Parser::mistake(Span span, std::string message, std::string advice, std::vector<Edit> edits) {
   if (panic_) return nullptr;
-  Diagnostic diagnostic;
-  diagnostic.source = source_;
-  diagnostic.span = span;
-  diagnostic.message = std::move(message);
-  diagnostic.advice = std::move(advice);
-  diagnostic.edits = std::move(edits);
-  diagnostics.push_back(std::move(diagnostic));
+  diagnostics.push_back(
+      {.source = source_, .span = span, .message = std::move(message), .advice = std::move(advice), .edits = std::move(edits)});
   return &diagnostics.back();
 }
 
@@ -271,10 +266,7 @@ void merge(std::vector<Diagnostic>& all, std::vector<Diagnostic> parsed, std::ui
 Parsed parse(SourcePtr source) {
   Parsed result;
   if (source->text().size() >= 0x7fff'0000u) {
-    Diagnostic diagnostic;
-    diagnostic.source = source;
-    diagnostic.message = "the program is larger than 2 GiB";
-    result.diagnostics.push_back(std::move(diagnostic));
+    result.diagnostics.push_back({.source = source, .message = "the program is larger than 2 GiB"});
     return result;
   }
   auto tree = std::make_shared<Tree>();

@@ -121,15 +121,14 @@ class Parser {
   Node* make(Kind kind, Span span, std::string_view text = {}, std::span<const Node* const> kids = {});
   Node* make(Kind kind, Span span, std::string_view text, std::initializer_list<const Node*> kids);
   const Node* none() const { return none_; }
-  const Node* or_none(const Node* node) const { return node ? node : none_; }
   Span from(std::uint32_t first_token) const;                // first_token .. the last one read
-  static Span join(Span a, Span b) { return {a.begin, b.end}; }
   std::string_view doc_of(std::uint32_t token) const;
 
   // --- layout of brackets and blocks (parser_layout.cc)
   void open_bracket();                                       // at an opener: reads it
   bool close_bracket(std::string_view wanted);               // reads the closer, or says what was wanted
   bool next_item(Tok closer);                                // after an item: reads a comma; false at the closer
+  bool bracketed_items(Items& out, const Node* (Parser::*item)(), Tok closer = Tok::close_paren);   // It starts at the opener.
   std::uint32_t block_column() const;
   bool push_block(std::string_view opener);
   void pop_block(std::uint32_t column);
@@ -204,7 +203,6 @@ class Parser {
   const Node* member(const Node* object, std::uint32_t first);
   const Node* subscript(const Node* object, std::uint32_t first);
   void python_slice(std::uint32_t first);
-  void arguments(Items& out);
   const Node* argument();
   const Node* primary();
   Node* literal();                        // a number, duration, string or bytes without holes, True False None
@@ -244,7 +242,6 @@ class Parser {
   const Node* fn();
   const Node* type_decl();
   const Node* alternative();
-  void parameters(Items& out);
   const Node* parameter();
   const Node* type_parameters();
   const Node* uses();

@@ -19,23 +19,11 @@ const Node* Parser::lambda() {
     advance();
     kids.push_back(make(Kind::param, from(first), name, {none(), none(), none()}));
   } else {
-    parameters(kids);
+    bracketed_items(kids, &Parser::parameter);
   }
   if (!expect(Tok::fat_arrow, " after the parameters")) return none();
   kids.push_back(arm_body("`=>`"));
   return make(Kind::lambda, from(first), {}, kids);
-}
-
-// At `(`.
-void Parser::parameters(Items& out) {
-  Keep keep(*this);
-  open_bracket();
-  bracket_mode();
-  while (!panic_ && !see(Tok::close_paren)) {
-    out.push_back(parameter());
-    if (!next_item(Tok::close_paren)) break;
-  }
-  close_bracket("`,` or `)`");
 }
 
 // ["var"] name [":" type] ["=" expr]  or  a pattern that takes the argument apart
@@ -128,7 +116,7 @@ const Node* Parser::fn() {
   }
   std::uint32_t list = at_;
   Items params;
-  parameters(params);
+  bracketed_items(params, &Parser::parameter);
   const Node* param_list = make(Kind::param_list, panic_ ? Span{} : from(list), {}, params);
   const Node* result = take(Tok::arrow) ? type() : none();
   const Node* effects = uses();
@@ -174,15 +162,8 @@ const Node* Parser::alternative() {
   std::uint32_t first = at_;
   std::string_view name = token().text;
   advance();
-  Keep keep(*this);
-  open_bracket();
-  bracket_mode();
   Items fields;
-  while (!panic_ && !see(Tok::close_paren)) {
-    fields.push_back(type_field());
-    if (!next_item(Tok::close_paren)) break;
-  }
-  close_bracket("`,` or `)`");
+  bracketed_items(fields, &Parser::type_field);
   return make(Kind::type_ctor, panic_ ? Span{} : from(first), name, fields);
 }
 

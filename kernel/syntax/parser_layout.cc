@@ -43,6 +43,17 @@ bool Parser::close_bracket(std::string_view wanted) {
   return true;
 }
 
+bool Parser::bracketed_items(Items& out, const Node* (Parser::*item)(), Tok closer) {
+  Keep keep(*this);
+  open_bracket();
+  bracket_mode();
+  while (!panic_ && !see(closer)) {
+    out.push_back((this->*item)());
+    if (!next_item(closer)) break;
+  }
+  return close_bracket(closer == Tok::close_paren ? "`,` or `)`" : "`,` or `}`");
+}
+
 bool Parser::next_item(Tok closer) {
   if (panic_ || see(closer)) return false;
   if (take(Tok::comma)) return !see(closer);

@@ -23,7 +23,7 @@ const Node* Parser::postfix_of(const Node* node, std::uint32_t first) {
         break;
       case Tok::open_paren: {
         Items kids{node};
-        arguments(kids);
+        bracketed_items(kids, &Parser::argument);
         node = make(Kind::call, from(first), {}, kids);
         break;
       }
@@ -57,7 +57,7 @@ const Node* Parser::member(const Node* object, std::uint32_t first) {
   advance();
   if (see(Tok::open_paren)) {
     Items kids{object};
-    arguments(kids);
+    bracketed_items(kids, &Parser::argument);
     Node* made = make(Kind::method_call, from(first), name, kids);
     made->number = safe;
     return made;
@@ -119,18 +119,6 @@ void Parser::python_slice(std::uint32_t first) {
     edits.push_back({span, ".."});
   }
   error(span, "slices use `..`, not `:`", advice, std::move(edits));
-}
-
-// At `(`.
-void Parser::arguments(Items& out) {
-  Keep keep(*this);
-  open_bracket();
-  bracket_mode();
-  while (!panic_ && !see(Tok::close_paren)) {
-    out.push_back(argument());
-    if (!next_item(Tok::close_paren)) break;
-  }
-  close_bracket("`,` or `)`");
 }
 
 const Node* Parser::argument() {

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "kernel/syntax/parser_core.h"
+#include "kernel/syntax/shape.h"
 #include "kernel/syntax/targets.h"
 
 namespace m31::syntax {
@@ -24,18 +25,7 @@ const Node* Parser::statement() {
 
 // `fn`, jumps and the like are statements themselves; other expressions are wrapped.
 const Node* Parser::as_statement(const Node* node) {
-  switch (node->kind) {
-    case Kind::fn:
-    case Kind::type_decl:
-    case Kind::import:
-    case Kind::return_:
-    case Kind::raise:
-    case Kind::break_:
-    case Kind::continue_:
-      return node;
-    default:
-      return make(Kind::expr_stmt, node->span, {}, {node});
-  }
+  return is_bare_statement(node->kind) ? node : make(Kind::expr_stmt, node->span, {}, {node});
 }
 
 const Node* Parser::statement_of_expression(std::uint32_t first, std::string_view doc) {

@@ -42,15 +42,8 @@ const Node* Parser::type_atom() {
       node = type_function();
       break;
     case Tok::open_brace: {
-      Keep keep(*this);
-      open_bracket();
-      bracket_mode();
       Items fields;
-      while (!panic_ && !see(Tok::close_brace)) {
-        fields.push_back(type_field());
-        if (!next_item(Tok::close_brace)) break;
-      }
-      if (!close_bracket("`,` or `}`")) return none();
+      if (!bracketed_items(fields, &Parser::type_field, Tok::close_brace)) return none();
       node = make(Kind::type_record, from(first), {}, fields);
       break;
     }
@@ -164,16 +157,7 @@ const Node* Parser::type_function() {
     return none();
   }
   Items types;
-  {
-    Keep keep(*this);
-    open_bracket();
-    bracket_mode();
-    while (!panic_ && !see(Tok::close_paren)) {
-      types.push_back(type());
-      if (!next_item(Tok::close_paren)) break;
-    }
-    if (!close_bracket("`,` or `)`")) return none();
-  }
+  if (!bracketed_items(types, &Parser::type)) return none();
   if (!expect(Tok::arrow, " before the function type's result")) return none();
   types.push_back(type_atom());
   bool effects = see_name("uses");

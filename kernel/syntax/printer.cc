@@ -3,38 +3,21 @@
 #include <cstring>
 
 #include "kernel/syntax/printer_core.h"
+#include "kernel/syntax/shape.h"
 
 namespace m31::syntax {
 
 void Printer::root(const Node& node) {
-  switch (node.kind) {
-    case Kind::program:
-      for (const Node* each : node.kids) line(*each);
-      break;
-    case Kind::expr_stmt:
-    case Kind::assign:
-    case Kind::multi_assign:
-    case Kind::typed_assign:
-    case Kind::command:
-    case Kind::assert_:
-    case Kind::test:
-    case Kind::fn:
-    case Kind::type_decl:
-    case Kind::import:
-    case Kind::return_:
-    case Kind::raise:
-    case Kind::break_:
-    case Kind::continue_:
-      line(node);
-      break;
-    default:
-      if (name_of(node.kind).starts_with("type_"))
-        type(node, false);
-      else if (name_of(node.kind).starts_with("pat_"))
-        pattern(node, false);
-      else
-        expression(node, open_end);
-  }
+  if (node.is(Kind::program))
+    for (const Node* each : node.kids) line(*each);
+  else if (is_statement(node.kind))
+    line(node);
+  else if (name_of(node.kind).starts_with("type_"))
+    type(node, false);
+  else if (name_of(node.kind).starts_with("pat_"))
+    pattern(node, false);
+  else
+    expression(node, open_end);
 }
 
 void Printer::newline() {
@@ -108,10 +91,7 @@ void Printer::statement(const Node& node, bool begins_line) {
     case Kind::multi_assign: {
       bool bracket = brackets_ > 0 || node.size() == 2;
       if (bracket) out += '(';
-      for (std::size_t i = 0; i + 1 < node.size(); ++i) {
-        if (i) out += ", ";
-        expression(node[i], postfix_level);
-      }
+      list(node.kids.first(node.size() - 1), [&](const Node& each) { expression(each, postfix_level); });
       if (bracket) out += node.size() == 2 ? ",)" : ")";
       out += " = ";
       expression(node[node.size() - 1], open_end);
@@ -189,7 +169,7 @@ void Printer::control(const Node& node) {
       return type_declaration(node);
     case Kind::import:
       out += "import ";
-      return list(node.kids, 0, [&](const Node& each) { out += each.text; });
+      return list(node.kids, [&](const Node& each) { out += each.text; });
     case Kind::return_:
     case Kind::raise:
       out += node.is(Kind::return_) ? "return" : "raise";

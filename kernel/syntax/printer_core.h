@@ -74,13 +74,21 @@ class Printer {
   void type(const Node& node, bool tight);
   void pattern(const Node& node, bool tight);
 
-  // Separated by commas, from the kid with index `from` on.
   template <class Each>
-  void list(std::span<const Node* const> kids, std::size_t from, Each each) {
-    for (std::size_t i = from; i < kids.size(); ++i) {
-      if (i > from) out += ", ";
+  void list(std::span<const Node* const> kids, Each each, std::string_view separator = ", ") {
+    for (std::size_t i = 0; i < kids.size(); ++i) {
+      if (i > 0) out += separator;
       each(*kids[i]);
     }
+  }
+
+  template <class Each>
+  void bracketed_list(char opener, std::span<const Node* const> kids, std::string_view closer, Each each) {
+    out += opener;
+    ++brackets_;
+    list(kids, each);
+    --brackets_;
+    out += closer;
   }
 
   unsigned indent_ = 0;

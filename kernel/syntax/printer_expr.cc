@@ -3,6 +3,7 @@
 
 #include "kernel/syntax/lexer_core.h"
 #include "kernel/syntax/printer_core.h"
+#include "kernel/syntax/shape.h"
 
 namespace m31::syntax {
 
@@ -59,20 +60,7 @@ Printer::Level Printer::level_of(const Node& node) {
   }
 }
 
-bool Printer::needs_brackets(const Node& node) {
-  switch (node.kind) {
-    case Kind::fn:
-    case Kind::type_decl:
-    case Kind::import:
-    case Kind::return_:
-    case Kind::raise:
-    case Kind::break_:
-    case Kind::continue_:
-      return true;
-    default:
-      return is_block(node.kind);
-  }
-}
+bool Printer::needs_brackets(const Node& node) { return is_bare_statement(node.kind) || is_block(node.kind); }
 
 void Printer::expression(const Node& node, Level place) {
   if (node.kind != Kind::type_decl && name_of(node.kind).starts_with("type_")) return type(node, place > pipe_level);
@@ -83,11 +71,7 @@ void Printer::expression(const Node& node, Level place) {
     --brackets_;
     out += ')';
   } else if (level_of(node) < place) {
-    out += '(';
-    ++brackets_;
-    bare(node);
-    --brackets_;
-    out += ')';
+    bracketed(node);
   } else {
     bare(node);
   }
@@ -167,11 +151,7 @@ void Printer::bare(const Node& node) {
       return arguments(node);
     case Kind::index:
       expression(node[0], postfix_level);
-      out += '[';
-      ++brackets_;
-      list(node.kids, 1, [&](const Node& each) { expression(each, pipe_level); });
-      --brackets_;
-      out += ']';
+      bracketed_list('[', node.kids.subspan(1), "]", [&](const Node& each) { expression(each, pipe_level); });
       return;
     case Kind::slice:
       expression(node[0], postfix_level);
@@ -207,29 +187,16 @@ void Printer::bare(const Node& node) {
       out += " | ";
       return pipe_callee(node[1]);
     case Kind::tuple:
-      out += '(';
-      ++brackets_;
-      list(node.kids, 0, [&](const Node& each) { expression(each, pipe_level); });
-      --brackets_;
-      out += node.size() == 1 ? ",)" : ")";
+      bracketed_list('(', node.kids, node.size() == 1 ? ",)" : ")", [&](const Node& each) { expression(each, pipe_level); });
       return;
     case Kind::list:
     case Kind::map:
-      out += '[';
-      ++brackets_;
-      list(node.kids, 0, [&](const Node& each) { item(each); });
-      if (node.is(Kind::map) && node.size() == 0) out += ':';
-      --brackets_;
-      out += ']';
+      bracketed_list('[', node.kids, node.is(Kind::map) && node.size() == 0 ? ":]" : "]", [&](const Node& each) { item(each); });
       return;
     case Kind::comprehension:
       return comprehension(node);
     case Kind::record:
-      out += '{';
-      ++brackets_;
-      list(node.kids, 0, [&](const Node& each) { item(each); });
-      --brackets_;
-      out += '}';
+      bracketed_list('{', node.kids, "}", [&](const Node& each) { item(each); });
       return;
     case Kind::unary:
       out += node.text == "not" ? "not " : "-";
@@ -317,11 +284,7 @@ void Printer::pipe_callee(const Node& node) {
 }
 
 void Printer::arguments(const Node& node) {
-  out += '(';
-  ++brackets_;
-  list(node.kids, 1, [&](const Node& each) { item(each); });
-  --brackets_;
-  out += ')';
+  bracketed_list('(', node.kids.subspan(1), ")", [&](const Node& each) { item(each); });
 }
 
 void Printer::item(const Node& node) {
@@ -380,11 +343,7 @@ void Printer::lambda(const Node& node) {
   if (plain) {
     out += node[0].text;
   } else {
-    out += '(';
-    ++brackets_;
-    list(node.kids.first(params), 0, [&](const Node& each) { parameter(each); });
-    --brackets_;
-    out += ')';
+    bracketed_list('(', node.kids.first(params), ")", [&](const Node& each) { parameter(each); });
   }
   arrow_body(node[params]);
 }

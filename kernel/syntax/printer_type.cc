@@ -7,11 +7,7 @@ void Printer::function(const Node& node) {
   out += "fn ";
   out += node.text;
   names(node[0]);
-  out += '(';
-  ++brackets_;
-  list(node[1].kids, 0, [&](const Node& each) { parameter(each); });
-  --brackets_;
-  out += ')';
+  bracketed_list('(', node[1].kids, ")", [&](const Node& each) { parameter(each); });
   if (node[2]) {
     out += " -> ";
     type(node[2], false);
@@ -26,9 +22,7 @@ void Printer::function(const Node& node) {
 
 void Printer::names(const Node& node) {
   if (!node) return;
-  out += '[';
-  list(node.kids, 0, [&](const Node& each) { out += each.text; });
-  out += ']';
+  bracketed_list('[', node.kids, "]", [&](const Node& each) { out += each.text; });
 }
 
 void Printer::parameter(const Node& node) {
@@ -54,9 +48,7 @@ void Printer::type_declaration(const Node& node) {
     out += i > 1 ? " | " : " ";
     if (node[i].is(Kind::type_ctor)) {
       out += node[i].text;
-      out += '(';
-      list(node[i].kids, 0, [&](const Node& each) { field(each); });
-      out += ')';
+      bracketed_list('(', node[i].kids, ")", [&](const Node& each) { field(each); });
     } else {
       type(node[i], true);
     }
@@ -77,9 +69,7 @@ void Printer::type(const Node& node, bool tight) {
     case Kind::type_name:
       out += node.text;
       if (node.size()) {
-        out += '[';
-        list(node.kids, 0, [&](const Node& each) { type(each, false); });
-        out += ']';
+        bracketed_list('[', node.kids, "]", [&](const Node& each) { type(each, false); });
       }
       break;
     case Kind::type_optional:
@@ -87,25 +77,18 @@ void Printer::type(const Node& node, bool tight) {
       out += '?';
       break;
     case Kind::type_union:
-      for (std::size_t i = 0; i < node.size(); ++i) {
-        if (i) out += " | ";
-        type(node[i], true);
-      }
+      list(node.kids, [&](const Node& each) { type(each, true); }, " | ");
       break;
     case Kind::type_record:
-      out += '{';
-      list(node.kids, 0, [&](const Node& each) { field(each); });
-      out += '}';
+      bracketed_list('{', node.kids, "}", [&](const Node& each) { field(each); });
       break;
     case Kind::type_tuple:
-      out += '(';
-      list(node.kids, 0, [&](const Node& each) { type(each, false); });
-      out += node.size() == 1 ? ",)" : ")";
+      bracketed_list('(', node.kids, node.size() == 1 ? ",)" : ")", [&](const Node& each) { type(each, false); });
       break;
     case Kind::type_fn: {
       std::size_t params = node.size() - 1 - (node.number ? 1 : 0);
       out += "fn(";
-      list(node.kids.first(params), 0, [&](const Node& each) { type(each, false); });
+      list(node.kids.first(params), [&](const Node& each) { type(each, false); });
       out += ") -> ";
       type(node[params], true);
       if (node.number) {
@@ -146,9 +129,7 @@ void Printer::pattern(const Node& node, bool tight) {
       break;
     case Kind::pat_ctor:
       bare(node[0]);
-      out += '(';
-      list(node.kids, 1, [&](const Node& each) { pattern(each, true); });
-      out += ')';
+      bracketed_list('(', node.kids.subspan(1), ")", [&](const Node& each) { pattern(each, true); });
       break;
     case Kind::pat_field:
       key(node.text);
@@ -156,29 +137,20 @@ void Printer::pattern(const Node& node, bool tight) {
       pattern(node[0], false);
       break;
     case Kind::pat_record:
-      out += '{';
-      list(node.kids, 0, [&](const Node& each) { pattern(each, false); });
-      out += '}';
+      bracketed_list('{', node.kids, "}", [&](const Node& each) { pattern(each, false); });
       break;
     case Kind::pat_tuple:
-      out += '(';
-      list(node.kids, 0, [&](const Node& each) { pattern(each, false); });
-      out += node.size() == 1 ? ",)" : ")";
+      bracketed_list('(', node.kids, node.size() == 1 ? ",)" : ")", [&](const Node& each) { pattern(each, false); });
       break;
     case Kind::pat_list:
-      out += '[';
-      list(node.kids, 0, [&](const Node& each) { pattern(each, false); });
-      out += ']';
+      bracketed_list('[', node.kids, "]", [&](const Node& each) { pattern(each, false); });
       break;
     case Kind::pat_rest:
       out += "...";
       out += node.text;
       break;
     case Kind::pat_or:
-      for (std::size_t i = 0; i < node.size(); ++i) {
-        if (i) out += " | ";
-        pattern(node[i], true);
-      }
+      list(node.kids, [&](const Node& each) { pattern(each, true); }, " | ");
       break;
     default:
       break;

@@ -26,22 +26,6 @@ constexpr bool in_order() {
 }
 static_assert(in_order());
 
-bool is_literal(Kind kind) { return kind >= Kind::int_lit && kind <= Kind::none_lit; }
-
-bool is_type(Kind kind) {
-  switch (kind) {
-    case Kind::type_union:
-    case Kind::type_name:
-    case Kind::type_optional:
-    case Kind::type_record:
-    case Kind::type_tuple:
-    case Kind::type_fn:
-      return true;
-    default:
-      return false;
-  }
-}
-
 bool is_pattern(Kind kind) {
   switch (kind) {
     case Kind::pat_wild:
@@ -54,21 +38,6 @@ bool is_pattern(Kind kind) {
     case Kind::pat_tuple:
     case Kind::pat_list:
     case Kind::pat_or:
-      return true;
-    default:
-      return false;
-  }
-}
-
-bool is_bare_statement(Kind kind) {
-  switch (kind) {
-    case Kind::fn:
-    case Kind::type_decl:
-    case Kind::import:
-    case Kind::return_:
-    case Kind::raise:
-    case Kind::break_:
-    case Kind::continue_:
       return true;
     default:
       return false;
@@ -116,17 +85,6 @@ bool is_expression(Kind kind) {
   }
 }
 
-bool is_statement(Kind kind) {
-  return is_bare_statement(kind) || kind == Kind::expr_stmt || kind == Kind::assign || kind == Kind::multi_assign ||
-         kind == Kind::typed_assign || kind == Kind::command || kind == Kind::assert_ || kind == Kind::test;
-}
-
-bool is_place(const Node& node) {
-  const Node* at = &node;
-  while ((at->is(Kind::member) || at->is(Kind::index)) && at->size() > 0) at = at->kids[0];
-  return at->is(Kind::name);
-}
-
 bool fits(char letter, const Node& node) {
   Kind kind = node.kind;
   switch (letter) {
@@ -153,7 +111,7 @@ bool fits(char letter, const Node& node) {
     case 'n':
       return kind == Kind::name;
     case 'v':
-      return kind == Kind::name || (kind == Kind::member && is_place(node));
+      return kind == Kind::name || (kind == Kind::member && is_target(node));
     case 'a':
       return is_expression(kind) || kind == Kind::named_arg || kind == Kind::spread;
     case 'l':
@@ -271,6 +229,42 @@ bool payload_fits(const Node& node) {
 }
 
 }  // namespace
+
+bool is_literal(Kind kind) { return kind >= Kind::int_lit && kind <= Kind::none_lit; }
+
+bool is_type(Kind kind) {
+  switch (kind) {
+    case Kind::type_union:
+    case Kind::type_name:
+    case Kind::type_optional:
+    case Kind::type_record:
+    case Kind::type_tuple:
+    case Kind::type_fn:
+      return true;
+    default:
+      return false;
+  }
+}
+
+bool is_bare_statement(Kind kind) {
+  switch (kind) {
+    case Kind::fn:
+    case Kind::type_decl:
+    case Kind::import:
+    case Kind::return_:
+    case Kind::raise:
+    case Kind::break_:
+    case Kind::continue_:
+      return true;
+    default:
+      return false;
+  }
+}
+
+bool is_statement(Kind kind) {
+  return is_bare_statement(kind) || kind == Kind::expr_stmt || kind == Kind::assign || kind == Kind::multi_assign ||
+         kind == Kind::typed_assign || kind == Kind::command || kind == Kind::assert_ || kind == Kind::test;
+}
 
 const Shape& shape_of(Kind kind) { return shapes[static_cast<unsigned>(kind)]; }
 

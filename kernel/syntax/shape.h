@@ -23,6 +23,11 @@ inline constexpr unsigned kind_count = 0
 #undef NODE
     ;
 
+bool is_literal(Kind kind);
+bool is_type(Kind kind);
+bool is_bare_statement(Kind kind);   // A declaration or a jump is a statement without an expr_stmt around it.
+bool is_statement(Kind kind);
+
 // Has this node the children and the payload of its kind? Looks one level deep.
 bool well_formed(const Node& node);
 
