@@ -5,6 +5,7 @@
 #include <unordered_set>
 
 #include "kernel/code/expr_builder.h"
+#include "kernel/types/reached_functions.h"
 
 namespace m31::types {
 
@@ -94,11 +95,7 @@ void let_closures_bring_variables(Checker& checker, std::span<Instance* const> r
 }
 
 void VariablesOfClosures::add_cell(core::FnInstance& cell) {
-  std::vector<const core::FnInstance*> reached{&cell};
-  std::unordered_set<const core::FnInstance*> seen{&cell};
-  for (std::size_t i = 0; i < reached.size(); ++i)
-    for (const core::FnInstance* callee : reached[i]->callees)
-      if (seen.insert(callee).second) reached.push_back(callee);
+  const std::vector<const core::FnInstance*> reached = functions_reached_by(cell);
   std::unordered_set<const Type*> plain;
   const auto receives = [&](const core::FnInstance* each) {
     return each->body && may_receive_closure(*each->body, plain);

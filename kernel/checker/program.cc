@@ -47,12 +47,7 @@ std::shared_ptr<const syntax::Tree> as_help(const std::shared_ptr<const syntax::
   made->text = tree;
   Arena& arena = made->tree.arena;
   const auto node = [&](Kind kind, std::string_view text, std::vector<const Node*> kids) {
-    Node* each = arena.make<Node>();
-    each->kind = kind;
-    each->span = asked.span;
-    each->text = text;
-    each->kids = arena.copy(kids);
-    return each;
+    return arena.make<Node>(Node{.kind = kind, .span = asked.span, .text = text, .kids = arena.copy(kids)});
   };
   std::vector<const Node*> call{node(Kind::name, "help", {})};
   if (subject) call.push_back(subject);

@@ -7,20 +7,9 @@
 #include "kernel/shipping/cell_needs.h"
 #include "kernel/shipping/piece_formats.h"
 #include "kernel/syntax/placed_tree.h"
+#include "kernel/types/reached_functions.h"
 
 namespace m31::shipping {
-namespace {
-
-std::vector<const core::FnInstance*> functions_reached_by(const core::FnInstance& cell) {
-  std::vector<const core::FnInstance*> reached{&cell};
-  std::unordered_set<const core::FnInstance*> seen{&cell};
-  for (std::size_t i = 0; i < reached.size(); ++i)
-    for (const core::FnInstance* callee : reached[i]->callees)
-      if (seen.insert(callee).second) reached.push_back(callee);
-  return reached;
-}
-
-}  // namespace
 
 class Packer::CellPacker {
  public:

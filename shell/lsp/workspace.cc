@@ -12,6 +12,7 @@
 #include "kernel/checker/module_loader.h"
 #include "kernel/syntax/parser.h"
 #include "kernel/types/core.h"
+#include "kernel/types/reached_functions.h"
 #include "shell/lsp/overlaid.h"
 
 namespace m31::shell {
@@ -52,14 +53,9 @@ Checks check(const SourcePtr& source, types::Environment environment, types::Mod
   Checks found;
   for (const syntax::Diagnostic& each : checked.diagnostics)
     if (each.severity == syntax::Severity::error) found.errors.push_back(each.message);
-  std::vector<const core::FnInstance*> reached;
-  if (checked.cell) reached.push_back(checked.cell);
-  std::set<const core::FnInstance*> seen(reached.begin(), reached.end());
-  for (std::size_t i = 0; i < reached.size(); ++i) {
-    if (reached[i]->body) found.asks_any |= asks_any(*reached[i]->body, name);
-    for (const core::FnInstance* each : reached[i]->callees)
-      if (seen.insert(each).second) reached.push_back(each);
-  }
+  if (!checked.cell) return found;
+  for (const core::FnInstance* each : functions_reached_by(*checked.cell))
+    if (each->body) found.asks_any |= asks_any(*each->body, name);
   return found;
 }
 

@@ -120,8 +120,7 @@ Expr* Inference::apply_template(Expr* callee, const Template& called, std::vecto
       if (!called.captures.empty()) {
         before.push_back(copy_to_temp(callee, local));
         for (std::size_t i = 0; i < called.captures.size(); ++i) {
-          Expr* part = make(Op::field, called.captures[i].type, node.span, {read_local(local, callee->type, node.span)});
-          part->index = static_cast<std::uint32_t>(i);
+          Expr* part = read_field(read_local(local, callee->type, node.span), i, called.captures[i].type);
           Var* var = declare(called.captures[i].name, called.captures[i].type, node.span, Var::Origin::pattern);
           before.push_back(set_local(var->local, part, node.span));
         }
@@ -221,9 +220,7 @@ Expr* Inference::apply_template(Expr* callee, const Template& called, std::vecto
       if (direct) {
         kids.push_back(const_cast<Expr*>(callee->kids[i]));
       } else {
-        Expr* part = make(Op::field, called.captures[i].type, node.span, {read_local(local, callee->type, node.span)});
-        part->index = static_cast<std::uint32_t>(i);
-        kids.push_back(part);
+        kids.push_back(read_field(read_local(local, callee->type, node.span), i, called.captures[i].type));
       }
       params.push_back(called.captures[i].type);
     }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "kernel/checker/infer/inference.h"
+#include "kernel/syntax/shape.h"
 
 namespace m31::types {
 
@@ -18,13 +19,6 @@ bool stands_where_it_is_read(const Node& node) {
   const auto all = [](std::span<const Node* const> nodes) { return std::all_of(nodes.begin(), nodes.end(), [](const Node* each) { return stands_where_it_is_read(*each); }); };
   switch (node.kind) {
     case Kind::none:
-    case Kind::int_lit:
-    case Kind::float_lit:
-    case Kind::duration_lit:
-    case Kind::string_lit:
-    case Kind::bytes_lit:
-    case Kind::bool_lit:
-    case Kind::none_lit:
     case Kind::name:
     case Kind::index:                    // List[Int]
     case Kind::optional:
@@ -42,7 +36,7 @@ bool stands_where_it_is_read(const Node& node) {
     case Kind::binary:
     case Kind::unary:
     case Kind::range: return all(node.kids);
-    default: return false;
+    default: return syntax::is_literal(node.kind);
   }
 }
 

@@ -240,9 +240,7 @@ Expr* Inference::close(Expr* value, const Type* fn_type, Span span, const std::v
       args[i].value = in.read_local(static_cast<std::uint32_t>(i), fn_type->args[i], span);
       args[i].span = span;
     }
-    syntax::Node* node = checker.arena.make<syntax::Node>();
-    node->kind = Kind::call;
-    node->span = span;
+    syntax::Node* node = checker.arena.make<syntax::Node>(syntax::Node{.kind = Kind::call, .span = span});
     Expr* called = in.apply(callee, args, *node, span);
     if (vars.is_open(result)) vars.unify(called->type, result);
     const Type* wanted = vars.zonk(result);
@@ -277,9 +275,7 @@ Expr* Inference::close(Expr* value, const Type* fn_type, Span span, const std::v
     } else {
       before.push_back(copy_to_temp(value, local_index));
       for (std::size_t i = 0; i < closed.captures.size(); ++i) {
-        Expr* part = make(Op::field, closed.captures[i].type, span, {read_local(local_index, from, span)});
-        part->index = static_cast<std::uint32_t>(i);
-        captured.push_back(part);
+        captured.push_back(read_field(read_local(local_index, from, span), i, closed.captures[i].type));
       }
     }
   }

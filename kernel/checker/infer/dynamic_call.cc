@@ -189,9 +189,7 @@ bool Inference::add_way_entry(core::Way& to, Instance& closure, const Template& 
       const Type* type = way.types[param];
       return in.if_expr(is_given, given(param, type), in.coerce(fallback, type, span), type, span);
     };
-    syntax::Node* node = checker.arena.make<syntax::Node>();
-    node->kind = Kind::call;
-    node->span = span;
+    syntax::Node* node = checker.arena.make<syntax::Node>(syntax::Node{.kind = Kind::call, .span = span});
     Expr* result = in.apply_template(callee, way.def ? one : called, args, *node, span);
     to.type = fn_of(way.types, vars.runtime(vars.zonk(result->type)), {});
     if (to.type->args.back()->kind != TypeKind::none) return in.coerce(result, any, span);
@@ -242,8 +240,7 @@ Expr* Inference::close_within(Expr* value, Span span) {
   std::vector<Expr*> parts, before{copy_to_temp(value, local)};
   std::vector<const Type*> types;
   for (std::size_t i = 0; i < type->args.size(); ++i) {
-    Expr* part = make(Op::field, type->args[i], span, {read_local(local, type, span)});
-    part->index = static_cast<std::uint32_t>(i);
+    Expr* part = read_field(read_local(local, type, span), i, type->args[i]);
     parts.push_back(close_within(part, span));
     types.push_back(vars.resolve(parts.back()->type));
     if (types.back()->kind == TypeKind::never) return poison(span);

@@ -321,8 +321,7 @@ Expr* Inference::infer_multi_assign(const Node& node) {
     if (type->kind == TypeKind::never || (held && refuse_int_division(*this, target.span, held->type, *value->kids[i], value_node.span))) {
       part = poison(target.span);
     } else {
-      part = make(Op::field, type->args[i], target.span, {read_local(local, type, target.span)});
-      part->index = static_cast<std::uint32_t>(i);
+      part = read_field(read_local(local, type, target.span), i, type->args[i]);
     }
     parts.push_back(assign_target(*this, target, part));
   }

@@ -273,8 +273,7 @@ Expr* Inference::infer_record(const Node& node, const Type* expected) {
       std::span<const std::string_view> fields = declared ? type->constructors[0].fields : type->names;
       std::span<const Type* const> types = declared ? type->constructors[0].types : type->args;
       for (std::size_t i = 0; i < fields.size(); ++i) {
-        Expr* part = make(Op::field, types[i], each->span, {read_local(local, type, each->span)});
-        part->index = static_cast<std::uint32_t>(i);
+        Expr* part = read_field(read_local(local, type, each->span), i, types[i]);
         auto at = std::find(names.begin(), names.end(), fields[i]);
         if (at == names.end()) {
           names.push_back(fields[i]);

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "kernel/base/strings.h"
 #include "kernel/checker/infer/column_advice.h"
 #include "kernel/checker/infer/foreign_calls.h"
 #include "kernel/checker/infer/inference.h"
@@ -171,31 +172,21 @@ Expr* Inference::member_of(Expr* object, std::string_view name, const Node& node
     Expr* part = any_word("any.field", basic(TypeKind::any), node.span, {object, string_const(name, name_span)});
     if (name == "message" && node.size() > 0 && node[0].is(Kind::name))
       if (Var* var = lookup(node[0].text); var && var->is_caught) {
-        Expr* text = make(Op::cast, basic(TypeKind::string), node.span, {part});
-        return text;
+        return make(Op::cast, basic(TypeKind::string), node.span, {part});
       }
     return part;
   }
   int index = field_index(type, name);
+  if (index >= 0) {
+    Expr* expr = make(Op::field, type_of_field(type, name), node.span, {object});
+    expr->index = static_cast<std::uint32_t>(index);
+    return expr;
+  }
   std::vector<std::string> names;
   if (type->kind == TypeKind::record) {
     for (std::string_view each : type->names) names.emplace_back(each);
-    if (index >= 0) {
-      Expr* expr = make(Op::field, type->args[static_cast<std::size_t>(index)], node.span, {object});
-      expr->index = static_cast<std::uint32_t>(index);
-      return expr;
-    }
-  } else if (type->kind == TypeKind::tuple && index >= 0) {
-    Expr* expr = make(Op::field, type->args[static_cast<std::size_t>(index)], node.span, {object});
-    expr->index = static_cast<std::uint32_t>(index);
-    return expr;
   } else if (type->kind == TypeKind::named && !type->decl->is_sum && !type->constructors.empty()) {
     for (std::string_view each : type->constructors[0].fields) names.emplace_back(each);
-    if (index >= 0) {
-      Expr* expr = make(Op::field, type->constructors[0].types[static_cast<std::size_t>(index)], node.span, {object});
-      expr->index = static_cast<std::uint32_t>(index);
-      return expr;
-    }
   } else if (type->kind == TypeKind::union_) {
     if (field_of_either(type, name)) return part_of_either(object, name, node.span);
     std::string advice = "use `match` with arms such as `x: Type => ..` to handle each of its possible types";
@@ -209,8 +200,7 @@ Expr* Inference::member_of(Expr* object, std::string_view name, const Node& node
   }
   if (const Type* part = data::reply_part_type(type, name)) return native("reply.part", part, node.span, {object});
   // A function without arguments, written as if it were a field.
-  std::vector<Arg> args(1);
-  args[0].value = object;
+  std::vector<Arg> args{{.value = object}};
   Callable callable = visible_functions(*this, name, nullptr, args);
   std::string message = "a value of type " + show(type) + " has no field `" + std::string(name) + "`";
   if (std::string old = about_old_type(type); !old.empty()) return error(name_span, message, std::move(old));
@@ -244,11 +234,7 @@ Expr* Inference::member_of(Expr* object, std::string_view name, const Node& node
       return error(name_span, message, "write `." + word + "()`" + (has_string_keys ? ", or `" + key + "` to look up that key" : or_column), {{name_span, word + "()"}});
   }
   if (!column.empty()) return error(name_span, message, column);
-  if (near.empty() && !names.empty()) {
-    std::string all;
-    for (const std::string& each : names) all += (all.empty() ? "" : ", ") + each;
-    return error(name_span, message, "its fields are " + all);
-  }
+  if (near.empty() && !names.empty()) return error(name_span, message, "its fields are " + listed(names));
   if (near.empty() && has_string_keys && object->span.begin < object->span.end && object->span.end + 1 == name_span.begin) {
     return error(name_span, message, "look up a value in a map by its key: write `" + key + "`", {{{object->span.end, name_span.end}, key}});
   }

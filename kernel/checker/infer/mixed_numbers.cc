@@ -146,9 +146,7 @@ bool Inference::holds_floats_after_all(const Type* container) {
 
 // A List[Int] or List[Int | Float] as a new List[Float].
 Expr* Inference::floats_of(Expr* list) {
-  std::vector<Arg> args(1);
-  args[0].value = list;
-  args[0].span = list->span;
+  std::vector<Arg> args{{.value = list, .span = list->span}};
   Node call;
   call.span = list->span;
   return call_overloads(functions_named("_floats", context, checker.library.find("numbers"), args), args, call,

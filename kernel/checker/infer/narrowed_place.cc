@@ -1,5 +1,7 @@
 #include "kernel/checker/infer/narrowed_place.h"
 
+#include "kernel/checker/infer/group_uses.h"
+
 namespace m31::types {
 
 using syntax::Kind;
@@ -23,9 +25,7 @@ const Node* with_name(Arena& arena, const Node& target, const Node& part, const 
   if (&target == &part) return name;
   std::vector<const Node*> kids(target.kids.begin(), target.kids.end());
   kids[0] = with_name(arena, target[0], part, name);
-  Node* made = arena.make<Node>(target);
-  made->kids = arena.copy(kids);
-  return made;
+  return node_with_kids(arena, target, kids);
 }
 
 struct Hidden {
@@ -37,11 +37,8 @@ Hidden hidden(Inference& in, std::string name, const Type* type, Span at) {
   name += std::to_string(in.hidden_names++);      // not its place in the text: code that came from elsewhere has none
   Var* var = in.declare(name, type, at, Var::Origin::plain);
   in.set_assigned(*var);
-  Node* node = in.checker.arena.make<Node>();
-  node->kind = Kind::name;
-  node->text = in.checker.arena.copy(std::string_view(name));
-  node->span = at;
-  return {var, node};
+  Arena& arena = in.checker.arena;
+  return {var, node_with_kids(arena, {.kind = Kind::name, .span = at, .text = arena.copy(std::string_view(name))}, {})};
 }
 
 }  // namespace

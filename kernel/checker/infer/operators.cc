@@ -82,6 +82,10 @@ std::string advice_for_operands(const Inference& in, std::string_view op, const 
   return "define it: `fn " + std::string(op) + "(a: " + in.show(a) + ", b: " + in.show(b) + ")" + std::string(result) + ": ..`";
 }
 
+std::vector<Arg> operand_args(Expr* left, Expr* right) {
+  return {{.value = left, .span = left->span}, {.value = right, .span = right->span}};
+}
+
 }  // namespace
 
 Expr* Inference::as_condition(Expr* value, const Node& node) {
@@ -129,9 +133,7 @@ Expr* Inference::infer_unary(const Node& node) {
     default: break;
   }
   if (Expr* done = binary_of_either("*", value, int_const(-1, node.span), node, node.span)) return done;
-  std::vector<Arg> args(1);
-  args[0].value = value;
-  args[0].node = &node[0];
+  std::vector<Arg> args{{.node = &node[0], .value = value}};
   Callable callable = functions_named("-", context, nullptr, args);
   if (!callable.empty()) return call_overloads(callable, args, node, node.span);
   if (type->kind == TypeKind::string) return error(node.span, "`-` is not defined on String", "for a descending sort key, write `desc(..)`");
@@ -247,11 +249,7 @@ Expr* Inference::binary(std::string_view op, Expr* left, Expr* right, const Node
                   b->kind == TypeKind::duration;
   const bool dynamic = a->kind == TypeKind::any || b->kind == TypeKind::any;
   if ((declared && !dynamic) || a->kind == TypeKind::union_ || b->kind == TypeKind::union_) {
-    std::vector<Arg> args(2);
-    args[0].value = left;
-    args[1].value = right;
-    args[0].span = left->span;
-    args[1].span = right->span;
+    std::vector<Arg> args = operand_args(left, right);
     Callable callable = functions_named(op, context, nullptr, args);
     if (!callable.empty()) return call_overloads(callable, args, node, span);
   }
@@ -324,12 +322,8 @@ Expr* Inference::binary_any(std::string_view op, Expr* left, Expr* right, const 
   const auto built_in = [&](Expr* a, Expr* b) {
     return any_word("any.binary", any, span, {string_const(operator_text(op, *left, *right), span), coerce(a, any, span), coerce(b, any, span)});
   };
-  std::vector<Arg> args(2);
+  std::vector<Arg> args = operand_args(left, right);
   Expr* sides[] = {left, right};
-  for (std::size_t i = 0; i < 2; ++i) {
-    args[i].value = sides[i];
-    args[i].span = sides[i]->span;
-  }
   Callable callable = functions_named(op, context, nullptr, args);
   for (auto& level : callable.levels) std::erase_if(level, [](const FnDef* def) { return def->context.module->is_library; });
   if (std::all_of(callable.levels.begin(), callable.levels.end(), [](const auto& level) { return level.empty(); })) return built_in(left, right);
@@ -364,11 +358,7 @@ Expr* Inference::compare(std::string_view op, Expr* left, Expr* right, const Nod
       return block_of({keep, prim(each.on_other, boolean, span, {right, read_local(first, a, span)})}, span);
     }
   }
-  std::vector<Arg> args(2);
-  args[0].value = left;
-  args[1].value = right;
-  args[0].span = left->span;
-  args[1].span = right->span;
+  std::vector<Arg> args = operand_args(left, right);
   if (a->kind == TypeKind::any || b->kind == TypeKind::any) return coerce(binary_any(op, left, right, node, span), boolean, span);
   Callable callable = functions_named(op, context, nullptr, args);
   if (!callable.empty()) return call_overloads(callable, args, node, span);
@@ -378,13 +368,10 @@ Expr* Inference::compare(std::string_view op, Expr* left, Expr* right, const Nod
 
 // A program's own `==` for a type of its own; `!=` is its opposite. Null: there is none. Keys, patterns and words go by the structure.
 Expr* Inference::declared_equality(std::string_view op, Expr* left, Expr* right, const Node& node, Span span) {
-  std::vector<Arg> args(2);
-  Expr* sides[] = {left, right};
+  std::vector<Arg> args = operand_args(left, right);
   bool named = false;
-  for (std::size_t i = 0; i < 2; ++i) {
-    args[i].value = sides[i];
-    args[i].span = sides[i]->span;
-    const Type* type = vars.resolve(sides[i]->type);
+  for (const Expr* side : {left, right}) {
+    const Type* type = vars.resolve(side->type);
     named |= type->kind == TypeKind::named && !type->decl->is_error;
     if (type->kind == TypeKind::never || type->kind == TypeKind::any) return nullptr;
   }

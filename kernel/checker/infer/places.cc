@@ -238,9 +238,7 @@ Expr* Inference::assign_place(const Node& target, std::string_view op, const Nod
       if (widens(value)) return poison(span);
       return native("list.extend", basic(TypeKind::none), span, {read_local(hole, of, span), coerce(list_to_floats(read_operand(), of), of, value_node.span)});
     }
-    Node* as_binary = checker.arena.make<Node>();
-    as_binary->kind = Kind::binary;
-    as_binary->span = span;
+    Node* as_binary = checker.arena.make<Node>(Node{.kind = Kind::binary, .span = span});
     Expr* after = binary(op, read_local(hole, of, target.span), read_operand(), *as_binary, span);
     if ((!converts(after, of) && refuse_int_division(*this, target.span, of, *after, span)) || widens(after)) return poison(span);
     return set_local(hole, coerce(after, of, value_node.span), span);

@@ -81,9 +81,8 @@ Expr* PublishedFunction::call(Inference& in, Expr* callee, const Access& argumen
     if (defaults[i].empty()) args.push_back({.value = given(i), .name = def ? names[i] : "", .span = span});
   Template called = *template_of(in.vars.resolve(callee->type));
   called.only = def;
-  syntax::Node* const node = in.checker.arena.make<syntax::Node>();
-  node->kind = syntax::Kind::call;
-  node->span = span;
+  syntax::Node* const node =
+      in.checker.arena.make<syntax::Node>(syntax::Node{.kind = syntax::Kind::call, .span = span});
   in.or_default = [&](std::size_t at, Expr* fallback) {
     return in.if_expr(of_argument("_isGiven", at), given(at), in.coerce(fallback, types[at], span), types[at], span);
   };

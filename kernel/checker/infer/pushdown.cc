@@ -8,6 +8,7 @@
 #include <algorithm>
 
 #include "kernel/checker/infer/group_fusion.h"
+#include "kernel/checker/infer/group_uses.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/visible_names.h"
 #include "kernel/code/flows/flow_effects.h"
@@ -35,27 +36,21 @@ bool jumps_or_assigns(const Node& node) {
          std::ranges::any_of(node.kids, [](const Node* kid) { return kid && jumps_or_assigns(*kid); });
 }
 
-const Node* with_kids(Arena& arena, const Node& like, const std::vector<const Node*>& kids) {
-  Node* made = arena.make<Node>(like);
-  made->kids = arena.copy<const Node*>(kids);
-  return made;
-}
-
 const Node* with_source(Arena& arena, const Node& chain, const Node& head) {
-  if (&chain == &head) return with_kids(arena, {.kind = Kind::name, .span = head.span, .text = source_name}, {});
+  if (&chain == &head) return node_with_kids(arena, {.kind = Kind::name, .span = head.span, .text = source_name}, {});
   std::vector<const Node*> kids(chain.kids.begin(), chain.kids.end());
   kids[0] = with_source(arena, chain[0], head);
-  return with_kids(arena, chain, kids);
+  return node_with_kids(arena, chain, kids);
 }
 
 const Node* lambda_of_source(Arena& arena, const Node& chain, const Node& head) {
   const Node* none = arena.make<Node>();
   const Node* param =
-      with_kids(arena, {.kind = Kind::param, .span = head.span, .text = source_name}, {none, none, none});
+      node_with_kids(arena, {.kind = Kind::param, .span = head.span, .text = source_name}, {none, none, none});
   const Node* statement =
-      with_kids(arena, {.kind = Kind::expr_stmt, .span = chain.span}, {with_source(arena, chain, head)});
-  const Node* body = with_kids(arena, {.kind = Kind::block, .span = chain.span}, {statement});
-  return with_kids(arena, {.kind = Kind::lambda, .span = chain.span}, {param, body});
+      node_with_kids(arena, {.kind = Kind::expr_stmt, .span = chain.span}, {with_source(arena, chain, head)});
+  const Node* body = node_with_kids(arena, {.kind = Kind::block, .span = chain.span}, {statement});
+  return node_with_kids(arena, {.kind = Kind::lambda, .span = chain.span}, {param, body});
 }
 
 // Returns the name of the library's function that this step of a chain calls, or nothing if it may call another.
@@ -159,10 +154,7 @@ Expr* Inference::push_down(const Node& chain) {
   // Returns a function that applies the words after `from` up to `to`. Each such function needs its own node as an
   // identity.
   const auto words = [&](const Node& from, const Node& to, const Node* identity) {
-    Arg arg;
-    arg.value = infer_lambda(*lambda_of_source(checker.arena, to, from), identity);
-    arg.span = chain.span;
-    return arg;
+    return Arg{.value = infer_lambda(*lambda_of_source(checker.arena, to, from), identity), .span = chain.span};
   };
   const auto call_library = [&](std::string_view name, std::vector<Arg> args) {
     Context library;

@@ -6,6 +6,7 @@
 #include "kernel/checker/describe.h"
 #include "kernel/checker/help_pages.h"
 #include "kernel/checker/help_search.h"
+#include "kernel/checker/infer/group_uses.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/own_names.h"
 
@@ -307,14 +308,8 @@ Expr* Inference::shell_word(std::string_view name, std::vector<Arg> args, const 
   if (args.size() != 1 || !args[0].node)
     return error(span, "`:" + std::string(name) + "` takes one " + (takes_expression ? "expression" : "function"));
   if (name == "trace" || name == "profile" || name == "bench") {    // trace(() => e)
-    Node* lambda = checker.arena.make<Node>();
-    lambda->kind = Kind::lambda;
-    lambda->span = args[0].span;
-    const Node* body[] = {args[0].node};
-    lambda->kids = checker.arena.copy(std::span<const Node* const>(body));
-    std::vector<Arg> wrapped(1);
-    wrapped[0].node = lambda;
-    wrapped[0].span = args[0].span;
+    const Node* lambda = node_with_kids(checker.arena, {.kind = Kind::lambda, .span = args[0].span}, {args[0].node});
+    std::vector<Arg> wrapped{{.node = lambda, .span = args[0].span}};
     return call_overloads(functions_named(name == "bench" ? "_printBench" : name, context, nullptr, wrapped), wrapped, node, span);
   }
   std::vector<const FnDef*> defs;

@@ -58,9 +58,7 @@ Expr* Inference::call_sandbox(std::string_view name, Expr* box, std::vector<Arg>
   const Type* result = vars.resolve(use.result);
   const bool is_none = result->kind == TypeKind::none || result->kind == TypeKind::never;
   const bool may_be_none = result->kind == TypeKind::union_ && is_subset(basic(TypeKind::none), result);
-  std::vector<Arg> ends(1);
-  ends[0].value = spawned;
-  ends[0].span = node.span;
+  std::vector<Arg> ends{{.value = spawned, .span = node.span}};
   Module* module = checker.library.find("sandbox");
   return call_overloads(functions_named(is_none ? "_wait" : may_be_none ? "_valueIfAny" : "_value", context, module, ends), ends, node, name_span);
 }

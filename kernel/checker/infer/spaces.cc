@@ -237,8 +237,7 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
       std::span<const std::string_view> names = declared ? type->constructors[0].fields : type->names;
       std::span<const Type* const> types = declared ? type->constructors[0].types : type->args;
       for (std::size_t i = 0; i < names.size(); ++i) {
-        Expr* part = make(Op::field, types[i], at, {read_local(local, type, at)});
-        part->index = static_cast<std::uint32_t>(i);
+        Expr* part = read_field(read_local(local, type, at), i, types[i]);
         fields.push_back({names[i], nullptr, part, at});
       }
     }

@@ -80,22 +80,19 @@ Expr* Inference::call_spawn(std::vector<Arg> args, const Node& node, Expr* box) 
       for (Arg& arg : args) value_of(arg);
       return error(args[1].span, "the arguments of a spawned function must be a list literal", "write `sys.spawn(f, [x, y])`");
     }
-    for (const Node* each : list->kids) {
-      Arg arg;
-      arg.node = each;
-      arg.span = each->span;
-      inner.push_back(arg);
-    }
+    for (const Node* each : list->kids) inner.push_back({.node = each, .span = each->span});
   }
   SpawnOptions options(*this, box != nullptr);
   for (std::size_t i = has_list ? 2 : 1; i < args.size(); ++i) options.add(args[i]);
   if (!box) box = options.value(node.span);
-  if (args[0].value) {
-    Node* none = checker.arena.make<Node>();
-    none->span = args[0].span;
-    return spawn_value(args[0].value, std::move(inner), node, args[0].span, box);
-  }
+  if (args[0].value) return spawn_value(args[0].value, std::move(inner), node, args[0].span, box);
   return spawn_call(*args[0].node, std::move(inner), node, box);
+}
+
+static Template function_template(std::string_view name, Context context, const LocalFns* local_fns) {
+  context.local_fns = local_fns;
+  const std::string identity = "fn " + context.module->name + "." + std::string(name);
+  return {.kind = Template::Kind::named, .identity = identity, .context = std::move(context), .name = std::string(name)};
 }
 
 Expr* Inference::spawn_call(const Node& callee, std::vector<Arg> args, const Node& node, Expr* box) {
@@ -103,15 +100,8 @@ Expr* Inference::spawn_call(const Node& callee, std::vector<Arg> args, const Nod
     // A name in call position: a value that cannot be called hides no function.
     auto global = checker.globals.find(callee.text);
     bool hidden = global != checker.globals.end() && !is_callable(global->second.type) && !visible_functions(*this, callee.text, nullptr, {}).empty();
-    if (hidden) {
-      Template made;
-  made.kind = Template::Kind::named;
-      made.name = callee.text;
-      made.identity = "fn " + context.module->name + "." + std::string(callee.text);
-      made.context = context;
-      made.context.local_fns = local_fns_;
-      return spawn_value(template_value(std::move(made), callee.span), std::move(args), node, callee.span, box);
-    }
+    if (hidden)
+      return spawn_value(template_value(function_template(callee.text, context, local_fns_), callee.span), std::move(args), node, callee.span, box);
   }
   return spawn_value(infer(callee), std::move(args), node, callee.span, box);
 }
@@ -137,17 +127,8 @@ Expr* Inference::spawn_written(const Node& node, std::vector<Arg> args, Expr* wi
   if (Qualifier qualifier = qualifier_of(call[0])) return spawn_value(qualified(qualifier, call.text, call, call.span), std::move(args), node, call.span, wish);
   if (call.text.starts_with('_') && visible_functions(*this, call.text, nullptr, {}).empty() && try_inferring([&] { return infer(call); }).has_errors)
     return infer(call);
-  Arg first;
-  first.node = &call[0];
-  first.span = call[0].span;
-  args.insert(args.begin(), first);
-  Template made;
-  made.kind = Template::Kind::named;
-  made.name = call.text;
-  made.identity = "fn " + context.module->name + "." + std::string(call.text);
-  made.context = context;
-  made.context.local_fns = local_fns_;
-  return spawn_value(template_value(std::move(made), call.span), std::move(args), node, call.span, wish);
+  args.insert(args.begin(), {.node = &call[0], .span = call[0].span});
+  return spawn_value(template_value(function_template(call.text, context, local_fns_), call.span), std::move(args), node, call.span, wish);
 }
 
 // The child runs `callee(args)`. When that is one plain call, its instance is spawned; else one around it.
@@ -199,9 +180,7 @@ Expr* Inference::spawn_value(Expr* callee, std::vector<Arg> args, const Node& no
         kids.push_back(const_cast<Expr*>(callee->kids[i]));
         continue;
       }
-      Expr* part = make(Op::field, called.captures[i].type, node.span, {read_local(local, type, node.span)});
-      part->index = static_cast<std::uint32_t>(i);
-      kids.push_back(part);
+      kids.push_back(read_field(read_local(local, type, node.span), i, called.captures[i].type));
     }
   } else {
     params.push_back(type);
@@ -251,16 +230,11 @@ Expr* Inference::spawn_value(Expr* callee, std::vector<Arg> args, const Node& no
       }
       std::vector<Arg> inner_args(values.size());
       for (std::size_t i = 0; i < values.size(); ++i) {
-        inner_args[i].value = in.read_local(static_cast<std::uint32_t>(i), params[i], args[i].span);
-        if (is_int_literal(values[i])) {
-          inner_args[i].value = in.int_const(values[i]->integer, args[i].span);
-        }
-        inner_args[i].name = args[i].name;
-        inner_args[i].span = args[i].span;
+        Expr* value = is_int_literal(values[i]) ? in.int_const(values[i]->integer, args[i].span)
+                                                : in.read_local(static_cast<std::uint32_t>(i), params[i], args[i].span);
+        inner_args[i] = {.value = value, .name = args[i].name, .span = args[i].span};
       }
-      Node* as_call = checker.arena.make<Node>();
-      as_call->kind = Kind::call;
-      as_call->span = callee_span;
+      Node* as_call = checker.arena.make<Node>(Node{.kind = Kind::call, .span = callee_span});
       called = in.apply(inner_callee, inner_args, *as_call, callee_span);
       const Type* result = in.vars.resolve(called->type);
       if (!sends || result->kind == TypeKind::none || result->kind == TypeKind::never) return called;

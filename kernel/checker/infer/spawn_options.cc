@@ -59,9 +59,7 @@ void SpawnOptions::add(std::string_view name, Expr* value, const Arg& option) {
 }
 
 Expr* SpawnOptions::nodes_near(Expr* value, const Arg& option) {
-  std::vector<Arg> args(1);
-  args[0].value = value;
-  args[0].span = option.span;
+  std::vector<Arg> args{{.value = value, .span = option.span}};
   Module* const module = in_.checker.library.find("sys_steering");
   return in_.call_overloads(in_.functions_named("_near", in_.context, module, args), args, *option.node, option.span);
 }

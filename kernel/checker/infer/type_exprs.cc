@@ -1,6 +1,7 @@
 // Types as they are written: in type positions, and as expressions.
 #include "kernel/checker/infer/inference.h"
 #include "kernel/syntax/dotted_name.h"
+#include "kernel/syntax/shape.h"
 
 namespace m31::types {
 
@@ -344,15 +345,9 @@ const Type* Inference::type_of_expr(const Node& node) {
       const Type* members[] = {left, right};
       return union_of(members);
     }
-    case Kind::type_name:
-    case Kind::type_optional:
-    case Kind::type_record:
-    case Kind::type_tuple:
-    case Kind::type_fn:
-    case Kind::type_union: return resolve_type(node, context, context.type_args);
     case Kind::block:
     case Kind::expr_stmt: return node.size() == 1 ? type_of_expr(node[0]) : nullptr;
-    default: return nullptr;
+    default: return syntax::is_type(node.kind) ? resolve_type(node, context, context.type_args) : nullptr;
   }
 }
 

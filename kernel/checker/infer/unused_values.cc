@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "kernel/checker/infer/inference.h"
+#include "kernel/syntax/shape.h"
 
 namespace m31::types {
 
@@ -15,12 +16,6 @@ namespace {
 // An expression that does nothing but make a value.
 bool is_effect_free(const Node& node) {
   switch (node.kind) {
-    case Kind::int_lit:
-    case Kind::float_lit:
-    case Kind::duration_lit:
-    case Kind::string_lit:
-    case Kind::bytes_lit:
-    case Kind::bool_lit:
     case Kind::name:
     case Kind::operator_name:
     case Kind::field_fn:
@@ -39,7 +34,7 @@ bool is_effect_free(const Node& node) {
     case Kind::interpolation:
       return std::all_of(node.kids.begin(), node.kids.end(), [](const Node* kid) { return is_effect_free(*kid); });
     default:
-      return false;
+      return syntax::is_literal(node.kind) && !node.is(Kind::none_lit);
   }
 }
 

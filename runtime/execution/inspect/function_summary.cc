@@ -2,26 +2,17 @@
 
 #include <algorithm>
 #include <set>
-#include <unordered_set>
 
 #include "kernel/code/code.h"
 #include "kernel/data/conformance.h"
 #include "kernel/syntax/fingerprint.h"
+#include "kernel/types/reached_functions.h"
 #include "kernel/vm/held.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/execution/fibrils/new_fibril.h"
 
 namespace m31::runtime {
 namespace {
-
-std::vector<const core::FnInstance*> functions_reached_by(const core::FnInstance& start) {
-  std::vector<const core::FnInstance*> reached{&start};
-  std::unordered_set<const core::FnInstance*> seen{&start};
-  for (std::size_t i = 0; i < reached.size(); ++i)
-    for (const core::FnInstance* const callee : reached[i]->callees)
-      if (seen.insert(callee).second) reached.push_back(callee);
-  return reached;
-}
 
 bool calls_unknown_function(const core::Expr* expr) {
   return expr && (expr->op == core::Op::call_closure || std::ranges::any_of(expr->kids, calls_unknown_function));
