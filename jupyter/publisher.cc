@@ -222,11 +222,6 @@ void Publisher::status(const Json& parent_header, const char* state) {
   wire_.publish(parent_header, {.type = "status", .content = {{"execution_state", state}}});
 }
 
-std::string Publisher::running() const {
-  const std::lock_guard lock(mutex_);
-  return running_;
-}
-
 void Publisher::look_soon() {
   has_something_due_ = true;
   wire_.wake();

@@ -45,8 +45,6 @@ class Publisher {
   void repeat_widget_outputs();
   void end(const std::string& cell);                                                      // it may go on saying things
   void status(const Json& parent_header, const char* state);
-  // Whose cell was begun last and has not ended; empty: none.
-  std::string running() const;
 
   // What has waited long enough goes out. Gives how long the rest may wait yet.
   std::chrono::milliseconds flush_due();

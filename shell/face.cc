@@ -11,6 +11,7 @@
 #include "kernel/data/plot_text.h"
 #include "kernel/data/rich.h"
 #include "kernel/data/width.h"
+#include "runtime/base/concurrency/event_count.h"
 #include "runtime/base/concurrency/progress_text.h"
 #include "shell/editor/word_wrap.h"
 #include "shell/render.h"
@@ -22,11 +23,7 @@ namespace {
 // In a pipe, printed text waits this long at most for more to come.
 constexpr std::uint64_t flush_interval_ms = 100;
 
-std::uint64_t now_ms() {
-  timespec t{};
-  ::clock_gettime(CLOCK_MONOTONIC_COARSE, &t);
-  return static_cast<std::uint64_t>(t.tv_sec) * 1000 + static_cast<std::uint64_t>(t.tv_nsec) / 1'000'000;
-}
+std::uint64_t now_ms() { return runtime::time_of(CLOCK_MONOTONIC_COARSE) / 1'000'000; }
 
 // Not while a program has it that `sh` runs, and not from the background.
 bool has_terminal() {

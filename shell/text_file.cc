@@ -7,6 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "runtime/base/io/fd.h"
+
 namespace m31::shell {
 
 std::expected<std::string, std::string> read_text_file(const std::string& path) {
@@ -35,12 +37,7 @@ std::string write_text_file(const std::string& path, const std::string& text) {
   const auto failed = [&] { return "cannot write " + path + ": " + std::strerror(errno); };
   const int fd = ::open(beside.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
   if (fd < 0) return failed();
-  std::string wrong;
-  for (std::size_t at = 0; at < text.size() && wrong.empty();) {
-    const ssize_t n = ::write(fd, text.data() + at, text.size() - at);
-    if (n >= 0) at += static_cast<std::size_t>(n);
-    else if (errno != EINTR) wrong = failed();
-  }
+  std::string wrong = runtime::write_all(fd, text) ? "" : failed();
   if (::fchmod(fd, mode) != 0 && wrong.empty()) wrong = failed();
   if (::close(fd) != 0 && wrong.empty()) wrong = failed();
   if (wrong.empty() && ::rename(beside.c_str(), target.c_str()) != 0) wrong = failed();

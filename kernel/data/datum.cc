@@ -6,57 +6,37 @@
 namespace m31::data {
 
 Datum Datum::of_bool(bool value) {
-  Datum datum;
-  datum.kind = DatumKind::boolean;
-  datum.integer = value;
-  return datum;
+  return {.kind = DatumKind::boolean, .integer = value};
 }
 
 Datum Datum::of_int(std::int64_t value) {
-  Datum datum;
-  datum.kind = DatumKind::integer;
-  datum.integer = value;
-  return datum;
+  return {.kind = DatumKind::integer, .integer = value};
 }
 
 Datum Datum::of_float(double value) {
-  Datum datum;
-  datum.kind = DatumKind::real;
-  datum.real = value;
-  return datum;
+  return {.kind = DatumKind::real, .real = value};
 }
 
 Datum Datum::of_text(std::string_view copied) { return of_text(Text(copied)); }
 
 Datum Datum::of_text(Text text) {
-  Datum datum;
-  datum.kind = DatumKind::text;
-  datum.text = std::move(text);
-  return datum;
+  return {.kind = DatumKind::text, .text = std::move(text)};
 }
 
 Datum Datum::of_items(std::vector<Datum> items) {
-  Datum datum;
-  datum.kind = DatumKind::items;
-  datum.items = std::move(items);
-  return datum;
+  return {.kind = DatumKind::items, .items = std::move(items)};
 }
 
 Datum Datum::of_pairs(std::vector<Datum> keys_and_values) {
   ENSURE(keys_and_values.size() % 2 == 0, keys_and_values.size());
-  Datum datum;
-  datum.kind = DatumKind::pairs;
-  datum.items = std::move(keys_and_values);
-  return datum;
+  return {.kind = DatumKind::pairs, .items = std::move(keys_and_values)};
 }
 
 // None needs no box, and a box is never boxed again: each value has one shape.
 Datum Datum::of_box(const types::Type* type, Datum value) {
   if (type->kind == types::TypeKind::none || value.kind == DatumKind::boxed) return value;
   if (type->kind == types::TypeKind::any || type->kind == types::TypeKind::union_) return value;
-  Datum datum;
-  datum.kind = DatumKind::boxed;
-  datum.type = type;
+  Datum datum{.kind = DatumKind::boxed, .type = type};
   datum.items.push_back(std::move(value));
   return datum;
 }

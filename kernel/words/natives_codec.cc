@@ -62,16 +62,18 @@ NativeStatus unhex(NativeCall& call) {
   return status;
 }
 
-NativeStatus base64(NativeCall& call) {
+NativeStatus encode_in_parts(NativeCall& call, std::size_t part_bytes, auto encode) {
   return run_text_job(call, [&](TextJob& job) {
     const std::string_view bytes = vm::text_of(first_argument(call));
-    const std::size_t stop = std::min(bytes.size(), job.at + quantum_bytes / 3 * 3);
-    const std::string digits = data::base64(bytes.substr(job.at, stop - job.at));
-    job.out.append(digits.data(), digits.size());
+    const std::size_t stop = std::min(bytes.size(), job.at + part_bytes);
+    const std::string coded = encode(bytes.substr(job.at, stop - job.at));
+    job.out.append(coded.data(), coded.size());
     job.at = stop;
     return job.at < bytes.size();
   });
 }
+
+NativeStatus base64(NativeCall& call) { return encode_in_parts(call, quantum_bytes / 3 * 3, data::base64); }
 
 // Either alphabet; white space between is passed over, `=` at the end may be missing. `part`: bits held << 8 | their count.
 NativeStatus unbase64(NativeCall& call) {
@@ -108,14 +110,7 @@ NativeStatus unbase64(NativeCall& call) {
 }
 
 NativeStatus url_encode(NativeCall& call) {
-  return run_text_job(call, [&](TextJob& job) {
-    const std::string_view text = vm::text_of(first_argument(call));
-    const std::size_t stop = std::min(text.size(), job.at + quantum_bytes);
-    const std::string coded = data::percent_encoded(text.substr(job.at, stop - job.at));
-    job.out.append(coded.data(), coded.size());
-    job.at = stop;
-    return job.at < text.size();
-  });
+  return encode_in_parts(call, quantum_bytes, [](std::string_view part) { return data::percent_encoded(part); });
 }
 
 // A `%` that no two hex digits follow stays as it is; `+` too (it is a blank in forms only).

@@ -15,6 +15,7 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
+#include "kernel/base/strings.h"
 #include "kernel/syntax/format.h"
 #include "runtime/session.h"
 #include "shell/lsp/document.h"
@@ -67,17 +68,7 @@ std::optional<std::string> read_message() {
 
 std::string path_of(std::string_view uri) {
   if (uri.starts_with("file://")) uri.remove_prefix(7);
-  std::string path;
-  const auto digit = [](char c) { return c >= '0' && c <= '9' ? c - '0' : c >= 'a' && c <= 'f' ? c - 'a' + 10 : c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1; };
-  for (std::size_t i = 0; i < uri.size(); ++i) {
-    if (uri[i] == '%' && i + 2 < uri.size() && digit(uri[i + 1]) >= 0 && digit(uri[i + 2]) >= 0) {
-      path += static_cast<char>(digit(uri[i + 1]) * 16 + digit(uri[i + 2]));
-      i += 2;
-    } else {
-      path += uri[i];
-    }
-  }
-  return path;
+  return percent_decoded(uri);
 }
 
 class Server {

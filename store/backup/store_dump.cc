@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "kernel/base/strings.h"
 #include "kernel/data/datum.h"
 #include "kernel/data/varint.h"
 #include "store/history/authors.h"
@@ -43,12 +44,8 @@ std::string space_text(const KnownSpace& known, std::uint64_t records) {
 }
 
 std::string token_text(std::string_view key, std::string_view value) {
-  constexpr char digits[] = "0123456789abcdef";
-  std::string text = "token ";
-  for (unsigned char byte : key.substr(1, 16)) {
-    text += digits[byte >> 4];
-    text += digits[byte & 15];
-  }
+  const std::string_view id = key.substr(1, 16);
+  const std::string text = "token " + hexadecimal({reinterpret_cast<const unsigned char*>(id.data()), id.size()});
   return text + " fibril " + std::to_string(read_u64(key.substr(17))) + " flush " + std::to_string(read_u32(key.substr(25))) +
          " epoch " + std::to_string(read_u32(value)) + "\n";
 }

@@ -9,6 +9,7 @@
 #include "store/history/history.h"
 #include "store/lmdb/formats.h"
 #include "store/lmdb/key.h"
+#include "store/records/predicate.h"
 
 namespace m31::store {
 namespace {
@@ -44,19 +45,7 @@ bool label_satisfies(const data::Datum& value, const Condition& condition) {
   const std::partial_ordering order = kind == LabelKind::text
                                           ? value.items[0].text.view() <=> condition.value.items[0].text.view()
                                           : magnitude_of(value) <=> magnitude_of(condition.value);
-  switch (condition.comparison) {
-    case Comparison::equal:
-      return std::is_eq(order);
-    case Comparison::less:
-      return std::is_lt(order);
-    case Comparison::less_equal:
-      return std::is_lteq(order);
-    case Comparison::greater:
-      return std::is_gt(order);
-    case Comparison::greater_equal:
-      return std::is_gteq(order);
-  }
-  return false;
+  return satisfies(order, condition.comparison);
 }
 
 std::string label_prefix(const std::string& name, const data::Datum& value) {

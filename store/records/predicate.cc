@@ -24,22 +24,6 @@ bool is_unordered(const data::Datum& value) {
   return value.kind == data::DatumKind::none || (value.kind == data::DatumKind::real && std::isnan(value.real));
 }
 
-bool satisfies(std::strong_ordering order, Comparison comparison) {
-  switch (comparison) {
-    case Comparison::equal:
-      return std::is_eq(order);
-    case Comparison::less:
-      return std::is_lt(order);
-    case Comparison::less_equal:
-      return std::is_lteq(order);
-    case Comparison::greater:
-      return std::is_gt(order);
-    case Comparison::greater_equal:
-      return std::is_gteq(order);
-  }
-  return false;
-}
-
 [[gnu::noinline]] bool holds_decoded(const Condition& condition, const types::Type* type, std::string_view field) {
   const data::Datum& wanted = condition.value;
   const auto value = data::decode(type, field, decoded_bytes_max);
@@ -64,6 +48,22 @@ Error unknown_attribute(const Space& space, const std::string& name) {
 }
 
 }  // namespace
+
+bool satisfies(std::partial_ordering order, Comparison comparison) {
+  switch (comparison) {
+    case Comparison::equal:
+      return std::is_eq(order);
+    case Comparison::less:
+      return std::is_lt(order);
+    case Comparison::less_equal:
+      return std::is_lteq(order);
+    case Comparison::greater:
+      return std::is_gt(order);
+    case Comparison::greater_equal:
+      return std::is_gteq(order);
+  }
+  return false;
+}
 
 Result<void> Predicate::assign(const KnownSpace& space, const std::vector<Condition>& conditions) {
   space_ = &space;

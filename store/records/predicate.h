@@ -2,6 +2,7 @@
 // index those can be. A range may hold more than what matches, never less. Pure.
 #pragma once
 
+#include <compare>
 #include <span>
 #include <string>
 #include <vector>
@@ -42,5 +43,7 @@ class Predicate {
   FieldRange keys_;
   std::vector<FieldRange> index_ranges_;
 };
+
+bool satisfies(std::partial_ordering order, Comparison comparison);
 
 }  // namespace m31::store

@@ -30,6 +30,14 @@ using Pending = std::shared_ptr<PendingCall>;
 
 using Found = std::vector<std::pair<std::uint64_t, Datum>>;   // by id
 
+Datum rows_by_id(Found found) {
+  std::ranges::sort(found, {}, &Found::value_type::first);
+  std::vector<Datum> rows;
+  for (auto& [id, datum] : found)
+    if (datum.kind != data::DatumKind::none) rows.push_back(std::move(datum));   // Hidden fibrils were only counted.
+  return Datum::of_items(std::move(rows));
+}
+
 void list_fibrils(Processor& here, Pending pending, Scope scope, const types::Type* row, unsigned tries) {
   survey<Found>(
       here, *scope.session,
@@ -47,12 +55,7 @@ void list_fibrils(Processor& here, Pending pending, Scope scope, const types::Ty
         if (!scope.sandbox && all.size() < scope.session->fibrils.load() && tries < tries_max)
           return list_fibrils(here, pending, scope, row, tries + 1);
         // Parents before children, else by uri: the order of ids.
-        std::vector<std::pair<std::uint64_t, Datum>> sorted(std::make_move_iterator(all.begin()), std::make_move_iterator(all.end()));
-        std::sort(sorted.begin(), sorted.end(), [](const auto& a, const auto& b) { return a.first < b.first; });
-        std::vector<Datum> rows;
-        for (auto& [id, datum] : sorted)
-          if (datum.kind != data::DatumKind::none) rows.push_back(std::move(datum));   // Hidden fibrils were only counted.
-        here.on_reply(*pending, Datum::of_items(std::move(rows)));
+        here.on_reply(*pending, rows_by_id(Found(std::make_move_iterator(all.begin()), std::make_move_iterator(all.end()))));
       });
 }
 
@@ -80,11 +83,7 @@ void list_channels(Processor& here, Pending pending, Scope scope, const types::T
                   found.emplace_back(channel->id(), describe_channel(row, channel->id(), state));
                 }
               all->let_go();
-              if (!pending->fibril) return;
-              std::sort(found.begin(), found.end(), [](const auto& a, const auto& b) { return a.first < b.first; });
-              std::vector<Datum> rows;
-              for (auto& [id, datum] : found) rows.push_back(std::move(datum));
-              here.on_reply(*pending, Datum::of_items(std::move(rows)));
+              if (pending->fibril) here.on_reply(*pending, rows_by_id(std::move(found)));
             });
       });
 }
@@ -98,11 +97,7 @@ void list_sandboxes(Processor& here, Pending pending, Scope scope, const types::
         std::vector<std::pair<std::uint64_t, Datum>> found;
         for (auto& [sandbox, fibrils] : all.sandboxes) found.emplace_back(sandbox->identity(), describe_sandbox(row, *sandbox, fibrils));
         all.let_go();
-        if (!pending->fibril) return;
-        std::sort(found.begin(), found.end(), [](const auto& a, const auto& b) { return a.first < b.first; });
-        std::vector<Datum> rows;
-        for (auto& [id, datum] : found) rows.push_back(std::move(datum));
-        here.on_reply(*pending, Datum::of_items(std::move(rows)));
+        if (pending->fibril) here.on_reply(*pending, rows_by_id(std::move(found)));
       });
 }
 

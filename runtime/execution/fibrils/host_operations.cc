@@ -14,6 +14,7 @@
 #include "kernel/jit/jit.h"
 #include "kernel/types/local_read.h"
 #include "kernel/words/streams/text_stream.h"
+#include "runtime/base/concurrency/event_count.h"
 #include "runtime/base/concurrency/random.h"
 #include "runtime/base/processes/beside.h"
 #include "runtime/drivers/host_files.h"
@@ -51,12 +52,6 @@ using vm::HostStatus;
 namespace {
 
 using Builtin = code::OperationHandler;
-
-std::int64_t clock_ns(clockid_t clock) {
-  timespec t{};
-  clock_gettime(clock, &t);
-  return std::int64_t{t.tv_sec} * 1'000'000'000 + t.tv_nsec;
-}
 
 // Most operations are named after their driver, but these after their capability.
 std::string_view driver_of(std::string_view operation) {
@@ -221,8 +216,8 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, Built
       if (!is_transacting(record_of(call.fibril)) && flush_first(call)) return HostStatus::blocked;
       return call.answer(0);
     case Builtin::write: return write(call, name);
-    case Builtin::clock_now: return call.answer(static_cast<vm::Slot>(clock_ns(CLOCK_REALTIME)));
-    case Builtin::clock_ticks: return call.answer(static_cast<vm::Slot>(clock_ns(CLOCK_MONOTONIC)) + session.ticks_offset_ns);
+    case Builtin::clock_now: return call.answer(time_of(CLOCK_REALTIME));
+    case Builtin::clock_ticks: return call.answer(time_of(CLOCK_MONOTONIC) + session.ticks_offset_ns);
     case Builtin::random_float: return call.answer(vm::slot_of_float(random_fraction()));
     case Builtin::random_int: {
       const auto from = static_cast<std::int64_t>(call.args[0]), to = static_cast<std::int64_t>(call.args[1]);
