@@ -130,6 +130,12 @@ net.serve({keep, save, run, fetch, free, kept}).wait()""")
         self.assertEqual(served.get("/kept").json, "b")
         self.assertEqual(served.post("/free", {}).problem, (403, "Denied"))
 
+    def test_a_get_is_denied_if_a_post_would_not_help(self):
+        served = self.serve("""
+fn guarded() -> Int: raise errors.Denied("members only")
+net.serve({guarded}).wait()""")
+        self.assertEqual(served.get("/guarded").problem, (403, "Denied"))
+
     def test_calls_run_on_agents(self):
         self.agent()
         served = self.serve(SHOP.replace("s.wait()", """
