@@ -145,6 +145,12 @@ class Saves(BucketTest):
         self.assert_fails(self.code(code), "at the same time")
         self.assertTrue(any("_UPDATING_" in key for key in self.objects))
 
+    def test_the_folder_that_minio_leaves_of_a_mark_is_ignored(self):
+        mark, = {key for state in self.states_during(update(2, [1, 2]))
+                 for key in state if "_UPDATING_" in key}
+        self.objects[mark + "/"] = b""
+        self.assertEqual(self.version(), 2)
+
     def overtake_update(self, code):
         """Runs the code while the second file of an update is in transit.
         Returns the update's result, and what a kill would have left."""

@@ -59,9 +59,13 @@ std::vector<ListedObject> BucketListing::next_page(NativeFibril& self) {
 std::vector<std::string> BucketListing::all_names(NativeFibril& self) {
   std::vector<std::string> names;
   while (has_more()) {
-    for (const ListedObject& object : next_page(self))
-      if (!name_in(object.key).starts_with(SaveMarks::prefix) || object.version.size_bytes != 1)
-        names.push_back(object.key.substr(folder_in(prefix_).size()));
+    for (const ListedObject& object : next_page(self)) {
+      std::string name = object.key.substr(folder_in(prefix_).size());
+      const bool is_cleared_mark = name_in(name).starts_with(SaveMarks::prefix) && object.version.size_bytes == 1;
+      // MinIO lists a deleted object as a folder if a write to it was interrupted.
+      const bool is_deleted_mark = name.starts_with(SaveMarks::prefix) && name.ends_with('/');
+      if (!is_cleared_mark && !is_deleted_mark) names.push_back(std::move(name));
+    }
     if (names.size() > objects_max)
       throw Failure{ErrorKind::limit_exceeded,
                     fmt::format("cannot list {}: a folder has more than {} objects", place_.name, objects_max)};
