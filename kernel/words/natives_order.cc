@@ -1,5 +1,7 @@
 // sort, sort.keys, uniq, top: what puts items in order.
 #include <algorithm>
+#include <cmath>
+#include <set>
 
 #include "kernel/base/cancel.h"
 #include "kernel/vm/empty_table.h"
@@ -8,6 +10,7 @@
 #include "kernel/dataflow/sorting/order_warnings.h"
 #include "kernel/dataflow/sorting/radix_order.h"
 #include "kernel/words/slot_order.h"
+#include "kernel/vm/work.h"
 
 namespace m31::words {
 namespace {
@@ -76,6 +79,50 @@ NativeStatus sort_keys(NativeCall& call) {
   if (vm::list_count(call.args[1]) != vm::list_count(first_argument(call)))
     return call.raise(ErrorKind::value_error, "the number of keys must equal the number of items");
   return sort_by_list(call, 1, order_of_list(call, 1, CellOrder::Of::keys, is_missing_first(call, 2)));
+}
+
+// Moves the number with this rank to its place, and partitions the others around it. The loop has no branch on their values.
+void select_rank(std::span<Slot> numbers, std::size_t rank) {
+  const auto less = [](Slot a, Slot b) { return vm::float_of(a) < vm::float_of(b); };
+  const auto move_to_front = [](std::span<Slot> all, auto is_wanted) {
+    std::size_t count = 0;
+    for (std::size_t first = 0; first < all.size(); first += quantum_items, cancellable_work(quantum_bytes))
+      for (Slot& each : all.subspan(first, std::min(quantum_items, all.size() - first))) {
+        const Slot moved = std::exchange(each, all[count]);
+        all[count] = moved;
+        count += is_wanted(moved);
+      }
+    return count;
+  };
+  for (unsigned rounds_left = 64; numbers.size() > 8 && rounds_left > 0; --rounds_left) {
+    const auto [low, high] = std::minmax(numbers[numbers.size() / 4], numbers[numbers.size() / 4 * 3], less);
+    const Slot pivot = std::clamp(numbers[numbers.size() / 2], low, high, less);
+    std::size_t cut = move_to_front(numbers, [&](Slot each) { return less(each, pivot); });
+    if (cut == 0 && rank < (cut = move_to_front(numbers, [&](Slot each) { return each == pivot; }))) return;
+    numbers = rank < cut ? numbers.first(cut) : numbers.subspan(cut);
+    rank -= rank < cut ? 0 : cut;
+  }
+  std::ranges::nth_element(numbers, numbers.begin() + static_cast<std::ptrdiff_t>(rank), less);
+}
+
+// args: Floats, and fractions. Returns a list that is in order at those quantiles. It is empty if sorting is quicker, or if NaN or -0.0 need its rules.
+NativeStatus select_quantiles(NativeCall& call) {
+  constexpr std::size_t fractions_max = 8;
+  const std::size_t count = vm::list_count(call.args[0]);
+  const auto is_special = [](Slot number) { return std::isnan(vm::float_of(number)) || number == vm::slot_of_float(-0.0); };
+  vm::note_work(count * sizeof(Slot));
+  if (count == 0 || vm::list_count(call.args[1]) > fractions_max || std::ranges::any_of(slots_of(call.args[0]), is_special))
+    return done(call, vm::make_list(call.heap, false, 0));
+  std::set<std::size_t> ranks;
+  for (const Slot fraction : slots_of(call.args[1]))
+    if (const double at = vm::float_of(fraction) * static_cast<double>(count - 1); at >= 0 && at < static_cast<double>(count))
+      ranks.insert({static_cast<std::size_t>(at), std::min(static_cast<std::size_t>(at) + 1, count - 1)});
+  const Slot list = vm::own(call.heap, call.args[0]);
+  for (std::size_t settled = 0; const std::size_t rank : ranks) {
+    select_rank(slots_of(list).subspan(settled), rank - settled);
+    settled = rank + 1;
+  }
+  return done(call, list);
 }
 
 // ------------------------------------------------------------------------------------------------- top
@@ -224,6 +271,7 @@ NativeStatus uniq_list(NativeCall& call) {
 constexpr vm::NativeEntry order_entries[] = {
     {"sort.list", sort_list, 1}, {"sort.keys", sort_keys}, {"top.list", top_list},
     {"top.map", top_map},        {"uniq.list", uniq_list}, {"sort.plain", sort_plainly, 1},
+    {"sort.quantiles", select_quantiles, 1},
 };
 
 }  // namespace
