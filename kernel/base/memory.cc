@@ -63,6 +63,11 @@ void* take_memory(std::size_t bytes) {
   return or_throw(memory);
 }
 
+void* resize_memory(void* memory, std::size_t old_bytes, std::size_t bytes) {
+  if (bytes > old_bytes) ask_for(bytes - old_bytes);
+  return or_throw(std::realloc(memory, bytes));
+}
+
 void* take_huge_pages(std::size_t bytes) {
   // To whole pages, or the rest would come in small ones.
   const std::size_t whole = (bytes + huge_page_bytes - 1) & ~(huge_page_bytes - 1);

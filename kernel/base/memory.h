@@ -18,6 +18,8 @@ void* take_memory(std::size_t bytes);
 void* take_huge_pages(std::size_t bytes);
 // All zeros. Large memory comes so from the kernel, and is touched by nobody before it is used.
 void* take_zeroed_memory(std::size_t bytes);
+// This is like realloc. If it throws, the old memory is unchanged.
+void* resize_memory(void* memory, std::size_t old_bytes, std::size_t bytes);
 // Gives the whole huge pages in this range back to the system; they read as zeros from then on.
 void discard_pages(void* memory, std::size_t bytes);
 void prefer_huge_pages(void* memory, std::size_t bytes);   // for what malloc or realloc gave, if it is large
