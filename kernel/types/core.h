@@ -94,6 +94,7 @@ struct Expr {
   const Place* place = nullptr;
   std::span<const SelectArm> arms;
   Operator* described = nullptr;
+  const Expr* packed_form = nullptr;  // See kernel/code/flows/packed_forms.h.
 };
 
 struct Local {

@@ -15,6 +15,7 @@
 #include "kernel/vm/ops.h"
 #include "kernel/vm/raise.h"
 #include "kernel/vm/value_ops.h"
+#include "kernel/vm/packed_list.h"
 
 namespace m31::vm {
 
@@ -138,8 +139,9 @@ Datum read_value(const Type* type, Slot value, unsigned level, Reading& reading)
       Datum datum = Datum::of_items({});
       reading.takes(list_count(value));
       datum.items.reserve(list_count(value));
+      ListItems items(value);
       for (std::size_t i = 0; i < list_count(value); ++i)
-        datum.items.push_back(read_value(type->args[0], list_at(value, i), level + 1, reading));
+        datum.items.push_back(read_value(type->args[0], items.at(i), level + 1, reading));
       return datum;
     }
     case TypeKind::map: {

@@ -5,6 +5,7 @@
 #include "kernel/data/rows.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/map_ops.h"
+#include "kernel/vm/packed_list.h"
 #include "kernel/vm/table_schema.h"
 
 namespace m31::vm {
@@ -46,6 +47,7 @@ const types::Type* row_type_of_empty(Slot list) {
 }
 
 Slot empty_table_like(Heap& heap, Slot list) {
+  if (is_packed(list)) return table_of(list).make_list(heap, 0, 0);
   const bool is_empty = list_count(list) == 0;
   const types::Type* const row = is_empty ? row_type_of_empty(list) : record_like(held(list_at(list, 0)));
   const Root schema(heap, schema_of(is_empty ? columns_mark(list) : list_at(list, 0)));

@@ -20,6 +20,7 @@
 #include "kernel/vm/unwind.h"
 #include "kernel/vm/warning_hold.h"
 #include "kernel/vm/work.h"
+#include "kernel/vm/packed_list.h"
 
 namespace m31::vm {
 namespace {
@@ -247,6 +248,10 @@ void retry(Fibril& fibril) {
 }
 
 Slot result(Fibril& fibril) { return fibril.completion; }
+Slot unpacked_result(Fibril& fibril) {
+  if (fibril.completion_is_ref && is_packed_list(fibril.completion)) fibril.completion = unpacked(fibril, fibril.completion);
+  return fibril.completion;
+}
 data::Datum result_datum(Fibril& fibril) { return read(fibril.result_type, fibril.completion); }
 Slot error(Fibril& fibril) { return fibril.error; }
 void replace_error(Fibril& fibril, ErrorKind kind, std::string_view message) {

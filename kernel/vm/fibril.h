@@ -78,6 +78,7 @@ void fail(Fibril& fibril, Slot boxed_error, std::vector<FrameInfo> raised_at);  
 void retry(Fibril& fibril);                      // a blocked native word is called again (a chunk came)
 
 Slot result(Fibril& fibril);
+Slot unpacked_result(Fibril& fibril);   // This is for a result that may be put into another value. May collect.
 data::Datum result_datum(Fibril& fibril);
 Slot error(Fibril& fibril);                      // boxed error value after trapped
 void replace_error(Fibril& fibril, ErrorKind kind, std::string_view message);   // after trapped: this is why

@@ -7,6 +7,7 @@
 #include "kernel/code/register_types.h"
 #include "kernel/vm/key_rules.h"
 #include "kernel/vm/map_ops.h"
+#include "kernel/vm/packed_list.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
 
@@ -55,10 +56,11 @@ bool has_gap_in(Held row, std::string_view column) {
 std::string about_first_gap(const Fibril& fibril, std::string_view column) {
   const std::vector<Held> lists = is_in_try(fibril) ? std::vector<Held>() : iterated_lists(fibril);
   if (lists.size() != 1 || !lists[0].type) return {};
-  for (std::size_t i = 0; i < list_count(lists[0].value); ++i) {
+  const Slot packed = packed_list_around(lists[0].value), list = packed ? packed : lists[0].value;
+  ListItems rows(list);
+  for (std::size_t i = 0; i < list_count(list); ++i) {
     cancellable_work(sizeof(Box));
-    if (has_gap_in(held(lists[0].type->args[0], list_at(lists[0].value, i)), column))
-      return fmt::format(", first in row {}", i + 1);
+    if (has_gap_in(held(lists[0].type->args[0], rows.at(i)), column)) return fmt::format(", first in row {}", i + 1);
   }
   return {};
 }

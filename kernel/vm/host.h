@@ -74,6 +74,10 @@ class Host {
   // Returns the agents that can read splits of this source, or null. REQUIRES: any_flow_threads is not null.
   virtual std::shared_ptr<MapperProxies> mapper_proxies(const Fibril&, const ChunkSource&) { return nullptr; }
   virtual Insight insight(const Fibril&) { return {}; }
+  // Returns whether this fibril may pack large tables (packed_list.h).
+  virtual bool may_pack(const Fibril&) { return false; }
+  // Returns what wakes the fibril after a native function has returned `blocked`. REQUIRES: may_pack.
+  virtual std::function<void()> wake_of(Fibril&) { return nullptr; }
   // Returns null if this fibril has to sort in its heap.
   virtual std::shared_ptr<Scratch> scratch(Fibril&) { return nullptr; }
   // Returns a source with one count that decodes these Parquet files, or null if it cannot be done here.

@@ -6,6 +6,7 @@
 #include "kernel/vm/layout.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/value_ops.h"
+#include "kernel/vm/packed_list.h"
 
 namespace m31::vm {
 
@@ -92,7 +93,7 @@ void Glimpse::value(const Type* type, Slot slot, unsigned level) {
     }
     case TypeKind::list:
       text += '[';
-      for (std::size_t i = 0; i < list_count(slot) && next(i); ++i) value(type->args[0], list_at(slot, i), level + 1);
+      for (std::size_t i = 0; i < list_count(slot) && next(i); ++i) value(type->args[0], ListItems(slot).at(i), level + 1);
       text += ']';
       return;
     case TypeKind::map: {
@@ -125,7 +126,7 @@ class HandleSearch {
   explicit HandleSearch(std::vector<NamedHandle>& found) : found_(found) {}
 
   void follow_path(const std::string& path, const Type* type, Slot slot) {
-    if (!type->is_ref || !slot || steps_left_ == 0) return;
+    if (!type->is_ref || !slot || steps_left_ == 0 || is_packed_list(slot)) return;
     --steps_left_;
     if (type->kind == TypeKind::list) {
       for (std::size_t i = 0; i < list_count(slot) && steps_left_ > 0 && type->args[0]->is_ref; ++i, steps_left_ -= steps_left_ > 0)

@@ -29,6 +29,7 @@ class Memo {
   Slot use_result();                              // Returns null if there is none.
   // Counts one more computation with these inputs, and returns whether there have been enough to keep the result.
   bool is_due(Fibril& fibril, std::uint64_t computations_min);
+  std::uint64_t add_computations(std::uint64_t count) { return computations_ += count; }  // Returns the total.
   // REQUIRES: `result` is a reference. One that is not small is dropped once it is no longer used.
   void keep(Slot result, bool is_small);
 
@@ -62,6 +63,8 @@ class Memos {
   void note_copy(Slot container);
 
   std::vector<MemoInput> scratch;
+  // So many rows of packed lists were made all at once, and for loops. `explain` reports them.
+  std::uint64_t unpacked_rows = 0, looped_rows = 0;
   bool has_warned = false;  // A remembered result would not repeat its warning when the fibril is restarted.
 
  private:

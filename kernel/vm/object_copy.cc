@@ -7,6 +7,7 @@
 #include "kernel/vm/frozen.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/work.h"
+#include "kernel/vm/packed_list.h"
 
 namespace m31::vm {
 
@@ -131,7 +132,7 @@ void ObjectCopy::copy_objects(char* memory) {
         slot = slot_of(reinterpret_cast<Object*>(memory + at(number_of(object(slot), met)).offset));
     });
     if (copy->kind() == ObjectKind::list)            // one of several views of an array
-      if (const Slot items = static_cast<List*>(copy)->items) copy->header |= object(items)->header & flag_shared;
+      if (const Slot items = static_cast<List*>(copy)->items) copy->header |= is_packed(slot_of(copy)) ? flag_shared : object(items)->header & flag_shared;
   }
   unmark();
 }

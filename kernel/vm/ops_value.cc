@@ -15,6 +15,7 @@
 #include "kernel/vm/raise.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
+#include "kernel/vm/packed_list.h"
 
 namespace m31::vm {
 
@@ -141,6 +142,10 @@ bool op_list_slice(Fibril& f, const Type* type, const Slot* window, Slot* result
                                                     static_cast<std::int64_t>(window[2]), count, count == 1 ? "" : "s"));
   bool refs = object(window[0])->header & flag_ref_items;
   auto length = static_cast<std::size_t>(to - from);
+  if (is_packed(window[0]) && length > 0) {
+    *result = list_of_table(f.heap, table_of(window[0]).slice(static_cast<std::size_t>(from), length), {window});
+    return true;
+  }
   if (const Slot view = view_list(f.heap, type, window[0], static_cast<std::size_t>(from), length)) {
     *result = view;
     return true;

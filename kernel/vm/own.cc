@@ -5,6 +5,7 @@
 #include "kernel/vm/layout.h"
 #include "kernel/vm/memos.h"
 #include "kernel/vm/work.h"
+#include "kernel/vm/packed_list.h"
 
 namespace m31::vm {
 namespace {
@@ -37,6 +38,10 @@ std::uint64_t bytes_copied_before_changes() { return copied_bytes; }
 
 Slot own(Heap& heap, Slot container) {
   if (!object(container)->shared()) return container;
+  if (is_packed_list(container)) {
+    const Root packed(heap, container);
+    return table_of(container).make_list(heap);
+  }
   note_copy_before_change(heap, container);
   if (!is_frozen(object(container)->header)) share_items(container);
   switch (object(container)->kind()) {

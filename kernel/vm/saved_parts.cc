@@ -4,6 +4,7 @@
 #include "kernel/vm/frozen.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/map_ops.h"
+#include "kernel/vm/packed_list.h"
 
 namespace m31::vm {
 namespace {
@@ -19,7 +20,8 @@ std::vector<Slot> nameable_parts(Slot slot) {
     visit_slots(o, [&](Slot part) { parts.push_back(part); });
   } else if (o->kind() == ObjectKind::box && has_references) {
     parts.push_back(as<Box>(slot)->value);
-  } else if (o->kind() == ObjectKind::list && has_references && list_count(slot) < named_parts_max) {
+  } else if (o->kind() == ObjectKind::list && has_references && !is_packed(slot) &&
+             list_count(slot) < named_parts_max) {
     parts.assign(items_of(slot), items_of(slot) + list_count(slot));
   } else if (o->kind() == ObjectKind::map && has_references && as<Map>(slot)->live < named_parts_max) {
     for (const MapEntry& entry : entries_of(slot))

@@ -14,6 +14,7 @@
 #include "kernel/vm/object_walk.h"
 #include "kernel/vm/saved_state.h"
 #include "kernel/vm/serial_form.h"
+#include "kernel/vm/packed_list.h"
 
 namespace m31::vm {
 namespace {
@@ -36,6 +37,7 @@ struct Writer {
   std::vector<const code::FnCode*> codes;
   std::unordered_map<HostObject*, std::uint64_t> handle_numbers;
   const SavedParts* saved_parts = nullptr;
+  std::vector<ListItems> unpacked_lists;   // The serial form has no packed lists, so nobody can forge one.
 
   std::uint64_t type_number(const types::Type* type) {
     auto [at, is_new] = type_numbers.try_emplace(type, types.size());
@@ -113,6 +115,7 @@ struct Writer {
       }
       case ObjectKind::list: {
         begin(SerialKind::list);
+        if (is_packed(slot_of(o))) o = object(unpacked_lists.emplace_back(slot_of(o)).all());
         bool refs = o->header & flag_ref_items;
         std::uint64_t count = static_cast<List*>(o)->count;
         if (const Slot mark = refs ? columns_mark(slot_of(o)) : 0) {

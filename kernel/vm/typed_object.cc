@@ -6,6 +6,7 @@
 #include "kernel/data/attachment.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/map_ops.h"
+#include "kernel/vm/packed_list.h"
 #include "kernel/vm/value_ops.h"
 
 namespace m31::vm {
@@ -124,7 +125,7 @@ std::size_t TypedObject::part_count() const {
     case ObjectKind::box:
       return has_flag(slot, flag_ref_items) ? 1 : 0;
     case ObjectKind::list:
-      return has_flag(slot, flag_ref_items) ? list_count(slot) : 0;
+      return has_flag(slot, flag_ref_items) && !is_packed(slot) ? list_count(slot) : 0;
     case ObjectKind::map:
       return has_flag(slot, flag_ref_keys | flag_ref_values) ? 2 * entries_of(slot).size() : 0;
     case ObjectKind::closure:

@@ -44,7 +44,7 @@ inline constexpr std::uint64_t flag_is_bytes = 1u << 10;  // str, str_ext hold B
 inline constexpr std::uint64_t flag_ref_items = 1u << 11; // array: every slot is a pointer (or null)
 inline constexpr std::uint64_t flag_ref_keys = 1u << 11;  // map: keys are pointers
 inline constexpr std::uint64_t flag_ref_values = 1u << 12;// map: values are pointers
-inline constexpr std::uint64_t flag_wide = 1u << 13;      // fixed: more than 32 slots; pointer map in leading words. box: a text behind it
+inline constexpr std::uint64_t flag_wide = 1u << 13;      // fixed: more than 32 slots; pointer map in leading words. box: a text behind it. list: packed_list.h
 inline constexpr std::uint64_t flag_large = 1u << 14;     // lives in the large-object space, never moves
 inline constexpr std::uint64_t flag_static = 1u << 15;    // a constant of some FnCode, in no heap
 

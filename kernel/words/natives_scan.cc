@@ -17,6 +17,7 @@
 #include "kernel/dataflow/sorting/order_warnings.h"
 #include "kernel/words/slot_order.h"
 #include "kernel/words/streams/native_state.h"
+#include "kernel/vm/packed_list.h"
 
 namespace m31::words {
 namespace {
@@ -181,6 +182,12 @@ NativeStatus contains(NativeCall& call) {
 // `count` items from `first` on, forwards or backwards, as a new list. Slots of the state: the argument, the new list.
 NativeStatus copied(NativeCall& call, std::size_t first, std::size_t count, bool backwards) {
   if (count == 0 && call.types[0]->args[0]->kind == types::TypeKind::any) return done(call, vm::empty_table_like(call.heap, call.args[0]));
+  if (vm::is_packed_list(call.args[0])) {
+    const vm::ColumnTable part = vm::table_of(call.args[0]).slice(first, count);
+    vm::RowNumbers rows(backwards ? count : 0);
+    for (std::size_t i = 0; i < rows.size(); ++i) rows[i] = static_cast<std::uint32_t>(count - 1 - i);
+    return done(call, vm::list_of_table(call.heap, backwards ? part.select(std::move(rows)) : part, {call.args}));
+  }
   if (!backwards && !resumed(call))
     if (const Slot view = vm::view_list(call.heap, call.types[0], call.args[0], first, count)) return done(call, view);
   const bool references = vm::object(first_argument(call))->header & vm::flag_ref_items;

@@ -53,6 +53,8 @@ class FibrilHost final : public vm::Host {
   vm::FlowThreads* flow_threads(const vm::Fibril& fibril) override;
   vm::FlowThreads* any_flow_threads(const vm::Fibril& fibril) override;
   std::shared_ptr<vm::MapperProxies> mapper_proxies(const vm::Fibril& fibril, const vm::ChunkSource& source) override;
+  bool may_pack(const vm::Fibril& fibril) override { return any_flow_threads(fibril) != nullptr; }
+  std::function<void()> wake_of(vm::Fibril& fibril) override;
   std::shared_ptr<vm::Scratch> scratch(vm::Fibril& fibril) override;
   vm::Insight insight(const vm::Fibril& fibril) override;
   vm::ColumnSource* open_parquet(vm::Fibril& fibril, vm::ChunkSource& files) override;

@@ -5,6 +5,7 @@
 
 #include "kernel/vm/column_source.h"
 #include "runtime/execution/fibrils/fibril_host.h"
+#include "runtime/execution/fibrils/host_streams.h"
 #include "runtime/execution/mappers/coordinator/constellation_proxies.h"
 #include "runtime/execution/node/free_memory.h"
 #include "runtime/execution/node/node.h"
@@ -40,6 +41,8 @@ vm::FlowThreads* FibrilHost::flow_threads(const vm::Fibril& vm) {
   Node& node = node_of(record_of(vm));
   return node.mapper_threads().count() > 1 || has_working_agents(node) ? any_flow_threads(vm) : nullptr;
 }
+
+std::function<void()> FibrilHost::wake_of(vm::Fibril& vm) { return make_wake(vm); }
 
 std::shared_ptr<vm::MapperProxies> FibrilHost::mapper_proxies(const vm::Fibril& vm, const vm::ChunkSource& source) {
   const FibrilRecord& fibril = record_of(vm);

@@ -95,8 +95,8 @@ void Processor::send_exit_message(FibrilRecord& fibril, bool failed, bool is_hea
     const bool is_ref = failed || fibril.extra_->answers->is_ref;
     std::uint64_t packed = 0;
     try {
-      packed =
-          failed ? pack_error(fibril, vm::error(*fibril.vm), is_heard) : pack(heap, vm::result(*fibril.vm), is_ref);
+      packed = failed ? pack_error(fibril, vm::error(*fibril.vm), is_heard)
+                      : pack(heap, vm::unpacked_result(*fibril.vm), is_ref);
     } catch (const std::bad_alloc&) {
       return answer(fibril, pack(heap, vm::memory_error(), true), true, true);
     }
@@ -116,7 +116,7 @@ void Processor::tell_result(FibrilRecord& fibril, Channel& out) {
   vm::Heap& heap = vm::heap_of(*fibril.vm);
   const types::Type* type = fibril.instance->result;
   if (type->kind == types::TypeKind::none || type->kind == types::TypeKind::never) return;
-  vm::Slot value = vm::result(*fibril.vm);
+  vm::Slot value = vm::unpacked_result(*fibril.vm);
   const bool is_boxed = type->kind == types::TypeKind::any || type->kind == types::TypeKind::union_;
   if (is_boxed && value == 0) return;  // None is not sent
   // A channel that carries more than the result's type carries boxes.

@@ -183,7 +183,7 @@ std::optional<SealedOutcome> SealedRun::run_function(const Secret& secret, const
   if (status == vm::RunStatus::yielded || !exceeded_.empty()) return std::nullopt;
   Holder ended = std::move(running_);
   if (status == vm::RunStatus::done) {
-    const vm::Slot result = vm::result(*ended);
+    const vm::Slot result = vm::unpacked_result(*ended);
     return sealed(secret, std::move(ended), result);
   }
   // The outcome of a function that was stopped is not kept, because it may succeed with other limits.

@@ -39,7 +39,7 @@ class DurableHost final : public vm::Host {
     return host_.mapper_proxies(fibril, source);
   }
   vm::Insight insight(const vm::Fibril& fibril) override { return host_.insight(fibril); }
-  // It lends no scratch file, because a checkpoint can only save a sorted list that is in the heap.
+  // It lends no scratch file and packs no table, because a checkpoint can only save rows that are in the heap.
   vm::ColumnSource* open_parquet(vm::Fibril& fibril, vm::ChunkSource& files) override {
     return host_.open_parquet(fibril, files);
   }

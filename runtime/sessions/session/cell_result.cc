@@ -3,6 +3,7 @@
 #include "kernel/base/cancel.h"
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/held.h"
+#include "kernel/vm/packed_list.h"
 
 namespace m31::runtime {
 
@@ -18,10 +19,11 @@ bool has_fixed_columns(const types::Type* row) { return !vm::is_boxed(row) && ro
 void read_result(vm::Fibril& root, const SessionOptions& options, const EventSink& sink, Event& last) {
   const auto [type, list] = vm::held(last.type, vm::result(root));
   const std::size_t count = type->kind == types::TypeKind::list ? vm::list_count(list) : 0;
+  vm::ListItems items(list);
   const bool is_long = count > part_rows;
   const bool abridges =
       is_long && options.abridges &&
-      (options.interactive || vm::held(type->args[0], vm::list_at(list, 0)).type->kind == types::TypeKind::record);
+      (options.interactive || vm::held(type->args[0], items.at(0)).type->kind == types::TypeKind::record);
   const bool holds_parts = options.stream_value >= types::StreamValue::table;
   if (options.stream_value == types::StreamValue::table && type == types::list_of(types::basic(types::TypeKind::any)))
     if (const types::Type* const row = vm::row_type_of_empty(list)) {
@@ -44,7 +46,7 @@ void read_result(vm::Fibril& root, const SessionOptions& options, const EventSin
             .value = data::Datum::of_items(std::exchange(rows, {}))});
       cancellation_point();
     }
-    rows.push_back(vm::read(type->args[0], vm::list_at(list, i)));
+    rows.push_back(vm::read(type->args[0], items.at(i)));
   }
   last = {.kind = Event::Kind::value,
           .type = type,

@@ -9,6 +9,7 @@
 #include "kernel/formats/csv/table_form.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/map_ops.h"
+#include "kernel/vm/packed_list.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/store/fs.h"
 #include "runtime/drivers/store/stored_driver.h"
@@ -33,8 +34,10 @@ assist::KnownColumns columns_of_rows(vm::Held rows) {
       columns.names.emplace_back(name);
   };
   const types::Type* last = nullptr;
-  for (std::size_t i = 0; i < vm::list_count(rows.value) && (columns.are_all || i < sampled_rows); ++i) {
-    const vm::Held row = vm::held(vm::list_at(rows.value, i));
+  vm::ListItems items(rows.value);
+  const std::size_t count = vm::is_packed(rows.value) ? 1 : vm::list_count(rows.value);
+  for (std::size_t i = 0; i < count && (columns.are_all || i < sampled_rows); ++i) {
+    const vm::Held row = vm::held(items.at(i));
     if (row.type->kind == types::TypeKind::record) {
       if (std::exchange(last, row.type) != row.type) std::ranges::for_each(row.type->names, add);
     } else if (row.type->kind == types::TypeKind::map && row.type->args[0]->kind == types::TypeKind::string &&
