@@ -14,7 +14,7 @@ constexpr std::uint32_t registers_max = 60'000;
 static bool is_never(const types::Type* type) { return type->kind == types::TypeKind::never; }
 
 Codegen::Codegen(const core::FnInstance& function, FnCode& code, CalleeCode callee_code, void* context)
-    : function_(function), code_(code), callee_code_(callee_code), context_(context), facts_(function) {}
+    : function_(function), code_(code), callee_code_(callee_code), context_(context), facts_(function), packed_(function) {}
 
 void Codegen::run() {
   code_.parameter_count = function_.parameter_count;

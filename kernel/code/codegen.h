@@ -21,6 +21,7 @@
 #include "kernel/code/drafts.h"
 #include "kernel/code/local_facts.h"
 #include "kernel/types/core.h"
+#include "kernel/code/packed_uses.h"
 
 namespace m31::code {
 
@@ -143,6 +144,8 @@ class Codegen {
   void gen_tail_call(const Expr& expr);
   void gen_call_closure(const Expr& expr, Reg dst);
   void gen_native(const Expr& expr, Reg dst);
+  void emit_list_native(std::string_view name, Reg dst, const types::Type* result, Reg list, const types::Type* type, std::optional<Reg> number = {});
+  void unpack(Reg list, const types::Type* type) { emit_list_native("list.unpack", list, type, list, type); }
   void gen_host(const Expr& expr, Reg dst);
   void gen_spawn(const Expr& expr, Reg dst, bool is_dropped);
   void gen_select(const Expr& expr, Reg dst, Use use);
@@ -163,6 +166,7 @@ class Codegen {
   CalleeCode callee_code_;
   void* context_;
   LocalFacts facts_;
+  PackedUses packed_;
   Drafts drafts_;
   std::vector<bool> temp_is_ref_;
   std::vector<std::uint32_t> temp_type_entry_;   // the last of each temporary in Drafts::register_types

@@ -80,6 +80,20 @@ void Codegen::gen_call_closure(const Expr& expr, Reg dst) {
   set_type(dst, expr.type);
 }
 
+// Calls a function of kernel/vm/packed_list.cc.
+void Codegen::emit_list_native(std::string_view name, Reg dst, const types::Type* result, Reg list, const types::Type* type, std::optional<Reg> number) {
+  Temps scope(*this);
+  FnCode::CallSite site;
+  site.name = name;
+  site.native = vm::find_native(name);
+  site.result = result;
+  const Reg window = temp();
+  define(Op::move, window, site.types.emplace_back(type), list);
+  if (number) define(Op::move, temp(), site.types.emplace_back(types::basic(TypeKind::int_)), *number);
+  emit(Op::native, window, site_index(std::move(site)), dst).window_count = number ? 2 : 1;
+  set_type(dst, result);
+}
+
 void Codegen::gen_native(const Expr& expr, Reg dst) {
   Temps scope(*this);
   std::span<const Expr* const> kids = expr.kids;
@@ -120,6 +134,8 @@ void Codegen::gen_native(const Expr& expr, Reg dst) {
     top_ = keep;
   }
   if (kids.empty()) temp();
+  for (std::size_t i = 0; i < kids.size(); ++i)
+    if (is_var(i) && packed_.needs_unpacking(*kids[i])) unpack(local(kids[i]->index), kids[i]->type);
   for (std::size_t i = 0; i < kids.size(); ++i)
     if (is_var(i)) define(Op::move, static_cast<Reg>(window + i), kids[i]->type, local(kids[i]->index));
   emit(Op::native, window, site_index(std::move(site)), dst).window_count = static_cast<std::uint16_t>(kids.size());

@@ -248,6 +248,10 @@ void Codegen::element_bound(std::uint32_t index) {
 void Codegen::gen_for(const Expr& expr) {
   Label body = new_label(), next = new_label(), end = new_label();
   const Expr& walked = *expr.kids[0];
+  // A packed list is read in parts. Two more registers hold the whole list, and the number of items before the part.
+  const bool has_parts = expr.op == CoreOp::for_list && packed_.may_be_packed(walked);
+  const Label next_part = has_parts ? new_label() : none_index;
+  const Reg whole = temps(has_parts ? 2 : 0), passed = whole + 1u;
   Reg state = temps(2);
   const types::Type* int_type = types::basic(TypeKind::int_);
   set_scalar(state + 1u);
@@ -267,7 +271,12 @@ void Codegen::gen_for(const Expr& expr) {
     Root root = facts_.root_of(walked);
     bool own = root.kind == Root::Kind::none ? false : facts_.is_touched(root, facts_.range_of(*expr.kids[1]));
     if (root.kind == Root::Kind::none && walked.op != CoreOp::call) own = true;
-    gen_to(walked, state, own ? Use::own : Use::borrow);
+    gen_to(walked, has_parts ? whole : state, own ? Use::own : Use::borrow);
+    if (has_parts) {
+      load_int(passed, 0);
+      bind(next_part);
+      emit_list_native("list.part", state, walked.type, whole, walked.type, passed);
+    }
     load_int(state + 1u, 0);
   }
   jump(Op::jump, 0, 0, next);
@@ -282,6 +291,13 @@ void Codegen::gen_for(const Expr& expr) {
   Draft& draft = emit(op, state, local(expr.index));
   draft.label = body;
   if (pair) draft.extra = static_cast<std::uint32_t>(expr.integer) + 1;
+  if (has_parts) {
+    const Reg length = temp();
+    define(Op::list_len, length, int_type, state);
+    define(Op::wrap_add, passed, int_type, passed, length);
+    define(Op::list_len, length, int_type, whole);
+    emit(Op::jump_lt_loop, passed, length).label = next_part;
+  }
   bind(end);
 }
 

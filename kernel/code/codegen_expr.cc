@@ -64,7 +64,7 @@ std::uint32_t field_slot_number(const types::Type* type, std::uint32_t index) {
 }
 
 Reg Codegen::gen(const Expr& expr, Use use) {
-  if (expr.op == CoreOp::local && (use == Use::borrow || !is_mutable(expr.type))) return local(expr.index);
+  if (expr.op == CoreOp::local && (use == Use::borrow || !is_mutable(expr.type)) && !packed_.needs_unpacking(expr)) return local(expr.index);
   if (auto constant = constant_register(expr)) return *constant;
   return gen_temp(expr, use);
 }
@@ -313,7 +313,7 @@ void Codegen::gen_to(const Expr& expr, Reg dst, Use use) {
       break;
     }
     case CoreOp::field: {
-      if (kids[0]->op == CoreOp::list_get) {
+      if (kids[0]->op == CoreOp::list_get && !packed_.may_be_packed(*kids[0]->kids[0])) {
         Reg list = operand(kids[0]->kids, 0), index = operand(kids[0]->kids, 1);
         stand_at(*kids[0]);
         define(Op::list_field, dst, expr.type, list, index).extra = field_slot_number(kids[0]->type, expr.index);
@@ -342,7 +342,8 @@ void Codegen::gen_to(const Expr& expr, Reg dst, Use use) {
     }
     case CoreOp::list_get: {
       Reg list = operand(kids, 0), index = operand(kids, 1);
-      define(Op::list_get, dst, expr.type, list, index);
+      if (packed_.may_be_packed(*kids[0])) emit_list_native("list.item", dst, expr.type, list, kids[0]->type, index);
+      else define(Op::list_get, dst, expr.type, list, index);
       mark_part(expr, dst, use);
       break;
     }
@@ -418,6 +419,7 @@ void Codegen::gen_to(const Expr& expr, Reg dst, Use use) {
       default: break;
     }
   }
+  if (packed_.needs_unpacking(expr) && !dropped) unpack(dst, expr.type);
   std::tie(offset_, site_) = before;
 }
 

@@ -104,7 +104,7 @@ void Codegen::gen_place_modify(const Expr& expr, Reg dst, Use use, bool dropped)
   if (place.steps.empty()) {
     emit_number(Op::get_global, hole, symbol_index(place.symbol));
   } else {
-    reach(place, path, is_mutable(part));
+    reach(place, path, is_mutable(part) || (!place.is_global && packed_.may_hold_packed(place.local)));
     const Step& last = place.steps.back();
     switch (last.kind) {
       case Step::Kind::field:
@@ -120,6 +120,7 @@ void Codegen::gen_place_modify(const Expr& expr, Reg dst, Use use, bool dropped)
   if (value) gen_to(*expr.kids[0], dst, use);
   else effect(*expr.kids[0]);
   if (!place.steps.empty()) {
+    if (packed_.may_hold_packed(expr.index)) unpack(hole, part);
     // If the body may have given the variable a second owner, or another value, go there again.
     Root root{place.is_global ? Root::Kind::global : Root::Kind::local, place.local, place.symbol};
     const bool is_touched = !place.is_global && facts_.is_touched(root, facts_.range_of(*expr.kids[0]));
