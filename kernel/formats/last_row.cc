@@ -30,7 +30,8 @@ RowStream* latest_reader(const vm::Heap& heap) {
   for (const vm::External* each = heap.externals; each; each = each->next) {
     if (each->kind() != vm::ObjectKind::handle) continue;
     auto* const rows = dynamic_cast<RowStream*>(static_cast<const vm::Handle*>(each)->object);
-    if (rows && (!latest || rows->use.begun_at > latest->use.begun_at) && is_at_row(*rows)) latest = rows;
+    if (!rows || rows->texts().source().packed_rows() > 0) continue;
+    if ((!latest || rows->use.begun_at > latest->use.begun_at) && is_at_row(*rows)) latest = rows;
   }
   return latest;
 }

@@ -144,9 +144,11 @@ class FlowLoop {
       : build_(build), flow_(build.add_local(head)), head_(head) {}
 
   std::uint32_t local() const { return flow_; }
-  const Expr* begin(const Expr* head, bool gives_items, const FlowJoins& joins) const {
+  const Expr* begin(const Expr* head, bool gives_items, const FlowJoins& joins, bool is_copy = false) const {
     return build_.set(
-        flow_, joins.unless_late(build_.native("flow.begin", head_, {head, build_.boolean(gives_items)}), *head));
+        flow_,
+        joins.unless_late(
+            build_.native("flow.begin", head_, {head, build_.boolean(gives_items), build_.boolean(is_copy)}), *head));
   }
   const Expr* call(std::string_view name, const types::Type* type, Kids more = {}) const {
     more.insert(more.begin(), build_.read(flow_));
@@ -206,7 +208,15 @@ class EndRewriter {
     const Expr* const loop = flow.loop(read, function_, build.block({take, merge, build.none()}), joins);
     const Expr* const rest =
         build.make(Op::finally_, no_type(), {build.block({loop, hand_over}), flow.call("flow.end", no_type())});
-    at[-1] = build.block({flow.begin(parameter(build, 0), has_role(function_.name, Role::shows_items), joins), rest});
+    const auto with_head = [&](const ExprBuilder&, const Expr& each) {
+      return asks_for_reader(each) ? build.native(each.text, chain_.head->type, {parameter(build, 0)}) : nullptr;
+    };
+    for (const Expr*& before : std::span(statements.begin(), at - 1))
+      before = substituted(arena_, function_, *before, with_head);
+    const bool collects = has_role(function_.name, Role::collects);
+    const bool gives_items = collects || has_role(function_.name, Role::shows_items);
+    at[-1] =
+        build.block({flow.begin(parameter(build, 0), gives_items, joins, collects && chain_.middle.empty()), rest});
     statements.erase(at);
     return build.make(Op::block, function_.body->type, statements);
   }

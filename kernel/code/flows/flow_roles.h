@@ -26,6 +26,7 @@ enum class Role : std::uint32_t {
   shows_items = 1 << 15,     // It prints all items, and has no other effect.
   carries = 1 << 16,         // It is a stage whose state can pass from split to split (carrying_stages.h).
   in_order = 1 << 17,        // It is a further stage that returns the same items for a stream as for a list.
+  collects = 1 << 18,        // It is an end whose parts are the items themselves.
 };
 
 struct FlowRoles {
@@ -86,6 +87,8 @@ inline constexpr FlowRoles flow_roles[] = {
     with_roles("uniqBy", Role::drops_items),
     with_roles("window", Role::also_for_lists, Role::carries),
     with_roles("zip", Role::stops_early),
+
+    with_roles("_collected", Role::collects),
 
     with_roles("_previewed", Role::shows_items),
     with_roles("_printAnyTable", Role::shows_items),

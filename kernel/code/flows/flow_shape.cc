@@ -150,7 +150,7 @@ bool is_mapped_program(const Expr& expr) { return is_library_call(expr) && expr.
 bool may_be_source(const Expr& head) {
   const Expr& value = value_of(head);
   if (!is_stream(value)) return false;
-  if (is_mapped_program(value)) return true;
+  if (is_mapped_program(value) || is_scan(value)) return true;
   if (value.op == Op::native && (value.text == "share.text" || is_opened(value))) return true;
   if (value.op == Op::native) return (is_reader(value) || is_narrowing(value)) && may_be_source(*value.kids[0]);
   return value.op != Op::call || !(value.callee->gives_items || is_library_call(value));

@@ -17,7 +17,9 @@ using core::Op;
 bool is_json_reader(const Expr& expr) {
   return expr.op == Op::native && (expr.text == "json.lines" || expr.text == "json.opened");
 }
-bool is_dynamic_reader(const Expr& expr) { return is_reader(expr) && expr.type->args[0]->kind == types::TypeKind::any; }
+bool is_dynamic_reader(const Expr& expr) {
+  return (is_reader(expr) || is_scan(expr)) && expr.type->args[0]->kind == types::TypeKind::any;
+}
 
 bool has_dynamic_reader(const Expr& expr) {
   return is_dynamic_reader(expr) ||

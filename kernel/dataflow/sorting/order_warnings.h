@@ -12,6 +12,7 @@ class OrderWarnings {
   void check(vm::Fibril& fibril, vm::Held key) {
     if (keys_left_ > 0 && key.type->is_ref) check_key(fibril, key);
   }
+  bool wants_more() const { return keys_left_ > 0; }
   void check_all(vm::Fibril& fibril, const types::Type* type, std::span<const vm::Slot> keys);
 
  private:

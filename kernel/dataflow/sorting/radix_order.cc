@@ -30,13 +30,14 @@ using Words = std::vector<std::uint64_t, PagedAllocator<std::uint64_t>>;
 
 constexpr std::uint64_t sign_bit = std::uint64_t{1} << 63;
 
+}  // namespace
+
 std::uint64_t ordered_bits(double real) {
   const Slot bits = vm::slot_of_float(real + 0.0);
   return std::isnan(real) ? UINT64_MAX : bits & sign_bit ? ~bits : bits | sign_bit;
 }
 
-// Each text becomes its rank among the different ones.
-void rank_texts(Words& texts) {
+void rank_texts(std::span<std::uint64_t> words, const std::function<std::string_view(std::uint64_t)>& text_of) {
   struct Distinct {
     std::uint64_t prefix;
     std::string_view text;
@@ -44,8 +45,8 @@ void rank_texts(Words& texts) {
   };
   std::vector<Distinct> all;
   std::vector<std::uint32_t> recent(1 << 16);  // by hash; one that is not found here stands in `all` twice
-  for (std::uint64_t& each : texts) {
-    const std::string_view text = vm::text_of(each);
+  for (std::uint64_t& each : words) {
+    const std::string_view text = text_of(each);
     cancellable_work(text.size() + sizeof(Distinct));
     std::uint32_t& known = recent[vm::hash_text(text) >> 48];
     if (all.empty() || all[known].text != text) {
@@ -64,8 +65,10 @@ void rank_texts(Words& texts) {
   for (std::size_t i = 1; i < all.size(); ++i)
     ranks[all[i].number] =
         ranks[all[i - 1].number] + (all[i].prefix != all[i - 1].prefix || all[i].text != all[i - 1].text);
-  for (std::uint64_t& each : texts) each = ranks[each];
+  for (std::uint64_t& each : words) each = ranks[each];
 }
+
+namespace {
 
 // An item is one word: its number in the low bits, and above them as many bits of its key as fit. It is sorted by those
 // when they are full.
@@ -98,13 +101,27 @@ class RadixSort {
         for (std::uint64_t& each : values) each = ordered_bits(vm::float_of(each));
         break;
       case TypeKind::string:
-        rank_texts(values);
+        rank_texts(values, vm::text_of);
         break;
       default:
         return false;
     }
     add_numbers(values);
     return true;
+  }
+
+  void add_numbers(std::span<const std::uint64_t> values) {
+    const std::uint64_t least = std::ranges::min(values);
+    std::uint64_t differing = 0;
+    for (const std::uint64_t each : values) differing |= each - least;
+    for (unsigned from = std::countr_zero(differing), end = std::bit_width(differing); from < end;) {
+      if (used_bits_ == 64) sort();
+      const unsigned shift = used_bits_, taken = std::min(end - from, 64 - shift);
+      for_each_item(
+          [=, mask = number_mask()](std::uint64_t& item) { item |= (values[item & mask] - least) >> from << shift; });
+      used_bits_ += taken;
+      from += taken;
+    }
   }
 
   std::vector<std::uint32_t> finish() {
@@ -145,17 +162,13 @@ class RadixSort {
     return true;
   }
 
-  void add_numbers(const Words& values) {
-    const std::uint64_t least = std::ranges::min(values);
-    std::uint64_t differing = 0;
-    for (const std::uint64_t each : values) differing |= each - least;
-    for (unsigned from = std::countr_zero(differing), end = std::bit_width(differing); from < end;) {
-      if (used_bits_ == 64) sort();
-      const unsigned shift = used_bits_, taken = std::min(end - from, 64 - shift);
-      for (const std::uint64_t mask = number_mask(); std::uint64_t & item : items_)
-        item |= (values[item & mask] - least) >> from << shift;
-      used_bits_ += taken;
-      from += taken;
+  template <class Visit>
+  void for_each_item(Visit visit) {
+    constexpr std::size_t at_once = 1 << 16;
+    for (std::size_t first = 0; first < items_.size(); first += at_once) {
+      const std::size_t count = std::min(at_once, items_.size() - first);
+      vm::note_cancellable_work(16 * count);
+      std::for_each_n(&items_[first], count, visit);
     }
   }
 
@@ -163,11 +176,10 @@ class RadixSort {
     constexpr unsigned digit_bits = 11, digits = 1 << digit_bits;
     other_.resize(items_.size());
     for (unsigned shift = number_bits_; shift < used_bits_; shift += digit_bits) {
-      vm::note_cancellable_work(items_.size() * 16);
       std::vector<std::uint32_t> places(digits);
       for (const std::uint64_t item : items_) ++places[(item >> shift) % digits];
       std::exclusive_scan(places.begin(), places.end(), places.begin(), 0U);
-      for (const std::uint64_t item : items_) other_[places[(item >> shift) % digits]++] = item;
+      for_each_item([&](std::uint64_t item) { other_[places[(item >> shift) % digits]++] = item; });
       items_.swap(other_);
     }
     for (const std::uint64_t mask = number_mask(); std::uint64_t & item : items_) item &= mask;
@@ -192,6 +204,13 @@ std::optional<std::vector<std::uint32_t>> radix_order(const types::Type* type, s
   vm::expect_work(keys.size() * 256);
   RadixSort sort(keys.size(), order);
   return sort.add(type, {keys.begin(), keys.end()}) ? std::optional(sort.finish()) : std::nullopt;
+}
+
+std::vector<std::uint32_t> radix_order_of_parts(std::span<const std::span<const std::uint64_t>> parts) {
+  vm::expect_work(parts[0].size() * 256);
+  RadixSort sort(parts[0].size(), vm::KeyOrder::plain);
+  for (std::size_t part = parts.size(); part-- > 0;) sort.add_numbers(parts[part]);
+  return sort.finish();
 }
 
 }  // namespace m31::words

@@ -2,6 +2,7 @@
 // a radix sort goes over the parts from the last to the first. Allocates in no heap; has cancellation points.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <span>
 #include <vector>
@@ -15,5 +16,12 @@ namespace m31::words {
 // strings, or tuples and records of those.
 std::optional<std::vector<std::uint32_t>> radix_order(const types::Type* type, std::span<const vm::Slot> keys,
                                                       vm::KeyOrder order = vm::KeyOrder::plain);
+
+// These are its steps, for keys that are not in a heap.
+std::uint64_t ordered_bits(double real);
+// Replaces each word by the rank of its text among the different ones.
+void rank_texts(std::span<std::uint64_t> words, const std::function<std::string_view(std::uint64_t)>& text_of);
+// Each part has a number for each key, and the first part decides first.
+std::vector<std::uint32_t> radix_order_of_parts(std::span<const std::span<const std::uint64_t>> parts);
 
 }  // namespace m31::words

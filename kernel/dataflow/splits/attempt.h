@@ -40,6 +40,8 @@ struct FlowJob {
   DepositParcel deposit;                  // It is only set on an agent.
   std::vector<SentTable> tables;
   LookUp look_up;
+  bool is_local = false;  // It uses no agents, which would only send back all that they have read.
+  bool may_pack = false;  // Its owner may pack tables, and is in this process.
 
   // Returns the memory that a mapper may need for copies of all of those tables, or 0 if it may make none.
   std::uint64_t bytes_for_copies() const {

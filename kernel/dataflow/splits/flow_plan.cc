@@ -38,6 +38,7 @@ constexpr std::uint64_t unmeasured_program_ns = 3'600'000'000'000, program_ns_mi
 constexpr std::uint64_t opening_parquet_ns = 100'000'000, slow_decoding_ns_per_byte = 10;
 // A parcel has to stay well below Mapper::items_bytes_max, even if the first ranges are highly compressed.
 constexpr double wanted_parcel_bytes = 8 << 20, first_parcel_bytes_per_byte = 8;
+constexpr std::uint64_t packed_split_rows_max = 1 << 19, saved_ns_per_packed_row = 20;
 
 double moving_mean(double mean, double value) { return mean == 0 ? value : (3 * mean + value) / 4; }
 
@@ -90,7 +91,7 @@ void FlowPlan::committed(const Work& work) {
     ns_per_packed_byte_ = moving_mean(ns_per_packed_byte_, read_ns / static_cast<double>(work.packed_bytes));
   else if (work.bytes > 0)
     ns_per_byte_ = moving_mean(ns_per_byte_, read_ns / static_cast<double>(work.bytes));
-  if (saves_traffic() || runs_programs()) {
+  if (saves_traffic() || runs_programs() || packed_rows_ > 0) {
     ++commits_;
     return;
   }
@@ -201,13 +202,13 @@ bool FlowPlan::is_bound_by_reading() const {
 bool FlowPlan::wants_splits() const {
   if (runs_programs()) return true;
   if (bytes_ < alone_until_bytes_) return false;
-  if (row_ranges_) return true;
+  if (row_ranges_ || packed_rows_ > 0) return true;
   const bool has_lasted = work_ns_ >= sizes_.cost_factor * alone_ns;
   return is_held_ ? has_lasted || bytes_ >= held_sample_bytes : has_lasted && !is_bound_by_reading();
 }
 
 bool FlowPlan::is_worth_splitting(std::size_t bytes) const {
-  return is_held_ || bytes >= sizes_.cost_factor * plenty_bytes ||
+  return is_held_ || packed_rows_ > 0 || bytes >= sizes_.cost_factor * plenty_bytes ||
          static_cast<double>(bytes) * ns_per_byte_ >= static_cast<double>(alone_ns);
 }
 
@@ -219,7 +220,8 @@ bool FlowPlan::gains_from_own_copies() const {
 
 // All copies together stay below a tenth of the work so far, in case the input ends soon after.
 bool FlowPlan::affords_mapper(std::uint64_t ns) const {
-  return runs_programs() || sizes_.cost_factor * (mappers_ns_ + ns) <= work_ns_ / 10;
+  return runs_programs() ||
+         sizes_.cost_factor * (mappers_ns_ + ns) <= work_ns_ / 10 + packed_rows_ * saved_ns_per_packed_row;
 }
 
 std::optional<std::size_t> FlowPlan::fixed_size() const {
@@ -241,7 +243,7 @@ std::uint64_t FlowPlan::owners_range_bytes(Input left) const {
 }
 
 FlowPlan::Patience FlowPlan::patience() const {
-  if (runs_programs()) return {static_cast<double>(unmeasured_program_ns)};
+  if (runs_programs() || packed_rows_ > 0) return {static_cast<double>(unmeasured_program_ns)};
   const double measured = row_ranges_ ? row_ranges_->owners_ns_per_decoded_byte() : ns_per_byte_;
   const double rate = std::min(measured, sizes_.patience_ns_per_byte_max);
   return {rate + (is_held_ ? slow_disk_ns_per_byte : 0)};
@@ -298,6 +300,7 @@ std::size_t FlowPlan::split_bytes() const {
       std::min({holds_items_ && on_agents_ == 0 ? held_items_text_bytes : split_bytes_max,
                 text_bytes_max_ / splits_per_thread, (on_agents_ > 0 ? 4 : 1) * window_bytes_max / window()});
   if (const auto fixed = fixed_size()) return std::min(*fixed, most);
+  if (packed_rows_ > 0) return packed_rows_bytes_ / (threads_ * (1 + packed_rows_ / threads_ / packed_split_rows_max));
   // Nobody knows when a pipe will end, so its splits stay short.
   const double split_ns = std::min(wanted_split_ns({}), 2 * usual_split_ns);
   const double wanted = ns_per_byte_ > 0 ? split_ns / ns_per_byte_ : static_cast<double>(most);

@@ -45,6 +45,9 @@ class FlowPlan {
   void splits_run_programs(std::uint64_t blocks) { program_blocks_ = blocks; }
   // All splits are ranges of Parquet files. The flow is split as soon as the owner has read the first one.
   void splits_are_row_ranges() { row_ranges_.emplace(); }
+  // The input names the rows of a packed list, which cost nothing to read. Each split builds and merges a result of its
+  // own, so each thread gets only a few.
+  void rows_are_packed(std::uint64_t rows, std::uint64_t bytes) { packed_rows_ = rows, packed_rows_bytes_ = bytes; }
   void keep_on_agents() { stays_on_agents_ = true; }  // It stays split for as long as one over held texts would.
   void owner_read_rows(const Work& work, std::uint64_t group_bytes);
   std::uint64_t group_bytes() const { return row_ranges_ ? row_ranges_->group_bytes() : 0; }
@@ -56,7 +59,7 @@ class FlowPlan {
 
   std::uint64_t bytes_read() const { return bytes_; }
   bool wants_splits() const;
-  bool has_quicker_mappers() const { return split_work_.is_typed; }
+  bool has_quicker_mappers() const { return split_work_.is_typed || packed_rows_ > 0; }
   // Returns whether the owner is quicker without the results that are under way.
   bool abandons_splits() const { return is_merging_too_slow_ && !wants_splits(); }
   // Returns whether so much unread text justifies waking other threads.
@@ -110,7 +113,7 @@ class FlowPlan {
   const bool gives_items_;
   const vm::SplitSizes sizes_;
   std::uint64_t bytes_ = 0, work_ns_ = 0, mappers_ns_ = 0, steps_ = 0;
-  std::uint64_t alone_until_bytes_ = 0, program_blocks_ = 0;
+  std::uint64_t alone_until_bytes_ = 0, program_blocks_ = 0, packed_rows_ = 0, packed_rows_bytes_ = 0;
   std::optional<RowRangeSizes> row_ranges_;
   std::size_t pause_bytes_ = 0;
   std::size_t mappers_max_ = SIZE_MAX, text_bytes_max_ = SIZE_MAX;

@@ -28,14 +28,14 @@ void add_item_counts(std::span<const std::uint64_t> counts, const core::FnInstan
 
 }  // namespace
 
-FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items) {
+FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items, bool is_local) {
   if (!fibril.host) return nullptr;
   auto* const rows = native_object<RowStream>(head);
   const bool may_be_typed =
       rows && rows->has_blocks() && code::are_typed_loops_on() && !is_saved(rows->texts().source());
   vm::FlowThreads* const threads =
       may_be_typed ? fibril.host->any_flow_threads(fibril) : fibril.host->flow_threads(fibril);
-  if (!threads) return nullptr;
+  if (!threads || (is_local && !(may_be_typed && fibril.host->may_pack(fibril)))) return nullptr;
   if (rows) rows->restore_fields(fibril);
   TextStream* const lines = rows || vm::as<vm::Handle>(head)->object->items() ? nullptr : TextStream::behind(head);
   const bool has_whole_lines =
@@ -45,10 +45,14 @@ FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items) {
   if (gives_items && is_saved(rows ? rows->texts().source() : *lines->source())) return nullptr;
 
   Counted<FlowRun> run(new FlowRun(*threads));
+  const bool is_packed = rows && rows->texts().source().packed_rows() > 0;
+  gives_items &= !is_packed;
+  run->job_.may_pack = fibril.host->may_pack(fibril);
+  run->job_.is_local = is_local || is_packed;
   const FlowPlan plan(threads->count(), gives_items, threads->sizes());
   if (rows) {
     run->rows_ = retained(*rows);
-    run->divide_rows(fibril);
+    if (!is_local) run->divide_rows(fibril);
     run->queue_.reset(new SplitQueue(retained(rows->texts().source()), rows->texts().last_fetched(), true, plan));
     rows->texts().read_through(*run->queue_);
     rows->begin_reading(fibril);
@@ -64,7 +68,7 @@ FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items) {
   run->job_.log = threads->begin_flow(fibril, *run->job_.origin);
   if (RunReport* const report = RunReport::of(fibril)) report->add(run->job_.log);
   run->job_.budget = threads->budget_of(fibril, *run->job_.origin);
-  run->look_for_holders(fibril);
+  if (!is_local) run->look_for_holders(fibril);
   return run.release();
 }
 

@@ -24,7 +24,7 @@ namespace m31::words {
 class FlowRun final : public NativeObject {
  public:
   // Returns null if the stream behind this handle cannot be split, or the host lends no threads.
-  static FlowRun* begin(vm::Fibril& fibril, vm::Slot head, bool gives_items);
+  static FlowRun* begin(vm::Fibril& fibril, vm::Slot head, bool gives_items, bool is_local = false);
   ~FlowRun() override { end(); }
 
   vm::HostObject* open_segment();  // It has one count.

@@ -89,6 +89,7 @@ class Mapper final : public vm::HostObject, public EffectlessHost {
     return attempt_->is_cancelled.load(std::memory_order_relaxed) || !is_within_budget();
   }
   void warn(const vm::Fibril&, std::string_view message) override;
+  bool may_pack(const vm::Fibril&) override { return job_.may_pack; }
   data::MakeJsonParser json_parser_maker() override { return job_.make_json_parser; }
 
   const FlowJob& job_;

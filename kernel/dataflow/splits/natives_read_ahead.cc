@@ -49,6 +49,8 @@ class ReadAhead final : public NativeObject, public vm::WarningHold {
     rows_->replayed_place.line = static_cast<std::int64_t>(ticket & ((Slot{1} << ticket_line_bits) - 1));
   }
 
+  bool has_warnings() const { return warning_count_ > 0; }
+
   void catch_up() {
     if (inner_) rows_->replayed_place = *inner_;
   }
@@ -85,6 +87,13 @@ NativeStatus end_reading_ahead(NativeCall& call) {
   return done(call, 0);
 }
 
+// This ends the second form of a call (kernel/code/flows/packed_forms.h).
+NativeStatus end_without_warnings(NativeCall& call) {
+  const bool has_warnings = read_ahead_of(call).has_warnings();
+  end_reading_ahead(call);
+  return has_warnings ? call.raise(ErrorKind::value_error, "the written call has to report a warning") : done(call, 0);
+}
+
 NativeStatus reader_behind(NativeCall& call) {
   RowStream* const rows = read_ahead_of(call).reader(call.heap);
   return done(call, rows ? vm::make_handle(call.heap, retained(*rows).release()) : call.args[0]);
@@ -102,9 +111,13 @@ NativeStatus catch_up_with_reader(NativeCall& call) {
   return done(call, 0);
 }
 
-constexpr vm::NativeEntry read_ahead_entries[] = {
-    {"ahead.begin", begin_reading_ahead}, {"ahead.end", end_reading_ahead}, {"ahead.reader", reader_behind},
-    {"ahead.ticket", ticket_of_row},      {"ahead.replay", replay_row},     {"ahead.catchUp", catch_up_with_reader}};
+constexpr vm::NativeEntry read_ahead_entries[] = {{"ahead.begin", begin_reading_ahead},
+                                                  {"ahead.end", end_reading_ahead},
+                                                  {"ahead.reader", reader_behind},
+                                                  {"ahead.ticket", ticket_of_row},
+                                                  {"ahead.replay", replay_row},
+                                                  {"ahead.catchUp", catch_up_with_reader},
+                                                  {"ahead.endQuietly", end_without_warnings}};
 
 }  // namespace
 }  // namespace m31::words

@@ -155,7 +155,7 @@ std::size_t Recruiter::wanted_on_agents(FlowPlan::Input left) const {
 }
 
 void Recruiter::recruit_agents(vm::Fibril& owner, std::span<const Slot> arguments) {
-  if (job_.tables.size() > vm::distant_tables_max) return;
+  if (job_.is_local || job_.tables.size() > vm::distant_tables_max) return;
   if (!agents_ && job_.tables.empty()) agents_ = owner.host->mapper_proxies(owner, *job_.origin);
   if (!agents_) return;
   const FlowPlan::Input left = queue_.input_left();

@@ -36,6 +36,7 @@ class PieceSource : public CutSource {
   std::string_view text_name(std::size_t text) const final { return origin_->text_name(text); }
   const data::FolderKinds* folder_kinds() const final { return origin_->folder_kinds(); }
   bool is_of_several() const final { return origin_->is_of_several(); }
+  std::uint64_t packed_rows() const final { return origin_->packed_rows(); }
   std::function<void()> wake_of(vm::Fibril& fibril) final { return origin_->wake_of(fibril); }
   std::size_t text_taken() const { return begin_.text; }  // The last piece has come from this text.
   std::size_t bytes_taken() const { return bytes_taken_; }

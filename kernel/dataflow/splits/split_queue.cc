@@ -20,10 +20,11 @@ constexpr int looks_before_cut_max = 8;
 SplitQueue::SplitQueue(Counted<vm::ChunkSource> source, std::size_t text, bool has_rows, FlowPlan plan)
     : PieceSource(*source),
       plan_(plan),
-      has_batches_(dynamic_cast<const vm::ColumnSource*>(source.get()) != nullptr),
+      has_batches_(dynamic_cast<const vm::ColumnSource*>(source.get()) != nullptr || source->packed_rows() > 0),
       source_(std::move(source)),
       text_(text),
       ranges_(texts(), has_rows ? start_of_text_bytes : 0) {
+  plan_.rows_are_packed(origin().packed_rows(), origin().size_bytes());
   if (!divided_rows()) return;
   plan_.splits_are_row_ranges();
   ranges_.keep_groups_whole(0);

@@ -23,6 +23,20 @@ NativeStatus words_of_block(NativeCall& call) {
   return done(call, 0);
 }
 
+// args: a length. Returns a list whose items must not be read before they are set.
+NativeStatus list_of_blanks(NativeCall& call) {
+  const Slot list = vm::make_list(call.heap, call.result_type->args[0]->is_ref, call.args[0]);
+  vm::as<vm::List>(list)->count = call.args[0];
+  return done(call, list);
+}
+
+// args: such a list (var), an index, a value that many rows will share.
+NativeStatus put_for_code(NativeCall& call) {
+  if (call.types[2]->is_ref) vm::share(call.args[2]);
+  vm::items_of(call.args[0])[call.args[1]] = call.args[2];
+  return done(call, 0);
+}
+
 // The arguments of the others begin with a block and the number of a row.
 NativeStatus row_of_block(NativeCall& call) {
   return done(call, block_at(call.args[0]).make_row(call.heap, call.args[1]));
@@ -47,6 +61,8 @@ constexpr vm::NativeEntry block_entries[] = {{"block.next", next_block},
                                              {"block.giveUp", give_up_block},
                                              {"block.count", count_of_block},
                                              {"block.words", words_of_block, 0, 1},
+                                             {"block.blanks", list_of_blanks},
+                                             {"block.put", put_for_code, 0b100, 1},
                                              {"block.row", row_of_block},
                                              {"block.cell", cell_of_block, 0, 0, vm::for_all_types<fast_cell_of_block>},
                                              {"block.collects", collects_from_block}};

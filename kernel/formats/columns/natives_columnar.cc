@@ -16,6 +16,7 @@
 #include "kernel/vm/key_rules.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/ops.h"
+#include "kernel/vm/packed_list.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
 #include "kernel/words/streams/native_state.h"
@@ -30,9 +31,9 @@ using vm::Root;
 
 constexpr std::size_t discarded_cells = 1 << 18;
 
-void add_empty_columns(vm::Heap& heap, Root& table, const Type* row, std::size_t count = 0) {
+void add_empty_columns(vm::Heap& heap, Root& table, const Type* row) {
   if (!row) return;
-  for (const std::string_view name : types::field_names(row)) column_named(heap, table, name, count);
+  for (const std::string_view name : types::field_names(row)) column_named(heap, table, name, 0);
 }
 
 // Returns the type of the rows if they are records of Anys that all have it, and otherwise null.
@@ -62,8 +63,18 @@ NativeStatus split_like_rows(NativeCall& call, const Type* type) {
   return done(call, table.get());
 }
 
+NativeStatus split_packed_rows(NativeCall& call, const vm::ColumnTable& packed) {
+  Root table(call.heap, vm::make_map(call.heap, true, true, packed.columns.size()));
+  for (std::size_t field = 0; field < packed.columns.size(); ++field)
+    vm::map_put_text(call.heap, table, packed.row_type->names[field], packed.only_column(field).make_list(call.heap));
+  return done(call, table.get());
+}
+
 // args: the rows, the word that asks.
 NativeStatus split_rows(NativeCall& call) {
+  if (vm::is_packed(call.args[0]) && vm::table_of(call.args[0]).has_names())
+    return split_packed_rows(call, vm::table_of(call.args[0]));
+  call.args[0] = vm::unpacked(call.fibril, call.args[0]);
   if (const Type* const type = common_row_type(call.types[0]->args[0], call.args[0]))
     return split_like_rows(call, type);
   const std::size_t count = vm::list_count(call.args[0]);
@@ -175,68 +186,12 @@ NativeStatus plain_columns(NativeCall& call) {
   return done(call, table.get());
 }
 
-// If it returns True, the caller goes on to read the rows without a loop.
+// args: a stream, and whether `typed` gets its rows.
 NativeStatus is_csv(NativeCall& call) {
   auto* const table = native_object<TableStream>(call.args[0]);
   if (table) table->begin_reading(call.fibril);
+  if (table && call.args[1]) table->expect_typed();
   return done(call, table != nullptr);
-}
-
-// Texts and small numbers come again and again.
-Slot cached_cell(vm::Heap& heap, Root& cache, const Cell& cell) {
-  const bool is_text = cell.state == Cell::State::text && (cell.format & cell_with_origin) == 0;
-  if (!is_text && (cell.state != Cell::State::integer || cell.format != data::plain_cell ||
-                   static_cast<std::uint64_t>(cell.integer) >= shared_boxes / 2))
-    return boxed_cell(heap, cell);
-  const std::size_t place =
-      is_text ? shared_boxes / 2 + (vm::hash_text(cell.text) >> 50) % (shared_boxes / 2) : cell.integer;
-  Slot box = vm::list_at(cache.get(), place);
-  if (box &&
-      (!is_text || (vm::cell_format(box) == cell.format && vm::text_of(vm::as<vm::Box>(box)->value) == cell.text)))
-    return box;
-  box = boxed_cell(heap, cell);
-  vm::share(box);
-  return vm::items_of(cache.get())[place] = box;
-}
-
-// args: the rows, whether `typed` gets the columns.
-NativeStatus read_columns(NativeCall& call) {
-  enum : std::uint32_t { of_stream, of_table, of_cache, of_count, slots };
-  if (!resumed(call)) {
-    suspend_with(call, slots, 3);
-    state_slot(call, of_table) = vm::make_map(call.heap, true, true, 0);
-    state_slot(call, of_cache) = list_of_nones(call.heap, shared_boxes);
-  }
-  auto* const stream = native_object<TableStream>(state_slot(call, of_stream));
-  if (!stream) return call.raise(ErrorKind::type_error, "this is not a stream of CSV rows");
-  if (call.args[1]) stream->expect_typed();
-  stream->was_read_as_columns = true;
-  Root table(call.heap, state_slot(call, of_table)), cache(call.heap, state_slot(call, of_cache));
-  const Type* last = nullptr;
-  std::vector<std::size_t> places;
-  do {
-    bool found = false;
-    if (const NativeStatus status = stream->read_next(call, found); status != NativeStatus::done) return status;
-    stream->use.note(found);
-    if (!found) {
-      // A file without rows has columns too.
-      add_empty_columns(call.heap, table, stream->row_type(), state_slot(call, of_count));
-      return done(call, table.get());
-    }
-    const std::size_t before = state_slot(call, of_count)++;
-    stream->note_place(before);
-    vm::make_room_to_keep(call.heap, vm::large_bytes, before * stream->all_cells().size() * sizeof(vm::Box));
-    if (std::exchange(last, stream->row_type()) != stream->row_type()) {
-      places.clear();
-      for (const std::string_view name : types::field_names(last))
-        places.push_back(column_named(call.heap, table, name, before));
-    }
-    for (std::size_t i = 0; i < places.size(); ++i) {
-      const Slot cell = cached_cell(call.heap, cache, stream->all_cells()[i]);
-      append_cell(call.heap, column_at(table.get(), places[i]), cell);
-    }
-  } while (call.fuel >= 0);
-  return NativeStatus::again;
 }
 
 NativeStatus is_missing(NativeCall& call) { return done(call, vm::is_missing_number(call.args[0])); }
@@ -334,7 +289,7 @@ constexpr vm::NativeEntry columns_entries[] = {{"columns.split", split_rows},
                                                {"columns.consume", zip_columns<true>},
                                                {"columns.plain", plain_columns},
                                                {"columns.isCsv", is_csv},
-                                               {"columns.read", read_columns},
+
                                                {"columns.isMissing", is_missing},
                                                {"columns.areWordsMissing", are_words_missing},
                                                {"columns.reshape", reshape_row},

@@ -5,6 +5,7 @@
 #include "kernel/data/moment.h"
 #include "kernel/data/moment_spelling.h"
 #include "kernel/formats/columns/column_lists.h"
+#include "kernel/formats/columns/typed_cells.h"
 #include "kernel/formats/csv/table_stream.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/value_ops.h"
@@ -21,7 +22,8 @@ class TypedColumn {
  public:
   enum Argument : std::uint32_t { cells, name, sources, options, date_type, time_type, wanted, earlier_rows };
 
-  explicit TypedColumn(NativeCall& call) : call_(call), count_(vm::list_count(call.args[cells])) {
+  explicit TypedColumn(NativeCall& call, bool* has_warning = nullptr)
+      : call_(call), has_warning_(has_warning), count_(vm::list_count(call.args[cells])) {
     const auto option = [&](std::uint32_t i) { return vm::field_slot(call.args[options], i); };
     for (std::size_t i = 0; i < vm::list_count(option(0)); ++i)
       said_.missing.emplace_back(vm::text_of(vm::list_at(option(0), i)));
@@ -109,6 +111,7 @@ class TypedColumn {
     return data::show(any, vm::read(any, cell(row))).substr(0, 200);
   }
   void warn(std::size_t row, std::string_view what) const {
+    if (has_warning_) return void(*has_warning_ = true);
     vm::warn(call_.fibril, fmt::format("typed: {}: {}", place(row), what));
   }
 
@@ -135,6 +138,7 @@ class TypedColumn {
   }
 
   NativeCall& call_;
+  bool* const has_warning_;
   const std::size_t count_;
   FormSaid said_;
   std::size_t failed_row_ = 0;
@@ -340,18 +344,7 @@ void give_origins(TypedColumn& column) {
 }
 
 NativeStatus typed_by_cells(NativeCall& call) {
-  TypedColumn column(call);
-  const auto as_numbers = [&](TypeKind kind) {
-    const Type* const type = types::basic(kind);
-    return !column.has([type](Slot cell) { return !is_number_of(type, cell); }) ||
-           column.convert([&](Slot cell) { return number_as(column, type, cell); });
-  };
-  if (!as_numbers(TypeKind::int_) && !as_numbers(TypeKind::float_) &&
-      !as_iso_moments(column, column.moment_type(false)) && !as_iso_moments(column, column.moment_type(true)) &&
-      !as_bools(column) && !as_spelt_moments(column)) {
-    mark_missing_strings(column);
-    if (mark_mixed_cells(column)) give_origins(column);
-  }
+  convert_by_cells(call);
   vm::share(call.args[TypedColumn::cells]);
   return done(call, call.args[TypedColumn::cells]);
 }
@@ -466,6 +459,22 @@ constexpr vm::NativeEntry typed_entries[] = {{"typed.byCells", typed_by_cells},
                                              {"typed.notePlace", typed_note_place}};
 
 }  // namespace
+
+void convert_by_cells(NativeCall& call, bool* has_warning) {
+  TypedColumn column(call, has_warning);
+  const auto as_numbers = [&](TypeKind kind) {
+    const Type* const type = types::basic(kind);
+    return !column.has([type](Slot cell) { return !is_number_of(type, cell); }) ||
+           column.convert([&](Slot cell) { return number_as(column, type, cell); });
+  };
+  if (!as_numbers(TypeKind::int_) && !as_numbers(TypeKind::float_) &&
+      !as_iso_moments(column, column.moment_type(false)) && !as_iso_moments(column, column.moment_type(true)) &&
+      !as_bools(column) && !as_spelt_moments(column)) {
+    mark_missing_strings(column);
+    if (mark_mixed_cells(column)) give_origins(column);
+  }
+}
+
 }  // namespace m31::words
 
 namespace m31::vm {

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,8 +14,8 @@ class RowPlaces {
  public:
   // Rows are added in their order. Only those that are not on the line after the one before take memory.
   void add(std::uint64_t row, std::string_view file, std::int64_t line) {
-    if (runs_.empty() || runs_.back().line_of(row) != line || runs_.back().file.data() != file.data())
-      runs_.push_back({row, line, file});
+    if (runs_.empty() || runs_.back().line_of(row) != line || runs_.back().file != file)
+      runs_.push_back({row, line, *files_.emplace(file).first});
   }
   // Returns "sales.csv, line 3", or an empty string if the row did not come from a file.
   std::string of(std::uint64_t row) const {
@@ -27,10 +28,11 @@ class RowPlaces {
   struct Run {
     std::uint64_t row;
     std::int64_t line;
-    std::string_view file;  // It lives as long as the source of the table.
+    std::string_view file;
     std::int64_t line_of(std::uint64_t later) const { return line + static_cast<std::int64_t>(later - row); }
   };
   std::vector<Run> runs_;
+  std::set<std::string> files_;
 };
 
 }  // namespace m31::words

@@ -26,6 +26,7 @@ void RowScanner::remember(const Memory& memory) {
   begin_text(memory.form);
   cutter_.remember(memory.cutter);
   encoding_ = memory.encoding;
+  is_for_typed_ = memory.is_for_typed;
   has_blank_runs_ = false;
   has_surveyed_ = true;
   bind_columns();

@@ -69,10 +69,11 @@ class RowScanner {
     TableForm form;
     TableCells::Memory cutter;
     Encoding encoding = Encoding::utf8;
-    auto fields() { return std::tie(form, cutter.first, cutter.second, encoding); }
+    bool is_for_typed = false;
+    auto fields() { return std::tie(form, cutter.first, cutter.second, encoding, is_for_typed); }
     bool operator==(const Memory&) const = default;
   };
-  Memory memory() const { return {form(), cutter_.memory(), encoding_}; }
+  Memory memory() const { return {form(), cutter_.memory(), encoding_, is_for_typed_}; }
   void remember(const Memory& memory);  // REQUIRES: the header is known.
 
  private:

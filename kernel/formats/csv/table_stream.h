@@ -53,11 +53,12 @@ class TableStream final : public RowStream {
   // Reads the cells of the next row. `found` stays false if there is none, or if read_type is asking.
   NativeStatus read_next(NativeCall& call, bool& found);
   const types::Type* row_type() const { return header_.shape().type(); }
-  std::span<const Cell> all_cells() const { return scanner_.cells(); }
   // Remembers the place of the row that was read last, as the row with this number.
-  void note_place(std::uint64_t row) {
-    if (report_.row() == 1) file_ = file_name();
-    places_.add(row, file_, report_.line());
+  void note_place(std::uint64_t row) { places_.add(row, file_name(), report_.line()); }
+  // This is the same for all rows of the part of a flow that is being merged.
+  void note_mapped_places(std::uint64_t row) {
+    mapped_places.for_each(counts().lines,
+                           [&](std::string_view file, std::int64_t at) { places_.add(row++, file, at); });
   }
   const RowPlaces& places() const { return places_; }
 
@@ -111,7 +112,6 @@ class TableStream final : public RowStream {
   std::vector<std::string> required_;
   CellBlock block_;
   RowPlaces places_;
-  std::string_view file_;  // This is the file of the last row in places_.
 };
 
 }  // namespace m31::words

@@ -66,6 +66,9 @@ class ParquetStream final : public RowStream, private ColumnBlock {
   void write_words(std::size_t field, ColumnGuess wanted, Slot* to) const override;
   Slot make_row(vm::Heap& heap, std::size_t row) const override;
   Slot make_cell(vm::Heap& heap, std::size_t field, std::size_t row) const override;
+  const Cell* find_cell(std::size_t field, std::size_t row, Cell& room) const override {
+    return key_at(field) ? key_at(field) : rows_.field(field).read_cell(row, room) ? &room : nullptr;
+  }
   bool is_small(std::size_t field, std::size_t row) const override;
   // Returns null unless the field is a key in the file's folders, or a column of other files.
   const Cell* key_at(std::size_t field) const {

@@ -8,6 +8,7 @@
 #include "kernel/formats/saving/row_fields.h"
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/outlier.h"
+#include "kernel/vm/packed_list.h"
 #include "kernel/vm/table_schema.h"
 #include "kernel/vm/work.h"
 
@@ -29,6 +30,7 @@ bool has_string_keys(vm::Held map) {
 
 bool is_list_of_rows(vm::Held list) {
   const types::Type* const item = list.type->args[0];
+  if (vm::is_packed(list.value)) return vm::table_of(list.value).has_names();
   if (!vm::is_boxed(item) && item->kind != TypeKind::map) return is_record_row(item);
   for (std::size_t i = 0; i < vm::list_count(list.value); ++i) {
     const vm::Held row = vm::held(item, vm::list_at(list.value, i));
@@ -246,7 +248,9 @@ void ValueEncoder::add_case(ColumnBuilder& to, vm::Held x, Place inner) {
 void ValueEncoder::add_list(ColumnBuilder& to, vm::Held list, Place inner) {
   ColumnBuilder::Part& part = to.add_row(ColumnKind::list);
   part.fields.resize(1);
-  each_item(list, [&](vm::Held item) { add(part.fields[0], item, inner); });
+  vm::ListItems items(list.value);
+  for (std::size_t i = 0; i < vm::list_count(list.value); ++i)
+    add(part.fields[0], {list.type->args[0], items.at(i)}, inner);
   part.add(static_cast<std::uint32_t>(part.fields[0].rows()));
 }
 
@@ -275,9 +279,10 @@ void ValueEncoder::add_table(ColumnBuilder& to, vm::Held list, Place inner) {
   RowSchemas schemas(list.value);
   if (rows == 0 && vm::is_boxed(item)) schemas.add(vm::columns_mark(list.value), 0);
   std::vector<std::size_t> columns;  // They belong to the fields of the last row.
+  vm::ListItems items(list.value);
   for (std::size_t number = 0; number < rows; ++number) {
-    const vm::Held row = vm::held(item, vm::list_at(list.value, number));
-    inner.has_schema = vm::is_boxed(item) && schemas.add(vm::list_at(list.value, number), number);
+    const vm::Held row = vm::held(item, items.at(number));
+    inner.has_schema = vm::is_boxed(item) && schemas.add(items.at(number), number);
     const bool is_like_last = std::exchange(last_type, row.type) == row.type && row.type->kind != TypeKind::map;
     std::size_t field = 0;
     each_field(row, [&](std::string_view name, vm::Held cell) {

@@ -26,6 +26,8 @@ class ColumnBlock {
   // These two return exactly what the reader would have made. They may collect.
   virtual vm::Slot make_row(vm::Heap& heap, std::size_t row) const = 0;
   virtual vm::Slot make_cell(vm::Heap& heap, std::size_t field, std::size_t row) const = 0;
+  // Returns null if only make_cell can express it. `room` may be used for the result.
+  virtual const Cell* find_cell(std::size_t field, std::size_t row, Cell& room) const = 0;
   // Returns whether make_cell needs no other memory than `small_cell_bytes` of the heap.
   virtual bool is_small(std::size_t field, std::size_t row) const = 0;
 

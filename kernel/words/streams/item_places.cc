@@ -40,4 +40,13 @@ std::optional<ItemPlaces::Place> ItemPlaces::find(std::uint64_t item, std::int64
   return std::nullopt;
 }
 
+void ItemPlaces::for_each(std::int64_t lines_before,
+                          const std::function<void(std::string_view, std::int64_t)>& visit) const {
+  for (const File& file : files_) {
+    std::uint64_t line = file.is_from_start ? 0 : lines_before, step = 0;
+    for (std::string_view steps = file.steps; data::read_varint(steps, step);)
+      visit(file.name, static_cast<std::int64_t>(line += step));
+  }
+}
+
 }  // namespace m31::words

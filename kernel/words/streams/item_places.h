@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <tuple>
@@ -26,6 +27,7 @@ class ItemPlaces {
   void add_derived(std::uint64_t added) { derived_.push_back(added); }
   // `lines_before` precede the split in its first file. Returns nothing if an agent has sent too few places.
   std::optional<Place> find(std::uint64_t item, std::int64_t lines_before) const;
+  void for_each(std::int64_t lines_before, const std::function<void(std::string_view, std::int64_t)>& visit) const;
   auto fields() { return std::tie(files_, derived_); }
 
  private:

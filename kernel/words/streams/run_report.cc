@@ -6,6 +6,7 @@
 
 #include "kernel/code/symbols.h"
 #include "kernel/vm/layout.h"
+#include "kernel/vm/memos.h"
 #include "kernel/vm/ops.h"
 
 namespace m31::words {
@@ -22,6 +23,7 @@ double megabytes(std::uint64_t bytes) { return static_cast<double>(bytes) / 1e6;
 }  // namespace
 
 Slot RunReport::begin(vm::Fibril& fibril) {
+  vm::Memos::of(fibril).unpacked_rows = vm::Memos::of(fibril).looped_rows = 0;
   const Slot handle = vm::make_handle(fibril.heap, new RunReport);
   vm::put_global(fibril, report_symbol(), types::unary_of(types::TypeKind::stream, types::basic(types::TypeKind::any)),
                  handle);
@@ -66,6 +68,8 @@ std::string RunReport::text(vm::Fibril& fibril) const {
   for (const Reader& reader : readers_) rows += reader.rows->use.taken - reader.taken_before;
   for (const auto& sort : sorts_) disk_bytes += sort->written_bytes();
   std::string text = readers_.empty() ? "" : fmt::format("\nrows     {} read", rows);
+  if (const vm::Memos& made = vm::Memos::of(fibril); made.unpacked_rows + made.looped_rows > 0)
+    text += fmt::format("\nunpacked {} rows all at once, and {} a few at a time", made.unpacked_rows, made.looped_rows);
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - began_;
   if (insight.has_clock) text += fmt::format("\ntime     {:.3f} s", took.count());
   if (insight.has_nodes)

@@ -1,0 +1,12 @@
+// The rules by which `typed` finds the type of one column.
+#pragma once
+
+#include "kernel/vm/native.h"
+
+namespace m31::words {
+
+// The call has the arguments of `_typedByCells` in share/m31/cell_words.m31. This replaces the first by the converted
+// cells. Unless `has_warning` is null, a warning only sets that.
+void convert_by_cells(vm::NativeCall& call, bool* has_warning = nullptr);
+
+}  // namespace m31::words
