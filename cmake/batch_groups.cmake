@@ -27,6 +27,7 @@ m31_batch_group(text hot "kernel/words/(text|streams|regex)/" kernel/words/nativ
 m31_batch_group(columns hot kernel/formats/columns/ kernel/dataflow/sums/ "kernel/dataflow/.*/natives_(carry|read_ahead|saving|stream_parts)")
 m31_batch_group(formats hot kernel/formats/ "kernel/words/(csv|json)/" kernel/dataflow/typed/)
 m31_batch_group(keyed hottest "kernel/dataflow/(keyed|partitions|shards|sorting)/")
+m31_batch_group(kept hottest kernel/dataflow/kept/)
 m31_batch_group(flows cold kernel/dataflow/ kernel/words/natives_plot)
 
 m31_batch_group(store hot store/)

@@ -1,0 +1,267 @@
+// The native functions with which `_collected` gathers the items of a stream (share/m31/kept_tables.m31). The items are
+// either in an ordinary list or in a packer, and move from one to the other.
+#include <bit>
+#include <cmath>
+
+#include "kernel/dataflow/kept/table_packer.h"
+#include "kernel/dataflow/kept/table_scan.h"
+#include "kernel/dataflow/splits/mapper.h"
+#include "kernel/formats/csv/table_stream.h"
+#include "kernel/types/packable.h"
+#include "kernel/vm/packed_list.h"
+
+namespace m31::words {
+namespace {
+
+struct Packer final : NativeObject {
+  Packer(vm::Fibril& fibril, const types::Type* item, bool unites)
+      : mapper(dynamic_cast<Mapper*>(fibril.host)), table(item, mapper != nullptr, unites), unites_files(unites) {}
+
+  Mapper* const mapper;
+  TablePacker table;
+  const bool unites_files;
+  Counted<TableStream> reader;  // It learns the line of each row, for the messages of `typed`.
+};
+
+Packer* packer_in(Slot list) {
+  return vm::list_count(list) > 0 ? native_object<Packer>(vm::list_at(list, 0)) : nullptr;
+}
+
+Slot list_with(vm::Heap& heap, Counted<Packer> packer) {
+  vm::Root list(heap, vm::make_list(heap, true, 1));
+  vm::list_append(heap, list, vm::make_handle(heap, packer.release()));
+  return list.get();
+}
+
+// The arguments of its call begin with the ordinary list and the list of the packer.
+class Collection {
+ public:
+  explicit Collection(NativeCall& call) : call_(call), packer_(packer_in(call.args[1])) {}
+
+  Packer* packer() const { return packer_; }
+  // A list that has grown beyond the size for packing has items that cannot be packed.
+  bool start_packing() {
+    if (packer_ || !types::is_packable(call_.types[0]) || vm::list_count(call_.args[0]) > vm::packed_rows_min() ||
+        !call_.fibril.host || !call_.fibril.host->may_pack(call_.fibril))
+      return packer_ != nullptr;
+    Counted<Packer> packer(new Packer(call_.fibril, call_.types[0]->args[0], false));
+    for (std::size_t i = 0; i < vm::list_count(call_.args[0]); ++i)
+      if (!packer->table.add(vm::list_at(call_.args[0], i))) return false;
+    packer_ = packer.get();
+    call_.args[1] = list_with(call_.heap, std::move(packer));
+    call_.args[0] = vm::make_list(call_.heap, true, 0);
+    return true;
+  }
+
+  template <class Item>
+  void add(Item item) {
+    if (packer_ && packer_->table.add(item())) return;
+    stop_packing();
+    vm::Root list(call_.heap, call_.args[0] = vm::own(call_.heap, call_.args[0]));
+    vm::list_append(call_.heap, list, item());
+    if (vm::list_count(call_.args[0]) == vm::packed_rows_min()) start_packing();
+  }
+
+  void stop_packing() {
+    if (!packer_) return;
+    call_.args[0] = std::move(std::exchange(packer_, nullptr)->table).finish().make_list(call_.heap);
+    call_.args[1] = vm::make_list(call_.heap, true, 0);
+  }
+
+ private:
+  NativeCall& call_;
+  Packer* packer_;
+};
+
+// args: a reader's stream, and whether it reads CSV files whose columns are to be united.
+NativeStatus first_packer(NativeCall& call) {
+  if (!call.args[1]) return done(call, vm::make_list(call.heap, true, 0));
+  Counted<Packer> packer(new Packer(call.fibril, call.types[0]->args[0], true));
+  if (auto* const reader = native_object<TableStream>(call.args[0])) {
+    reader->was_read_as_columns = true;
+    packer->reader = retained(*reader);
+  }
+  return done(call, list_with(call.heap, std::move(packer)));
+}
+
+// The third argument is an item.
+NativeStatus collect_item(NativeCall& call) {
+  constexpr std::size_t rows_between_reviews = 16;
+  Collection items(call);
+  if (Packer* const packer = items.packer()) {
+    if (packer->unites_files)
+      packer->reader ? packer->reader->note_place(packer->table.count()) : packer->mapper->note_item();
+    if (packer->table.count() % rows_between_reviews == 0 && packer->table.bytes() > vm::room_bytes(call.heap))
+      vm::collect(call.heap), cancellation_point(packer->table.bytes());
+  }
+  items.add([&] { return call.args[2]; });
+  return done(call, 0);
+}
+
+// The third argument has the items of a mapper.
+NativeStatus collect_part(NativeCall& call) {
+  Collection items(call);
+  if (items.packer() && items.packer()->reader)
+    items.packer()->reader->note_mapped_places(items.packer()->table.count());
+  if (!vm::is_packed(call.args[2]) || !items.start_packing() ||
+      !items.packer()->table.add(vm::table_of(call.args[2]))) {
+    if (vm::is_packed(call.args[2])) call.args[2] = vm::table_of(call.args[2]).make_list(call.heap);
+    for (std::size_t i = 0; i < vm::list_count(call.args[2]); ++i)
+      items.add([&] { return vm::list_at(call.args[2], i); });
+  }
+  if (items.packer() && items.packer()->table.bytes() > vm::room_bytes(call.heap))
+    vm::collect(call.heap), cancellation_point(items.packer()->table.bytes());
+  return done(call, 0);
+}
+
+// The third argument says whether the result is only a step: the part of a mapper, or what `kept.derived` gets. That
+// and a united table stay packed, however small they are.
+NativeStatus finish_collection(NativeCall& call) {
+  Packer* const packer = packer_in(call.args[1]);
+  if (!packer) return done(call, call.args[0]);
+  // A file without rows has columns too.
+  if (const types::Type* const last = packer->reader ? packer->reader->row_type() : nullptr;
+      last && !last->names.empty())
+    packer->table.expect_type(last);
+  const std::size_t new_bytes = packer->table.bytes();
+  vm::ColumnTable table = std::move(packer->table).finish();
+  if (table.row_count > 0 && call.args[2])
+    return done(call, vm::make_packed_part(call.heap, std::move(table), new_bytes));
+  return done(call, table.row_count > 0 && packer->unites_files ? vm::make_packed_list(call.heap, std::move(table))
+                                                                : vm::list_of_table(call.heap, std::move(table)));
+}
+
+// ---- A typed loop adds the rows of a block column by column (kernel/code/typed/row_operators.cc).
+
+// The further arguments are the first item, and whether the loop takes it for a row. Returns whether it may go on.
+NativeStatus expect_rows(NativeCall& call) {
+  Collection items(call);
+  return done(call, items.start_packing() && items.packer()->table.expect(call.args[2]) &&
+                        (items.packer()->table.expected_type() != nullptr) == (call.args[3] != 0));
+}
+
+// The loop fills the list again for the next block. The result is valid until the next allocation.
+std::span<const Slot> take_all(Slot list) {
+  return {vm::items_of(list), std::exchange(vm::as<vm::List>(list)->count, 0)};
+}
+
+// Gathers cells for a column. Their strings have to stay valid until it is flushed.
+class CellBatch {
+ public:
+  explicit CellBatch(ColumnPacker& column) : column_(column) {}
+  vm::FlatCell& next() {
+    if (count_ == cells_.size()) flush();
+    return cells_[count_++];
+  }
+  [[gnu::noinline]] void flush() { column_.add_batch({cells_.data(), std::exchange(count_, 0)}); }
+
+ private:
+  ColumnPacker& column_;
+  std::array<vm::FlatCell, ColumnPacker::batch_cells> cells_;
+  std::size_t count_ = 0;
+};
+
+// args: the packer, a field, a list of its values, and the boxes of those among them that are odd words.
+NativeStatus pack_values(NativeCall& call) {
+  Packer& packer = *packer_in(call.args[0]);
+  CellBatch batch(packer.table.column(call.args[1]));
+  const types::Type* const type = call.types[2]->args[0];
+  std::span<const Slot> boxes = take_all(call.args[3]);
+  vm::FlatCell scalar;
+  const bool is_scalar = !type->is_ref && scalar.read(type, 0);
+  for (const Slot value : take_all(call.args[2])) {
+    const bool is_odd = !boxes.empty() && (type->kind == types::TypeKind::float_ ? std::isnan(vm::float_of(value))
+                                                                                 : value == code::odd_word);
+    vm::FlatCell& cell = batch.next();
+    if (is_scalar && !is_odd)
+      cell = {scalar.form, value};
+    else if (is_odd ? !cell.read(call.types[3]->args[0], boxes[0]) : !cell.read(type, value))
+      return packer.mapper->give_up();
+    boxes = boxes.subspan(is_odd ? 1 : 0);
+  }
+  batch.flush();
+  return done(call, 0);
+}
+
+[[gnu::always_inline]] inline vm::FlatCell flattened(const Cell& cell) {
+  using enum vm::CellForm::Kind;
+  if (cell.state <= Cell::State::none) return {};
+  const auto format = static_cast<data::CellFormat>(cell.format & ~cell_with_origin);
+  if (cell.state == Cell::State::text)
+    return {
+        {text, format != cell.format, format}, 0, cell.text, format != cell.format ? *cell.origin : std::string_view()};
+  const bool is_real = cell.state == Cell::State::real, is_spelt = data::keeps_text(format);
+  return {{is_real                              ? real
+           : cell.state == Cell::State::integer ? integer
+                                                : boolean,
+           is_spelt, format},
+          is_real ? vm::slot_of_float(cell.real) : static_cast<Slot>(cell.integer),
+          {},
+          is_spelt ? cell.text : std::string_view()};
+}
+
+[[gnu::flatten]] bool copy_cells(vm::Heap& heap, const ColumnBlock& block, std::size_t field,
+                                 std::span<const Slot> rows, ColumnPacker& to) {
+  // The dates of a file all have the same form, so only the first needs a box.
+  std::vector<Slot> days;
+  if (!dynamic_cast<const TableScan*>(&block) && block.guess(field).kind == code::CellKind::date) {
+    days.resize(block.row_count());
+    block.write_words(field, {code::CellKind::date}, days.data());
+  }
+  CellBatch batch(to);
+  Cell room;
+  vm::FlatCell boxed;
+  for (const Slot row : rows) {
+    if (!days.empty() && days[row] != code::odd_word && boxed.form.kind == vm::CellForm::Kind::date) {
+      batch.next() = {boxed.form, days[row]};
+    } else if (const Cell* const cell = block.find_cell(field, row, room)) {
+      vm::FlatCell& flat = batch.next();
+      flat = flattened(*cell);
+    } else {
+      if (!boxed.read(types::basic(types::TypeKind::any), block.make_cell(heap, field, row))) return false;
+      batch.next() = boxed;
+      batch.flush();  // The next box may move its strings.
+    }
+  }
+  batch.flush();
+  return true;
+}
+
+// args: the packer, a block, the rows that it has taken from that, and for each column its field in the block, or -1.
+NativeStatus pack_block(NativeCall& call) {
+  Packer& packer = *packer_in(call.args[0]);
+  const ColumnBlock& block = *std::bit_cast<const ColumnBlock*>(call.args[1]);
+  const std::span<const Slot> taken = take_all(call.args[2]);
+  const std::vector<Slot> rows(taken.begin(), taken.end());
+  const bool has_all = rows.size() == block.row_count() && std::ranges::adjacent_find(rows) == rows.end();
+  const auto* const scan = has_all ? dynamic_cast<const TableScan*>(&block) : nullptr;
+  for (std::size_t i = 0; i < vm::list_count(call.args[3]); ++i) {
+    const Slot field = vm::list_at(call.args[3], i);
+    if (field == SIZE_MAX) continue;
+    if (scan)
+      packer.table.column(i).append(scan->column_of_block(field), rows.size());
+    else if (spent(call, sizeof(Slot) * rows.size());
+             !copy_cells(call.heap, block, field, rows, packer.table.column(i)))
+      return packer.mapper->give_up();
+  }
+  for (std::size_t i = 0; packer.unites_files && i < rows.size(); ++i)
+    packer.mapper->note_item_in(block.line_of(rows[i]));
+  packer.table.end_rows(rows.size());
+  return packer.table.bytes() > vm::room_bytes(call.heap) ? packer.mapper->give_up() : done(call, 0);
+}
+
+constexpr vm::NativeEntry packing_entries[] = {{"kept.start", first_packer},
+                                               {"kept.add", collect_item, 0b100, 0b11},
+                                               {"kept.addPart", collect_part, 0b100, 0b11},
+                                               {"kept.finish", finish_collection, 1},
+                                               {"kept.expect", expect_rows, 0, 0b11},
+                                               {"kept.addValues", pack_values, 0, 0b1100},
+                                               {"kept.addBlock", pack_block, 0, 0b100}};
+
+}  // namespace
+}  // namespace m31::words
+
+namespace m31::vm {
+extern const NativeTable packing_natives;
+const NativeTable packing_natives = words::packing_entries;
+}  // namespace m31::vm

@@ -1,0 +1,213 @@
+#include "kernel/dataflow/kept/table_scan.h"
+
+#include <array>
+#include <numeric>
+
+#include "kernel/vm/held.h"
+
+namespace m31::words {
+namespace {
+
+using code::CellKind;
+using vm::CellForm;
+using ScannedRange = std::array<std::uint64_t, 2>;
+
+class RowRangeSource final : public CountedSource<> {
+ public:
+  RowRangeSource(std::uint64_t rows, bool can_be_split) : rows_(rows), can_be_split_(can_be_split) {}
+
+  State poll(vm::Fibril&) override { return next_ < rows_ ? State::ready : State::end; }
+  // The owner reads the first chunk without a typed loop, so that has a single row.
+  data::Text take() override {
+    const ScannedRange range{next_, next_ == 0 ? 1 : std::min(rows_, next_ + chunk_rows())};
+    next_ = range[1];
+    return data::Text(std::string_view(reinterpret_cast<const char*>(range.data()), sizeof range));
+  }
+  vm::SourceFailure failure() const override { return {}; }
+  bool is_all_there() const override { return true; }
+  std::uint64_t size_bytes() const override { return rows_ / chunk_rows() * sizeof(ScannedRange); }
+  bool can_look() const override { return can_be_split_; }
+  State look(vm::Fibril& fibril) override { return poll(fibril); }
+  std::function<void()> wake_of(vm::Fibril& fibril) override { return fibril.host->wake_of(fibril); }
+  std::uint64_t packed_rows() const override { return rows_; }
+
+ private:
+  std::uint64_t chunk_rows() const { return std::min<std::uint64_t>(rows_ / 16 + 1, 8 * vm::table_block_rows); }
+
+  const std::uint64_t rows_;
+  const bool can_be_split_;
+  std::uint64_t next_ = 0;
+};
+
+// Returns whether the stored word of such a cell is the one that the loop wants.
+bool has_wanted_word(CellForm form, ColumnGuess wanted) {
+  using enum CellForm::Kind;
+  if (form.has_note) return false;
+  if (wanted.kind == CellKind::integer) return form.kind == integer && form.format == wanted.int_format;
+  if (code::is_float_word(wanted.kind)) return form.kind == real;
+  return (wanted.kind == CellKind::boolean && form.kind == boolean) ||
+         (wanted.kind == CellKind::date && form.kind == date) || (wanted.kind == CellKind::time && form.kind == time);
+}
+
+[[gnu::always_inline]] inline Slot word_of_flat(const vm::FlatCell& cell, ColumnGuess wanted) {
+  using enum CellForm::Kind;
+  const CellForm::Kind kind = cell.form.has_note ? none : cell.form.kind;
+  if (kind == text) return word_of({.state = Cell::State::text, .format = cell.form.format, .text = cell.text}, wanted);
+  const auto whole = static_cast<std::int64_t>(cell.word);
+  if (kind == integer && wanted.kind == CellKind::number) return number_word_of(whole);
+  if (kind == date && wanted.kind == CellKind::midnight) return word_of_midnight(whole);
+  return has_wanted_word(cell.form, wanted) ? cell.word : code::odd_word_of(wanted.kind);
+}
+
+// A column with any Floats counts as one of Floats, since most operators take Ints in their place.
+ColumnGuess guess_of_store(const vm::CellStore& store) {
+  using enum CellKind;
+  for (const CellKind kind : {real, integer, boolean, date, time})
+    for (const CellForm& form : store.forms)
+      if (const ColumnGuess guess{kind, kind == integer ? form.format : data::CellFormat{0}};
+          has_wanted_word(form, guess))
+        return guess;
+  for (std::uint32_t value = 0; value < std::min(store.size(), vm::table_block_rows); ++value)
+    for (const CellKind kind : {date_text, time_text, text})
+      if (word_of_flat(store.at(value), {kind}) != code::odd_word) return {kind};
+  return {};
+}
+
+// See ReadCounts::kinds_have_changed.
+bool has_loosely_equal_cells(const vm::CellStore& store) {
+  const auto goes_by_text = [](CellForm form) {
+    return form.format == data::label_cell || (form.kind == CellForm::Kind::text && !form.is_missing_number());
+  };
+  return std::ranges::any_of(store.forms, goes_by_text) &&
+         std::ranges::any_of(store.forms, [&](CellForm form) { return form.is_number() && !goes_by_text(form); });
+}
+
+}  // namespace
+
+// It only changes before the first row is read.
+struct TableScan::State final : ReaderState, std::enable_shared_from_this<State> {
+  bool equals(const ReaderState&, bool) const override { return true; }
+  RowStream* open(ChunkReader input) const override {
+    return new TableScan(std::move(input), std::const_pointer_cast<State>(shared_from_this()));
+  }
+  RowStream* open_at_start(ChunkReader input) const override { return open(std::move(input)); }
+  std::size_t guess_begin(std::string_view) const override { return 0; }
+  std::string encode() const override { return {}; }  // Its mappers are all in this process.
+
+  vm::ColumnTable table;
+  std::vector<std::uint32_t> used_fields;
+};
+
+TableScan::TableScan(ChunkReader reader, std::shared_ptr<State> state)
+    : texts_(new EachText(std::move(reader))), state_(std::move(state)), table_(state_->table) {}
+
+TableScan* TableScan::open(const vm::ColumnTable& table, bool can_be_split) {
+  auto state = std::make_shared<State>();
+  state->table = table;
+  state->used_fields.resize(table.columns.size());
+  std::iota(state->used_fields.begin(), state->used_fields.end(), 0);
+  return new TableScan(ChunkReader(new RowRangeSource(table.row_count, can_be_split)), std::move(state));
+}
+
+SharedState TableScan::state() const { return state_; }
+
+ReadCounts TableScan::counts() const {
+  return {.kinds_have_changed = std::ranges::any_of(state_->used_fields, [&](std::uint32_t field) {
+            return has_loosely_equal_cells(*table_.columns[field].values);
+          })};
+}
+
+void TableScan::read_only(std::vector<std::string> names) {
+  if (!table_.has_names()) return;
+  std::erase_if(state_->used_fields, [&](std::uint32_t field) {
+    const types::Type& row = *table_.row_type;
+    return row.args[field]->kind == types::TypeKind::any && std::ranges::count(names, row.names[field]) == 0;
+  });
+}
+
+// After `done`, the block is empty if the stream ends here, for good or at a cut.
+NativeStatus TableScan::take_rows(NativeCall& call, std::size_t count_max) {
+  using Source = vm::ChunkSource::State;
+  first_ = next_;
+  if (next_ == end_) {
+    const Source state = texts_->begin(call.fibril);
+    if (state == Source::failed) return call.raise(texts_->failure());
+    if (state == Source::again && !texts_->stops_at_cut(true)) return NativeStatus::again;
+    if (state != Source::ready) return NativeStatus::done;
+    ScannedRange range{};
+    const std::size_t bytes = texts_->take().view().copy(reinterpret_cast<char*>(range.data()), sizeof range);
+    ENSURE(bytes == sizeof range && range[0] < range[1] && range[1] <= table_.row_count, range[0], range[1]);
+    first_ = range[0];
+    end_ = range[1];
+  }
+  next_ = std::min(end_, first_ + count_max);
+  call.fuel -= static_cast<std::int64_t>(state_->used_fields.size());
+  return NativeStatus::done;
+}
+
+NativeStatus TableScan::next(NativeCall& call) {
+  if (const NativeStatus status = take_rows(call, 1); status != NativeStatus::done) return status;
+  call.args[1] = row_count();
+  return done(call, row_count() > 0 ? make_row(call.heap, 0) : 0);
+}
+
+NativeStatus TableScan::next_block(NativeCall& call, ColumnBlock*& block) {
+  const NativeStatus status = take_rows(call, vm::table_block_rows);
+  block = row_count() > 0 ? this : nullptr;
+  return status;
+}
+
+const types::Type* TableScan::row_type() const {
+  static const types::Type* const of_cells = types::list_of(types::basic(types::TypeKind::any));
+  return table_.row_type ? table_.row_type : of_cells;
+}
+
+// The number of codes is rounded, so that similar tables share a typed loop.
+ColumnGuess TableScan::guess(std::size_t field) const {
+  const vm::TableColumn& column = table_.columns[field];
+  ColumnGuess found = guess_of_store(*column.values);
+  if (column.repeats_in(table_.row_count) && column.values->size() <= vm::coded_values_max)
+    found.code_count = std::bit_ceil(column.values->size() + 1);
+  return found;
+}
+
+void TableScan::write_words(std::size_t field, ColumnGuess wanted, Slot* to) const {
+  const vm::TableColumn& column = table_.columns[field];
+  const vm::CellStore& store = *column.values;
+  const auto is_as_wanted = [&](CellForm form) { return has_wanted_word(form, wanted); };
+  const bool are_as_wanted = std::ranges::all_of(store.forms, is_as_wanted);
+  if (are_as_wanted && !column.rows && !column.codes)
+    return void(std::copy_n(&store.words[column.first + first_], row_count(), to));
+  std::array<std::uint32_t, vm::table_block_rows> numbers;  // NOLINT(*-member-init): the next lines fill it
+  const std::span values(numbers.data(), row_count());
+  column.write_value_numbers(first_, values);
+  const auto write = [&](auto word_of_value) {
+    for (const Slot odd = code::odd_word_of(wanted.kind); const std::uint32_t value : values)
+      *to++ = value == vm::no_row ? odd : word_of_value(value);
+  };
+  if (wanted.kind == CellKind::code)
+    return void(std::ranges::transform(values, to, [](auto value) { return value + 1; }));
+  if (are_as_wanted) return write([words = store.words.begin()](std::uint32_t value) { return words[value]; });
+  // The common kinds get loops of their own.
+  if (wanted.kind == CellKind::text)
+    return write([&](auto value) { return word_of_flat(store.at(value), {CellKind::text}); });
+  if (wanted.kind == CellKind::number)
+    return write([&](auto value) { return word_of_flat(store.at(value), {CellKind::number}); });
+  write([&](std::uint32_t value) { return word_of_flat(store.at(value), wanted); });
+}
+
+Slot TableScan::make_row(vm::Heap& heap, std::size_t row) const {
+  return table_.row_type ? table_.make_sparse_row(heap, first_ + row, state_->used_fields) : make_cell(heap, 0, row);
+}
+
+Slot TableScan::make_cell(vm::Heap& heap, std::size_t field, std::size_t row) const {
+  return table_.columns[field].at(first_ + row).make_any(heap);
+}
+
+bool TableScan::is_small(std::size_t field, std::size_t row) const {
+  if (table_.columns[field].values->texts.size() <= small_text_bytes) return true;
+  const vm::FlatCell cell = table_.columns[field].at(first_ + row);
+  return cell.text.size() + cell.note.size() <= small_text_bytes;
+}
+
+}  // namespace m31::words

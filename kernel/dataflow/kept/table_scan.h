@@ -1,0 +1,51 @@
+// TableScan: the items of a packed list as the reader of a flow. The chunks of its source only name ranges of rows, so
+// splitting copies nothing.
+#pragma once
+
+#include "kernel/vm/column_table.h"
+#include "kernel/words/streams/column_block.h"
+#include "kernel/words/streams/record_stream.h"
+
+namespace m31::words {
+
+class TableScan final : public RowStream, public ColumnBlock {
+ public:
+  static TableScan* open(const vm::ColumnTable& table, bool can_be_split);  // It has one count.
+
+  NativeStatus next(NativeCall& call) override;
+  void read_only(std::vector<std::string> names) override;
+  void read_sparse(std::vector<std::string> names) override { read_only(std::move(names)); }
+  std::string_view file_name() const override { return {}; }
+  std::int64_t line() const override { return static_cast<std::int64_t>(next_); }
+  EachText& texts() override { return *texts_; }
+  SharedState state() const override;
+  ReadCounts counts() const override;
+  void take_over(const ReaderState&, const ReadCounts&) override {}
+  bool has_blocks() const override { return true; }
+  NativeStatus next_block(NativeCall& call, ColumnBlock*& block) override;
+
+  // The rest is about the block at hand.
+  vm::TableColumn column_of_block(std::size_t field) const { return table_.columns[field].from(first_); }
+  const types::Type* row_type() const override;
+  std::size_t row_count() const override { return next_ - first_; }
+  std::int64_t line_of(std::size_t row) const override { return static_cast<std::int64_t>(first_ + row + 1); }
+  ColumnGuess guess(std::size_t field) const override;
+  void write_words(std::size_t field, ColumnGuess wanted, Slot* to) const override;
+  Slot make_row(vm::Heap& heap, std::size_t row) const override;
+  Slot make_cell(vm::Heap& heap, std::size_t field, std::size_t row) const override;
+  const Cell* find_cell(std::size_t, std::size_t, Cell&) const override { return nullptr; }
+  bool is_small(std::size_t field, std::size_t row) const override;
+
+ private:
+  struct State;
+  TableScan(ChunkReader reader, std::shared_ptr<State> state);
+  void read_all() override {}  // No program gets this stream, so it is never lent.
+  NativeStatus take_rows(NativeCall& call, std::size_t count_max);
+
+  Counted<EachText> texts_;
+  const std::shared_ptr<State> state_;
+  const vm::ColumnTable& table_;
+  std::size_t first_ = 0, next_ = 0, end_ = 0;  // The block ends before `next_`, and the chunk before `end_`.
+};
+
+}  // namespace m31::words
