@@ -1,0 +1,188 @@
+// The native functions that make one packed list of another (share/m31/kept_tables.m31). Those that return an empty
+// list for some input leave it to the function for ordinary lists.
+#include <set>
+
+#include "kernel/dataflow/kept/table_packer.h"
+#include "kernel/dataflow/kept/table_scan.h"
+#include "kernel/dataflow/kept/typed_column.h"
+#include "kernel/vm/map_ops.h"
+#include "kernel/vm/packed_list.h"
+#include "kernel/vm/work.h"
+
+namespace m31::words {
+namespace {
+
+using vm::ColumnTable;
+
+// A list that was packed a moment ago is not any more if its fibril has been serialised since.
+const ColumnTable* named_table_in(Slot list) {
+  return vm::is_packed(list) && vm::table_of(list).has_names() ? &vm::table_of(list) : nullptr;
+}
+NativeStatus declined(NativeCall& call) { return done(call, vm::make_list(call.heap, true, 0)); }
+NativeStatus refuse_rows(NativeCall& call) {
+  return call.raise(ErrorKind::type_error, "these rows cannot be read as columns");
+}
+
+NativeStatus derived_from_first(NativeCall& call, ColumnTable table) {
+  if (!call.fibril.host || !call.fibril.host->may_pack(call.fibril)) return done(call, table.make_list(call.heap));
+  return done(call, vm::list_of_table(call.heap, std::move(table), {call.args}));
+}
+
+// Its rows are records of Anys in boxes, as all functions on columns return them.
+ColumnTable table_of_cells(std::span<const std::string_view> names, std::vector<vm::TableColumn> columns,
+                           std::size_t rows) {
+  return {record_of_cells(names), true, rows, std::move(columns)};
+}
+
+// A row of -1 stays None.
+vm::RowNumbers row_numbers_in(Slot list, std::size_t limit) {
+  vm::RowNumbers rows(vm::list_count(list));
+  vm::note_work(rows.size() * sizeof(Slot));
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    ENSURE(vm::list_at(list, i) + 1 <= limit, vm::list_at(list, i), limit);
+    rows[i] = static_cast<std::uint32_t>(vm::list_at(list, i));
+  }
+  return rows;
+}
+
+NativeStatus scan_table(NativeCall& call) {
+  if (!vm::is_packed(call.args[0])) return refuse_rows(call);
+  const bool can_be_split = call.fibril.host && call.fibril.host->may_pack(call.fibril);
+  return done(call, vm::make_handle(call.heap, TableScan::open(vm::table_of(call.args[0]), can_be_split)));
+}
+
+// args: a list, and one that was made of it and may share its columns.
+NativeStatus count_as_derived(NativeCall& call) {
+  return vm::is_packed(call.args[1]) ? derived_from_first(call, vm::table_of(call.args[1])) : done(call, call.args[1]);
+}
+
+// args: a packed list, the numbers of some rows.
+NativeStatus select_rows(NativeCall& call) {
+  if (!vm::is_packed(call.args[0])) return refuse_rows(call);
+  const ColumnTable& table = vm::table_of(call.args[0]);
+  return derived_from_first(call, table.select(row_numbers_in(call.args[1], table.row_count)));
+}
+
+NativeStatus names_of_columns(NativeCall& call) {
+  vm::Root names(call.heap, vm::make_list(call.heap, true, 0));
+  if (const ColumnTable* const table = named_table_in(call.args[0]))
+    for (const std::string_view name : table->row_type->names)
+      vm::list_append(call.heap, names, vm::make_string(call.heap, name));
+  return done(call, names.get());
+}
+
+// args: a list of records that can be packed, the name of one of their fields.
+NativeStatus cells_of_column(NativeCall& call) {
+  const std::optional<ColumnTable> table = table_for(call.types[0]->args[0], call.args[0]);
+  const int field = table && table->has_names() ? types::field_index(table->row_type, vm::text_of(call.args[1])) : -1;
+  return field < 0 ? refuse_rows(call) : derived_from_first(call, table->only_column(field));
+}
+
+// args: a list, a Map with new cells for some of its columns.
+NativeStatus replace_columns(NativeCall& call) {
+  const ColumnTable* const table = named_table_in(call.args[0]);
+  if (!table) return declined(call);
+  std::vector<vm::TableColumn> columns = table->columns;
+  for (const vm::MapEntry& entry : vm::entries_of(call.args[1])) {
+    const std::optional<ColumnTable> cells = table_for(types::basic(types::TypeKind::any), entry.value);
+    if (!cells || cells->row_type) return declined(call);
+    ENSURE(cells->row_count == table->row_count, cells->row_count, table->row_count);
+    columns.at(types::field_index(table->row_type, vm::text_of(entry.key))) = cells->columns[0];
+  }
+  return derived_from_first(call, table_of_cells(table->row_type->names, std::move(columns), table->row_count));
+}
+
+// args: a list, a Map[String, String?] with the new name of some columns, or None for those to leave out.
+NativeStatus reshape_table(NativeCall& call) {
+  const ColumnTable* const table = named_table_in(call.args[0]);
+  std::vector<std::string_view> names;
+  std::vector<vm::TableColumn> columns;
+  std::size_t changes = 0;
+  for (std::size_t field = 0; table && field < table->columns.size(); ++field) {
+    const vm::MapEntry* const change = vm::map_find_text(call.args[1], table->row_type->names[field]);
+    changes += change ? 1 : 0;
+    if (change && !change->value) continue;
+    names.push_back(change ? vm::text_of(vm::held(change->value).value) : table->row_type->names[field]);
+    columns.push_back(table->columns[field]);
+  }
+  if (names.empty() || changes < vm::as<vm::Map>(call.args[1])->live ||
+      std::set(names.begin(), names.end()).size() < names.size())
+    return declined(call);
+  return derived_from_first(call, table_of_cells(names, std::move(columns), table->row_count));
+}
+
+// This is the next function for the cells of one column, whose name is its second argument.
+NativeStatus type_cells(NativeCall& call) {
+  const vm::Root whole(call.heap, call.args[0]);
+  ColumnTable cells = vm::table_of(whole.get());
+  const std::optional<vm::TableColumn> column = typed_column(call, cells);
+  if (!column) return declined(call);
+  cells.columns = {*column};
+  call.args[0] = whole.get();
+  return derived_from_first(call, std::move(cells));
+}
+
+// It has the arguments of `typed.byCells`, but the first is a whole table.
+NativeStatus type_table(NativeCall& call) {
+  if (vm::is_packed(call.args[0]) && !vm::table_of(call.args[0]).row_type && !vm::text_of(call.args[1]).empty())
+    return type_cells(call);
+  const ColumnTable* const table = named_table_in(call.args[0]);
+  if (!table) return declined(call);
+  const vm::Root whole(call.heap, call.args[0]);
+  std::vector<vm::TableColumn> columns;
+  for (const std::string_view name : table->row_type->names) {
+    call.args[1] = vm::make_string(call.heap, name);
+    const std::optional<vm::TableColumn> column = typed_column(call, table->only_column(columns.size()));
+    if (!column) return declined(call);
+    columns.push_back(*column);
+  }
+  call.args[0] = whole.get();
+  return derived_from_first(call, table_of_cells(table->row_type->names, std::move(columns), table->row_count));
+}
+
+// args: two lists, the number of the key of each row of the first, the two results of `_matchingRows`, and the new name
+// of each column that the second adds.
+NativeStatus join_tables(NativeCall& call) {
+  const ColumnTable* const left = named_table_in(call.args[0]);
+  const std::optional<ColumnTable> right = table_for(call.types[1]->args[0], call.args[1]);
+  if (!left || !right || !right->has_names()) return refuse_rows(call);
+  const vm::RowNumbers of_keys = row_numbers_in(call.args[3], right->row_count);
+  const Slot *const keys = vm::items_of(call.args[2]), *const ends = vm::items_of(call.args[4]);
+  std::size_t count = 0;
+  for (std::size_t row = 0; row < left->row_count; ++row) count += ends[keys[row] + 1] - ends[keys[row]];
+  if (count >= std::min<std::size_t>(vm::no_row, vm::room_bytes(call.heap) / sizeof(Slot))) return refuse_rows(call);
+  vm::RowNumbers rows(count), others(count);
+  for (std::uint32_t row = 0, at = 0; row < left->row_count; ++row) {
+    cancellable_work(sizeof(Slot) * (1 + ends[keys[row] + 1] - ends[keys[row]]));
+    for (Slot match = ends[keys[row]]; match < ends[keys[row] + 1]; ++match, ++at)
+      rows[at] = row, others[at] = of_keys[match];
+  }
+  const bool has_each_once = rows.size() == left->row_count && std::ranges::adjacent_find(rows) == rows.end();
+  ColumnTable joined = has_each_once ? *left : left->select(std::move(rows));
+  const ColumnTable matches = right->select(std::move(others));
+  std::vector names(left->row_type->names.begin(), left->row_type->names.end());
+  for (const vm::MapEntry& added : vm::entries_of(call.args[5])) {
+    names.push_back(vm::text_of(added.value));
+    joined.columns.push_back(matches.columns.at(types::field_index(right->row_type, vm::text_of(added.key))));
+  }
+  return done(call, vm::list_of_table(call.heap, table_of_cells(names, std::move(joined.columns), joined.row_count),
+                                      {call.args, call.args + 1}));
+}
+
+NativeStatus box_as_it_is(NativeCall& call) {
+  return done(call, vm::boxed_part(call.heap, call.types[0], call.args[0]));
+}
+
+constexpr vm::NativeEntry kept_entries[] = {{"kept.scan", scan_table},        {"kept.derived", count_as_derived, 0b10},
+                                            {"kept.select", select_rows},     {"kept.names", names_of_columns},
+                                            {"kept.column", cells_of_column}, {"kept.withColumns", replace_columns},
+                                            {"kept.reshape", reshape_table},  {"kept.typed", type_table},
+                                            {"kept.join", join_tables},       {"kept.box", box_as_it_is}};
+
+}  // namespace
+}  // namespace m31::words
+
+namespace m31::vm {
+extern const NativeTable kept_natives;
+const NativeTable kept_natives = words::kept_entries;
+}  // namespace m31::vm

@@ -1,0 +1,304 @@
+// The native functions that order, number and summarize the cells of a packed list (share/m31/kept_tables.m31). They
+// only accept tidy columns, whose cells all have one kind or are missing. For any other they return an empty result,
+// and the rules for ordinary lists decide.
+#include <bit>
+#include <cmath>
+#include <queue>
+#include <ranges>
+
+#include "kernel/code/typed/cell_words.h"
+#include "kernel/dataflow/sorting/order_warnings.h"
+#include "kernel/dataflow/sorting/radix_order.h"
+#include "kernel/vm/packed_list.h"
+#include "kernel/vm/value_ops.h"
+#include "kernel/vm/work.h"
+#include "kernel/words/streams/native_state.h"
+
+namespace m31::words {
+namespace {
+
+using vm::CellForm;
+using vm::ColumnTable;
+using vm::FlatCell;
+using OrderWords = GrowingArray<std::uint64_t>;
+
+// Calls visit(row, value number).
+template <class Visit>
+void for_each_value(const ColumnTable& table, std::size_t field, Visit visit) {
+  std::array<std::uint32_t, vm::table_block_rows> values;  // NOLINT(*-member-init): each block fills it
+  for (std::size_t first = 0; first < table.row_count; first += values.size()) {
+    const std::size_t count = std::min(values.size(), table.row_count - first);
+    vm::note_cancellable_work(count * 4 * sizeof(Slot));
+    table.columns[field].write_value_numbers(first, {values.data(), count});
+    for (std::size_t i = 0; i < count; ++i) visit(first + i, values[i]);
+  }
+}
+
+// Returns `none` unless the column is tidy. Ints among Floats count as Floats.
+CellForm::Kind tidy_kind_of(const vm::CellStore& store) {
+  using enum CellForm::Kind;
+  CellForm common;
+  for (const CellForm& form : store.forms) {
+    if (form.is_unordered()) continue;
+    const bool is_odd = form.kind == text ? form.format == data::outlier_cell || form.format == data::missing_cell
+                                          : form.has_note && form.kind != date && form.kind != boolean;
+    if (is_odd || (common.kind != none && form.kind != common.kind && !(form.is_number() && common.is_number())))
+      return none;
+    if (common.kind != real) common = form;
+  }
+  return common.kind;
+}
+
+// Returns a word that sorts as the cell does, or 0 if there is none. REQUIRES: it is neither a string nor missing.
+inline std::uint64_t order_word_of(const FlatCell& cell, CellForm::Kind kind) {
+  if (kind != CellForm::Kind::real) return cell.word ^ code::odd_word;
+  const double number = cell.number();
+  const bool is_exact =
+      cell.form.kind == kind ? !std::isnan(number) : std::abs(number) < static_cast<double>(code::exact_int_max);
+  return is_exact ? ordered_bits(number) : 0;
+}
+
+// Missing cells get the largest word, in either direction.
+OrderWords order_words_of(const ColumnTable& table, std::size_t field, bool is_descending) {
+  const vm::TableColumn& column = table.columns[field];
+  const vm::CellStore& store = *column.values;
+  const CellForm::Kind kind = tidy_kind_of(store);
+  if (kind == CellForm::Kind::none) return {};
+  const bool is_by_value = store.size() <= table.row_count;
+  OrderWords words(table.row_count), ranks(kind == CellForm::Kind::text ? std::min(store.size(), table.row_count) : 0);
+  for (std::size_t i = 0; i < ranks.size(); ++i) ranks[i] = is_by_value ? i : column.value_number(i);
+  if (!ranks.empty()) rank_texts(ranks, [&](std::uint64_t value) { return store.at(value).text; });
+  std::uint64_t largest = 0;
+  bool is_valid = true, has_gaps = false;
+  for_each_value(table, field, [&](std::size_t row, std::uint32_t value) {
+    const FlatCell cell = store.at(value);
+    if (cell.form.is_unordered()) return has_gaps = true, void(words[row] = 0);
+    const std::uint64_t word = ranks.empty() ? order_word_of(cell, kind) : ranks[is_by_value ? value : row] + 1;
+    is_valid &= word != 0 && word != UINT64_MAX;
+    largest = std::max(largest, words[row] = is_descending ? ~word : word);
+  });
+  if (has_gaps) std::ranges::replace(words, 0, largest + 1);
+  return is_valid ? std::move(words) : OrderWords();
+}
+
+// Returns the rows that can be among the first `limit`, and leaves only their words in the parts.
+std::vector<std::uint32_t> keep_candidates(std::vector<OrderWords>& parts, std::size_t limit) {
+  std::priority_queue<std::uint64_t> least(parts[0].begin(), parts[0].begin() + limit);
+  for (const std::uint64_t word : std::span(parts[0]).subspan(limit))
+    if (word < least.top()) least.pop(), least.push(word), cancellable_work(sizeof word);
+  std::vector<std::uint32_t> rows;
+  for (std::uint32_t row = 0; row < parts[0].size(); ++row)
+    if (parts[0][row] <= least.top()) rows.push_back(row);
+  for (OrderWords& part : parts) {
+    OrderWords kept;
+    for (const std::uint32_t row : rows) kept.push_back(part[row]);
+    part = std::move(kept);
+  }
+  return rows;
+}
+
+// A descending sort looks at its last keys.
+void warn_of_order(NativeCall& call, const ColumnTable& keys, bool is_descending) {
+  OrderWarnings warnings;
+  for (std::size_t i = 0; i < keys.row_count && warnings.wants_more(); ++i)
+    warnings.check(call.fibril,
+                   {call.types[0]->args[0], keys.make_item(call.heap, is_descending ? keys.row_count - 1 - i : i)});
+}
+
+template <class Number>
+Slot list_of_numbers(vm::Heap& heap, std::size_t count, Number number) {
+  const Slot list = vm::make_list(heap, false, count);
+  for (std::size_t i = 0; i < count; ++i) vm::items_of(list)[i] = number(i);
+  vm::as<vm::List>(list)->count = count;
+  return list;
+}
+NativeStatus no_numbers(NativeCall& call) { return done(call, vm::make_list(call.heap, false, 0)); }
+
+// args: the keys, whether the largest comes first, a positive limit. Returns so many rows, in a stable order.
+NativeStatus order_of_keys(NativeCall& call) {
+  if (!vm::is_packed(call.args[0])) return no_numbers(call);
+  const ColumnTable& keys = vm::table_of(call.args[0]);
+  if (keys.row_type && keys.is_boxed) return no_numbers(call);
+  std::vector<OrderWords> parts;
+  while (parts.size() < keys.columns.size())
+    if (parts.emplace_back(order_words_of(keys, parts.size(), call.args[1] != 0)).empty()) return no_numbers(call);
+  warn_of_order(call, keys, call.args[1] != 0);
+  const std::size_t limit = std::min(call.args[2], keys.row_count);
+  const auto rows = limit < keys.row_count / 8 ? keep_candidates(parts, limit) : std::vector<std::uint32_t>();
+  const auto order = radix_order_of_parts(std::vector<std::span<const std::uint64_t>>(parts.begin(), parts.end()));
+  return done(
+      call, list_of_numbers(call.heap, limit, [&](std::size_t i) { return rows.empty() ? order[i] : rows[order[i]]; }));
+}
+
+// args: the keys, an empty list (var). Returns a number for each row. Rows with the same number have exactly the same
+// key, and the list gets the first of them. Keys with different numbers may be equal too.
+NativeStatus number_keys(NativeCall& call) {
+  const std::size_t count = vm::list_count(call.args[0]);
+  const ColumnTable* const keys = vm::is_packed(call.args[0]) ? &vm::table_of(call.args[0]) : nullptr;
+  std::size_t combinations = keys ? 1 : SIZE_MAX;
+  for (std::size_t field = 0; combinations <= 2 * count && field < keys->columns.size(); ++field) {
+    const vm::CellStore& store = *keys->columns[field].values;
+    combinations = tidy_kind_of(store) == CellForm::Kind::none ? SIZE_MAX : combinations * (store.size() + 1);
+  }
+  if (combinations > 2 * count) {
+    vm::share(call.args[1] = list_of_numbers(call.heap, count, std::identity()));
+    return done(call, call.args[1]);
+  }
+  const vm::Root list(call.heap, list_of_numbers(call.heap, count, [](std::size_t) { return 0; }));
+  Slot* const numbers = vm::items_of(list.get());
+  for (std::size_t field = 0; field < keys->columns.size(); ++field)
+    for_each_value(*keys, field,
+                   [=, size = keys->columns[field].values->size() + 1](std::size_t row, std::uint32_t value) {
+                     numbers[row] = numbers[row] * size + static_cast<std::uint32_t>(value + 1);
+                   });
+  std::vector<std::uint32_t> known(combinations, vm::no_row), firsts;
+  for (std::uint32_t row = 0; row < count; ++row) {
+    if (known[numbers[row]] == vm::no_row) known[numbers[row]] = firsts.size(), firsts.push_back(row);
+    numbers[row] = known[numbers[row]];
+  }
+  call.args[1] = list_of_numbers(call.heap, firsts.size(), [&](std::size_t i) { return firsts[i]; });
+  return done(call, list.get());
+}
+
+// args: a list, the names of some columns. Returns the rows for which `isMissing` is False in all of those.
+NativeStatus complete_rows(NativeCall& call) {
+  const ColumnTable* const table = vm::is_packed(call.args[0]) ? &vm::table_of(call.args[0]) : nullptr;
+  std::vector<char> is_complete(vm::list_count(call.args[0]), 1);
+  for (const Slot name : std::span(vm::items_of(call.args[1]), vm::list_count(call.args[1]))) {
+    const int field = table && table->has_names() ? types::field_index(table->row_type, vm::text_of(name)) : -1;
+    if (field < 0) return call.raise(ErrorKind::key_error, "there is no such column");
+    const vm::CellStore& store = *table->columns[field].values;
+    const auto is_missing = [&](std::uint32_t value) {
+      const FlatCell cell = store.at(value);
+      return cell.form.is_unordered() || cell.form.format == data::missing_cell ||
+             (cell.form.kind == CellForm::Kind::text && cell.text.empty());
+    };
+    if (table->columns[field].rows || std::ranges::any_of(std::views::iota(std::size_t{0}, store.size()), is_missing))
+      for_each_value(*table, field, [&](std::size_t row, std::uint32_t value) {
+        if (is_missing(value)) is_complete[row] = 0;
+      });
+  }
+  return done(call,
+              list_of_numbers(call.heap, std::ranges::count(is_complete, 1), [&, row = Slot{0}](std::size_t) mutable {
+                while (!is_complete[row]) ++row;
+                return row++;
+              }));
+}
+
+const ColumnTable* lone_column_in(Slot list) {
+  return vm::is_packed(list) && !vm::table_of(list).row_type ? &vm::table_of(list) : nullptr;
+}
+
+NativeStatus numbers_of_boxes(NativeCall& call) {
+  const Slot list = vm::make_list(call.heap, false, vm::list_count(call.args[0]));
+  Slot* end = vm::items_of(list);
+  for (const Slot cell : std::span(vm::items_of(call.args[0]), vm::list_count(call.args[0]))) {
+    vm::note_cancellable_work(sizeof(vm::Box));
+    if (const vm::Held x = vm::held(cell); x.type->kind == types::TypeKind::float_)
+      *end++ = x.value;
+    else if (x.type->kind == types::TypeKind::int_)
+      *end++ = vm::slot_of_float(static_cast<double>(static_cast<std::int64_t>(x.value)));
+    else if (!vm::is_missing_number(cell))
+      return done(call, list);
+  }
+  vm::as<vm::List>(list)->count = end - vm::items_of(list);
+  return done(call, list);
+}
+
+// args: a List[Any]. Returns its numbers as Floats, if all other items are missing.
+NativeStatus numbers_of_cells(NativeCall& call) {
+  if (!vm::is_packed(call.args[0])) return numbers_of_boxes(call);
+  const ColumnTable* const cells = lone_column_in(call.args[0]);
+  const auto is_plain = [](CellForm form) { return form.is_number() || form.is_missing_number(); };
+  if (!cells || !std::ranges::all_of(cells->columns[0].values->forms, is_plain)) return no_numbers(call);
+  const Slot list = vm::make_list(call.heap, false, cells->row_count);
+  Slot* end = vm::items_of(list);
+  for_each_value(*cells, 0, [&, &store = *cells->columns[0].values](std::size_t, std::uint32_t value) {
+    if (const FlatCell cell = store.at(value); cell.form.is_number()) *end++ = vm::slot_of_float(cell.number());
+  });
+  vm::as<vm::List>(list)->count = end - vm::items_of(list);
+  return done(call, list);
+}
+
+// Finds the first rows with the least and the greatest cell of a tidy column. Empty strings are missing here.
+struct Extremes {
+  explicit Extremes(const ColumnTable& cells, OrderWords* hashes = nullptr) {
+    const vm::CellStore& store = *cells.columns[0].values;
+    const CellForm::Kind kind = tidy_kind_of(store);
+    std::vector<char> is_seen(cells.columns[0].repeats_in(cells.row_count) ? store.size() : 0);
+    std::pair<std::uint64_t, std::string_view> low, high;
+    is_valid = kind != CellForm::Kind::none;
+    for_each_value(cells, 0, [&](std::size_t row, std::uint32_t value) {
+      const FlatCell cell = store.at(value);
+      if (cell.form.is_unordered() || (kind == CellForm::Kind::text && cell.text.empty())) return;
+      const bool is_first = present++ == 0;
+      if (!is_seen.empty() && std::exchange(is_seen[value], 1)) return;
+      const std::pair key(kind == CellForm::Kind::text ? 1 : order_word_of(cell, kind), cell.text);
+      is_valid &= key.first != 0;
+      if (is_first || key < low) low = key, least = row;
+      if (is_first || high < key) high = key, greatest = row;
+      if (hashes)
+        hashes->push_back(kind == CellForm::Kind::text ? (vm::hash_text(cell.text) >> 32 | 1) << 32 | value
+                                                       : key.first);
+    });
+    is_valid &= present > 0;
+  }
+
+  std::size_t least = 0, greatest = 0, present = 0;
+  bool is_valid = false;
+};
+
+// The word of a string has half of its hash, and the number of its value. No word is 0.
+std::size_t count_distinct(const OrderWords& words, const vm::CellStore* texts) {
+  constexpr std::size_t ahead = 16;
+  OrderWords slots(std::bit_ceil(words.size() + words.size() / 2 + 2));
+  std::ranges::fill(slots, 0);
+  const unsigned ignored_bits = texts ? 32 : 0, shift = std::countl_zero(slots.size() - 1);
+  const auto first_slot = [&](std::uint64_t word) { return vm::hash_scalar(word >> ignored_bits) >> shift; };
+  std::size_t count = 0;
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    cancellable_work(4 * sizeof(Slot));
+    if (i + ahead < words.size()) __builtin_prefetch(&slots[first_slot(words[i + ahead])]);
+    const auto is_other = [&](std::uint64_t word) {
+      return (word ^ words[i]) >> ignored_bits != 0 || (texts && texts->at(word).text != texts->at(words[i]).text);
+    };
+    std::size_t at = first_slot(words[i]);
+    while (slots[at] != 0 && is_other(slots[at])) at = (at + 1) & (slots.size() - 1);
+    count += std::exchange(slots[at], words[i]) == 0 ? 1 : 0;
+  }
+  return count;
+}
+
+// args: a List[Any]. Returns the rows of its extremes, and the numbers of its present and its distinct cells.
+NativeStatus profile_cells(NativeCall& call) {
+  const ColumnTable* const cells = lone_column_in(call.args[0]);
+  if (!cells) return no_numbers(call);
+  OrderWords words;
+  const Extremes found(*cells, &words);
+  if (!found.is_valid) return no_numbers(call);
+  const vm::CellStore& store = *cells->columns[0].values;
+  const std::array facts{found.least, found.greatest, found.present,
+                         count_distinct(words, tidy_kind_of(store) == CellForm::Kind::text ? &store : nullptr)};
+  return done(call, list_of_numbers(call.heap, facts.size(), [&](std::size_t i) { return facts[i]; }));
+}
+
+// args: the keys. Returns the rows of the least and the greatest, unless they are strings.
+NativeStatus extremes_of_keys(NativeCall& call) {
+  const ColumnTable* const cells = lone_column_in(call.args[0]);
+  if (!cells || tidy_kind_of(*cells->columns[0].values) == CellForm::Kind::text) return no_numbers(call);
+  const Extremes found(*cells);
+  return done(call, list_of_numbers(call.heap, found.is_valid ? 2 : 0,
+                                    [&](std::size_t i) { return i == 0 ? found.least : found.greatest; }));
+}
+
+constexpr vm::NativeEntry kept_key_entries[] = {
+    {"kept.order", order_of_keys},      {"kept.numberKeys", number_keys, 0, 0b10}, {"kept.completeRows", complete_rows},
+    {"kept.numbers", numbers_of_cells}, {"kept.profile", profile_cells},           {"kept.extremes", extremes_of_keys}};
+
+}  // namespace
+}  // namespace m31::words
+
+namespace m31::vm {
+extern const NativeTable kept_key_natives;
+const NativeTable kept_key_natives = words::kept_key_entries;
+}  // namespace m31::vm
