@@ -53,7 +53,7 @@ void BodyFacts::visit(const Expr& expr, bool is_in_loop) {
   gives_items |= gives_item(expr);
   returns_early |= expr.op == Op::return_;
   if ((expr.op == Op::return_ && is_in_loop) || expr.op == Op::select || expr.op == Op::for_receiver ||
-      expr.op == Op::set_global || is_parts_loop(expr))
+      expr.op == Op::set_global || is_parts_loop(expr) || expr.packed_form)
     can_be_copied = false;
   const bool is_loop = expr.op >= Op::while_ && expr.op <= Op::for_receiver;
   for_each_part(expr, [&](const Expr& part) { visit(part, is_in_loop || is_loop); });

@@ -27,6 +27,7 @@ enum class CellKind : std::uint8_t {
   // No column has these kinds, but an operator may ask for them.
   number,    // This is a Float, or an Int that a Float holds exactly.
   midnight,  // This is the time at which a date begins in UTC.
+  code,      // Cells with the same code are exactly the same. It is never odd.
 };
 
 constexpr bool is_float_word(CellKind kind) { return kind == CellKind::real || kind == CellKind::number; }
@@ -69,9 +70,10 @@ struct RowLayout {
   struct Column {
     CellKind kind = CellKind::other;
     data::CellFormat int_format = 0;  // An Int with another format is odd.
+    std::uint32_t code_count = 0;     // Unless it is 0, the cells have codes below this. That is not a guess.
     bool operator==(const Column&) const = default;
   };
-  const types::Type* row = nullptr;  // This is a record of Anys.
+  const types::Type* row = nullptr;  // This is a record or a tuple. A list stands for items that are single cells.
   std::vector<Column> columns;
   bool operator==(const RowLayout&) const = default;
 };

@@ -23,13 +23,13 @@ const Expr* LoopBuilder::code_of(Piece piece) const {
   return piece.statements.size() == 1 ? piece.statements[0] : block(piece.statements);
 }
 
-void LoopBuilder::add_row_loop(const std::function<void(const LoopValue&)>& body) {
+void LoopBuilder::add_row_loop(const std::function<void()>& body) {
   if (std::exchange(has_row_loop_, true)) throw NoTypedLoop();
   block_ = add_local(int_type());
   row_ = add_local(int_type());
   is_in_row_loop_ = true;
   const Expr* const for_row = code_of(apart([&] {
-    body({.form = LoopValue::Form::row, .type = any_type()});
+    body();
     return LoopValue::of(none());
   }));
   is_in_row_loop_ = false;
@@ -45,9 +45,18 @@ void LoopBuilder::add_row_loop(const std::function<void(const LoopValue&)>& body
   const Expr* const count = native("block.count", int_type(), {read(block_)});
   const Expr* const rows = make(Op::make_range, types::basic(TypeKind::range), {integer(0), count});
   for_block.push_back(make(Op::for_range, none_type(), {rows, for_row}, row_));
+  if (after_block_) for_block.push_back(after_block_);
   const Expr* const has_block = block(
       {set(block_, native("block.next", int_type(), {})), prim(Prim::int_ne, bool_type(), {read(block_), integer(0)})});
   add(make(Op::while_, none_type(), {has_block, block(for_block)}));
+}
+
+std::uint32_t LoopBuilder::local_of_loop(const Expr* start) {
+  return before_loop_.emplace_back(set(add_local(start->type), start))->index;
+}
+
+void LoopBuilder::after_block(const Expr* statement) {
+  if (std::exchange(after_block_, statement)) throw NoTypedLoop();
 }
 
 const Expr* LoopBuilder::at_row(std::string_view name, const types::Type* type, Kids more) const {
@@ -95,6 +104,44 @@ LoopValue LoopBuilder::once(const Expr* expr) {
   before_loop_.insert(before_loop_.end(), {set(is_due, boolean(true)), set(value, make(Op::none, expr->type))});
   add_if(read(is_due), block({set(value, expr), set(is_due, boolean(false))}));
   return {.type = expr->type, .expr = read(value), .is_invariant = true};
+}
+
+bool LoopBuilder::add_inputs(const LoopValue& value, CodedFields& fields) const {
+  constexpr std::uint64_t combinations_max = 1 << 17;
+  if (layout_.columns.empty()) return false;
+  if (value.is_invariant) return true;
+  if (value.form == LoopValue::Form::delayed)
+    return std::ranges::all_of(value.parts, [&](const LoopValue& part) { return add_inputs(part, fields); });
+  if (value.form != LoopValue::Form::cell && value.inputs.empty()) return false;
+  fields.merge(value.inputs.empty() ? CodedFields{value.index} : CodedFields(value.inputs));
+  std::uint64_t combinations = 1;
+  for (const std::uint32_t field : fields)
+    combinations = std::min(combinations * layout_.columns[field].code_count, combinations_max + 1);
+  return combinations > 0 && combinations <= combinations_max;
+}
+
+LoopValue LoopBuilder::once_for_each(const CodedFields& fields, const Expr* expr) {
+  const Expr* all = nullptr;
+  std::int64_t combinations = 1;
+  for (const std::uint32_t field : fields) {
+    const Expr* const own = use(word_of({.form = LoopValue::Form::cell, .index = field}, CellKind::code));
+    all = all ? prim(Prim::wrap_add, int_type(), {all, prim(Prim::wrap_mul, int_type(), {own, integer(combinations)})})
+              : own;
+    combinations *= layout_.columns[field].code_count;
+  }
+  const Word code = kept(all);
+  const auto table_of = [&](const types::Type* type) {
+    return local_of_loop(native("block.blanks", types::list_of(type), {integer(combinations)}));
+  };
+  const std::uint32_t known = table_of(bool_type()), values = table_of(expr->type);
+  const auto put = [&](std::uint32_t list, const Expr* value) {
+    return native("block.put", none_type(), {read(list), use(code), value});
+  };
+  add(if_else(make(Op::list_get, bool_type(), {read(known), use(code)}), none(),
+              block({put(values, expr), put(known, boolean(true))})));
+  LoopValue value = fixed(LoopValue::of(make(Op::list_get, expr->type, {read(values), use(code)})));
+  value.inputs = fields;
+  return value;
 }
 
 const Expr* LoopBuilder::odd(CellKind kind) const {

@@ -37,7 +37,13 @@ class LoopBuilder : public ExprBuilder {
   Piece apart(const std::function<LoopValue()>& generate);
   const Expr* code_of(Piece piece) const;
   // Adds the loop over the reader's rows, with the statements that `body` adds.
-  void add_row_loop(const std::function<void(const LoopValue& row)>& body);
+  void add_row_loop(const std::function<void()>& body);
+  // Returns a new local that is set before the loop.
+  std::uint32_t local_of_loop(const Expr* start);
+  // The statement runs after the rows of each block. There can only be one, since it takes all rows in their order.
+  void after_block(const Expr* statement);
+  const Expr* block_at_hand() const { return read(block_); }
+  const Expr* row_at_hand() const { return read(row_); }
   bool has_row_loop() const { return has_row_loop_; }
   bool is_in_row_loop() const { return is_in_row_loop_; }
   // Calls a native function with the block, the number of the row in it, and these arguments.
@@ -49,6 +55,10 @@ class LoopBuilder : public ExprBuilder {
   LoopValue fixed(LoopValue value);
   // The expression is only evaluated for the first row that gets here.
   LoopValue once(const Expr* expr);
+  // Adds the fields on which the value depends. Returns false unless they all have codes, and few enough together.
+  bool add_inputs(const LoopValue& value, CodedFields& fields) const;
+  // The expression is only evaluated for the first row with each combination of codes.
+  LoopValue once_for_each(const CodedFields& fields, const Expr* expr);
   // Returns a value that is equal to the odd word of this kind.
   const Expr* odd(CellKind kind) const;
 
@@ -70,6 +80,7 @@ class LoopBuilder : public ExprBuilder {
 
   const RowLayout& layout_;
   Kids statements_, before_loop_;
+  const Expr* after_block_ = nullptr;
   bool has_row_loop_ = false, is_in_row_loop_ = false;
   std::uint32_t block_ = 0, row_ = 0;                                    // These are locals.
   std::map<std::pair<std::uint32_t, CellKind>, std::uint32_t> columns_;  // Each has a local for the list of its words.

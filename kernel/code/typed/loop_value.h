@@ -3,12 +3,16 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <vector>
 
 #include "kernel/code/typed/cell_words.h"
 #include "kernel/types/core.h"
 
 namespace m31::code {
+
+// Rows with the same code have the same cells in these fields, each of which has codes of its own.
+using CodedFields = std::set<std::uint32_t>;
 
 struct LoopValue {
   enum class Form : std::uint8_t {
@@ -27,6 +31,7 @@ struct LoopValue {
   std::vector<LoopValue> parts;
   bool is_fixed = true;       // Reading it later gives the same. Otherwise it has to be used at once, and only once.
   bool is_invariant = false;  // It is the same for all rows.
+  CodedFields inputs;         // Unless it is empty, a plain value depends on nothing but these.
 
   static LoopValue of(const core::Expr* expr) { return {.type = expr->type, .expr = expr, .is_fixed = false}; }
   bool is_plain() const { return form == Form::plain; }

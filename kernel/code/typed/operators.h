@@ -25,6 +25,13 @@ struct LoopOperation {
 // Returns a test for equality that evaluates `ordinary` if a cell is odd, or null if there is none for their kinds.
 const core::Expr* equal_cells(LoopBuilder& build, const LoopValue& a, const LoopValue& b, const core::Expr* ordinary);
 
+// Returns the item at hand of a reader whose items have this type.
+LoopValue item_of_reader(LoopBuilder& build, const types::Type* type);
+// Returns the fields of a row that has not been made, or nothing if they are not known.
+std::optional<std::vector<LoopValue>> fields_of_row(LoopBuilder& build, const LoopValue& row);
+// This is the replacement for adding an item to a packed list (packing_operator.cc).
+std::optional<LoopValue> replace_packing(const LoopOperation& operation);
+
 // It returns nothing if the operation stays as it is.
 using Replacement = std::optional<LoopValue> (*)(const LoopOperation& operation);
 

@@ -41,14 +41,29 @@ std::optional<LoopValue> replace_box(const LoopOperation& operation) {
   return as_any(operation.build, operation.operands[0]);
 }
 
+LoopValue cell_of_row(const LoopBuilder& build, std::uint32_t index) {
+  const auto& columns = build.layout().columns;  // There are none while a function is only tried out.
+  return {.form = LoopValue::Form::cell,
+          .type = LoopBuilder::any_type(),
+          .index = index,
+          .kind = index < columns.size() ? columns[index].kind : CellKind::other};
+}
+
 LoopValue part_of(LoopBuilder& build, const LoopValue& whole, std::uint32_t index) {
-  if (whole.has_fields()) return whole.parts[index];
+  if (whole.has_fields()) {
+    const LoopValue& part = whole.parts[index];
+    if (!part.is_delayed(Op::unbox)) return part;
+    const LoopOperation unboxing{build, *part.expr, part.parts};
+    LoopValue value = cell_replacement(*part.expr)(unboxing).value_or(LoopValue::of(unboxing.ordinary()));
+    if (!build.add_inputs(part, value.inputs)) value.inputs.clear();
+    return value;
+  }
   return LoopValue::of(build.make(Op::field, whole.type->args[index], {build.code_of(whole)}, index));
 }
 
 std::optional<LoopValue> replace_part(const LoopOperation& operation) {
   const LoopValue& whole = operation.operands[0];
-  return whole.has_fields() ? std::optional(whole.parts[operation.original.index]) : std::nullopt;
+  return whole.has_fields() ? std::optional(part_of(operation.build, whole, operation.original.index)) : std::nullopt;
 }
 
 // Returns whether the row has this field, as far as that is known without asking a join.
@@ -86,8 +101,18 @@ LoopValue field_of(LoopBuilder& build, const LoopValue& row, std::string_view na
   if (!surely_has(build, row, name)) return LoopValue::of(build.native("block.giveUp", LoopBuilder::any_type(), {}));
   if (row.is_delayed(Op::box))
     return as_any(build, part_of(build, row.unboxed(), types::field_index(row.unboxed().type, name)));
-  const auto index = static_cast<std::uint32_t>(types::field_index(build.layout().row, name));
-  return {.form = LoopValue::Form::cell, .type = row.type, .index = index, .kind = build.layout().columns[index].kind};
+  return cell_of_row(build, types::field_index(build.layout().row, name));
+}
+
+// Returns false if only a join knows them.
+bool add_names_of_row(const LoopBuilder& build, const LoopValue& row, std::vector<std::string_view>& names) {
+  if (!is_unmade_row(row) || row.is_delayed(Op::call)) return false;
+  if (row.is_delayed(Op::native))
+    return std::ranges::all_of(row.parts[0].parts,
+                               [&](const auto& part) { return add_names_of_row(build, part, names); });
+  for (const std::string_view name : (row.is_delayed(Op::box) ? row.unboxed().type : build.layout().row)->names)
+    if (std::ranges::count(names, name) == 0) names.push_back(name);
+  return true;
 }
 
 std::optional<LoopValue> replace_field(const LoopOperation& operation) {
@@ -176,12 +201,21 @@ LoopValue or_else(LoopBuilder& build, const Expr* typed, std::int64_t undecided,
   return {.type = LoopBuilder::int_type(), .expr = build.read(result)};
 }
 
-std::optional<LoopValue> replace_number_of_key(const LoopOperation& operation) {
+std::optional<LoopValue> looked_up_key(const LoopOperation& operation) {
   const LoopValue& key = operation.operands[1];
   if (key.type->kind == TypeKind::named) return std::nullopt;
   const Expr* const typed = look_up_words(operation.build, "keys.numberOfWords", operation.operands[0],
                                           key.has_fields() ? std::span(key.parts) : std::span(&key, 1));
   return typed ? std::optional(or_else(operation.build, typed, -1, operation.ordinary())) : std::nullopt;
+}
+
+// Only packed lists have codes. Their groups never move to partitions, so a key keeps its number.
+std::optional<LoopValue> replace_number_of_key(const LoopOperation& operation) {
+  LoopBuilder& build = operation.build;
+  CodedFields inputs;
+  if (!build.add_inputs(operation.operands[1], inputs) || inputs.empty()) return looked_up_key(operation);
+  const auto look_up = [&] { return looked_up_key(operation).value_or(LoopValue::of(operation.ordinary())); };
+  return build.once_for_each(inputs, build.code_of(build.apart(look_up)));
 }
 
 // A probe only looks at the type of its row, so the first row stands for all.
@@ -220,6 +254,7 @@ constexpr std::pair<std::string_view, Replacement> replaced_natives[] = {{"any.f
                                                                          {"any.index", replace_field},
                                                                          {"any.merge", delay_merge},
                                                                          {"join.probe", replace_probe},
+                                                                         {"kept.add", replace_packing},
                                                                          {"keys.numberOf", replace_number_of_key},
                                                                          {"rows.isLike", replace_likeness},
                                                                          {"sum.add", replace_addition<1, false>},
@@ -227,6 +262,32 @@ constexpr std::pair<std::string_view, Replacement> replaced_natives[] = {{"any.f
                                                                          {"sums.add", replace_addition<2, false>}};
 
 }  // namespace
+
+LoopValue item_of_reader(LoopBuilder& build, const types::Type* type) {
+  if (type->kind == TypeKind::any)
+    return build.layout().row->kind == TypeKind::list ? cell_of_row(build, 0)
+                                                      : LoopValue{.form = LoopValue::Form::row, .type = type};
+  std::vector<LoopValue> fields;
+  for (const types::Type* field : type->args) {
+    const LoopValue cell = cell_of_row(build, fields.size());
+    fields.push_back(field == cell.type ? cell : delayed_operation({build, *build.make(Op::unbox, field), {&cell, 1}}));
+  }
+  return delayed_operation(
+      {build, *build.make(type->kind == TypeKind::tuple ? Op::make_tuple : Op::make_record, type), fields});
+}
+
+std::optional<std::vector<LoopValue>> fields_of_row(LoopBuilder& build, const LoopValue& row) {
+  if (row.unboxed().has_fields()) return row.unboxed().parts;
+  std::vector<LoopValue> fields;
+  if (row.form == LoopValue::Form::row) {
+    while (fields.size() < build.layout().columns.size()) fields.push_back(cell_of_row(build, fields.size()));
+    return fields;
+  }
+  std::vector<std::string_view> names;
+  if (!add_names_of_row(build, row, names)) return std::nullopt;
+  for (const std::string_view name : names) fields.push_back(field_of(build, row, name));
+  return fields;
+}
 
 Replacement row_replacement(const Expr& expr) {
   if (expr.op == Op::box) return expr.type == LoopBuilder::any_type() ? replace_box : nullptr;

@@ -9,6 +9,7 @@
 #include "kernel/code/purity.h"
 #include "kernel/code/typed/body_facts.h"
 #include "kernel/code/typed/operators.h"
+#include "kernel/types/packable.h"
 
 namespace m31::code {
 namespace {
@@ -31,6 +32,25 @@ bool is_inert(const types::Type* type) {
                              (types::is_set(type) || type->decl->module == "time" || type->decl->name == "Regex");
   if (!type->is_ref) return type->kind != TypeKind::never && type->kind != TypeKind::none;
   return (is_of_library || std::ranges::count(kinds, type->kind) > 0) && std::ranges::all_of(type->args, is_inert);
+}
+
+bool reads_field(const Expr& expr) {
+  const bool is_named = expr.op == Op::native && (expr.text.starts_with("any.field") || expr.text == "any.index") &&
+                        is_constant(expr.kids[1]->op == Op::box ? *expr.kids[1]->kids[0] : *expr.kids[1]);
+  return (is_named || expr.op == Op::field) && expr.kids[0]->op == Op::local;
+}
+
+// Otherwise its value only passes on or combines other values, and can stay unmade.
+bool computes(const Expr& expr) {
+  constexpr Op passing[] = {Op::box, Op::make_tuple, Op::make_record, Op::make_list};
+  const Expr& value = value_of(expr);
+  return !value.kids.empty() && !reads_field(value) && std::ranges::count(passing, value.op) == 0 &&
+         value.text != "any.merge";
+}
+
+bool calls_function(const Expr& expr) {
+  return expr.op == Op::call || expr.op == Op::concat ||
+         std::ranges::any_of(expr.kids, [](const Expr* kid) { return calls_function(*kid); });
 }
 
 bool holds_cells(const LoopValue& value) {
@@ -107,8 +127,12 @@ class Specializer {
     if (++visited_ > visited_nodes_max || ++depth_ > visit_depth_max) throw NoTypedLoop();
     const Expr* const own = part_for_mapper(expr);
     const auto evaluated = [&] { return own ? evaluate(*own, frame) : nothing(); };
-    LoopValue value =
-        is_same_for_all_rows(expr, frame) ? build_.once(build_.code_of(build_.apart(evaluated))) : evaluated();
+    const CodedFields inputs = coded_inputs_of(expr, frame);
+    const bool was_remembering = std::exchange(is_remembering_, is_remembering_ || !inputs.empty());
+    LoopValue value = is_same_for_all_rows(expr, frame) ? build_.once(build_.code_of(build_.apart(evaluated)))
+                      : inputs.empty()                  ? evaluated()
+                                       : build_.once_for_each(inputs, build_.code_of(build_.apart(evaluated)));
+    is_remembering_ = was_remembering;
     --depth_;
     return value;
   }
@@ -119,6 +143,37 @@ class Specializer {
            std::ranges::all_of(found->locals, [&](std::uint32_t local) {
              return frame.variables.contains(local) && frame.variables.at(local).is_invariant;
            });
+  }
+
+  // Returns the fields with codes on which alone an expression of the program depends, if it is worth remembering.
+  CodedFields coded_inputs_of(const Expr& expr, Frame& frame) {
+    if (!has_codes_ || is_remembering_ || frame.function.is_of_library || !build_.is_in_row_loop() || !computes(expr) ||
+        !(is_inert(expr.type) || expr.type->kind == TypeKind::any))
+      return {};
+    CodedFields fields;
+    if (!add_coded_inputs(expr, expr, frame, fields)) return {};
+    // Arithmetic is quicker than looking up its result.
+    const auto is_number = [&](std::uint32_t field) { return build_.layout().columns[field].kind <= CellKind::real; };
+    return std::ranges::all_of(fields, is_number) && !calls_function(expr) ? CodedFields() : fields;
+  }
+
+  bool add_coded_inputs(const Expr& expr, const Expr& whole, Frame& frame, CodedFields& fields) {
+    const auto is_own = [&](std::uint32_t local) {
+      return local >= frame.function.parameter_count && uses_of(whole, local) == uses_of(*frame.function.body, local);
+    };
+    const Expr& variable = reads_field(expr) ? *expr.kids[0] : expr;
+    if (variable.op == Op::local && !is_own(variable.index)) {
+      const auto known = frame.variables.find(variable.index);
+      if (known == frame.variables.end()) return false;
+      const bool is_row = known->second.form == LoopValue::Form::row || known->second.unboxed().has_fields();
+      return build_.add_inputs(is_row ? build_.apart([&] { return evaluate(expr, frame); }).value : known->second,
+                               fields);
+    }
+    if ((expr.op >= Op::while_ && expr.op <= Op::finally_) || expr.place ||
+        (expr.op == Op::set_local && !is_own(expr.index)))
+      return false;
+    return std::ranges::all_of(expr.kids,
+                               [&](const Expr* kid) { return add_coded_inputs(*kid, whole, frame, fields); });
   }
 
   LoopValue evaluate(const Expr& expr, Frame& frame) {
@@ -208,8 +263,9 @@ class Specializer {
       assign(frame, loop.index, item);
       discard(visit(*loop.kids[1], frame));
     };
-    stream.form == LoopValue::Form::rows ? build_.add_row_loop(taker)
-                                         : discard(copy_call(*stream.expr, stream.parts, &taker));
+    stream.form == LoopValue::Form::rows
+        ? build_.add_row_loop([&] { taker(item_of_reader(build_, stream.type->args[0])); })
+        : discard(copy_call(*stream.expr, stream.parts, &taker));
     return nothing();
   }
 
@@ -222,7 +278,7 @@ class Specializer {
     // A join only tells the reader its columns. Other stages would ask it about the row at hand.
     if (expr.text == "rows.source" && frame.function.name == "_probedRows") return with_type(reader_, expr.type);
     if (expr.text != "flow.segment") return operation(expr, frame);
-    if (expr.type->args[0]->kind != TypeKind::any) throw NoTypedLoop();
+    if (!types::is_packable(types::list_of(expr.type->args[0]))) throw NoTypedLoop();
     reader_ = build_.fixed(operation(expr, frame));
     return {.form = LoopValue::Form::rows, .type = expr.type, .expr = reader_.expr};
   }
@@ -238,7 +294,10 @@ class Specializer {
     const bool is_of_program = !frame.function.is_of_library;
     const bool may_delay =
         expr.op == Op::box || (is_of_program && (expr.op == Op::make_tuple || expr.op == Op::make_record));
-    if (is_reached && build_.is_in_row_loop() && (is_unmade || may_delay)) {
+    // The replacements of these two also gain for values that have been made.
+    const bool takes_any_value =
+        expr.text == "kept.add" || (expr.text == "keys.numberOf" && !pieces[1].value.inputs.empty());
+    if (is_reached && build_.is_in_row_loop() && (is_unmade || may_delay || takes_any_value)) {
       if (const Replacement replace = cell_replacement(expr) ? cell_replacement(expr) : row_replacement(expr)) {
         const std::vector<LoopValue> operands = settled(expr, pieces);
         const LoopOperation operation{build_, expr, operands, is_in_try_};
@@ -323,7 +382,8 @@ class Specializer {
   std::vector<const FnInstance*> copying_;
   LoopValue reader_;
   std::size_t visited_ = 0, depth_ = 0;
-  bool is_in_try_ = false;
+  bool is_in_try_ = false, is_remembering_ = false;
+  const bool has_codes_ = std::ranges::any_of(build_.layout().columns, &RowLayout::Column::code_count);
 };
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "kernel/code/typed/variants.h"
 
+#include <algorithm>
 #include <cstdlib>
 #include <new>
 
@@ -9,6 +10,10 @@ namespace m31::code {
 namespace {
 
 constexpr std::size_t variants_max = 8;
+
+bool has_room_for_codes(const RowLayout::Column& expected, const RowLayout::Column& found) {
+  return expected.code_count == 0 || (found.code_count > 0 && found.code_count <= expected.code_count);
+}
 
 }  // namespace
 
@@ -56,7 +61,9 @@ const FnCode* Variants::code_for(const RowLayout& layout) try {
   const FnCode* similar = nullptr;
   for (const auto& variant : variants_) {
     if (variant->layout == layout) return variant->code;
-    if (!similar && variant->layout.row == layout.row) similar = variant->code;
+    if (!similar && variant->layout.row == layout.row &&
+        std::ranges::equal(variant->layout.columns, layout.columns, has_room_for_codes))
+      similar = variant->code;
   }
   if (variants_.size() == variants_max) return similar;
   return variants_.emplace_back(std::make_unique<Variant>(flow_, layout))->code;
