@@ -13,6 +13,7 @@ template <class Visit>
 void each_named_function(const core::Expr* expr, const Visit& visit) {
   if (!expr) return;
   if (expr->callee) visit(expr->callee);
+  each_named_function(expr->packed_form, visit);
   for (const core::Expr* kid : expr->kids) each_named_function(kid, visit);
   for (const core::Step& step : expr->place ? expr->place->steps : std::span<const core::Step>())
     each_named_function(step.key, visit);
@@ -41,7 +42,7 @@ struct Likeness {
       return std::tuple(x.op, x.type, x.span.begin, x.index, x.integer, x.text, x.tested, !x.place);
     };
     return facts(*a) == facts(*b) && (*this)(a->callee, b->callee) && all(a->kids, b->kids) && all(a->arms, b->arms) &&
-           (!a->place || all(a->place->steps, b->place->steps));
+           (*this)(a->packed_form, b->packed_form) && (!a->place || all(a->place->steps, b->place->steps));
   }
   bool all(const auto& a, const auto& b) const { return std::ranges::equal(a, b, *this); }
 
@@ -80,6 +81,7 @@ class CodeCopier {
       for (const core::Expr** part : {&arm.channel, &arm.value, &arm.body}) replace_by_copy(*part);
     copy->arms = arms;
     if (copy->place) copy->place = copy_of(*copy->place);
+    replace_by_copy(copy->packed_form);
     expr = copy;
   }
 

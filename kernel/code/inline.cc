@@ -29,7 +29,7 @@ std::uint32_t nodes_of(const Expr& expr) {
     if (const Expr& head = *FlowChain::of(*expr.kids[0]).head; head.op != Op::local || head.index != 0) return never;
   // So are those that get their stream from a variable or a function.
   if (is_stream(expr) && (expr.op == Op::global || is_opened(expr) || (expr.op == Op::call && !is_library_call(expr) && !expr.callee->effects.empty()))) return never;
-  if (stays_in_its_function(expr.op) || changes_arguments(expr)) return never;
+  if (expr.packed_form || stays_in_its_function(expr.op) || changes_arguments(expr)) return never;
   switch (expr.op) {
     case Op::while_:
     case Op::for_range:
@@ -248,6 +248,7 @@ const Expr* Inliner::inlined(const Expr& call, std::uint32_t site) {
 Inlined::Inlined(const FnInstance& original, FlowRules& flows) : function(original) {
   flows.apply(function, arena);
   remember_invariants(function, arena);
+  if (!function.is_of_library || function.is_hidden) function.body = flows.packed_forms.expanded(*function.body, function, arena);
   Inliner(*this, original).run(*function.body);
   split_small_values(function, arena);
   forget_copies(function, arena);

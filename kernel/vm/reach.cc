@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "kernel/base/cancel.h"
+#include "kernel/code/flows/packed_forms.h"
 #include "kernel/code/register_types.h"
 #include "kernel/vm/brought_variables.h"
 #include "kernel/vm/layout.h"
@@ -66,15 +67,19 @@ void Reach::add_code(const FnCode* code) {
 }
 
 void Reach::add_callees(const FnCode& code) {
+  // An agent gets no packed lists, so it cannot be inside of the code for them.
+  const auto add_callee = [this](const FnCode* callee) {
+    if (callee->instance->name != code::packed_form_name) add_code(callee);
+  };
   add_code(code.dynamic);
   for (const FnCode* way : code.ways) add_code(way);
   if (std::ranges::none_of(code.call_sites, &FnCode::CallSite::callee)) {
-    for (const FnCode* callee : code.callees) add_code(callee);
+    for (const FnCode* callee : code.callees) add_callee(callee);
     return;
   }
   for (const code::Instruction& instruction : code.instructions) {
     const auto op = static_cast<code::Op>(instruction.op);
-    if (op == code::Op::call || op == code::Op::tail_call) add_code(code.callees[instruction.b]);
+    if (op == code::Op::call || op == code::Op::tail_call) add_callee(code.callees[instruction.b]);
     if (op == code::Op::make_closure) add_code(code.callees[instruction.c]);
   }
 }

@@ -90,8 +90,9 @@ class Pruning(WithDuckDB):
         self.assertIn("a12", done.text)
 
     def test_an_unused_column_takes_no_memory(self):
+        # Equal strings would only be stored once.
         self.assert_ok(self.code(
-            '0..100000 | spread | map(k => {k, w: padLeft("", 900, "x")})'
+            '0..100000 | spread | map(k => {k, w: padLeft(show(k), 900)})'
             ' | host.save("a.parquet")'))
         code = spelled("rows = A | joinBy([{k: 1}], .k) | list\n", "parquet")
         narrow, wide = (self.run_shell("--memory", "40MB", "-c", code + use)

@@ -15,6 +15,7 @@
 #include "kernel/code/flows/flow_shape.h"
 #include "kernel/checker/infer/group_fusion.h"
 #include "kernel/checker/infer/flow_operators.h"
+#include "kernel/checker/infer/packed_calls.h"
 
 namespace m31::types {
 
@@ -136,6 +137,7 @@ Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const No
   }
   Expr* call = emit_call(def, values, type_args, node, name_span);
   if (def.context.module->is_library) warn_of_misleading_call(*this, def, *call, node, name_span);
+  if (def.context.module->is_library) add_packed_form(*this, *call);
   for (auto at = holes.rbegin(); at != holes.rend(); ++at) {
     Expr* modify = make(Op::place_modify, call->type, node.span, {call});
     modify->place = make_place(at->first);

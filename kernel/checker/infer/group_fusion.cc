@@ -4,6 +4,7 @@
 
 #include "kernel/checker/infer/flow_operators.h"
 #include "kernel/checker/infer/group_uses.h"
+#include "kernel/checker/infer/packed_calls.h"
 #include "kernel/checker/infer/read_once.h"
 #include "kernel/checker/infer/summary_function.h"
 #include "kernel/checker/infer/visible_names.h"
@@ -84,7 +85,10 @@ Expr* infer_as_written(Inference& in, const Node& node) {
 
 // Each of its functions checks its part of the fused program again.
 struct Fusion {
-  Expr* input() const { return as_read_once(in, in.infer(*grouping.grouper.input), false); }
+  Expr* input() const {
+    return packed ? in.call_word("_scan", {packed}, packed->span)
+                  : as_read_once(in, in.infer(*grouping.grouper.input), false);
+  }
 
   // Returns the call that takes the place of `groupBy`.
   Expr* accumulated(Expr* stream) const {
@@ -95,7 +99,7 @@ struct Fusion {
     function.inside(in, [&] {
       for (const Node* argument : plan.arguments()) (values.emplace_back(in.infer(*argument)))->span = span;
     });
-    values.push_back(in.bool_const(false, span));
+    values.push_back(packed ? in.none_const(span) : in.bool_const(false, span));
     return in.call_word("_wholeGroups", {call_of_plan(in, plan, grouper.name, values, span)}, span);
   }
 
@@ -122,6 +126,7 @@ struct Fusion {
   SummaryFunction function;
   GroupPlan plan;
   const Node* rewritten = nullptr;
+  Expr* packed = nullptr;  // It reads the packed list that takes the place of the input.
 };
 
 }  // namespace
@@ -131,8 +136,9 @@ Expr* fuse_groups(Inference& in, const Node& node) {
   if (!grouping || in.context.module->is_library) return nullptr;
   if (groupings_in(*grouping->grouper.input) > earlier_groupings_max) return nullptr;
   Fusion fusion{in, *grouping, {}, GroupPlan(grouping->consumer.name == "summarize")};
-  const Type* const stream = in.try_inferring([&] { return fusion.input(); }).type;
-  if (stream->kind != TypeKind::stream) return nullptr;
+  Expr* input = nullptr;
+  const Type* const stream = in.try_inferring([&] { return input = fusion.input(); }).type;
+  if (stream->kind != TypeKind::stream && !expects_packed(in, *input)) return nullptr;
   const Type* const group = list_of(stream->args[0]);
   const auto function = SummaryFunction::of(in, *grouping->consumer.arguments.back(), group);
   const std::string_view parameter = function ? group_parameter(*function->lambda, *grouping) : "";
@@ -144,6 +150,12 @@ Expr* fuse_groups(Inference& in, const Node& node) {
   function->inside(in,
                    [&] { fusion.rewritten = with_accumulators(in, *fusion.function.lambda, parameter, fusion.plan); });
   if (!fusion.rewritten) return nullptr;
+  if (stream->kind == TypeKind::list) {
+    Expr* const written = infer_as_written(in, node);
+    const std::uint32_t depth = grouping->grouper.name != "groupBy" ? 1 : grouping->values ? 3 : 2;
+    add_packed_form(in, *written, depth, [&](Expr* list) { return fusion.packed = list, fusion.whole(group); });
+    return written;
+  }
   // Making the stream may have effects, so it is left out here.
   const Inference::Trial stages =
       in.try_inferring([&] { return fusion.accumulated(in.make(Op::none, stream, node.span)); });

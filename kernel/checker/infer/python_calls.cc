@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kernel/checker/infer/secret_calls.h"
+#include "kernel/types/packable.h"
 
 namespace m31::types {
 namespace {
@@ -14,6 +15,12 @@ Expr* python_description(Inference& in, Expr* function) {
 }
 
 bool is_lazy_sequence(const Type* type) { return type->kind == TypeKind::stream || Inference::is_steps(type); }
+
+// Only the encoder opens this box, and that can read a packed list.
+Expr* without_unpacking(Inference& in, Expr* value) {
+  return is_packable(in.vars.zonk(value->type)) ? in.native("kept.box", basic(TypeKind::any), value->span, {value})
+                                                : value;
+}
 
 }  // namespace
 
@@ -41,7 +48,7 @@ Expr* call_python(Inference& in, Expr* function, std::vector<Arg>& args, const s
     if (is_lazy_sequence(in.vars.zonk(value->type))) value = in.call_word("list", {value}, span);
     names.push_back(arg.name.empty() ? in.checker.arena.copy(std::string_view(std::to_string(names.size())))
                                      : arg.name);
-    values.push_back(in.coerce(value, types.emplace_back(basic(TypeKind::any)), span));
+    values.push_back(in.coerce(without_unpacking(in, value), types.emplace_back(basic(TypeKind::any)), span));
   }
   Expr* const record = args.empty() ? in.none_const(call.span)
                                     : in.make_with(Op::make_record, record_of(names, types), call.span, values);
@@ -71,7 +78,7 @@ Expr* as_python_result(Inference& in, Expr* value) {
   if (is_picture || type->kind == TypeKind::none || type->kind == TypeKind::never) return value;
   if (is_template(type)) value = in.block_of({value, in.string_const("<fn>", span)}, span);
   Expr* const makes_tables = in.bool_const(in.checker.environment.stream_value == StreamValue::python_tables, span);
-  return in.call_word("_result", {value, makes_tables}, span, python_module);
+  return in.call_word("_result", {without_unpacking(in, value), makes_tables}, span, python_module);
 }
 
 }  // namespace m31::types

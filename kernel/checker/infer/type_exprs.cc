@@ -26,7 +26,7 @@ constexpr Builtin builtins[] = {
 };
 
 // These are the types of native handles. A _Job is a running program, or a call on another node.
-constexpr std::string_view opaque_types[] = {"_Draft", "_Flow", "_Job", "_TaskHold", "_MovedStream", "_Partition", "_Partitioner", "_ReadAhead",
+constexpr std::string_view opaque_types[] = {"_Draft", "_Flow", "_Job", "_TaskHold", "_MovedStream", "_Packer", "_Partition", "_Partitioner", "_ReadAhead",
                                              "_Resident", "_SavedFile", "_Saver", "_ShardedTable",
                                              "_Share", "_Snapshot", "_Sorter", "_TextCounts"};
 

@@ -3,6 +3,7 @@
 
 #include "kernel/code/flows/flow_functions.h"
 #include "kernel/code/flows/followed_streams.h"
+#include "kernel/code/flows/packed_forms.h"
 
 namespace m31::code {
 
@@ -14,6 +15,7 @@ class FlowRules {
 
   // Replaces the body of `function`, which is a copy that the caller owns.
   void apply(core::FnInstance& function, Arena& arena);
+  PackedForms packed_forms;
 
  private:
   FollowedStreams followed_;

@@ -200,6 +200,27 @@ const std::set<std::string_view> short_words = {
     "block.row",
     "block.cell",
     "block.collects",
+    "ahead.endQuietly",
+    "block.blanks",
+    "block.put",
+    "kept.add",
+    "kept.addBlock",
+    "kept.addPart",
+    "kept.addValues",
+    "kept.box",
+    "kept.column",
+    "kept.derived",
+    "kept.expect",
+    "kept.finish",
+    "kept.names",
+    "kept.reshape",
+    "kept.scan",
+    "kept.select",
+    "kept.start",
+    "kept.withColumns",
+    "list.isPacked",
+    "list.item",
+    "list.part",
     "word.of",
     "word.speltDay",
     "word.order",
@@ -373,8 +394,21 @@ const std::set<std::string_view> short_words = {
     "data.read",
 };
 
+#define PACKED_TABLE \
+  "t = spread(0..100000) | map(i => _cell({a: _cell(if i == 9: None else: i), b: i % 3, c: \"\\(i)\"})) | list\n"
+
 // Each program gives its word so much that it would take some ten milliseconds at once.
 const std::map<std::string_view, std::string_view> long_words = {
+    {"kept.completeRows", PACKED_TABLE "len(dropMissing(t))"},
+    {"kept.extremes", PACKED_TABLE "maxBy(t, .a)"},
+    {"kept.join", PACKED_TABLE "len(joinBy(t, [{b: 1, c: 2}], .b))"},
+    {"kept.numberKeys", PACKED_TABLE "len(uniqBy(t, .b))"},
+    {"kept.numbers", PACKED_TABLE "median(map(t, .a))"},
+    {"kept.order", PACKED_TABLE "len(sortBy(t, .a))"},
+    {"kept.profile", PACKED_TABLE "len(describe(t))"},
+    {"kept.typed", PACKED_TABLE "len(typed(t))"},
+    {"list.unpack", PACKED_TABLE "len([t])"},
+    {"sort.quantiles", "median([(i * 7919) % 100003 for i in 0..200000])"},
     {"columns.split", "len(typed([{a: i} for i in 0..50000]))"},
     {"columns.zip", "len(columns([{a: i} for i in 0..50000], t => t))"},
     {"columns.consume", "len(typed([{a: i} for i in 0..50000]))"},
@@ -389,7 +423,6 @@ const std::map<std::string_view, std::string_view> long_words = {
     {"any.fitsAsNumber", "x: Any = _cells(0..100000)\nfn f(xs: List[Int]): 1\nfn f(n: Int): 2\nf(x)"},
     {"any.fitsLeniently",
      "fn f(s: String): 1\nfn f(xs: List[Float]): 2\nx: Any = [toFloat(i) for i in 0..100000]\ny: Any = list(x)\nf(y)"},
-    {"columns.read", "len(spread([\"a,b\"] + [\"1,2\" for _ in 0..30000]) | csv | typed)"},
     {"columns.pack", "len(_pack([\"t\": [\"a\": _cells(0..50000)]], \"\"))"},
     {"columns.unpack", "len(_unpacked(unhex(\"000100\" + repeat(\"0107\", 50000))))"},
     {"table.grid", "len(table([{a: i} for i in 0..50000], digits: 2))"},
@@ -535,6 +568,7 @@ std::string_view word_at(const vm::Fibril& fibril) {
 struct Watch final : m31::test::LoneHost {
   std::string_view cancels;  // the word that is cancelled when it asks
   std::set<std::string, std::less<>> asked;
+  bool may_pack(const vm::Fibril&) override { return long_words.at(cancels).starts_with(PACKED_TABLE); }
   bool is_to_end(const vm::Fibril& fibril) override {
     const std::string_view word = word_at(fibril);
     asked.emplace(word);
