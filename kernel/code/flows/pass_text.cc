@@ -3,7 +3,10 @@
 #include <set>
 #include <utility>
 
+#include "kernel/code/flows/flow_effects.h"
+#include "kernel/code/flows/packed_roles.h"
 #include "kernel/code/flows/plan_text.h"
+#include "kernel/types/packable.h"
 
 namespace m31::code {
 namespace {
@@ -69,12 +72,31 @@ bool advises_parallel(const Expr& call) {
 
 void add_step(std::string& steps, std::string_view step) { steps.append(steps.empty() ? "" : " | ").append(step); }
 
+bool is_inside_packed_form(const Expr& call, const Expr& flow) {
+  const Expr* inner = &flow;
+  for (std::uint32_t depth = 1; flow.packed_form && depth < flow.packed_form->index; ++depth)
+    if ((inner = inner->kids[0]) == &call) return true;
+  return std::ranges::any_of(flow.kids, [&](const Expr* kid) { return is_inside_packed_form(call, *kid); });
+}
+
+std::string why_not_on_columns(const Expr& call, const PackedRole& role) {
+  const std::string_view name = stage_name(call);
+  if (call.op == Op::call && !is_library_call(call)) return "gets the columns, and its own calls decide";
+  if (name.ends_with("save")) return "makes a few rows at a time";
+  if (call.op == Op::call && has_effects(*call.callee)) return "unpacks the rows, because it has effects";
+  if (name.starts_with("summarize") || name == "groupBy")
+    return "unpacks the rows, because its groups are needed as lists";
+  return role.name.empty() ? "unpacks the rows, because it has no form for columns"
+                           : "unpacks the rows, because it has no form for columns with these arguments";
+}
+
 class PassWriter {
  public:
-  PassWriter(const Expr& explain, bool has_scratch_file)
+  PassWriter(const Expr& explain, bool has_scratch_file, bool is_packed)
       : flow_(*explain.kids[explained_flow]),
         has_scratch_file_(has_scratch_file),
-        reads_stream_(is_stream(*explain.kids[explained_source])) {}
+        reads_stream_(is_stream(*explain.kids[explained_source])),
+        is_packed_(is_packed) {}
 
   std::string write(std::span<const Expr* const> steps) {
     std::string written;
@@ -85,6 +107,10 @@ class PassWriter {
       // The values of fused groups are no lists, so their type would mean nothing to the reader.
       if (!made || (std::exchange(has_fused_groups_, false) && step->text == "values")) continue;
       note_operators(*made);
+      if (is_packed_) {
+        add_packed(std::exchange(written, {}), last_step_of(*made));
+        continue;
+      }
       add(*step, std::exchange(written, {}), last_step_of(*made));
       if (native_.empty() && in_vm_.empty()) list_operators();
       if (step == steps.front() && advises_parallel(last_step_of(*made)))
@@ -115,6 +141,16 @@ class PassWriter {
       lines_ += "\nthen     " + written + (is_native_word(made) ? ": native" : ": in the VM") + ", in memory -> " +
                 types::show(made.type);
     }
+  }
+
+  void add_packed(const std::string& written, const Expr& made) {
+    const PackedRole role = packed_role_of(stage_name(made));
+    const bool is_fused = is_inside_packed_form(made, flow_);
+    const bool has_columns =
+        is_fused || made.packed_form || made.text == "count.list" || (!role.name.empty() && role.form.empty());
+    lines_ += "\nthen     " + written + ": " + (has_columns ? "on columns" : why_not_on_columns(made, role));
+    is_packed_ = is_fused || (has_columns && role.returns_table && types::is_packable(made.type));
+    is_streaming_ = is_stream(made);
   }
 
   // If the source is in memory, the operators that stay there are not listed.
@@ -158,6 +194,7 @@ class PassWriter {
 
   const Expr& flow_;
   const bool has_scratch_file_, reads_stream_;
+  bool is_packed_;
   bool is_streaming_ = reads_stream_, has_fused_groups_ = false;
   std::set<const Operator*> noted_;
   std::vector<const Operator*> unlisted_;
@@ -166,8 +203,8 @@ class PassWriter {
 
 }  // namespace
 
-std::string pass_text(const Expr& explain, bool has_scratch_file) {
-  return PassWriter(explain, has_scratch_file).write(explain.kids.subspan(explained_steps));
+std::string pass_text(const Expr& explain, bool has_scratch_file, bool is_packed) {
+  return PassWriter(explain, has_scratch_file, is_packed).write(explain.kids.subspan(explained_steps));
 }
 
 }  // namespace m31::code

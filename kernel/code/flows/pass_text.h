@@ -8,6 +8,6 @@
 namespace m31::code {
 
 // `explain` is as plan_text.h describes it. Each line of the result comes after a line break.
-std::string pass_text(const core::Expr& explain, bool has_scratch_file);
+std::string pass_text(const core::Expr& explain, bool has_scratch_file, bool is_packed = false);
 
 }  // namespace m31::code

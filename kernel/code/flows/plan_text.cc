@@ -11,6 +11,7 @@
 #include "kernel/code/flows/used_fields.h"
 #include "kernel/code/purity.h"
 #include "kernel/types/local_read.h"
+#include "kernel/types/packable.h"
 
 namespace m31::code {
 namespace {
@@ -109,6 +110,13 @@ bool may_run_in_splits(const Expr& step) {
          argument("marker").op == Op::string && argument("marker").text.empty() && step.kids[0]->text != "stdin";
 }
 
+// Mappers then only gather the items, and the function does its own work on one core.
+bool makes_list_first(const Expr& expr) {
+  if (is_library_call(expr) && leads_to_end(*expr.callee))
+    return has_role(expr.callee->name, Role::collects) || makes_list_first(*expr.callee->body);
+  return std::ranges::any_of(expr.kids, [](const Expr* kid) { return makes_list_first(*kid); });
+}
+
 // Returns what the mappers run, or nothing if the plan begins at a stream that turns out to be no source.
 std::string split_steps(const Plan& plan) {
   std::vector<const Expr*> steps = steps_of(*plan.chain.head);
@@ -116,7 +124,8 @@ std::string split_steps(const Plan& plan) {
   const bool is_program = steps.size() == 1 && may_run_in_splits(*steps[0]);
   if (!is_program && !std::ranges::all_of(steps, is_part_of_source)) return {};
   steps.insert(steps.end(), plan.chain.middle.begin(), plan.chain.middle.end());
-  if (plan.consumer) steps.push_back(plan.consumer);
+  if (plan.consumer && (stage_name(*plan.consumer) == "list" || !makes_list_first(*plan.consumer)))
+    steps.push_back(plan.consumer);
   std::string text;
   for (const Expr* step : steps)
     if (!is_hidden(*step)) text += (text.empty() ? "" : " | ") + shown(*step);
@@ -132,6 +141,11 @@ class PlanWriter {
 
   const Expr* write(const Plan* plan) const {
     const Expr& source = *explain_.kids[explained_source];
+    if ((source.op == Op::local || source.op == Op::global) && types::is_packable(source.type)) {
+      const Expr* const is_packed = build_.native("list.isPacked", types::basic(types::TypeKind::boolean), {&source});
+      return joined({explain_.kids[explained_source_line],
+                     build_.if_else(is_packed, text(", as columns" + pass_text(explain_, true, true)), passes())});
+    }
     if (!can_open(source)) return joined({explain_.kids[explained_source_line], passes()});
     const std::uint32_t opened = build_.add_local(source.type);
     return build_.block(
