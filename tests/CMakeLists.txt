@@ -176,6 +176,10 @@ if(NOT SANITIZE)
   foreach(script tables/formats_test tables/messages_test tables/streaming_test)
     m31_test(${script}_split SCRIPT ${script} ENVIRONMENT M31_SPLIT_BYTES=3)
   endforeach()
+  # Torment builds also keep every table as columns.
+  foreach(script lang/programs_test flows/programs_test tables/answers_test tables/messages_test tables/missing_cells_test tables/oracle_test)
+    m31_test(${script}_packed SCRIPT ${script} ENVIRONMENT M31_PACKED_ROWS=1)
+  endforeach()
 endif()
 
 m31_test(constellation/network_test_long SCRIPT constellation/network_test ARGUMENTS Network.stopped_for_a_minute)

@@ -9,7 +9,7 @@ set(release_distributed demo/demo_test constellation/sample_of_
     "constellation/(backups|durable_(names|kills|programs|streams|golden|jobs|tasks))_test$" "store/golden_(homes|services)")
 set(attached_sample "constellation/attached/cli/(ask|sh_terminal|pipes|scripts|modules|interrupt)_test")
 set(release_all "[^ ]*_long$" jupyter/notebook_test jupyter/lab_test serve/browser_test observe/outside_tools_test tables/pyarrow_test constellation/attached/)
-set(release_ci "[^ ]*(_full|/planted_test)$" lint/ architecture/headers constellation/ demo/kill editors/ flows/minio tables/deltalake jupyter/tools jupyter/conformance packaging/ "python/(clusters|install|notebook|packages)" tables/older_duckdb_test serve/nginx_test store/golden_shared_services)
+set(release_ci "[^ ]*(_full|_packed|/planted_test)$" lint/ architecture/headers constellation/ demo/kill editors/ flows/minio tables/deltalake jupyter/tools jupyter/conformance packaging/ "python/(clusters|install|notebook|packages)" tables/older_duckdb_test serve/nginx_test store/golden_shared_services)
 
 # In the release build, these tests run with M31_SHORT=1, and with the number after the colon as M31_TEST_ROUNDS.
 # `ci` runs each without those settings, as NAME_full. These are whole names, not patterns.
@@ -24,15 +24,15 @@ set(shortened
     lang/programs_test lang/programs_test_compiled python/values_test:60
     replica/block_simulation_test:8 replica/restores_test:12 replica/simulation_test:30 sim/simulator_test:400
     states/forged_test:30 store/failures_test
-    tables/fetched_parquet_test:4 tables/formats_test tables/formats_test_split tables/missing_cells_test:6 tables/oracle_test:90
+    tables/fetched_parquet_test:4 tables/formats_test tables/formats_test_split tables/kept_test:4 tables/missing_cells_test:6 tables/oracle_test:90
     tables/parquet_test tables/pruning_test tables/round_trips_test:3 tables/streaming_test_split)
 
 # The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`. The rest of `tsan` has the label `named`, and only
 # runs in `./m31 test tsan NAME`.
-set(torment_ci allocations/ kernel/ store/ runtime/ "replica/(damaged_logs|full_store|fuzz|raft_log|restores|scenarios|voters)" shell/ lang/ "flows/(cuts|keyed_sums|partitions|read_once|scratch|sorting|spellings|summaries|text_tools|programs|typed)" tables/answers tables/oracle tables/saving tables/windows fuzz/ jit/ sim/ states/ demo/figure2 "cli/(failed_steps|list_index|long_session|parallel|session_model|tasks)" "python/(frames|functions|session|values)" "constellation/(mapped_programs|turns|remote_calls|parquet_flows|exchange(_saving|_joins)?_test|many_nodes|steering|random_steering|residents|secrets|services|moved_loops|durable_(names|kills|streams|jobs|servers))")
+set(torment_ci allocations/ kernel/ store/ runtime/ "replica/(damaged_logs|full_store|fuzz|raft_log|restores|scenarios|voters)" shell/ lang/ "flows/(cuts|keyed_sums|partitions|read_once|scratch|sorting|spellings|summaries|text_tools|programs|typed)" tables/answers tables/kept tables/oracle tables/saving tables/windows fuzz/ jit/ sim/ states/ demo/figure2 "cli/(failed_steps|list_index|long_session|parallel|session_model|tasks)" "python/(frames|functions|session|values)" "constellation/(mapped_programs|turns|remote_calls|parquet_flows|exchange(_saving|_joins)?_test|many_nodes|steering|random_steering|residents|secrets|services|moved_loops|durable_(names|kills|streams|jobs|servers))")
 # This one takes minutes, and `ci` has the same programs interpreted, and the tests of jit/, in that build.
 set(torment_all lang/programs_test_compiled)
-set(tsan_ci runtime/ store/ "flows/(cuts|objects|partitions|sandboxes|scratch|sorting|summaries|programs|typed_flows)" tables/decoder tables/fetched_parquet tables/saving cli/tasks "python/(functions|session)" "constellation/(mapped_programs|turns|remote_calls|agent_flows|parquet_flows|exchange(_saving|_joins)?_test|random_steering|residents|services)" "constellation/attached/cli/(ask|sh_terminal)_test")
+set(tsan_ci runtime/ store/ "flows/(cuts|objects|partitions|sandboxes|scratch|sorting|summaries|programs|typed_flows)" tables/decoder tables/fetched_parquet tables/kept tables/saving cli/tasks "python/(functions|session)" "constellation/(mapped_programs|turns|remote_calls|agent_flows|parquet_flows|exchange(_saving|_joins)?_test|random_steering|residents|services)" "constellation/attached/cli/(ask|sh_terminal)_test")
 # These have one thread, so ThreadSanitizer has nothing to find in them.
 set(tsan_never "store/(entries|index_runs|key|model|preallocation|search|sorted_cursor)_test")
 
