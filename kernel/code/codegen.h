@@ -144,7 +144,7 @@ class Codegen {
   void gen_tail_call(const Expr& expr);
   void gen_call_closure(const Expr& expr, Reg dst);
   void gen_native(const Expr& expr, Reg dst);
-  void emit_list_native(std::string_view name, Reg dst, const types::Type* result, Reg list, const types::Type* type, std::optional<Reg> number = {});
+  void emit_list_native(std::string_view name, Reg dst, const types::Type* result, Reg list, const types::Type* type, std::initializer_list<Reg> numbers = {});
   void unpack(Reg list, const types::Type* type) { emit_list_native("list.unpack", list, type, list, type); }
   void gen_host(const Expr& expr, Reg dst);
   void gen_spawn(const Expr& expr, Reg dst, bool is_dropped);

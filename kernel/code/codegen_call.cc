@@ -81,7 +81,7 @@ void Codegen::gen_call_closure(const Expr& expr, Reg dst) {
 }
 
 // Calls a function of kernel/vm/packed_list.cc.
-void Codegen::emit_list_native(std::string_view name, Reg dst, const types::Type* result, Reg list, const types::Type* type, std::optional<Reg> number) {
+void Codegen::emit_list_native(std::string_view name, Reg dst, const types::Type* result, Reg list, const types::Type* type, std::initializer_list<Reg> numbers) {
   Temps scope(*this);
   FnCode::CallSite site;
   site.name = name;
@@ -89,8 +89,8 @@ void Codegen::emit_list_native(std::string_view name, Reg dst, const types::Type
   site.result = result;
   const Reg window = temp();
   define(Op::move, window, site.types.emplace_back(type), list);
-  if (number) define(Op::move, temp(), site.types.emplace_back(types::basic(TypeKind::int_)), *number);
-  emit(Op::native, window, site_index(std::move(site)), dst).window_count = number ? 2 : 1;
+  for (const Reg number : numbers) define(Op::move, temp(), site.types.emplace_back(types::basic(TypeKind::int_)), number);
+  emit(Op::native, window, site_index(std::move(site)), dst).window_count = static_cast<std::uint16_t>(1 + numbers.size());
   set_type(dst, result);
 }
 

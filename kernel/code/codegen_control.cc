@@ -275,7 +275,10 @@ void Codegen::gen_for(const Expr& expr) {
     if (has_parts) {
       load_int(passed, 0);
       bind(next_part);
-      emit_list_native("list.part", state, walked.type, whole, walked.type, passed);
+      Temps scope(*this);
+      const Reg fields = temp();
+      load_int(fields, static_cast<std::int64_t>(packed_.fields_read_from(expr.index)));
+      emit_list_native("list.part", state, walked.type, whole, walked.type, {passed, fields});
     }
     load_int(state + 1u, 0);
   }

@@ -342,7 +342,7 @@ void Codegen::gen_to(const Expr& expr, Reg dst, Use use) {
     }
     case CoreOp::list_get: {
       Reg list = operand(kids, 0), index = operand(kids, 1);
-      if (packed_.may_be_packed(*kids[0])) emit_list_native("list.item", dst, expr.type, list, kids[0]->type, index);
+      if (packed_.may_be_packed(*kids[0])) emit_list_native("list.item", dst, expr.type, list, kids[0]->type, {index});
       else define(Op::list_get, dst, expr.type, list, index);
       mark_part(expr, dst, use);
       break;

@@ -27,7 +27,8 @@ bool accepts_packed(const core::Expr& user, const core::Expr& operand) {
 
 }  // namespace
 
-PackedUses::PackedUses(const core::FnInstance& function) : locals_(function.locals.size()) {
+PackedUses::PackedUses(const core::FnInstance& function)
+    : locals_(function.locals.size()), read_fields_(locals_.size()) {
   for (std::uint32_t i = 0; i < function.parameter_count + function.capture_count; ++i)
     locals_[i] = types::is_packable(function.locals[i].type);
   collect(*function.body);
@@ -39,6 +40,13 @@ PackedUses::PackedUses(const core::FnInstance& function) : locals_(function.loca
 }
 
 void PackedUses::collect(const core::Expr& expr) {
+  if (expr.op == core::Op::native && expr.text == "any.field" && expr.kids.size() == 2 &&
+      expr.kids[0]->op == core::Op::local && expr.kids[1]->op == core::Op::string) {
+    read_fields_[expr.kids[0]->index] |= field_bit(expr.kids[1]->text);
+    return;
+  }
+  if (expr.op == core::Op::local) read_fields_[expr.index] = all_field_bits;
+  if (expr.place && !expr.place->is_global) read_fields_[expr.place->local] = all_field_bits;
   if (expr.op == core::Op::place_modify && expr.place->steps.empty() && types::is_packable(expr.place->type))
     locals_[expr.index] = true;
   std::size_t number = 0;

@@ -2,6 +2,7 @@
 
 #include <map>
 
+#include "kernel/code/packed_uses.h"
 #include "kernel/vm/fast_paths.h"
 #include "kernel/vm/memos.h"
 #include "kernel/vm/ops.h"
@@ -98,14 +99,29 @@ std::size_t rows_of_part(const ColumnTable& table, std::size_t first) {
   return std::min({table.row_count - first, 4 * first + 1, table_block_rows, cells_max / table.columns.size() + 1});
 }
 
-// args: a list, and how many of its items a loop has had. Returns the next ones.
+// The cells of the other fields are None.
+Slot make_sparse_part(Heap& heap, const ColumnTable& table, std::size_t first, std::size_t count,
+                      std::uint64_t wanted) {
+  if (wanted == code::all_field_bits || !table.has_names()) return table.make_list(heap, first, count, 1);
+  std::vector<std::uint32_t> fields;
+  for (std::uint32_t i = 0; i < table.columns.size(); ++i)
+    if ((code::field_bit(table.row_type->names[i]) & wanted) != 0 ||
+        table.row_type->args[i]->kind != types::TypeKind::any)
+      fields.push_back(i);
+  Root part(heap, make_list(heap, true, count + 1));
+  for (std::size_t row = first; row < first + count; ++row)
+    list_append(heap, part, table.make_sparse_row(heap, row, fields));
+  return part.get();
+}
+
+// args: a list, how many of its items a loop has had, and the bits of the fields that it reads. Returns the next ones.
 NativeStatus part_for_loop(NativeCall& call) {
   const std::size_t first = std::min(call.args[1], list_count(call.args[0])), left = list_count(call.args[0]) - first;
   if (first == 0 ? stays_packed(call) : is_packed(call.args[0]) && left > 0) {
     const std::size_t count = rows_of_part(table_of(call.args[0]), first);
     memo_of_rows(call.fibril, call.args[0]).add_computations(count);
     Memos::of(call.fibril).looped_rows += count;
-    const Slot part = table_of(call.args[0]).make_list(call.heap, first, count, 1);
+    const Slot part = make_sparse_part(call.heap, table_of(call.args[0]), first, count, call.args[2]);
     items_of(part)[count] = call.args[0];
     return done(call, part);
   }

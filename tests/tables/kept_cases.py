@@ -144,6 +144,12 @@ t | toJson
 t | sql("select k, sum(n) from rows group by 1 order by 1")
 (t == list(t), t == u, t + u, [t], {t}, ["t": t], "\\(t)", t[1] in t)
 [r.k for r in t if r.n > 1]
+[r for r in t if r.n > 1]
+[r.v * r["n"] for r in t]
+[r.v * 2 for r in t]
+[r.nope for r in t]
+[(own = r; own.n += 1; own) for r in t]
+[(() => r.k)() for r in t if r.n > 1]
 sum([1 for a in t for b in t if a.n == b.n])
 c = t; c.append(u[0]); c[1].n = 9; (c, t)
 c = t; c[1].n += 1; (c, t)
