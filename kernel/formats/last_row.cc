@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "kernel/code/call_site.h"
+#include "kernel/code/opcodes.h"
 #include "kernel/data/rows.h"
 #include "kernel/formats/csv/table_stream.h"
 #include "kernel/formats/parquet/parquet_stream.h"

@@ -74,8 +74,10 @@ void add_step(std::string& steps, std::string_view step) { steps.append(steps.em
 
 bool is_inside_packed_form(const Expr& call, const Expr& flow) {
   const Expr* inner = &flow;
-  for (std::uint32_t depth = 1; flow.packed_form && depth < flow.packed_form->index; ++depth)
-    if ((inner = inner->kids[0]) == &call) return true;
+  for (std::uint32_t depth = 1; flow.packed_form && depth < flow.packed_form->index; ++depth) {
+    inner = inner->kids[0];
+    if (inner == &call) return true;
+  }
   return std::ranges::any_of(flow.kids, [&](const Expr* kid) { return is_inside_packed_form(call, *kid); });
 }
 

@@ -1,5 +1,6 @@
 #include "kernel/code/typed/loop_builder.h"
 
+#include <algorithm>
 #include <bit>
 
 #include "kernel/code/purity.h"

@@ -75,7 +75,7 @@ NativeStatus names_of_columns(NativeCall& call) {
 NativeStatus cells_of_column(NativeCall& call) {
   const std::optional<ColumnTable> table = table_for(call.types[0]->args[0], call.args[0]);
   const int field = table && table->has_names() ? types::field_index(table->row_type, vm::text_of(call.args[1])) : -1;
-  return field < 0 ? refuse_rows(call) : derived_from_first(call, table->only_column(field));
+  return !table || field < 0 ? refuse_rows(call) : derived_from_first(call, table->only_column(field));
 }
 
 // args: a list, a Map with new cells for some of its columns.
