@@ -25,9 +25,9 @@ m31_batch_group(data hot "kernel/(data|calendar)/")
 # natives_freq.cc names the slots of its state as natives_order.cc does.
 m31_batch_group(text hot "kernel/words/(text|streams|regex)/" kernel/words/natives_freq)
 m31_batch_group(columns hot kernel/formats/columns/ kernel/dataflow/sums/ "kernel/dataflow/.*/natives_(carry|read_ahead|saving|stream_parts)")
+m31_batch_group(kept hottest kernel/dataflow/kept/ kernel/formats/segments/)
 m31_batch_group(formats hot kernel/formats/ "kernel/words/(csv|json)/" kernel/dataflow/typed/)
 m31_batch_group(keyed hottest "kernel/dataflow/(keyed|partitions|shards|sorting)/")
-m31_batch_group(kept hottest kernel/dataflow/kept/)
 m31_batch_group(flows cold kernel/dataflow/ kernel/words/natives_plot)
 
 m31_batch_group(store hot store/)

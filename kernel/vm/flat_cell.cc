@@ -33,6 +33,10 @@ bool read_flat_moment(Held moment, FlatCell& cell) {
 
 }  // namespace
 
+const types::Type* CellForm::type() const {
+  return kind > Kind::text ? types::by_id(moment_type) : types::basic(flat_type_kinds[std::to_underlying(kind)]);
+}
+
 bool FlatCell::read(const types::Type* type, Slot value) {
   *this = {};
   const Held x = held(type, value);
@@ -71,9 +75,7 @@ Slot FlatCell::make_any(Heap& heap) const {
   if (form.kind == CellForm::Kind::text && form.has_note)
     return make_cell_with_origin(heap, make_value(heap), form.format, note);
   if (ShortText::fits(text.size())) return make_short_cell(heap, ShortText::of(text), form.format);
-  const types::Type* const type = form.kind > CellForm::Kind::text
-                                      ? types::by_id(form.moment_type)
-                                      : types::basic(flat_type_kinds[std::to_underlying(form.kind)]);
+  const types::Type* const type = form.type();
   const Slot value = make_value(heap);
   if (type->is_ref) share(value);  // Equal cells may share their box.
   return make_cell(heap, type, value, form.format, note);

@@ -17,6 +17,7 @@ struct CellForm {
   std::uint32_t moment_type = 0;  // This is the id of time.Date or time.Time.
 
   bool operator==(const CellForm& other) const { return std::memcmp(this, &other, sizeof other) == 0; }
+  const types::Type* type() const;
   bool is_number() const { return kind == Kind::integer || kind == Kind::real; }
   bool is_unordered() const { return kind == Kind::none || format == data::missing_value_cell; }  // See key_rules.h.
   bool is_missing_number() const { return kind == Kind::none || data::is_missing_format(format); }

@@ -3,8 +3,8 @@
 #include <set>
 
 #include "kernel/dataflow/kept/table_packer.h"
-#include "kernel/dataflow/kept/table_scan.h"
 #include "kernel/dataflow/kept/typed_column.h"
+#include "kernel/formats/segments/table_scan.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/packed_list.h"
 #include "kernel/vm/work.h"

@@ -4,9 +4,9 @@
 #include <cmath>
 
 #include "kernel/dataflow/kept/table_packer.h"
-#include "kernel/dataflow/kept/table_scan.h"
 #include "kernel/dataflow/splits/mapper.h"
 #include "kernel/formats/csv/table_stream.h"
+#include "kernel/formats/segments/table_scan.h"
 #include "kernel/types/packable.h"
 #include "kernel/vm/packed_list.h"
 

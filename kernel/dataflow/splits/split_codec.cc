@@ -9,6 +9,7 @@
 #include "kernel/formats/csv/table_state.h"
 #include "kernel/formats/json/json_lines.h"
 #include "kernel/formats/parquet/parquet_stream.h"
+#include "kernel/formats/segments/table_scan.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/state_code.h"
 #include "kernel/vm/verify.h"
@@ -77,6 +78,7 @@ const code::FnCode* find_code_of_agents(void* agents, std::string_view identity,
 SharedState decode_state(std::string_view bytes) {
   if (bytes.starts_with(TableState::tag)) return TableState::decode(bytes);
   if (bytes.starts_with(ParquetStream::state_tag)) return ParquetStream::decode_state(bytes);
+  if (bytes.starts_with(TableScan::state_tag)) return TableScan::decode_state(bytes);
   return bytes.starts_with(JsonLines::state_tag) ? JsonLines::decode_state(bytes) : nullptr;
 }
 

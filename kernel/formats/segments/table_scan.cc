@@ -1,8 +1,10 @@
-#include "kernel/dataflow/kept/table_scan.h"
+#include "kernel/formats/segments/table_scan.h"
 
 #include <array>
 #include <numeric>
 
+#include "kernel/data/codec.h"
+#include "kernel/formats/segments/segment.h"
 #include "kernel/vm/held.h"
 
 namespace m31::words {
@@ -73,15 +75,6 @@ ColumnGuess guess_of_store(const vm::CellStore& store) {
   return {};
 }
 
-// See ReadCounts::kinds_have_changed.
-bool has_loosely_equal_cells(const vm::CellStore& store) {
-  const auto goes_by_text = [](CellForm form) {
-    return form.format == data::label_cell || (form.kind == CellForm::Kind::text && !form.is_missing_number());
-  };
-  return std::ranges::any_of(store.forms, goes_by_text) &&
-         std::ranges::any_of(store.forms, [&](CellForm form) { return form.is_number() && !goes_by_text(form); });
-}
-
 }  // namespace
 
 // It only changes before the first row is read.
@@ -92,28 +85,55 @@ struct TableScan::State final : ReaderState, std::enable_shared_from_this<State>
   }
   RowStream* open_at_start(ChunkReader input) const override { return open(std::move(input)); }
   std::size_t guess_begin(std::string_view) const override { return 0; }
-  std::string encode() const override { return {}; }  // Its mappers are all in this process.
+  std::string encode() const override {
+    return state_tag + codec::encode(used_fields) + codec::encode(key_kinds) + encode_shape(table);
+  }
+  static std::shared_ptr<State> of(const vm::ColumnTable& table) {
+    auto state = std::make_shared<State>();
+    state->table = table;
+    state->used_fields.resize(table.columns.size());
+    std::iota(state->used_fields.begin(), state->used_fields.end(), 0);
+    return state;
+  }
+  bool has_segments() const { return table.row_count == 0; }
 
   vm::ColumnTable table;
   std::vector<std::uint32_t> used_fields;
+  std::vector<unsigned> key_kinds;
 };
 
 TableScan::TableScan(ChunkReader reader, std::shared_ptr<State> state)
     : texts_(new EachText(std::move(reader))), state_(std::move(state)), table_(state_->table) {}
 
 TableScan* TableScan::open(const vm::ColumnTable& table, bool can_be_split) {
-  auto state = std::make_shared<State>();
-  state->table = table;
-  state->used_fields.resize(table.columns.size());
-  std::iota(state->used_fields.begin(), state->used_fields.end(), 0);
-  return new TableScan(ChunkReader(new RowRangeSource(table.row_count, can_be_split)), std::move(state));
+  const auto state = State::of(table);
+  for (const vm::TableColumn& column : table.columns) state->key_kinds.push_back(key_kinds_of(*column.values));
+  return new TableScan(ChunkReader(new RowRangeSource(table.row_count, can_be_split)), state);
+}
+
+TableScan* TableScan::open(vm::ChunkSource* segments, const vm::ColumnTable& shape, std::vector<unsigned> key_kinds) {
+  ChunkReader reader(segments);
+  const auto state = State::of(shape.slice(0, 0));
+  state->key_kinds = std::move(key_kinds);
+  dynamic_cast<SegmentFields&>(*segments).fetch_only(state->used_fields);
+  return new TableScan(std::move(reader), state);
+}
+
+SharedState TableScan::decode_state(std::string_view bytes) {
+  const auto state = std::make_shared<State>();
+  bytes.remove_prefix(1);
+  if (!codec::read(bytes, state->used_fields) || !codec::read(bytes, state->key_kinds)) return nullptr;
+  state->table = decode_shape(bytes).value_or(vm::ColumnTable());
+  const std::size_t width = state->table.columns.size();
+  const bool is_valid = !state->used_fields.empty() && std::ranges::max(state->used_fields) < width;
+  return is_valid && state->key_kinds.size() == width ? state : nullptr;
 }
 
 SharedState TableScan::state() const { return state_; }
 
 ReadCounts TableScan::counts() const {
   return {.kinds_have_changed = std::ranges::any_of(state_->used_fields, [&](std::uint32_t field) {
-            return has_loosely_equal_cells(*table_.columns[field].values);
+            return state_->key_kinds[field] == loosely_equal_keys;
           })};
 }
 
@@ -123,6 +143,29 @@ void TableScan::read_only(std::vector<std::string> names) {
     const types::Type& row = *table_.row_type;
     return row.args[field]->kind == types::TypeKind::any && std::ranges::count(names, row.names[field]) == 0;
   });
+  if (!state_->has_segments()) return;
+  // Only a column says how many rows its segment has.
+  if (state_->used_fields.empty()) state_->used_fields = {0}, state_->key_kinds[0] = 0;
+  dynamic_cast<SegmentFields&>(texts_->source()).fetch_only(state_->used_fields);
+}
+
+// A segment does not know how many rows come before it.
+std::int64_t TableScan::line_of(std::size_t row) const {
+  return state_->has_segments() ? 0 : static_cast<std::int64_t>(first_ + row + 1);
+}
+
+bool TableScan::take_chunk(std::string_view chunk) {
+  ScannedRange range{};
+  if (state_->has_segments()) {
+    table_ = read_segment(chunk, state_->table, state_->used_fields).value_or(state_->table);
+    range[1] = table_.row_count;
+  } else {
+    chunk.copy(reinterpret_cast<char*>(range.data()), sizeof range);
+    ENSURE(chunk.size() == sizeof range && range[0] < range[1] && range[1] <= table_.row_count, range[0], range[1]);
+  }
+  next_ = first_ = range[0];
+  end_ = range[1];
+  return first_ < end_;
 }
 
 // After `done`, the block is empty if the stream ends here, for good or at a cut.
@@ -134,11 +177,8 @@ NativeStatus TableScan::take_rows(NativeCall& call, std::size_t count_max) {
     if (state == Source::failed) return call.raise(texts_->failure());
     if (state == Source::again && !texts_->stops_at_cut(true)) return NativeStatus::again;
     if (state != Source::ready) return NativeStatus::done;
-    ScannedRange range{};
-    const std::size_t bytes = texts_->take().view().copy(reinterpret_cast<char*>(range.data()), sizeof range);
-    ENSURE(bytes == sizeof range && range[0] < range[1] && range[1] <= table_.row_count, range[0], range[1]);
-    first_ = range[0];
-    end_ = range[1];
+    if (!take_chunk(texts_->take().view()))
+      return call.raise(ErrorKind::io_error, "an agent returned rows that cannot be decoded");
   }
   next_ = std::min(end_, first_ + count_max);
   call.fuel -= static_cast<std::int64_t>(state_->used_fields.size());
@@ -162,11 +202,12 @@ const types::Type* TableScan::row_type() const {
   return table_.row_type ? table_.row_type : of_cells;
 }
 
-// The number of codes is rounded, so that similar tables share a typed loop.
+// The number of codes is rounded, so that similar tables share a typed loop. Each segment has its own codes,
+// so a loop could not remember anything by those.
 ColumnGuess TableScan::guess(std::size_t field) const {
   const vm::TableColumn& column = table_.columns[field];
   ColumnGuess found = guess_of_store(*column.values);
-  if (column.repeats_in(table_.row_count) && column.values->size() <= vm::coded_values_max)
+  if (!state_->has_segments() && column.repeats_in(table_.row_count) && column.values->size() <= vm::coded_values_max)
     found.code_count = std::bit_ceil(column.values->size() + 1);
   return found;
 }

@@ -1,5 +1,5 @@
 // TableScan: the items of a packed list as the reader of a flow. The chunks of its source only name ranges of rows, so
-// splitting copies nothing.
+// splitting copies nothing. If the table is on agents, each chunk is a segment with the used columns instead.
 #pragma once
 
 #include "kernel/vm/column_table.h"
@@ -8,15 +8,29 @@
 
 namespace m31::words {
 
+// The source of a table on agents is told which columns to fetch.
+class SegmentFields {
+ public:
+  virtual void fetch_only(std::vector<std::uint32_t> fields) = 0;
+
+ protected:
+  ~SegmentFields() = default;
+};
+
 class TableScan final : public RowStream, public ColumnBlock {
  public:
   static TableScan* open(const vm::ColumnTable& table, bool can_be_split);  // It has one count.
+  // It takes over a count of the source, which is also a SegmentFields. Each column has its KeyKinds in all segments.
+  static TableScan* open(vm::ChunkSource* segments, const vm::ColumnTable& shape, std::vector<unsigned> key_kinds);
+  static constexpr char state_tag = 'k';
+  static SharedState decode_state(std::string_view bytes);
 
   NativeStatus next(NativeCall& call) override;
   void read_only(std::vector<std::string> names) override;
   void read_sparse(std::vector<std::string> names) override { read_only(std::move(names)); }
   std::string_view file_name() const override { return {}; }
-  std::int64_t line() const override { return static_cast<std::int64_t>(next_); }
+  std::int64_t line() const override { return line_of(row_count() - 1); }
+  std::string plan() const override { return texts_->source().plan(); }
   EachText& texts() override { return *texts_; }
   SharedState state() const override;
   ReadCounts counts() const override;
@@ -28,7 +42,7 @@ class TableScan final : public RowStream, public ColumnBlock {
   vm::TableColumn column_of_block(std::size_t field) const { return table_.columns[field].from(first_); }
   const types::Type* row_type() const override;
   std::size_t row_count() const override { return next_ - first_; }
-  std::int64_t line_of(std::size_t row) const override { return static_cast<std::int64_t>(first_ + row + 1); }
+  std::int64_t line_of(std::size_t row) const override;
   ColumnGuess guess(std::size_t field) const override;
   void write_words(std::size_t field, ColumnGuess wanted, Slot* to) const override;
   Slot make_row(vm::Heap& heap, std::size_t row) const override;
@@ -40,11 +54,12 @@ class TableScan final : public RowStream, public ColumnBlock {
   struct State;
   TableScan(ChunkReader reader, std::shared_ptr<State> state);
   void read_all() override {}  // No program gets this stream, so it is never lent.
+  bool take_chunk(std::string_view chunk);
   NativeStatus take_rows(NativeCall& call, std::size_t count_max);
 
   Counted<EachText> texts_;
   const std::shared_ptr<State> state_;
-  const vm::ColumnTable& table_;
+  vm::ColumnTable table_;                       // This is the segment at hand, if there are segments.
   std::size_t first_ = 0, next_ = 0, end_ = 0;  // The block ends before `next_`, and the chunk before `end_`.
 };
 
