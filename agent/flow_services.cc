@@ -9,7 +9,8 @@ namespace m31::agent {
 
 using namespace runtime;
 
-constexpr std::size_t depots_max = 1 + vm::distant_tables_max;
+// Each persisted table has a depot for as long as it lives.
+constexpr std::size_t depots_max = 32, inlets_max = 1 + vm::distant_tables_max;
 
 Agent::Served Agent::serve_flow(Client& client, Service service, const std::string& argument) {
   if (!(access_.roles_of(client.identity).value_or(0) & run_role))
@@ -17,7 +18,7 @@ Agent::Served Agent::serve_flow(Client& client, Service service, const std::stri
   reap_flows();
   if (service == Service::depot) return start_depot(client, argument);
   const std::optional<MapRequest> request = codec::decode<MapRequest>(argument);
-  if (!request || request->flows.size() > depots_max) return std::unexpected("the request is malformed");
+  if (!request || request->flows.size() > inlets_max) return std::unexpected("the request is malformed");
   std::vector<Fd> inlets;
   for (const std::string& flow : request->flows)
     if (!inlets.emplace_back(client.depots.make_inlet(flow)).is_open())

@@ -22,7 +22,7 @@ class DepotProxies {
   struct Event {
     enum class Kind : std::uint8_t { joined, reported, lost } kind = Kind::joined;
     DepotId depot = 0;
-    std::string text;    // This is the report, or why the depot is lost.
+    std::string text;    // This is the name of its agent, the report, or why the depot is lost.
     unsigned cores = 0;  // With 0, it only gets the tasks that no other depot can run.
   };
 

@@ -12,6 +12,7 @@
 #include "kernel/jit/driver.h"
 #include "kernel/jit/jit.h"
 #include "kernel/vm/handlers.h"
+#include "kernel/vm/rows_lost.h"
 
 namespace m31::vm {
 namespace {
@@ -144,8 +145,10 @@ RunStatus run(Fibril& f, Host& host, std::int64_t fuel) {
         return interpret(f, host, fuel);
       } catch (const LimitPassed& passed) {
         raise_error(f, ErrorKind::limit_exceeded, passed.what());
-        if (!unwind(f)) return end_trapped(f);
+      } catch (const RowsLost& lost) {
+        raise_error(f, ErrorKind::io_error, lost.what());
       }
+      if (!unwind(f)) return end_trapped(f);
     } catch (const Cancelled&) {
       return end_cancelled(f);
     } catch (const std::bad_alloc&) {

@@ -28,6 +28,14 @@ class ScratchFile {
   virtual void discard(std::uint64_t offset, std::uint64_t size) = 0;  // Frees bytes that were written together.
 };
 
+// A thread may wait for this inside of a long native step. Thread: any.
+class Signal {
+ public:
+  virtual ~Signal() = default;
+  virtual void raise() = 0;
+  virtual void await_briefly() = 0;  // It returns when it is raised, or when the next cancellation point is due.
+};
+
 class Scratch : public virtual ScratchFile {
  public:
   // ---- for the fibril that has borrowed it
@@ -44,6 +52,7 @@ class Scratch : public virtual ScratchFile {
 
   // ---- on any thread
   virtual void submit(std::function<void()> job) = 0;
+  virtual std::shared_ptr<Signal> make_signal() = 0;
   virtual void charge_memory(std::size_t bytes) = 0;  // The borrower has so much in all from now on.
 };
 

@@ -42,6 +42,7 @@ class TinyScratch final : public vm::Scratch {
   std::function<void()> wake_of(vm::Fibril&) override { return nullptr; }
   void show_progress(vm::Fibril&, std::string_view, std::uint64_t, std::uint64_t) override {}
   void submit(std::function<void()> job) override { host_.jobs.push_back(std::move(job)); }
+  std::shared_ptr<vm::Signal> make_signal() override { return nullptr; }
   void charge_memory(std::size_t) override {}
   std::uint64_t written_bytes() const override { return file_.size(); }
   std::expected<std::uint64_t, std::string> write(std::string_view bytes) override {

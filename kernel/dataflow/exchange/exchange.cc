@@ -17,6 +17,7 @@ void Exchange::take_events() {
       take_report(event.depot, event.text);
     } else if (event.kind == Kind::joined) {
       cores_[event.depot] = event.cores;
+      agents_[event.depot] = event.text;
       for (const auto& [id, stage] : stages_) stage->add_depot(event.depot, event.cores);
     } else if (event.depot == vm::depot_here) {
       failure_ = event.text;

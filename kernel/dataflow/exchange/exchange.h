@@ -22,6 +22,7 @@ class Exchange {
   depot::StageId add(Shuffle& stage);
   void remove(depot::StageId stage) { stages_.erase(stage); }
   const std::map<vm::DepotId, unsigned>& cores() const { return cores_; }
+  const std::string& agent_of(vm::DepotId depot) const { return agents_.at(depot); }  // It is empty for the one here.
 
   void take_events();
   const std::string& failure() const { return failure_; }  // It is empty unless the depot here is lost.
@@ -34,6 +35,7 @@ class Exchange {
   const std::shared_ptr<vm::DepotProxies> depots_;
   const std::shared_ptr<vm::FlowBudget> budget_;
   std::map<vm::DepotId, unsigned> cores_;
+  std::map<vm::DepotId, std::string> agents_;
   std::map<depot::StageId, Shuffle*> stages_;
   depot::StageId last_stage_ = 0;
   std::string failure_;

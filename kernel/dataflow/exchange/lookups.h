@@ -13,6 +13,15 @@ struct ShardQuery {
   auto fields() { return std::tie(hashes, is_whole, bytes_max); }
 };
 
+// This asks for some columns of a persisted table. The answer has these spans of a parcel, one after another.
+struct ParcelQuery {
+  Source source;
+  StageId stage = 0;
+  ParcelNumber parcel = 0;
+  std::vector<KeySpan> spans;
+  auto fields() { return std::tie(source, stage, parcel, spans); }
+};
+
 struct Lookup {
   struct Part {
     Source source;
@@ -20,12 +29,13 @@ struct Lookup {
     auto fields() { return std::tie(source, query); }
   };
   StageId stage = 0;
-  std::vector<Part> parts;         // Their limit of bytes also holds for all answers together.
-  std::uint64_t memory_bytes = 0;  // The rows are too many unless each core of the machine has so much memory.
-  auto fields() { return std::tie(stage, parts, memory_bytes); }
+  std::vector<Part> parts;            // Their limit of bytes also holds for all answers together.
+  std::uint64_t memory_bytes = 0;     // The rows are too many unless each core of the machine has so much memory.
+  std::optional<ParcelQuery> parcel;  // It takes the place of the parts.
+  auto fields() { return std::tie(stage, parts, memory_bytes, parcel); }
 };
 
-// This answers both of them. If a shard is lost, the answer is an empty string instead.
+// This answers the queries for shards. If a shard is lost, the answer is an empty string instead.
 struct Found {
   bool are_too_many = false;
   std::string_view records;  // Those with the same hash are in the order of the table.

@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "kernel/data/codec.h"
+#include "kernel/dataflow/exchange/blocking_call.h"
 #include "kernel/dataflow/splits/attempt.h"
+#include "kernel/vm/rows_lost.h"
 #include "kernel/words/streams/native_state.h"
 
 namespace m31::words {
@@ -33,7 +35,14 @@ Shuffle::~Shuffle() {
 }
 
 NativeStatus Shuffle::raise(NativeCall& call, std::string_view why) const {
-  return call.raise(ErrorKind::io_error, function_ + ": " + std::string(why));
+  const std::string message = function_ + ": " + std::string(why);
+  if (BlockingCall::of(call.fibril)) throw vm::RowsLost(message);
+  return call.raise(ErrorKind::io_error, message);
+}
+
+std::function<void()> Shuffle::wake_of(vm::Fibril& fibril) const {
+  BlockingCall* const blocking = BlockingCall::of(fibril);
+  return blocking ? blocking->wake_of(fibril) : scratch_->wake_of(fibril);
 }
 
 void Shuffle::send(vm::DepotId to, decltype(depot::Order::what) order) const {
@@ -41,7 +50,7 @@ void Shuffle::send(vm::DepotId to, decltype(depot::Order::what) order) const {
 }
 
 NativeStatus Shuffle::wait(NativeCall& call) const {
-  exchange_->depots().await(scratch_->wake_of(call.fibril));
+  exchange_->depots().await(wake_of(call.fibril));
   return NativeStatus::blocked;
 }
 
@@ -55,6 +64,7 @@ NativeStatus Shuffle::make_room(NativeCall& call) {
 
 void Shuffle::count(ParcelNumber number, Placed placed) {
   if (depots_.try_emplace(placed.depot).second && placed.depot != vm::depot_here) ++figures_->agents;
+  if (number < placed_.size() && arrangement_.has_fixed_numbers) placed_[number] = placed;
   if (task_count_ > 0) return;
   figures_->bytes += placed.bytes;
   ++figures_->parcels;
@@ -77,8 +87,8 @@ void Shuffle::put(ParcelNumber number, const Receipt& receipt) {
 }
 
 void Shuffle::commit(Placed placed, depot::Commit order) {
+  order.lot = placed.lot = schedule_.place(order.number, placed.depot).value_or(0);
   count(order.number, placed);
-  order.lot = schedule_.place(order.number, placed.depot).value_or(0);
   audit_.placed(order.lot, placed.bytes);
   if (order.lot != 0) send(placed.depot, order);
 }
@@ -175,15 +185,24 @@ NativeStatus Shuffle::catch_up(NativeCall& call) {
   return NativeStatus::done;
 }
 
+NativeStatus Shuffle::repeat_lost(NativeCall& call) {
+  if (const NativeStatus status = supplier_->supply(call, *this); status != NativeStatus::done) return status;
+  schedule_.end_round();
+  return NativeStatus::again;
+}
+
+NativeStatus Shuffle::make_whole(NativeCall& call) {
+  schedule_.keep_whole();
+  if (const NativeStatus status = catch_up(call); status != NativeStatus::done) return status;
+  if (has_changed_) return refuse_change(call);
+  return schedule_.is_in_round() ? repeat_lost(call) : is_whole() ? NativeStatus::done : wait(call);
+}
+
 NativeStatus Shuffle::await_result(NativeCall& call, bool may_get_stuck) {
   if (const NativeStatus status = catch_up(call); status != NativeStatus::done || !results_.empty()) return status;
   if (is_stuck())
     return may_get_stuck ? NativeStatus::done : raise(call, "no machine could start a process for the partitions");
-  if (schedule_.is_in_round()) {
-    if (const NativeStatus status = supplier_->supply(call, *this); status != NativeStatus::done) return status;
-    schedule_.end_round();
-    return NativeStatus::again;
-  }
+  if (schedule_.is_in_round()) return repeat_lost(call);
   if (!schedule_.has_work()) return NativeStatus::done;
   waits_since_ = std::chrono::steady_clock::now();
   return wait(call);
@@ -198,6 +217,7 @@ auto Shuffle::take_result() -> std::optional<Result> {
 }
 
 void Shuffle::show_progress(vm::Fibril& owner, std::uint64_t done, std::uint64_t total) const {
+  if (BlockingCall::of(owner)) return;
   const double share = static_cast<double>(std::min(done, total)) / static_cast<double>(total);
   const std::uint64_t bytes = figures_->bytes;
   scratch_->show_progress(owner, figures_->activity, static_cast<std::uint64_t>(share * static_cast<double>(bytes)),

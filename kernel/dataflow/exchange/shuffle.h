@@ -37,6 +37,8 @@ class Shuffle {
   depot::StageId stage() const { return stage_; }
   vm::Scratch& scratch() const { return *scratch_; }
   vm::NativeStatus raise(vm::NativeCall& call, std::string_view why) const;
+  std::function<void()> wake_of(vm::Fibril& fibril) const;
+  vm::StageFigures& figures() const { return *figures_; }
 
   // ---- parcels. See depot::Commit.
   ParcelNumber new_parcel() { return next_parcel_++; }
@@ -49,6 +51,7 @@ class Shuffle {
   struct Placed {
     vm::DepotId depot = 0;
     std::uint64_t bytes = 0;
+    LotId lot = 0;
   };
   const std::vector<Placed>& placed() const { return placed_; }  // It has each parcel of rows, by its number.
   // A repeated parcel differs from the lost one, so earlier results may not fit later ones. All work is cancelled.
@@ -57,6 +60,11 @@ class Shuffle {
   vm::NativeStatus refuse_change(vm::NativeCall& call) const;  // It raises an error if there was one.
   // Ends the first round, unless that was done. Returns into how many tasks the keys should be divided.
   std::uint64_t end_input(std::uint64_t task_bytes);
+
+  // ---- for a stage without tasks, whose parcels are read as they are
+  bool is_whole() const { return schedule_.is_whole(); }
+  vm::NativeStatus make_whole(vm::NativeCall& call);  // It is done when all parcels can be read.
+  depot::Source source_of(const Placed& at) const { return {at.lot, at.depot, depots_.at(at.depot).route}; }
 
   // ---- tasks
   void assign(std::string job);
@@ -104,6 +112,7 @@ class Shuffle {
   void commit(Placed placed, depot::Commit order);
   void count(ParcelNumber number, Placed placed);
   vm::NativeStatus catch_up(vm::NativeCall& call);
+  vm::NativeStatus repeat_lost(vm::NativeCall& call);
   vm::NativeStatus wait(vm::NativeCall& call) const;
 
   const std::shared_ptr<Exchange> exchange_;

@@ -144,14 +144,14 @@ auto ShuffleSchedule::next_order() -> std::optional<Order> {
   }
   is_stuck_ = is_stuck_ || (is_unable_here_ && cores_ == 0 && !waiting_.empty());
   // Tasks that have fetched all of their keys do not miss a lost lot.
-  if (is_in_round_ || is_stuck_ || !has_waiting_work()) return std::nullopt;
+  if (is_in_round_ || is_stuck_ || !(has_waiting_work() || is_kept_whole_)) return std::nullopt;
   if (!lost_.empty()) {
     is_in_round_ = true;
     std::ranges::sort(lost_);
     ENSURE(std::ranges::adjacent_find(lost_) == lost_.end());
     return Repeat{std::exchange(lost_, {})};
   }
-  if (!unsealed_.empty()) return std::nullopt;
+  if (!unsealed_.empty() || !has_waiting_work()) return std::nullopt;
   // The owner gets its records in the order in which it has asked for them.
   if (depots_[vm::depot_here].tasks.empty() && (!for_owner_.empty() || cores_ == 0))
     return start(vm::depot_here, !for_owner_.empty());

@@ -54,6 +54,8 @@ class ShuffleSchedule {
   bool is_in_round() const { return is_in_round_; }
   bool sealed(vm::DepotId depot, LotId lot);  // Returns false unless that was due.
   bool is_sealed() const { return !is_in_round_ && unsealed_.empty(); }
+  bool is_whole() const { return is_sealed() && lost_.empty(); }
+  void keep_whole() { is_kept_whole_ = true; }  // Lost parcels are made again even if no task needs them.
   const std::map<LotId, vm::DepotId>& lots() const { return lots_; }
   std::uint64_t version() const { return version_; }  // It changes with the lots.
 
@@ -118,7 +120,7 @@ class ShuffleSchedule {
   std::deque<Order> orders_;
   std::uint64_t last_id_ = 0, version_ = 1, cores_ = 0;
   std::size_t wanted_tasks_ = 0, near_count_ = 0;
-  bool is_in_round_ = true, is_stuck_ = false, is_unable_here_ = false;
+  bool is_in_round_ = true, is_stuck_ = false, is_unable_here_ = false, is_kept_whole_ = false;
 };
 
 }  // namespace m31::words

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kernel/data/codec.h"
+#include "kernel/dataflow/exchange/blocking_call.h"
 #include "kernel/dataflow/splits/split_codec.h"
 
 namespace m31::words {
@@ -97,7 +98,8 @@ void SplitRepeater::deliver(const Repetition& done, Shuffle& to) const {
 NativeStatus SplitRepeater::supply(NativeCall& call, Shuffle& to) {
   if (lost_.empty() && running_.empty()) return dismiss_mappers(), NativeStatus::done;
   if (const vm::FlowBudget* const budget = to.exchange()->budget(); budget && !budget->refusal().empty())
-    return call.raise(ErrorKind::denied, budget->refusal());
+    return BlockingCall::of(call.fibril) ? to.raise(call, budget->refusal())
+                                         : call.raise(ErrorKind::denied, budget->refusal());
   if (const NativeStatus status = to.make_room(call); status != NativeStatus::done) return status;
   if (flow_.tables.have_changed()) return follow_tables(call);
   recruit();
@@ -107,7 +109,7 @@ NativeStatus SplitRepeater::supply(NativeCall& call, Shuffle& to) {
     submit(running_.emplace_back(&*std::ranges::lower_bound(recipes_, lost_.front(), {}, &Recipe::parcel)));
   const Attempt* const first = running_.empty() ? nullptr : running_.front().attempt.get();
   if (!first || !mappers_->is_done(*first)) {
-    mappers_->wake_after(first, to.scratch().wake_of(call.fibril));
+    mappers_->wake_after(first, to.wake_of(call.fibril));
     return NativeStatus::blocked;
   }
   if (first->outcome.has_succeeded) {

@@ -75,7 +75,7 @@ void ExchangedSave::plan_parts() {
   for (const Shuffle::Placed& each : parcels) wanted_bytes += sorted_ ? 0 : each.bytes;
   wanted_bytes /= rows_->end_input(plan_->part_bytes);
   for (ParcelNumber number = 0; number < parcels.size(); ++number) {
-    const auto [depot, bytes] = parcels[number];
+    const auto [depot, bytes, lot] = parcels[number];
     if (bytes == 0) continue;
     if (parts_.empty() || plan_->sizes.back() >= wanted_bytes) {
       parts_.push_back({{number, number}, depot});

@@ -1,9 +1,9 @@
 #include "kernel/dataflow/shards/row_fetch.h"
 
 #include <algorithm>
-#include <mutex>
 
 #include "kernel/data/codec.h"
+#include "kernel/dataflow/exchange/pending_answer.h"
 #include "kernel/dataflow/partitions/keyed_records.h"
 #include "kernel/vm/cell_equality.h"
 #include "kernel/vm/layout.h"
@@ -13,30 +13,6 @@ namespace {
 
 // The rows of one key, or of one shard, cannot be fetched in parts.
 constexpr std::uint64_t undivided_bytes_max = std::uint64_t{256} << 20;
-
-class PendingAnswer {
- public:
-  void set(std::string bytes) {
-    std::unique_lock lock(mutex_);
-    bytes_ = std::move(bytes);
-    const std::function<void()> wake = std::exchange(wake_, nullptr);
-    lock.unlock();
-    if (wake) wake();
-  }
-
-  // If it returns nothing, the result of `make_wake` is called later.
-  template <class MakeWake>
-  std::optional<std::string> take(MakeWake make_wake) {
-    const std::lock_guard lock(mutex_);
-    if (!bytes_) wake_ = make_wake();
-    return std::exchange(bytes_, std::nullopt);
-  }
-
- private:
-  std::mutex mutex_;
-  std::optional<std::string> bytes_;
-  std::function<void()> wake_;
-};
 
 class RowFetch final : public NativeObject {
  public:

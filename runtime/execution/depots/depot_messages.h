@@ -78,7 +78,7 @@ struct Fetch {
   auto fields() { return std::tie(stage, lot, keys, bounds, from); }
 };
 
-using Question = std::variant<Fetch, ShardQuery>;
+using Question = std::variant<Fetch, ShardQuery, ParcelQuery>;
 
 // A lot consists of runs, each of which is in order by itself.
 struct Fetched {

@@ -1,6 +1,7 @@
 // What a sort, a grouping or a join may use if its items do not fit in the heap (kernel/vm/scratch.h).
 #include <algorithm>
 #include <cstdlib>
+#include <semaphore>
 
 #include "kernel/vm/scratch.h"
 #include "runtime/drivers/saving/save_context.h"
@@ -34,6 +35,15 @@ bool may_write_any_file(const Sandbox& innermost) {
     if (sandbox->tape() || sandbox->callback("host.write")) return false;
   return true;
 }
+
+class LentSignal final : public vm::Signal {
+ public:
+  void raise() override { raised_.release(); }
+  void await_briefly() override { raised_.try_acquire_for(std::chrono::milliseconds(5)); }
+
+ private:
+  std::counting_semaphore<> raised_{0};
+};
 
 class LentScratch final : public vm::Scratch, public UnnamedScratchFile {
  public:
@@ -84,6 +94,8 @@ class LentScratch final : public vm::Scratch, public UnnamedScratchFile {
       job();
     });
   }
+
+  std::shared_ptr<vm::Signal> make_signal() override { return std::make_shared<LentSignal>(); }
 
   void charge_memory(std::size_t bytes) override {
     if (!sandbox_) return;

@@ -96,19 +96,25 @@ Sealed Holdings::seal(StageId stage, const Seal& order, std::string route) {
   return report;
 }
 
+const Lot* Holdings::sealed_lot(StageId stage, words::LotId lot) {
+  const std::lock_guard lock(mutex_);
+  const auto found = sealed_.find({stage, lot});
+  return found == sealed_.end() ? nullptr : found->second.get();
+}
+
 std::optional<Fetched> Holdings::read(const Fetch& fetch) {
-  std::unique_lock lock(mutex_);
-  const auto found = sealed_.find({fetch.stage, fetch.lot});
-  if (found == sealed_.end()) return std::nullopt;
-  const Lot& lot = *found->second;
-  lock.unlock();
-  return lot.read(fetch);
+  const Lot* const lot = sealed_lot(fetch.stage, fetch.lot);
+  return lot ? std::optional(lot->read(fetch)) : std::nullopt;
 }
 
 std::string Holdings::answer(std::string_view question) {
   const std::optional<Question> asked = codec::decode<Question>(question);
   if (!asked) return "";
   if (const auto* const query = std::get_if<ShardQuery>(&*asked)) return shards_.answer(*query);
+  if (const auto* const query = std::get_if<ParcelQuery>(&*asked)) {
+    const Lot* const lot = sealed_lot(query->stage, query->source.lot);
+    return lot ? lot->read_spans(*query) : "";
+  }
   const std::optional<Fetched> fetched = read(std::get<Fetch>(*asked));
   return fetched ? codec::encode(*fetched) : "";
 }

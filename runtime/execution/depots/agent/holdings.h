@@ -30,6 +30,7 @@ class Holdings {
   class LimitedFile;
   using Lots = std::map<std::pair<StageId, words::LotId>, std::unique_ptr<Lot>>;
   std::unique_ptr<Lot> make_lot(const Arrangement& arrangement);
+  const Lot* sealed_lot(StageId stage, words::LotId lot);  // It may return null.
   Run withdraw(std::uint64_t ticket);
 
   const vm::DepotId id_;

@@ -70,6 +70,7 @@ class LookupRun {
 std::string answer_lookup(Depot& depot, std::string_view lookup) {
   const std::optional<Lookup> asked = codec::decode<Lookup>(lookup);
   if (!asked) return "";
+  if (Gathered moved; asked->parcel) return depot.peers.ask(asked->parcel->source, *asked->parcel, moved);
   if (asked->memory_bytes > 0 && asked->memory_bytes + mapper_base_bytes > depot.means.memory_bytes / depot.means.cores)
     return codec::encode(Found{true});
   return LookupRun(depot, *asked).run();

@@ -24,8 +24,9 @@ class Lot {
  public:
   virtual ~Lot() = default;
   virtual void add(words::ParcelNumber number, words::BlockStore& store, Run parcel) = 0;
-  virtual std::vector<std::string> seal(const Seal& order) = 0;  // Returns the samples of a Sealed.
-  virtual Fetched read(const Fetch& fetch) const = 0;            // REQUIRES: it is sealed. Thread: any.
+  virtual std::vector<std::string> seal(const Seal& order) = 0;            // Returns the samples of a Sealed.
+  virtual Fetched read(const Fetch& fetch) const = 0;                      // REQUIRES: it is sealed. Thread: any.
+  virtual std::string read_spans(const ParcelQuery&) const { return {}; }  // This has the same conditions.
 
   std::uint64_t parcel_bytes = 0, record_count = 0;  // See StageAudit. `add` counts the records.
 };

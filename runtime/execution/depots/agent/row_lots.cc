@@ -28,6 +28,19 @@ class RowLot final : public Lot {
     return fetched;
   }
 
+  std::string read_spans(const ParcelQuery& query) const override {
+    const auto run = runs_.find(query.parcel);
+    std::string found, buffer;
+    std::uint64_t read_to = 0;
+    for (const auto [from, to] : query.spans) {
+      if (run == runs_.end() || from < std::exchange(read_to, to) || from > to) return {};
+      for (std::uint64_t end = 0; const words::BlockStore::Block& block : run->second)
+        if (const std::uint64_t begin = std::exchange(end, end + block.size); from < end && begin < to)
+          found += store_->get(block, buffer).substr(0, to - begin).substr(from - std::min(from, begin));
+    }
+    return found;
+  }
+
  private:
   words::BlockStore* store_ = nullptr;
   std::map<words::ParcelNumber, Run> runs_;

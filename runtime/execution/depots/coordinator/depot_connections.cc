@@ -155,7 +155,8 @@ void DepotConnections::on_frame(vm::DepotId id, std::string_view frame) {
     if (id != vm::depot_here) agents_[depot.agent.worker].starts = depot_starts_max;
     return remove(id, letter && !letter->bytes.empty() ? printable(letter->bytes) : "it has sent a malformed message");
   }
-  if (!std::exchange(depot.has_joined, true)) announce(Event{Event::Kind::joined, id, {}, depot.agent.cores});
+  if (!std::exchange(depot.has_joined, true))
+    announce(Event{Event::Kind::joined, id, depot.agent.name, depot.agent.cores});
   for (const auto& then : std::exchange(depot.waiting, {})) then(true);
   if (letter->kind == LetterKind::owner)
     announce(Event{Event::Kind::reported, id, std::string(letter->bytes)});
