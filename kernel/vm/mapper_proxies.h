@@ -81,6 +81,14 @@ class MapperProxies {
   virtual void join_with(DepotProxies& table) = 0;
   // Returns a handle for the same texts and depots that has not begun.
   virtual std::shared_ptr<MapperProxies> another() const = 0;
+  virtual std::shared_ptr<MapperProxies> exclusive() const = 0;  // This is like `another`, but `is_exclusive`.
+  // Returns a source with one count that cannot be read, but stands for parcels in these depots as if they were held
+  // files. It may be passed to Host::mapper_proxies. The name of the agent is empty for the depot here.
+  struct KeptParcel {
+    std::string agent;
+    std::uint64_t bytes = 0;
+  };
+  virtual ChunkSource* source_for(std::span<const KeptParcel> parcels) const = 0;
 
   // Asks the agents whether they see the files, and calls `done` on any thread with what `explain` says about them.
   // This takes the place of `begin`.

@@ -89,9 +89,9 @@ void SplitRepeater::submit(Repetition& repetition) {
 void SplitRepeater::deliver(const Repetition& done, Shuffle& to) const {
   const Outcome& outcome = done.attempt->outcome;
   const std::uint64_t checksum =
-      outcome.receipt ? outcome.receipt->checksum : checksum_of_parcel(parcel_of_part(outcome.repeated_part));
+      outcome.receipt ? outcome.receipt->checksum : checksum_of_parcel(parcel_of_part(outcome.part_aside));
   if (std::exchange(done.recipe->checksum, checksum) != checksum) to.note_change();
-  to.put(done.recipe->parcel, outcome.repeated_part);
+  to.put(done.recipe->parcel, outcome.part_aside);
   if (outcome.receipt) to.put(done.recipe->parcel, *outcome.receipt);
 }
 

@@ -40,9 +40,15 @@ struct FlowJob {
   DepositParcel deposit;                  // It is only set on an agent.
   std::vector<SentTable> tables;
   LookUp look_up;
-  bool is_local = false;  // It uses no agents, which would only send back all that they have read.
-  bool may_pack = false;  // Its owner may pack tables, and is in this process.
+  bool is_local = false;         // It uses no agents, which would only send back all that they have read.
+  bool may_pack = false;         // Its owner may pack tables, and is in this process.
+  bool stays_on_agents = false;  // Its result is a persisted table.
+  bool reads_depots = false;     // Its source is one.
 
+  bool needs_agents() const { return stays_on_agents || reads_depots; }
+  std::size_t handle_count() const {
+    return 1 + std::ranges::count_if(tables, [](const SentTable& table) { return !table.shards.empty(); });
+  }
   // Returns the memory that a mapper may need for copies of all of those tables, or 0 if it may make none.
   std::uint64_t bytes_for_copies() const {
     std::uint64_t bytes = 0;
@@ -73,7 +79,7 @@ struct Outcome {
   std::unique_ptr<vm::Message, Discard> part;
   std::string encoded_part;
   std::optional<Receipt> receipt;
-  std::string repeated_part;  // In a repetition, this takes the result of Mapper::leave_parcel.
+  std::string part_aside;  // In a repetition, or if it is set aside, this takes the result of Mapper::leave_parcel.
 
   SharedState exit;
   ReadCounts counts;

@@ -1,5 +1,5 @@
-// A distant table is the second table of a join that lies in the depots of an exchange (kernel/dataflow/shards). This
-// is what the flow over the first table has to know about it.
+// A distant table is the second table of a join that lies in the depots of an exchange (kernel/dataflow/shards), or
+// a persisted table (kernel/dataflow/kept). This is what a flow that uses it has to know.
 #pragma once
 
 #include <functional>
@@ -19,7 +19,7 @@ struct SentTable {
 
   std::uint64_t id = 0;
   std::uint64_t bytes = 0;  // An index of all rows would take so many.
-  std::string shards;
+  std::string shards;       // It is empty for a persisted table, which the flow reads, and of which it has no handle.
 
   // A mapper needs so much memory to copy the whole table. It is 0 if no mapper should.
   std::uint64_t bytes_for_copy() const { return bytes <= std::uint64_t{512} << 20 ? 3 * bytes : 0; }

@@ -17,9 +17,9 @@ vm::TextRange FileRange::with_margin() const {
   return {first, end, from, to > 0 ? to + 2 * RangeCutter::guess_bytes : 0};
 }
 
-// On an agent, the origin is no ColumnSource, and already knows which rows are wanted.
+// On an agent, the origin is no DivisibleSource, and already knows which rows are wanted.
 vm::ChunkSource* FileRange::open(const vm::ChunkSource& origin, const std::function<void()>& wake) const {
-  const auto* const columns = dynamic_cast<const vm::ColumnSource*>(&origin);
+  const auto* const columns = dynamic_cast<const vm::DivisibleSource*>(&origin);
   return columns ? columns->open_rows(rows(), wake) : origin.inputs().open(with_margin(), wake);
 }
 

@@ -14,7 +14,6 @@ constexpr double sending_ns_per_byte = 4, mapper_start_ns = 25e6;
 constexpr double usual_packing_ratio = 5;
 constexpr double handovers_per_split = 20;  // A split should take so many times as long as taking over its result.
 constexpr std::uint64_t range_bytes_max = std::uint64_t{256} << 20;
-constexpr double waiting_result_bytes_max = 256 << 20;
 // One thread reads all the text. A flow that gets its text and is done with it at this rate cannot gain.
 constexpr double reading_ns_per_byte = 0.4;
 constexpr std::size_t split_bytes_min = 64, split_bytes_max = std::size_t{4} << 20;
@@ -38,6 +37,8 @@ constexpr std::uint64_t unmeasured_program_ns = 3'600'000'000'000, program_ns_mi
 constexpr std::uint64_t opening_parquet_ns = 100'000'000, slow_decoding_ns_per_byte = 10;
 // A parcel has to stay well below Mapper::items_bytes_max, even if the first ranges are highly compressed.
 constexpr double wanted_parcel_bytes = 8 << 20, first_parcel_bytes_per_byte = 8;
+constexpr double kept_parcel_bytes = 4 << 20;
+constexpr std::uint64_t kept_range_bytes_max = 16 << 20;
 constexpr std::uint64_t packed_split_rows_max = 1 << 19, saved_ns_per_packed_row = 20;
 
 double moving_mean(double mean, double value) { return mean == 0 ? value : (3 * mean + value) / 4; }
@@ -253,7 +254,7 @@ std::size_t FlowPlan::window() const {
   const std::size_t most = splits_per_thread * std::min(mappers_max_, SIZE_MAX / splits_per_thread);
   const std::size_t least = std::min(splits_per_thread * threads_, most);
   if (on_agents_ == 0) return least;
-  const auto fitting = static_cast<std::size_t>(waiting_result_bytes_max / (result_bytes_ + 1));
+  const auto fitting = static_cast<std::size_t>(static_cast<double>(waiting_bytes_max_) / (result_bytes_ + 1));
   // The first splits are cut before anything is known about their results.
   // A holder can only take some of the splits, so it needs more of them to choose from.
   const std::size_t growing =
@@ -324,9 +325,15 @@ void FlowPlan::parcels_stay_on_agents() {
 }
 
 std::uint64_t FlowPlan::range_bytes(Input left) const {
-  const std::uint64_t bytes = range_bytes_by_time(left);
-  const bool fits = static_cast<double>(bytes) * parcel_bytes_per_byte_ <= wanted_parcel_bytes;
-  return fits ? bytes : static_cast<std::uint64_t>(wanted_parcel_bytes / parcel_bytes_per_byte_) + 1;
+  std::uint64_t bytes = range_bytes_by_time(left);
+  // Each later question pays a round trip for each segment of a persisted table.
+  if (keeps_parcels_ && !fixed_size() && !is_unmeasured_program()) {
+    const auto in_time = static_cast<std::uint64_t>(held_split_ns_max / std::max(ns_per_byte(left.is_packed), 1.0));
+    bytes = std::max(bytes, std::min({left.bytes / (2 * mappers_ + 1), in_time, kept_range_bytes_max}));
+  }
+  const double parcel_bytes = keeps_parcels_ ? kept_parcel_bytes : wanted_parcel_bytes;
+  const bool fits = static_cast<double>(bytes) * parcel_bytes_per_byte_ <= parcel_bytes;
+  return fits ? bytes : static_cast<std::uint64_t>(parcel_bytes / parcel_bytes_per_byte_) + 1;
 }
 
 std::uint64_t FlowPlan::range_bytes_by_time(Input left) const {

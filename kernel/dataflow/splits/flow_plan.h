@@ -4,6 +4,7 @@
 // It is pure: it is told what happened and how long that took, and answers questions.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -53,6 +54,8 @@ class FlowPlan {
   std::uint64_t group_bytes() const { return row_ranges_ ? row_ranges_->group_bytes() : 0; }
   void set_mappers(std::size_t here, std::size_t on_agents);
   // The window is for so many mappers at most, and the splits of each have at most so much text together.
+  void limit_waiting_results(std::size_t bytes) { waiting_bytes_max_ = std::min(waiting_bytes_max_, bytes); }
+  void parcels_are_kept() { keeps_parcels_ = true; }
   void restrict_to(std::size_t mappers, std::size_t text_bytes) {
     mappers_max_ = mappers, text_bytes_max_ = text_bytes;
   }
@@ -131,6 +134,8 @@ class FlowPlan {
   std::uint64_t own_bytes_ = 0, own_ns_ = 0;  // The owner has read this by itself since then.
   std::uint64_t waited_ns_ = 0;
   double parcel_bytes_per_byte_ = 0;  // It is 0 without an exchange.
+  bool keeps_parcels_ = false;
+  std::size_t waiting_bytes_max_ = std::size_t{256} << 20;
 };
 
 }  // namespace m31::words

@@ -28,7 +28,8 @@ void add_item_counts(std::span<const std::uint64_t> counts, const core::FnInstan
 
 }  // namespace
 
-FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items, bool is_local) {
+FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items, code::MapperPlaces places) {
+  const bool is_local = places == code::MapperPlaces::here;
   if (!fibril.host) return nullptr;
   auto* const rows = native_object<RowStream>(head);
   const bool may_be_typed =
@@ -46,7 +47,9 @@ FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items, bool is
 
   Counted<FlowRun> run(new FlowRun(*threads));
   const bool is_packed = rows && rows->texts().source().packed_rows() > 0;
-  gives_items &= !is_packed;
+  if (places == code::MapperPlaces::agents)
+    run->insist_on_agents(fibril, rows ? rows->texts().source() : *lines->source());
+  gives_items &= !is_packed && !run->stays_on_agents();
   run->job_.may_pack = fibril.host->may_pack(fibril);
   run->job_.is_local = is_local || is_packed;
   const FlowPlan plan(threads->count(), gives_items, threads->sizes());
@@ -72,9 +75,18 @@ FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items, bool is
   return run.release();
 }
 
+void FlowRun::insist_on_agents(vm::Fibril& fibril, const vm::ChunkSource& source) {
+  const vm::ChunkSource& files = vm::files_behind(source);
+  const auto agents = files.inputs().count() > 0 ? fibril.host->mapper_proxies(fibril, files) : nullptr;
+  job_.stays_on_agents = agents && agents->exclusive()->favours_exchange() && fibril.host->scratch(fibril) &&
+                         fibril.host->may_pack(fibril);
+  if (stays_on_agents()) agents_ = agents->exclusive();
+}
+
 // Other flows only ask for agents once they have lasted. By then, much of a held text would have crossed the network.
 void FlowRun::look_for_holders(vm::Fibril& fibril) {
-  if (queue_->divided_rows() && agents_->holding().holders) return queue_->follow(agents_->holding().holders);
+  if ((queue_->divided_rows() || stays_on_agents()) && agents_->holding().holders)
+    return queue_->follow(agents_->holding().holders);
   if (agents_ || job_.origin->size_bytes() < vm::held_bytes_min) return;
   std::shared_ptr<vm::MapperProxies> agents = fibril.host->mapper_proxies(fibril, *job_.origin);
   if (!agents || !agents->holding().holders) return;
@@ -84,10 +96,16 @@ void FlowRun::look_for_holders(vm::Fibril& fibril) {
 
 // A decoder that has been given all files cannot hand over the rest, so this is decided before the first row.
 void FlowRun::divide_rows(vm::Fibril& fibril) {
-  auto* const columns = dynamic_cast<vm::ColumnSource*>(&rows_->texts().source());
-  std::shared_ptr<vm::MapperProxies> agents = columns ? fibril.host->mapper_proxies(fibril, columns->files()) : nullptr;
-  if (!agents || !wants_row_ranges(fibril, threads_, columns->files(), *agents) || !columns->divide()) return;
-  agents->require_decoders();
+  auto* const columns = dynamic_cast<vm::DivisibleSource*>(&rows_->texts().source());
+  if (!columns) return;
+  auto agents = agents_ ? std::exchange(agents_, nullptr) : fibril.host->mapper_proxies(fibril, columns->files());
+  auto* const table = dynamic_cast<DistantTable*>(columns->distant_table());
+  if (!agents || !(table || wants_row_ranges(fibril, threads_, columns->files(), *agents)) || !columns->divide()) {
+    job_.stays_on_agents = false;
+    return;
+  }
+  job_.reads_depots = table != nullptr;
+  table ? void(tables_.add(*table)) : agents->require_decoders();
   agents_ = std::move(agents);
 }
 
@@ -183,12 +201,18 @@ void FlowRun::leave_parcels(std::function<void(const Attempt&, const Receipt&)> 
   take_receipt_ = std::move(take);
   queue_->prefer_ranges();
   queue_->plan().parcels_stay_on_agents();
+  if (stays_on_agents()) queue_->plan().parcels_are_kept();
   ask_for_records(true);
   cancel_attempts();
 }
 
 // Mappers with limits are dismissed once the owner may need their memory.
 bool FlowRun::is_within_budget() {
+  // Those on agents take no memory here, apart from their results.
+  if (job_.needs_agents() && !job_.budget) {
+    if (!recruiter_) queue_->plan().limit_waiting_results(threads_.free_bytes() / 8);
+    return true;
+  }
   if (recruiter_ && job_.budget) return job_.budget->spend(0);
   if (recruiter_)
     return job_.limits.heap_bytes == SIZE_MAX ||

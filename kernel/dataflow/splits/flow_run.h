@@ -17,6 +17,7 @@
 #include <memory>
 #include <span>
 
+#include "kernel/code/flows/mapper_places.h"
 #include "kernel/dataflow/splits/recruiter.h"
 
 namespace m31::words {
@@ -24,7 +25,7 @@ namespace m31::words {
 class FlowRun final : public NativeObject {
  public:
   // Returns null if the stream behind this handle cannot be split, or the host lends no threads.
-  static FlowRun* begin(vm::Fibril& fibril, vm::Slot head, bool gives_items, bool is_local = false);
+  static FlowRun* begin(vm::Fibril& fibril, vm::Slot head, bool gives_items, code::MapperPlaces places = {});
   ~FlowRun() override { end(); }
 
   vm::HostObject* open_segment();  // It has one count.
@@ -47,6 +48,8 @@ class FlowRun final : public NativeObject {
   bool reads(const vm::HostObject& head) const { return &head == rows_.get() || &head == lines_.get(); }
 
   // ---- for an exchange (kernel/dataflow/exchange)
+  bool stays_on_agents() const { return job_.stays_on_agents; }
+  std::string_view part_aside() const { return taken_->outcome.part_aside; }  // REQUIRES: a part is being merged.
   bool may_get_depots(vm::Fibril& owner) const;
   // Returns what this amount will be at the end of the input, if it keeps growing with that.
   std::uint64_t projected(std::uint64_t amount) const;
@@ -73,6 +76,7 @@ class FlowRun final : public NativeObject {
   explicit FlowRun(vm::FlowThreads& threads) : threads_(threads) {}
   void look_for_holders(vm::Fibril& fibril);
   void divide_rows(vm::Fibril& fibril);
+  void insist_on_agents(vm::Fibril& fibril, const vm::ChunkSource& source);
   bool takes_over_program(vm::Fibril& fibril, const FlowPlan& plan);
   vm::ChunkSource* text_of_segment();
   bool is_within_budget();

@@ -26,7 +26,7 @@ std::unique_ptr<Mapper> Mapper::make(const FlowJob& job, vm::Fibril& owner, std:
   vm::Fibril& fibril = *mapper->fibril_;
   mapper->copy_arguments(arguments);
   vm::give_globals(fibril, owner, *job.code->instance);
-  if (handle_count(fibril.heap) > 1 + job.tables.size()) return nullptr;
+  if (handle_count(fibril.heap) > job.handle_count()) return nullptr;
   mapper->limit_memory();
   return mapper;
 }
@@ -38,7 +38,7 @@ std::string Mapper::encode() {
 
 std::unique_ptr<Mapper> Mapper::decode(const FlowJob& job, std::string_view bytes, vm::FindCode find, void* context) {
   std::unique_ptr<Mapper> mapper(new Mapper(job));
-  const std::vector<vm::HostObject*> handles(1 + job.tables.size(), mapper.get());
+  const std::vector<vm::HostObject*> handles(job.handle_count(), mapper.get());
   mapper->fibril_.reset(vm::restore(bytes, find, context, handles, {}).value_or(nullptr));
   if (!mapper->fibril_ || !vm::global_type(*mapper->fibril_, arguments_symbol)) return nullptr;
   mapper->limit_memory();
@@ -234,11 +234,11 @@ void Mapper::expect_lookups() {
   is_patient_ = true;
 }
 
-std::string Mapper::leave_parcel(std::string part) {
+std::string Mapper::leave_parcel(std::string part, bool is_set_aside) {
   if (const std::string_view parcel = parcel_of_part(part); job_.deposit && !parcel.empty())
     outcome_.receipt = job_.deposit(parcel);
   if (outcome_.receipt) part = std::string(part_without_parcel(part));
-  if (attempt_->is_repetition) outcome_.repeated_part = std::exchange(part, {});
+  if (attempt_->is_repetition || is_set_aside) outcome_.part_aside = std::exchange(part, {});
   return part;
 }
 

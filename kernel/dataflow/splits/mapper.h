@@ -48,7 +48,8 @@ class Mapper final : public vm::HostObject, public EffectlessHost {
   NativeStatus hand_over(NativeCall& call, const types::Type* type, vm::Slot part);
   bool is_asked_for_records() const { return attempt_->wants_records; }
   bool leaves_parcel() const { return job_.deposit || attempt_->is_repetition; }
-  std::string leave_parcel(std::string part);  // Returns what the owner has to get of this part (parcels.h).
+  // Returns what the owner has to get of this part (parcels.h), unless that is set aside for FlowRun::part_aside.
+  std::string leave_parcel(std::string part, bool is_set_aside = false);
   const FlowJob& job() const { return job_; }
   const std::function<void()>& wake() const { return wake_; }
   void expect_lookups();  // This split is joined with a distant table.

@@ -28,12 +28,13 @@ FlowRun* run_of(const NativeCall& call) {
 }
 Mapper* mapper_of(const NativeCall& call) { return native_object<Mapper>(call.args[0]); }
 
-// args: the source, whether the parts are items, whether those are the unchanged rows of the source.
+// args: the source, whether the parts are items, a MapperPlaces.
 NativeStatus flow_begin(NativeCall& call) {
   const bool gives_items = call.args[1] != 0;
   NodeSource* const source = gives_items ? nullptr : NodeSource::under(call.args[0]);
   if (!source) {
-    FlowRun* const run = FlowRun::begin(call.fibril, call.args[0], gives_items, call.args[2] != 0);
+    FlowRun* const run =
+        FlowRun::begin(call.fibril, call.args[0], gives_items, static_cast<code::MapperPlaces>(call.args[2]));
     return done(call, run ? vm::make_handle(call.heap, run) : call.args[0]);
   }
   source->is_reduced = true;

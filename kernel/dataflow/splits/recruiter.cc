@@ -18,6 +18,7 @@ constexpr std::uint64_t copy_ns_per_byte = 2;
 constexpr std::size_t spare_bytes_min = std::size_t{256} << 20;
 // Values this small are copied without a thought.
 constexpr std::size_t free_copy_bytes = std::size_t{64} << 10;
+constexpr std::uint64_t persisted_bytes_per_mapper = std::uint64_t{2} << 20;
 constexpr std::uint64_t block_bytes_max = std::uint64_t{64} << 20, job_bytes_max = std::uint64_t{256} << 20;
 
 }  // namespace
@@ -80,11 +81,14 @@ bool Recruiter::has_mappers() const { return counts_.here > 0 || has_mappers_on_
 
 // If waiting costs nothing, every agent gets its share even of a tiny input.
 bool Recruiter::awaits_agents() const {
+  // A table should be spread over all agents, however quick the first one is.
+  if (job_.stays_on_agents && !has_submitted_) return is_starting_;
   if (is_held()) return is_starting_ && counts_.sharing == 0;
   return is_starting_ && ((is_exclusive() && counts_.all() == 0) || threads_.sizes().cost_factor == 0);
 }
 
 void Recruiter::submit(std::shared_ptr<Attempt> attempt) {
+  has_submitted_ = true;
   const Split& split = attempt->split;
   const FileRange& range = split.range;
   const std::uint64_t expected_ns = queue_.plan().allowed_ns({split.bytes(), range.is_packed}) + ns_for_tables(job_);
@@ -113,10 +117,12 @@ SplitSchedule::Reach Recruiter::farthest_reach(const Split& split) const {
 // Returns null if there is no mapper to be had at present.
 std::unique_ptr<Mapper> Recruiter::make_mapper(vm::Fibril& owner, std::span<const Slot> arguments) {
   FlowPlan& plan = queue_.plan();
-  if (!threads_.has_free_memory(std::min(spare_bytes_min, job_.limits.heap_bytes))) return plan.go_alone(), nullptr;
+  const bool is_only_sent = job_.needs_agents() && !sent_job_;
+  if (!is_only_sent && !threads_.has_free_memory(std::min(spare_bytes_min, job_.limits.heap_bytes)))
+    return plan.go_alone(), nullptr;
   if (values_.copied_bytes > job_.limits.heap_bytes) return queue_.stop_cutting(), nullptr;
   // The first mapper becomes the job of the holders, without which all of the text would cross the network.
-  const bool is_affordable = ((is_held() || (is_exclusive() && queue_.divided_rows())) && !sent_job_) ||
+  const bool is_affordable = is_only_sent || ((is_held() || (is_exclusive() && queue_.divided_rows())) && !sent_job_) ||
                              plan.affords_mapper(values_.copied_bytes * copy_ns_per_byte);
   // The copies may take a quarter of the free memory, and a heap needs twice what lives in it.
   if (values_.copied_bytes > free_copy_bytes &&
@@ -139,6 +145,7 @@ std::unique_ptr<Mapper> Recruiter::make_mapper(vm::Fibril& owner, std::span<cons
 void Recruiter::recruit_here(vm::Fibril& owner, std::span<const Slot> arguments, std::size_t wanted) {
   // Their decoders would not keep within the limits.
   if ((job_.budget || job_.limits.heap_bytes != SIZE_MAX) && queue_.divided_rows()) return;
+  if (job_.stays_on_agents && !threads_.has_free_memory(spare_bytes_min)) return;
   if (!job_.tables.empty()) return;  // If the owner has much to read, it copies them, and its mappers share that copy.
   for (; counts_.here < wanted; ++counts_.here) {
     std::unique_ptr<Mapper> mapper = make_mapper(owner, arguments);
@@ -149,6 +156,7 @@ void Recruiter::recruit_here(vm::Fibril& owner, std::span<const Slot> arguments,
 
 std::size_t Recruiter::wanted_on_agents(FlowPlan::Input left) const {
   const std::size_t worthwhile = queue_.plan().mappers_worth_starting(left, sent_bytes());
+  if (job_.stays_on_agents) return std::max<std::size_t>(worthwhile, 1 + left.bytes / persisted_bytes_per_mapper);
   if (is_held()) return std::max(worthwhile, agents_->holding().agents);
   if (is_exclusive()) return std::max<std::size_t>(worthwhile, 1);
   return worthwhile - std::min<std::size_t>(worthwhile, threads_.count());

@@ -68,7 +68,7 @@ class Recruiter {
   std::shared_ptr<vm::MapperProxies> agents_;
   std::size_t planned_at_holders_ = 0;  // So many mappers are expected there.
   std::shared_ptr<const std::string> sent_job_;
-  bool is_starting_ = false, has_packed_files_ = false;
+  bool is_starting_ = false, has_packed_files_ = false, has_submitted_ = false;
 };
 
 }  // namespace m31::words

@@ -46,7 +46,7 @@ auto plain_fields(AnyOutcome& outcome) {
   return std::tie(outcome.has_succeeded, outcome.scalar_part, outcome.encoded_part, outcome.counts, outcome.last_text,
                   outcome.ends, outcome.warnings, outcome.work, outcome.places, outcome.item_counts, outcome.is_paused,
                   outcome.carry, outcome.program_errors, outcome.program_failure, outcome.program_node, outcome.receipt,
-                  outcome.repeated_part);
+                  outcome.part_aside);
 }
 
 std::string marked_part(const FlowJob& job, char mark, const std::string& bytes) {
@@ -100,7 +100,7 @@ vm::MapperProxies::Order encode_attempt(const Attempt& attempt, const vm::ChunkS
   vm::MapperProxies::Order order{codec::encode(sent), split.range.with_margin(), split.bytes()};
   order.leaves_parcel = attempt.leaves_parcel;
   if (split.range.has_rows)
-    order.decoder_request = static_cast<const vm::ColumnSource&>(origin).request_for(split.range.rows());
+    order.decoder_request = static_cast<const vm::DivisibleSource&>(origin).request_for(split.range.rows());
   return order;
 }
 

@@ -21,7 +21,7 @@ struct SentJob {
   bool gives_items = false, packs_parts = false;
   vm::FlowBudget::Limits limits;
   std::string program;          // See BlockProgram::encoded. If nothing else is set, the orders are plain blocks.
-  std::string decoder_version;  // See vm::ColumnSource::Decoding.
+  std::string decoder_version;  // See vm::DivisibleSource::Decoding.
   std::vector<SentTable> tables;
   auto fields() {
     return std::tie(identity, mapper, stages, gives_items, packs_parts, limits, program, decoder_version, tables);

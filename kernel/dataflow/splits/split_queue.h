@@ -55,8 +55,8 @@ class SplitQueue final : public PieceSource {
   // All splits are ranges, whose pieces are the blocks of `sh.map`. REQUIRES: nothing was read.
   void cut_into_blocks(std::uint64_t block_bytes);
   // Returns null unless all splits are ranges of the rows of this source.
-  const vm::ColumnSource* divided_rows() const {
-    return has_batches_ && texts().count() > 0 ? &static_cast<vm::ColumnSource&>(origin()) : nullptr;
+  const vm::DivisibleSource* divided_rows() const {
+    return has_batches_ && texts().count() > 0 ? &static_cast<vm::DivisibleSource&>(origin()) : nullptr;
   }
   FlowPlan::Input input_left() const;
   void stop_cutting() { is_cutting_ = false; }

@@ -406,7 +406,7 @@ class StreamSource final : public FlowSource, public words::CachedFiles, public 
 }  // namespace
 
 std::string_view kind_of(const Flow& flow) {
-  constexpr std::string_view by_origin[] = {"input", "files", "stored files", "remote files", "records"};
+  constexpr std::string_view by_origin[] = {"input", "files", "stored files", "remote files", "records", "persisted table"};
   return by_origin[static_cast<std::size_t>(flow.from)];
 }
 
@@ -415,7 +415,7 @@ std::string plan_of(const Flow& flow) {
     return "space " + flow.paths[0] + ": " + std::to_string(flow.total) + (flow.total == 1 ? " record" : " records") + ", read in pages, in key order";
   constexpr std::size_t named_max = 3;
   const std::string size = flow.total > 0 ? ", " + size_text(flow.total) : "";
-  if (flow.from == Flow::From::descriptor) return flow.paths[0] + size;
+  if (flow.from == Flow::From::descriptor || flow.from == Flow::From::depots) return flow.paths[0] + size;
   std::string text = std::to_string(flow.paths.size()) + (flow.from == Flow::From::stored ? " stored" : flow.from == Flow::From::objects ? " remote" : "") +
                      (flow.paths.size() == 1 ? " file" : " files") + (flow.from == Flow::From::files ? " of this machine" : "") + size;
   for (std::size_t i = 0; i < std::min(flow.paths.size(), named_max); ++i) text += (i ? ", " : ": ") + flow.paths[i];

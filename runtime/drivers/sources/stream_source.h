@@ -52,7 +52,7 @@ struct StoredLayout;
 // What a source reads, and how far its consumer has come: for explain, fs.import and the progress bar. Those up to `activity` are set
 // before it has begun; any thread may look at the others.
 struct Flow {
-  enum class From : std::uint8_t { descriptor, files, stored, objects, space } from = From::descriptor;
+  enum class From : std::uint8_t { descriptor, files, stored, objects, space, depots } from = From::descriptor;
   std::vector<std::string> paths;          // of files; of a descriptor and a space its name
   std::vector<std::uint64_t> sizes;        // There is one for each path if they can be read again, and none otherwise.
   std::vector<FileStamp> stamps;           // Local and stored files have one for each size.

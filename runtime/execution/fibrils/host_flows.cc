@@ -56,7 +56,9 @@ std::shared_ptr<vm::MapperProxies> FibrilHost::mapper_proxies(const vm::Fibril& 
     options.bounds = {fibril.sandbox->slice(),
                       files->flow()->from == Flow::From::objects && !fibril.sandbox->attenuations("http").empty()};
   options.free_bytes = free_memory_bytes;
-  options.is_decoded_here = files != &source.host_source();
+  const bool is_in_depots = files->flow()->from == Flow::From::depots;
+  options.is_exclusive |= is_in_depots;
+  options.is_decoded_here = !is_in_depots && files != &source.host_source();
   options.bounds.hides_addresses |= options.is_decoded_here;
   return std::make_shared<ConstellationProxies>(node.io(), *node.constellation(), *files, options);
 }

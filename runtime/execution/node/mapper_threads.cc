@@ -72,7 +72,8 @@ std::shared_ptr<vm::SplitLog> MapperThreads::begin_flow(vm::Fibril& owner, const
 std::shared_ptr<vm::FlowBudget> MapperThreads::budget_of(vm::Fibril& owner, const vm::ChunkSource& source) {
   const FibrilRecord& fibril = record_of(owner);
   if (!fibril.sandbox) return nullptr;
-  constexpr std::string_view capabilities[] = {"stdin", "host", "fs", "http", "fs"};  // The index is a Flow::From.
+  constexpr std::string_view capabilities[] = {"stdin", "host", "fs",
+                                               "http",  "fs",   "host"};  // The index is a Flow::From.
   const auto* const input = dynamic_cast<const FlowSource*>(&vm::files_behind(source));
   Constellation* const agents = node_of(fibril).constellation();
   return std::make_shared<SandboxBudget>(*fibril.sandbox,

@@ -10,6 +10,7 @@
 #include "kernel/data/codec.h"
 #include "kernel/dataflow/splits/agent_side_mapper.h"
 #include "kernel/dataflow/splits/split_codec.h"
+#include "kernel/formats/segments/segment_reader.h"
 #include "kernel/shipping/received_code.h"
 #include "runtime/base/concurrency/event_count.h"
 #include "runtime/base/io/frame_stream.h"
@@ -154,6 +155,17 @@ class SplitServer {
     return codec::decode<std::optional<words::Receipt>>(ask_depot(0, {Request::parcel, parcel})).value_or(std::nullopt);
   }
 
+  // The table that a flow reads is the first of its distant tables. The request has a lookup for each segment.
+  vm::ChunkSource* segments_of(std::string_view request) {
+    const auto lookups = codec::decode<std::vector<std::string>>(request).value_or(std::vector<std::string>());
+    const auto fetch = [this, lookups](std::size_t segment) {
+      std::string bytes = ask_depot(1, {Request::lookup, lookups[segment]});
+      if (bytes.empty()) throw vm::RowsLost("a segment is lost");
+      return bytes;
+    };
+    return new words::SegmentReader(fetch, 0, lookups.size());
+  }
+
   SplitAnswer read(ReadSplit order) {
     mapper_->deposit_with(order.has_depot ? std::bind_front(&SplitServer::deposit, this) : words::DepositParcel());
     words::Counted<vm::ChunkSource> files;
@@ -161,6 +173,8 @@ class SplitServer {
     if (texts_ && !order.addresses.empty()) files = texts_->open(order.addresses);
     if (decoder_)
       files = decoder_->rows_of(files ? std::move(files) : relayed_.open(order), std::move(order.decoder_request));
+    else if (!order.decoder_request.empty())
+      files.reset(segments_of(order.decoder_request));
     else if (held_ && !order.stored.empty())
       files = open_held_texts(*held_, std::move(order.stored));
     if (!mapper_->begin(order.split, std::move(files), [this] { has_text_.release(); })) return {};

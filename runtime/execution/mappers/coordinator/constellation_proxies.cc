@@ -12,6 +12,11 @@ namespace {
 // Agents that come or return while a flow runs are noticed within this time.
 constexpr std::chrono::milliseconds repeat_wish_every{250};
 
+// Parcels are read by lookups, so their source only lists them.
+struct NoBytes final : ChunkProducer {
+  void start() override {}
+};
+
 }  // namespace
 
 ConstellationProxies::ConstellationProxies(IoThread& io, Constellation& constellation, const FlowSource& source,
@@ -27,16 +32,36 @@ ConstellationProxies::ConstellationProxies(IoThread& io, Constellation& constell
                                         options.bounds)),
       depots_(std::make_shared<DepotConnections>(io, constellation, options.session, options.bounds.slice)) {}
 
-ConstellationProxies::ConstellationProxies(const ConstellationProxies& other)
+ConstellationProxies::ConstellationProxies(const ConstellationProxies& other, const Options& options)
     : MapperProxies(other),
       io_(other.io_),
       constellation_(other.constellation_),
-      options_(other.options_),
-      sharing_(other.sharing_),
+      options_(options),
+      sharing_(other.sharing_->renewed(constellation_)),
       depots_(other.depots_) {}
 
 ConstellationProxies::~ConstellationProxies() {
   io_.post([connections = connections_] { connections->close(); });
+}
+
+std::shared_ptr<vm::MapperProxies> ConstellationProxies::exclusive() const {
+  Options options = options_;
+  options.is_exclusive = true;
+  return std::make_shared<ConstellationProxies>(*this, options);
+}
+
+vm::ChunkSource* ConstellationProxies::source_for(std::span<const KeptParcel> parcels) const {
+  const auto flow = std::make_shared<Flow>();
+  const auto layout = std::make_shared<StoredLayout>(std::vector<StoredText>(parcels.size()));
+  for (const auto& [agent, bytes] : parcels) {
+    flow->total += flow->sizes.emplace_back(bytes);
+    layout->extents.push_back({{0, bytes, std::vector(agent.empty() ? 0 : 1, agent)}});
+  }
+  flow->from = Flow::From::depots;
+  flow->paths.assign(parcels.size(), "a persisted table");
+  flow->layout = layout;
+  flow->places = sharing_->flow().places;
+  return make_source(std::make_shared<NoBytes>(), flow, nullptr);
 }
 
 // If the shell uses all cores anyway, agents on its machine would only compete with it, unless they hold the text.
@@ -98,7 +123,8 @@ void ConstellationProxies::confine(std::shared_ptr<DepotConnections> depots) con
 }
 
 void ConstellationProxies::join_with(vm::DepotProxies& table) {
-  confine(DepotConnections::behind(table));
+  // The first table of a flow over depots is the one that it reads, which is confined already.
+  if (std::exchange(has_joined_, true) || !sharing_->is_in_depots()) confine(DepotConnections::behind(table));
   io_.post([connections = connections_, depots = DepotConnections::behind(table)] { connections->join_with(depots); });
 }
 

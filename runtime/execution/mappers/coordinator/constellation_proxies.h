@@ -23,7 +23,7 @@ class ConstellationProxies final : public vm::MapperProxies {
   };
   ConstellationProxies(IoThread& io, Constellation& constellation, const FlowSource& source, const Options& options);
   ~ConstellationProxies() override;
-  ConstellationProxies(const ConstellationProxies& other);  // See `another`.
+  ConstellationProxies(const ConstellationProxies& other, const Options& options);  // See `another`.
 
   bool is_exclusive() const override { return options_.is_exclusive; }
   bool adds_cores() const override;
@@ -40,7 +40,11 @@ class ConstellationProxies final : public vm::MapperProxies {
   bool favours_exchange() const override;
   std::shared_ptr<vm::DepotProxies> open_depots() override;
   void join_with(vm::DepotProxies& table) override;
-  std::shared_ptr<MapperProxies> another() const override { return std::make_shared<ConstellationProxies>(*this); }
+  std::shared_ptr<MapperProxies> another() const override {
+    return std::make_shared<ConstellationProxies>(*this, options_);
+  }
+  std::shared_ptr<MapperProxies> exclusive() const override;
+  vm::ChunkSource* source_for(std::span<const KeptParcel> parcels) const override;
   void describe(std::function<void(std::string)> done) override;
 
  private:
@@ -57,7 +61,7 @@ class ConstellationProxies final : public vm::MapperProxies {
       io_, constellation_, sharing_, depots_, options_.session, uses_this_machine());
   // These are about the last wish that was passed on. Only the owner of the flow uses them.
   std::size_t wanted_ = 0;
-  bool sends_blocks_ = false;
+  bool sends_blocks_ = false, has_joined_ = false;
   SteadyTime repeat_at_;
 };
 

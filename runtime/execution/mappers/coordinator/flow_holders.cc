@@ -1,6 +1,9 @@
 #include "runtime/execution/mappers/coordinator/flow_holders.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <numeric>
 #include <set>
 
 #include "kernel/dataflow/splits/file_ranges.h"
@@ -41,6 +44,11 @@ vm::HolderSet FlowHolders::ids_of(std::span<const std::string> names) const {
   vm::HolderSet ids;
   for (const std::string& name : names)
     if (const auto id = id_of(name)) ids.push_back(*id);
+  // A depot fetches from the others what it does not have itself.
+  if (flow_->from == Flow::From::depots && (ids.empty() || !is_working_[ids[0]])) {
+    ids.resize(names_.size());
+    std::iota(ids.begin(), ids.end(), 0);
+  }
   std::ranges::sort(ids);
   return ids;
 }
@@ -65,6 +73,8 @@ std::vector<StoredText> FlowHolders::texts(const vm::TextRange& range) const {
 }
 
 std::string FlowHolders::describe(bool is_parquet) const {
+  if (flow_->from == Flow::From::depots)
+    return fmt::format("{} keep the table, and each reads its own part", fmt::join(names_, ", "));
   HolderReport report;
   if (is_parquet) report.has_row_groups();
   for (std::size_t text = 0; text < flow_->sizes.size(); ++text) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kernel/words/streams/text_stream.h"
 #include "runtime/drivers/objects/object_source.h"
 
 namespace m31::runtime {
@@ -11,6 +12,13 @@ namespace {
 constexpr std::size_t sent_range_bytes_max = std::size_t{65} << 20;
 
 }  // namespace
+
+std::shared_ptr<FlowSharing> FlowSharing::renewed(Constellation& constellation) {
+  if (!is_in_depots()) return shared_from_this();
+  const words::Counted<FlowSource> source(make_source(files_, flow_, nullptr));
+  return std::make_shared<FlowSharing>(io_, flow_, files_, FlowHolders::find(*source, constellation.working(slice())),
+                                       bounds_);
+}
 
 // The largest file matters most, and unlike the first one it is hardly ever empty.
 void FlowSharing::take_sample(std::function<void()> done) {

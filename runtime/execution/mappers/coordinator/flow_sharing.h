@@ -32,6 +32,9 @@ class FlowSharing : public std::enable_shared_from_this<FlowSharing> {
   bool needs_logins() const { return needs_logins_; }
   void require_decoders() { needs_decoders_ = true; }  // It has the same condition.
   bool needs_decoders() const { return needs_decoders_; }
+  bool is_in_depots() const { return flow_->from == Flow::From::depots; }
+  // Returns itself, or for a flow over depots one that knows which of its holders are working now. Any thread.
+  std::shared_ptr<FlowSharing> renewed(Constellation& constellation);
   Flow& flow() const { return *flow_; }
   const std::shared_ptr<Slice>& slice() const { return bounds_.slice; }
   const FlowHolders* holders() const {

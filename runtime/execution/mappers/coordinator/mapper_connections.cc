@@ -100,7 +100,7 @@ bool MapperConnections::launch(const Constellation::Working& agent, StartMapper 
   ++pending_;
   request.needs_decoder = sharing_->needs_decoders();
   if (request.needs_decoder) request.duckdb_bytes = own_duckdb_bytes();
-  MapRequest asked{.reads_stored_files = static_cast<bool>(holder),
+  MapRequest asked{.reads_stored_files = holder && !sharing_->is_in_depots(),
                    .runs_programs = sharing_->needs_logins(),
                    .needs_decoder = request.needs_decoder,
                    .flows = {depots_->flow()}};
@@ -201,10 +201,10 @@ void MapperConnections::on_ready(MapperId id, Process& process, const MapperRead
     return want(wanted_, sends_blocks_);
   }
   const bool is_news = !std::exchange(agents_[process.agent.worker].shares_files, ready.shares_files).has_value();
-  process.shares_files = ready.shares_files;
+  process.shares_files = ready.shares_files || process.holder;
   process.state = Process::State::idle;
   process.since = std::chrono::steady_clock::now();
-  if (!ready.shares_files && !sends_blocks_)
+  if (!process.shares_files && !sends_blocks_)
     remove(id);
   else if (const auto events = events_.lock())
     process.holder ? events->joined_at(id, *process.holder) : events->joined(id, ready.shares_files);
