@@ -47,7 +47,7 @@ const types::Type* row_type_of_empty(Slot list) {
 }
 
 Slot empty_table_like(Heap& heap, Slot list) {
-  if (is_packed(list)) return table_of(list).make_list(heap, 0, 0);
+  if (is_packed(list)) return first_rows_of(list).make_list(heap, 0, 0);
   const bool is_empty = list_count(list) == 0;
   const types::Type* const row = is_empty ? row_type_of_empty(list) : record_like(held(list_at(list, 0)));
   const Root schema(heap, schema_of(is_empty ? columns_mark(list) : list_at(list, 0)));

@@ -143,7 +143,7 @@ bool op_list_slice(Fibril& f, const Type* type, const Slot* window, Slot* result
   bool refs = object(window[0])->header & flag_ref_items;
   auto length = static_cast<std::size_t>(to - from);
   if (is_packed(window[0]) && length > 0) {
-    *result = list_of_table(f.heap, table_of(window[0]).slice(static_cast<std::size_t>(from), length), {window});
+    *result = list_of_table(f.heap, rows_of(window[0], static_cast<std::size_t>(from), length), {window});
     return true;
   }
   if (const Slot view = view_list(f.heap, type, window[0], static_cast<std::size_t>(from), length)) {

@@ -40,7 +40,7 @@ Slot own(Heap& heap, Slot container) {
   if (!object(container)->shared()) return container;
   if (is_packed_list(container)) {
     const Root packed(heap, container);
-    return table_of(container).make_list(heap);
+    return rows_of(container).make_list(heap);
   }
   note_copy_before_change(heap, container);
   if (!is_frozen(object(container)->header)) share_items(container);

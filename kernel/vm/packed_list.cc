@@ -49,7 +49,8 @@ Slot make_list_with_tokens(Heap& heap, ColumnTable table, PartSizes uncounted,
   Root list(heap, make_list(heap, true, 1 + uncounted.size()));
   list_append(heap, list, make_table_token(heap, std::make_shared<const ColumnTable>(std::move(table)), own_bytes));
   for (const Slot* source : sources)
-    for (std::size_t i = 1; is_packed(*source) && i < object(as<List>(*source)->items)->high(); ++i)
+    for (std::size_t i = 1;
+         is_packed(*source) && !distant_rows_of(*source) && i < object(as<List>(*source)->items)->high(); ++i)
       if (uncounted.erase(table_part_in(list_at(*source, i)).part) > 0) list_append(heap, list, list_at(*source, i));
   for (const auto& [part, bytes] : uncounted) list_append(heap, list, make_table_token(heap, part, bytes));
   list.as<List>()->header |= flag_wide | flag_shared;
@@ -59,7 +60,7 @@ Slot make_list_with_tokens(Heap& heap, ColumnTable table, PartSizes uncounted,
 
 // A frozen list cannot be changed, so the rows are not kept in the list itself.
 Memo& memo_of_rows(Fibril& fibril, Slot packed) {
-  Memo& memo = Memos::of(fibril).at(nullptr, reinterpret_cast<std::uintptr_t>(&table_of(packed)));
+  Memo& memo = Memos::of(fibril).at(nullptr, reinterpret_cast<std::uintptr_t>(&first_rows_of(packed)));
   const MemoInput serial{types::basic(types::TypeKind::int_), table_part_in(list_at(packed, 0)).serial};
   if (!memo.is_for({&serial, 1})) memo.begin({&serial, 1});
   return memo;
@@ -70,6 +71,7 @@ Memo& memo_of_rows(Fibril& fibril, Slot packed) {
 bool stays_packed(NativeCall& call) {
   constexpr std::size_t passes_max = 3;
   if (!is_packed(call.args[0])) return false;
+  if (distant_rows_of(call.args[0])) return true;  // Its rows need not fit in memory.
   Memo& memo = memo_of_rows(call.fibril, call.args[0]);
   if (!memo.use_result() && memo.add_computations(1) <= passes_max * list_count(call.args[0])) return true;
   call.args[0] = unpacked(call.fibril, call.args[0]);
@@ -87,6 +89,7 @@ NativeStatus item_of_list(NativeCall& call) {
   const std::size_t count = list_count(call.args[0]);
   const Slot at = static_cast<std::int64_t>(call.args[1]) < 0 ? call.args[1] + count : call.args[1];
   if (at >= count) return raise_index(call.fibril, call.args[0], call.args[1]), NativeStatus::raised;
+  if (distant_rows_of(call.args[0])) return done(call, rows_of(call.args[0], at, 1).make_item(call.heap, 0));
   return done(call, stays_packed(call) ? table_of(call.args[0]).make_item(call.heap, at) : list_at(call.args[0], at));
 }
 std::int64_t fast_item_of_list(Stepper&, Slot& result, Slot list, Slot at, Slot) noexcept {
@@ -94,23 +97,25 @@ std::int64_t fast_item_of_list(Stepper&, Slot& result, Slot list, Slot at, Slot)
 }
 
 // A reader may stop early, so the first parts are short.
-std::size_t rows_of_part(const ColumnTable& table, std::size_t first) {
+std::size_t rows_of_part(Slot packed, std::size_t first) {
   constexpr std::size_t cells_max = 8192;
-  return std::min({table.row_count - first, 4 * first + 1, table_block_rows, cells_max / table.columns.size() + 1});
+  const ColumnTable& table = first_rows_of(packed);
+  const std::size_t end = first < table.row_count ? table.row_count : list_count(packed);
+  return std::min({end - first, 4 * first + 1, table_block_rows, cells_max / table.columns.size() + 1});
 }
 
 // The cells of the other fields are None.
-Slot make_sparse_part(Heap& heap, const ColumnTable& table, std::size_t first, std::size_t count,
-                      std::uint64_t wanted) {
-  if (wanted == code::all_field_bits || !table.has_names()) return table.make_list(heap, first, count, 1);
+Slot make_sparse_part(Heap& heap, Slot packed, std::size_t first, std::size_t count, std::uint64_t wanted) {
+  if (wanted == code::all_field_bits || !first_rows_of(packed).has_names())
+    return rows_of(packed, first, count).make_list(heap, 0, count, 1);
+  const types::Type& type = *first_rows_of(packed).row_type;
   std::vector<std::uint32_t> fields;
-  for (std::uint32_t i = 0; i < table.columns.size(); ++i)
-    if ((code::field_bit(table.row_type->names[i]) & wanted) != 0 ||
-        table.row_type->args[i]->kind != types::TypeKind::any)
+  for (std::uint32_t i = 0; i < type.args.size(); ++i)
+    if ((code::field_bit(type.names[i]) & wanted) != 0 || type.args[i]->kind != types::TypeKind::any)
       fields.push_back(i);
+  const ColumnTable table = rows_of(packed, first, count, fields);
   Root part(heap, make_list(heap, true, count + 1));
-  for (std::size_t row = first; row < first + count; ++row)
-    list_append(heap, part, table.make_sparse_row(heap, row, fields));
+  for (std::size_t row = 0; row < count; ++row) list_append(heap, part, table.make_sparse_row(heap, row, fields));
   return part.get();
 }
 
@@ -118,10 +123,10 @@ Slot make_sparse_part(Heap& heap, const ColumnTable& table, std::size_t first, s
 NativeStatus part_for_loop(NativeCall& call) {
   const std::size_t first = std::min(call.args[1], list_count(call.args[0])), left = list_count(call.args[0]) - first;
   if (first == 0 ? stays_packed(call) : is_packed(call.args[0]) && left > 0) {
-    const std::size_t count = rows_of_part(table_of(call.args[0]), first);
+    const std::size_t count = rows_of_part(call.args[0], first);
     memo_of_rows(call.fibril, call.args[0]).add_computations(count);
     Memos::of(call.fibril).looped_rows += count;
-    const Slot part = make_sparse_part(call.heap, table_of(call.args[0]), first, count, call.args[2]);
+    const Slot part = make_sparse_part(call.heap, call.args[0], first, count, call.args[2]);
     items_of(part)[count] = call.args[0];
     return done(call, part);
   }
@@ -137,11 +142,13 @@ std::int64_t fast_part_for_loop(Stepper&, Slot& result, Slot list, Slot first, S
 }
 
 Slot list_is_packed(Slot list, Slot) { return is_packed(list); }
+Slot list_is_distant(Slot list, Slot) { return distant_rows_of(list) != nullptr; }
 
 constexpr NativeEntry packed_list_entries[] = {{"list.unpack", unpack_list, 0, 0, for_all_types<fast_unpack_list>},
                                                {"list.item", item_of_list, 0, 0, for_all_types<fast_item_of_list>},
                                                {"list.part", part_for_loop, 0, 0, for_all_types<fast_part_for_loop>},
-                                               quick_entry<list_is_packed>("list.isPacked")};
+                                               quick_entry<list_is_packed>("list.isPacked"),
+                                               quick_entry<list_is_distant>("list.isDistant")};
 
 }  // namespace
 
@@ -149,6 +156,30 @@ extern const NativeTable packed_list_natives;
 const NativeTable packed_list_natives(packed_list_entries);
 
 const ColumnTable& table_of(Slot packed) {
+  ENSURE(!distant_rows_of(packed), list_count(packed));
+  return first_rows_of(packed);
+}
+
+DistantRows* distant_rows_of(Slot any_object) {
+  if (!is_packed_list(any_object) || object(list_at(any_object, 1))->kind() != ObjectKind::handle) return nullptr;
+  return dynamic_cast<DistantRows*>(as<Handle>(list_at(any_object, 1))->object);
+}
+
+Slot make_distant_list(Heap& heap, ColumnTable first_rows, std::size_t count, const Root& handle) {
+  const Slot list = make_packed_part(heap, std::move(first_rows), 0);
+  items_of(list)[1] = handle.get();
+  as<List>(list)->count = count;
+  return list;
+}
+
+ColumnTable rows_of(Slot packed, std::size_t first, std::size_t count, std::span<const std::uint32_t> fields) {
+  const ColumnTable& here = first_rows_of(packed);
+  if (count == 0) first = 0;
+  return first + count <= here.row_count ? here.slice(first, count)
+                                         : distant_rows_of(packed)->fetch(first, count, fields);
+}
+
+const ColumnTable& first_rows_of(Slot packed) {
   ENSURE(is_packed(packed), list_count(packed));
   return *static_cast<const ColumnTable*>(table_part_in(list_at(packed, 0)).part.get());
 }
@@ -183,7 +214,7 @@ Slot unpacked(Fibril& fibril, Slot list) {
   Memo& memo = memo_of_rows(fibril, list);
   if (const Slot known = memo.use_result()) return known;
   const Root packed(fibril.heap, list);
-  const Slot rows = table_of(list).make_list(fibril.heap);
+  const Slot rows = rows_of(list).make_list(fibril.heap);
   Memos::of(fibril).unpacked_rows += list_count(rows);
   share(rows);
   memo.keep(rows, false);
@@ -204,14 +235,14 @@ Slot ListItems::at(std::size_t index) {
   if (!is_packed(list_)) return list_at(list_, index);
   if (!part_ || index - first_ >= list_count(part_)) {
     first_ = index;
-    part_ = table_of(list_).make_list(own_heap(), index, rows_of_part(table_of(list_), index));
+    part_ = rows_of(list_, index, rows_of_part(list_, index)).make_list(own_heap());
   }
   return list_at(part_, index - first_);
 }
 
 Slot ListItems::all() {
   part_ = 0;
-  return is_packed(list_) ? table_of(list_).make_list(own_heap()) : list_;
+  return is_packed(list_) ? rows_of(list_).make_list(own_heap()) : list_;
 }
 
 }  // namespace m31::vm

@@ -4,6 +4,9 @@
 // table and one for each large part of that. Their bytes must not be read. They keep the table alive, and make its
 // memory count for the heap.
 //
+// A distant list is a packed list whose rows are on agents. Its own table only has the first of them, and the second
+// slot of its array has the handle of its DistantRows.
+//
 // Only variables, parameters, captures and results hold a packed list. The code generator unpacks it before any other
 // use (kernel/code/packed_uses.h).
 #pragma once
@@ -20,7 +23,25 @@ inline bool is_packed(Slot list) { return (object(list)->header & flag_wide) != 
 inline bool is_packed_list(Slot any_object) {
   return any_object && object(any_object)->kind() == ObjectKind::list && is_packed(any_object);
 }
-const ColumnTable& table_of(Slot packed);  // It does not move, and lives as long as the list.
+// These do not move, and live as long as the list. The first REQUIRES that it is not distant.
+const ColumnTable& table_of(Slot packed);
+const ColumnTable& first_rows_of(Slot packed);
+
+// Thread: any.
+class DistantRows {
+ public:
+  // Only the columns of these fields may be used, or all if there are none. It blocks, and may throw RowsLost.
+  virtual ColumnTable fetch(std::size_t first, std::size_t count, std::span<const std::uint32_t> fields) = 0;
+
+ protected:
+  ~DistantRows() = default;
+};
+DistantRows* distant_rows_of(Slot any_object);  // It may return null.
+// `handle` is a root. May collect.
+Slot make_distant_list(Heap& heap, ColumnTable first_rows, std::size_t count, const Root& handle);
+// These fetch the rows if they are distant.
+ColumnTable rows_of(Slot packed, std::size_t first, std::size_t count, std::span<const std::uint32_t> fields = {});
+inline ColumnTable rows_of(Slot packed) { return rows_of(packed, 0, list_count(packed)); }
 
 // A table with fewer rows is an ordinary list. M31_PACKED_ROWS sets this for tests.
 std::size_t packed_rows_min();

@@ -176,7 +176,7 @@ struct SavedFrame {
 
 // What only the native word that made it can read counts as a stream, too.
 bool is_of_stream(Object* o) {
-  if (o->kind() == ObjectKind::array || o->kind() == ObjectKind::raw) return true;
+  if (o->kind() == ObjectKind::array || o->kind() == ObjectKind::raw || distant_rows_of(slot_of(o))) return true;
   return o->kind() == ObjectKind::handle && static_cast<Handle*>(o)->object->role() == static_cast<std::uint8_t>(HandleRole::stream);
 }
 

@@ -183,7 +183,7 @@ NativeStatus contains(NativeCall& call) {
 NativeStatus copied(NativeCall& call, std::size_t first, std::size_t count, bool backwards) {
   if (count == 0 && call.types[0]->args[0]->kind == types::TypeKind::any) return done(call, vm::empty_table_like(call.heap, call.args[0]));
   if (vm::is_packed_list(call.args[0])) {
-    const vm::ColumnTable part = vm::table_of(call.args[0]).slice(first, count);
+    const vm::ColumnTable part = vm::rows_of(call.args[0], first, count);
     vm::RowNumbers rows(backwards ? count : 0);
     for (std::size_t i = 0; i < rows.size(); ++i) rows[i] = static_cast<std::uint32_t>(count - 1 - i);
     return done(call, vm::list_of_table(call.heap, backwards ? part.select(std::move(rows)) : part, {call.args}));

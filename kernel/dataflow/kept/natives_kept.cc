@@ -2,6 +2,7 @@
 // list for some input leave it to the function for ordinary lists.
 #include <set>
 
+#include "kernel/dataflow/kept/local_table.h"
 #include "kernel/dataflow/kept/table_packer.h"
 #include "kernel/dataflow/kept/typed_column.h"
 #include "kernel/formats/segments/table_scan.h"
@@ -16,7 +17,7 @@ using vm::ColumnTable;
 
 // A list that was packed a moment ago is not any more if its fibril has been serialised since.
 const ColumnTable* named_table_in(Slot list) {
-  return vm::is_packed(list) && vm::table_of(list).has_names() ? &vm::table_of(list) : nullptr;
+  return vm::is_packed(list) && vm::first_rows_of(list).has_names() ? &vm::first_rows_of(list) : nullptr;
 }
 NativeStatus declined(NativeCall& call) { return done(call, vm::make_list(call.heap, true, 0)); }
 NativeStatus refuse_rows(NativeCall& call) {
@@ -56,11 +57,30 @@ NativeStatus count_as_derived(NativeCall& call) {
   return vm::is_packed(call.args[1]) ? derived_from_first(call, vm::table_of(call.args[1])) : done(call, call.args[1]);
 }
 
+// The rows are fetched in their stored order, and only the selected ones are kept.
+ColumnTable fetch_selected(const NativeCall& call, vm::RowNumbers rows) {
+  std::vector<std::uint32_t> sorted(rows.begin(), rows.end());
+  std::ranges::sort(sorted, [](auto a, auto b) { return cancellable_work(sizeof a), a < b; });
+  TablePacker packer(call.types[0]->args[0], false);
+  for (auto next = sorted.begin(); next != sorted.end();) {
+    const std::uint32_t first = *next;
+    vm::RowNumbers near;
+    while (next != sorted.end() && *next - first < vm::table_block_rows) near.push_back(*next++ - first);
+    packer.add(vm::rows_of(call.args[0], first, next[-1] - first + 1).select(std::move(near)));
+    cancellation_point(packer.bytes());
+  }
+  for (std::uint32_t& row : rows)
+    cancellable_work(sizeof(vm::Box)), row = std::ranges::lower_bound(sorted, row) - sorted.begin();
+  return std::move(packer).finish().select(std::move(rows));
+}
+
 // args: a packed list, the numbers of some rows.
 NativeStatus select_rows(NativeCall& call) {
   if (!vm::is_packed(call.args[0])) return refuse_rows(call);
-  const ColumnTable& table = vm::table_of(call.args[0]);
-  return derived_from_first(call, table.select(row_numbers_in(call.args[1], table.row_count)));
+  vm::RowNumbers rows = row_numbers_in(call.args[1], vm::list_count(call.args[0]));
+  return derived_from_first(call, vm::distant_rows_of(call.args[0]) && !rows.empty()
+                                      ? fetch_selected(call, std::move(rows))
+                                      : vm::first_rows_of(call.args[0]).select(std::move(rows)));
 }
 
 NativeStatus names_of_columns(NativeCall& call) {
@@ -73,8 +93,12 @@ NativeStatus names_of_columns(NativeCall& call) {
 
 // args: a list of records that can be packed, the name of one of their fields.
 NativeStatus cells_of_column(NativeCall& call) {
-  const std::optional<ColumnTable> table = table_for(call.types[0]->args[0], call.args[0]);
+  const bool is_distant = vm::distant_rows_of(call.args[0]) != nullptr;
+  std::optional<ColumnTable> table =
+      is_distant ? vm::first_rows_of(call.args[0]) : table_for(call.types[0]->args[0], call.args[0]);
   const int field = table && table->has_names() ? types::field_index(table->row_type, vm::text_of(call.args[1])) : -1;
+  if (is_distant && field >= 0)
+    table = vm::rows_of(call.args[0], 0, vm::list_count(call.args[0]), std::array{static_cast<std::uint32_t>(field)});
   return !table || field < 0 ? refuse_rows(call) : derived_from_first(call, table->only_column(field));
 }
 
@@ -173,11 +197,16 @@ NativeStatus box_as_it_is(NativeCall& call) {
   return done(call, vm::boxed_part(call.heap, call.types[0], call.args[0]));
 }
 
-constexpr vm::NativeEntry kept_entries[] = {{"kept.scan", scan_table},        {"kept.derived", count_as_derived, 0b10},
-                                            {"kept.select", select_rows},     {"kept.names", names_of_columns},
-                                            {"kept.column", cells_of_column}, {"kept.withColumns", replace_columns},
-                                            {"kept.reshape", reshape_table},  {"kept.typed", type_table},
-                                            {"kept.join", join_tables},       {"kept.box", box_as_it_is}};
+constexpr vm::NativeEntry kept_entries[] = {{"kept.scan", scan_table},
+                                            {"kept.derived", count_as_derived, 0b10},
+                                            {"kept.select", select_rows},
+                                            {"kept.names", names_of_columns},
+                                            {"kept.column", cells_of_column},
+                                            {"kept.withColumns", with_local_table<replace_columns>},
+                                            {"kept.reshape", with_local_table<reshape_table>},
+                                            {"kept.typed", with_local_table<type_table>},
+                                            {"kept.join", with_local_table<join_tables>},
+                                            {"kept.box", box_as_it_is}};
 
 }  // namespace
 }  // namespace m31::words

@@ -7,6 +7,7 @@
 #include <ranges>
 
 #include "kernel/code/typed/cell_words.h"
+#include "kernel/dataflow/kept/local_table.h"
 #include "kernel/dataflow/sorting/order_warnings.h"
 #include "kernel/dataflow/sorting/radix_order.h"
 #include "kernel/vm/packed_list.h"
@@ -292,8 +293,9 @@ NativeStatus extremes_of_keys(NativeCall& call) {
 }
 
 constexpr vm::NativeEntry kept_key_entries[] = {
-    {"kept.order", order_of_keys},      {"kept.numberKeys", number_keys, 0, 0b10}, {"kept.completeRows", complete_rows},
-    {"kept.numbers", numbers_of_cells}, {"kept.profile", profile_cells},           {"kept.extremes", extremes_of_keys}};
+    {"kept.order", with_local_table<order_of_keys>},        {"kept.numberKeys", with_local_table<number_keys>, 0, 0b10},
+    {"kept.completeRows", with_local_table<complete_rows>}, {"kept.numbers", with_local_table<numbers_of_cells>},
+    {"kept.profile", with_local_table<profile_cells>},      {"kept.extremes", with_local_table<extremes_of_keys>}};
 
 }  // namespace
 }  // namespace m31::words

@@ -83,7 +83,7 @@ vm::ColumnTable TablePacker::finish() && {
 }
 
 std::optional<vm::ColumnTable> table_for(const types::Type* item, vm::Slot list) {
-  if (vm::is_packed(list)) return vm::table_of(list);
+  if (vm::is_packed(list)) return vm::rows_of(list);
   TablePacker packer(item, false);
   for (std::size_t i = 0; i < vm::list_count(list); ++i)
     if (!packer.add(vm::list_at(list, i))) return std::nullopt;

@@ -72,8 +72,8 @@ NativeStatus split_packed_rows(NativeCall& call, const vm::ColumnTable& packed) 
 
 // args: the rows, the word that asks.
 NativeStatus split_rows(NativeCall& call) {
-  if (vm::is_packed(call.args[0]) && vm::table_of(call.args[0]).has_names())
-    return split_packed_rows(call, vm::table_of(call.args[0]));
+  if (vm::is_packed(call.args[0]) && vm::first_rows_of(call.args[0]).has_names())
+    return split_packed_rows(call, vm::rows_of(call.args[0]));
   call.args[0] = vm::unpacked(call.fibril, call.args[0]);
   if (const Type* const type = common_row_type(call.types[0]->args[0], call.args[0]))
     return split_like_rows(call, type);

@@ -6,6 +6,7 @@
 #include "kernel/checker/numbered_results.h"
 #include "kernel/data/width.h"
 #include "kernel/vm/look.h"
+#include "kernel/vm/packed_list.h"
 
 namespace m31::runtime {
 
@@ -23,6 +24,8 @@ std::string listed(std::string_view text) {
 
 void KeptResults::add(std::string_view name, vm::KeptValue::Ptr value, std::string_view code) {
   std::erase_if(results_, [&](const Result& each) {
+    // A table on agents should be freed with its variable.
+    if (each.value->type()->is_ref && vm::distant_rows_of(each.value->slot())) return true;
     return each.name == name || types::result_number(each.name) + types::result_cells_max <= types::result_number(name);
   });
   if (!value) return;

@@ -48,6 +48,7 @@
 #include "runtime/sessions/session/root_driver.h"
 #include "runtime/sessions/session/store_definitions.h"
 #include "runtime/sessions/session/watchable.h"
+#include "kernel/vm/rows_lost.h"
 
 namespace m31::runtime {
 
@@ -481,6 +482,10 @@ Outcome SessionImplementation::finish_cell(const types::Checked& checked, const 
         has_last = value->kind != data::DatumKind::none;
       } catch (const std::bad_alloc&) {
         last = lacks_memory("to show the value");
+        has_last = true;
+        outcome = Outcome::failed;
+      } catch (const vm::RowsLost& lost) {
+        last = {.kind = Event::Kind::error, .text = std::string("error: IoError: ") + lost.what() + "\n", .ok = false};
         has_last = true;
         outcome = Outcome::failed;
       }
