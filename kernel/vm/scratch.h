@@ -16,6 +16,7 @@
 
 namespace m31::vm {
 
+class ChunkSource;
 class Fibril;
 
 // Thread: any. All functions but the first wait for the disk, so a fibril leaves them to jobs.
@@ -49,6 +50,8 @@ class Scratch : public virtual ScratchFile {
   virtual void show_progress(Fibril& fibril, std::string_view activity, std::uint64_t done_bytes,
                              std::uint64_t total_bytes) = 0;
   std::shared_ptr<const StageFigures> stage;  // It is null unless the borrower has left its work to an exchange.
+  // From now on, `top` lists that stage as a persisted table, in place of the source that it has been read from.
+  virtual void show_as_kept(Fibril&, const ChunkSource&) {}
 
   // ---- on any thread
   virtual void submit(std::function<void()> job) = 0;

@@ -3,6 +3,8 @@
 
 #include <atomic>
 #include <cstdint>
+#include <map>
+#include <mutex>
 #include <string>
 #include <string_view>
 
@@ -13,6 +15,10 @@ struct StageFigures {
   std::atomic<std::uint64_t> agents{0}, bytes{0};
   std::atomic<std::uint64_t> direct_bytes{0}, relayed_bytes{0};  // These went between two depots.
   std::atomic<std::uint64_t> parcels{0}, repeated_parcels{0};
+  // These are about a persisted table. The name of the shell's own machine is empty.
+  std::atomic<std::uint64_t> kept_rows{0};
+  mutable std::mutex mutex;  // It guards the next one.
+  std::map<std::string, std::uint64_t> kept_bytes;
 
   std::string text() const;
 };

@@ -58,7 +58,8 @@ SPLIT_ROLES = ("reader", "text_stage", "lazy_stage", "adds_columns",
                "mergeable", "carries", "sieve")
 # These have a form for streams, but no role.
 WITHOUT_ROLE = {
-    "they hold all items": "join list table timeline toCsv toJson toTsv",
+    "they hold all items":
+        "join list persist table timeline toCsv toJson toTsv",
     "they have effects": "gather import parallel progress sh stderr",
     "they sort on disk by themselves": "median quantile",
     "they carry a state that cannot be merged": "countRuns cumulative product",

@@ -5,6 +5,7 @@
 
 #include "kernel/code/flows/flow_joins.h"
 #include "kernel/code/flows/flow_roles.h"
+#include "kernel/code/flows/mapper_places.h"
 
 namespace m31::code {
 namespace {
@@ -144,11 +145,11 @@ class FlowLoop {
       : build_(build), flow_(build.add_local(head)), head_(head) {}
 
   std::uint32_t local() const { return flow_; }
-  const Expr* begin(const Expr* head, bool gives_items, const FlowJoins& joins, bool is_copy = false) const {
-    return build_.set(
-        flow_,
-        joins.unless_late(
-            build_.native("flow.begin", head_, {head, build_.boolean(gives_items), build_.boolean(is_copy)}), *head));
+  const Expr* begin(const Expr* head, bool gives_items, const FlowJoins& joins, MapperPlaces places = {}) const {
+    return build_.set(flow_, joins.unless_late(build_.native("flow.begin", head_,
+                                                             {head, build_.boolean(gives_items),
+                                                              build_.integer(std::to_underlying(places))}),
+                                               *head));
   }
   const Expr* call(std::string_view name, const types::Type* type, Kids more = {}) const {
     more.insert(more.begin(), build_.read(flow_));
@@ -215,8 +216,14 @@ class EndRewriter {
       before = substituted(arena_, function_, *before, with_head);
     const bool collects = has_role(function_.name, Role::collects);
     const bool gives_items = collects || has_role(function_.name, Role::shows_items);
-    at[-1] =
-        build.block({flow.begin(parameter(build, 0), gives_items, joins, collects && chain_.middle.empty()), rest});
+    if (has_role(function_.name, Role::persists)) {
+      // The statement before its loop needs the flow.
+      at[-2] = build.block({flow.begin(parameter(build, 0), true, joins, MapperPlaces::agents), with_flow(*at[-2])});
+      at[-1] = rest;
+    } else {
+      const auto places = collects && chain_.middle.empty() ? MapperPlaces::here : MapperPlaces::anywhere;
+      at[-1] = build.block({flow.begin(parameter(build, 0), gives_items, joins, places), rest});
+    }
     statements.erase(at);
     return build.make(Op::block, function_.body->type, statements);
   }

@@ -27,6 +27,7 @@ enum class Role : std::uint32_t {
   carries = 1 << 16,         // It is a stage whose state can pass from split to split (carrying_stages.h).
   in_order = 1 << 17,        // It is a further stage that returns the same items for a stream as for a list.
   collects = 1 << 18,        // It is an end whose parts are the items themselves.
+  persists = 1 << 19,        // It leaves those on agents.
 };
 
 struct FlowRoles {
@@ -89,6 +90,7 @@ inline constexpr FlowRoles flow_roles[] = {
     with_roles("zip", Role::stops_early),
 
     with_roles("_collected", Role::collects),
+    with_roles("_persisted", Role::collects, Role::persists),
 
     with_roles("_previewed", Role::shows_items),
     with_roles("_printAnyTable", Role::shows_items),

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "kernel/dataflow/kept/local_table.h"
+#include "kernel/dataflow/kept/persisted_table.h"
 #include "kernel/dataflow/kept/table_packer.h"
 #include "kernel/dataflow/kept/typed_column.h"
 #include "kernel/formats/segments/table_scan.h"
@@ -48,6 +49,8 @@ vm::RowNumbers row_numbers_in(Slot list, std::size_t limit) {
 
 NativeStatus scan_table(NativeCall& call) {
   if (!vm::is_packed(call.args[0])) return refuse_rows(call);
+  if (vm::DistantRows* const distant = vm::distant_rows_of(call.args[0]))
+    return done(call, vm::make_handle(call.heap, static_cast<PersistedTable*>(distant)->scan()));
   const bool can_be_split = call.fibril.host && call.fibril.host->may_pack(call.fibril);
   return done(call, vm::make_handle(call.heap, TableScan::open(vm::table_of(call.args[0]), can_be_split)));
 }
@@ -198,6 +201,7 @@ NativeStatus box_as_it_is(NativeCall& call) {
 }
 
 constexpr vm::NativeEntry kept_entries[] = {{"kept.scan", scan_table},
+                                            {"kept.scanDistant", scan_table},
                                             {"kept.derived", count_as_derived, 0b10},
                                             {"kept.select", select_rows},
                                             {"kept.names", names_of_columns},

@@ -3,6 +3,7 @@
 #include <bit>
 #include <cmath>
 
+#include "kernel/dataflow/kept/persisted_table.h"
 #include "kernel/dataflow/kept/table_packer.h"
 #include "kernel/dataflow/splits/mapper.h"
 #include "kernel/formats/csv/table_stream.h"
@@ -21,6 +22,9 @@ struct Packer final : NativeObject {
   TablePacker table;
   const bool unites_files;
   Counted<TableStream> reader;  // It learns the line of each row, for the messages of `typed`.
+  // If there is one, the rows move on to it, and the ordinary list gets the items that cannot be packed.
+  Counted<PersistedTable> persisted;
+  bool has_loose_items = false, makes_segment = false;
 };
 
 Packer* packer_in(Slot list) {
@@ -55,7 +59,7 @@ class Collection {
 
   template <class Item>
   void add(Item item) {
-    if (packer_ && packer_->table.add(item())) return;
+    if (packer_ && !packer_->has_loose_items && packer_->table.add(item())) return send_rows(segment_bytes);
     stop_packing();
     vm::Root list(call_.heap, call_.args[0] = vm::own(call_.heap, call_.args[0]));
     vm::list_append(call_.heap, list, item());
@@ -63,12 +67,26 @@ class Collection {
   }
 
   void stop_packing() {
-    if (!packer_) return;
-    call_.args[0] = std::move(std::exchange(packer_, nullptr)->table).finish().make_list(call_.heap);
+    if (!packer_ || std::exchange(packer_->has_loose_items, true)) return;
+    call_.args[0] = take_table().make_list(call_.heap);
+    if (packer_->persisted) return vm::warn(call_.fibril, rows_stay_in_shell);
+    packer_ = nullptr;
     call_.args[1] = vm::make_list(call_.heap, true, 0);
   }
 
+  bool is_persisted() const { return packer_ && packer_->persisted && packer_->persisted->has_begun(); }
+  void send_rows(std::size_t bytes_min) {
+    if (!is_persisted() || packer_->table.bytes() < bytes_min) return;
+    const std::size_t segments = 1 + packer_->table.bytes() / segment_bytes / 2;
+    const vm::ColumnTable table = take_table();
+    for (std::size_t first = 0, rows = table.row_count / segments + 1; first < table.row_count; first += rows)
+      packer_->persisted->add(part_of_table(table.slice(first, std::min(rows, table.row_count - first))), 0);
+  }
+  static constexpr std::size_t segment_bytes = std::size_t{4} << 20;
+
  private:
+  vm::ColumnTable take_table() { return std::exchange(packer_->table, {call_.types[0]->args[0], false}).finish(); }
+
   NativeCall& call_;
   Packer* packer_;
 };
@@ -103,12 +121,13 @@ NativeStatus collect_part(NativeCall& call) {
   Collection items(call);
   if (items.packer() && items.packer()->reader)
     items.packer()->reader->note_mapped_places(items.packer()->table.count());
-  if (!vm::is_packed(call.args[2]) || !items.start_packing() ||
+  if (!vm::is_packed(call.args[2]) || !items.start_packing() || items.packer()->has_loose_items ||
       !items.packer()->table.add(vm::table_of(call.args[2]))) {
     if (vm::is_packed(call.args[2])) call.args[2] = vm::table_of(call.args[2]).make_list(call.heap);
     for (std::size_t i = 0; i < vm::list_count(call.args[2]); ++i)
       items.add([&] { return vm::list_at(call.args[2], i); });
   }
+  items.send_rows(Collection::segment_bytes);
   if (items.packer() && items.packer()->table.bytes() > vm::room_bytes(call.heap))
     vm::collect(call.heap), cancellation_point(items.packer()->table.bytes());
   return done(call, 0);
@@ -119,16 +138,49 @@ NativeStatus collect_part(NativeCall& call) {
 NativeStatus finish_collection(NativeCall& call) {
   Packer* const packer = packer_in(call.args[1]);
   if (!packer) return done(call, call.args[0]);
+  if (Collection items(call); items.is_persisted()) {
+    items.send_rows(0);
+    vm::collect_before_next_call(call.fibril);  // The depots of earlier tables end with their last handles.
+    return done(call, packer->persisted->finish(call));
+  }
+  if (packer->has_loose_items) return done(call, call.args[0]);
   // A file without rows has columns too.
   if (const types::Type* const last = packer->reader ? packer->reader->row_type() : nullptr;
       last && !last->names.empty())
     packer->table.expect_type(last);
   const std::size_t new_bytes = packer->table.bytes();
   vm::ColumnTable table = std::move(packer->table).finish();
+  if (packer->makes_segment) {
+    packer->mapper->leave_parcel(part_of_table(table), true);
+    return done(call, call.args[0]);
+  }
   if (table.row_count > 0 && call.args[2])
     return done(call, vm::make_packed_part(call.heap, std::move(table), new_bytes));
   return done(call, table.row_count > 0 && packer->unites_files ? vm::make_packed_list(call.heap, std::move(table))
                                                                 : vm::list_of_table(call.heap, std::move(table)));
+}
+
+// args: an empty list for the items, and the flow. Returns the list of the packer, if the rows can stay on agents.
+NativeStatus persisting_packer(NativeCall& call) {
+  auto* const run = native_object<FlowRun>(call.args[1]);
+  Counted<Packer> packer(new Packer(call.fibril, call.types[0]->args[0], false));
+  packer->makes_segment = native_object<Mapper>(call.args[1]) && packer->mapper->is_asked_for_records();
+  if (run && run->stays_on_agents()) {
+    packer->persisted.reset(new PersistedTable(call.types[0]->args[0]));
+    run->offer_exchange(
+        std::bind_front(&PersistedTable::begin_exchange, std::shared_ptr(retained(*packer->persisted))));
+  }
+  const bool is_needed = packer->makes_segment || packer->persisted;
+  return done(call, is_needed ? list_with(call.heap, std::move(packer)) : vm::make_list(call.heap, true, 0));
+}
+
+// The third argument is the flow, whose mapper may have made a segment.
+NativeStatus collect_segment(NativeCall& call) {
+  if (Collection items(call); items.is_persisted()) {
+    items.send_rows(0);
+    items.packer()->persisted->add(native_object<FlowRun>(call.args[2])->part_aside(), vm::list_count(call.args[0]));
+  }
+  return done(call, 0);
 }
 
 // ---- A typed loop adds the rows of a block column by column (kernel/code/typed/row_operators.cc).
@@ -251,6 +303,8 @@ NativeStatus pack_block(NativeCall& call) {
 }
 
 constexpr vm::NativeEntry packing_entries[] = {{"kept.start", first_packer},
+                                               {"kept.startPersisting", persisting_packer},
+                                               {"kept.addSegment", collect_segment},
                                                {"kept.add", collect_item, 0b100, 0b11},
                                                {"kept.addPart", collect_part, 0b100, 0b11},
                                                {"kept.finish", finish_collection, 1},

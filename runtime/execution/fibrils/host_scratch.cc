@@ -3,6 +3,7 @@
 #include <cstdlib>
 #include <semaphore>
 
+#include "kernel/vm/column_source.h"
 #include "kernel/vm/scratch.h"
 #include "runtime/drivers/saving/save_context.h"
 #include "runtime/drivers/scratch_file.h"
@@ -86,6 +87,15 @@ class LentScratch final : public vm::Scratch, public UnnamedScratchFile {
     }
     progress_->done = done_bytes;
     progress_->has_ended = done_bytes == total_bytes;
+  }
+
+  // It never begins, so the progress bar ignores it.
+  void show_as_kept(vm::Fibril& fibril, const vm::ChunkSource& source) override {
+    dynamic_cast<const FlowSource&>(vm::files_behind(source)).flow()->has_ended = true;
+    progress_ = std::make_shared<Flow>();
+    progress_->stage = stage;
+    const AttachedSection attached;
+    record_of(fibril).part->session->watch(progress_);
   }
 
   void submit(std::function<void()> job) override {

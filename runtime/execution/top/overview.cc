@@ -91,6 +91,27 @@ void add_flows(SessionState& session, Page& page) {
   if (!stages.rows.empty()) page.tables.push_back(std::move(stages));
 }
 
+void add_persisted_tables(SessionState& session, Page& page) {
+  Constellation* const agents = session.node->constellation();
+  if (!agents) return;
+  const std::vector<Constellation::Working> working = agents->working(nullptr);
+  Table table{{{"persisted table"}, {"kept on"}, {"size", true}}};
+  const std::lock_guard lock(session.flows_mutex);
+  for (const std::weak_ptr<Flow>& each : session.flows) {
+    const std::shared_ptr<Flow> flow = each.lock();
+    if (!flow || !flow->stage || flow->stage->kept_rows == 0) continue;
+    const std::lock_guard figures(flow->stage->mutex);
+    for (const auto& [agent, bytes] : flow->stage->kept_bytes) {
+      const bool is_working = std::ranges::count(working, agent, &Constellation::Working::name) > 0;
+      if (table.rows.size() < table_rows_max)
+        table.rows.push_back({counted(flow->stage->kept_rows, "row"),
+                              agent.empty() ? "here" : agent + (is_working ? "" : " (not working)"),
+                              bytes_text(bytes)});
+    }
+  }
+  if (!table.rows.empty()) page.tables.push_back(std::move(table));
+}
+
 void limit_notes(Page& page) {
   if (const std::size_t count = page.notes.size(); count > notes_max) {
     page.notes.resize(notes_max - 1);
@@ -105,6 +126,7 @@ Page overview_with(SessionState& session, const std::vector<WorkRow>& work, cons
         fmt::format("   {} turns/s   {} lost", count_text(turns_per_s(nodes)), count_text(agents->turn_counts.lost));
   add_work(work, page);
   add_flows(session, page);
+  add_persisted_tables(session, page);
   limit_notes(page);
   return page;
 }
