@@ -34,6 +34,7 @@ struct Global {
   syntax::SourcePtr source;
   const syntax::Node* cell = nullptr;      // that set it last
   bool is_annotated = false;               // Its type was declared, so it is never widened.
+  bool may_be_persisted = false;           // It was set in a cell that `may_have_persisted`.
 };
 
 // What a round does about the types of empty collections that are not known yet (infer/rounds.h).
@@ -183,6 +184,7 @@ class Checker {
   std::map<std::string, const Type*, std::less<>>* environment_functions = nullptr;
   std::set<std::string> environment_functions_of_cell;
   const Type* last_result = nullptr;       // of `_` after this cell, if it sets it
+  bool may_have_persisted = false;         // The cell has called `sys.persist`, or read a global that may hold its result.
   bool redefines = false;                  // the cell replaces a function, type or module
   std::vector<std::string_view> forgotten; // by the cell's `:forget`
   const std::vector<UsedInstance>* used_before = nullptr;   // by cells before

@@ -8,6 +8,8 @@
 namespace m31::types {
 
 void Checker::finish(Instance& cell) {
+  for (const std::string& name : defined)
+    if (const auto global = globals.find(name); global != globals.end()) global->second.may_be_persisted |= may_have_persisted;
   std::vector<Instance*> reached{&cell};
   std::unordered_set<Instance*> seen{&cell};
   for (std::size_t i = 0; i < reached.size(); ++i)

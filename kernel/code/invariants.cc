@@ -52,6 +52,11 @@ bool reads_all_items(const Expr& expr) {
          std::ranges::none_of(quick, [&](std::string_view prefix) { return expr.text.starts_with(prefix); });
 }
 
+// Its first branch is a flow on agents, which does the same as the second (kernel/checker/infer/distant_pipelines.h).
+bool has_distant_form(const Expr& expr) {
+  return expr.op == Op::if_ && expr.kids[0]->op == Op::native && expr.kids[0]->text == "list.isDistant";
+}
+
 // This is what an expression does, together with the functions that it calls.
 struct Behaviour {
   std::set<std::string_view> globals;
@@ -65,6 +70,7 @@ struct Behaviour {
 
  private:
   void add(const Expr& expr) {
+    if (has_distant_form(expr)) return add(*expr.kids[2]);
     constexpr Op acting[] = {Op::host,         Op::spawn,        Op::parent, Op::select,
                              Op::for_receiver, Op::call_closure, Op::closure};
     constexpr std::size_t callees_max = 200;
@@ -169,8 +175,8 @@ class InvariantSearch {
   std::optional<Invariant> as_invariant(const Expr& expr, const Uses& varying) const {
     constexpr Op computing[] = {Op::call, Op::native, Op::block, Op::cast};
     const TypeKind kind = expr.type->kind;
-    if (std::ranges::count(computing, expr.op) == 0 || kind == TypeKind::none || kind == TypeKind::never ||
-        !is_stateless(expr.type))
+    if ((std::ranges::count(computing, expr.op) == 0 && !has_distant_form(expr)) || kind == TypeKind::none ||
+        kind == TypeKind::never || !is_stateless(expr.type))
       return std::nullopt;
     const Uses uses(expr);
     Invariant invariant{&expr};

@@ -71,7 +71,8 @@ class Packer::CellPacker {
   }
 
   void add_variable(std::string_view name, const types::Global& global) {
-    CellPiece::Variable sent{.name = std::string(name), .is_annotated = global.is_annotated};
+    CellPiece::Variable sent{
+        .name = std::string(name), .is_annotated = global.is_annotated, .may_be_persisted = global.may_be_persisted};
     if (const auto origin = packer_.origins_.find(global.type); origin != packer_.origins_.end()) {
       add_earlier_cell(origin->second.cell);
       sent.type = CellPiece::EarlierVariable{origin->second.cell->fingerprint, origin->second.variable};

@@ -62,9 +62,9 @@ struct CellPiece {
   struct Variable {
     std::string name;
     std::variant<std::string, EarlierVariable> type;  // It is encoded, or is that of a variable after an earlier cell.
-    bool is_annotated = false;
+    bool is_annotated = false, may_be_persisted = false;
     std::optional<PieceName> constant, cell;  // See types::Global.
-    auto fields() { return std::tie(name, type, is_annotated, constant, cell); }
+    auto fields() { return std::tie(name, type, is_annotated, may_be_persisted, constant, cell); }
   };
   struct Function {
     std::string name;

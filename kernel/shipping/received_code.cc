@@ -163,7 +163,8 @@ class ReceivedCode::Implementation {
   void set_variables(const CellPiece& piece) {
     program_.globals.clear();
     for (const CellPiece::Variable& sent : piece.variables) {
-      types::Global global{.type = type_of(sent), .is_annotated = sent.is_annotated};
+      types::Global global{
+          .type = type_of(sent), .is_annotated = sent.is_annotated, .may_be_persisted = sent.may_be_persisted};
       if (const TreePtr cell = tree_of(sent.cell, syntax::Kind::program)) global.cell = cell->root;
       if (const TreePtr constant = tree_of(sent.constant, syntax::Kind::record)) {
         global.constant = constant->root;

@@ -180,10 +180,11 @@ Expr* call_of_plan(Inference& in, const GroupPlan& plan, std::string_view writte
 }
 
 Expr* call_group_function(Inference& in, std::string_view name, std::vector<Arg>& args, const Node& node) {
-  if (!name.starts_with(group_function_prefix)) return nullptr;
+  if (!name.starts_with(group_function_prefix) && !name.starts_with("kept_tables.")) return nullptr;
   for (Arg& arg : args) in.value_of(arg);
-  Module* const module = in.checker.library.find("group_words");
-  const Callable callable = in.functions_named(name.substr(group_function_prefix.size()), in.context, module, args);
+  const std::size_t dot = name.find('.');
+  Module* const module = in.checker.library.find(name.substr(0, dot));
+  const Callable callable = in.functions_named(name.substr(dot + 1), in.context, module, args);
   return in.call_overloads(callable, args, node, node.span);
 }
 

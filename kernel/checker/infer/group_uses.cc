@@ -224,8 +224,9 @@ const Node* CallStep::with(Arena& arena, const Node* other_input) const {
   return node_with_kids(arena, *node, kids);
 }
 
-const Node* group_call(Arena& arena, std::string_view name, syntax::Span span, std::vector<const Node*> arguments) {
-  const std::string_view text = arena.copy(std::string_view(std::string(group_function_prefix).append(name)));
+const Node* group_call(Arena& arena, std::string_view name, syntax::Span span, std::vector<const Node*> arguments,
+                       std::string_view module) {
+  const std::string_view text = arena.copy(std::string_view(std::string(module).append(".").append(name)));
   arguments.insert(arguments.begin(), arena.make<Node>(Node{.kind = Kind::name, .span = span, .text = text}));
   return node_with_kids(arena, {.kind = Kind::call, .span = span}, arguments);
 }

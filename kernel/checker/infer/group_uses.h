@@ -26,9 +26,9 @@ const syntax::Node* node_with_kids(Arena& arena, const syntax::Node& like,
 bool uses_name(const syntax::Node& node, std::string_view name);
 
 inline constexpr std::string_view group_function_prefix = "group_words.";
-// Returns a call of a function in share/m31/group_words.m31.
+// Returns a call of a function in this module of the library, which may be private.
 const syntax::Node* group_call(Arena& arena, std::string_view name, syntax::Span span,
-                               std::vector<const syntax::Node*> arguments);
+                               std::vector<const syntax::Node*> arguments, std::string_view module = "group_words");
 
 // Returns a copy of the lambda or field function, whose parameter `group` is a pair as GroupPlan describes it, and adds
 // what it needs to `plan`. Returns null if it needs the rows themselves.

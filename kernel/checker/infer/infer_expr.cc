@@ -4,6 +4,7 @@
 #include "kernel/checker/infer/group_fusion.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/widening.h"
+#include "kernel/checker/infer/distant_pipelines.h"
 
 namespace m31::types {
 
@@ -126,10 +127,12 @@ Expr* Inference::infer_node(const Node& node, const Type* expected, bool wanted)
     case Kind::field_fn:
     case Kind::lambda: return infer_lambda(node);
     case Kind::call:
+      if (Expr* both = with_distant_form(*this, node)) return both;
       if (Expr* fused = fuse_groups(*this, node)) return fused;
       return infer_call(node);
     case Kind::method_call:
     case Kind::pipe:
+      if (Expr* both = with_distant_form(*this, node)) return both;
       if (Expr* pushed = push_down(node)) return pushed;
       if (Expr* fused = fuse_groups(*this, node)) return fused;
       return node.is(Kind::method_call) ? infer_method_call(node) : infer_pipe(node);

@@ -131,6 +131,7 @@ Expr* Inference::read_var(Var& var, Span span) {
 Expr* Inference::read_global(const std::string& symbol, const Global& global, Span span) {
   const Type* type = known(global.type, span);
   if (type->kind == TypeKind::never) return poison(span);
+  checker.may_have_persisted |= global.may_be_persisted;
   checker.open_global_read |= !is_cell_ && vars.is_open(type);
   Expr* expr = make(Op::global, type, span);
   expr->text = checker.arena.copy(std::string_view(symbol));

@@ -30,6 +30,7 @@ bool expects_packed(Inference& in, const Expr& list) {
     return std::ranges::any_of(list.kids, [&](const Expr* kid) { return expects_packed(in, *kid); });
   const std::string_view name = list_function_of(list);
   if (name.empty()) return list.op == Op::global || list.op == Op::call;
+  if (name == "sys.persist") return true;
   const code::PackedRole role = code::packed_role_of(name);
   if (!role.returns_table) return false;
   if (!role.form.empty()) return list.packed_form != nullptr;
@@ -61,6 +62,7 @@ void add_packed_form(Inference& in, Expr& call, std::uint32_t depth, const std::
 }
 
 void add_packed_form(Inference& in, Expr& call) {
+  in.checker.may_have_persisted |= called_name(call) == "sys.persist";
   if (call.kids.empty() || in.context.module->is_library || !expects_packed(in, *call.kids[0])) return;
   const std::string_view form = code::packed_role_of(list_function_of(call)).form;
   if (form.empty() || call.text == "count.list") return;

@@ -158,7 +158,7 @@ bool may_be_source(const Expr& head) {
 
 bool is_fresh_source(const Expr& head) {
   const Expr& value = value_of(head);
-  if (is_opened(value) || is_mapped_program(value)) return true;
+  if (is_opened(value) || is_mapped_program(value) || is_distant_scan(value)) return true;
   if (value.op == Op::native) return (is_reader(value) || is_narrowing(value)) && is_fresh_source(*value.kids[0]);
   return value.op == Op::host && (value.text == "host.files" || value.text == "host.filesOf" ||
                                   value.text == "http.files" || value.text == "stored.files" || value.text == "stdin");

@@ -61,7 +61,10 @@ bool is_fresh_source(const core::Expr& head);
 // Returns whether this is the source of a stream that has been taken apart.
 inline bool is_opened(const core::Expr& expr) { return expr.op == core::Op::native && expr.text.ends_with(".opened"); }
 // Returns whether this is the stream of a packed list.
-inline bool is_scan(const core::Expr& expr) { return expr.op == core::Op::native && expr.text == "kept.scan"; }
+inline bool is_scan(const core::Expr& expr) {
+  return expr.op == core::Op::native && expr.text.starts_with("kept.scan");
+}
+inline bool is_distant_scan(const core::Expr& expr) { return is_scan(expr) && expr.text == "kept.scanDistant"; }
 
 bool is_parts_loop(const core::Expr& expr);
 bool is_end(const core::FnInstance& function);

@@ -60,7 +60,7 @@ bool can_open(const Expr& source) {
   if (!is_stream(value)) return false;
   if (value.op == Op::host) return is_fresh_source(value) || core::without_consistency(value.text) == "fs.records";
   if (value.op == Op::call) return !is_library_call(value) && only_opens(source, 0);
-  return value.op == Op::local || value.op == Op::global;
+  return is_distant_scan(value) || value.op == Op::local || value.op == Op::global;
 }
 
 std::string fields_read_by(Steps steps) {
@@ -143,8 +143,11 @@ class PlanWriter {
     const Expr& source = *explain_.kids[explained_source];
     if ((source.op == Op::local || source.op == Op::global) && types::is_packable(source.type)) {
       const Expr* const is_packed = build_.native("list.isPacked", types::basic(types::TypeKind::boolean), {&source});
-      return joined({explain_.kids[explained_source_line],
-                     build_.if_else(is_packed, text(", as columns" + pass_text(explain_, true, true)), passes())});
+      const Expr* const is_distant = build_.native("list.isDistant", is_packed->type, {&source});
+      return joined(
+          {explain_.kids[explained_source_line],
+           build_.if_else(is_distant, text(" once the shell has fetched what it needs from the agents"), text("")),
+           build_.if_else(is_packed, text(", as columns" + pass_text(explain_, true, true)), passes())});
     }
     if (!can_open(source)) return joined({explain_.kids[explained_source_line], passes()});
     const std::uint32_t opened = build_.add_local(source.type);

@@ -4,6 +4,7 @@
 #include <numeric>
 
 #include "kernel/data/codec.h"
+#include "kernel/data/column_names.h"
 #include "kernel/formats/segments/segment.h"
 #include "kernel/vm/held.h"
 
@@ -141,12 +142,18 @@ void TableScan::read_only(std::vector<std::string> names) {
   if (!table_.has_names()) return;
   std::erase_if(state_->used_fields, [&](std::uint32_t field) {
     const types::Type& row = *table_.row_type;
-    return row.args[field]->kind == types::TypeKind::any && std::ranges::count(names, row.names[field]) == 0;
+    return row.args[field]->kind == types::TypeKind::any && !data::may_be_used(row.names[field], names);
   });
   if (!state_->has_segments()) return;
   // Only a column says how many rows its segment has.
   if (state_->used_fields.empty()) state_->used_fields = {0}, state_->key_kinds[0] = 0;
   dynamic_cast<SegmentFields&>(texts_->source()).fetch_only(state_->used_fields);
+}
+
+NativeStatus TableScan::read_type(NativeCall&, const types::Type*& row, bool& may_grow) {
+  row = table_.is_boxed && table_.has_names() ? table_.row_type : nullptr;
+  may_grow = row == nullptr;
+  return NativeStatus::done;
 }
 
 // A segment does not know how many rows come before it.

@@ -26,6 +26,7 @@ class TableScan final : public RowStream, public ColumnBlock {
   static SharedState decode_state(std::string_view bytes);
 
   NativeStatus next(NativeCall& call) override;
+  NativeStatus read_type(NativeCall& call, const types::Type*& row, bool& may_grow) override;
   void read_only(std::vector<std::string> names) override;
   void read_sparse(std::vector<std::string> names) override { read_only(std::move(names)); }
   std::string_view file_name() const override { return {}; }
