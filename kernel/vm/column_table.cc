@@ -26,8 +26,9 @@ class ItemMaker {
     for (const TableColumn& column : table.columns) {
       const bool is_any = !table.row_type || is_boxed(table.row_type->args[first_boxes_.size()]);
       has_only_anys_ &= is_any;
-      first_boxes_.push_back(is_any && column.repeats_in(count) ? std::exchange(size, size + column.values->size())
-                                                                : SIZE_MAX);
+      first_boxes_.push_back(is_any && column.values && column.repeats_in(count)
+                                 ? std::exchange(size, size + column.values->size())
+                                 : SIZE_MAX);
     }
     boxes_.set(make_array(heap, true, size));
   }
@@ -37,6 +38,7 @@ class ItemMaker {
     values_.resize(table_.columns.size());
     for (std::size_t field = 0; field < values_.size(); ++field) {
       const TableColumn& column = table_.columns[field];
+      if (!column.values) continue;
       column.write_value_numbers(first, {values_[field].data(), count});
       for (std::size_t i = 0; column.rows && i < count; ++i)
         if (values_[field][i] != no_row) __builtin_prefetch(&column.values->words[values_[field][i]]);
@@ -48,7 +50,7 @@ class ItemMaker {
     if (!type) return field_of(0, prepared);
     const Root record(heap_, has_only_anys_ ? make_row_record(heap_, type) : make_record(heap_, type, 0));
     for (std::uint32_t field = 0; field < values_.size(); ++field) {
-      const Slot cell = field_of(field, prepared);
+      const Slot cell = table_.columns[field].values ? field_of(field, prepared) : 0;
       field_slot(record.get(), field) = cell;
     }
     return table_.is_boxed ? make_box(heap_, type->id, record.get(), true) : record.get();
@@ -121,6 +123,12 @@ ColumnTable ColumnTable::select(RowNumbers rows) const {
     column.rows = known;
     column.first = 0;
   }
+  return part;
+}
+
+ColumnTable ColumnTable::sparse(std::span<const std::uint32_t> fields) const {
+  ColumnTable part{row_type, is_boxed, row_count, std::vector<TableColumn>(columns.size())};
+  for (const std::uint32_t field : fields) part.columns[field] = columns[field];
   return part;
 }
 

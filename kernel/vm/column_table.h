@@ -73,6 +73,7 @@ struct ColumnTable {
   ColumnTable slice(std::size_t first, std::size_t count) const;
   ColumnTable select(RowNumbers rows) const;
   ColumnTable only_column(std::size_t field) const { return {nullptr, true, row_count, {columns[field]}}; }
+  ColumnTable sparse(std::span<const std::uint32_t> fields) const;  // `make_list` leaves its other fields None.
   bool has_names() const;
 
   // These may collect. Without rows, the list remembers its columns (empty_table.h).

@@ -113,10 +113,7 @@ Slot make_sparse_part(Heap& heap, Slot packed, std::size_t first, std::size_t co
   for (std::uint32_t i = 0; i < type.args.size(); ++i)
     if ((code::field_bit(type.names[i]) & wanted) != 0 || type.args[i]->kind != types::TypeKind::any)
       fields.push_back(i);
-  const ColumnTable table = rows_of(packed, first, count, fields);
-  Root part(heap, make_list(heap, true, count + 1));
-  for (std::size_t row = 0; row < count; ++row) list_append(heap, part, table.make_sparse_row(heap, row, fields));
-  return part.get();
+  return rows_of(packed, first, count, fields).sparse(fields).make_list(heap, 0, count, 1);
 }
 
 // args: a list, how many of its items a loop has had, and the bits of the fields that it reads. Returns the next ones.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kernel/checker/infer/flow_operators.h"
+#include "kernel/checker/infer/flow_rewrites.h"
 #include "kernel/checker/infer/group_uses.h"
 #include "kernel/checker/infer/packed_calls.h"
 #include "kernel/checker/infer/read_once.h"
@@ -121,6 +122,57 @@ struct Fusion {
                         *consumer.node, consumer.name_span());
   }
 
+  // Returns the form that calls the written function with each group of the packed list.
+  Expr* groupwise() const {
+    const CallStep& consumer = grouping.consumer;
+    const syntax::Span span = consumer.node->span;
+    const auto key = [&] { return in.infer(*grouping.grouper.arguments[0]); };
+    Expr* each = in.infer(*consumer.arguments.back());
+    const bool is_summary = consumer.name == "summarizeBy", keeps_keys = consumer.name == "mapValues";
+    if (keeps_keys ? in.arguments_needed(each->type) == 2 : !is_summary && !grouping.values) {
+      if (in.arguments_needed(each->type) != 2) return in.error(span, "this function takes a pair");
+      each = in.call_word("_withItsKey", {key(), each}, span);
+    }
+    const std::string_view form = is_summary               ? "_groupwiseSummaries"
+                                  : keeps_keys             ? "_groupwiseMap"
+                                  : consumer.name == "map" ? "_groupwiseValues"
+                                                           : "_groupwiseFlatValues";
+    return in.call_word(form, {table(), key(), each}, span);
+  }
+
+  Expr* table() const { return &(*in.none_const(packed->span) = *packed); }
+
+  Expr* by_number_of_groups(const Type* group) const {
+    const syntax::Span span = grouping.consumer.node->span;
+    Expr* const are_many = in.call_word(
+        "_hasManyGroups",
+        {table(), in.infer(*grouping.grouper.arguments[0]), in.int_const(plan.groups_worth_making(), span)}, span);
+    Expr *const made = groupwise(), *const fused = whole(group);
+    return in.vars.zonk(made->type) == in.vars.zonk(fused->type) ? in.if_expr(are_many, made, fused, fused->type, span)
+                                                                 : in.error(span, "the two forms differ");
+  }
+
+  Expr* with_packed_form(const Type* group) {
+    Expr* const written = infer_as_written(in, *grouping.consumer.node);
+    std::uint32_t depth = 1;
+    for (const Expr* call = written; called_name(*call) != grouping.grouper.name; call = call->kids[0], ++depth)
+      if (called_name(*call).empty() || call->kids.empty()) return written;
+    written->packed_form = nullptr;
+    const auto offer = [&](auto form) {
+      if (!written->packed_form)
+        add_packed_form(in, *written, depth, [&](Expr* list) { return packed = list, form(); });
+    };
+    if (!plan.has_one_group() && !rewritten) offer([&] { return groupwise(); });
+    if (!plan.has_one_group() && rewritten && plan.groups_worth_making() > 0)
+      offer([&] { return by_number_of_groups(group); });
+    if (rewritten) offer([&] { return whole(group); });
+    // The form of `groupBy` alone would hide the list from this one.
+    const Expr* inner = written;
+    for (std::uint32_t level = 1; written->packed_form && level < written->packed_form->index; ++level)
+      const_cast<Expr*>(inner = inner->kids[0])->packed_form = nullptr;
+    return written;
+  }
+
   Inference& in;
   const Grouping& grouping;
   SummaryFunction function;
@@ -142,20 +194,16 @@ Expr* fuse_groups(Inference& in, const Node& node) {
   const Type* const group = list_of(stream->args[0]);
   const auto function = SummaryFunction::of(in, *grouping->consumer.arguments.back(), group);
   const std::string_view parameter = function ? group_parameter(*function->lambda, *grouping) : "";
-  if (!function || parameter.empty()) return nullptr;
+  const bool is_of_list = stream->kind == TypeKind::list;
+  if (!function || parameter.empty()) return is_of_list ? fusion.with_packed_form(group) : nullptr;
   const Inference::Trial plain = in.try_inferring([&] { return infer_as_written(in, node); });
   if (plain.has_errors || plain.type->kind == TypeKind::never) return nullptr;
 
   fusion.function = *function;
   function->inside(in,
                    [&] { fusion.rewritten = with_accumulators(in, *fusion.function.lambda, parameter, fusion.plan); });
+  if (is_of_list) return fusion.with_packed_form(group);
   if (!fusion.rewritten) return nullptr;
-  if (stream->kind == TypeKind::list) {
-    Expr* const written = infer_as_written(in, node);
-    const std::uint32_t depth = grouping->grouper.name != "groupBy" ? 1 : grouping->values ? 3 : 2;
-    add_packed_form(in, *written, depth, [&](Expr* list) { return fusion.packed = list, fusion.whole(group); });
-    return written;
-  }
   // Making the stream may have effects, so it is left out here.
   const Inference::Trial stages =
       in.try_inferring([&] { return fusion.accumulated(in.make(Op::none, stream, node.span)); });

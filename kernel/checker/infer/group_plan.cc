@@ -178,6 +178,18 @@ std::string GroupPlan::reader_named(std::string_view name, const Aggregate& aggr
                      fmt::format(fmt::runtime(aggregate.read), fmt::arg("s", "s")));
 }
 
+// Lists of values grow with the rows. Leaders only become slow once most rows are among the first of their group.
+std::int64_t GroupPlan::groups_worth_making() const {
+  constexpr std::int64_t for_values = 16, for_leaders = 2048;
+  std::int64_t least = 0;
+  for (const Step& step : steps_) {
+    if (!step.aggregate) continue;
+    if (step.aggregate->has_name("distinct") || step.aggregate->has_name("_values")) return for_values;
+    if (step.aggregate->is_applied_again) least = for_leaders;
+  }
+  return least;
+}
+
 std::string GroupPlan::description() const {
   std::vector<std::string_view> labels;
   for (const Step& step : steps_)

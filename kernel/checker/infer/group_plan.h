@@ -38,6 +38,8 @@ class GroupPlan {
   // Returns the source of a function that takes a group and the state, and returns the result.
   static std::string reader_named(std::string_view name, const Aggregate& aggregate);
   static std::string field_of(std::size_t step) { return "s" + std::to_string(step); }
+  // With so many groups, it is quicker to make the rows of each group of a packed list. It is 0 if that never is.
+  std::int64_t groups_worth_making() const;
   std::string description() const;  // This is for `explain`.
 
  private:

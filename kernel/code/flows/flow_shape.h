@@ -64,6 +64,7 @@ inline bool is_opened(const core::Expr& expr) { return expr.op == core::Op::nati
 inline bool is_scan(const core::Expr& expr) {
   return expr.op == core::Op::native && expr.text.starts_with("kept.scan");
 }
+inline bool is_scan_of_groups(const core::Expr& expr) { return is_scan(expr) && expr.text == "kept.scanGroups"; }
 inline bool is_distant_scan(const core::Expr& expr) { return is_scan(expr) && expr.text == "kept.scanDistant"; }
 
 bool is_parts_loop(const core::Expr& expr);

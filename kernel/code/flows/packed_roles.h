@@ -17,7 +17,7 @@ inline constexpr PackedRole packed_roles[] = {
     {"filter", "_packedFilter", true}, {"map", "_packedMap", true}, {"dropMissing", "_packedDropMissing", true},
     {"compact", "_packedCompact", true}, {"sortBy", "_packedSortBy", true}, {"topBy", "_packedTopBy"},
     {"uniq", "_packedUniq", true}, {"distinct", "_packedUniq", true}, {"uniqBy", "_packedUniqBy", true},
-    {"joinBy", "_packedJoinBy", true},
+    {"joinBy", "_packedJoinBy", true}, {"groupBy", "_packedGroupBy"},
     {"count", "_packedCount"}, {"countBy", "_packedCountBy"}, {"freq", "_packedFreq"}, {"sum", "_packedSum"},
     {"sumBy", "_packedSumBy"}, {"mean", "_packedMean"}, {"meanBy", "_packedMeanBy"}, {"min", "_packedMin"},
     {"max", "_packedMax"}, {"minBy", "_packedMinBy"}, {"maxBy", "_packedMaxBy"}, {"any", "_packedAny"},

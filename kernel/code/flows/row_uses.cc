@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "kernel/code/flows/flow_roles.h"
+#include "kernel/code/flows/flow_shape.h"
 
 namespace m31::code {
 namespace {
@@ -263,7 +264,7 @@ class RowTracker {
     if (expr.op == Op::global) return frame.globals[expr.text];
     const bool has_rows = std::ranges::any_of(kids, [](const Paths& each) { return !each.empty(); });
     Paths value = has_rows ? value_of(expr, kids, frame) : Paths();
-    if (&expr == &reader_) value.insert(item_step);
+    if (&expr == &reader_) value.insert(is_scan_of_groups(expr) ? Path(item_step) + item_step : item_step);
     return value;
   }
 

@@ -18,6 +18,7 @@ bool is_json_reader(const Expr& expr) {
   return expr.op == Op::native && (expr.text == "json.lines" || expr.text == "json.opened");
 }
 bool is_dynamic_reader(const Expr& expr) {
+  if (is_scan_of_groups(expr)) return expr.type->args[0]->args[0]->kind == types::TypeKind::any;
   return (is_reader(expr) || is_scan(expr)) && expr.type->args[0]->kind == types::TypeKind::any;
 }
 

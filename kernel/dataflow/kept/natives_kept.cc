@@ -1,5 +1,6 @@
 // The native functions that make one packed list of another (share/m31/kept_tables.m31). Those that return an empty
 // list for some input leave it to the function for ordinary lists.
+#include <numeric>
 #include <set>
 
 #include "kernel/dataflow/kept/local_table.h"
@@ -53,6 +54,22 @@ NativeStatus scan_table(NativeCall& call) {
     return done(call, vm::make_handle(call.heap, static_cast<PersistedTable*>(distant)->scan()));
   const bool can_be_split = call.fibril.host && call.fibril.host->may_pack(call.fibril);
   return done(call, vm::make_handle(call.heap, TableScan::open(vm::table_of(call.args[0]), can_be_split)));
+}
+
+// args: a packed list, the number of the key of each row, the group of each key, and how many groups there are.
+NativeStatus scan_groups(NativeCall& call) {
+  if (!vm::is_packed(call.args[0])) return refuse_rows(call);
+  const vm::RowNumbers groups = row_numbers_in(call.args[2], call.args[3]);
+  const std::span keys(vm::items_of(call.args[1]), vm::list_count(call.args[1]));
+  vm::RowNumbers borders(call.args[3] + 1), rows(keys.size());
+  std::ranges::fill(borders, 0);
+  for (const Slot key : keys) cancellable_work(sizeof key), ++borders[groups[key]];
+  std::partial_sum(borders.begin(), borders.end(), borders.begin());
+  for (std::size_t row = keys.size(); row-- > 0; cancellable_work(sizeof(Slot)))
+    rows[--borders[groups[keys[row]]]] = row;
+  const ColumnTable table = vm::table_of(call.args[0]).select(std::move(rows));
+  const bool can_be_split = call.fibril.host && call.fibril.host->may_pack(call.fibril);
+  return done(call, vm::make_handle(call.heap, TableScan::open(table, can_be_split, std::move(borders))));
 }
 
 // args: a list, and one that was made of it and may share its columns.
@@ -201,6 +218,7 @@ NativeStatus box_as_it_is(NativeCall& call) {
 }
 
 constexpr vm::NativeEntry kept_entries[] = {{"kept.scan", scan_table},
+                                            {"kept.scanGroups", with_local_table<scan_groups>},
                                             {"kept.scanDistant", scan_table},
                                             {"kept.derived", count_as_derived, 0b10},
                                             {"kept.select", select_rows},

@@ -101,15 +101,18 @@ struct TableScan::State final : ReaderState, std::enable_shared_from_this<State>
   vm::ColumnTable table;
   std::vector<std::uint32_t> used_fields;
   std::vector<unsigned> key_kinds;
+  vm::RowNumbers borders;
 };
 
 TableScan::TableScan(ChunkReader reader, std::shared_ptr<State> state)
     : texts_(new EachText(std::move(reader))), state_(std::move(state)), table_(state_->table) {}
 
-TableScan* TableScan::open(const vm::ColumnTable& table, bool can_be_split) {
+TableScan* TableScan::open(const vm::ColumnTable& table, bool can_be_split, vm::RowNumbers borders) {
   const auto state = State::of(table);
   for (const vm::TableColumn& column : table.columns) state->key_kinds.push_back(key_kinds_of(*column.values));
-  return new TableScan(ChunkReader(new RowRangeSource(table.row_count, can_be_split)), state);
+  const std::size_t items = borders.empty() ? table.row_count : borders.size() - 1;
+  state->borders = std::move(borders);
+  return new TableScan(ChunkReader(new RowRangeSource(items, can_be_split)), state);
 }
 
 TableScan* TableScan::open(vm::ChunkSource* segments, const vm::ColumnTable& shape, std::vector<unsigned> key_kinds) {
@@ -130,12 +133,13 @@ SharedState TableScan::decode_state(std::string_view bytes) {
   return is_valid && state->key_kinds.size() == width ? state : nullptr;
 }
 
+bool TableScan::has_blocks() const { return state_->borders.empty(); }
 SharedState TableScan::state() const { return state_; }
 
 ReadCounts TableScan::counts() const {
-  return {.kinds_have_changed = std::ranges::any_of(state_->used_fields, [&](std::uint32_t field) {
-            return state_->key_kinds[field] == loosely_equal_keys;
-          })};
+  return {.kinds_have_changed = has_blocks() && std::ranges::any_of(state_->used_fields, [&](std::uint32_t field) {
+                                  return state_->key_kinds[field] == loosely_equal_keys;
+                                })};
 }
 
 void TableScan::read_only(std::vector<std::string> names) {
@@ -144,6 +148,7 @@ void TableScan::read_only(std::vector<std::string> names) {
     const types::Type& row = *table_.row_type;
     return row.args[field]->kind == types::TypeKind::any && !data::may_be_used(row.names[field], names);
   });
+  if (!has_blocks()) table_ = state_->table = table_.sparse(state_->used_fields);
   if (!state_->has_segments()) return;
   // Only a column says how many rows its segment has.
   if (state_->used_fields.empty()) state_->used_fields = {0}, state_->key_kinds[0] = 0;
@@ -195,7 +200,10 @@ NativeStatus TableScan::take_rows(NativeCall& call, std::size_t count_max) {
 NativeStatus TableScan::next(NativeCall& call) {
   if (const NativeStatus status = take_rows(call, 1); status != NativeStatus::done) return status;
   call.args[1] = row_count();
-  return done(call, row_count() > 0 ? make_row(call.heap, 0) : 0);
+  if (row_count() == 0) return done(call, 0);
+  const vm::RowNumbers& borders = state_->borders;
+  return done(call, borders.empty() ? make_row(call.heap, 0)
+                                    : table_.make_list(call.heap, borders[first_], borders[next_] - borders[first_]));
 }
 
 NativeStatus TableScan::next_block(NativeCall& call, ColumnBlock*& block) {

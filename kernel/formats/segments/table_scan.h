@@ -19,7 +19,8 @@ class SegmentFields {
 
 class TableScan final : public RowStream, public ColumnBlock {
  public:
-  static TableScan* open(const vm::ColumnTable& table, bool can_be_split);  // It has one count.
+  // It has one count. With `borders`, each item is the list of the rows between two of those.
+  static TableScan* open(const vm::ColumnTable& table, bool can_be_split, vm::RowNumbers borders = {});
   // It takes over a count of the source, which is also a SegmentFields. Each column has its KeyKinds in all segments.
   static TableScan* open(vm::ChunkSource* segments, const vm::ColumnTable& shape, std::vector<unsigned> key_kinds);
   static constexpr char state_tag = 'k';
@@ -36,7 +37,7 @@ class TableScan final : public RowStream, public ColumnBlock {
   SharedState state() const override;
   ReadCounts counts() const override;
   void take_over(const ReaderState&, const ReadCounts&) override {}
-  bool has_blocks() const override { return true; }
+  bool has_blocks() const override;
   NativeStatus next_block(NativeCall& call, ColumnBlock*& block) override;
 
   // The rest is about the block at hand.
