@@ -236,6 +236,20 @@ std::optional<LoopValue> replace_probe(const LoopOperation& operation) {
   return or_else(build, build.if_else(build.code_of(is_known), typed, build.integer(needs_look)), needs_look, ordinary);
 }
 
+// Most rows do not become leaders of their groups, and are never made.
+std::optional<LoopValue> replace_leader(const LoopOperation& operation) {
+  LoopBuilder& build = operation.build;
+  const CellKind kind = LoopBuilder::kind_of(operation.operands[2]);
+  const bool is_date = kind == CellKind::date;
+  if (kind != CellKind::integer && kind != CellKind::real && !is_date) return std::nullopt;
+  const LoopBuilder::Word word = build.word_of(operation.operands[2], is_date ? kind : CellKind::number);
+  const Expr* const is_behind =
+      build.native(is_date ? "groups.isDateBehind" : "groups.isNumberBehind", LoopBuilder::bool_type(),
+                   {build.code_of(operation.operands[0]), build.code_of(operation.operands[1]), build.use(word)});
+  // An odd word is behind no bar.
+  return LoopValue::of(build.if_else(is_behind, build.boolean(true), operation.ordinary()));
+}
+
 // A sum does not care how a number was spelt. `position` is that of the summand among the arguments.
 template <std::size_t position, bool needs_box>
 std::optional<LoopValue> replace_addition(const LoopOperation& operation) {
@@ -253,6 +267,7 @@ constexpr std::pair<std::string_view, Replacement> replaced_natives[] = {{"any.f
                                                                          {"any.fieldUnlessNone", replace_field},
                                                                          {"any.index", replace_field},
                                                                          {"any.merge", delay_merge},
+                                                                         {"groups.lead", replace_leader},
                                                                          {"join.probe", replace_probe},
                                                                          {"kept.add", replace_packing},
                                                                          {"keys.numberOf", replace_number_of_key},

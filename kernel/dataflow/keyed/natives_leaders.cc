@@ -6,6 +6,7 @@
 #include "kernel/data/moment.h"
 #include "kernel/dataflow/keyed/word_lists.h"
 #include "kernel/vm/cell_box.h"
+#include "kernel/vm/fast_paths.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/key_rules.h"
 #include "kernel/vm/value_ops.h"
@@ -24,7 +25,7 @@ enum class Wanted : std::uint8_t { smallest, largest, top };
 // These are the first fields of the record in share/m31/rows.m31. The lists of a group have the best item first.
 struct Leaders : vm::Object {
   Slot items, marks;
-  Slot bars;  // A number has to be beyond the bar of its group to become a leader. A bar of 0 is not set.
+  Slot bars;  // A number or date must be beyond the bar of its group to become a leader. A bar of 0 is not set.
   std::int64_t kind;
   std::uint64_t limit, wanted;
 };
@@ -86,6 +87,11 @@ void insert_leader(vm::NativeCall& call, std::uint32_t field, std::size_t argume
   if (x.type->kind == TypeKind::float_) number = vm::float_of(x.value);
   if (x.type->kind == TypeKind::int_ && x.value + exact_max <= 2 * exact_max)
     number = static_cast<double>(static_cast<std::int64_t>(x.value));
+  if (x.type->kind == TypeKind::named && leaders.kind == std::to_underlying(MarkKind::date)) {
+    const auto part = [&](std::uint32_t i) { return static_cast<std::int64_t>(vm::field_slot(x.value, i)); };
+    if (const data::CivilDay day{part(0), part(1), part(2)}; day.year >= 0 && day.year <= 9999 && day.exists())
+      number = static_cast<double>(day.number());
+  }
   return static_cast<Wanted>(leaders.wanted) == Wanted::smallest ? -number : number;
 }
 
@@ -98,8 +104,9 @@ void set_bar(vm::NativeCall& call, std::size_t group) {
   vm::items_of(leaders().bars)[group] = ~vm::slot_of_float(merit_of(vm::held(call.types[2], last), leaders()));
 }
 
-[[gnu::always_inline]] inline bool is_below_bar(const Leaders& leaders, std::size_t group, vm::Held mark) {
-  return leaders.kind == std::to_underlying(MarkKind::number) && group < vm::list_count(leaders.bars) &&
+[[gnu::always_inline]] inline bool is_below_bar(const Leaders& leaders, std::size_t group, vm::Held mark,
+                                                MarkKind kind = MarkKind::number) {
+  return leaders.kind == std::to_underlying(kind) && group < vm::list_count(leaders.bars) &&
          merit_of(mark, leaders) <= vm::float_of(~vm::list_at(leaders.bars, group));
 }
 
@@ -139,14 +146,32 @@ vm::FastPath fast_path_of_offer(std::span<const types::Type* const> types) {
   return types[2]->kind == TypeKind::int_ ? fast_drop_mark<TypeKind::int_> : nullptr;
 }
 
+// args: the leaders, a group, and the word of a cell. A typed loop asks this before it makes the mark and its item.
+template <TypeKind word, MarkKind kind>
+std::int64_t fast_is_behind(vm::Stepper&, Slot& result, Slot leaders, Slot group, Slot mark) noexcept {
+  result = is_below_bar(*vm::as<Leaders>(leaders), group, {types::basic(word), mark}, kind);
+  return 1;
+}
+template <TypeKind word, MarkKind kind>
+constexpr vm::NativeEntry is_behind_entry(const char* name) {
+  const auto is_behind = [](vm::NativeCall& call) {
+    return done(call,
+                is_below_bar(*vm::as<Leaders>(call.args[0]), call.args[1], {types::basic(word), call.args[2]}, kind));
+  };
+  return {name, is_behind, 0, 0, vm::for_all_types<fast_is_behind<word, kind>>};
+}
+
 // args: a mark, Wanted.
 vm::NativeStatus mark_kind(vm::NativeCall& call) {
   const MarkKind kind = kind_of_mark(call.types[0], call.args[0], static_cast<Wanted>(call.args[1]));
   return done(call, static_cast<Slot>(std::int64_t{std::to_underlying(kind)}));
 }
 
-constexpr vm::NativeEntry leader_entries[] = {{"groups.lead", offer_leader, 0, 1, fast_path_of_offer},
-                                              {"groups.markKind", mark_kind}};
+constexpr vm::NativeEntry leader_entries[] = {
+    {"groups.lead", offer_leader, 0, 1, fast_path_of_offer},
+    is_behind_entry<TypeKind::float_, MarkKind::number>("groups.isNumberBehind"),
+    is_behind_entry<TypeKind::int_, MarkKind::date>("groups.isDateBehind"),
+    {"groups.markKind", mark_kind}};
 
 }  // namespace
 }  // namespace m31::words
