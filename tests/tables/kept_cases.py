@@ -101,6 +101,11 @@ dropMissing(.v)
 dropMissing(["k"])
 dropColumns(["v"]) | renameColumns(["k": "key"]) | countBy(.key)
 describe
+correlation(.v, .n)
+correlation(r => r.id % 7, .v)
+flatMap(r => [r.k, r.n]) | len
+sample(5, 1)
+shuffle(2) | take(9)
 last(2)
 take(0)""".splitlines()
 
@@ -112,6 +117,12 @@ t | map(.k) | uniq
 t | map(.k) | max
 t | map(r => {r.k, r.n}) | uniq
 t | uniqBy(.k)
+t | map(.k) | toSet
+t | correlation(.k, .v)
+t | flatMap(r => [r, r])
+t | enumerate
+t | sample(0, 1)
+t | sample(-1, 1)
 t | maxBy(.k)
 t | minBy(r => (r.n, r.k))
 t | sortBy(r => (r.n, desc(r.k)))

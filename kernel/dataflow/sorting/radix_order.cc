@@ -101,6 +101,7 @@ class RadixSort {
         for (std::uint64_t& each : values) each = ordered_bits(vm::float_of(each));
         break;
       case TypeKind::string:
+      case TypeKind::bytes:
         rank_texts(values, vm::text_of);
         break;
       default:
