@@ -120,13 +120,16 @@ NativeStatus order_of_keys(NativeCall& call) {
   if (!vm::is_packed(call.args[0])) return no_numbers(call);
   const ColumnTable& keys = vm::table_of(call.args[0]);
   if (keys.row_type && keys.is_boxed) return no_numbers(call);
-  std::vector<OrderWords> parts;
-  while (parts.size() < keys.columns.size())
-    if (parts.emplace_back(order_words_of(keys, parts.size(), call.args[1] != 0)).empty()) return no_numbers(call);
+  std::vector<OrderWords> parts(keys.columns.size());
+  LentCores(call.fibril, keys.row_count).run(parts.size(), [&](std::size_t field) {
+    parts[field] = order_words_of(keys, field, call.args[1] != 0);
+  });
+  if (std::ranges::any_of(parts, &OrderWords::empty)) return no_numbers(call);
   warn_of_order(call, keys, call.args[1] != 0);
   const std::size_t limit = std::min(call.args[2], keys.row_count);
   const auto rows = limit < keys.row_count / 8 ? keep_candidates(parts, limit) : std::vector<std::uint32_t>();
-  const auto order = radix_order_of_parts(std::vector<std::span<const std::uint64_t>>(parts.begin(), parts.end()));
+  const auto order = radix_order_of_parts(std::vector<std::span<const std::uint64_t>>(parts.begin(), parts.end()),
+                                          {call.fibril, parts[0].size()});
   return done(
       call, list_of_numbers(call.heap, limit, [&](std::size_t i) { return rows.empty() ? order[i] : rows[order[i]]; }));
 }

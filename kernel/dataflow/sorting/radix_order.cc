@@ -1,6 +1,7 @@
 #include "kernel/dataflow/sorting/radix_order.h"
 
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <cmath>
 #include <numeric>
@@ -24,6 +25,8 @@ struct PagedAllocator {
   using value_type = T;
   T* allocate(std::size_t count) { return static_cast<T*>(take_memory(count * sizeof(T))); }
   void deallocate(T* memory, std::size_t) { std::free(memory); }
+  void construct(T*) {}  // Each core first touches the pages that it fills.
+  void construct(T* at, T value) { *at = value; }
   bool operator==(const PagedAllocator&) const = default;
 };
 using Words = std::vector<std::uint64_t, PagedAllocator<std::uint64_t>>;
@@ -74,9 +77,13 @@ namespace {
 // when they are full.
 class RadixSort {
  public:
-  RadixSort(std::size_t count, vm::KeyOrder order)
-      : order_(order), items_(count), number_bits_(std::bit_width(count)), used_bits_(number_bits_) {
-    std::iota(items_.begin(), items_.end(), 0);
+  RadixSort(std::size_t count, vm::KeyOrder order, LentCores cores = {})
+      : cores_(std::move(cores)),
+        order_(order),
+        items_(count),
+        number_bits_(std::bit_width(count)),
+        used_bits_(number_bits_) {
+    for_each_item([first = items_.data()](std::uint64_t& item, std::size_t) { item = &item - first; });
   }
 
   // More significant than all before.
@@ -118,8 +125,9 @@ class RadixSort {
     for (unsigned from = std::countr_zero(differing), end = std::bit_width(differing); from < end;) {
       if (used_bits_ == 64) sort();
       const unsigned shift = used_bits_, taken = std::min(end - from, 64 - shift);
-      for_each_item(
-          [=, mask = number_mask()](std::uint64_t& item) { item |= (values[item & mask] - least) >> from << shift; });
+      for_each_item([=, mask = number_mask()](std::uint64_t& item, std::size_t) {
+        item |= (values[item & mask] - least) >> from << shift;
+      });
       used_bits_ += taken;
       from += taken;
     }
@@ -163,32 +171,42 @@ class RadixSort {
     return true;
   }
 
+  // Calls visit(item, share). Each core takes one share, whose items follow each other.
   template <class Visit>
-  void for_each_item(Visit visit) {
-    constexpr std::size_t at_once = 1 << 16;
-    for (std::size_t first = 0; first < items_.size(); first += at_once) {
-      const std::size_t count = std::min(at_once, items_.size() - first);
-      vm::note_cancellable_work(16 * count);
-      std::for_each_n(&items_[first], count, visit);
-    }
+  void for_each_item(const Visit& visit) {
+    cores_.run(cores_.count(), [&](std::size_t share) {
+      constexpr std::size_t at_once = 1 << 16;
+      const std::size_t end = items_.size() * (share + 1) / cores_.count();
+      for (std::size_t first = items_.size() * share / cores_.count(); first < end; first += at_once) {
+        const std::span some(&items_[first], std::min(std::size_t{at_once}, end - first));
+        vm::note_cancellable_work(16 * some.size());
+        for (const Visit own = visit; std::uint64_t & item : some) own(item, share);
+      }
+    });
   }
 
   void sort() {
     constexpr unsigned digit_bits = 11, digits = 1 << digit_bits;
     other_.resize(items_.size());
     for (unsigned shift = number_bits_; shift < used_bits_; shift += digit_bits) {
-      std::vector<std::uint32_t> places(digits);
-      for (const std::uint64_t item : items_) ++places[(item >> shift) % digits];
-      std::exclusive_scan(places.begin(), places.end(), places.begin(), 0U);
-      for_each_item([&](std::uint64_t item) { other_[places[(item >> shift) % digits]++] = item; });
+      std::vector<std::array<std::uint32_t, digits>> shares(cores_.count());
+      const auto next_place = [places = shares.data(), shift](std::uint64_t item, std::size_t share) {
+        return places[share][(item >> shift) % digits]++;
+      };
+      for_each_item(next_place);
+      for (std::uint32_t digit = 0, before = 0; digit < digits; ++digit)
+        for (auto& places : shares) before += std::exchange(places[digit], before);
+      for_each_item(
+          [=, to = other_.data()](std::uint64_t item, std::size_t share) { to[next_place(item, share)] = item; });
       items_.swap(other_);
     }
-    for (const std::uint64_t mask = number_mask(); std::uint64_t & item : items_) item &= mask;
+    for_each_item([mask = number_mask()](std::uint64_t& item, std::size_t) { item &= mask; });
     used_bits_ = number_bits_;
   }
 
   std::uint64_t number_mask() const { return (std::uint64_t{1} << number_bits_) - 1; }
 
+  const LentCores cores_;
   const vm::KeyOrder order_;
   Words items_, other_;
   const unsigned number_bits_;
@@ -207,9 +225,10 @@ std::optional<std::vector<std::uint32_t>> radix_order(const types::Type* type, s
   return sort.add(type, {keys.begin(), keys.end()}) ? std::optional(sort.finish()) : std::nullopt;
 }
 
-std::vector<std::uint32_t> radix_order_of_parts(std::span<const std::span<const std::uint64_t>> parts) {
+std::vector<std::uint32_t> radix_order_of_parts(std::span<const std::span<const std::uint64_t>> parts,
+                                                const LentCores& cores) {
   vm::expect_work(parts[0].size() * 256);
-  RadixSort sort(parts[0].size(), vm::KeyOrder::plain);
+  RadixSort sort(parts[0].size(), vm::KeyOrder::plain, cores);
   for (std::size_t part = parts.size(); part-- > 0;) sort.add_numbers(parts[part]);
   return sort.finish();
 }

@@ -7,6 +7,7 @@
 #include <span>
 #include <vector>
 
+#include "kernel/dataflow/sorting/lent_cores.h"
 #include "kernel/types/type.h"
 #include "kernel/vm/key_rules.h"
 
@@ -22,6 +23,7 @@ std::uint64_t ordered_bits(double real);
 // Replaces each word by the rank of its text among the different ones.
 void rank_texts(std::span<std::uint64_t> words, const std::function<std::string_view(std::uint64_t)>& text_of);
 // Each part has a number for each key, and the first part decides first.
-std::vector<std::uint32_t> radix_order_of_parts(std::span<const std::span<const std::uint64_t>> parts);
+std::vector<std::uint32_t> radix_order_of_parts(std::span<const std::span<const std::uint64_t>> parts,
+                                                const LentCores& cores);
 
 }  // namespace m31::words
