@@ -25,7 +25,7 @@ inline constexpr PackedRole packed_roles[] = {
     {"sample", "", true}, {"shuffle", "", true},
     {"list", "", true}, {"typed", "", true}, {"dropColumns", "", true}, {"renameColumns", "", true},
     {"fillMissing", "", true}, {"take", "", true}, {"drop", "", true}, {"last", "", true}, {"reverse", "", true},
-    {"describe"}, {"median"}, {"quantile"}, {"stdev"}, {"variance"}, {"first"}, {"isEmpty"}, {"sql"},
+    {"describe", "_packedDescribe"}, {"median"}, {"quantile"}, {"stdev"}, {"variance"}, {"first"}, {"isEmpty"}, {"sql"},
 };
 // clang-format on
 

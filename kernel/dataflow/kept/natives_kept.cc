@@ -21,13 +21,14 @@ using vm::ColumnTable;
 const ColumnTable* named_table_in(Slot list) {
   return vm::is_packed(list) && vm::first_rows_of(list).has_names() ? &vm::first_rows_of(list) : nullptr;
 }
+bool may_pack(const NativeCall& call) { return call.fibril.host && call.fibril.host->may_pack(call.fibril); }
 NativeStatus declined(NativeCall& call) { return done(call, vm::make_list(call.heap, true, 0)); }
 NativeStatus refuse_rows(NativeCall& call) {
   return call.raise(ErrorKind::type_error, "these rows cannot be read as columns");
 }
 
 NativeStatus derived_from_first(NativeCall& call, ColumnTable table) {
-  if (!call.fibril.host || !call.fibril.host->may_pack(call.fibril)) return done(call, table.make_list(call.heap));
+  if (!may_pack(call)) return done(call, table.make_list(call.heap));
   return done(call, vm::list_of_table(call.heap, std::move(table), {call.args}));
 }
 
@@ -52,8 +53,13 @@ NativeStatus scan_table(NativeCall& call) {
   if (!vm::is_packed(call.args[0])) return refuse_rows(call);
   if (vm::DistantRows* const distant = vm::distant_rows_of(call.args[0]))
     return done(call, vm::make_handle(call.heap, static_cast<PersistedTable*>(distant)->scan()));
-  const bool can_be_split = call.fibril.host && call.fibril.host->may_pack(call.fibril);
-  return done(call, vm::make_handle(call.heap, TableScan::open(vm::table_of(call.args[0]), can_be_split)));
+  return done(call, vm::make_handle(call.heap, TableScan::open(vm::table_of(call.args[0]), may_pack(call))));
+}
+
+NativeStatus scan_names(NativeCall& call) {
+  const ColumnTable* const table = named_table_in(call.args[0]);
+  return table ? done(call, vm::make_handle(call.heap, TableScan::open_names(*table, may_pack(call))))
+               : refuse_rows(call);
 }
 
 // args: a packed list, the number of the key of each row, the group of each key, and how many groups there are.
@@ -68,8 +74,7 @@ NativeStatus scan_groups(NativeCall& call) {
   for (std::size_t row = keys.size(); row-- > 0; cancellable_work(sizeof(Slot)))
     rows[--borders[groups[keys[row]]]] = row;
   const ColumnTable table = vm::table_of(call.args[0]).select(std::move(rows));
-  const bool can_be_split = call.fibril.host && call.fibril.host->may_pack(call.fibril);
-  return done(call, vm::make_handle(call.heap, TableScan::open(table, can_be_split, std::move(borders))));
+  return done(call, vm::make_handle(call.heap, TableScan::open(table, may_pack(call), std::move(borders))));
 }
 
 // args: a list, and one that was made of it and may share its columns.
@@ -218,6 +223,7 @@ NativeStatus box_as_it_is(NativeCall& call) {
 }
 
 constexpr vm::NativeEntry kept_entries[] = {{"kept.scan", scan_table},
+                                            {"kept.scanNames", scan_names},
                                             {"kept.scanGroups", with_local_table<scan_groups>},
                                             {"kept.scanDistant", scan_table},
                                             {"kept.derived", count_as_derived, 0b10},

@@ -301,7 +301,9 @@ std::size_t FlowPlan::split_bytes() const {
       std::min({holds_items_ && on_agents_ == 0 ? held_items_text_bytes : split_bytes_max,
                 text_bytes_max_ / splits_per_thread, (on_agents_ > 0 ? 4 : 1) * window_bytes_max / window()});
   if (const auto fixed = fixed_size()) return std::min(*fixed, most);
-  if (packed_rows_ > 0) return packed_rows_bytes_ / (threads_ * (1 + packed_rows_ / threads_ / packed_split_rows_max));
+  if (packed_rows_ > 0)
+    return std::max<std::size_t>(
+        packed_rows_bytes_ / (threads_ * (1 + packed_rows_ / threads_ / packed_split_rows_max)), 1);
   // Nobody knows when a pipe will end, so its splits stay short.
   const double split_ns = std::min(wanted_split_ns({}), 2 * usual_split_ns);
   const double wanted = ns_per_byte_ > 0 ? split_ns / ns_per_byte_ : static_cast<double>(most);

@@ -17,7 +17,9 @@ using ScannedRange = std::array<std::uint64_t, 2>;
 
 class RowRangeSource final : public CountedSource<> {
  public:
-  RowRangeSource(std::uint64_t rows, bool can_be_split) : rows_(rows), can_be_split_(can_be_split) {}
+  // If its items are groups or columns, they take as long as `weight` rows.
+  RowRangeSource(std::uint64_t rows, std::uint64_t weight, bool can_be_split)
+      : rows_(rows), weight_(weight), can_be_split_(can_be_split) {}
 
   State poll(vm::Fibril&) override { return next_ < rows_ ? State::ready : State::end; }
   // The owner reads the first chunk without a typed loop, so that has a single row.
@@ -32,12 +34,12 @@ class RowRangeSource final : public CountedSource<> {
   bool can_look() const override { return can_be_split_; }
   State look(vm::Fibril& fibril) override { return poll(fibril); }
   std::function<void()> wake_of(vm::Fibril& fibril) override { return fibril.host->wake_of(fibril); }
-  std::uint64_t packed_rows() const override { return rows_; }
+  std::uint64_t packed_rows() const override { return weight_; }
 
  private:
   std::uint64_t chunk_rows() const { return std::min<std::uint64_t>(rows_ / 16 + 1, 8 * vm::table_block_rows); }
 
-  const std::uint64_t rows_;
+  const std::uint64_t rows_, weight_;
   const bool can_be_split_;
   std::uint64_t next_ = 0;
 };
@@ -102,6 +104,7 @@ struct TableScan::State final : ReaderState, std::enable_shared_from_this<State>
   std::vector<std::uint32_t> used_fields;
   std::vector<unsigned> key_kinds;
   vm::RowNumbers borders;
+  bool gives_names = false;
 };
 
 TableScan::TableScan(ChunkReader reader, std::shared_ptr<State> state)
@@ -112,7 +115,7 @@ TableScan* TableScan::open(const vm::ColumnTable& table, bool can_be_split, vm::
   for (const vm::TableColumn& column : table.columns) state->key_kinds.push_back(key_kinds_of(*column.values));
   const std::size_t items = borders.empty() ? table.row_count : borders.size() - 1;
   state->borders = std::move(borders);
-  return new TableScan(ChunkReader(new RowRangeSource(items, can_be_split)), state);
+  return new TableScan(ChunkReader(new RowRangeSource(items, table.row_count, can_be_split)), state);
 }
 
 TableScan* TableScan::open(vm::ChunkSource* segments, const vm::ColumnTable& shape, std::vector<unsigned> key_kinds) {
@@ -121,6 +124,14 @@ TableScan* TableScan::open(vm::ChunkSource* segments, const vm::ColumnTable& sha
   state->key_kinds = std::move(key_kinds);
   dynamic_cast<SegmentFields&>(*segments).fetch_only(state->used_fields);
   return new TableScan(std::move(reader), state);
+}
+
+TableScan* TableScan::open_names(const vm::ColumnTable& table, bool can_be_split) {
+  const auto state = State::of(table);
+  state->gives_names = true;
+  return new TableScan(
+      ChunkReader(new RowRangeSource(table.columns.size(), table.row_count * table.columns.size(), can_be_split)),
+      state);
 }
 
 SharedState TableScan::decode_state(std::string_view bytes) {
@@ -133,7 +144,7 @@ SharedState TableScan::decode_state(std::string_view bytes) {
   return is_valid && state->key_kinds.size() == width ? state : nullptr;
 }
 
-bool TableScan::has_blocks() const { return state_->borders.empty(); }
+bool TableScan::has_blocks() const { return state_->borders.empty() && !state_->gives_names; }
 SharedState TableScan::state() const { return state_; }
 
 ReadCounts TableScan::counts() const {
@@ -173,7 +184,7 @@ bool TableScan::take_chunk(std::string_view chunk) {
     range[1] = table_.row_count;
   } else {
     chunk.copy(reinterpret_cast<char*>(range.data()), sizeof range);
-    ENSURE(chunk.size() == sizeof range && range[0] < range[1] && range[1] <= table_.row_count, range[0], range[1]);
+    ENSURE(chunk.size() == sizeof range && range[0] < range[1], range[0], range[1]);
   }
   next_ = first_ = range[0];
   end_ = range[1];
@@ -201,6 +212,7 @@ NativeStatus TableScan::next(NativeCall& call) {
   if (const NativeStatus status = take_rows(call, 1); status != NativeStatus::done) return status;
   call.args[1] = row_count();
   if (row_count() == 0) return done(call, 0);
+  if (state_->gives_names) return done(call, vm::make_string(call.heap, table_.row_type->names[first_]));
   const vm::RowNumbers& borders = state_->borders;
   return done(call, borders.empty() ? make_row(call.heap, 0)
                                     : table_.make_list(call.heap, borders[first_], borders[next_] - borders[first_]));

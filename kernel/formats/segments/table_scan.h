@@ -21,6 +21,8 @@ class TableScan final : public RowStream, public ColumnBlock {
  public:
   // It has one count. With `borders`, each item is the list of the rows between two of those.
   static TableScan* open(const vm::ColumnTable& table, bool can_be_split, vm::RowNumbers borders = {});
+  static TableScan* open_names(const vm::ColumnTable& table,
+                               bool can_be_split);  // Its items are the names of the columns.
   // It takes over a count of the source, which is also a SegmentFields. Each column has its KeyKinds in all segments.
   static TableScan* open(vm::ChunkSource* segments, const vm::ColumnTable& shape, std::vector<unsigned> key_kinds);
   static constexpr char state_tag = 'k';
