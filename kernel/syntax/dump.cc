@@ -4,6 +4,7 @@
 
 #include "kernel/syntax/lexer.h"
 #include "kernel/syntax/parser.h"
+#include "kernel/syntax/printer.h"
 
 namespace m31::syntax {
 
@@ -11,20 +12,7 @@ namespace {
 
 void quote(std::string& to, std::string_view text) {
   to += '"';
-  for (unsigned char c : text) {
-    if (c == '"' || c == '\\') {
-      to += '\\';
-      to += static_cast<char>(c);
-    } else if (c == '\n') {
-      to += "\\n";
-    } else if (c < 0x20 || c == 0x7f) {
-      char hex[8];
-      std::snprintf(hex, sizeof hex, "\\x%02x", c);
-      to += hex;
-    } else {
-      to += static_cast<char>(c);
-    }
-  }
+  append_escaped(text, to, "\n");
   to += '"';
 }
 

@@ -117,7 +117,7 @@ void Printer::statement(const Node& node, bool begins_line) {
       break;
     case Kind::test:
       out += "test \"";
-      characters(node.text, false);
+      append_escaped(node.text, out);
       out += "\":";
       block(node[0]);
       break;
@@ -144,20 +144,6 @@ void Printer::end_line() {
   indent_ -= step;
   newline();
   indent_ += step;
-}
-
-bool Printer::is_block(Kind kind) {
-  switch (kind) {
-    case Kind::if_:
-    case Kind::match:
-    case Kind::for_:
-    case Kind::while_:
-    case Kind::try_:
-    case Kind::select:
-      return true;
-    default:
-      return false;
-  }
 }
 
 // Constructs with blocks, and jumps, unbracketed.

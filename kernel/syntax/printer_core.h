@@ -40,7 +40,6 @@ class Printer {
   void arrow_body(const Node& node);
   void statement(const Node& node, bool begins_line);
   void end_line();
-  static bool is_block(Kind kind);
   void control(const Node& node);
   void head(const Node& node);
   void guard(const Node& node);
@@ -59,7 +58,6 @@ class Printer {
   void key(std::string_view text);
   void comprehension(const Node& node);
   void lambda(const Node& node);
-  void characters(std::string_view text, bool bytes);
   void interpolation(const Node& node);
   static Level level_of_operator(std::string_view op);
   static Level next(Level level) { return static_cast<Level>(level + 1); }

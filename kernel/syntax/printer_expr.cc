@@ -1,7 +1,9 @@
 // Printing of expressions.
 #include <charconv>
 
+#include "kernel/base/strings.h"
 #include "kernel/syntax/lexer_core.h"
+#include "kernel/syntax/printer.h"
 #include "kernel/syntax/printer_core.h"
 #include "kernel/syntax/shape.h"
 
@@ -113,12 +115,12 @@ void Printer::bare(const Node& node) {
       return;
     case Kind::string_lit:
       out += '"';
-      characters(node.text, false);
+      append_escaped(node.text, out);
       out += '"';
       return;
     case Kind::bytes_lit:
       out += "b\"";
-      characters(node.text, true);
+      append_escaped(node.text, out, "\n\t", true);
       out += '"';
       return;
     case Kind::interpolation:
@@ -314,7 +316,7 @@ void Printer::key(std::string_view text) {
     out += text;
   } else {
     out += '"';
-    characters(text, false);
+    append_escaped(text, out);
     out += '"';
   }
 }
@@ -348,23 +350,15 @@ void Printer::lambda(const Node& node) {
   arrow_body(node[params]);
 }
 
-void Printer::characters(std::string_view text, bool bytes) {
-  static constexpr char digits[] = "0123456789abcdef";
-  for (unsigned char c : text) {
-    if (c == '"' || c == '\\') {
-      out += '\\';
-      out += static_cast<char>(c);
-    } else if (c == '\n') {
-      out += "\\n";
-    } else if (c == '\t') {
-      out += "\\t";
-    } else if (c < 0x20 || c == 0x7f || (bytes && c >= 0x80)) {
-      out += "\\x";
-      out += digits[c >> 4];
-      out += digits[c & 15];
-    } else {
-      out += static_cast<char>(c);
-    }
+void append_escaped(std::string_view text, std::string& to, std::string_view named, bool is_bytes) {
+  for (const unsigned char c : text) {
+    if (c == '"' || c == '\\') to += '\\';
+    if (named.contains(static_cast<char>(c)))
+      to += c == '\n' ? "\\n" : "\\t";
+    else if (c < 0x20 || c == 0x7f || (is_bytes && c >= 0x80))
+      to += "\\x" + hexadecimal({&c, 1});
+    else
+      to += static_cast<char>(c);
   }
 }
 
@@ -374,7 +368,7 @@ void Printer::interpolation(const Node& node) {
   bool text_before = node.size() == 1;   // two texts side by side: one of them stood in a hole
   for (const Node* part : node.kids) {
     if (part->is(Kind::string_lit) && !part->text.empty() && !text_before) {
-      characters(part->text, false);
+      append_escaped(part->text, out);
       text_before = true;
       continue;
     }

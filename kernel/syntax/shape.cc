@@ -45,7 +45,7 @@ bool is_pattern(Kind kind) {
 }
 
 bool is_expression(Kind kind) {
-  if (is_literal(kind) || is_bare_statement(kind)) return true;
+  if (is_literal(kind) || is_bare_statement(kind) || is_block(kind)) return true;
   switch (kind) {
     case Kind::interpolation:
     case Kind::name:
@@ -70,12 +70,6 @@ bool is_expression(Kind kind) {
     case Kind::range:
     case Kind::lambda:
     case Kind::block:
-    case Kind::if_:
-    case Kind::match:
-    case Kind::for_:
-    case Kind::while_:
-    case Kind::try_:
-    case Kind::select:
     case Kind::spawn:
     case Kind::move:
     case Kind::type_fn:
@@ -240,6 +234,20 @@ bool is_type(Kind kind) {
     case Kind::type_record:
     case Kind::type_tuple:
     case Kind::type_fn:
+      return true;
+    default:
+      return false;
+  }
+}
+
+bool is_block(Kind kind) {
+  switch (kind) {
+    case Kind::if_:
+    case Kind::match:
+    case Kind::for_:
+    case Kind::while_:
+    case Kind::try_:
+    case Kind::select:
       return true;
     default:
       return false;

@@ -25,6 +25,7 @@ inline constexpr unsigned kind_count = 0
 
 bool is_literal(Kind kind);
 bool is_type(Kind kind);
+bool is_block(Kind kind);   // These constructs have blocks, as `if` and `for` do.
 bool is_bare_statement(Kind kind);   // A declaration or a jump is a statement without an expr_stmt around it.
 bool is_statement(Kind kind);
 

@@ -1,6 +1,7 @@
 // Types as a program writes them.
 #include <algorithm>
 
+#include "kernel/syntax/printer.h"
 #include "kernel/types/type.h"
 
 namespace m31::types {
@@ -11,20 +12,8 @@ void write_key(std::string_view name, std::string& to) {
     to += name;
     return;
   }
-  constexpr char digits[] = "0123456789abcdef";
   to += '"';
-  for (unsigned char c : name) {
-    if (c == '"' || c == '\\') {
-      to += '\\';
-      to += static_cast<char>(c);
-    } else if (c < 0x20 || c == 0x7f) {
-      to += "\\x";
-      to += digits[c >> 4];
-      to += digits[c & 15];
-    } else {
-      to += static_cast<char>(c);
-    }
-  }
+  syntax::append_escaped(name, to, "");
   to += '"';
 }
 
