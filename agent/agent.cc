@@ -8,6 +8,7 @@
 
 #include "runtime/base/concurrency/event_count.h"
 #include "runtime/base/machine/machine_reader.h"
+#include "runtime/base/processes/blocked_signals.h"
 #include "runtime/cluster/constellation/key_files.h"
 #include "runtime/cluster/launchers/build_id.h"
 #include "runtime/cluster/offload/process_executor.h"
@@ -93,10 +94,7 @@ WorkerOptions Agent::worker_options() {
 }
 
 void Agent::watch_signals() {
-  sigset_t signals;
-  sigemptyset(&signals);
-  sigaddset(&signals, SIGINT);
-  sigaddset(&signals, SIGTERM);
+  const sigset_t signals = runtime::signal_set({SIGINT, SIGTERM});
   ::sigprocmask(SIG_BLOCK, &signals, nullptr);
   signals_.reset(::signalfd(-1, &signals, SFD_CLOEXEC));
   loop_.watch(signals_.get(), EPOLLIN, [this](std::uint32_t) { is_stopping_ = true; });

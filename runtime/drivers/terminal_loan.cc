@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "runtime/base/machine/small_file.h"
+#include "runtime/base/processes/blocked_signals.h"
 
 namespace m31::runtime {
 namespace {
@@ -20,22 +21,6 @@ namespace {
 std::atomic<bool> lent{false};  // a process has one terminal
 
 Fd open_terminal() { return Fd(::open("/dev/tty", O_RDWR | O_CLOEXEC | O_NOCTTY)); }
-
-// Who is in the background and touches the terminal is stopped, unless it does not want to hear of it.
-class Undisturbed {
- public:
-  Undisturbed() {
-    sigset_t stop;
-    sigemptyset(&stop);
-    sigaddset(&stop, SIGTTOU);
-    pthread_sigmask(SIG_BLOCK, &stop, &before_);
-  }
-  ~Undisturbed() { pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
-  Undisturbed(const Undisturbed&) = delete;
-
- private:
-  sigset_t before_{};
-};
 
 std::string read_all(const std::string& path) { return std::string(SmallFile(path.c_str()).text()); }
 
@@ -94,7 +79,8 @@ std::optional<std::string> TerminalLoan::lend(pid_t group, const std::string& co
 void TerminalLoan::take_back(pid_t group) {
   if (!is_lent_to(group)) return;
   group_ = -1;
-  const Undisturbed undisturbed;
+  // A background process that changes the terminal is stopped, unless it blocks this signal.
+  const BlockedSignals blocked(signal_set({SIGTTOU}));
   // Who else has it meanwhile, such as the shell around us, keeps it.
   const pid_t holder = tcgetpgrp(terminal_.get());
   const bool is_free = holder == group || ::kill(-holder, 0) != 0;

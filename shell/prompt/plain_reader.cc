@@ -7,32 +7,13 @@
 #include <utility>
 
 #include "runtime/base/io/fd.h"
+#include "runtime/base/processes/blocked_signals.h"
 #include "shell/prompt/cell_reader.h"
 #include "shell/prompt/language.h"
 
 namespace m31::shell {
 
 namespace {
-
-// While it lives, Ctrl-C makes a descriptor readable. A handler would interrupt `poll` only if the signal came during
-// that call, which is rare when fibrils print all the time.
-class HeldInterrupts {
- public:
-  HeldInterrupts() {
-    sigset_t interrupts;
-    sigemptyset(&interrupts);
-    sigaddset(&interrupts, SIGINT);
-    ::pthread_sigmask(SIG_BLOCK, &interrupts, &before_);
-    fd_.reset(::signalfd(-1, &interrupts, SFD_CLOEXEC));
-  }
-  ~HeldInterrupts() { ::pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
-  HeldInterrupts(const HeldInterrupts&) = delete;
-  int fd() const { return fd_.get(); }
-
- private:
-  sigset_t before_{};
-  runtime::Fd fd_;
-};
 
 class PlainReader : public CellReader {
  public:
@@ -55,10 +36,14 @@ class PlainReader : public CellReader {
   static bool put(std::string_view text) { return ::write(STDOUT_FILENO, text.data(), text.size()) >= 0; }
 
   Got add_line(std::string_view prompt, std::string& cell) {
-    const HeldInterrupts interrupts;
+    // Ctrl-C makes a descriptor readable. A handler would interrupt `poll` only if the signal came during that call,
+    // which is rare when fibrils print all the time.
+    const sigset_t signals = runtime::signal_set({SIGINT});
+    const runtime::BlockedSignals blocked(signals);
+    const runtime::Fd interrupts(::signalfd(-1, &signals, SFD_CLOEXEC));
     if (!put(prompt)) return Got::end;
     while (!pending_.contains('\n')) {
-      pollfd sources[] = {{STDIN_FILENO, POLLIN, 0}, {aside_.fd, POLLIN, 0}, {interrupts.fd(), POLLIN, 0}};
+      pollfd sources[] = {{STDIN_FILENO, POLLIN, 0}, {aside_.fd, POLLIN, 0}, {interrupts.get(), POLLIN, 0}};
       const bool is_ready = ::poll(sources, 3, -1) > 0;
       if (is_ready && sources[2].revents) {
         pending_.clear();

@@ -7,6 +7,7 @@
 
 #include "kernel/data/codec.h"
 #include "runtime/base/addresses/address.h"
+#include "runtime/base/processes/blocked_signals.h"
 #include "runtime/cluster/launchers/build_id.h"
 #include "runtime/cluster/wire/value_codec.h"
 #include "runtime/execution/node/node.h"
@@ -62,9 +63,7 @@ SessionServer::SessionServer(SessionRequest request, bool has_died_before)
 // ------------------------------------------------------------------------------------------------ cells
 
 void SessionServer::run(NodeOptions options, Fd first_face, Fd listener) {
-  sigset_t signals;
-  sigemptyset(&signals);
-  for (const int each : {SIGINT, SIGTERM}) sigaddset(&signals, each);
+  const sigset_t signals = signal_set({SIGINT, SIGTERM});
   ::pthread_sigmask(SIG_BLOCK, &signals, nullptr);
   signals_.reset(::signalfd(-1, &signals, SFD_CLOEXEC));
   listener_ = std::move(listener);

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "kernel/base/strings.h"
+#include "runtime/base/processes/blocked_signals.h"
 #include "runtime/sidecars/jail/apparmor_profile.h"
 #include "runtime/sidecars/jail/jail_report.h"
 #include "runtime/sidecars/jail/meter.h"
@@ -30,12 +31,7 @@ namespace {
 constexpr timespec look_every{0, 20'000'000}, refresh_layers_every{0, 250'000'000};
 
 // The signals that are passed on to the programs, and SIGCHLD. Both outer processes block them, and wait for them.
-sigset_t awaited_signals() {
-  sigset_t signals;
-  sigemptyset(&signals);
-  for (const int each : {SIGCHLD, SIGHUP, SIGINT, SIGQUIT, SIGTERM}) sigaddset(&signals, each);
-  return signals;
-}
+sigset_t awaited_signals() { return signal_set({SIGCHLD, SIGHUP, SIGINT, SIGQUIT, SIGTERM}); }
 
 // Waits for one of them, and sends it to `target`.
 void pass_signal_on(pid_t target, const timespec* timeout) {
