@@ -8,6 +8,7 @@
 #include "kernel/data/order.h"
 #include "kernel/data/rounded_numbers.h"
 #include "kernel/vm/outlier.h"
+#include "kernel/vm/spelt_number.h"
 
 namespace m31::vm {
 namespace {
@@ -20,10 +21,7 @@ bool is_int_or_float(Held x) { return x.type->kind == TypeKind::int_ || x.type->
 bool skips_integers(double real) { return std::fabs(real) >= 0x1p53 && std::fabs(real) < 0x1p127; }
 
 std::optional<Held> number_spelt_by(std::string_view text) {
-  data::CellNumber number;
-  if (!data::may_be_number(text) || !data::read_number(text, number)) return std::nullopt;
-  return number.is_float ? Held{types::basic(TypeKind::float_), slot_of_float(number.real)}
-                         : Held{types::basic(TypeKind::int_), static_cast<Slot>(number.integer)};
+  return data::may_be_number(text) ? spelt_number(text, data::plain_cell) : std::nullopt;
 }
 
 std::optional<__int128> whole_part_of(Held rounded, std::string_view spelling) {

@@ -146,14 +146,9 @@ NativeStatus sha256(NativeCall& call) {
     job.at += part.size();
     if (spent(call, 8 * part.size()) && !is_small) return NativeStatus::again;
   }
-  std::string text;
   std::array<unsigned char, crypto_hash_sha256_BYTES> digest;
   crypto_hash_sha256_final(&job.sha, digest.data());
-  for (const unsigned char byte : digest) {
-    text += hex_digits[byte >> 4];
-    text += hex_digits[byte & 15];
-  }
-  return done(call, vm::make_string(call.heap, text));
+  return done(call, vm::make_string(call.heap, hexadecimal(digest)));
 }
 
 // 64 bits, as quick as memory.

@@ -61,10 +61,7 @@ int run_check(const Arguments& arguments) {
   for (const std::string& each : arguments)
     if (each == "--json") as_json = true;
     else if (each != "--") files.push_back(each);
-  if (files.empty()) {
-    std::fputs("m31sh: check needs at least one file\ntry: m31sh check --help\n", stderr);
-    return 2;
-  }
+  if (files.empty()) return complain("check needs at least one file\ntry: m31sh check --help", 2);
   const auto node = runtime::make_node({});
   const auto session = runtime::Session::make(node, {});
   const types::Environment environment = session->environment();
@@ -74,8 +71,7 @@ int run_check(const Arguments& arguments) {
   for (const std::string& file : files) {
     auto text = read_text_file(file);
     if (!text) {
-      std::fprintf(stderr, "m31sh: %s\n", text.error().c_str());
-      code = 2;
+      code = complain(text.error(), 2);
       continue;
     }
     types::Program program;

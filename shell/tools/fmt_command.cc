@@ -15,20 +15,13 @@ int run_fmt(const Arguments& arguments) {
   for (const std::string& each : arguments)
     if (each == "--check") only_check = true;
     else if (each != "--") files.push_back(each);
-  if (files.empty()) {
-    std::fputs("m31sh: fmt needs at least one file\ntry: m31sh fmt --help\n", stderr);
-    return 2;
-  }
+  if (files.empty()) return complain("fmt needs at least one file\ntry: m31sh fmt --help", 2);
   Face face({}, false);
   int code = 0;
-  const auto wrong = [&](const std::string& message) {
-    std::fprintf(stderr, "m31sh: %s\n", message.c_str());
-    code = 2;
-  };
   for (const std::string& file : files) {
     const auto text = read_text_file(file);
     if (!text) {
-      wrong(text.error());
+      code = complain(text.error(), 2);
       continue;
     }
     const auto source = std::make_shared<const syntax::Source>(file == "-" ? "<stdin>" : file, *text);
@@ -43,7 +36,7 @@ int run_fmt(const Arguments& arguments) {
     } else if (file == "-") {
       std::fwrite(formatted->data(), 1, formatted->size(), stdout);
     } else if (*formatted != *text) {
-      if (const std::string failed = write_text_file(file, *formatted); !failed.empty()) wrong(failed);
+      if (const std::string failed = write_text_file(file, *formatted); !failed.empty()) code = complain(failed, 2);
     }
   }
   return code;

@@ -287,11 +287,14 @@ Slot BatchColumn::make_list(vm::Heap& heap, std::size_t row, const MomentTypes& 
 
 Slot BatchColumn::make_map(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const {
   vm::Root map(heap, vm::make_map(heap, true, true, end_of(row) - begin_of(row)));
+  const BatchColumn& keys = parts_[0].field(0);
+  const auto name = [&](std::size_t i) { return keys.text_.substr(0, keys.end_of(i)).substr(keys.begin_of(i)); };
   for (std::size_t entry = begin_of(row); entry < end_of(row); ++entry) {
     cancellable_work(sizeof(vm::MapEntry));
-    const vm::Root key(heap, parts_[0].field(0).make(heap, entry, moments));
+    const vm::Root key(heap,
+                       kind_ == ColumnKind::map ? keys.make(heap, entry, moments) : vm::make_string(heap, name(entry)));
     const Slot value = parts_[0].field(1).make(heap, entry, moments);
-    vm::map_set(heap, map, any_cell_type(), key.get(), value);
+    vm::map_set(heap, map, type_->args[0], key.get(), value);
   }
   return map.get();
 }

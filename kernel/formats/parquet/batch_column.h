@@ -75,7 +75,6 @@ class BatchColumn {
   vm::Slot make_python_kind(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;
   vm::Slot make_table(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;
   vm::Slot make_set(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;
-  vm::Slot make_string_map(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;
   template <class Number>
   Number number_at(std::size_t row) const {
     Number number{};

@@ -85,7 +85,7 @@ Slot BatchColumn::make_python_kind(vm::Heap& heap, std::size_t row, const Moment
     return vm::make_box(heap, types::basic(TypeKind::range)->id, range, true);
   }
   if (kind_ == ColumnKind::tuple) return vm::make_box(heap, type_->id, make_record(heap, row, moments), true);
-  if (kind_ == ColumnKind::string_map) return vm::make_box(heap, type_->id, make_string_map(heap, row, moments), true);
+  if (kind_ == ColumnKind::string_map) return vm::make_box(heap, type_->id, make_map(heap, row, moments), true);
   if (kind_ == ColumnKind::table && !text_.empty())
     return vm::make_box(heap, type_->id, make_table(heap, row, moments), true);
   const bool is_empty_table = kind_ == ColumnKind::table && begin_of(row) == end_of(row) && !parts_[0].names_.empty();
@@ -118,19 +118,6 @@ Slot BatchColumn::make_set(vm::Heap& heap, std::size_t row, const MomentTypes& m
   const Slot set = vm::make_record(heap, moments.set, 0);
   vm::field_slot(set, 0) = members.get();
   return set;
-}
-
-Slot BatchColumn::make_string_map(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const {
-  vm::Root map(heap, vm::make_map(heap, true, true, end_of(row) - begin_of(row)));
-  const BatchColumn& keys = parts_[0].field(0);
-  for (std::size_t entry = begin_of(row); entry < end_of(row); ++entry) {
-    cancellable_work(sizeof(vm::MapEntry));
-    const std::string_view name = keys.text_.substr(keys.begin_of(entry), keys.end_of(entry) - keys.begin_of(entry));
-    const vm::Root key(heap, vm::make_string(heap, name));
-    const Slot value = parts_[0].field(1).make(heap, entry, moments);
-    vm::map_set(heap, map, type_->args[0], key.get(), value);
-  }
-  return map.get();
 }
 
 }  // namespace m31::words

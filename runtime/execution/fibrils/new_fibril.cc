@@ -6,21 +6,6 @@
 
 namespace m31::runtime {
 
-namespace {
-
-// More than 32 captures are preceded by their pointer map, as in a wide Fixed.
-vm::Slot captured(vm::Slot closure, std::uint32_t i) {
-  const auto* c = vm::as<vm::Closure>(closure);
-  if (c->header & vm::flag_wide) {
-    std::uint32_t words = 1;
-    while (words + 64 * words < c->count()) ++words;
-    i += words;
-  }
-  return c->captures[i];
-}
-
-}  // namespace
-
 Unborn::~Unborn() {
   if (is_born_) return;
   if (vm) vm::destroy(vm);
@@ -37,9 +22,10 @@ void give_argument(vm::Fibril& child, std::uint32_t index, vm::Slot value, bool 
 
 void give_captures(vm::Fibril& child, vm::Slot closure) {
   const code::FnCode& code = *code_of(closure);
+  const std::uint32_t first = vm::wide_words(code.capture_count);
   for (std::uint32_t i = 0; i < code.capture_count; ++i) {
     const std::uint32_t at = code.parameter_count + i;
-    give_argument(child, at, captured(closure, i), code.instance->locals[at].type->is_ref);
+    give_argument(child, at, vm::as<vm::Closure>(closure)->captures[first + i], code.instance->locals[at].type->is_ref);
   }
 }
 
