@@ -2,6 +2,7 @@
 
     arrow_peer.py write FOLDER    writes the sample files
     arrow_peer.py read PATH       prints the types and the rows as JSON
+    arrow_peer.py filter FOLDER   prints `n` of the rows whose `k` is 2
     arrow_peer.py rewrite FOLDER  reads each file, and writes it again
 """
 import datetime
@@ -91,5 +92,10 @@ def rewrite(folder):
         pq.write_table(pq.ParquetFile(path).read(), path)
 
 
-{"write": write, "read": read, "rewrite": rewrite}[sys.argv[1]](
-    pathlib.Path(sys.argv[2]))
+def filter_by_key(folder):
+    print(*pq.read_table(folder, filters=[("k", "=", 2)])["n"].to_pylist())
+
+
+ACTIONS = {"write": write, "read": read, "rewrite": rewrite,
+           "filter": filter_by_key}
+ACTIONS[sys.argv[1]](pathlib.Path(sys.argv[2]))

@@ -52,8 +52,7 @@ SurveyedFile SurveyedFile::of(std::string_view batch) {
   return {std::string(file), row.names()};
 }
 
-void FileColumns::add_names(std::string_view batch) {
-  const SurveyedFile file = SurveyedFile::of(batch);
+void FileColumns::add_names(const SurveyedFile& file) {
   std::set<std::string> known(names_.begin(), names_.end());
   const auto add = [&](const std::string& name) {
     if (names_.size() < united_columns_max && known.insert(name).second) names_.push_back(name);
@@ -75,6 +74,25 @@ std::string FileColumns::add_kind(const std::string& name, const BatchColumn& co
       "the column `{}` has {}, but an earlier file has {} there, and those are different keys; add `| typed` to "
       "convert them",
       name, values, std::exchange(known->values, {}));
+}
+
+std::vector<std::string> FileColumns::add_keys(const std::string& file, const std::vector<std::string>& columns) {
+  std::vector<std::string> warnings;
+  for (const auto& [name, value] : data::folder_keys_of(file)) {
+    auto key = std::ranges::find(keys_, name, &Key::name);
+    if (key == keys_.end() && keys_.size() < united_columns_max) key = keys_.insert(key, Key{name});
+    if (key == keys_.end() || key->is_mixed()) continue;
+    if (std::ranges::count(columns, name) == 0)
+      key->has_file_without_column = true;
+    else if (key->file_with_column.empty())
+      key->file_with_column = file;
+    if (key->is_mixed())
+      warnings.push_back(fmt::format(
+          "parquet: {}: the column `{}` overrides the key of its folder, but other files lack that column, so a filter "
+          "that skips folders may miss rows; remove or rename the column, or add it to all files",
+          key->file_with_column, name));
+  }
+  return warnings;
 }
 
 }  // namespace m31::words

@@ -20,14 +20,16 @@ struct SurveyedFile {
 class FileColumns {
  public:
   bool operator==(const FileColumns&) const = default;
-  auto fields() { return std::tie(names_, kinds_); }
+  auto fields() { return std::tie(names_, kinds_, keys_); }
 
-  // Adds the columns in a batch of vm::ColumnSource::open_survey, and the keys in the folders of its file.
-  void add_names(std::string_view batch);
+  void add_names(const SurveyedFile& file);  // Adds its columns, and the keys in its folders.
   const std::vector<std::string>& names() const { return names_; }
 
   // Returns a warning if a column of these rows had values of another kind before, and otherwise an empty string.
   std::string add_kind(const std::string& name, const BatchColumn& column);
+
+  // Returns a warning for each key that has now turned out to be a column of only some of the files below its folders.
+  std::vector<std::string> add_keys(const std::string& file, const std::vector<std::string>& columns);
 
  private:
   struct Kind {
@@ -35,6 +37,14 @@ class FileColumns {
     bool operator==(const Kind&) const = default;
     auto fields() { return std::tie(column, values); }
   };
+  struct Key {
+    std::string name, file_with_column;
+    bool has_file_without_column = false;
+    bool is_mixed() const { return has_file_without_column && !file_with_column.empty(); }
+    bool operator==(const Key&) const = default;
+    auto fields() { return std::tie(name, file_with_column, has_file_without_column); }
+  };
+  std::vector<Key> keys_;
   std::vector<std::string> names_;
   std::vector<Kind> kinds_;  // They are sorted by column.
 };

@@ -178,6 +178,7 @@ NativeStatus ParquetStream::read_batch(NativeCall& call) {
                       fmt::format("parquet: cannot read {}: DuckDB has sent rows that cannot be decoded",
                                   file_.empty() ? "the input" : file_));
   }
+  for (const std::string& warning : all_columns_.add_keys(file_, rows_.names())) vm::warn(call.fibril, warning);
   for (const std::uint32_t i : filled_)
     if (const std::string change = all_columns_.add_kind(rows_.names()[i], rows_.field(i)); !change.empty())
       vm::warn(call.fibril, fmt::format("parquet: {}: {}", file_, change));
@@ -203,7 +204,9 @@ NativeStatus ParquetStream::survey_files(NativeCall& call) {
   using Source = vm::ChunkSource::State;
   for (Source state{}; (state = survey_->poll(call.fibril)) != Source::end && state != Source::failed;) {
     if (state != Source::ready) return state == Source::wait ? NativeStatus::blocked : NativeStatus::again;
-    all_columns_.add_names(survey_->take().view());
+    const SurveyedFile file = SurveyedFile::of(survey_->take().view());
+    all_columns_.add_names(file);
+    for (const std::string& warning : all_columns_.add_keys(file.path, file.columns)) vm::warn(call.fibril, warning);
   }
   survey_.reset();
   return NativeStatus::done;

@@ -85,10 +85,12 @@ class FileReader {
   }
 
   bool is_in_ranges() const { return selection_.reader != ColumnSelection::Reader::only_one; }
+  bool is_key(const std::string& name) const { return std::ranges::count(keys_, name, &data::FolderKey::name) > 0; }
 
   void read_file(runtime::FileOrder order) {
     if (!order.table_columns.empty()) table_columns_ = std::exchange(order.table_columns, {});
     order_ = std::move(order);
+    keys_ = data::folder_keys_of(order_.name);
     if (!opens_files_ && order_.way == runtime::FileOrder::Way::opened) order_.way = runtime::FileOrder::Way::fetched;
     send(runtime::duck_frame(DuckFrame::file, order_.name));
     if (!file_ || !file_->is_that_of(order_)) {
@@ -106,10 +108,9 @@ class FileReader {
   std::optional<std::vector<std::string>> find_missing(const std::vector<std::string>& names) {
     if (selection_.columns != ColumnSelection::Columns::named) return std::nullopt;
     std::vector<std::string> missing;
-    const std::vector<data::FolderKey> keys = data::folder_keys_of(order_.name);
     for (const std::string& name : selection_.names) {
       const bool was_found = std::ranges::count(selection_.found, name) > 0;
-      if (std::ranges::count(names, name) > 0 || std::ranges::count(keys, name, &data::FolderKey::name) > 0) {
+      if (std::ranges::count(names, name) > 0 || is_key(name)) {
         if (!was_found) note_found(name);
       } else if (was_found || !order_.is_last) {
         missing.push_back(name);
@@ -158,7 +159,8 @@ class FileReader {
     for (const ColumnOrigin& origin : origins) {
       const bool is_wanted = is_sparse ? data::may_be_used(origin.name, selection_.names)
                                        : !missing || std::ranges::count(selection_.names, origin.name) > 0;
-      if (!is_wanted && is_sparse) columns_.push_back({origin.name});
+      // The reader warns if only some files have a column for a key, so it needs that name even without the cells.
+      if (!is_wanted && (is_sparse || is_key(origin.name))) columns_.push_back({origin.name});
       if (!is_wanted) continue;
       check_precision(columns_.emplace_back(origin.name, origin.schema));
       selected += origin.sql + ", ";
@@ -223,6 +225,7 @@ class FileReader {
   ColumnSelection selection_;
   std::set<std::string> warnings_;
   runtime::FileOrder order_;
+  std::vector<data::FolderKey> keys_;
   std::vector<runtime::TableColumn> table_columns_;
   std::unique_ptr<ParquetFile> file_;  // It stays open until its last range has been read.
   std::vector<SentColumn> columns_;
