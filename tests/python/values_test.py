@@ -70,6 +70,18 @@ class Plain(ValuesTest):
             self.assertEqual(exactly(self.session.run("x")), exactly(value))
             self.assert_arrives((value, "x"))
 
+    def test_a_packed_table_arrives_like_its_rows(self):
+        self.write("t.csv", "n,x,code,version,text,large,day\n"
+                   "1,1.50,007,3.10,a,99999999999999999999,2026-01-02\n"
+                   ",NA,12,3.9.2,,1,\n3,2e3,,3.1,NA,2,2026-01-03\n")
+        self.write("cells.py", "def of(t): return repr(t.to_dict())")
+        for stage in "list", "typed", "list | sortBy(.text)":
+            code = (f'rows = files("t.csv") | csv | {stage}\n'
+                    'python.function("cells.py", "of", table: "pandas")(rows)')
+            self.assertEqual(*(
+                self.assert_ok(self.code(code, M31_PACKED_ROWS=rows)).text
+                for rows in ("1", "1000")))
+
     def test_what_python_has_no_type_for(self):
         self.open()
         for code in ("[-1ns, 1001ns]", "Float.nan", "[{k: [1]}: 1]",

@@ -7,8 +7,10 @@
 #include "kernel/data/secret_text.h"
 #include "kernel/formats/saving/row_fields.h"
 #include "kernel/vm/empty_table.h"
+#include "kernel/vm/fibril.h"
 #include "kernel/vm/outlier.h"
 #include "kernel/vm/packed_list.h"
+#include "kernel/vm/saved_state.h"
 #include "kernel/vm/table_schema.h"
 #include "kernel/vm/work.h"
 
@@ -258,6 +260,27 @@ void ValueEncoder::fill_up(ColumnBuilder& column, std::size_t rows) {
   for (; column.rows() < rows; count(sizeof(vm::Slot))) column.add_row(ColumnKind::none);
 }
 
+// Numbers and strings are copied directly. The rarer cells are boxed in a temporary heap.
+void ValueEncoder::add_packed_rows(std::span<ColumnBuilder> to, const vm::ColumnTable& table, Place inner) {
+  using Kind = vm::CellForm::Kind;
+  const std::shared_ptr<vm::Fibril> holder(vm::make_holder(), vm::destroy);
+  for (std::size_t row = 0; row < table.row_count; ++row) {
+    for (std::size_t i = 0; i < to.size(); ++i) {
+      const vm::FlatCell cell = table.columns[i].at(row);
+      const data::CellFormat format = cell.form.format;
+      if (cell.form.is_number() && format != data::label_cell && (format & data::decimal_mark) == 0) {
+        count(sizeof(vm::Slot));
+        to[i].add_row(cell.form.kind == Kind::integer ? ColumnKind::integer : ColumnKind::real).add(cell.word);
+      } else if (cell.form.kind == Kind::text && format != data::missing_value_cell && format != data::outlier_cell) {
+        count(sizeof(vm::Slot));
+        add_text(to[i], cell.text, format == data::missing_cell);
+      } else {
+        add(to[i], {types::basic(TypeKind::any), cell.make_any(holder->heap)}, inner);
+      }
+    }
+  }
+}
+
 // The table has each column that any of its rows has.
 void ValueEncoder::add_table(ColumnBuilder& to, vm::Held list, Place inner) {
   ColumnBuilder::Part& table = to.add_row(ColumnKind::table);
@@ -274,15 +297,19 @@ void ValueEncoder::add_table(ColumnBuilder& to, vm::Held list, Place inner) {
   };
   const types::Type *const item = list.type->args[0], *last_type = nullptr;
   const std::size_t rows = vm::list_count(list.value);
+  table.add(static_cast<std::uint32_t>(rows));
+  if (vm::is_packed(list.value)) {
+    for (const std::string_view name : types::field_names(vm::table_of(list.value).row_type)) column_named(name);
+    return add_packed_rows(table.fields, vm::table_of(list.value), inner);
+  }
   if (const types::Type* const row = rows == 0 && vm::is_boxed(item) ? vm::row_type_of_empty(list.value) : item)
     for (const std::string_view name : types::field_names(row)) column_named(name);
   RowSchemas schemas(list.value);
   if (rows == 0 && vm::is_boxed(item)) schemas.add(vm::columns_mark(list.value), 0);
   std::vector<std::size_t> columns;  // They belong to the fields of the last row.
-  vm::ListItems items(list.value);
   for (std::size_t number = 0; number < rows; ++number) {
-    const vm::Held row = vm::held(item, items.at(number));
-    inner.has_schema = vm::is_boxed(item) && schemas.add(items.at(number), number);
+    const vm::Held row = vm::held(item, vm::list_at(list.value, number));
+    inner.has_schema = vm::is_boxed(item) && schemas.add(vm::list_at(list.value, number), number);
     const bool is_like_last = std::exchange(last_type, row.type) == row.type && row.type->kind != TypeKind::map;
     std::size_t field = 0;
     each_field(row, [&](std::string_view name, vm::Held cell) {
@@ -297,7 +324,6 @@ void ValueEncoder::add_table(ColumnBuilder& to, vm::Held list, Place inner) {
   for (ColumnBuilder& column : table.fields) fill_up(column, rows);
   schemas.write(table.note, rows, table.fields.size());
   count(table.note.size());
-  table.add(static_cast<std::uint32_t>(rows));
 }
 
 }  // namespace m31::words

@@ -7,6 +7,7 @@
 #include "kernel/base/error_kind.h"
 #include "kernel/formats/python/column_builder.h"
 #include "kernel/vm/cell_equality.h"
+#include "kernel/vm/column_table.h"
 
 namespace m31::words {
 
@@ -38,6 +39,7 @@ class ValueEncoder {
   void add_case(ColumnBuilder& to, vm::Held x, Place inner);
   void add_list(ColumnBuilder& to, vm::Held list, Place inner);
   void add_table(ColumnBuilder& to, vm::Held list, Place inner);
+  void add_packed_rows(std::span<ColumnBuilder> to, const vm::ColumnTable& table, Place inner);
   void fill_up(ColumnBuilder& column, std::size_t rows);
 
   const bool shows_handles_;
