@@ -74,7 +74,7 @@ void pump_in(NativeFibril& self, Fd& input, std::string_view left) {
 
 // All that comes, until its end; cancelled, what has come by then. `take` gives false when that was too much.
 void pump_out(NativeFibril& self, Fd& fd, const bool& wants_rest, const std::function<bool(std::string_view)>& take) {
-  const auto bytes = std::make_unique<char[]>(pipe_step_bytes);
+  const auto bytes = std::make_unique_for_overwrite<char[]>(pipe_step_bytes);
   bool goes_on = true;
   const auto read_once = [&](std::size_t bytes_max) {
     const ssize_t got = ::read(fd.get(), bytes.get(), std::min(bytes_max, pipe_step_bytes));

@@ -156,12 +156,16 @@ auto TaskFiles::collect(NativeFibril& self, const PrivateFolder& folder, std::sp
   std::map<std::string_view, std::size_t> entry_counts;
   std::vector<TaskFile> files;
   for (const std::string& name : names) {
+    std::expected<std::string, Failure> hash;
     const auto tree = on_pool(self, [&] {
       auto output = finished_output(folder, name);
+      if (output && !output->is_large()) hash = TreeHasher(*output).finish();
       const auto synced = output ? output->sync_if_large() : std::unexpected(output.error());
       return synced ? std::move(output) : std::unexpected(synced.error());
     });
-    const auto hash = tree ? hash_of(self, *tree) : std::unexpected(tree.error());
+    if (!tree) return std::unexpected(tree.error());
+    if (self.cancelled()) return std::unexpected(call_was_cancelled());
+    if (tree->is_large()) hash = hash_of(self, *tree);
     if (!hash) return std::unexpected(hash.error());
     files.push_back({.name = name, .hash = *hash});
     entry_counts[name] = tree->entries.size();

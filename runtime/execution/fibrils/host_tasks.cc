@@ -42,16 +42,29 @@ class TaskHold final : public words::CountedSource<> {
   const words::Counted<words::OneText> saved_form_{new words::OneText(data::Text())};
 };
 
+// Reading the facts of this machine opens about ten files, so the tasks of one second share a reading.
+std::vector<AgentInfo> nodes_with_recent_facts(Node& node) {
+  thread_local std::optional<MachineFacts> facts;
+  thread_local SteadyTime fresh_until;
+  if (std::chrono::steady_clock::now() >= fresh_until) {
+    facts = nodes_with_facts(node)[0].figures.facts;
+    fresh_until = deadline_after(std::chrono::seconds(1));
+  }
+  std::vector<AgentInfo> nodes = listed_nodes(node);
+  nodes[0].figures.facts = facts;
+  return nodes;
+}
+
 // Each row has a name, cores, memory, whether the node is ready or only on its way, and whether tasks use it by
 // default.
 data::Datum nodes_for_tasks(Node& node, const Sandbox* sandbox) {
   const bool is_in_sandbox = sandbox && !sandbox->only_slices();
   using data::Datum;
-  const std::vector<AgentInfo> all = visible_in(node, sandbox, nodes_with_facts(node));
+  const std::vector<AgentInfo> all = visible_in(node, sandbox, nodes_with_recent_facts(node));
   const auto working =
       node.constellation() ? node.constellation()->working(nullptr) : std::vector<Constellation::Working>();
   const bool prefers_agents = node.options().place != Place::automatic && !is_in_sandbox;
-  const bool has_spare_cores = all[0].load.cores < std::thread::hardware_concurrency();
+  const bool has_spare_cores = !working.empty() && all[0].load.cores < std::thread::hardware_concurrency();
   Datum rows = Datum::of_items({});
   const auto add = [&](const AgentInfo& info, unsigned cores, bool is_ready, bool is_usual) {
     const auto memory_bytes = static_cast<std::int64_t>(info.figures.facts ? info.figures.facts->memory_bytes : 0);
