@@ -27,6 +27,21 @@ const LibrarySource* source_of(std::string_view module) {
 // These modules only have private functions, which `sys` calls. They are not listed anywhere.
 bool is_part_of_sys(std::string_view module) { return module.starts_with("sys_"); }
 
+// Each program with `typed` names the types of `time`, but few call its functions. So at first, only the text above its
+// first function is parsed, which has all of its types.
+std::string_view first_parsed_part(const LibrarySource& whole) {
+  return whole.module == "time" ? whole.text.substr(0, whole.text.rfind("\n\n", whole.text.find("\nfn ")) + 1) : whole.text;
+}
+
+// Adds the names of the functions in `text`, without any overloads.
+void announce_functions(Module& module, std::string_view text) {
+  constexpr std::string_view opening = "\nfn ";
+  for (std::size_t at = 0; (at = text.find(opening, at)) != text.npos;) {
+    at += opening.size();
+    module.fns.try_emplace(text.substr(at, text.find_first_of("([", at) - at));
+  }
+}
+
 const PassageIndex& index() {
   static const auto* the = [] {
     std::array<std::string_view, Library::open_count> texts;
@@ -60,6 +75,15 @@ class ParsedSources {
 ParsedSources& parsed_sources() {
   static auto* const the = new ParsedSources;
   return *the;
+}
+
+void define_announced_functions(Module& module, DefinitionStore store) {
+  const LibrarySource& whole = *source_of(module.name);
+  if (module.source->text().size() == whole.text.size()) return;
+  module.tree = parsed_sources().get(whole.module, "fn", [&] { return std::string(whole.text); });
+  module.source = module.tree->source;
+  for (const Node* statement : module.tree->root->kids)
+    if (statement->is(Kind::fn)) define(module, *statement, module.source, store);
 }
 
 }  // namespace
@@ -202,6 +226,10 @@ std::bitset<Library::open_count> Library::modules_holding(std::string_view name)
 const std::vector<FnDef*>& Library::fns_of(Module& module, std::string_view name) {
   static const std::vector<FnDef*> nothing;
   auto known = module.fns.find(name);
+  if (known != module.fns.end() && known->second.empty() && module.is_library && module.source) {
+    define_announced_functions(module, {fns_, types_});
+    known = module.fns.find(name);
+  }
   if (known != module.fns.end() && module.name.empty()) lookups.functions.insert(known->first);
   if (known != module.fns.end()) return known->second;
   if (!module.is_library || !is_open(module.name)) return nothing;
@@ -246,7 +274,9 @@ Module* Library::find(std::string_view name) {
   module.name = name;
   module.is_library = true;
   if (is_open(name)) return &module;
-  module.tree = parsed_sources().get(text->module, {}, [&] { return std::string(text->text); });
+  const std::string_view part = first_parsed_part(*text);
+  announce_functions(module, text->text.substr(part.size()));
+  module.tree = parsed_sources().get(text->module, {}, [&] { return std::string(part); });
   module.source = module.tree->source;
   for (const Node* statement : module.tree->root->kids) define(module, *statement, module.source, {fns_, types_});
   return &module;

@@ -98,7 +98,8 @@ Expr* Inference::sandbox_on(Expr* box, std::vector<Arg>& args, const Node& node,
     Module* module = checker.library.has(module_name) ? checker.library.find(module_name) : nullptr;
     const std::vector<FnDef*>* overloads = nullptr;
     for (const auto& [each, defs] : module ? module->fns : decltype(module->fns)()) {
-      if (std::ranges::all_of(defs, [](const FnDef* def) { return def->host.empty(); })) continue;
+      const auto is_ordinary = [](const FnDef* def) { return def->host.empty(); };
+      if (std::ranges::all_of(checker.library.fns_of(*module, each), is_ordinary)) continue;
       if (!each.starts_with('_')) candidates.push_back(module_name + "." + std::string(each));
       if (each == word) overloads = &module->fns[each];
     }
