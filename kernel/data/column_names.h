@@ -14,6 +14,9 @@ void make_names_distinct(std::vector<std::string>& names, bool ignores_case = fa
 // Returns it between two of `quote`, which is '"' for a name in SQL and '\'' for a string.
 std::string sql_quoted(std::string_view text, char quote);
 
+// No column has this name. In a sparse selection from Parquet, it stands for all columns that may cause a warning.
+inline constexpr std::string_view columns_with_warnings;
+
 // Returns whether a program that reads these fields may read this column. A join can add a number to its name.
 inline bool may_be_used(std::string_view column, const std::vector<std::string>& fields) {
   return std::ranges::any_of(fields, [&](std::string_view name) {

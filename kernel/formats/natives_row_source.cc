@@ -1,6 +1,7 @@
 // What the reader behind a stream of rows knows: its columns and its file. It is found through the functions of the
 // library that leave rows out but change none, so that `csv | filter(..)` has columns even if no row passes.
 #include "kernel/code/flows/flow_roles.h"
+#include "kernel/data/column_names.h"
 #include "kernel/formats/csv/table_stream.h"
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/held.h"
@@ -120,6 +121,20 @@ NativeStatus expect_fields(NativeCall& call) {
   return done(call, call.args[0]);
 }
 
+// It has the same arguments, but the reader has to report what it would report for whole rows.
+NativeStatus need_fields(NativeCall& call) {
+  auto* const rows = native_object<RowStream>(call.args[0]);
+  if (!rows->begin_narrowing()) return done(call, call.args[0]);
+  std::vector<std::string> names = fields_named_in(call);
+  if (auto* const table = native_object<TableStream>(call.args[0])) {
+    table->read_needed(std::move(names));
+  } else {
+    names.emplace_back(data::columns_with_warnings);
+    rows->read_sparse(std::move(names));
+  }
+  return done(call, call.args[0]);
+}
+
 // args: any stream, and a list of names.
 NativeStatus require_fields(NativeCall& call) {
   std::vector<std::string> names(vm::list_count(call.args[1]));
@@ -158,6 +173,7 @@ constexpr vm::NativeEntry row_source_entries[] = {{"rows.source", row_source},
                                                   {"rows.orColumns", rows_or_columns},
                                                   {"rows.only", narrow_rows<&RowStream::read_only>, 1},
                                                   {"rows.sparse", narrow_rows<&RowStream::read_sparse>, 1},
+                                                  {"rows.needed", need_fields, 1},
                                                   {"rows.expect", expect_fields, 1},
                                                   {"rows.require", require_fields},
                                                   {"rows.file", source_file},

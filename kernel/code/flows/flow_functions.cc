@@ -6,6 +6,7 @@
 #include "kernel/code/flows/flow_joins.h"
 #include "kernel/code/flows/flow_roles.h"
 #include "kernel/code/flows/mapper_places.h"
+#include "kernel/code/flows/reshaping_stages.h"
 
 namespace m31::code {
 namespace {
@@ -18,14 +19,22 @@ using Kids = ExprBuilder::Kids;
 const types::Type* bool_type() { return types::basic(types::TypeKind::boolean); }
 const types::Type* no_type() { return ExprBuilder::none_type(); }
 
-// A lambda that captures nothing is such an argument: its code is part of the stage's.
-bool has_no_value(const Expr& argument) { return argument.op == Op::none; }
+// Such an argument is part of the flow's code. It is a lambda that captures nothing, or has the names of columns, which
+// a typed loop has to know.
+bool is_built_in(const Expr& stage, const Expr& argument) { return argument.op == Op::none || literal_changes(stage); }
+
+const Expr* copy_of_built_in(const ExprBuilder& build, const Expr& argument) {
+  Kids names;
+  for (const Expr* name : argument.kids) names.push_back(build.string(name->text));
+  return build.make(argument.op, argument.type, names);
+}
 
 std::string identity_of(const FlowChain& chain) {
   std::string identity = types::encode_type(chain.head->type);
   for (const Expr* stage : chain.middle) {
     (identity += '|') += stage->op == Op::call ? std::string_view(stage->callee->identity) : stage->text;
-    for (const Expr* argument : stage->kids.subspan(1)) identity += has_no_value(*argument) ? '_' : '*';
+    for (const Expr* argument : stage->kids.subspan(1)) identity += is_built_in(*stage, *argument) ? '_' : '*';
+    identity += identity_of_changes(*stage);
   }
   return syntax::hash_bytes(identity).hex();
 }
@@ -66,7 +75,7 @@ const Expr* through_middle(const ExprBuilder& build, const FlowChain& chain, con
     }
     Kids kids{input};
     for (const Expr* given : stage->kids.subspan(1))
-      kids.push_back(has_no_value(*given) ? build.make(Op::none, given->type) : argument(used++));
+      kids.push_back(is_built_in(*stage, *given) ? copy_of_built_in(build, *given) : argument(used++));
     const bool is_plain_probe = is_probe(*stage) && is_segment && !reads_ahead;
     if (is_probe(*stage)) is_plain_probe ? kids.pop_back() : void(kids.back() = build.boolean(!is_segment));
     Expr* const call = build.make(stage->op, stage->type, kids);
@@ -86,7 +95,7 @@ class FlowJoins {
     std::uint32_t used = 0;
     for (const Expr* stage : chain.middle) {
       if (is_probe(*stage)) probes_.emplace_back(stage, used);
-      for (const Expr* given : stage->kids.subspan(1)) used += has_no_value(*given) ? 0 : 1;
+      for (const Expr* given : stage->kids.subspan(1)) used += is_built_in(*stage, *given) ? 0 : 1;
     }
   }
 
@@ -285,7 +294,7 @@ std::vector<const Expr*> FlowFunctions::arguments_of(const FlowChain& chain) {
   Kids arguments;
   for (const Expr* stage : chain.middle)
     for (const Expr* argument : stage->kids.subspan(1))
-      if (!has_no_value(*argument)) arguments.push_back(argument);
+      if (!is_built_in(*stage, *argument)) arguments.push_back(argument);
   return arguments;
 }
 

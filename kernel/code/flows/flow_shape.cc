@@ -8,6 +8,7 @@
 #include "kernel/code/flows/flow_joins.h"
 #include "kernel/code/flows/flow_roles.h"
 #include "kernel/code/flows/followed_streams.h"
+#include "kernel/code/flows/reshaping_stages.h"
 #include "kernel/code/flows/used_fields.h"
 #include "kernel/code/loop_shape.h"
 
@@ -88,7 +89,7 @@ const Expr& value_of(const Expr& expr) {
 }
 
 std::string_view stage_name(const Expr& call) {
-  if (call.op == Op::call) return call.callee->name;
+  if (call.op == Op::call) return !call.text.empty() && is_reshaping(call) ? call.text : call.callee->name;
   if (call.text == "regex.matchesLines") return "matches";
   if (call.text == "regex.allLines") return "findAll";
   if (call.text == "regex.replaceLines") return "replace";
@@ -140,6 +141,7 @@ bool is_lazy_stage(const Expr& stage) {
   if (stage.op != Op::call) return false;
   // Whether a whole row is complete depends on the columns of the other rows.
   if (stage.kids.size() == 1 && stage_name(stage) == "dropMissing") return false;
+  if (is_reshaping(stage)) return stage.integer == known_stage || has_lasting_columns(*stage.kids[0]);
   if (has_role(stage_name(stage), Role::asks_reader))
     return stage.integer == known_stage || has_table_rows(*stage.kids[0]) || has_lines(*stage.kids[0]);
   return has_role(stage_name(stage), Role::lazy_stage) || is_join(stage) || is_probe(stage);

@@ -6,6 +6,7 @@
 
 #include "kernel/code/flows/plan_text.h"
 #include "kernel/code/flows/rebuilt_stream.h"
+#include "kernel/code/flows/reshaping_stages.h"
 #include "kernel/code/flows/stream_loans.h"
 #include "kernel/code/purity.h"
 
@@ -22,7 +23,7 @@ constexpr unsigned expecting_depth_max = 6, expecting_copies_max = 200;
 std::string origin_identity(const OriginPtr& origin) {
   if (!origin) return "_";
   std::string identity = std::string(origin->maker) + (origin->is_in_variable ? "$(" : "(");
-  if (origin->step->op == Op::call) identity += origin->step->callee->name;
+  if (origin->step->op == Op::call) identity += origin->step->callee->name + identity_of_changes(*origin->step);
   for (const OriginPtr& input : origin->inputs) identity += origin_identity(input);
   return identity + types::encode_type(origin->step->type) + ")";
 }
@@ -122,7 +123,7 @@ class Follower {
     std::vector<Forms> kids;
     // Nothing has checked how a consumer reads its other streams.
     for (const Expr* kid : call.kids)
-      if (call.op == Op::for_stream && !kids.empty())
+      if ((call.op == Op::for_stream || literal_changes(call)) && !kids.empty())
         kids.push_back({build.copy_of(*kid), kid});
       else
         kids.push_back(kids.empty() || is_stage(call) ? forms_of(*kid, operands) : operand(*kid, nullptr, operands));

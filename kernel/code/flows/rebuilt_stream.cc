@@ -1,8 +1,10 @@
 #include "kernel/code/flows/rebuilt_stream.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "kernel/code/flows/flow_shape.h"
+#include "kernel/code/flows/reshaping_stages.h"
 #include "kernel/code/flows/stream_loans.h"
 
 namespace m31::code {
@@ -68,22 +70,48 @@ const Expr* RebuiltStream::rebuilt(const OriginPtr& origin, std::int64_t& counte
   ExprBuilder::Kids arguments;
   for (std::size_t i = 0; i < origin->inputs.size(); ++i) {
     std::int64_t of_other_flow = 0;
+    path_.push_back(origin->frame ? static_cast<std::int64_t>(i) : -1);
     const Expr* const part = is_input(*origin, i) ? rebuilt(origin->inputs[i], i == 0 ? counters : of_other_flow)
                                                   : next_part(i < step.kids.size() ? step.kids[i] : nullptr);
-    if (i < step.kids.size())
+    path_.pop_back();
+    if (is_reshaping(step))
+      arguments.push_back(part);
+    else if (i < step.kids.size())
       arguments.push_back(step.kids[i]->op == Op::none ? build_.make(Op::none, part->type) : part);
   }
-  Expr* const stage = build_.like(
-      *(step.op == Op::call ? build_.call(*step.callee, arguments) : build_.native(step.text, step.type, arguments)),
-      arguments);
+  const Expr& call = *(is_reshaping(step)    ? reshaping(*origin, arguments)
+                       : step.op == Op::call ? build_.call(*step.callee, arguments)
+                                             : build_.native(step.text, step.type, arguments));
+  Expr* const stage = build_.like(call, {call.kids.begin(), call.kids.end()});
   stage->described = origin->described;
   return count && origin->is_in_variable ? build_.call(functions_.counter(step.type, counters++), {stage, count})
                                          : stage;
 }
 
+// Later rules need the literal names of columns. The pattern does not check those, so a further test does.
+const Expr* RebuiltStream::reshaping(const Origin& stage, const ExprBuilder::Kids& parts) {
+  const Expr& step = *stage.step;
+  if (!literal_changes(step) || std::ranges::count(path_, -1) > 0) {
+    Expr* const call = build_.like(*build_.call(*stage.frame, parts), parts);
+    call->text = step.callee->name;
+    return call;
+  }
+  const auto literal = [&] {
+    ExprBuilder::Kids names;
+    for (const Expr* name : step.kids[1]->kids) names.push_back(build_.string(name->text));
+    return build_.like(*step.kids[1], names);
+  };
+  ExprBuilder::Kids operands{build_.read(stream_), literal()};
+  for (const std::int64_t argument : path_) operands.push_back(build_.integer(argument));
+  further_tests_.push_back(build_.native("columns.isReshapedBy", types::basic(types::TypeKind::boolean), operands));
+  return build_.call(*step.callee, {parts[0], literal()});
+}
+
 const Expr* RebuiltStream::test() const {
-  return build_.native("parts.match", types::basic(types::TypeKind::boolean),
-                       {build_.read(stream_), build_.string(pattern_)});
+  const Expr* all = build_.native("parts.match", types::basic(types::TypeKind::boolean),
+                                  {build_.read(stream_), build_.string(pattern_)});
+  for (const Expr* further : further_tests_) all = build_.if_else(all, further, build_.boolean(false));
+  return all;
 }
 
 const Expr* RebuiltStream::around(const Expr* use) const {

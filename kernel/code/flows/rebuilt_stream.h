@@ -28,6 +28,7 @@ class RebuiltStream {
   void add_part_types(const OriginPtr& origin, const types::Type* stream);
   const core::Expr* next_part(const core::Expr* written = nullptr);
   const core::Expr* rebuilt(const OriginPtr& origin, std::int64_t& counters);
+  const core::Expr* reshaping(const Origin& stage, const ExprBuilder::Kids& parts);
 
   ExprBuilder build_;
   FollowedStreams& functions_;
@@ -36,6 +37,8 @@ class RebuiltStream {
   std::vector<const types::Type*> part_types_;
   std::uint32_t stream_, parts_ = 0, used_parts_ = 0;
   const core::Expr* pipeline_ = nullptr;
+  std::vector<std::int64_t> path_;  // These arguments lead to the stage at hand. It has -1 for that of a native stage.
+  ExprBuilder::Kids further_tests_;
 };
 
 }  // namespace m31::code

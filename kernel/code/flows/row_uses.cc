@@ -9,6 +9,9 @@
 
 #include "kernel/code/flows/flow_roles.h"
 #include "kernel/code/flows/flow_shape.h"
+#include "kernel/code/flows/reshaping_stages.h"
+#include "kernel/code/flows/used_fields.h"
+#include "kernel/data/column_names.h"
 
 namespace m31::code {
 namespace {
@@ -50,6 +53,7 @@ struct Move {
 constexpr auto into_first = Move::Target::first_argument, nowhere = Move::Target::nowhere;
 constexpr Move moves[] = {
     {"any.merge", 0, "[]", ""},
+    {"columns.isReshapedBy", 0, "", "", nowhere},
     {"contains.cell", 0, "", "", nowhere},
     {"contains.map", 0, "", "", nowhere},
     {"count.list", 0, "", "", nowhere},
@@ -112,7 +116,8 @@ struct Frame {
 
 class RowTracker {
  public:
-  explicit RowTracker(const Expr& reader) : reader_(reader) {}
+  RowTracker(const Expr& reader, bool passes_table_functions)
+      : reader_(reader), passes_table_functions_(passes_table_functions) {}
 
   RowUses uses_in(const FnInstance& function) {
     const Frame frame = settled(function, {.locals = std::vector<Paths>(function.locals.size()),
@@ -121,10 +126,45 @@ class RowTracker {
       if (function.is_var[i]) escape(frame.locals[i]);
     escape(frame.result);
     uses_.is_whole |= frame.hands_on || has_given_up_;
+    add_old_names();
     return uses_;
   }
 
  private:
+  // A column may be renamed several times.
+  void add_old_names() {
+    for (std::size_t known = 0; known < uses_.fields.size();) {
+      const std::vector<std::string> used(uses_.fields.begin(), uses_.fields.end());
+      known = used.size();
+      for (const auto& [old, name] : renamed_)
+        if (data::may_be_used(name, used)) uses_.fields.insert(old);
+    }
+  }
+
+  // The reader decides by its first rows which columns `typed` cannot warn of, so `typed` has to get those very rows,
+  // and must not have further markers of missing cells.
+  bool is_typed_on_reader(const Expr& call) const {
+    const auto has_markers = [](const Expr* option) {
+      return option->type->kind == types::TypeKind::list && (option->op != Op::make_list || !option->kids.empty());
+    };
+    return call.callee->is_of_library && call.callee->name == "typed" && call.kids[0] == &reader_ &&
+           is_table_reader(reader_) && std::ranges::none_of(call.kids, has_markers);
+  }
+
+  // Returns whether the rows are followed to the items of this call's result.
+  bool passes_through(const Expr& call) {
+    const std::optional<ColumnChanges> changes = literal_changes(call);
+    const bool drops = is_reshaping(call) && call.callee->name == "dropColumns";
+    if (!changes && !drops && !is_typed_on_reader(call)) return false;
+    uses_.meets_table_function = true;
+    if (!passes_table_functions_) return false;
+    for (const auto& [old, name] : changes.value_or(ColumnChanges()))
+      if (name) renamed_.emplace(old, *name);
+    if (const types::Type* const declared = call.kids[1]->type; declared->kind == types::TypeKind::type_value)
+      for (const auto& name : types::field_names(declared->args[0])) uses_.fields.insert(name);
+    return true;
+  }
+
   Frame settled(const FnInstance& function, Frame frame) {
     for (;;) {
       const Frame before = frame;
@@ -182,6 +222,7 @@ class RowTracker {
       uses_.needs_names = true;
       return {is_by_row ? item_step : field_step(0)};
     }
+    if (arguments[0] == Paths{item_step} && passes_through(call)) return arguments[0];
     if (callee.is_of_library && callee.name == "_leftByReducers") return {};
     if (callee.is_of_library && (callee.name == "_handedOn" || callee.name == "_allHandedOn")) {
       escape(arguments[0] == Paths{callee.name == "_handedOn" ? "" : item_step} ? Paths() : arguments[0]);
@@ -326,13 +367,21 @@ class RowTracker {
   }
 
   const Expr& reader_;
+  const bool passes_table_functions_;
   RowUses uses_;
+  std::set<std::pair<std::string_view, std::string_view>> renamed_;
   bool has_given_up_ = false;  // Rows are nested so deeply that their paths might grow without end.
   std::map<std::tuple<const FnInstance*, std::size_t, Path>, std::optional<Frame>> calls_;
 };
 
 }  // namespace
 
-RowUses uses_of_rows(const FnInstance& function, const Expr& reader) { return RowTracker(reader).uses_in(function); }
+RowUses uses_of_rows(const FnInstance& function, const Expr& reader) {
+  return RowTracker(reader, false).uses_in(function);
+}
+
+RowUses uses_behind_table_functions(const FnInstance& function, const Expr& reader) {
+  return RowTracker(reader, true).uses_in(function);
+}
 
 }  // namespace m31::code

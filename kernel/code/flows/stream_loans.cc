@@ -5,6 +5,7 @@
 #include "kernel/code/flows/flow_effects.h"
 #include "kernel/code/flows/flow_roles.h"
 #include "kernel/code/flows/flow_shape.h"
+#include "kernel/code/flows/reshaping_stages.h"
 #include "kernel/code/purity.h"
 
 namespace m31::code {
@@ -20,8 +21,15 @@ bool all_stages(const Origin& stream, const Test& test, bool is_lent = false) {
          });
 }
 
+bool do_columns_last(const Origin& stream) {
+  if (has_lasting_columns(*stream.step)) return true;
+  return !stream.inputs.empty() && stream.inputs[0] && keeps_lasting_columns(*stream.step) &&
+         do_columns_last(*stream.inputs[0]);
+}
+
 // Such a stage keeps nothing from one item of its input to the next, except for the index of a join.
 bool has_no_memory(const Origin& stage) {
+  if (is_reshaping(*stage.step)) return do_columns_last(stage);
   const std::string_view name = stage_name(*stage.step);
   return is_stage_name(name) || has_role(name, Role::adds_columns);
 }

@@ -6,6 +6,7 @@
 
 #include "kernel/code/expr_builder.h"
 #include "kernel/code/flows/plan_text.h"
+#include "kernel/code/flows/reshaping_stages.h"
 #include "kernel/code/flows/used_fields.h"
 
 namespace m31::code {
@@ -150,7 +151,7 @@ class OriginFinder {
     OriginPtr origin = OriginFinder(callee, arguments, search_, depth_ + 1).result();
     if (!origin || !callee.is_of_library) return origin;
     const auto renamed = std::make_shared<Origin>(*origin);  // `uniq` has roles that `uniqBy` lacks.
-    if (call.kids.size() == 1 && origin->size == arguments[0]->size + 1) renamed->step = &call;
+    if ((call.kids.size() == 1 || is_reshaping(call)) && origin->size == arguments[0]->size + 1) renamed->step = &call;
     renamed->described = call.described;
     return renamed;
   }

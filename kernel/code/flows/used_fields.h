@@ -13,7 +13,7 @@ bool is_table_reader(const core::Expr& expr);
 // Returns whether this is one of the calls that with_used_fields puts around a reader.
 bool is_narrowing(const core::Expr& expr);
 
-// Returns the body of `function` with the native word `rows.only`, `rows.sparse` or `rows.expect` around its readers.
+// Returns the body of `function` with `rows.only`, `rows.sparse`, `rows.needed` or `rows.expect` around its readers.
 const core::Expr* with_used_fields(core::FnInstance& function, Arena& arena);
 
 }  // namespace m31::code

@@ -5,6 +5,7 @@
 #include <optional>
 #include <span>
 
+#include "kernel/code/flows/reshaping_stages.h"
 #include "kernel/code/typed/loop_builder.h"
 
 namespace m31::code {
@@ -29,6 +30,8 @@ const core::Expr* equal_cells(LoopBuilder& build, const LoopValue& a, const Loop
 LoopValue item_of_reader(LoopBuilder& build, const types::Type* type);
 // Returns the fields of a row that has not been made, or nothing if they are not known.
 std::optional<std::vector<LoopValue>> fields_of_row(LoopBuilder& build, const LoopValue& row);
+// Returns the row after `renameColumns` or `dropColumns`. Throws NoTypedLoop if its fields are not known.
+LoopValue reshaped_row(LoopBuilder& build, const LoopValue& item, const ColumnChanges& changes);
 // This is the replacement for adding an item to a packed list (packing_operator.cc).
 std::optional<LoopValue> replace_packing(const LoopOperation& operation);
 

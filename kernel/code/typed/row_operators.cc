@@ -304,6 +304,29 @@ std::optional<std::vector<LoopValue>> fields_of_row(LoopBuilder& build, const Lo
   return fields;
 }
 
+LoopValue reshaped_row(LoopBuilder& build, const LoopValue& item, const ColumnChanges& changes) {
+  constexpr std::size_t columns_max = 256;  // Making the record takes code for each of them.
+  const LoopValue row = as_any(build, item);
+  std::vector<std::string_view> old_names, names;
+  if (!add_names_of_row(build, row, old_names) || old_names.size() > columns_max) throw NoTypedLoop();
+  std::vector<LoopValue> fields;
+  bool fails = std::ranges::any_of(changes, [&](const auto& change) { return !surely_has(build, row, change.first); });
+  for (const std::string_view old : old_names) {
+    const std::optional<std::string_view> name = changes.contains(old) ? changes.at(old) : old;
+    if (!name) continue;
+    if (std::ranges::count(names, *name) > 0) {
+      fails = true;
+      continue;
+    }
+    names.push_back(*name);
+    fields.push_back(build.fixed(field_of(build, row, old)));
+  }
+  // The ordinary function reports a missing column, or two columns with one name.
+  if (fails) build.add(build.native("block.giveUp", LoopBuilder::any_type(), {}));
+  const types::Type* const type = types::record_of(names, std::vector(names.size(), LoopBuilder::any_type()));
+  return as_any(build, delayed_operation({build, *build.make(Op::make_record, type), fields}));
+}
+
 Replacement row_replacement(const Expr& expr) {
   if (expr.op == Op::box) return expr.type == LoopBuilder::any_type() ? replace_box : nullptr;
   if (expr.op == Op::make_tuple || expr.op == Op::make_record) return delay;

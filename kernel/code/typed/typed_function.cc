@@ -263,10 +263,17 @@ class Specializer {
       assign(frame, loop.index, item);
       discard(visit(*loop.kids[1], frame));
     };
-    stream.form == LoopValue::Form::rows
-        ? build_.add_row_loop([&] { taker(item_of_reader(build_, stream.type->args[0])); })
-        : discard(copy_call(*stream.expr, stream.parts, &taker));
+    give_items(stream, taker);
     return nothing();
+  }
+
+  void give_items(const LoopValue& stream, const Taker& taker) {
+    if (stream.form == LoopValue::Form::rows)
+      build_.add_row_loop([&] { taker(item_of_reader(build_, stream.type->args[0])); });
+    else if (const std::optional<ColumnChanges> changes = literal_changes(*stream.expr))
+      give_items(stream.parts[0], [&](const LoopValue& row) { taker(reshaped_row(build_, row, *changes)); });
+    else
+      discard(copy_call(*stream.expr, stream.parts, &taker));
   }
 
   // These are the native functions of kernel/dataflow/splits/natives_flow.cc as a mapper sees them, and those about
@@ -307,7 +314,7 @@ class Specializer {
     }
     if (is_reached && is_unmade && expr.op == Op::call && is_worth_copying(expr, pieces)) {
       std::vector<LoopValue> arguments = settled(expr, pieces);
-      if (!facts_of(*expr.callee).gives_items) return copy_call(expr, arguments, nullptr);
+      if (!facts_of(*expr.callee).gives_items && !literal_changes(expr)) return copy_call(expr, arguments, nullptr);
       for (LoopValue& argument : arguments) argument = build_.fixed(argument);
       return {.form = LoopValue::Form::delayed, .type = expr.type, .expr = &expr, .parts = std::move(arguments)};
     }

@@ -91,6 +91,14 @@ inline std::uint32_t ColumnPacker::code_of(const Key& key, std::size_t hash, con
 [[gnu::flatten]] std::size_t ColumnPacker::add_codes(std::span<const FlatCell> cells, vm::ValueCodes& to) {
   constexpr std::size_t cached_keys_max = 512;
   ENSURE(cells.size() <= batch_cells, cells.size());
+  // A column that the reader skips has nothing but Nones.
+  if (cells.size() > 1 && std::ranges::all_of(cells, [](const FlatCell& cell) { return cell.form == CellForm(); })) {
+    const Key none = Key::of(cells[0]);
+    const std::uint32_t code = code_of(none, none.hash(), cells[0]);
+    if (code == vm::no_row) return 0;
+    std::fill_n(to.extend(cells.size()), cells.size(), code);
+    return cells.size();
+  }
   std::array<Key, batch_cells> keys;            // NOLINT(*-member-init): the first loop fills both
   std::array<std::size_t, batch_cells> hashes;  // NOLINT(*-member-init)
   const std::size_t mask = slots_.size() - 1;

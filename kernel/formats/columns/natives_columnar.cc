@@ -2,6 +2,7 @@
 // share/m31/table_words.m31 work on.
 #include <fmt/format.h>
 
+#include <array>
 #include <charconv>
 #include <unordered_map>
 
@@ -14,6 +15,7 @@
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/key_rules.h"
+#include "kernel/vm/lazy_stream.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/ops.h"
 #include "kernel/vm/packed_list.h"
@@ -199,6 +201,32 @@ NativeStatus is_missing(NativeCall& call) { return done(call, vm::is_missing_num
 // args: a List[Any].
 NativeStatus are_words_missing(NativeCall& call) { return done(call, are_words_missing_in(call.args[0])); }
 
+// This is what a Map of changes does to the records of one type.
+struct Reshaping {
+  const Type *from = nullptr, *to = nullptr;
+  std::vector<std::uint32_t> kept;
+  std::vector<std::pair<std::string, std::optional<std::string>>> changes;
+
+  static std::optional<std::string_view> new_name(const vm::MapEntry& change) {
+    return change.value ? std::optional(vm::text_of(vm::held(change.value).value)) : std::nullopt;
+  }
+  bool is_for(const Type* row, Slot map) const {
+    const auto is_same = [](const vm::MapEntry& given, const auto& known) {
+      return given.hash && vm::text_of(given.key) == known.first && new_name(given) == known.second;
+    };
+    return row == from && std::ranges::equal(vm::entries_of(map), changes, is_same);
+  }
+  NativeStatus apply(NativeCall& call) const {
+    const Root made(call.heap, vm::make_record(call.heap, to, 0));
+    const auto fields = vm::field_types(from, 0);
+    for (std::uint32_t i = 0; i < kept.size(); ++i) {
+      const Slot cell = shared_box(call.heap, fields[kept[i]], vm::field_slot(vm::held(call.args[0]).value, kept[i]));
+      vm::field_slot(made.get(), i) = cell;
+    }
+    return done(call, vm::make_box(call.heap, to->id, made.get(), true));
+  }
+};
+
 // args: a row, and a Map[String, String?] with the new name of some columns, or None for those to leave out.
 NativeStatus reshape_row(NativeCall& call) {
   const auto row = [&] { return vm::held(call.args[0]); };
@@ -208,6 +236,9 @@ NativeStatus reshape_row(NativeCall& call) {
     return call.raise(ErrorKind::type_error, "a row must be a record or a Map, not " + types::show(type));
   const std::size_t width = is_map ? vm::entries_of(row().value).size() : data::cell_names(type).size();
   vm::note_cancellable_work(cell_work * width);
+  thread_local std::array<Reshaping, 4> recent;  // Several stages of a flow take turns.
+  for (const Reshaping& known : recent)
+    if (known.is_for(type, call.args[1])) return known.apply(call);
   std::vector<std::string_view> names;
   std::vector<std::uint32_t> kept;
   for (std::uint32_t i = 0; i < width; ++i) {
@@ -223,21 +254,39 @@ NativeStatus reshape_row(NativeCall& call) {
   if (const auto twice = std::ranges::adjacent_find(sorted); twice != sorted.end())
     return call.raise(ErrorKind::value_error, fmt::format("renameColumns: two columns would be called `{}`", *twice));
   const Type* const any = types::basic(TypeKind::any);
-  const Type* const made_type =
-      is_map ? types::map_of(type->args[0], any) : types::record_of(names, std::vector(names.size(), any));
-  const std::vector<std::string> keys(names.begin(), is_map ? names.end() : names.begin());
-  Root made(call.heap,
-            is_map ? vm::make_map(call.heap, true, true, keys.size()) : vm::make_record(call.heap, made_type, 0));
+  if (!is_map) {
+    Reshaping found{type, types::record_of(names, std::vector(names.size(), any)), std::move(kept)};
+    for (const vm::MapEntry& change : vm::entries_of(call.args[1]))
+      if (change.hash) found.changes.emplace_back(vm::text_of(change.key), Reshaping::new_name(change));
+    std::shift_right(recent.begin(), recent.end(), 1);
+    return (recent[0] = std::move(found)).apply(call);
+  }
+  const Type* const made_type = types::map_of(type->args[0], any);
+  const std::vector<std::string> keys(names.begin(), names.end());
+  Root made(call.heap, vm::make_map(call.heap, true, true, keys.size()));
   for (std::uint32_t i = 0; i < kept.size(); ++i) {
-    if (is_map) {
-      const Slot cell = shared_box(call.heap, type->args[1], vm::entries_of(row().value)[kept[i]].value);
-      vm::map_put_text(call.heap, made, keys[i], cell);
-    } else {
-      const Slot cell = shared_box(call.heap, vm::field_types(type, 0)[kept[i]], vm::field_slot(row().value, kept[i]));
-      vm::field_slot(made.get(), i) = cell;
-    }
+    const Slot cell = shared_box(call.heap, type->args[1], vm::entries_of(row().value)[kept[i]].value);
+    vm::map_put_text(call.heap, made, keys[i], cell);
   }
   return done(call, vm::make_box(call.heap, made_type->id, made.get(), true));
+}
+
+// args: an unread stream, an argument of `renameColumns` or `dropColumns`, and the numbers of the arguments that lead
+// from that stream to a call of `_reshaped`. Returns whether that call makes these changes, in this order.
+NativeStatus is_reshaped_by(NativeCall& call) {
+  Slot stream = call.args[0];
+  for (std::uint32_t i = 2; i < call.arg_count && vm::unread_function_of(stream); ++i)
+    stream = vm::argument_of(stream, call.args[i]);
+  if (!vm::unread_function_of(stream)) return done(call, 0);
+  Reshaping wanted;
+  if (call.types[1]->kind == TypeKind::map) {
+    for (const vm::MapEntry& change : vm::entries_of(call.args[1]))
+      if (change.hash) wanted.changes.emplace_back(vm::text_of(change.key), vm::text_of(change.value));
+  } else {
+    for (std::size_t i = 0; i < vm::list_count(call.args[1]); ++i)
+      wanted.changes.emplace_back(vm::text_of(vm::list_at(call.args[1], i)), std::nullopt);
+  }
+  return done(call, wanted.is_for(nullptr, vm::argument_of(stream, 1)));
 }
 
 // args: a row, and a List[String]. Returns the first of these names that the row has, or None.
@@ -293,6 +342,7 @@ constexpr vm::NativeEntry columns_entries[] = {{"columns.split", split_rows},
                                                {"columns.isMissing", is_missing},
                                                {"columns.areWordsMissing", are_words_missing},
                                                {"columns.reshape", reshape_row},
+                                               {"columns.isReshapedBy", is_reshaped_by},
                                                {"columns.sharedField", shared_field},
                                                {"columns.codeAmong", code_among_numbers},
                                                {"columns.warn", warn_of_table}};

@@ -44,8 +44,16 @@ void add_kind(ColumnSurvey& survey, std::string_view cell, const TableForm& form
   survey.holds = together(survey.holds, is_number ? numbers : kind_of_string(cell));
 }
 
+void count_undated(ColumnSurvey& survey, std::string_view cell) {
+  if (data::is_missing(cell) || cell == survey.column->name) return;
+  const auto spelt = data::SpeltMoment::of(cell);
+  survey.counts_undated = (!spelt || spelt->form == data::SpeltMoment::Form::compact) &&
+                          ++survey.undated_cells < ColumnSurvey::undated_cells_enough;
+}
+
 void add_to_survey(ColumnSurvey& survey, std::string_view cell, const TableForm& form, const FormSaid& said) {
   if (data::is_missing(cell) || said.is_missing(cell)) return;
+  if (survey.counts_undated) count_undated(survey, trim(cell));
   if (survey.wants_holds && survey.holds != Column::Holds::strings) add_kind(survey, cell, form, said);
   if (survey.column->kind == Column::Kind::moment) {
     const bool is_iso = cell.size() >= 10 && cell[4] == '-' && cell[7] == '-';

@@ -19,6 +19,10 @@ struct ColumnSurvey {
   bool wants_holds = false;  // Finding dates takes time, so `holds` is only kept up on request.
   Column::Holds holds = Column::Holds::nothing;
   data::DayOrderVote days;
+  // `typed` only warns of dates, and stops looking for them if a column begins with about a hundred other values.
+  static constexpr std::size_t undated_cells_enough = 128;
+  bool counts_undated = false;
+  std::size_t undated_cells = 0;  // So many values come before the first that may be a date.
 };
 
 // Returns what a column holds that has both.

@@ -27,6 +27,7 @@ void RowScanner::remember(const Memory& memory) {
   cutter_.remember(memory.cutter);
   encoding_ = memory.encoding;
   is_for_typed_ = memory.is_for_typed;
+  skipped_ = memory.skipped;
   has_blank_runs_ = false;
   has_surveyed_ = true;
   bind_columns();
@@ -53,6 +54,7 @@ void RowScanner::bind_columns() {
 
 // If a column is missing, rows are made whole, so that the error can list the columns that there are.
 void RowScanner::bind_used_columns() {
+  if (!options_.needed) skipped_.clear();
   const RowShape& shape = header_.shape();
   const auto exists = [&](const std::string& name) { return shape.find(name) >= 0; };
   narrow_type_ = nullptr;
@@ -65,7 +67,7 @@ void RowScanner::bind_used_columns() {
       narrow_cells_.push_back(&cells_[static_cast<std::size_t>(shape.find(name))]);
   }
   filled_.clear();
-  for (std::uint32_t i = 0; options_.filled && i < shape.columns().size(); ++i)
+  for (std::uint32_t i = 0; has_sparse_rows() && i < shape.columns().size(); ++i)
     if (is_used(shape.columns()[i])) filled_.push_back(i);
   used_.clear();
   unused_.clear();
@@ -79,6 +81,7 @@ void RowScanner::bind_used_columns() {
 
 bool RowScanner::is_used(const Column& column) const {
   if (options_.filled) return data::may_be_used(column.name, *options_.filled);
+  if (options_.needed) return !std::ranges::binary_search(skipped_, column.name);
   return !narrow_type_ || types::field_index(narrow_type_, column.name) >= 0;
 }
 
@@ -330,7 +333,7 @@ vm::Slot RowScanner::make_row(vm::Heap& heap) const {
     }
     return vm::make_box(heap, narrow_type_->id, narrow.get(), true);
   }
-  if (options_.filled) {
+  if (has_sparse_rows()) {
     const vm::Root sparse(heap, vm::make_row_record(heap, header_.shape().type()));
     for (const std::uint32_t i : filled_) {
       const vm::Slot cell = boxed_cell(heap, cells_[i]);

@@ -17,6 +17,8 @@
 
 namespace m31::words {
 
+struct ColumnSurvey;
+
 class RowScanner {
  public:
   RowScanner(const TableOptions& options, TableHeader& header, TableReport& report)
@@ -70,10 +72,11 @@ class RowScanner {
     TableCells::Memory cutter;
     Encoding encoding = Encoding::utf8;
     bool is_for_typed = false;
+    std::vector<std::string> skipped;  // TableState encodes it.
     auto fields() { return std::tie(form, cutter.first, cutter.second, encoding, is_for_typed); }
     bool operator==(const Memory&) const = default;
   };
-  Memory memory() const { return {form(), cutter_.memory(), encoding_, is_for_typed_}; }
+  Memory memory() const { return {form(), cutter_.memory(), encoding_, is_for_typed_, skipped_}; }
   void remember(const Memory& memory);  // REQUIRES: the header is known.
 
  private:
@@ -86,6 +89,8 @@ class RowScanner {
   bool has_plain_numbers() const { return form().decimal == '.' && !form().has_groups; }
   void bind_used_columns();
   bool is_used(const Column& column) const;
+  bool has_sparse_rows() const { return options_.filled || options_.needed; }
+  void skip_silent_columns(std::span<const ColumnSurvey> surveys);
   bool has_usual_form(std::string_view record) const;
   bool has_new_code(std::string_view record) const;
   void begin_row(std::string_view record);
@@ -112,6 +117,7 @@ class RowScanner {
   bool has_blank_runs_ = false;
   bool has_surveyed_ = false;  // find_kinds has seen a text.
   bool kinds_have_changed_ = false, is_for_typed_ = false;
+  std::vector<std::string> skipped_;  // These columns are not needed and cannot cause a warning. They are sorted.
 
   std::vector<Target> targets_;  // These are the columns of the text that are columns of the shape.
   // If the program looks at some columns only, a row is a narrow record of them. The others are searched for codes.
@@ -120,7 +126,7 @@ class RowScanner {
   std::array<std::uint8_t, 64> unused_places_{};
   const types::Type* narrow_type_ = nullptr;
   std::vector<const Cell*> narrow_cells_;
-  std::vector<std::uint32_t> filled_;     // These are the columns of the shape that `options_.filled` refers to.
+  std::vector<std::uint32_t> filled_;     // These are the columns of the shape that a sparse row has cells in.
   std::vector<const Cell*> block_cells_;  // A block gets these. Those of `used_` come first.
   std::vector<std::uint32_t> block_fields_;
   std::vector<Cell> cells_;

@@ -1,4 +1,5 @@
 // RowScanner: what the columns hold, which decides how their cells are read.
+#include "kernel/data/column_names.h"
 #include "kernel/formats/csv/column_survey.h"
 #include "kernel/formats/csv/row_scanner.h"
 
@@ -32,10 +33,13 @@ void RowScanner::find_kinds(vm::Fibril& fibril, std::string_view first_row, std:
   constexpr std::uint8_t origins_max = 16;
   const bool is_later = std::exchange(has_surveyed_, true), has_file = !report_.file().empty();
   const FormSaid& said = options_.said;
+  // With comments or runs of blanks, the survey may see other cells than the rows get.
+  const bool may_skip = options_.needed && !is_later && !form().has_comments && !has_blank_runs_;
   std::vector<ColumnSurvey> surveys(header_.width());
   for (const auto& [number, column, cell] : targets_) {
     if (column->kind == Column::Kind::any || column->kind == Column::Kind::moment) surveys[number].column = column;
     if (!is_used(*column)) column->holds = Column::Holds::strings;
+    surveys[number].counts_undated = may_skip && is_for_typed_;
     surveys[number].wants_holds = column->kind == Column::Kind::any && column->holds != Column::Holds::strings;
   }
   survey_columns(first_row, form(), said, options_.is_tsv(form()), surveys);
@@ -62,6 +66,21 @@ void RowScanner::find_kinds(vm::Fibril& fibril, std::string_view first_row, std:
                                        "`, whose cells in earlier files were read as numbers" +
                                        advice_on_codes(column));
   }
+  if (may_skip) skip_silent_columns(surveys);
+}
+
+// The reader warns of strings among numbers unless `typed` follows. It reports codes in skipped columns too.
+void RowScanner::skip_silent_columns(std::span<const ColumnSurvey> surveys) {
+  for (const auto& [number, column, cell] : targets_) {
+    const bool is_silent = is_for_typed_ ? surveys[number].undated_cells == ColumnSurvey::undated_cells_enough
+                                         : column->holds > Column::Holds::numbers;
+    if (!is_silent || data::may_be_used(column->name, *options_.needed)) continue;
+    skipped_.emplace_back(column->name);
+    column->holds = Column::Holds::strings;
+    column->watched_gaps = column->watched_strings = 0;
+  }
+  std::ranges::sort(skipped_);
+  bind_used_columns();
 }
 
 void RowScanner::note_kind_of(vm::Fibril& fibril, Column& column, const Cell& cell) {

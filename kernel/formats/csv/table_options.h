@@ -18,6 +18,8 @@ struct TableOptions {
   std::optional<std::vector<std::string>> only;  // The program looks at no other columns.
   // The same, but the rows keep all their columns. A name may also be one that `joinBy` makes, such as `id2` from `id`.
   std::optional<std::vector<std::string>> filled;
+  // This is like `filled`, but other columns are only skipped if they cannot cause a warning. TableState encodes it.
+  std::optional<std::vector<std::string>> needed;
 
   auto fields() { return std::tie(usual, row, said, is_of_text, only, filled); }
   bool is_tsv(const TableForm& form) const { return usual == '\t' && form.separator == '\t'; }

@@ -30,12 +30,18 @@ bool TableState::equals(const ReaderState& other, bool before_text) const {
   return scanner.form.has_names == that.scanner.form.has_names && header.between_texts() == that.header.between_texts();
 }
 
-std::string TableState::encode() const { return tag + codec::encode(*this); }
+// The needed and the skipped columns are an optional ending, since states without them are stored in checkpoints.
+std::string TableState::encode() const {
+  const std::string ending = options.needed ? codec::encode(options.needed) + codec::encode(scanner.skipped) : "";
+  return tag + codec::encode(*this) + ending;
+}
 
 SharedState TableState::decode(std::string_view bytes) {
   auto state = std::make_shared<TableState>(TableOptions(), TableHeader(nullptr));
   bytes.remove_prefix(1);
-  return codec::read(bytes, *state) && state->options.row ? state : nullptr;
+  if (!codec::read(bytes, *state) || !state->options.row) return nullptr;
+  if (bytes.empty()) return state;
+  return codec::read(bytes, state->options.needed) && codec::read(bytes, state->scanner.skipped) ? state : nullptr;
 }
 
 RowStream* TableState::open(ChunkReader input) const {

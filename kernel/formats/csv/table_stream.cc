@@ -35,7 +35,7 @@ void TableStream::read_sparse(std::vector<std::string> names) {
 }
 
 void TableStream::read_all() {
-  options_.only = options_.filled = std::nullopt;
+  options_.only = options_.filled = options_.needed = std::nullopt;
   survey_.reset();
   if (header_.is_known()) scanner_.bind_columns();
 }

@@ -35,6 +35,9 @@ class TableStream final : public RowStream {
   void require_fields(std::vector<std::string> names) override { required_ = std::move(names); }
   void read_only(std::vector<std::string> names) override { options_.only = std::move(names); }
   void read_sparse(std::vector<std::string> names) override;
+  void read_needed(std::vector<std::string> names) {
+    if (!header_.is_known()) options_.needed = std::move(names);
+  }
   const std::vector<std::string>* sparse_fields() const override {
     return options_.filled ? &*options_.filled : nullptr;
   }

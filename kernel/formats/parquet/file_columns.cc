@@ -49,7 +49,10 @@ SurveyedFile SurveyedFile::of(std::string_view batch) {
   if (!data::read_sized(batch, file) || !data::read_varint(batch, earlier_rows) || !data::read_varint(batch, count) ||
       !row.read(batch, 0))
     return {};
-  return {std::string(file), row.names()};
+  SurveyedFile surveyed{std::string(file), row.names()};
+  for (std::size_t i = 0; i < row.names().size(); ++i)
+    surveyed.kinds.push_back(row.field(i).is_blank() ? "" : values_of_kind(row.field(i).kind()));
+  return surveyed;
 }
 
 void FileColumns::add_names(const SurveyedFile& file) {

@@ -14,6 +14,7 @@ namespace m31::words {
 struct SurveyedFile {
   std::string path;
   std::vector<std::string> columns;
+  std::vector<std::string_view> kinds;  // Each column has a word such as "numbers", or none if it was not selected.
   static SurveyedFile of(std::string_view batch);
 };
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "kernel/data/codec.h"
+#include "kernel/data/column_names.h"
 #include "kernel/vm/ops.h"
 
 namespace m31::words {
@@ -199,6 +200,23 @@ NativeStatus ParquetStream::answer_to(NativeCall& call, vm::ChunkSource::State s
   return state == wait ? NativeStatus::blocked : NativeStatus::done;
 }
 
+void ParquetStream::begin_survey() {
+  survey_.reset(columns_->open_survey());
+  if (survey_ && sparse_ && std::ranges::count(*sparse_, data::columns_with_warnings) > 0)
+    survey_->select(*sparse_, true);
+}
+
+// A column whose kind differs between files causes a warning when it is read.
+void ParquetStream::select_changing_columns(const SurveyedFile& file) {
+  for (std::size_t i = 0; i < file.columns.size(); ++i) {
+    const std::string& name = file.columns[i];
+    if (file.kinds[i].empty() || surveyed_kinds_.try_emplace(name, file.kinds[i]).first->second == file.kinds[i])
+      continue;
+    if (!data::may_be_used(name, *sparse_)) sparse_->push_back(name);
+    columns_->select(*sparse_, true);
+  }
+}
+
 // A file that cannot be read ends the survey. Its error is raised when the rows before it have been read.
 NativeStatus ParquetStream::survey_files(NativeCall& call) {
   using Source = vm::ChunkSource::State;
@@ -206,6 +224,7 @@ NativeStatus ParquetStream::survey_files(NativeCall& call) {
     if (state != Source::ready) return state == Source::wait ? NativeStatus::blocked : NativeStatus::again;
     const SurveyedFile file = SurveyedFile::of(survey_->take().view());
     all_columns_.add_names(file);
+    if (sparse_) select_changing_columns(file);
     for (const std::string& warning : all_columns_.add_keys(file.path, file.columns)) vm::warn(call.fibril, warning);
   }
   survey_.reset();
@@ -215,7 +234,7 @@ NativeStatus ParquetStream::survey_files(NativeCall& call) {
 NativeStatus ParquetStream::find_row(NativeCall& call, bool& found) {
   using Source = vm::ChunkSource::State;
   // If only some columns are selected, the decoder itself supplies those that a file lacks.
-  if (is_unread_ && (!has_selected_ || sparse_)) survey_.reset(columns_->open_survey());
+  if (is_unread_ && (!has_selected_ || sparse_)) begin_survey();
   is_unread_ = false;
   if (survey_) [[unlikely]]
     if (const NativeStatus status = survey_files(call); status != NativeStatus::done) return status;

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -50,6 +51,8 @@ class ParquetStream final : public RowStream, private ColumnBlock {
   }
   void read_all() override;
   NativeStatus survey_files(NativeCall& call);
+  void begin_survey();
+  void select_changing_columns(const SurveyedFile& file);
   NativeStatus find_row(NativeCall& call, bool& found);
   NativeStatus answer_to(NativeCall& call, vm::ChunkSource::State state);
   NativeStatus read_batch(NativeCall& call);
@@ -81,6 +84,7 @@ class ParquetStream final : public RowStream, private ColumnBlock {
   std::optional<std::vector<std::string>> sparse_;
   const MomentTypes moments_;
   Counted<vm::ColumnSource> survey_;
+  std::map<std::string, std::string_view> surveyed_kinds_;
   FileColumns all_columns_;
   bool is_unread_, is_in_text_ = false, has_selected_ = false;
   // The decoder of a range does not know what those of the earlier ranges have said.

@@ -44,10 +44,13 @@ const Cell& CellBlock::at(std::size_t field, std::size_t row) const {
 // A column with any Floats counts as one of Floats, since most operators take Ints in their place.
 ColumnGuess CellBlock::guess(std::size_t field) const {
   ColumnGuess best;
+  if (places_[field] == width_) return best;
   for (std::size_t row = 0; row < row_count(); ++row) {
     const Cell& cell = at(field, row);
     if (best.kind == code::CellKind::other || (best.kind == code::CellKind::integer && cell.state == Cell::State::real))
       best = guess_for(cell);
+    else if (best.kind != code::CellKind::integer)
+      break;
   }
   return best;
 }

@@ -145,6 +145,12 @@ class FileReader {
                 advice_to_upgrade());
   }
 
+  bool keeps_warnings() const { return std::ranges::count(selection_.names, data::columns_with_warnings) > 0; }
+  // In a survey, the reader compares the kinds of all columns.
+  bool is_wanted_for_warnings(const SchemaNode& column) const {
+    return keeps_warnings() && (!selection_.has_rows || column.has_long_decimal || column.loses_nanoseconds);
+  }
+
   // Sets `columns_` and `wanted_leaves_`, and returns the expressions that select them.
   std::string select_columns(RowFilter& filter) {
     const std::vector<ColumnOrigin> origins =
@@ -157,8 +163,9 @@ class FileReader {
     columns_.clear();
     std::vector<bool> is_read(file_->columns().column_count());
     for (const ColumnOrigin& origin : origins) {
-      const bool is_wanted = is_sparse ? data::may_be_used(origin.name, selection_.names)
-                                       : !missing || std::ranges::count(selection_.names, origin.name) > 0;
+      const bool is_wanted =
+          is_sparse ? data::may_be_used(origin.name, selection_.names) || is_wanted_for_warnings(*origin.schema)
+                    : !missing || std::ranges::count(selection_.names, origin.name) > 0;
       // The reader warns if only some files have a column for a key, so it needs that name even without the cells.
       if (!is_wanted && (is_sparse || is_key(origin.name))) columns_.push_back({origin.name});
       if (!is_wanted) continue;
@@ -181,7 +188,11 @@ class FileReader {
   void send_rows() {
     RowFilter filter(connection_, *file_);
     const std::string selected = select_columns(filter);
-    if (!selection_.has_rows) return send_batch(nullptr, {});
+    if (!selection_.has_rows) {
+      if (!keeps_warnings()) return send_batch(nullptr, {});
+      Result kinds(connection_, "select " + selected + file_->from_clause() + " limit 0", Result::Rows::streamed);
+      return send_batch(kinds.empty_chunk().get(), {});
+    }
     const RowSpan span = file_->begin_reading(order_, wanted_leaves_);
     filter.keep_only(span);
     is_filtered_ = filter.add(selection_.conditions);

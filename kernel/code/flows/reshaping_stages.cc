@@ -1,0 +1,82 @@
+#include "kernel/code/flows/reshaping_stages.h"
+
+#include <algorithm>
+
+#include "kernel/code/expr_builder.h"
+#include "kernel/code/flows/flow_roles.h"
+#include "kernel/code/flows/flow_shape.h"
+#include "kernel/code/flows/used_fields.h"
+
+namespace m31::code {
+namespace {
+
+using core::Expr;
+using core::Op;
+
+bool may_change_result(const Expr& expr) {
+  bool is_found = expr.op == Op::return_ || expr.place || (expr.op == Op::set_local && expr.index == 0);
+  for_each_part(expr, [&](const Expr& part) { is_found = is_found || may_change_result(part); });
+  return is_found;
+}
+
+// Returns whether this is like `map(r => {...r, more: 1})`.
+bool extends_rows(const core::FnInstance& stage) {
+  if (stage.name != "map" || stage.body->op != Op::for_stream) return false;
+  const Expr& giving = value_of(*stage.body->kids[1]);
+  if (giving.text != "stream.give") return false;
+  const Expr& call = value_of(*giving.kids[0]);
+  if (call.op != Op::call || !call.callee->body || may_change_result(*call.callee->body)) return false;
+  const Expr& merge = value_of(*call.callee->body);
+  if (merge.op != Op::native || merge.text != "any.merge" || merge.kids[0]->op != Op::make_list) return false;
+  return std::ranges::all_of(merge.kids[0]->kids, [](const Expr* part) {
+    return part->op == Op::box ? part->kids[0]->type->kind == types::TypeKind::record
+                               : part->op == Op::local && part->index == 0;
+  });
+}
+
+}  // namespace
+
+// A stream that has been followed through a variable shows the function that both of them call.
+bool is_reshaping(const Expr& call) {
+  if (!is_library_call(call) || !is_stream(call) || call.kids.empty() || !is_stream(*call.kids[0])) return false;
+  const std::string_view name = call.callee->name;
+  return name == "renameColumns" || name == "dropColumns" || name == "_reshaped";
+}
+
+std::optional<ColumnChanges> literal_changes(const Expr& call) {
+  if (!is_reshaping(call) || call.kids.size() != 2) return std::nullopt;
+  const Expr& names = *call.kids[1];
+  const bool renames = names.op == Op::make_map;
+  if ((!renames && names.op != Op::make_list) ||
+      !std::ranges::all_of(names.kids, [](const Expr* name) { return name->op == Op::string; }))
+    return std::nullopt;
+  ColumnChanges changes;
+  for (std::size_t i = 0; i < names.kids.size(); i += renames ? 2 : 1)
+    changes[names.kids[i]->text] = renames ? std::optional(names.kids[i + 1]->text) : std::nullopt;
+  return changes;
+}
+
+std::string identity_of_changes(const Expr& call) {
+  std::string identity;
+  if (literal_changes(call))
+    for (const Expr* name : call.kids[1]->kids) identity += syntax::hash_bytes(name->text).hex();
+  return identity;
+}
+
+bool has_lasting_columns(const Expr& stream) {
+  const Expr& rows = value_of(stream);
+  if (!is_stream(rows)) return false;
+  if (rows.type->args[0]->kind == types::TypeKind::record) return true;
+  if (is_reader(rows)) return stage_name(rows) != "json";
+  return keeps_lasting_columns(rows) && has_lasting_columns(*rows.kids[0]);
+}
+
+bool keeps_lasting_columns(const Expr& stage) {
+  if (is_narrowing(stage) || is_reshaping(stage)) return true;
+  if (!is_library_call(stage)) return false;
+  const std::string_view name = stage.callee->name;
+  return (has_role(name, Role::drops_items) && has_role(name, Role::lazy_stage)) || name == "withFile" ||
+         name == "fillMissing" || extends_rows(*stage.callee);
+}
+
+}  // namespace m31::code

@@ -1,0 +1,29 @@
+// `renameColumns` and `dropColumns` as stages of a flow (share/m31/cell_words.m31).
+//
+// They check that the first row has the named columns. In a split flow, they check the first row of each split, so they
+// are only split where no row can lack a column that an earlier row had.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "kernel/types/core.h"
+
+namespace m31::code {
+
+// Each column that changes has its new name here, or nothing if it is dropped.
+using ColumnChanges = std::map<std::string_view, std::optional<std::string_view>>;
+
+// Returns whether this call applies one of the two functions to a stream.
+bool is_reshaping(const core::Expr& call);
+// Returns nothing unless this is such a call, and its argument is a literal.
+std::optional<ColumnChanges> literal_changes(const core::Expr& call);
+// Returns a string that differs for different literals, and is empty for any other call.
+std::string identity_of_changes(const core::Expr& call);
+// Returns whether each item is a record with all columns of the items before it.
+bool has_lasting_columns(const core::Expr& stream);
+bool keeps_lasting_columns(const core::Expr& stage);  // Its result has them if its input does.
+
+}  // namespace m31::code
