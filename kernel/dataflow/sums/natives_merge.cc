@@ -2,6 +2,7 @@
 #include <vector>
 
 #include "kernel/dataflow/sorting/radix_order.h"
+#include "kernel/dataflow/splits/parcels.h"
 #include "kernel/dataflow/sums/running_sum.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/key_rules.h"
@@ -165,7 +166,13 @@ NativeStatus order_kind(NativeCall& call) {
   const Slot x = call.args[0];
   if (vm::is_missing_number(x)) return done(call, 0);
   const types::Type* const type = vm::held(x).type;
-  return done(call, 1 + (type->kind == types::TypeKind::float_ ? types::basic(types::TypeKind::int_) : type)->id);
+  if (!type->is_ref || type->kind == types::TypeKind::string)
+    return done(call,
+                1 + std::to_underlying(type->kind == types::TypeKind::float_ ? types::TypeKind::int_ : type->kind));
+  // The owner compares this with the results of agents, whose types have other ids.
+  static thread_local std::pair<const types::Type*, Slot> last;
+  if (last.first != type) last = {type, checksum_of_parcel(types::encode_type(type)) >> 1};
+  return done(call, last.second);
 }
 
 NativeStatus are_same_key(NativeCall& call) {
