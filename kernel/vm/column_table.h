@@ -32,16 +32,18 @@ struct CellStore {
   std::string_view text_at(Slot word) const {
     return {texts.begin() + (word >> FlatCell::text_size_bits), word & ((Slot{1} << FlatCell::text_size_bits) - 1)};
   }
+  // The cell is made in one place, so that it stays in registers. Copying it through the stack stalls the core.
   [[gnu::always_inline]] FlatCell at(std::uint32_t value) const {
-    if (value == no_row) return {};
-    FlatCell cell{forms[form_number(value)], words[value]};
-    if (cell.form.has_note) [[unlikely]] {
-      const std::string_view both = text_at(cell.word);
-      std::memcpy(&cell.word, both.data(), sizeof cell.word);
-      cell.note = both.substr(sizeof cell.word);
+    const CellForm form = value == no_row ? CellForm() : forms[form_number(value)];
+    Slot word = value == no_row ? 0 : words[value];
+    std::string_view text, note;
+    if (form.has_note) [[unlikely]] {
+      note = text_at(word);
+      std::memcpy(&word, note.data(), sizeof word);
+      note.remove_prefix(sizeof word);
     }
-    if (cell.form.kind == CellForm::Kind::text) cell.text = text_at(std::exchange(cell.word, 0));
-    return cell;
+    if (form.kind == CellForm::Kind::text) text = text_at(std::exchange(word, 0));
+    return {form, word, {text.data(), text.size()}, {note.data(), note.size()}};
   }
 };
 
