@@ -66,7 +66,7 @@ std::string identity_of_changes(const Expr& call) {
 bool has_lasting_columns(const Expr& stream) {
   const Expr& rows = value_of(stream);
   if (!is_stream(rows)) return false;
-  if (rows.type->args[0]->kind == types::TypeKind::record) return true;
+  if (rows.type->args[0]->kind == types::TypeKind::record || is_distant_scan(rows)) return true;
   if (is_reader(rows)) return stage_name(rows) != "json";
   return keeps_lasting_columns(rows) && has_lasting_columns(*rows.kids[0]);
 }

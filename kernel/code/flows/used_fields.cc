@@ -40,7 +40,7 @@ const Expr* narrowed(const Expr& expr, FnInstance& function, Arena& arena) {
   if (!is_dynamic_reader(expr)) return copy;
   const RowUses uses = uses_of_rows(function, expr);
   // With `rows.needed`, a reader has the columns and the warnings of whole rows, but may leave the other cells None.
-  if (uses.is_whole && uses.meets_table_function && is_reader(expr) && !is_json_reader(expr))
+  if (uses.is_whole && uses.meets_table_function && (is_reader(expr) || is_distant_scan(expr)) && !is_json_reader(expr))
     if (const RowUses behind = uses_behind_table_functions(function, expr); !behind.is_whole)
       copy = told_of(build, "rows.needed", copy, behind);
   if (uses.is_whole ? !is_table_reader(expr) || uses.fields.empty() : uses.needs_names && is_json_reader(expr))

@@ -32,7 +32,7 @@ bool has_string_keys(vm::Held map) {
 
 bool is_list_of_rows(vm::Held list) {
   const types::Type* const item = list.type->args[0];
-  if (vm::is_packed(list.value)) return vm::table_of(list.value).has_names();
+  if (vm::is_packed(list.value)) return vm::first_rows_of(list.value).has_names();
   if (!vm::is_boxed(item) && item->kind != TypeKind::map) return is_record_row(item);
   for (std::size_t i = 0; i < vm::list_count(list.value); ++i) {
     const vm::Held row = vm::held(item, vm::list_at(list.value, i));
@@ -299,8 +299,8 @@ void ValueEncoder::add_table(ColumnBuilder& to, vm::Held list, Place inner) {
   const std::size_t rows = vm::list_count(list.value);
   table.add(static_cast<std::uint32_t>(rows));
   if (vm::is_packed(list.value)) {
-    for (const std::string_view name : types::field_names(vm::table_of(list.value).row_type)) column_named(name);
-    return add_packed_rows(table.fields, vm::table_of(list.value), inner);
+    for (const std::string_view name : types::field_names(vm::first_rows_of(list.value).row_type)) column_named(name);
+    return add_packed_rows(table.fields, vm::rows_of(list.value), inner);
   }
   if (const types::Type* const row = rows == 0 && vm::is_boxed(item) ? vm::row_type_of_empty(list.value) : item)
     for (const std::string_view name : types::field_names(row)) column_named(name);
