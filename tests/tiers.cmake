@@ -5,7 +5,7 @@
 set(release_quick constellation/local)
 # Every change has to pass these, so they must not need a downloaded server or a fast machine.
 set(release_distributed demo/demo_test constellation/sample_of_
-    "constellation/(boundaries|earlier_cells|turns|remote_calls|steering|slices|residents|agent_cuts|agent_programs|node_flows|store_kills|linearizable|secrets|services)_test$"
+    "constellation/(boundaries|earlier_cells|turns|remote_calls|steering|slices|residents|agent_cuts|agent_programs|node_flows|store_kills|linearizable|persisted|secrets|services)_test$"
     "constellation/(backups|durable_(names|kills|programs|streams|golden|jobs|tasks))_test$" "store/golden_(homes|services)")
 set(attached_sample "constellation/attached/cli/(ask|sh_terminal|pipes|scripts|modules|interrupt)_test")
 set(release_all "[^ ]*_long$" jupyter/notebook_test jupyter/lab_test serve/browser_test observe/outside_tools_test tables/pyarrow_test constellation/attached/)
@@ -14,7 +14,7 @@ set(release_ci "[^ ]*(_full|_packed|/planted_test)$" lint/ architecture/headers 
 # In the release build, these tests run with M31_SHORT=1, and with the number after the colon as M31_TEST_ROUNDS.
 # `ci` runs each without those settings, as NAME_full. These are whole names, not patterns.
 set(shortened
-    constellation/agent_cuts_test:24 constellation/backups_test constellation/boundaries_test:6 constellation/durable_kills_test
+    constellation/agent_cuts_test:24 constellation/backups_test constellation/boundaries_test:6 constellation/durable_kills_test constellation/persisted_test:1
     cli/bombs_test cli/checker_bombs_test cli/http_test cli/long_session_test cli/memory_test cli/sealed_escapes_test cli/world_test
     architecture/build_test cli/streams_test cli/workflow_test:8 docs/examples_test
     flows/cuts_test:150 flows/objects_test flows/partitions_test:30 flows/resumed_summaries_test flows/scratch_test flows/sorting_test
@@ -29,10 +29,10 @@ set(shortened
 
 # The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`. The rest of `tsan` has the label `named`, and only
 # runs in `./m31 test tsan NAME`.
-set(torment_ci allocations/ kernel/ store/ runtime/ "replica/(damaged_logs|full_store|fuzz|raft_log|restores|scenarios|voters)" shell/ lang/ "flows/(cuts|keyed_sums|partitions|read_once|scratch|sorting|spellings|summaries|text_tools|programs|typed)" tables/answers tables/kept tables/oracle tables/saving tables/windows fuzz/ jit/ sim/ states/ demo/figure2 "cli/(failed_steps|list_index|long_session|parallel|session_model|tasks)" "python/(frames|functions|session|values)" "constellation/(mapped_programs|turns|remote_calls|parquet_flows|exchange(_saving|_joins)?_test|many_nodes|steering|random_steering|residents|secrets|services|moved_loops|durable_(names|kills|streams|jobs|servers))")
+set(torment_ci allocations/ kernel/ store/ runtime/ "replica/(damaged_logs|full_store|fuzz|raft_log|restores|scenarios|voters)" shell/ lang/ "flows/(cuts|keyed_sums|partitions|read_once|scratch|sorting|spellings|summaries|text_tools|programs|typed)" tables/answers tables/kept tables/oracle tables/saving tables/windows fuzz/ jit/ sim/ states/ demo/figure2 "cli/(failed_steps|list_index|long_session|parallel|session_model|tasks)" "python/(frames|functions|session|values)" "constellation/(mapped_programs|turns|remote_calls|parquet_flows|persisted|exchange(_saving|_joins)?_test|many_nodes|steering|random_steering|residents|secrets|services|moved_loops|durable_(names|kills|streams|jobs|servers))")
 # This one takes minutes, and `ci` has the same programs interpreted, and the tests of jit/, in that build.
 set(torment_all lang/programs_test_compiled)
-set(tsan_ci runtime/ store/ "flows/(cuts|objects|partitions|sandboxes|scratch|sorting|summaries|programs|typed_flows)" tables/decoder tables/fetched_parquet tables/kept tables/saving cli/tasks "python/(functions|session)" "constellation/(mapped_programs|turns|remote_calls|agent_flows|parquet_flows|exchange(_saving|_joins)?_test|random_steering|residents|services)" "constellation/attached/cli/(ask|sh_terminal)_test")
+set(tsan_ci runtime/ store/ "flows/(cuts|objects|partitions|sandboxes|scratch|sorting|summaries|programs|typed_flows)" tables/decoder tables/fetched_parquet tables/kept tables/saving cli/tasks "python/(functions|session)" "constellation/(mapped_programs|turns|remote_calls|agent_flows|parquet_flows|persisted|exchange(_saving|_joins)?_test|random_steering|residents|services)" "constellation/attached/cli/(ask|sh_terminal)_test")
 # These have one thread, so ThreadSanitizer has nothing to find in them.
 set(tsan_never "store/(entries|index_runs|key|model|preallocation|search|sorted_cursor)_test")
 

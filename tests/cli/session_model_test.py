@@ -7,9 +7,6 @@ failure lists the cells of its session."""
 import collections
 import json
 import os
-import re
-import select
-import signal
 import subprocess
 import sys
 import unittest
@@ -17,10 +14,10 @@ import unittest
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import seeds  # noqa: E402
 import shell  # noqa: E402
+from prompts import Prompt  # noqa: E402
 
 ROUNDS = int(os.environ.get("M31_TEST_ROUNDS") or max(2, 6 // shell.SLOW))
 STEPS = 100
-PROMPT = rb"m31( box)?> \Z"
 
 # Each value has a kind, which stands for its type. A `doc` is a JSON object in
 # an Any, and a `line` is a row of a table. No collection is ever empty.
@@ -54,33 +51,6 @@ def replaced(whole, path, part):
     copy = whole.copy()
     copy[path[0]] = replaced(whole[path[0]], path[1:], part)
     return copy
-
-
-class Prompt:
-    """Runs one cell at a time in a shell."""
-
-    def __init__(self, process):
-        self.process, self.cells = process, []
-        self.read_until(PROMPT)
-
-    def read_until(self, pattern):
-        output, pipe = b"", self.process.stdout
-        while not (found := re.search(pattern, output)):
-            ready = select.select([pipe], [], [], 30 * shell.PATIENCE)[0]
-            more = os.read(pipe.fileno(), 1 << 16) if ready else b""
-            assert more, ("the shell hangs or has ended:\n"
-                          + output[-8000:].decode(errors="replace"))
-            output += more
-        return output[:found.start()].decode()
-
-    def run(self, cell, interrupts=False):
-        self.cells.append(cell)
-        self.process.stdin.write(cell.encode() + b"\n")
-        self.process.stdin.flush()
-        if interrupts:
-            self.read_until(rb"(?m)^spinning\n")
-            self.process.send_signal(signal.SIGINT)
-        return self.read_until(PROMPT)
 
 
 class Model:

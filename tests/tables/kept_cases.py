@@ -35,6 +35,14 @@ def table(rng, rows, kinds):
         for i in range(rows))
 
 
+def parts_of(question):
+    """Returns the statements before its last expression, and that."""
+    before, _, last = question.rpartition("; ")
+    if not before or before.count("(") != before.count(")"):
+        return "None", question
+    return before, last
+
+
 # These make no row of a tidy table `t`, apart from those of their results.
 ON_COLUMNS = """len
 filter(r => r.v > 2)
@@ -84,8 +92,6 @@ groupBy(.k) | mapValues(g => g.sortBy(.v).take(2))
 groupBy(.k) | mapValues((k, g) => (k, g[len(g) // 2].v))
 groupBy(r => r.id % 40) | map((k, g) => (k, g.map(.k).uniq()))
 groupBy(r => (r.k, r.n)) | flatMap((_, g) => g.drop(1).take(1))
-groupBy(.v) | values | flatMap(g => g.reverse().map(.id))
-summarizeBy(r => r.id // 2, g => {a: g.map(.k).max(), m: g.map(.v).median()})
 sortBy(.k)
 sortBy(.v, descending: True)
 sortBy(r => (r.k, r.v))
@@ -121,6 +127,7 @@ t | map(.k) | toSet
 t | correlation(.k, .v)
 t | flatMap(r => [r, r])
 t | enumerate
+correlation(t.map(.n), t.map(.v))
 t | sample(0, 1)
 t | sample(-1, 1)
 t | maxBy(.k)
@@ -157,6 +164,8 @@ t | dropColumns(["nope"])
 t | columns(c => {...c, total: cumulative(c.n)})
 t | unpivot(["id"])
 t | groupBy(.k)
+t | summarizeBy(r => r.id // 2, g => {a: g.maxBy(.k), m: g.map(.v).median()})
+t | groupBy(.v) | values | flatMap(g => g.reverse().map(.id))
 t | groupBy(.k) | map(pair => pair[1][0])
 t | spread | filter(r => r.n == 1) | list
 t | toJson

@@ -5,6 +5,7 @@ import collections
 import json
 import os
 import re
+import subprocess
 import sys
 import unittest
 
@@ -12,6 +13,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import kept_cases  # noqa: E402
 import seeds  # noqa: E402
 import shell  # noqa: E402
+from prompts import Prompt  # noqa: E402
 
 NEVER = {"M31_PACKED_ROWS": str(10**12)}
 ALWAYS = {"M31_PACKED_ROWS": "1"}
@@ -36,10 +38,8 @@ class Session(shell.ShellTest):
 
 def shown(question):
     """Unlike the prompt, `show` leaves out no row, and quotes strings."""
-    before, _, last = question.rpartition("; ")
-    if before.count("(") != before.count(")"):
-        before, last = "", question
-    return f"{before or 'None'}; a = {last}; print(show(a)); a"
+    before, last = kept_cases.parts_of(question)
+    return f"{before}; a = {last}; print(show(a)); a"
 
 
 class SameAsRows(Session):
@@ -148,6 +148,17 @@ class StaysPacked(Session):
             job.replace("LIMIT", limit) for limit in ("8mb", "2mb")])
         self.assertEqual(fits.strip(), str(3 * len(self.rows) - 2))
         self.assertEqual(len(re.findall("LimitExceeded", complaint)), 1)
+
+    @unittest.skipUnless(shell.RELEASE, "it needs the large table")
+    def test_it_is_shown_and_checked_where_its_rows_would_not_fit(self):
+        self.write("t.csv", "a,b,c,d\n" + "1,2,3,4\n" * 2_000_000)
+        prompt = Prompt(self.start(
+            "--memory", "120mb", "-i", stdin=subprocess.PIPE,
+            stderr=subprocess.STDOUT))
+        self.assertEqual(prompt.run('t = files("t.csv") | csv | typed'), "")
+        self.assertNotIn("error", prompt.run("t"))
+        self.assertIn("warning", prompt.run("if False: t | sumBy(.aa)"))
+        self.assertIn("LimitExceeded", prompt.run("both = [t, t]"))
 
     def test_a_warning_of_typed_names_a_line_that_a_mapper_has_read(self):
         days = ["2025-01-31"] * len(self.rows)
