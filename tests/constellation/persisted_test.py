@@ -103,7 +103,9 @@ class Persisted(FlowAgentTest):
         self.write("new.csv", exchanges.trips(ROWS + 1))
         os.replace(self.path("new.csv"), self.path("t.csv"))
         crash(self.agents[0])
-        for cell in SUMS, "t", "t[-1]", "describe(t)", "[r.id for r in t]":
+        for cell in (SUMS, "t", "t[-1]", "describe(t)", "[r.id for r in t]",
+                     "sandbox({}).run(() => t)",
+                     "sys.spawn(() => t)[1].recv()"):
             self.assertRegex(prompt.run(cell), "IoError: sys.persist: .* "
                              "t.csv cannot be read again")
         self.assertEqual(prompt.run(LOAD + "; print(len(t))"), f"{ROWS + 1}\n")

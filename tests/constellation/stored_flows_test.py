@@ -107,6 +107,18 @@ class StoredFlows(HolderTest):
                 return output.strip()
         return self.fail(f"{victim.name} never had a mapper")
 
+    def test_a_persisted_table_stays_at_the_holders(self):
+        a = self.start_members("abc")
+        rows = list(orders(100_000))
+        size = (self.corpus / "o.csv").write_text(as_csv(rows))
+        a.store_files()
+        answer = self.output_within(size / 10, (
+            't = fs.files("/corpus/o.csv") | csv | sys.persist\n'
+            'u = t | filter(r => r.city != "Oslo")\n'
+            "u | sumBy(r => len(r.note))"))
+        self.assertEqual(int(answer), sum(
+            len(row["note"]) for row in rows if row["city"] != "Oslo"))
+
     def test_a_program_runs_at_the_holders(self):
         a = self.start_members("abc", "--allow-login", "--login")
         prose, rng = lines_of_prose(), seeds.generator("logs")

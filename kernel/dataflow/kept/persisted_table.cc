@@ -17,6 +17,7 @@ constexpr std::chrono::milliseconds uncancelled_wait{10};
 // Completion and the list of variables only look at these rows, so they never wait for an agent.
 constexpr std::size_t rows_in_shell = 256;
 constexpr const char* undecodable_rows = "sys.persist: an agent returned rows that cannot be decoded";
+constexpr const char* missing_rows = "sys.persist: an agent no longer has its rows; load the table again";
 
 struct SegmentSummary {
   std::uint32_t rows = 0;
@@ -170,19 +171,28 @@ std::string PersistedTable::lookup_for(std::size_t segment, std::span<const std:
   return codec::encode(depot::Lookup{.parcel = std::move(query)});
 }
 
+std::string PersistedTable::ask_for(std::size_t segment, std::span<const std::uint32_t> fields) {
+  const auto answer = std::make_shared<PendingAnswer>();
+  depots().look_up(lookup_for(segment, fields), std::bind_front(&PendingAnswer::set, answer));
+  std::optional<std::string> bytes;
+  BlockingCall::run(shuffle_->scratch(), [&](NativeCall& call) {
+    bytes = answer->take([&] { return shuffle_->wake_of(call.fibril); });
+    return bytes ? (vm::note_work(bytes->size()), NativeStatus::done) : NativeStatus::blocked;
+  });
+  return std::move(bytes).value_or("");
+}
+
 std::string PersistedTable::bytes_of(std::size_t segment, std::span<const std::uint32_t> fields) {
   for (std::uint64_t tried = 0, version = make_whole(); std::exchange(tried, version) != version;
-       version = make_whole()) {
-    const auto answer = std::make_shared<PendingAnswer>();
-    depots().look_up(lookup_for(segment, fields), std::bind_front(&PendingAnswer::set, answer));
-    std::optional<std::string> bytes;
-    BlockingCall::run(shuffle_->scratch(), [&](NativeCall& call) {
-      bytes = answer->take([&] { return shuffle_->wake_of(call.fibril); });
-      return bytes ? NativeStatus::done : NativeStatus::blocked;
-    });
-    if (bytes && !bytes->empty()) return vm::note_work(bytes->size()), std::move(*bytes);
-  }
-  throw vm::RowsLost("sys.persist: an agent no longer has its rows; load the table again");
+       version = make_whole())
+    if (std::string bytes = ask_for(segment, fields); !bytes.empty()) return bytes;
+  throw vm::RowsLost(missing_rows);
+}
+
+std::string PersistedTable::bytes_unless_lost(std::size_t segment, std::span<const std::uint32_t> fields) {
+  std::string bytes = ask_for(segment, fields);
+  if (bytes.empty()) throw vm::RowsLost(missing_rows);
+  return bytes;
 }
 
 vm::ColumnTable PersistedTable::read(std::size_t segment, std::span<const std::uint32_t> fields) {

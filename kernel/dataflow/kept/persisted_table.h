@@ -34,7 +34,9 @@ class PersistedTable final : public DistantTable, public vm::DistantRows {
   vm::ColumnTable fetch(std::size_t first, std::size_t count, std::span<const std::uint32_t> fields) override;
   RowStream* scan();                                                                         // It has one count.
   std::string lookup_for(std::size_t segment, std::span<const std::uint32_t> fields) const;  // It does not block.
+  // The second makes no lost segment again. It is for the threads of mappers, which that would need.
   std::string bytes_of(std::size_t segment, std::span<const std::uint32_t> fields);
+  std::string bytes_unless_lost(std::size_t segment, std::span<const std::uint32_t> fields);
 
   std::uint64_t loss_count() override;
   NativeStatus complete(NativeCall&) override { return make_whole(), NativeStatus::done; }
@@ -56,6 +58,7 @@ class PersistedTable final : public DistantTable, public vm::DistantRows {
   std::unique_lock<std::timed_mutex> lock_exchange();
   std::uint64_t make_whole();  // Returns how often the places have changed.
   void note_places();
+  std::string ask_for(std::size_t segment, std::span<const std::uint32_t> fields);  // It is empty after a loss.
   vm::ColumnTable read(std::size_t segment, std::span<const std::uint32_t> fields);
   vm::Slot with_loose_items(NativeCall& call);
 

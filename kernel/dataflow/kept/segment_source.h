@@ -30,9 +30,9 @@ class SegmentSource final : public CountedSource<vm::DivisibleSource>, public Se
   HostObject* distant_table() const override { return table_.get(); }
   bool divide() override { return !whole_ && !std::exchange(is_divided_, true); }
   const vm::InputSet& inputs() const override { return is_divided_ ? files_->inputs() : vm::InputSet::empty(); }
-  ChunkSource* open_rows(const vm::RowRange& range, const std::function<void()>&) const override {
-    const auto fetch = [table = table_, fields = fields_](std::size_t segment) {
-      return table->bytes_of(segment, fields);
+  ChunkSource* open_rows(const vm::RowRange& range, const std::function<void()>& wake) const override {
+    const auto fetch = [table = table_, fields = fields_, is_mapper = wake != nullptr](std::size_t segment) {
+      return is_mapper ? table->bytes_unless_lost(segment, fields) : table->bytes_of(segment, fields);
     };
     return new SegmentReader(fetch, range.first, range.end);
   }

@@ -2,6 +2,7 @@
 #include "kernel/base/ensure.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/raise.h"
+#include "kernel/vm/rows_lost.h"
 #include "runtime/drivers/store/write_buffer.h"
 #include "runtime/execution/channels/message_copy.h"
 #include "runtime/execution/channels/send_errors.h"
@@ -91,6 +92,11 @@ void Processor::send_error(FibrilRecord& fibril, vm::Slot error, bool is_heard) 
 
 void Processor::send_exit_message(FibrilRecord& fibril, bool failed, bool is_heard) {
   vm::Heap& heap = vm::heap_of(*fibril.vm);
+  // A result that is a persisted table is only fetched here.
+  const auto fail_with = [&](const vm::RowsLost& lost) {
+    vm::replace_error(*fibril.vm, ErrorKind::io_error, lost.what());
+    send_exit_message(fibril, true, is_heard);
+  };
   if (fibril.extra_ && fibril.extra_->answers) {
     const bool is_ref = failed || fibril.extra_->answers->is_ref;
     std::uint64_t packed = 0;
@@ -99,6 +105,8 @@ void Processor::send_exit_message(FibrilRecord& fibril, bool failed, bool is_hea
                       : pack(heap, vm::unpacked_result(*fibril.vm), is_ref);
     } catch (const std::bad_alloc&) {
       return answer(fibril, pack(heap, vm::memory_error(), true), true, true);
+    } catch (const vm::RowsLost& lost) {
+      return fail_with(lost);
     }
     return answer(fibril, packed, is_ref, failed);
   }
@@ -109,6 +117,8 @@ void Processor::send_exit_message(FibrilRecord& fibril, bool failed, bool is_hea
     tell_result(fibril, out);
   } catch (const std::bad_alloc&) {
     send_error(fibril, vm::memory_error(), is_heard);
+  } catch (const vm::RowsLost& lost) {
+    fail_with(lost);
   }
 }
 
