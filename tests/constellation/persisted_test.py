@@ -21,6 +21,7 @@ from prompts import Prompt  # noqa: E402
 from shared_store import crash  # noqa: E402
 
 ROWS = 40_000 if shell.RELEASE else 12_000
+NAMES = ["ant", "bee", "cat"]
 LOAD = 't = files("t.csv") | csv | sys.persist'
 SUMS = "print(t | filter(r => r.km > 10) | sumBy(.city, .id) | toJson)"
 
@@ -30,7 +31,7 @@ class Persisted(FlowAgentTest):
         super().setUp()
         self.environment.update(M31_SPLIT_BYTES=str(ROWS),
                                 M31_PACKED_ROWS="100")
-        self.agents = [self.local(name) for name in ("ant", "bee", "cat")]
+        self.agents = [self.local(name) for name in NAMES]
         self.text = exchanges.trips(ROWS)
         self.write("t.csv", self.text)
         self.sums = collections.Counter()
@@ -51,6 +52,10 @@ class Persisted(FlowAgentTest):
     def keepers(self, prompt):
         return re.findall(r"rows +(ant|bee|cat) +\d", prompt.run(":top"))
 
+    def crash_a_keeper(self, prompt):
+        """The first agent that is ready may get all of a small table."""
+        crash(self.agents[NAMES.index(self.keepers(prompt)[0])])
+
     def depots(self):
         return sum(len(exchanges.depots_of(each.pid)) for each in self.agents)
 
@@ -63,10 +68,9 @@ class Persisted(FlowAgentTest):
         prompt = self.loaded()
         os.remove(self.path("t.csv"))
         self.assert_sums(prompt)
-        self.assertEqual(self.keepers(prompt), ["ant", "bee", "cat"])
         plan = prompt.run("print(explain(t | sumBy(.city, .km), run: True))")
         self.assertIn("source   a persisted table", plan)
-        self.assertRegex(plan, r"\d+ splits on ant")
+        self.assertRegex(plan, r"\d+ splits? on (ant|bee|cat)")
         # Only the parts that the shell has accepted count as typed.
         self.assertRegex(prompt.run(
             "print(explain(t | maxBy(.km), run: True))"), r"typed +\d{4}")
@@ -102,7 +106,7 @@ class Persisted(FlowAgentTest):
         prompt = self.loaded()
         self.write("new.csv", exchanges.trips(ROWS + 1))
         os.replace(self.path("new.csv"), self.path("t.csv"))
-        crash(self.agents[0])
+        self.crash_a_keeper(prompt)
         for cell in (SUMS, "t", "t[-1]", "describe(t)", "[r.id for r in t]",
                      "sandbox({}).run(() => t)",
                      "sys.spawn(() => t)[1].recv()"):
@@ -114,10 +118,12 @@ class Persisted(FlowAgentTest):
         prompt = self.loaded()
         for cell in "t", "u = t | filter(r => r.km > 1)", "len(u)":
             prompt.run(cell)
-        self.assertEqual(self.depots(), 6)
-        for cell, left in ("u = None", 3), (":forget t", 0):
-            prompt.run(cell)
-            agents.eventually(lambda: self.depots() == left)
+        both = self.depots()
+        prompt.run("u = None")
+        agents.eventually(lambda: self.depots() < both)
+        self.assert_sums(prompt)
+        prompt.run(":forget t")
+        agents.eventually(lambda: self.depots() == 0)
         self.assertEqual(self.keepers(prompt), [])
 
     def test_other_sources_and_items(self):
@@ -172,7 +178,7 @@ class Persisted(FlowAgentTest):
     def test_fibrils_and_sandboxes_share_it(self):
         prompt = self.loaded(LOAD, "--place", "agents")
         prompt.run(f"fn ask(t): {SUMS[5:]}")
-        crash(self.agents[0])
+        self.crash_a_keeper(prompt)
         self.assert_sums(prompt, "print([sys.spawn(() => ask(t)) for _ in "
                          '0..4] | map(f => f[1].recv()) | uniq | join(""))')
         self.assert_sums(prompt, "print(sandbox({}).run(() => ask(t)))")
@@ -214,7 +220,8 @@ class Persisted(FlowAgentTest):
             file.write("id,note\n")
             file.writelines(f"{i},{i:x>200}\n" for i in range(1_000_000))
         prompt = self.loaded(LOAD, "--memory", "150mb")
-        crash(self.agents[0])
+        self.assertEqual(self.keepers(prompt), NAMES)
+        self.crash_a_keeper(prompt)
         self.assertEqual(prompt.run("print(t | sumBy(r => len(r.note)))"),
                          "200000000\n")
         self.assertLess(int(agents.status_of(prompt.process.pid, "VmHWM")),
