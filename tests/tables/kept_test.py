@@ -100,8 +100,9 @@ class StaysPacked(Session):
             ",".join(map(str, row)) + "\n" for row in self.rows))
 
     def ask(self, *cells):
+        # A torment build would otherwise pack the small results too.
         answers, complaint = self.answers("t = " + LOADS[0].replace(
-            "NAME", "t"), cells)
+            "NAME", "t"), cells, M31_PACKED_ROWS="1000")
         self.assertEqual(complaint, "")
         return answers
 
