@@ -16,7 +16,6 @@ constexpr unsigned decimals_max = 31;
 enum class Form : std::uint8_t { plain, small_e, large_e, kept };
 
 constexpr Form form_of(CellFormat format) { return static_cast<Form>(format >> 1 & 3); }
-constexpr unsigned decimals_of(CellFormat format) { return format >> 3 & decimals_max; }
 constexpr unsigned exponent_digits_of(CellFormat format) { return format >> 9 & 3; }
 
 // Up to this many digits are a whole number of a double, and the nearest one after a division by a power of ten and

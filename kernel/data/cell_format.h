@@ -45,6 +45,7 @@ constexpr bool is_code_cell(CellFormat format) { return format == code_cell || f
 
 // Returns the format of a number that has a point and so many digits behind it, and nothing else.
 constexpr CellFormat with_decimals(std::size_t count) { return static_cast<CellFormat>(plain_cell | count << 3); }
+constexpr unsigned decimals_of(CellFormat format) { return format >> 3 & 31; }
 
 struct CellNumber {
   bool is_float = false;

@@ -45,7 +45,11 @@ enum class ColumnKind : std::uint8_t {
   string_map,  // This is a map whose keys are text without nulls.
   table,       // This is a list of records, which is a DataFrame or the like in Python.
   mixed,  // The number of parts and the part of each row (integers) are followed by a column of each part's own rows.
-  last = mixed
+  // Only the tables that are sent to m31-duck have the following kinds (batch_table.h).
+  spelt_real,    // The numbers are followed by a CellFormat of 2 bytes for each row.
+  missing_word,  // This is text such as NA, in a column whose type was not known yet.
+  json,          // This is text with the JSON of a collection, or of a value that no other kind holds.
+  last = json
 };
 
 }  // namespace m31::data

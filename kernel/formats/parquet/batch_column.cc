@@ -118,7 +118,7 @@ bool BatchColumn::read(std::string_view& bytes, std::size_t rows, unsigned level
   if (level > column_levels_max || rows > batch_items_max || !take_bytes(bytes, 2, head)) return false;
   kind_ = static_cast<ColumnKind>(head[0]);
   rows_ = rows;
-  if (kind_ > ColumnKind::last || !take_bytes(bytes, head[1] != 0 ? (rows + 7) / 8 : 0, valid_)) return false;
+  if (kind_ > ColumnKind::mixed || !take_bytes(bytes, head[1] != 0 ? (rows + 7) / 8 : 0, valid_)) return false;
   // Otherwise a few bytes could stand for a list of millions of items.
   const bool may_lack_data = level <= 1 || rows == 0 || !valid_.empty();
   std::size_t last = 0;

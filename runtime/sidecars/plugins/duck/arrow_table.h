@@ -1,0 +1,59 @@
+// ArrowTable: serves a table that m31-duck is sent (kernel/data/batch_table.h) to DuckDB, as a stream of Arrow's C data
+// interface. Unlike a table function of DuckDB's C interface, that is read by all threads and still keeps its order.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "kernel/data/batch_table.h"
+#include "runtime/sidecars/plugins/duck/arrow_interface.h"
+#include "runtime/sidecars/plugins/duck/sent_cells.h"
+
+namespace m31::duck {
+
+class ArrowTable {
+ public:
+  static constexpr const char* view_name = "m31_sent_rows";
+
+  // `next_piece` returns the next bytes of the table, or nothing at their end. Throws Error.
+  explicit ArrowTable(std::function<std::optional<std::string>()> next_piece);
+  ~ArrowTable();
+  ArrowTable(const ArrowTable&) = delete;
+
+  // Returns a query that selects the table. It can run once, while this object lives. Throws Error.
+  std::string query_in(void* connection);
+
+ private:
+  struct Chunk;
+  std::optional<std::string_view> next_item();
+  bool next_batch();
+  void describe(ArrowSchema& schema);
+  void fill(ArrowArray& array);
+  std::unique_ptr<Chunk> idle_chunk();
+
+  const std::function<std::optional<std::string>()> next_piece_;
+  std::string unread_;
+  std::size_t read_bytes_ = 0;
+  bool has_ended_ = false;
+
+  data::BatchTable table_;
+  std::map<std::string, std::size_t, std::less<>> numbers_;
+  std::vector<std::vector<SentCells>> batch_;  // It has the cells of each column.
+  std::uint64_t batch_rows_ = 0, next_row_ = 0;
+
+  std::vector<std::string> names_, formats_;
+  std::vector<ArrowSchema> fields_;
+  std::vector<ArrowSchema*> field_pointers_;
+  ArrowArrayStream stream_{};
+  std::string failure_;
+  std::mutex mutex_;  // It guards the next member, because any thread may release an array.
+  std::vector<std::unique_ptr<Chunk>> idle_chunks_;
+};
+
+}  // namespace m31::duck
