@@ -8,7 +8,7 @@ if(M31_HAS_DUCKDB)
 endif()
 
 # DuckDB has to find these functions in m31-duck instead of the C library (runtime/sidecars/plugins/duck/virtual_path.h).
-foreach(name access open open64 pread pread64 read write stat stat64 fstat fstat64 __xstat __xstat64 __fxstat __fxstat64)
+foreach(name access open open64 pread pread64 write stat stat64 fstat fstat64 __xstat __xstat64 __fxstat __fxstat64)
   string(REGEX REPLACE "__|64" "" own ${name})
   target_link_options(m31-duck PRIVATE "LINKER:--defsym=${name}=m31_${own},--export-dynamic-symbol=${name}")
 endforeach()

@@ -52,6 +52,7 @@ class BatchColumn {
   // These are as in ColumnBlock.
   ColumnGuess guess() const;
   void write_words(ColumnGuess wanted, vm::Slot* to) const;
+  data::CellFormat format_of_reals() const { return kind_ == data::ColumnKind::decimal ? decimal_format() : 0; }
   bool is_small(std::size_t row) const;
 
  private:

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 #include "kernel/base/utf8.h"
 #include "kernel/data/column_names.h"
@@ -15,7 +16,7 @@
 namespace m31::words {
 namespace {
 
-constexpr unsigned parquet_levels_max = 32, decimal_digits_max = 38, short_decimal_digits_max = 18, int_digits_max = 19;
+constexpr unsigned parquet_levels_max = 32, decimal_digits_max = 38, short_decimal_digits_max = 18;
 constexpr std::size_t struct_fields_max = 200;
 
 void close_with(char bracket, std::string& json) {
@@ -25,11 +26,12 @@ void close_with(char bracket, std::string& json) {
 
 }  // namespace
 
-void ParquetType::widen(Kind other) {
+void ParquetType::widen_unlike(Kind other) {
   const auto [low, high] = std::minmax({kind_, other});
   const bool are_alike = low == Kind::none || low == high || (low >= Kind::integer && high <= Kind::real) ||
                          (low >= Kind::date && high <= Kind::time_ns);
   kind_ = are_alike ? high : high <= Kind::text ? Kind::text : Kind::json;
+  needs_json_ |= !are_alike;
   if (kind_ != Kind::json) return;
   names_.clear();
   parts_.clear();
@@ -49,7 +51,7 @@ ParquetType& ParquetType::part_named(std::string_view name, ParquetType& unused)
 
 void ParquetType::merge(const ParquetType& other) {
   widen(other.kind_);
-  has_gaps_ |= other.has_gaps_;
+  needs_json_ |= other.needs_json_;
   is_distant_ |= other.is_distant_;
   whole_digits_ = std::max(whole_digits_, other.whole_digits_);
   scale_ = std::max(scale_, other.scale_);
@@ -93,7 +95,7 @@ void ParquetType::declare(const types::Type* type, std::vector<const types::Type
   }
 }
 
-void ParquetType::add(vm::Held declared, std::string& json, unsigned level) {
+void ParquetType::add_json(vm::Held declared, std::string& json, unsigned level) {
   using types::TypeKind;
   const vm::Unboxed x = vm::unboxed(declared.type, declared.value);
   if (level > parquet_levels_max) throw UnsavableRow{"a value is nested too deeply for Parquet"};
@@ -107,12 +109,12 @@ void ParquetType::add(vm::Held declared, std::string& json, unsigned level) {
       return widen(Kind::boolean);
     case TypeKind::int_:
     case TypeKind::float_:
-      return add_number(x, x.box, json, level);
+      return add_number(x, x.box, json);
     case TypeKind::duration:  // Parquet's INTERVAL has no sign, and no part of a millisecond.
       json += fmt::format("{}", static_cast<double>(static_cast<std::int64_t>(x.value)) / 1e9);
       return widen(Kind::real);
     case TypeKind::string:
-      return add_string(x, x.box, json, level);
+      return add_string(x, x.box, json);
     case TypeKind::bytes:
       json += '"';
       for (const unsigned char byte : vm::text_of(x.value))
@@ -132,16 +134,13 @@ void ParquetType::add(vm::Held declared, std::string& json, unsigned level) {
   widen(Kind::json);
 }
 
-void ParquetType::add_string(vm::Held x, vm::Slot box, std::string& json, unsigned level) {
-  const data::CellFormat format = vm::cell_format(box);
-  if (format == data::missing_value_cell) {
+void ParquetType::add_string(vm::Held x, vm::Slot box, std::string& json) {
+  if (vm::cell_format(box) == data::missing_value_cell) {
     json += "null";
     return;
   }
   append_json_string(vm::text_of(x.value), json);
-  if (format == data::missing_cell && level == 0)
-    has_gaps_ = true;
-  else if (const auto outlier = vm::Outlier::in(box))
+  if (const auto outlier = vm::Outlier::in(box))
     add_outlier(outlier->is_moment, vm::text_of(x.value));
   else
     widen(Kind::text);
@@ -158,12 +157,12 @@ void ParquetType::add_outlier(bool is_moment, std::string_view text) {
 }
 
 // A number is written as a string where its spelling may matter, which DuckDB can still read as a number.
-void ParquetType::add_number(vm::Held x, vm::Slot box, std::string& json, unsigned level) {
+void ParquetType::add_number(vm::Held x, vm::Slot box, std::string& json) {
   const data::CellFormat format = vm::cell_format(box);
   const bool is_float = x.type->kind == types::TypeKind::float_, is_label = format == data::label_cell;
   const bool is_decimal = (format & data::decimal_mark) != 0;
   widen(is_label ? Kind::text : is_decimal ? Kind::decimal : is_float ? Kind::real : Kind::integer);
-  if (is_label || is_decimal || (is_float && level == 0 && format != 0 && !data::keeps_text(format))) {
+  if (is_label || is_decimal) {
     vm::CellText room;
     std::string_view text = vm::text_of_cell(box, room);
     append_json_string(text, json);
@@ -200,7 +199,7 @@ void ParquetType::add_list(vm::Held x, std::string& json, unsigned level) {
   ParquetType& item = part_named("item", unused);
   json += '[';
   each_item(x, [&](vm::Held each) {
-    item.add(each, json, level);
+    item.add_json(each, json, level);
     json += ',';
   });
   close_with(']', json);
@@ -213,7 +212,7 @@ void ParquetType::add_record(vm::Held x, std::string& json, unsigned level) {
   each_field(x, [&](std::string_view name, vm::Held field) {
     append_json_string(name, json);
     json += ':';
-    part_named(name, unused).add(field, json, level);
+    part_named(name, unused).add_json(field, json, level);
     json += ',';
   });
   close_with('}', json);
@@ -228,24 +227,29 @@ void ParquetType::add_map(vm::Held x, std::string& json, unsigned level) {
   for (const vm::MapEntry& entry : vm::entries_of(x.value)) {
     if (entry.hash == 0) continue;
     std::string name;
-    key.add({x.type->args[0], entry.key}, name, level);
+    key.add_json({x.type->args[0], entry.key}, name, level);
     if (name == "null") throw UnsavableRow{"a key of a Map cannot be None in Parquet"};
     json += name.starts_with('"') ? name + ':' : '"' + name + "\":";
-    value.add({x.type->args[1], entry.value}, json, level);
+    value.add_json({x.type->args[1], entry.value}, json, level);
     json += ',';
   }
   close_with('}', json);
 }
 
-// The JSON reader would take the escapes of a BLOB literally, so a BLOB is read as a string and then cast.
+std::uint8_t ParquetType::decimal_digits() const {
+  const unsigned digits = whole_digits_ + scale_;
+  if (kind_ != Kind::decimal || digits > decimal_digits_max) return 0;
+  return digits > short_decimal_digits_max ? decimal_digits_max : short_decimal_digits_max;
+}
+
+// The JSON reader would take the escapes of a BLOB literally, and would make null of a date or a decimal that it cannot
+// convert. So those are read as strings, and then cast.
 std::string ParquetType::sql(bool is_for_json) const {
   constexpr std::string_view names[] = {"VARCHAR", "BOOLEAN",     "BIGINT",       "DOUBLE", "DOUBLE",
                                         "DATE",    "TIMESTAMPTZ", "TIMESTAMP_NS", "BLOB",   "VARCHAR"};
-  const unsigned digits = whole_digits_ + scale_;
-  if (kind_ == Kind::decimal && digits <= decimal_digits_max)
-    return fmt::format("DECIMAL({}, {})",
-                       digits > short_decimal_digits_max ? decimal_digits_max : short_decimal_digits_max, scale_);
-  if ((kind_ == Kind::bytes && is_for_json) || (kind_ == Kind::time_ns && is_distant_)) return "VARCHAR";
+  const bool is_cast = decimal_digits() > 0 || (kind_ >= Kind::date && kind_ <= Kind::bytes);
+  if ((is_cast && is_for_json) || (kind_ == Kind::time_ns && is_distant_)) return "VARCHAR";
+  if (decimal_digits() > 0) return fmt::format("DECIMAL({}, {})", decimal_digits(), scale_);
   if (kind_ <= Kind::text) return std::string(names[static_cast<std::size_t>(kind_)]);
   if (parts_.empty()) return "JSON";
   if (kind_ == Kind::list) return parts_[0].sql(is_for_json) + "[]";
@@ -256,39 +260,27 @@ std::string ParquetType::sql(bool is_for_json) const {
   return "STRUCT(" + fields + ")";
 }
 
-std::string ParquetType::converted(const std::string& read) const {
-  if (!has_gaps_ || kind_ >= Kind::text) return fmt::format("{}::{}", read, sql(false));
-  // read_as has left all values as strings. The words are those of data::is_missing.
-  return fmt::format("(case when {0} in ('', 'NA', 'N/A', 'n/a', 'NaN', 'null') then null else {0} end)::{1}", read,
-                     sql(false));
+std::string ParquetType::add_column_to(data::BatchTable& table, std::string name) const {
+  using enum data::BatchTable::Form;
+  constexpr data::BatchTable::Form forms[] = {text, boolean, integer, real, real, date, utc_time, time_ns, bytes, text};
+  const bool is_json = needs_json_ || kind_ > Kind::text || (kind_ == Kind::time_ns && is_distant_);
+  const auto form = is_json ? json : decimal_digits() > 0 ? decimal : forms[std::to_underlying(kind_)];
+  const std::string column = fmt::format("c{}", table.columns.size());
+  table.columns.push_back({std::move(name), form, decimal_digits(), scale_, kind_ >= Kind::text});
+  return fmt::format("{}::{}", is_json ? sql_from_json(column, sql(true)) : column, sql(false));
 }
 
-std::string parquet_key_of(std::string_view column) {
-  std::string key = "c";
-  for (const char c : column)
-    if ((c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'))
-      key += c;
-    else
-      key += fmt::format("_{:02x}", static_cast<unsigned char>(c));
-  return key;
-}
-
-std::string parquet_query(const std::vector<std::string>& columns, const std::vector<ParquetType>& types,
-                          std::string_view path) {
+data::BatchTable parquet_table(const std::vector<std::string>& columns, const std::vector<ParquetType>& types) {
   // A Parquet file needs a column, even if its rows have none.
-  std::vector<std::string> names = columns.empty() ? std::vector<std::string>{"empty"} : columns;
+  const std::vector<std::string> own = columns.empty() ? std::vector<std::string>{"empty"} : columns;
+  std::vector<std::string> names = own;
   data::make_names_distinct(names, true);
-  std::string selected, declared;
+  data::BatchTable table;
   for (std::size_t i = 0; i < names.size(); ++i) {
-    const std::string key = parquet_key_of(i < columns.size() ? columns[i] : "");
-    const ParquetType type = i < types.size() ? types[i] : ParquetType();
-    selected +=
-        fmt::format("{}{} as {}", i > 0 ? ", " : "", type.converted("source." + key), data::sql_quoted(names[i], '"'));
-    declared += fmt::format("{}{}: {}", i > 0 ? ", " : "", key, data::sql_quoted(type.read_as(), '\''));
+    const std::string cells = (i < types.size() ? types[i] : ParquetType()).add_column_to(table, own[i]);
+    table.selected += fmt::format("{}{} as {}", i > 0 ? ", " : "", cells, data::sql_quoted(names[i], '"'));
   }
-  return fmt::format(
-      "select {} from read_json({}, format = 'newline_delimited', auto_detect = false, columns = {{{}}}) source",
-      selected, data::sql_quoted(path, '\''), declared);
+  return table;
 }
 
 }  // namespace m31::words

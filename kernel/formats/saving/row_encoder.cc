@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <deque>
 
 #include "kernel/data/codec.h"
 #include "kernel/data/column_names.h"
@@ -58,7 +59,13 @@ RowEncoder::RowEncoder(SaveFormat format, bool is_for_spreadsheet, RowKeys keys)
 
 void RowEncoder::write_to(std::string& bytes) const {
   EncoderState state{is_for_spreadsheet_, has_narrow_rows_, keys_, part_};
-  for (const auto& [folder, text] : texts_) state.part.sections.push_back({folder, text});
+  std::deque<std::string> batches;
+  for (const auto& [name, folder] : folders_) {
+    state.part.sections.push_back({name, folder.text});
+    if (folder.batch.rows() == 0) continue;
+    folder.batch.write(part_.columns, batches.emplace_back());
+    state.part.sections.push_back({name, batches.back()});
+  }
   codec::write(state, bytes);
 }
 
@@ -73,8 +80,8 @@ std::optional<RowEncoder> RowEncoder::decode(std::string_view bytes) {
 
 bool RowEncoder::is_full() const { return size_bytes_ >= (keys_.empty() ? saved_part_bytes : keyed_part_bytes); }
 
-std::string& RowEncoder::text_of_folder(const std::string& folder) {
-  return keys_.empty() && !texts_.empty() ? texts_.begin()->second : texts_[folder];
+auto RowEncoder::folder_named(const std::string& name) -> Folder& {
+  return keys_.empty() && !folders_.empty() ? folders_.begin()->second : folders_[name];
 }
 
 std::uint32_t RowEncoder::column_of(std::string_view name) {
@@ -86,10 +93,7 @@ std::uint32_t RowEncoder::column_of(std::string_view name) {
         fmt::format("the rows have more than {} different columns; save them as .jsonl", saved_columns_max)};
   part_.columns.emplace_back(name);
   has_narrow_rows_ |= size_bytes_ > 0;
-  if (part_.format == SaveFormat::parquet) {
-    part_.types.emplace_back();
-    parquet_keys_.push_back('"' + parquet_key_of(name) + "\":");
-  }
+  if (part_.format == SaveFormat::parquet) part_.types.emplace_back();
   return found->second;
 }
 
@@ -231,34 +235,21 @@ void RowEncoder::write_json_row(vm::Held declared, vm::Held row, std::string& to
   if (part_.format == SaveFormat::json_lines) to += '\n';
 }
 
-void RowEncoder::write_parquet_row(std::string& to) {
-  to += '{';
-  for (std::size_t i = 0; i < cells_.size(); ++i) {
-    if (!cells_[i].type) continue;
-    if (!to.ends_with('{')) to += ',';
-    try {
-      part_.types[i].add(cells_[i], to += parquet_keys_[i]);
-    } catch (const UnsavableRow& refusal) {
-      refuse_cell(i, refusal.reason);
-    }
-  }
-  to += "}\n";
-}
-
 void RowEncoder::add(vm::Held declared, vm::Held key) {
   const vm::Held row = vm::held(declared.type, declared.value);
   static const std::string no_folder;
-  std::string& text = text_of_folder(keys_.empty() ? no_folder : keys_.folder_of(row, key));
-  const std::size_t before = text.size();
+  Folder& folder = folder_named(keys_.empty() ? no_folder : keys_.folder_of(row, key));
+  std::string& text = folder.text;
+  const std::size_t before = folder.size_bytes();
   if (part_.format == SaveFormat::lines) {
     write_line(declared, row, text);
   } else if (part_.format == SaveFormat::json_lines || part_.format == SaveFormat::json) {
     write_json_row(declared, row, text);
   } else {
     find_cells(declared, row);
-    is_table_format(part_.format) ? write_table_row(text) : write_parquet_row(text);
+    is_table_format(part_.format) ? write_table_row(text) : add_parquet_row(folder);
   }
-  size_bytes_ += text.size() - before;
+  size_bytes_ += folder.size_bytes() - before;
 }
 
 void RowEncoder::add(const SavedPart& part) {
@@ -271,10 +262,11 @@ void RowEncoder::add(const SavedPart& part) {
   const bool fits = !is_table_format(part_.format) || part.columns == part_.columns;
   RowWidener widener(table_form_of(part_.format), part_.columns.size(), std::move(places));
   for (const SavedPart::Section& section : part.sections) {
-    std::string& text = text_of_folder(section.folder);
-    const std::size_t before = text.size();
-    fits ? void(text += section.text) : widener.add(section.text, text);
-    size_bytes_ += text.size() - before;
+    Folder& folder = folder_named(section.folder);
+    const std::size_t before = folder.size_bytes();
+    end_batch(folder);
+    fits ? void(folder.text += section.text) : widener.add(section.text, folder.text);
+    size_bytes_ += folder.size_bytes() - before;
   }
 }
 
@@ -284,16 +276,22 @@ std::string RowEncoder::take_part() {
     part_.header.clear();
     data::CellWriter{form, is_for_spreadsheet_, part_.header}.write_names(part_.columns);
     if (std::exchange(has_narrow_rows_, false))
-      for (auto& [folder, text] : texts_) RowWidener(form, part_.columns.size()).add(std::exchange(text, {}), text);
+      for (auto& [name, folder] : folders_)
+        RowWidener(form, part_.columns.size()).add(std::exchange(folder.text, {}), folder.text);
   }
-  for (const auto& [folder, text] : texts_) part_.sections.push_back({folder, text});
+  for (auto& [name, folder] : folders_) {
+    end_batch(folder);
+    part_.sections.push_back({name, folder.text});
+  }
   std::string bytes = codec::encode(part_);
   part_.sections.clear();
   // The only text keeps its memory for the next part.
-  if (keys_.empty() && !texts_.empty())
-    texts_.begin()->second.clear();
-  else
-    texts_.clear();
+  if (keys_.empty() && !folders_.empty()) {
+    folders_.begin()->second.text.clear();
+    folders_.begin()->second.saved_bytes = 0;
+  } else {
+    folders_.clear();
+  }
   size_bytes_ = 0;
   return bytes;
 }

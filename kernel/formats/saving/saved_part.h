@@ -33,7 +33,7 @@ struct SavedPart {
   enum class Rows : std::uint8_t { unknown, named, positional, last = positional };
   struct Section {
     std::string folder;  // This is empty, or has the keys, as in "year=2026/month=3/".
-    // In a JSON array, each row begins with a comma. For Parquet, the rows are lines of JSON (parquet_type.h).
+    // In a JSON array, each row begins with a comma. For Parquet, these are batches (kernel/data/batch_table.h).
     std::string_view text;
     auto fields() { return std::tie(folder, text); }
   };

@@ -5,6 +5,7 @@
 #include <bit>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
 #include "kernel/code/typed/cell_words.h"
 #include "kernel/words/streams/row_shape.h"
@@ -28,6 +29,8 @@ class ColumnBlock {
   virtual vm::Slot make_cell(vm::Heap& heap, std::size_t field, std::size_t row) const = 0;
   // Returns null if only make_cell can express it. `room` may be used for the result.
   virtual const Cell* find_cell(std::size_t field, std::size_t row, Cell& room) const = 0;
+  // Returns the format of a column's Floats, if it is known that they all have the same one.
+  virtual std::optional<data::CellFormat> format_of_reals(std::size_t /*field*/) const { return std::nullopt; }
   // Returns whether make_cell needs no other memory than `small_cell_bytes` of the heap.
   virtual bool is_small(std::size_t field, std::size_t row) const = 0;
 

@@ -22,7 +22,11 @@ std::string folder_for_decoder() {
 
 ShCommand duck_command(std::string_view option) {
   const std::string program = beside_executable("m31-duck"), word(option);
-  return {.text = "m31-duck " + word, .words = {program, word}, .confined_words = {program, word + "-confined"}};
+  ShCommand command{
+      .text = "m31-duck " + word, .words = {program, word}, .confined_words = {program, word + "-confined"}};
+  // If its jail were killed, the time of the program would be missing from what `time` reports for the shell.
+  command.options.may_clean_up = true;
+  return command;
 }
 
 struct JailedDecoder::Start {
@@ -48,10 +52,7 @@ class JailedDecoder::Requests final : public words::CountedSource<> {
 
 JailedDecoder::JailedDecoder(ShDriver& programs, std::shared_ptr<Sandbox> sandbox)
     : folder_(folder_for_decoder()), start_(std::make_shared<Start>()), requests_(new Requests) {
-  ShCommand command = duck_command("--read");
-  // If its jail were killed, the time of the program would be missing from what `time` reports for the shell.
-  command.options.may_clean_up = true;
-  programs.open(std::move(command), std::move(sandbox), [start = start_](auto opened) {
+  programs.open(duck_command("--read"), std::move(sandbox), [start = start_](auto opened) {
     std::unique_lock lock(start->mutex);
     if (opened) {
       start->program = *opened;

@@ -4,6 +4,8 @@
 
 #include <cerrno>
 
+#include "kernel/data/codec.h"
+#include "kernel/words/streams/bytes_result.h"
 #include "kernel/words/streams/text_stream.h"
 #include "runtime/drivers/parquet/jailed_decoder.h"
 #include "runtime/sidecars/plugins/duck/duck_frames.h"
@@ -100,22 +102,24 @@ void ParquetWriter::receive_until(const std::function<bool()>& is_done) {
 }
 
 // If the program has stopped reading, its answer says why.
-void ParquetWriter::send(const std::string& frame) {
+void ParquetWriter::send(std::string frame) {
   receive_until([&] { return !program_->is_sending; });
   program_->is_sending = true;
-  program_->hold->program().write(data::Text(frame),
+  program_->hold->program().write(words::adopted_text(std::move(frame)),
                                   [weak = std::weak_ptr(program_), wake = context_.waker()](const Reply& sent) {
                                     if (const auto program = weak.lock()) program->is_sending = !sent;
                                     wake();
                                   });
 }
 
-void ParquetWriter::begin(const std::string& query, DraftFile& to) {
+void ParquetWriter::begin(const data::BatchTable& table, DraftFile& to) {
   draft_ = &to;
-  send(duck_frame(DuckFrame::query, query));
+  std::string head;
+  data::append_with_size(codec::encode(table), head);
+  send(duck_frame(DuckFrame::table) + duck_frame(DuckFrame::data, head));
 }
 
-void ParquetWriter::add(std::string_view lines) { send(duck_frame(DuckFrame::data, lines)); }
+void ParquetWriter::add(std::string_view batches) { send(duck_frame(DuckFrame::data, batches)); }
 
 void ParquetWriter::end() {
   send(duck_frame(DuckFrame::end_of_data));

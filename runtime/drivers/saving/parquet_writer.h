@@ -1,10 +1,11 @@
-// ParquetWriter: has m31-duck turn lines of JSON into Parquet files, one after another.
+// ParquetWriter: has m31-duck turn batches (kernel/data/batch_table.h) into Parquet files, one after another.
 #pragma once
 
 #include <memory>
 #include <string>
 #include <string_view>
 
+#include "kernel/data/batch_table.h"
 #include "runtime/drivers/saving/draft_file.h"
 #include "runtime/drivers/sh/sh_driver.h"
 
@@ -15,14 +16,13 @@ class ParquetWriter {
   // Starts the program, and fails if DuckDB is missing. Messages name `path`.
   ParquetWriter(const SaveContext& context, ShDriver& programs, std::string path);
 
-  // The query selects the table from duck_input_path. Its result goes to `to`, which has to live until `end`.
-  void begin(const std::string& query, DraftFile& to);
-  void add(std::string_view lines);
+  void begin(const data::BatchTable& table, DraftFile& to);  // `to` has to live until `end`.
+  void add(std::string_view batches);                        // They may be cut anywhere.
   void end();
 
  private:
   struct Program;
-  void send(const std::string& frame);
+  void send(std::string frame);
   // Takes the program's answers until the condition holds.
   void receive_until(const std::function<bool()>& is_done);
   bool take_frame();

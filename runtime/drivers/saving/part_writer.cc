@@ -7,7 +7,6 @@
 
 #include "kernel/data/codec.h"
 #include "kernel/formats/saving/row_widener.h"
-#include "runtime/sidecars/plugins/duck/duck_frames.h"
 
 namespace m31::runtime {
 namespace {
@@ -18,10 +17,10 @@ constexpr std::size_t key_folders_max = 10'000;
 // So many files are complete before the first of them is published. A full disk then usually changes none.
 constexpr std::size_t open_drafts_max = 256;
 
-// With `parts: True`, a file ends once it has so much of the spool. Parquet is several times smaller than its JSON.
+// With `parts: True`, a file ends once it has so much of the spool. Parquet is several times smaller than its batches.
 std::uint64_t spooled_bytes_per_file(SaveFormat format) {
   static const char* const for_tests = std::getenv("M31_PART_BYTES");
-  return for_tests ? std::strtoull(for_tests, nullptr, 10) : (format == SaveFormat::parquet ? 512U : 128U) << 20;
+  return for_tests ? std::strtoull(for_tests, nullptr, 10) : (format == SaveFormat::parquet ? 256U : 128U) << 20;
 }
 
 // Writes the rows of a file between its beginning and its end.
@@ -116,7 +115,7 @@ std::unique_ptr<DraftFile> PartWriter::from_spool(const std::string& path, const
   };
   if (last_.header != first_header_) write = widening_writer(context_, *file, last_);
   if (parquet_)
-    parquet_->begin(words::parquet_query(last_.columns, last_.types, duck_input_path), *file);
+    parquet_->begin(words::parquet_table(last_.columns, last_.types), *file);
   else
     begin_text(*file, last_);
   for (const Extent& extent : extents) draft_->read(extent.offset, extent.size, write);

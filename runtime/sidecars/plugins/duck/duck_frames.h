@@ -20,8 +20,8 @@ enum class DuckFrame : std::uint8_t {
   stop,
   no_library,  // DuckDB cannot be loaded. The contents are the message.
   too_large,   // A row does not fit in a batch.
-  // This is for writing. It writes what this query selects from the data that follows, which is at duck_input_path.
-  query,
+  // This is for writing. The data that follows is a table (kernel/data/batch_table.h), and the answer is its file.
+  table,
   // These are for both.
   ready,  // DuckDB has been loaded. A reader names its version.
   data,
@@ -29,7 +29,6 @@ enum class DuckFrame : std::uint8_t {
   failure,  // The contents are the message.
 };
 
-inline constexpr std::string_view duck_input_path = "/m31-input";
 inline constexpr std::size_t duck_frame_head_bytes = 5;
 
 inline void append_duck_frame(DuckFrame tag, std::string_view contents, std::string& to) {

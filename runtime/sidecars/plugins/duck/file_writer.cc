@@ -1,5 +1,8 @@
+#include <fcntl.h>
+
 #include <cstdlib>
 
+#include "runtime/sidecars/plugins/duck/arrow_table.h"
 #include "runtime/sidecars/plugins/duck/frame_io.h"
 #include "runtime/sidecars/plugins/duck/parquet_files.h"
 #include "runtime/sidecars/plugins/duck/virtual_path.h"
@@ -7,14 +10,15 @@
 namespace m31::duck {
 
 void write_parquet_files(const std::optional<SelfConfinement>& confinement) {
-  ::setenv("TZ", "UTC", 1);  // A date among times means its midnight in UTC.
+  ::setenv("TZ", "UTC", 1);                      // A date among times means its midnight in UTC.
+  ::fcntl(STDIN_FILENO, F_SETPIPE_SZ, 1 << 20);  // Each time that it runs full, both processes have to be woken.
   try {
     void* const connection = connect(confinement);
     send(runtime::duck_frame(DuckFrame::ready));
-    while (const std::optional<Frame> query = next_frame()) {
-      const Result copied(connection, "copy (" + query->contents + ") to '" + virtual_output_path +
+    while (next_frame()) {
+      ArrowTable table(next_data);
+      const Result copied(connection, "copy (" + table.query_in(connection) + ") to '" + virtual_output_path +
                                           "' (format parquet, use_tmp_file false)");
-      finish_virtual_input();
       send(runtime::duck_frame(DuckFrame::end_of_data));
     }
   } catch (const Error& error) {

@@ -23,25 +23,7 @@ std::atomic<std::time_t> virtual_version;  // By this, DuckDB sees that its cach
 // Returns -1 for a real path.
 int virtual_fd_of(std::string_view path) {
   if (path == virtual_path) return virtual_fd;
-  return path == runtime::duck_input_path || path == virtual_output_path ? virtual_pipe_fd : -1;
-}
-
-// Only one thread of DuckDB reads a pipe at a time.
-struct VirtualInput {
-  std::optional<std::string> frame{std::in_place};  // There is none after the end.
-  std::size_t taken = 0;
-
-  std::size_t read(char* to, std::size_t count) {
-    for (; frame && taken == frame->size(); taken = 0) frame = next_data();
-    const std::size_t copied = frame ? frame->copy(to, count, taken) : 0;
-    taken += copied;
-    return copied;
-  }
-};
-
-VirtualInput& virtual_input() {
-  static VirtualInput input;
-  return input;
+  return path == virtual_output_path ? virtual_pipe_fd : -1;
 }
 
 }  // namespace
@@ -49,11 +31,6 @@ VirtualInput& virtual_input() {
 void put_at_virtual_path(std::shared_ptr<FetchedFile> file) {
   virtual_file = std::move(file);
   ++virtual_version;
-}
-
-void finish_virtual_input() {
-  while (virtual_input().frame) virtual_input().frame = next_data();
-  virtual_input() = {};
 }
 
 // The linker gives these the names of the C library (cmake/duckdb.cmake).
@@ -97,11 +74,6 @@ ssize_t m31_pread(int fd, char* to, std::size_t count, std::uint64_t offset) {
   if (file->read(offset, {to, count})) return static_cast<ssize_t>(count);
   errno = EIO;
   return -1;
-}
-
-ssize_t m31_read(int fd, char* to, std::size_t count) {
-  return fd == virtual_pipe_fd ? static_cast<ssize_t>(virtual_input().read(to, count))
-                               : ::syscall(SYS_read, fd, to, count);
 }
 
 ssize_t m31_write(int fd, const char* bytes, std::size_t count) {

@@ -1,4 +1,4 @@
-// Paths that DuckDB can use without opening a file. At one it finds a FetchedFile, and two others act as pipes.
+// Paths that DuckDB can use without opening a file. At one it finds a FetchedFile, and another acts as a pipe.
 //
 // DuckDB's C interface cannot add a file system. So this program defines the few functions of the C library with which
 // DuckDB uses a file, and they pass on every other path and descriptor. A DuckDB that called other functions would
@@ -14,9 +14,7 @@ namespace m31::duck {
 inline constexpr const char* virtual_path = "/m31-fetched.parquet";
 void put_at_virtual_path(std::shared_ptr<FetchedFile> file);  // It replaces the last one, and may be null.
 
-// Reading duck_input_path takes the `data` frames of one file from standard input. Writing to this path sends such
-// frames.
+// Writing to this path sends `data` frames.
 inline constexpr const char* virtual_output_path = "/m31-output";
-void finish_virtual_input();  // Skips what is left of that file.
 
 }  // namespace m31::duck
