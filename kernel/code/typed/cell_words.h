@@ -3,6 +3,8 @@
 #pragma once
 
 #include <array>
+#include <bit>
+#include <cmath>
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
@@ -36,6 +38,10 @@ constexpr bool is_text(CellKind kind) { return kind >= CellKind::text && kind <=
 inline constexpr std::uint64_t odd_word = std::uint64_t{1} << 63, odd_float_word = 0x7ff8'0000'0000'0000;
 inline constexpr std::int64_t exact_int_max = std::int64_t{1} << 53;
 constexpr std::uint64_t odd_word_of(CellKind kind) { return is_float_word(kind) ? odd_float_word : odd_word; }
+// The type of a word is Int or Float.
+inline bool is_odd_word(std::uint64_t word, const types::Type* type) {
+  return type->kind == types::TypeKind::float_ ? std::isnan(std::bit_cast<double>(word)) : word == odd_word;
+}
 
 // The address, the size and the format of a string. It is valid as long as its block of rows.
 class TextWord {

@@ -32,8 +32,9 @@ LoopValue item_of_reader(LoopBuilder& build, const types::Type* type);
 std::optional<std::vector<LoopValue>> fields_of_row(LoopBuilder& build, const LoopValue& row);
 // Returns the row after `renameColumns` or `dropColumns`. Throws NoTypedLoop if its fields are not known.
 LoopValue reshaped_row(LoopBuilder& build, const LoopValue& item, const ColumnChanges& changes);
-// This is the replacement for adding an item to a packed list (packing_operator.cc).
+// These are the replacements for adding an item to a packed list, and for saving a row (packing_operator.cc).
 std::optional<LoopValue> replace_packing(const LoopOperation& operation);
+std::optional<LoopValue> replace_saving(const LoopOperation& operation);
 
 // It returns nothing if the operation stays as it is.
 using Replacement = std::optional<LoopValue> (*)(const LoopOperation& operation);

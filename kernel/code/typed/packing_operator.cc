@@ -1,5 +1,6 @@
-// The replacement for adding an item to a packed list. The loop only notes the number of each row, and the values that
-// it has computed. After each block, kernel/dataflow/kept/natives_packing.cc adds those column by column.
+// The replacements for adding an item to a packed list, or to the rows that are being saved. The loop only notes the
+// number of each row, and the values that it has computed. After each block, native functions add those column by
+// column (natives_packing.cc and natives_saving.cc in kernel/dataflow).
 #include "kernel/code/typed/operators.h"
 #include "kernel/types/packable.h"
 
@@ -11,8 +12,25 @@ using core::Op;
 
 class BlockPacking {
  public:
-  BlockPacking(LoopBuilder& build, const LoopValue& packer) : build_(build), packer_(packer) {}
+  struct Natives {
+    std::string_view add_values, add_block;
+  };
+  BlockPacking(LoopBuilder& build, const LoopValue& packer, Natives natives)
+      : build_(build), packer_(packer), natives_(natives) {}
 
+  const Expr* add_row(const std::vector<LoopValue>& fields) {
+    return build_.code_of(build_.apart([&] {
+      for (const LoopValue& field : fields) add_field(field);
+      end_row();
+      return LoopValue::of(build_.none());
+    }));
+  }
+
+  const Expr* append(std::uint32_t list, const Expr* item) const {
+    return build_.native("list.append", LoopBuilder::none_type(), {build_.read(list), item});
+  }
+
+ private:
   void add_field(const LoopValue& field) {
     const LoopValue& value = field.is_delayed(Op::unbox) ? field.parts[0] : field.unboxed();
     const auto number = std::ssize(sources_);
@@ -25,24 +43,20 @@ class BlockPacking {
     if (is_computed)
       build_.add(
           build_.if_else(build_.are_usual({{value.expr}}), build_.none(), append(boxes, build_.read(value.index))));
-    after_block_.push_back(pack("kept.addValues", {build_.integer(number), build_.read(values), build_.read(boxes)}));
+    after_block_.push_back(
+        pack(natives_.add_values, {build_.integer(number), build_.read(values), build_.read(boxes)}));
   }
 
   void end_row() {
     const std::uint32_t rows = new_list(LoopBuilder::int_type());
     const std::uint32_t sources = build_.local_of_loop(build_.make(Op::make_list, build_.read(rows)->type, sources_));
     build_.add(append(rows, build_.row_at_hand()));
-    after_block_.push_back(pack("kept.addBlock", {build_.block_at_hand(), build_.read(rows), build_.read(sources)}));
+    after_block_.push_back(pack(natives_.add_block, {build_.block_at_hand(), build_.read(rows), build_.read(sources)}));
     const Expr* const count = build_.make(Op::list_len, LoopBuilder::int_type(), {build_.read(rows)});
     const Expr* const has_rows = build_.prim(core::Prim::int_ne, LoopBuilder::bool_type(), {count, build_.integer(0)});
     build_.after_block(build_.if_else(has_rows, build_.block(after_block_), build_.none()));
   }
 
-  const Expr* append(std::uint32_t list, const Expr* item) const {
-    return build_.native("list.append", LoopBuilder::none_type(), {build_.read(list), item});
-  }
-
- private:
   std::uint32_t new_list(const types::Type* item) {
     return build_.local_of_loop(build_.make(Op::make_list, types::list_of(item)));
   }
@@ -53,6 +67,7 @@ class BlockPacking {
 
   LoopBuilder& build_;
   const LoopValue& packer_;
+  const Natives natives_;
   ExprBuilder::Kids sources_, after_block_;
 };
 
@@ -61,18 +76,28 @@ class BlockPacking {
 std::optional<LoopValue> replace_packing(const LoopOperation& operation) {
   LoopBuilder& build = operation.build;
   const LoopValue &items = operation.operands[0], &packer = operation.operands[1], &item = operation.operands[2];
-  BlockPacking packing(build, packer);
+  BlockPacking packing(build, packer, {"kept.addValues", "kept.addBlock"});
   if (!types::is_packable(items.type)) return LoopValue::of(packing.append(items.expr->index, build.code_of(item)));
   const std::optional<std::vector<LoopValue>> fields = fields_of_row(build, item);
   const LoopValue can_pack = build.once(build.native(
       "kept.expect", LoopBuilder::bool_type(),
       {build.code_of(items), build.code_of(packer), build.code_of(item), build.boolean(fields.has_value())}));
-  const Expr* const packed = build.code_of(build.apart([&] {
-    for (const LoopValue& field : fields.value_or(std::vector{item})) packing.add_field(field);
-    packing.end_row();
-    return LoopValue::of(build.none());
-  }));
+  const Expr* const packed = packing.add_row(fields.value_or(std::vector{item}));
   return LoopValue::of(build.if_else(build.code_of(can_pack), packed, operation.ordinary()));
+}
+
+std::optional<LoopValue> replace_saving(const LoopOperation& operation) {
+  LoopBuilder& build = operation.build;
+  const LoopValue &saver = operation.operands[0], &row = operation.operands[1];
+  if (operation.operands[2].type != LoopBuilder::none_type()) return std::nullopt;
+  const std::optional<std::vector<LoopValue>> fields = fields_of_row(build, row);
+  if (!fields) return std::nullopt;
+  const LoopValue takes_columns =
+      build.once(build.native("save.expect", LoopBuilder::bool_type(), {build.code_of(saver), build.code_of(row)}));
+  const Expr* const noted = BlockPacking(build, saver, {"save.addValues", "save.addBlock"}).add_row(*fields);
+  // A mapper's saver is never full.
+  return LoopValue::of(
+      build.if_else(build.code_of(takes_columns), build.block({noted, build.boolean(false)}), operation.ordinary()));
 }
 
 }  // namespace m31::code

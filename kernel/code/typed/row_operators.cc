@@ -272,6 +272,7 @@ constexpr std::pair<std::string_view, Replacement> replaced_natives[] = {{"any.f
                                                                          {"kept.add", replace_packing},
                                                                          {"keys.numberOf", replace_number_of_key},
                                                                          {"rows.isLike", replace_likeness},
+                                                                         {"save.row", replace_saving},
                                                                          {"sum.add", replace_addition<1, false>},
                                                                          {"sum.addCell", replace_addition<1, true>},
                                                                          {"sums.add", replace_addition<2, false>}};

@@ -5,6 +5,7 @@
 
 #include "kernel/dataflow/kept/persisted_table.h"
 #include "kernel/dataflow/kept/table_packer.h"
+#include "kernel/dataflow/keyed/word_lists.h"
 #include "kernel/dataflow/splits/mapper.h"
 #include "kernel/formats/csv/table_stream.h"
 #include "kernel/formats/segments/table_scan.h"
@@ -192,11 +193,6 @@ NativeStatus expect_rows(NativeCall& call) {
                         (items.packer()->table.expected_type() != nullptr) == (call.args[3] != 0));
 }
 
-// The loop fills the list again for the next block. The result is valid until the next allocation.
-std::span<const Slot> take_all(Slot list) {
-  return {vm::items_of(list), std::exchange(vm::as<vm::List>(list)->count, 0)};
-}
-
 // Gathers cells for a column. Their strings have to stay valid until it is flushed.
 class CellBatch {
  public:
@@ -222,8 +218,7 @@ NativeStatus pack_values(NativeCall& call) {
   vm::FlatCell scalar;
   const bool is_scalar = !type->is_ref && scalar.read(type, 0);
   for (const Slot value : take_all(call.args[2])) {
-    const bool is_odd = !boxes.empty() && (type->kind == types::TypeKind::float_ ? std::isnan(vm::float_of(value))
-                                                                                 : value == code::odd_word);
+    const bool is_odd = !boxes.empty() && code::is_odd_word(value, type);
     vm::FlatCell& cell = batch.next();
     if (is_scalar && !is_odd)
       cell = {scalar.form, value};

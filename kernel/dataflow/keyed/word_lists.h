@@ -2,6 +2,8 @@
 #pragma once
 
 #include <algorithm>
+#include <span>
+#include <utility>
 
 #include "kernel/vm/layout.h"
 
@@ -33,6 +35,11 @@ inline void lengthen(vm::Heap& heap, vm::Slot list, std::size_t count) {
   }
   std::fill(vm::items_of(list) + before, vm::items_of(list) + count, 0);
   vm::as<vm::List>(list)->count = count;
+}
+
+// Empties a list that a typed loop fills again for its next block. The result is valid until the next allocation.
+inline std::span<const vm::Slot> take_all(vm::Slot list) {
+  return {vm::items_of(list), std::exchange(vm::as<vm::List>(list)->count, 0)};
 }
 
 }  // namespace m31::words

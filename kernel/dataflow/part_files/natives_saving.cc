@@ -1,8 +1,11 @@
 // The native functions behind `host.save`, `fs.save` and `withKeys` (share/m31/saving_words.m31).
 #include <fmt/format.h>
 
+#include <bit>
+
 #include "kernel/base/utf8.h"
 #include "kernel/data/codec.h"
+#include "kernel/dataflow/keyed/word_lists.h"
 #include "kernel/dataflow/part_files/exchanged_save.h"
 #include "kernel/dataflow/splits/mapper.h"
 #include "kernel/formats/saving/folder_keys.h"
@@ -99,6 +102,43 @@ NativeStatus save_row(NativeCall& call) {
   });
 }
 
+// The next three are for a typed loop (kernel/code/typed/packing_operator.cc). args: the saver, and the first row.
+NativeStatus expect_saved_columns(NativeCall& call) {
+  bool takes_columns = false;
+  const NativeStatus status = change_saver(call, [&](RowEncoder& encoder) {
+    takes_columns = encoder.expect_columns({call.types[1], call.args[1]});
+  });
+  return status == NativeStatus::done ? done(call, takes_columns) : status;
+}
+
+// args: the saver, a field, its values (var), and the boxes for those that are odd (var). It empties both lists.
+NativeStatus save_computed_values(NativeCall& call) {
+  const types::Type* const type = call.types[2]->args[0];
+  return change_saver(call, [&](RowEncoder& encoder) {
+    std::span<const Slot> boxes = take_all(call.args[3]);
+    for (std::size_t row = 0; const Slot value : take_all(call.args[2])) {
+      const bool is_odd = !boxes.empty() && code::is_odd_word(value, type);
+      encoder.add_cell(call.args[1], row++,
+                       is_odd ? vm::Held{call.types[3]->args[0], boxes[0]} : vm::Held{type, value});
+      boxes = boxes.subspan(is_odd ? 1 : 0);
+    }
+  });
+}
+
+// args: the saver, a block, the rows that it has taken from that (var), and for each field its number in the block, or
+// -1.
+NativeStatus save_block(NativeCall& call) {
+  const ColumnBlock& block = *std::bit_cast<const ColumnBlock*>(call.args[1]);
+  const std::span<const Slot> taken = take_all(call.args[2]);
+  const std::vector<Slot> rows(taken.begin(), taken.end());
+  return change_saver(call, [&](RowEncoder& encoder) {
+    for (std::size_t field = 0; field < vm::list_count(call.args[3]); ++field)
+      if (const Slot source = vm::list_at(call.args[3], field); source != SIZE_MAX)
+        encoder.add_cells(field, block, source, rows, call.heap);
+    encoder.end_rows(rows.size());
+  });
+}
+
 // args: the saver, and what `save.take` has returned in a mapper.
 NativeStatus save_mapped_part(NativeCall& call) {
   const auto part = codec::decode<SavedPart>(vm::text_of(call.args[1]));
@@ -170,11 +210,19 @@ NativeStatus keys_in_path(NativeCall& call) {
   return done(call, vm::make_box(call.heap, shape.type()->id, shape.make(call.heap, cells), true));
 }
 
-constexpr vm::NativeEntry saving_entries[] = {{"save.start", start_saving},        {"save.row", save_row},
-                                              {"save.part", save_mapped_part},     {"save.columns", save_columns},
-                                              {"save.take", take_saved_part},      {"rows.folderKeys", keys_in_path},
-                                              {"save.isLines", saves_lines},       {"save.bytes", part_of_bytes},
-                                              {"save.types", declare_saved_types}, {"rows.check", check_written_row}};
+constexpr vm::NativeEntry saving_entries[] = {{"save.start", start_saving},
+                                              {"save.row", save_row},
+                                              {"save.expect", expect_saved_columns},
+                                              {"save.addValues", save_computed_values, 0, 0b1100},
+                                              {"save.addBlock", save_block, 0, 0b100},
+                                              {"save.part", save_mapped_part},
+                                              {"save.columns", save_columns},
+                                              {"save.take", take_saved_part},
+                                              {"rows.folderKeys", keys_in_path},
+                                              {"save.isLines", saves_lines},
+                                              {"save.bytes", part_of_bytes},
+                                              {"save.types", declare_saved_types},
+                                              {"rows.check", check_written_row}};
 
 }  // namespace
 }  // namespace m31::words
