@@ -7,6 +7,7 @@ import unittest
 import duckdb_test
 import fetched_parquet_test
 import outliers_test
+import parquet_saving_test
 import parquet_test
 import parquet_types_test
 import round_trips_test
@@ -23,7 +24,8 @@ def setUpModule():
 
 
 class SameResults(duckdb_test.Queries, outliers_test.Outliers,
-                  parquet_test.Flows, parquet_types_test.DeclaredTypes,
+                  parquet_saving_test.Saving, parquet_test.Flows,
+                  parquet_types_test.DeclaredTypes,
                   round_trips_test.Parquet):
     pass
 

@@ -21,8 +21,9 @@ class WithDuckDB(shell.ShellTest):
         if not shell.HAS_DUCKDB:
             self.skipTest("needs duckdb")
 
-    def duck(self, statement):
-        subprocess.run([os.path.join(shell.BUILD_DIR, "m31-duck"), statement],
+    def duck(self, *statements):
+        subprocess.run([os.path.join(shell.BUILD_DIR, "m31-duck"),
+                        *statements],
                        cwd=self.folder, check=True,
                        env={**self.environment, "TMPDIR": self.folder})
 

@@ -1,21 +1,27 @@
-// Rows on their way to and from DuckDB (share/m31/duck.m31). They travel as JSON, always together with their types, so
-// that neither side guesses a type from what a string looks like.
+// Rows on their way to and from DuckDB (share/m31/duck.m31). They go there in batches and come back as JSON, always
+// together with their types, so that neither side guesses a type from what a string looks like.
 #include <fmt/format.h>
 
 #include <cmath>
+#include <utility>
 
 #include "kernel/base/utf8.h"
+#include "kernel/data/batch_table.h"
 #include "kernel/data/cell_text.h"
+#include "kernel/data/codec.h"
 #include "kernel/data/column_names.h"
 #include "kernel/data/exchange.h"
 #include "kernel/data/json_schema.h"
 #include "kernel/data/moment.h"
 #include "kernel/data/rounded_numbers.h"
 #include "kernel/formats/columns/column_lists.h"
+#include "kernel/formats/saving/batch_builder.h"
+#include "kernel/formats/saving/row_fields.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/outlier.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
+#include "kernel/words/streams/bytes_result.h"
 #include "kernel/words/streams/native_state.h"
 
 namespace m31::words {
@@ -34,19 +40,62 @@ class DuckType {
     if (cell.value->kind == data::DatumKind::none) return;
     has_labels_ = has_labels_ || data::format_of_cell(cell.type, *cell.value) == data::label_cell;
     widen(levels_left == 0 ? Kind::json : kind_of(cell));
+    has_odd_scalars_ = has_odd_scalars_ || is_odd_scalar(cell);
     if (kind_ != Kind::list && kind_ != Kind::record) return;
     each_part(cell, [&](std::string_view name, Typed part) {
       if (DuckType* const known = part_named(name)) known->add(part, levels_left - 1);
     });
   }
 
-  bool is_null() const { return kind_ == Kind::none; }
+  // Returns the expression that selects a column of this type, which it adds to the table unless all cells are null.
+  std::string add_column_to(data::BatchTable& table, const std::string& own_name) const {
+    if (kind_ == Kind::none) return "null";
+    using enum data::BatchTable::Form;
+    constexpr data::BatchTable::Form forms[] = {text, boolean, integer,  real, date,
+                                                time, time_ns, duration, text, bytes};
+    const bool is_direct = kind_ <= Kind::bytes && !has_odd_scalars_;
+    const std::string name = fmt::format("c{}", table.columns.size());
+    table.columns.push_back({own_name, is_direct ? forms[std::to_underlying(kind_)] : data::BatchTable::Form::json});
+    return fmt::format("{}::{}", is_direct ? name : sql_from_json(name, sql(true)), sql(false));
+  }
 
-  // The JSON reader would take the escapes of a BLOB literally, so a BLOB is read as a string and then cast.
+  // Returns false if the cell has to be added as JSON.
+  bool add_to_batch(Typed cell, BatchBuilder::Place to) const {
+    using data::ColumnKind;
+    cell = data::unboxed(cell);
+    const data::Datum& value = *cell.value;
+    if (value.kind == data::DatumKind::none) return true;
+    if (kind_ > Kind::bytes || has_odd_scalars_) return false;
+    switch (kind_of(cell)) {
+      case Kind::real:
+        to.add_real(value.real, 0);
+        break;
+      case Kind::text:
+      case Kind::bytes:
+        to.add_text(kind_ == Kind::text ? ColumnKind::text : ColumnKind::bytes, value.text.view());
+        break;
+      case Kind::date:
+        to.add_integer(ColumnKind::date, day_of(value).number());
+        break;
+      case Kind::time:
+      case Kind::time_ns:
+        to.add_integer(ColumnKind::time, value.items[0].integer);
+        break;
+      default:
+        to.add_integer(kind_ == Kind::boolean    ? ColumnKind::boolean
+                       : kind_ == Kind::duration ? ColumnKind::duration
+                                                 : ColumnKind::integer,
+                       value.integer);
+    }
+    return true;
+  }
+
+  // The JSON reader would take the escapes of a BLOB literally, and would make null of a date that it cannot convert.
+  // So those are read as strings, and then cast.
   std::string sql(bool is_for_json) const {
     constexpr std::string_view names[] = {"JSON",      "BOOLEAN",      "BIGINT",   "DOUBLE",  "DATE",
                                           "TIMESTAMP", "TIMESTAMP_NS", "INTERVAL", "VARCHAR", "BLOB"};
-    if (kind_ == Kind::bytes && is_for_json) return "VARCHAR";
+    if (kind_ >= Kind::date && kind_ <= Kind::bytes && is_for_json) return "VARCHAR";
     if (kind_ == Kind::list) return (parts_.empty() ? "JSON" : parts_[0].sql(is_for_json)) + "[]";
     if (is_json()) return has_labels_ ? "VARCHAR" : "JSON";
     if (kind_ != Kind::record) return std::string(names[static_cast<std::size_t>(kind_)]);
@@ -92,6 +141,16 @@ class DuckType {
   };
 
   bool is_json() const { return kind_ == Kind::json || (kind_ == Kind::record && parts_.empty()); }
+
+  static data::CivilDay day_of(const data::Datum& date) {
+    return {date.items[0].integer, date.items[1].integer, date.items[2].integer};
+  }
+
+  // A batch only holds valid UTF-8, and dates that exist.
+  static bool is_odd_scalar(Typed cell) {
+    if (cell.type->kind == TypeKind::string) return !is_valid(cell.value->text.view());
+    return kind_of(cell) == Kind::date && !BatchBuilder::can_hold(day_of(*cell.value));
+  }
 
   static Kind kind_of(Typed cell) {
     switch (cell.type->kind) {
@@ -167,7 +226,7 @@ class DuckType {
   }
 
   Kind kind_ = Kind::none;
-  bool has_labels_ = false;
+  bool has_labels_ = false, has_odd_scalars_ = false;
   std::vector<std::string> names_;  // A list has one part, whose name is empty.
   std::vector<DuckType> parts_;
 };
@@ -189,29 +248,25 @@ data::Datum duck_cell(Slot table, const DuckColumn& column, std::size_t row) {
   return vm::read(types::basic(TypeKind::any), column.are_words_missing && vm::is_missing_cell(cell) ? 0 : cell);
 }
 
-std::string view_statement(NativeCall& call, const std::vector<DuckColumn>& columns) {
-  if (columns.empty()) return "create view rows as select null as empty where false";
+data::BatchTable table_for_query(NativeCall& call, const std::vector<DuckColumn>& columns) {
   std::vector<std::string> names;
   for (const vm::MapEntry& entry : vm::entries_of(call.args[0])) names.emplace_back(vm::text_of(entry.key));
   data::make_names_distinct(names, true);
-  std::string selected, declared;
+  data::BatchTable table;
+  if (columns.empty()) table.selected = "null as empty";
   for (std::size_t i = 0; i < columns.size(); ++i) {
     if (const std::string_view own = vm::text_of(vm::entries_of(call.args[0])[i].key); own != names[i])
       vm::warn(call.fibril,
                fmt::format("duck: SQL ignores letter case, so the column `{}` is called `{}` there", own, names[i]));
-    const std::string source =
-        columns[i].type.is_null() ? "null" : fmt::format("c{}::{}", i, columns[i].type.sql(false));
-    selected += fmt::format("{}{} as {}", i ? ", " : "", source, sql_quoted(names[i], '"'));
-    declared += fmt::format("{}c{}: {}", i ? ", " : "", i, sql_quoted(columns[i].type.sql(true), '\''));
+    const std::string cells = columns[i].type.add_column_to(table, std::to_string(i));
+    table.selected += fmt::format("{}{} as {}", i ? ", " : "", cells, sql_quoted(names[i], '"'));
   }
-  return fmt::format(
-      "create view rows as select {} from read_json('~/rows', format = 'newline_delimited', "
-      "auto_detect = false, columns = {{{}}})",
-      selected, declared);
+  if (table.columns.empty()) table.columns.emplace_back();  // DuckDB needs one to count the rows.
+  return table;
 }
 
-// args: a table by its columns. Returns a line of JSON for each row, and then the statement that reads them.
-NativeStatus duck_table(NativeCall& call) {
+// args: a table by its columns. Returns it in the form of kernel/data/batch_table.h.
+NativeStatus duck_table(NativeCall& call) try {
   const types::Type* const any = types::basic(TypeKind::any);
   std::vector<DuckColumn> columns;
   for (const vm::MapEntry& entry : vm::entries_of(call.args[0]))
@@ -222,20 +277,29 @@ NativeStatus duck_table(NativeCall& call) {
       const data::Datum cell = duck_cell(call.args[0], column, row);
       column.type.add({any, &cell});
     }
-  vm::Root lines(call.heap, vm::make_list(call.heap, true, rows + 1));
-  for (std::size_t row = 0; row <= rows; ++row) {
-    std::string line = row == rows ? view_statement(call, columns) : "";
-    for (std::size_t i = 0; row < rows && i < columns.size(); ++i) {
+  const data::BatchTable table = table_for_query(call, columns);
+  std::vector<std::string> names(columns.size());
+  for (std::size_t i = 0; i < names.size(); ++i) names[i] = std::to_string(i);
+  std::string bytes;
+  data::append_with_size(codec::encode(table), bytes);
+  BatchBuilder batch;
+  for (std::size_t row = 0; row < rows; ++row) {
+    for (std::size_t i = 0; i < columns.size(); ++i) {
       vm::note_cancellable_work(cell_work);
       const data::Datum cell = duck_cell(call.args[0], columns[i], row);
+      if (columns[i].type.add_to_batch({any, &cell}, batch.place(i))) continue;
       const auto text = columns[i].type.json({any, &cell});
       if (!text) return call.raise(ErrorKind::value_error, fmt::format("duck: row {}: {}", row + 1, text.error()));
-      line += fmt::format("{}\"c{}\":{}{}", i ? "," : "{", i, *text, i + 1 == columns.size() ? "}" : "");
+      batch.place(i).add_text(data::ColumnKind::json, *text);
     }
-    const Slot made = vm::make_string(call.heap, line);
-    vm::list_append(call.heap, lines, made);
+    batch.end_rows(1);
+    if (!batch.is_full() && row + 1 < rows) continue;
+    batch.write(names, bytes);
+    batch.clear();
   }
-  return done(call, lines.get());
+  return done_with_bytes(call, std::move(bytes));
+} catch (const UnsavableRow& refusal) {
+  return call.raise(ErrorKind::limit_exceeded, "duck: " + refusal.reason);
 }
 
 // args: a String in an Any, and Type[time.Date] or Type[time.Time]. Returns it as such a cell, which can still be used

@@ -5,8 +5,10 @@
 //   m31-duck --JOB-confined PID BYTES    does such a job outside the jail, and confines itself instead
 //   m31-duck STATEMENT...                runs the statements, for share/m31/duck.m31
 //
+// The argument --rows reads a table (kernel/data/batch_table.h) from standard input, and names it `rows`.
 // After the argument --shape, the next statement prints a line of JSON that says which strings in its rows stand for
 // other types: null, "date", "time", "duration", "bytes", ["list", shape] or ["record", shape, ..].
+#include <malloc.h>
 #include <unistd.h>
 
 #include <cstdint>
@@ -14,6 +16,7 @@
 #include <string>
 #include <vector>
 
+#include "runtime/sidecars/plugins/duck/arrow_table.h"
 #include "runtime/sidecars/plugins/duck/duck_library.h"
 #include "runtime/sidecars/plugins/duck/parquet_files.h"
 
@@ -67,9 +70,26 @@ std::string shape_of(void* type) {
   }
 }
 
+std::optional<std::string> next_input() {
+  std::string piece(std::size_t{1} << 20, '\0');
+  piece.resize(std::fread(piece.data(), 1, piece.size(), stdin));
+  return piece.empty() ? std::nullopt : std::optional(std::move(piece));
+}
+
+// A query may read the rows several times, so they are copied.
+void load_rows(void* connection) {
+  ArrowTable table(next_input);
+  const Result loaded(connection,
+                      "create table rows as " + table.query_in(connection) + "; drop view " + ArrowTable::view_name);
+}
+
 void run_statements(const std::vector<std::string>& statements) {
   void* const connection = connect();
   for (std::size_t i = 0; i < statements.size(); ++i) {
+    if (statements[i] == "--rows") {
+      load_rows(connection);
+      continue;
+    }
     const bool wants_shape = statements[i] == "--shape" && i + 1 < statements.size();
     i += wants_shape ? 1 : 0;
     Result result(connection, statements[i]);
@@ -79,7 +99,16 @@ void run_statements(const std::vector<std::string>& statements) {
   }
 }
 
+// DuckDB frees and allocates buffers for each page. By default, malloc returns those to the kernel, which has to clear
+// them again.
+void keep_freed_memory() {
+  ::mallopt(M_MMAP_THRESHOLD, 32 << 20);
+  ::mallopt(M_TRIM_THRESHOLD, 64 << 20);
+  ::mallopt(M_TOP_PAD, 4 << 20);
+}
+
 int run(const std::vector<std::string>& arguments) {
+  keep_freed_memory();
   try {
     constexpr std::string_view confined = "-confined";
     std::optional<SelfConfinement> confinement;
