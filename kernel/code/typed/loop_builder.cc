@@ -13,6 +13,30 @@ using core::Op;
 using core::Prim;
 using types::TypeKind;
 
+namespace {
+
+// Adds the statements that may have an effect.
+void add_effects(const Expr& expr, ExprBuilder::Kids& statements) {
+  if (expr.op == Op::block)
+    for (const Expr* kid : expr.kids) add_effects(*kid, statements);
+  else if (expr.op != Op::none)
+    statements.push_back(&expr);
+}
+
+// Returns the local to which the code adds one, if it does nothing else.
+std::optional<std::uint32_t> counter_of(const Expr& for_row) {
+  ExprBuilder::Kids statements;
+  add_effects(for_row, statements);
+  if (statements.size() != 1 || statements[0]->op != Op::set_local) return std::nullopt;
+  const Expr& sum = *statements[0]->kids[0];
+  const bool counts = sum.op == Op::prim && static_cast<Prim>(sum.index) == Prim::int_add &&
+                      sum.kids[0]->op == Op::local && sum.kids[0]->index == statements[0]->index &&
+                      sum.kids[1]->op == Op::integer && sum.kids[1]->integer == 1;
+  return counts ? std::optional(statements[0]->index) : std::nullopt;
+}
+
+}  // namespace
+
 LoopBuilder::Piece LoopBuilder::apart(const std::function<LoopValue()>& generate) {
   Kids outer = std::exchange(statements_, {});
   LoopValue value = generate();
@@ -45,7 +69,9 @@ void LoopBuilder::add_row_loop(const std::function<void()>& body) {
   }
   const Expr* const count = native("block.count", int_type(), {read(block_)});
   const Expr* const rows = make(Op::make_range, types::basic(TypeKind::range), {integer(0), count});
-  for_block.push_back(make(Op::for_range, none_type(), {rows, for_row}, row_));
+  const std::optional<std::uint32_t> counter = counter_of(*for_row);
+  for_block.push_back(counter ? set(*counter, prim(Prim::int_add, int_type(), {read(*counter), count}))
+                              : make(Op::for_range, none_type(), {rows, for_row}, row_));
   if (after_block_) for_block.push_back(after_block_);
   const Expr* const has_block = block(
       {set(block_, native("block.next", int_type(), {})), prim(Prim::int_ne, bool_type(), {read(block_), integer(0)})});

@@ -194,21 +194,35 @@ class FileReader {
       return send_batch(kinds.empty_chunk().get(), {});
     }
     const RowSpan span = file_->begin_reading(order_, wanted_leaves_);
+    if (std::ranges::none_of(columns_, &SentColumn::schema)) return send_blank_rows(span);
     filter.keep_only(span);
     is_filtered_ = filter.add(selection_.conditions);
     Result rows(connection_,
                 "select " + selected + (is_filtered_ ? "file_row_number" : "") + file_->from_clause() + filter.where(),
                 Result::Rows::streamed);
     earlier_rows_ = span.begin;
-    std::vector<std::uint64_t> numbers;
     while (void* const next = rows.next_chunk()) {
       const Owned chunk(next, "duckdb_destroy_data_chunk");
       const auto count = call<std::uint64_t>("duckdb_data_chunk_get_size", next);
-      while (numbers.size() < count) numbers.push_back(numbers.size());
       for (std::uint64_t at = 0; at < count; at += data::batch_rows_max)
-        send_batch(next, std::span(numbers).subspan(at, std::min(count - at, data::batch_rows_max)));
+        send_batch(next, first_numbers(count).subspan(at, std::min(count - at, data::batch_rows_max)));
     }
     if (earlier_rows_ == span.begin) send_batch(rows.empty_chunk().get(), {});  // It still says the columns.
+  }
+
+  // The footer says how many rows there are.
+  void send_blank_rows(RowSpan span) {
+    is_filtered_ = false;
+    const std::uint64_t end = std::min(span.end, file_->row_count(connection_));
+    earlier_rows_ = span.begin;
+    do {
+      send_batch(nullptr, first_numbers(std::min(end - std::min(end, earlier_rows_), data::batch_rows_max)));
+    } while (earlier_rows_ < end);
+  }
+
+  std::span<const std::uint64_t> first_numbers(std::size_t count) {
+    while (numbers_.size() < count) numbers_.push_back(numbers_.size());
+    return {numbers_.data(), count};
   }
 
   void send_batch(void* chunk, std::span<const std::uint64_t> rows) {
@@ -243,6 +257,7 @@ class FileReader {
   std::vector<bool> wanted_leaves_;
   bool is_filtered_ = false;
   std::uint64_t earlier_rows_ = 0;
+  std::vector<std::uint64_t> numbers_;
   std::string batch_, unsent_;
 };
 

@@ -82,6 +82,29 @@ void ParquetFile::find_groups(void* connection) {
   }
 }
 
+std::uint64_t ParquetFile::row_count(void* connection) {
+  if (row_count_) return *row_count_;
+  Result count(connection, "select count(*)" + from_clause());
+  count.require_type(0, TypeId::int64);
+  const Owned chunk(count.next_chunk(), "duckdb_destroy_data_chunk");
+  return row_count_.emplace(chunk.get() ? *value_in<std::uint64_t>(chunk.get(), 0, 0) : 0);
+}
+
+bool ParquetFile::has_group_outside(void* connection, std::uint64_t column, const std::string& low,
+                                    const std::string& high) try {
+  constexpr std::uint64_t bytes_min = std::uint64_t{1} << 20;  // A smaller file is read as quickly as its statistics.
+  if (order_.size_bytes < bytes_min) return false;
+  std::uint64_t leaf = 0;
+  for (std::uint64_t i = 0; i < column; ++i) leaf += schema_.field(i, columns_->column_count()).leaves;
+  Result rows(connection, "select 1 from parquet_metadata('" + path_ + "') where column_id = " + std::to_string(leaf) +
+                              " and (try_cast(stats_max_value as bigint) < " + low +
+                              " or try_cast(stats_min_value as bigint) > " + high + ") limit 1");
+  return Owned(rows.next_chunk(), "duckdb_destroy_data_chunk").get() != nullptr;
+} catch (const Error& error) {
+  if (!is_about_footer(error)) throw;
+  return false;
+}
+
 bool ParquetFile::has_old_statistics(void* connection) {
   if (has_old_statistics_) return *has_old_statistics_;
   try {

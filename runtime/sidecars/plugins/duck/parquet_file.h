@@ -26,6 +26,9 @@ class ParquetFile {
   Result& columns() { return *columns_; }  // It has no rows.
   const SchemaNode& schema() const { return schema_; }
   bool has_row_numbers() const { return has_row_numbers_; }  // A query can use `file_row_number`.
+  std::uint64_t row_count(void* connection);
+  // Returns whether it is large, and the statistics of a row group exclude this range from a column of integers.
+  bool has_group_outside(void* connection, std::uint64_t column, const std::string& low, const std::string& high);
   // Returns whether a column has only the deprecated bounds, which old writers found by comparing signed bytes.
   bool has_old_statistics(void* connection);
 
@@ -46,6 +49,7 @@ class ParquetFile {
   std::unique_ptr<Result> columns_;
   SchemaNode schema_;
   std::optional<RowGroups> groups_;
+  std::optional<std::uint64_t> row_count_;
   std::optional<bool> has_old_statistics_;
   bool has_row_numbers_ = false;
 };
