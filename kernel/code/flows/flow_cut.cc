@@ -43,8 +43,9 @@ class Cutter {
 
  private:
   ExprBuilder::Kids head_and_arguments(const FlowChain& chain) {
-    ExprBuilder::Kids values{with_row_conditions({arena_, function_, *chain.head}, visit(*chain.head, {}), chain)};
+    ExprBuilder::Kids values{visit(*chain.head, {})};
     for (const Expr* argument : FlowFunctions::arguments_of(chain)) values.push_back(visit(*argument, {}));
+    add_row_conditions({arena_, function_, *chain.head}, values, chain);
     return values;
   }
 

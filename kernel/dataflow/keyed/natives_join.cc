@@ -3,6 +3,8 @@
 
 #include <algorithm>
 #include <bit>
+#include <ranges>
+#include <span>
 #include <utility>
 
 #include "kernel/code/typed/cell_words.h"
@@ -30,7 +32,10 @@ struct JoinFacts : vm::Object {
   Slot names, shared_keys;
   std::uint64_t has_ints, has_codes;
   Slot partitioner;
-  std::uint64_t keeps_others;
+  std::uint64_t keeps_others, keeps_hits, keeps_misses;
+  std::uint64_t adds_columns;
+  Slot used;
+  std::uint64_t are_words_missing, time_kind, count;
 };
 
 // The table may move.
@@ -142,6 +147,24 @@ Slot is_join_late(Slot join, Slot) {
 }
 Slot join_reads_ahead(Slot join, Slot) {
   return is_join_late(join, 0) || vm::list_count(vm::as<Join>(join)->shards) > 0;
+}
+// Returns the least and the greatest key. The list is empty unless the table is small, its keys are plain Ints, and
+// rows without a match are dropped.
+vm::NativeStatus range_of_join_keys(vm::NativeCall& call) {
+  constexpr std::uint64_t keys_max = 100'000;
+  const JoinFacts& facts = *vm::as<JoinFacts>(vm::as<Join>(call.args[0])->facts);
+  const bool may_have_range = !facts.keeps_misses && facts.count <= keys_max && !join_reads_ahead(call.args[0], 0);
+  const Slot list = may_have_range ? TableOfJoin(call)->all_keys() : 0;
+  const std::span<const Slot> keys(list ? vm::items_of(list) : nullptr, list ? vm::list_count(list) : 0);
+  const auto is_plain_int = [](Slot key) {
+    return vm::held(key).type->kind == types::TypeKind::int_ && vm::cell_format(key) <= data::plain_cell;
+  };
+  if (keys.empty() || !std::ranges::all_of(keys, is_plain_int)) return done(call, vm::make_list(call.heap, false, 0));
+  const auto number_of = [](Slot key) { return static_cast<std::int64_t>(vm::held(key).value); };
+  const auto [least, greatest] = std::ranges::minmax(keys | std::views::transform(number_of));
+  vm::Root range(call.heap, vm::make_list(call.heap, false, 2));
+  for (const std::int64_t bound : {least, greatest}) vm::list_append(call.heap, range, static_cast<Slot>(bound));
+  return done(call, range.get());
 }
 Slot own_cursor(Slot join, Slot cursor) {
   return JoinIndex::row_at(vm::as<Join>(join)->table, static_cast<JoinIndex::Cursor>(cursor));
@@ -298,6 +321,7 @@ constexpr vm::NativeEntry join_entries[] = {{"join.pack", pack_join_rows, 0, 1},
                                             {"join.setState", set_join_state, 0b10},
                                             quick_entry<is_join_steady>("join.isSteady"),
                                             {"join.keys", keys_of_join},
+                                            {"join.keyRange", range_of_join_keys},
                                             {"join.cursors", rows_of_join},
                                             {"join.cells", cells_of_join},
                                             {"join.orderByTime", order_join_by_time, 1},

@@ -2,6 +2,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <span>
+#include <utility>
 
 #include "kernel/base/utf8.h"
 #include "kernel/code/typed/variants.h"
@@ -51,7 +53,7 @@ bool add_value(data::RowCondition& condition, vm::Held x) {
   if (x.type->kind == TypeKind::string)
     return vm::text_of(x.value).size() <= text_bytes_max && is_valid(vm::text_of(x.value)) &&
            add(Kind::text, vm::text_of(x.value));
-  if (condition.test == data::RowCondition::Test::among) {
+  if (condition.test == data::RowCondition::Test::among || condition.test == data::RowCondition::Test::joins) {
     if (x.type->kind != TypeKind::list || x.type->args[0]->kind == TypeKind::list ||
         vm::list_count(x.value) - 1 >= items_max)
       return false;
@@ -84,18 +86,45 @@ NativeStatus skip_text_files(NativeCall& call, RowStream& rows, std::vector<data
   return state == State::wait ? NativeStatus::blocked : NativeStatus::again;
 }
 
-// args: a reader, and then a name, a test and an Any for each condition (kernel/code/flows/row_conditions.h).
-NativeStatus parquet_where(NativeCall& call) {
+// Each condition has so many arguments: a name, a part, a test and an Any (kernel/code/flows/row_conditions.h).
+constexpr std::size_t condition_arguments = 4;
+
+// Takes conditions off the front of the arguments, up to the end of their alternative. Returns false if one of them is
+// unknown, and leaves out those after it.
+bool take_conditions(std::span<const Slot>& arguments, std::vector<data::RowCondition>& conditions) {
   using Test = data::RowCondition::Test;
+  const auto is_at = [&](data::AlternativeMark mark) {
+    return arguments[2] == std::to_underlying(Test::any_of) && arguments[1] == std::to_underlying(mark);
+  };
+  bool are_known = true;
+  while (!arguments.empty() && !is_at(data::AlternativeMark::next) && !is_at(data::AlternativeMark::end)) {
+    data::RowCondition condition{std::string(vm::text_of(arguments[0])), static_cast<Test>(arguments[2])};
+    const Slot value = arguments[3];
+    const bool is_plain = !data::keeps_text(vm::cell_format(value)) && vm::cell_format(value) != data::outlier_cell;
+    bool is_known = condition.test != Test::unknown;
+    if (condition.test != Test::any_of) condition.part = static_cast<data::RowCondition::Part>(arguments[1]);
+    while (condition.test == Test::any_of && !is_at(data::AlternativeMark::end)) {
+      arguments = arguments.subspan(condition_arguments);
+      is_known &= take_conditions(arguments, condition.alternatives.emplace_back());
+    }
+    const bool has_value = condition.test < Test::not_none || condition.test == Test::joins;
+    if (has_value && !(is_plain && add_value(condition, vm::held(value)))) {
+      condition = {.test = Test::unknown};
+      is_known = false;
+    }
+    if (are_known) conditions.push_back(std::move(condition));
+    are_known &= is_known;
+    arguments = arguments.subspan(condition_arguments);
+  }
+  return are_known;
+}
+
+// args: a reader, and then the conditions.
+NativeStatus parquet_where(NativeCall& call) {
   auto* const rows = code::are_typed_loops_on() ? native_object<RowStream>(call.args[0]) : nullptr;
   std::vector<data::RowCondition> conditions;
-  for (std::uint32_t i = 1; rows && i < call.arg_count; i += 3) {
-    data::RowCondition condition{std::string(vm::text_of(call.args[i])), static_cast<Test>(call.args[i + 1])};
-    const Slot value = call.args[i + 2];
-    const bool is_plain = !data::keeps_text(vm::cell_format(value)) && vm::cell_format(value) != data::outlier_cell;
-    if (condition.test < Test::not_none && !(is_plain && add_value(condition, vm::held(value)))) break;
-    conditions.push_back(std::move(condition));
-  }
+  std::span<const Slot> arguments(call.args + 1, call.arg_count - 1);
+  if (rows) take_conditions(arguments, conditions);
   if (auto* const columns = dynamic_cast<ParquetStream*>(rows))
     return columns->set_conditions(call, std::move(conditions));
   return rows ? skip_text_files(call, *rows, std::move(conditions)) : done(call, 0);

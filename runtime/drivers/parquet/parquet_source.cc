@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <iterator>
 #include <mutex>
 #include <utility>
 
@@ -132,7 +133,7 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
       std::erase_if(conditions, [&](const data::RowCondition& each) { return pruning_->has_used(each.column); });
     }
     pruning_.reset();
-    flow_->selection.conditions = std::move(conditions);
+    std::ranges::move(conditions, std::back_inserter(flow_->selection.conditions));
     return State::end;
   }
   std::string_view refusal() const override { return files().flow()->tables.refusal; }

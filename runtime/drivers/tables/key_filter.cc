@@ -78,7 +78,8 @@ std::vector<data::FolderKey> keys_of_file(const std::string& path, std::size_t t
 }
 
 bool rules_out(const data::RowCondition& condition, const data::FolderKey& key) {
-  if (condition.column != key.name || condition.test == KeyTest::exists || condition.test == KeyTest::unequal)
+  if (condition.column != key.name || condition.part != data::RowCondition::Part::whole ||
+      condition.test >= KeyTest::exists || condition.test == KeyTest::unequal)
     return false;
   if (!key.value) return true;
   const std::string_view text = *key.value;

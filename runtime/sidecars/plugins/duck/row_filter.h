@@ -29,6 +29,11 @@ class RowFilter {
   };
   bool has_row(const std::string& test) const;
   bool may_warn(const Column& column) const;
+  bool has_outliers(const Column& column) const;
+  std::optional<std::string> test_of_part(const data::RowCondition& condition, const Column& column) const;
+  std::string test_of_join(const data::RowCondition& condition, const Column& column) const;
+  bool add_all(std::span<const data::RowCondition> conditions, std::string& tests) const;
+  bool add_any(const data::RowCondition& condition, std::string& tests) const;
   std::optional<std::string> test_for(const data::RowCondition& condition, const Column& column) const;
 
   void* const connection_;
