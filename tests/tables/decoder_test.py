@@ -62,19 +62,25 @@ class Decoder(parquet_test.WithDuckDB):
         self.assertFalse(os.path.exists(f"/proc/{decoder}"))
 
     def test_outside_the_jail_it_cannot_open_a_file(self):
+        def sized(contents):
+            return len(contents).to_bytes(4, "little") + contents
+
         def answer(job, tag, contents):
             return subprocess.run(
                 [os.path.join(shell.BUILD_DIR, "m31-duck"),
                  f"--{job}-confined", "0", str(1 << 31)],
                 cwd=self.folder, capture_output=True, timeout=60,
-                input=tag + len(contents).to_bytes(4, "little") + contents
-            ).stdout
+                input=tag + sized(contents)).stdout
+
+        def written(selected):
+            table = b"\1\1a\1\0\0\0" + bytes([len(selected)]) + selected
+            return answer("write", b"\x09" + sized(b"") + b"\x0b",
+                          sized(table))
         # A FileOrder to open a file of 99 bytes gets `wanted_bytes` for them.
         order = b"\0\x09t.parquet\0\0\0\x63" + bytes(6)
         self.assertIn(b"\4\3\0\0\0\0\0\x63", answer("read", b"\1", order))
-        self.assertIn(b"PAR1", answer("write", b"\x09", b"select 1"))
-        self.assertIn(b"No files found",
-                      answer("write", b"\x09", b"from 't.parquet'"))
+        self.assertIn(b"PAR1", written(b"c0"))
+        self.assertIn(b"No files found", written(b"(from 't.parquet')"))
 
     def test_it_is_replaced_after_an_error_or_its_death(self):
         self.write("bad.parquet", b"PAR1")
@@ -84,6 +90,19 @@ class Decoder(parquet_test.WithDuckDB):
         os.kill(decoders_below(self.process.pid)[-1], signal.SIGKILL)
         shell.eventually(lambda: not decoders_below(self.process.pid))
         self.assertEqual(self.ask("u.parquet"), "7")
+
+    def test_with_many_cores_each_mapper_has_its_own(self):
+        self.duck("copy (from range(200000) t(a)) to 'many.parquet' "
+                  "(row_group_size 4096)")
+        self.environment["M31_SPLIT_BYTES"] = "30000"
+        for cores, counts in (2, [1]), (4, range(2, 14)):
+            self.process = self.start(
+                "--processors", str(cores), "-c",
+                'for name in stdin: print(files(name) | parquet | sumBy(.a))',
+                stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+            self.assertEqual(self.ask("many.parquet"), str(sum(range(200000))))
+            self.assertIn(len(decoders_below(self.process.pid)), counts)
+            self.process.communicate()
 
     def test_a_crash_names_the_file(self):
         self.assert_ok(self.code(

@@ -85,9 +85,9 @@ void FlowRun::insist_on_agents(vm::Fibril& fibril, const vm::ChunkSource& source
 
 // Other flows only ask for agents once they have lasted. By then, much of a held text would have crossed the network.
 void FlowRun::look_for_holders(vm::Fibril& fibril) {
-  if ((queue_->divided_rows() || stays_on_agents()) && agents_->holding().holders)
+  if (agents_ && (queue_->divided_rows() || stays_on_agents()) && agents_->holding().holders)
     return queue_->follow(agents_->holding().holders);
-  if (agents_ || job_.origin->size_bytes() < vm::held_bytes_min) return;
+  if (agents_ || queue_->divided_rows() || job_.origin->size_bytes() < vm::held_bytes_min) return;
   std::shared_ptr<vm::MapperProxies> agents = fibril.host->mapper_proxies(fibril, *job_.origin);
   if (!agents || !agents->holding().holders) return;
   queue_->follow(agents->holding().holders);
@@ -100,12 +100,14 @@ void FlowRun::divide_rows(vm::Fibril& fibril) {
   if (!columns) return;
   auto agents = agents_ ? std::exchange(agents_, nullptr) : fibril.host->mapper_proxies(fibril, columns->files());
   auto* const table = dynamic_cast<DistantTable*>(columns->distant_table());
-  if (!agents || !(table || wants_row_ranges(fibril, threads_, columns->files(), *agents)) || !columns->divide()) {
+  const bool is_wanted = table ? agents != nullptr : wants_row_ranges(fibril, threads_, columns->files(), agents.get());
+  if (!is_wanted || !columns->divide()) {
     job_.stays_on_agents = false;
     return;
   }
   job_.reads_depots = table != nullptr;
-  table ? void(tables_.add(*table)) : agents->require_decoders();
+  if (table) tables_.add(*table);
+  if (!table && agents) agents->require_decoders();
   agents_ = std::move(agents);
 }
 

@@ -118,7 +118,7 @@ NativeStatus explain_splits(NativeCall& call) {
   if (!host.insight(call.fibril).has_nodes) return say(stages, "on several cores");
   const vm::ChunkSource& files = vm::files_behind(*source);
   if (const auto agents = is_parquet ? host.mapper_proxies(call.fibril, files) : nullptr;
-      agents && !wants_row_ranges(call.fibril, *threads, files, *agents))
+      agents && !wants_row_ranges(call.fibril, *threads, files, agents.get()))
     return say(stages, where_it_runs(cores, agents.get()),
                "this machine decodes the Parquet files, and sends rows to agents if that pays");
   const auto& survey = job_of<AgentSurvey>(

@@ -24,11 +24,15 @@ constexpr std::uint64_t block_bytes_max = std::uint64_t{64} << 20, job_bytes_max
 }  // namespace
 
 bool wants_row_ranges(vm::Fibril& owner, vm::FlowThreads& threads, const vm::ChunkSource& files,
-                      const vm::MapperProxies& agents) {
+                      const vm::MapperProxies* agents) {
   constexpr std::uint64_t bytes_min = std::uint64_t{64} << 20, bytes_for_agents_min = std::uint64_t{256} << 10;
-  const bool is_for_agents = agents.is_exclusive() || agents.holding().holders;
-  if (!files.inputs().can_seek(0) || !agents.adds_cores() || (!is_for_agents && threads.budget_of(owner, files)))
-    return false;
+  // One decoder keeps about two mappers busy. Each further one costs a start of DuckDB, and its memory.
+  constexpr std::size_t cores_for_decoders_min = 4;
+  const bool is_for_agents = agents && (agents->is_exclusive() || agents->holding().holders);
+  const bool adds_cores =
+      agents ? agents->adds_cores()
+             : threads.count() >= cores_for_decoders_min && threads.has_free_memory(threads.count() * spare_bytes_min);
+  if (!files.inputs().can_seek(0) || !adds_cores || (!is_for_agents && threads.budget_of(owner, files))) return false;
   return files.size_bytes() >= threads.sizes().cost_factor * (is_for_agents ? bytes_for_agents_min : bytes_min);
 }
 
@@ -164,7 +168,10 @@ std::size_t Recruiter::wanted_on_agents(FlowPlan::Input left) const {
 
 void Recruiter::recruit_agents(vm::Fibril& owner, std::span<const Slot> arguments) {
   if (job_.is_local || job_.tables.size() > vm::distant_tables_max) return;
-  if (!agents_ && job_.tables.empty()) agents_ = owner.host->mapper_proxies(owner, *job_.origin);
+  if (!agents_ && job_.tables.empty()) {
+    agents_ = owner.host->mapper_proxies(owner, *job_.origin);
+    if (agents_ && queue_.divided_rows() && !job_.reads_depots) agents_->require_decoders();
+  }
   if (!agents_) return;
   const FlowPlan::Input left = queue_.input_left();
   const std::size_t wanted = std::min(wanted_on_agents(left), job_.limits.mappers);

@@ -12,9 +12,10 @@
 
 namespace m31::words {
 
-// Returns whether these Parquet files are worth a decoder for each mapper. Otherwise the shell decodes all of them.
+// Returns whether these Parquet files are worth a decoder for each mapper. Otherwise one decoder reads all of them.
+// `agents` is null if there are none.
 bool wants_row_ranges(vm::Fibril& owner, vm::FlowThreads& threads, const vm::ChunkSource& files,
-                      const vm::MapperProxies& agents);
+                      const vm::MapperProxies* agents);
 
 // Returns the agents that should read this range. `group_bytes` is as for a FlowPlan.
 vm::HolderSet holders_of_range(const vm::TextHolders& holders, const FileRange& range, std::uint64_t group_bytes);
