@@ -57,6 +57,31 @@ def measure_parquet(bench, duck, name):
                           "CSV": in_shell(bench, SUM.format("csv"))}, 1)
 
 
+def measure_conversion(bench, duck, kind):
+    """The processor time includes that of the helper processes."""
+    source = f"groups.{kind}"
+    commands = {
+        "M31": in_shell(bench, f'files("{source}") | {kind} | '
+                        'host.save("ours.parquet")'),
+        "DuckDB": [duck, f"copy (from '{source}') to 'theirs.parquet'"]}
+    for command in commands.values():
+        processes.once(bench, command)
+    for name in "ours", "theirs":
+        processes.once(
+            bench, [duck, f"copy (from '{name}.parquet') to '{name}.csv'"])
+    if not filecmp.cmp(os.path.join(bench.folder, "ours.csv"),
+                       os.path.join(bench.folder, "theirs.csv"), False):
+        raise SystemExit(f"{kind} to Parquet: the answers differ")
+    runs = processes.in_turns(bench, commands)
+    print(f"  {kind:7} to Parquet" + "".join(
+        f"   {who} {run.seconds:5.2f} s ({run.processor_seconds:5.2f} s of "
+        f"processor time) {run.megabytes:4.0f} MB"
+        for who, run in runs.items()), flush=True)
+    ours, theirs = runs.values()
+    bench.goal(f"{kind} to Parquet, times DuckDB",
+               ours.seconds / theirs.seconds, 1.3)
+
+
 def measure_large_summary(bench, duck):
     """DuckDB has no limit on its memory, and writes groups in any order."""
     def run(command):
@@ -98,6 +123,8 @@ def measure(bench):
             "DuckDB": [duck, f"copy ({query}) to 'theirs.csv'"]}, 1.5)
     measure_large_summary(bench, duck)
     measure_parquet(bench, duck, "sum")
+    for kind in "csv", "parquet":
+        measure_conversion(bench, duck, kind)
     summaries.repeat_rows(os.path.join(bench.folder, "groups.csv"), 1, 10)
     measure_parquet(bench, duck, "sum x10")
     bench.goal("rewrite, MB with ten times the rows",
