@@ -160,6 +160,25 @@ class Csv(shell.ShellTest):
                 self.assertEqual(tables.typed_rows(
                     self.folder, flow, PRELUDE, M31_TYPED="off"), 0)
 
+    @unittest.skipUnless(tables.has_parquet(), "needs duckdb")
+    def test_untidy_rows_are_saved_as_parquet_alike(self):
+        source = Program(seeds.generator(), self.FORM).source
+        stages = ["", "filter(r => r.id % 3 > 0) | map(r => {r.m, r.s, r.d, "
+                  "r.l, x: (r.m ?? 0) * 2, y: r.f, z: r.id + 1}) | "]
+        for rarity in 0, 0.1:
+            tables.write_tables(
+                self.folder, self.FORM, seeds.generator(f"saved {rarity}"),
+                {f"t{i}": (tables.COLUMNS, 60) for i in range(3)}, rarity)
+            code = "".join(
+                f'{source("t?")} | {stage}host.save("o.parquet")\n'
+                'for r in files("o.parquet") | parquet: print(show(r))\n'
+                for stage in stages)
+            expected = tables.run_rows(self.folder, code)
+            self.assertEqual(expected[0], 0, expected[2])
+            self.assertIsNone(tables.first_difference(
+                tables.run(self.folder, code, M31_SPLIT_BYTES="3000"),
+                expected))
+
 
 class Json(Csv):
     FORM = "json"
