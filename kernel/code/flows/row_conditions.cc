@@ -74,7 +74,7 @@ class ConditionFinder {
                       build_.make(Op::box, types::basic(types::TypeKind::any), {value})});
   }
   bool add(const Term& cell, Test test, const Expr* value) {
-    add_item(*cell.field, std::to_underlying(cell.part), test, value);
+    add_item(cell.field.value_or(""), std::to_underlying(cell.part), test, value);
     return true;
   }
   void add_mark(data::AlternativeMark mark) { add_item("", std::to_underlying(mark), Test::any_of, build_.none()); }
@@ -213,7 +213,7 @@ class ConditionFinder {
     }
     add_mark(mark);
     if (add_test(expr, scope)) return true;
-    add({""}, Test::unknown, build_.none());
+    add({}, Test::unknown, build_.none());
     return false;
   }
 

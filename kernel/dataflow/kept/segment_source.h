@@ -5,6 +5,7 @@
 #include "kernel/dataflow/kept/persisted_table.h"
 #include "kernel/formats/segments/segment_reader.h"
 #include "kernel/formats/segments/table_scan.h"
+#include "kernel/vm/layout.h"
 
 namespace m31::words {
 

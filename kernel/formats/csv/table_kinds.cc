@@ -71,10 +71,12 @@ void RowScanner::find_kinds(vm::Fibril& fibril, std::string_view first_row, std:
 
 // The reader warns of strings among numbers unless `typed` follows. It reports codes in skipped columns too.
 void RowScanner::skip_silent_columns(std::span<const ColumnSurvey> surveys) {
+  if (!options_.needed) return;
+  const auto& needed = *options_.needed;
   for (const auto& [number, column, cell] : targets_) {
     const bool is_silent = is_for_typed_ ? surveys[number].undated_cells == ColumnSurvey::undated_cells_enough
                                          : column->holds > Column::Holds::numbers;
-    if (!is_silent || data::may_be_used(column->name, *options_.needed)) continue;
+    if (!is_silent || data::may_be_used(column->name, needed)) continue;
     skipped_.emplace_back(column->name);
     column->holds = Column::Holds::strings;
     column->watched_gaps = column->watched_strings = 0;

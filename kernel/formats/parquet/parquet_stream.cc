@@ -208,12 +208,14 @@ void ParquetStream::begin_survey() {
 
 // A column whose kind differs between files causes a warning when it is read.
 void ParquetStream::select_changing_columns(const SurveyedFile& file) {
+  if (!sparse_) return;
+  std::vector<std::string>& selected = *sparse_;
   for (std::size_t i = 0; i < file.columns.size(); ++i) {
     const std::string& name = file.columns[i];
     if (file.kinds[i].empty() || surveyed_kinds_.try_emplace(name, file.kinds[i]).first->second == file.kinds[i])
       continue;
-    if (!data::may_be_used(name, *sparse_)) sparse_->push_back(name);
-    columns_->select(*sparse_, true);
+    if (!data::may_be_used(name, selected)) selected.push_back(name);
+    columns_->select(selected, true);
   }
 }
 
@@ -224,7 +226,7 @@ NativeStatus ParquetStream::survey_files(NativeCall& call) {
     if (state != Source::ready) return state == Source::wait ? NativeStatus::blocked : NativeStatus::again;
     const SurveyedFile file = SurveyedFile::of(survey_->take().view());
     all_columns_.add_names(file);
-    if (sparse_) select_changing_columns(file);
+    select_changing_columns(file);
     for (const std::string& warning : all_columns_.add_keys(file.path, file.columns)) vm::warn(call.fibril, warning);
   }
   survey_.reset();

@@ -133,6 +133,7 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
       std::erase_if(conditions, [&](const data::RowCondition& each) { return pruning_->has_used(each.column); });
     }
     pruning_.reset();
+    // A join adds the range of its keys with a second call.
     std::ranges::move(conditions, std::back_inserter(flow_->selection.conditions));
     return State::end;
   }
