@@ -98,6 +98,8 @@ void Prompt::show_late() {
 
 // Ctrl-C at an empty prompt is a habit, and ends nothing that is quiet.
 void Prompt::stop_printing_fibrils() {
+  // Output that is still waiting counts too. A busy machine may have given the prompt no time to show it.
+  show_late();
   if (steady_clock::now() - late_output_at_ > 1s) return;
   session_.eval("", ":stop", [](const Event&) {});
   show_late();

@@ -108,7 +108,11 @@ class AnyTerminal:
 
     def test_control_c_stops_a_flood(self):
         self.cell("fn f(): while True: print(6 * 7)")
-        self.terminal.line("_ = spawn f()")
+        # The flood begins when the prompt is back. What a cell prints while
+        # it runs is no reason for a later Ctrl-C to stop any fibril.
+        self.cell('fn g(): (while not host.exists("go"): sys.sleep(5ms)); f()')
+        self.cell("_ = spawn g()")
+        (self.home / "go").touch()
         self.shows("42 42 m31>")
         self.type("<C-c>")
         self.until(lambda: self.terminal.line("len(fibrils())")
