@@ -2,6 +2,7 @@
 """The embedded store from outside: several shells over one, places where none can be, and programs that use none."""
 import os
 import random
+import re
 import shutil
 import signal
 import subprocess
@@ -279,14 +280,22 @@ class SystemCalls(shell.ShellTest):
         rounds = 1_000_000 if shell.RELEASE else 2_000
         code = ("fn feed(s: Sender[Int], n: Int):\n  for i in 0..n: s.send(i)\n  s.close()\n"
                 f"s, r = chan(Int)\nsys.spawn(feed, [s, {rounds}])\ns.close()\ntotal = 0\nfor x in r: total += x\ntotal")
-        summary = self.path("summary")
-        done = subprocess.run(["strace", "-f", "-c", "-o", summary, shell.SHELL, "--processors", "1", "-c", code],
+        traces = self.path("traces")
+        os.mkdir(traces)
+        done = subprocess.run(["strace", "-ff", "-o", os.path.join(traces, "thread"), shell.SHELL, "--processors", "1", "-c", code],
                               cwd=self.folder, env=under_strace(self.environment), stdout=subprocess.PIPE,
                               timeout=300 * shell.PATIENCE, check=True)
         self.assertEqual(int(done.stdout), rounds * (rounds - 1) // 2)
-        with open(summary, encoding="utf-8") as file:
-            total = [line.split() for line in file if line.rstrip().endswith("total")][0]
-        calls = int(total[3])
+        # The thread that ends time slices wakes every millisecond and reads another thread's clock. Those calls
+        # depend on how long the machine takes, not on the number of messages.
+        tick = re.compile(r"futex\(.* ETIMEDOUT |clock_gettime\(0x")
+        calls = 0
+        for name in os.listdir(traces):
+            with open(os.path.join(traces, name), encoding="utf-8") as file:
+                lines = file.readlines()
+            is_main = lines[0].startswith("execve(")
+            calls += sum(is_main or not tick.match(line) for line in lines)
+        self.assertGreater(calls, 0)
         if shell.RELEASE:
             self.assertLess(calls, 1_000)
 
