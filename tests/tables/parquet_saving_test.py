@@ -58,8 +58,8 @@ class Saving(WithDuckDB):
 
     def assert_same(self, ours, theirs):
         """The types, the cells and the order of the rows are equal."""
-        self.assertEqual(self.rows(f"describe {ours}"),
-                         self.rows(f"describe {theirs}"))
+        self.assertEqual(self.rows(f"from (describe {ours})"),
+                         self.rows(f"from (describe {theirs})"))
         a, b = (f"(select row_number() over (), * from ({each}))"
                 for each in (ours, theirs))
         self.assertEqual(self.rows(
@@ -125,8 +125,13 @@ class Saving(WithDuckDB):
               "n": len(range(300, 9000, 301)), "m": 9000}])
 
     def test_a_query_over_columns_without_values(self):
-        for row, types in [("{a: None}", ['"NULL"']),
-                           ("{a: None, b: 1}", ['"NULL"', "BIGINT"])]:
+        # DuckDB 2.0 has a type for such a column, and 1.5 uses INTEGER.
+        self.duck("create table t as select null a",
+                  "copy (select typeof(a) t from t) to 'type.json'")
+        blank = json.loads(
+            pathlib.Path(self.path("type.json")).read_text())["t"]
+        for row, types in [("{a: None}", [blank]),
+                           ("{a: None, b: 1}", [blank, "BIGINT"])]:
             self.assert_prints(
                 f'[{row}, {row}] | duck.query("select typeof(columns(*)) '
                 'from rows") | flatMap(r => values(r))', "\n".join(types * 2))
