@@ -125,16 +125,16 @@ class Saving(WithDuckDB):
               "n": len(range(300, 9000, 301)), "m": 9000}])
 
     def test_a_query_over_columns_without_values(self):
-        # DuckDB 2.0 has a type for such a column, and 1.5 uses INTEGER.
-        self.duck("create table t as select null a",
-                  "copy (select typeof(a) t from t) to 'type.json'")
-        blank = json.loads(
-            pathlib.Path(self.path("type.json")).read_text())["t"]
-        for row, types in [("{a: None}", [blank]),
-                           ("{a: None, b: 1}", [blank, "BIGINT"])]:
+        for row, types in [("{a: None}", ['"NULL"']),
+                           ("{a: None, b: 1}", ['"NULL"', "BIGINT"])]:
             self.assert_prints(
                 f'[{row}, {row}] | duck.query("select typeof(columns(*)) '
                 'from rows") | flatMap(r => values(r))', "\n".join(types * 2))
+
+    def test_a_column_without_values_may_stand_for_strings(self):
+        self.assert_prints(
+            "[{a: None}] | duck.query(\"select coalesce(upper(a), 'x') t "
+            "from rows where a is distinct from 'abc'\") | map(.t)", "x")
 
     def test_a_damaged_batch_is_refused(self):
         def sized(contents):

@@ -152,7 +152,7 @@ void ArrowTable::fill(ArrowArray& array) {
   };
 }
 
-std::string ArrowTable::query_in(void* connection) {
+void ArrowTable::create_view(void* connection) {
   stream_.owner = this;
   stream_.release = mark_released<ArrowArrayStream>;
   stream_.get_schema = [](ArrowArrayStream* stream, ArrowSchema* schema) {
@@ -172,7 +172,6 @@ std::string ArrowTable::query_in(void* connection) {
     return static_cast<ArrowTable*>(stream->owner)->failure_.c_str();
   };
   if (call<int>("duckdb_arrow_scan", connection, view_name, &stream_) != 0) throw Error("DuckDB refuses the columns");
-  return "select " + table_.selected + " from " + view_name;
 }
 
 }  // namespace m31::duck

@@ -26,8 +26,10 @@ class ArrowTable {
   ~ArrowTable();
   ArrowTable(const ArrowTable&) = delete;
 
-  // Returns a query that selects the table. It can run once, while this object lives. Throws Error.
-  std::string query_in(void* connection);
+  // Creates `view_name` with the columns as they are sent. It can be read once, while this object lives. Throws Error.
+  void create_view(void* connection);
+  // Returns a query that makes the table from that view, or from a copy of it.
+  std::string query_of(const std::string& source) const { return "select " + table_.selected + " from " + source; }
 
  private:
   struct Chunk;

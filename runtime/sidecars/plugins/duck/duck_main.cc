@@ -76,11 +76,14 @@ std::optional<std::string> next_input() {
   return piece.empty() ? std::nullopt : std::optional(std::move(piece));
 }
 
-// A query may read the rows several times, so they are copied.
+// A query may read the rows several times, so they are copied. `rows` is a view of that copy, because a table of
+// DuckDB 1.5 would turn a column of nulls into integers, which cannot be compared with strings.
 void load_rows(void* connection) {
   ArrowTable table(next_input);
-  const Result loaded(connection,
-                      "create table rows as " + table.query_in(connection) + "; drop view " + ArrowTable::view_name);
+  table.create_view(connection);
+  const std::string sent = ArrowTable::view_name;
+  const Result loaded(connection, "create schema m31; create table m31.copied as from " + sent + "; drop view " + sent +
+                                      "; create view rows as " + table.query_of("m31.copied"));
 }
 
 void run_statements(const std::vector<std::string>& statements) {

@@ -17,8 +17,9 @@ void write_parquet_files(const std::optional<SelfConfinement>& confinement) {
     send(runtime::duck_frame(DuckFrame::ready));
     while (next_frame()) {
       ArrowTable table(next_data);
-      const Result copied(connection, "copy (" + table.query_in(connection) + ") to '" + virtual_output_path +
-                                          "' (format parquet, use_tmp_file false)");
+      table.create_view(connection);
+      const Result copied(connection, "copy (" + table.query_of(ArrowTable::view_name) + ") to '" +
+                                          virtual_output_path + "' (format parquet, use_tmp_file false)");
       send(runtime::duck_frame(DuckFrame::end_of_data));
     }
   } catch (const Error& error) {
