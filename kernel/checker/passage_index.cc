@@ -13,11 +13,6 @@ constexpr auto is_name_byte = [] {
   return table;
 }();
 
-std::size_t start_of_next_line(std::string_view text, std::size_t at) {
-  const auto* const end = static_cast<const char*>(std::memchr(text.data() + at, '\n', text.size() - at));
-  return end ? static_cast<std::size_t>(end - text.data()) + 1 : text.size();
-}
-
 }  // namespace
 
 std::string_view name_at(std::string_view text, std::size_t at) {
@@ -39,22 +34,28 @@ PassageIndex::PassageIndex(std::span<const std::string_view> modules) {
   }
 }
 
+// Every program runs this loop for thousands of lines, so it looks at single bytes and calls nothing but `memchr`.
 void PassageIndex::add_module(std::size_t module, std::string_view text) {
-  constexpr std::size_t none = std::string_view::npos;
-  bool is_in_definition = false;
-  std::size_t doc = none, doc_line = 0;  // where the doc comment right above starts
-  for (std::size_t at = 0, line = 0; at < text.size(); at = start_of_next_line(text, at), ++line) {
-    const std::string_view rest(text.data() + at, text.size() - at);
-    if (rest[0] != ' ' && std::exchange(is_in_definition, false)) passages_.back().end = at;
-    if (rest[0] != ' ' && rest[0] != '\n' && rest[0] != '#') {
-      if (doc == none) doc = at, doc_line = line;
-      passages_.push_back({name_at(rest, rest.starts_with("fn ") ? 3 : 0), module, doc_line, doc, text.size()});
-      is_in_definition = true;
+  const char* const begin = text.data();
+  const char* const end = begin + text.size();
+  Passage* unfinished = nullptr;
+  const char* doc = nullptr;  // where the doc comment right above starts
+  std::size_t line = 0, doc_line = 0;
+  for (const char* at = begin; at != end; ++line) {
+    const char first = *at;
+    if (first != ' ' && unfinished) std::exchange(unfinished, nullptr)->end = at - begin;
+    const bool is_doc = first == '#' && end - at > 1 && at[1] == '#';
+    const bool is_definition = first != ' ' && first != '\n' && first != '#';
+    if (!doc && (is_doc || is_definition)) doc = at, doc_line = line;
+    if (is_definition) {
+      const bool is_function = end - at > 2 && first == 'f' && at[1] == 'n' && at[2] == ' ';
+      const std::string_view name = name_at(text, at - begin + (is_function ? 3 : 0));
+      passages_.push_back({name, module, doc_line, static_cast<std::size_t>(doc - begin), text.size()});
+      unfinished = &passages_.back();
     }
-    if (!rest.starts_with("##"))
-      doc = none;
-    else if (doc == none)
-      doc = at, doc_line = line;
+    if (!is_doc) doc = nullptr;
+    const auto* const newline = static_cast<const char*>(std::memchr(at, '\n', end - at));
+    at = newline ? newline + 1 : end;
   }
 }
 
