@@ -10,6 +10,7 @@ import unittest
 from struct import pack
 
 from parquet_test import WithDuckDB, shell
+import jail
 
 DAY, NOON = "time.date(1969, 12, 31)", "time.at(1969, 12, 31, 12)"
 # The cells of a column, its type, and what it holds in the file.
@@ -72,12 +73,18 @@ class Saving(WithDuckDB):
                 '[{x} for x in xs] | host.save("t.parquet")'))
             self.assert_saved(cells, name, values)
 
-    def test_a_date_that_does_not_exist_is_refused(self):
+    def assert_refuses_wrong_date(self, end):
         for cell in "day", "[day]":
-            for end in 'host.save("t.parquet")', 'duck.query("from rows")':
-                self.assert_fails(self.code(
-                    "day = time.Date(2026, 2, 30)\n"
-                    f"[{{x: {cell}}}] | {end}"), "2026-02-30")
+            self.assert_fails(self.code(
+                "day = time.Date(2026, 2, 30)\n"
+                f"[{{x: {cell}}}] | {end}"), "2026-02-30")
+
+    def test_a_date_that_does_not_exist_is_not_saved(self):
+        self.assert_refuses_wrong_date('host.save("t.parquet")')
+
+    def test_a_date_that_does_not_exist_is_not_queried(self):
+        jail.require()
+        self.assert_refuses_wrong_date('duck.query("from rows")')
 
     def test_the_last_row_decides_the_type_of_all_batches(self):
         self.write("t.csv", "x,y\n" + "1.50,NA\n2,\n" * (ROWS // 2))
@@ -125,6 +132,7 @@ class Saving(WithDuckDB):
               "n": len(range(300, 9000, 301)), "m": 9000}])
 
     def test_a_query_over_columns_without_values(self):
+        jail.require()
         for row, types in [("{a: None}", ['"NULL"']),
                            ("{a: None, b: 1}", ['"NULL"', "BIGINT"])]:
             self.assert_prints(
@@ -132,6 +140,7 @@ class Saving(WithDuckDB):
                 'from rows") | flatMap(r => values(r))', "\n".join(types * 2))
 
     def test_a_column_without_values_may_stand_for_strings(self):
+        jail.require()
         self.assert_prints(
             "[{a: None}] | duck.query(\"select coalesce(upper(a), 'x') t "
             "from rows where a is distinct from 'abc'\") | map(.t)", "x")
@@ -160,6 +169,7 @@ class Saving(WithDuckDB):
             self.assertIn(b"the rows cannot be decoded", done.stderr)
 
     def test_a_query_may_read_its_rows_twice(self):
+        jail.require()
         self.assert_prints(
             f'[{{n: i, s: "k\\(i % 3)"}} for i in 0..{ROWS}] | duck.query('
             '"select count(*) c, max(b.s) s from rows a join rows b using (n)"'
