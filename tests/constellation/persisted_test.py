@@ -187,10 +187,17 @@ class Persisted(FlowAgentTest):
         rng = seeds.generator("tables")
         cells = ["t | " + steps for steps in kept_cases.ON_COLUMNS] + [
             each for each in kept_cases.OTHERS if "for b in t" not in each]
-        for _ in range(int(os.environ.get("M31_TEST_ROUNDS", 6))):
+        # The torment build collects garbage at each allocation, so its time
+        # for the plain list grows with the square of the rows. It gets few
+        # rows, which are wide because a small file stays in the shell.
+        rounds, rows, line_end = (
+            (1, 1_000, f",{'w' * 300}\n") if shell.TORMENT
+            else (6, 20_000, "\n"))
+        for _ in range(int(os.environ.get("M31_TEST_ROUNDS", rounds))):
             kinds = [rng.choice(list(kept_cases.KINDS)),
                      rng.choice(["ints", "floats"])]
-            self.write("t.csv", kept_cases.table(rng, 20_000, kinds))
+            self.write("t.csv", kept_cases.table(rng, rows, kinds).replace(
+                "\n", line_end))
             self.write("u.csv", kept_cases.table(rng, 6, kinds))
             both = self.prompt(), self.loaded()
             both[0].run(LOAD.replace("sys.persist", "list"))

@@ -113,6 +113,8 @@ class Splits(shell.ShellTest):
         self.assertEqual(done.text.strip(), "1299")
 
     def test_a_small_file_starts_no_mapper_and_a_large_one_does(self):
+        # By default, the torment build splits every input.
+        self.environment["M31_SPLIT_BYTES"] = "0"
         self.write("few.txt", "a b\n" * 100)
         self.assertEqual(self.mappers_after('files("few.txt") | count'), 0)
         self.write("n.txt", "12345\n" * (4_000_000 // shell.SLOW))
