@@ -2,6 +2,7 @@
 """Parquet files that have a column with the name of their folder's key."""
 import os
 import pathlib
+import shutil
 import subprocess
 import unittest
 
@@ -11,16 +12,18 @@ from pyarrow_test import PEER
 PYARROW = os.environ.get("M31_PYARROW_PYTHON") or os.path.join(
     shell.SOURCE_DIR, "build/python-packages/bin/python")
 FILTER = "filter(r => r.k == 2)"
+UNCHECKED = "t/: the filter skipped folders .* own column `k`"
 
 
 class KeyColumns(DeltaTest):
-    def table(self, *with_column):
+    def table(self, *with_column, name="p"):
         """In the folders with these keys, a column says that `k` is 2."""
         for key in 1, 2, 3, 4:
             os.makedirs(self.path(f"t/k={key}"), exist_ok=True)
             column = "k: 2, " if key in with_column else ""
-            self.assert_ok(self.code(f"[{{{column}n: {key}}}]"
-                                     f' | host.save("t/k={key}/p.parquet")'))
+            self.assert_ok(self.code(
+                f"[{{{column}n: {key}}}]"
+                f' | host.save("t/k={key}/{name}.parquet")'))
         return [source + " | parquet" for source in self.sources("t", "/")]
 
     def assert_warns(self, done, answer, key):
@@ -33,6 +36,8 @@ class KeyColumns(DeltaTest):
         done = self.code(f"{self.table(3)[-1]} | {FILTER} | map(.n)")
         self.assertEqual(self.take_fetched(), {"t/k=2/p.parquet"})
         self.assertEqual(done.text, "2\n")
+        self.assertEqual(done.complaint.count("warning"), 1, done.complaint)
+        self.assertRegex(done.complaint, UNCHECKED)
         return done.text
 
     def test_duckdb_skips_the_same_folders(self):
@@ -64,9 +69,31 @@ class KeyColumns(DeltaTest):
         for code, answer in [
                 (f"{local} | {FILTER} | sumBy(.n)", 5),
                 (f"{stored} | {FILTER} | sumBy(.n)", 5),
-                (f"{bucket} | list | {FILTER} | sumBy(.n)", 5),
-                (f"print({bucket} | {FILTER} | list)", "[{n: 2, k: 2}]")]:
+                (f"{bucket} | list | {FILTER} | sumBy(.n)", 5)]:
             self.assert_warns(self.code(code), answer, 3)
+        done = self.code(f"print({bucket} | {FILTER} | list)")
+        self.assertEqual(done.text, "[{n: 2, k: 2}]\n")
+        self.assertRegex(done.complaint, "k=3/p.parquet: the column `k`")
+
+    def test_unchecked_folders_are_reported_wherever_the_flow_runs(self):
+        self.agent()
+        flow = f"{self.table(3)[-1]} | {FILTER} | sumBy(.n)"
+        for run, code in [(self.code, f"fn f(): {flow}\nf()\nf()"),
+                          (self.on_agents, flow)]:
+            done = run(code, M31_SPLIT_BYTES="40")
+            self.assertEqual(done.complaint.count("warning"), 1, code)
+            self.assertRegex(done.complaint, UNCHECKED)
+
+    def test_the_files_of_one_write_need_no_check(self):
+        for name in ("part-00000-1b4e28ba-2fa1-41d2-883f-0016d3cca427.c000",
+                     "1b4e28ba2fa141d2883f0016d3cca427-0",
+                     "part-000000-0123456789abcdef"):
+            shutil.rmtree(self.path("t"), ignore_errors=True)
+            flow = f"{self.table(name=name)[-1]} | {FILTER} | sumBy(.n)"
+            done = self.code(flow)
+            self.assertEqual((done.text, done.complaint), ("2\n", ""), name)
+            self.table(3, name=name.replace("2", "9"))
+            self.assertRegex(self.code(flow).complaint, UNCHECKED)
 
     def test_a_column_of_all_files_or_of_none_is_not_reported(self):
         for keys in (), (1, 2, 3, 4):
@@ -74,7 +101,11 @@ class KeyColumns(DeltaTest):
                 done = self.code("\n".join(
                     f"print({rows} | {end})" for end in
                     ("count", "list", "sumBy(.n)", f"{FILTER} | count")))
-                self.assertEqual(done.complaint, "")
+                if keys or not rows.startswith("http"):
+                    self.assertEqual(done.complaint, "")
+                else:
+                    self.assertEqual(done.complaint.count("warning"), 1)
+                    self.assertRegex(done.complaint, UNCHECKED)
 
 
 if __name__ == "__main__":

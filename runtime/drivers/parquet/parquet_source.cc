@@ -1,5 +1,8 @@
 #include "runtime/drivers/parquet/parquet_source.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <deque>
 #include <iterator>
@@ -8,6 +11,7 @@
 
 #include "kernel/data/codec.h"
 #include "kernel/formats/parquet/file_columns.h"
+#include "kernel/vm/fibril.h"
 #include "runtime/drivers/parquet/batch_source.h"
 #include "runtime/drivers/sources/file_pruning.h"
 #include "runtime/drivers/tables/table_folder.h"
@@ -117,9 +121,7 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
       pruning_ = std::make_unique<FilePruning>(*files().flow(), texts_, conditions);
       if (way_ != FileOrder::Way::streamed && pruning_->needs_sample())
         sample_.reset(survey_of({pruning_->kept().front()}));
-      // In a bucket, that check would cost a request for each skipped object.
-      const Flow::From from = files().flow()->from;
-      if (sample_ && (from == Flow::From::files || from == Flow::From::stored)) unchecked_ = pruning_->skipped();
+      if (sample_ && can_check_footers()) unchecked_ = pruning_->skipped();
     }
     for (State state{}; sample_ && (state = sample_->poll(fibril)) != State::end && state != State::failed;) {
       if (state != State::ready) return state;
@@ -128,6 +130,7 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
     sample_.reset();
     if (const State state = check_skipped_files(fibril); state != State::end) return state;
     if (can_prune()) {
+      if (pruning_->needs_sample() && !can_check_footers()) warn_of_unchecked_files(fibril);
       texts_ = pruning_->kept();
       // The decoder would give up at the first condition on a column that is not in the file.
       std::erase_if(conditions, [&](const data::RowCondition& each) { return pruning_->has_used(each.column); });
@@ -195,6 +198,25 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
   bool can_prune() const {
     const bool is_named = flow_->selection.columns == ColumnSelection::Columns::named;
     return pruning_->is_safe(is_named ? flow_->selection.names : std::vector<std::string>());
+  }
+
+  // In a bucket, that check would cost a request for each skipped object.
+  bool can_check_footers() const {
+    return files().flow()->from == Flow::From::files || files().flow()->from == Flow::From::stored;
+  }
+
+  void warn_of_unchecked_files(vm::Fibril& fibril) const {
+    const std::string_view sample = files().text_name(pruning_->kept().front()), write = write_id_of(sample);
+    const auto is_like_sample = [&](std::size_t text) {
+      const std::string_view name = files().text_name(text);
+      return !write.empty() && write_id_of(name) == write && table_folder_of(name) == table_folder_of(sample);
+    };
+    if (std::ranges::all_of(pruning_->skipped(), is_like_sample)) return;
+    vm::warn(fibril,
+             fmt::format("parquet: {}: the filter skipped folders by their names, so it misses rows if files there "
+                         "have their own column `{}` with other values; `parquet | count` checks all files, and "
+                         "naming the folders in the path avoids this message",
+                         table_folder_of(sample), fmt::join(pruning_->used_keys(), "` or `")));
   }
 
   // A damaged file ends a survey, so another survey begins after it.
