@@ -26,6 +26,8 @@ ShCommand duck_command(std::string_view option) {
       .text = "m31-duck " + word, .words = {program, word}, .confined_words = {program, word + "-confined"}};
   // If its jail were killed, the time of the program would be missing from what `time` reports for the shell.
   command.options.may_clean_up = true;
+  // DuckDB makes and frees many small objects while it starts. A larger cache for those saves a seventh of that time.
+  command.options.variables["GLIBC_TUNABLES"] = "glibc.malloc.tcache_count=2000";
   return command;
 }
 

@@ -43,6 +43,7 @@ enum class TypeId : int {  // NOLINT(performance-enum-size): the library returns
   uuid = 27,
   timestamp_tz = 31,
   array = 33,
+  any = 34,
   null = 36,
   time_ns = 39,
   timestamp_tz_ns = 42,

@@ -1,7 +1,6 @@
 #include <algorithm>
 #include <optional>
 #include <set>
-#include <thread>
 #include <vector>
 
 #include "kernel/data/codec.h"
@@ -9,6 +8,7 @@
 #include "kernel/data/folder_names.h"
 #include "kernel/data/varint.h"
 #include "runtime/sidecars/plugins/duck/batch_writer.h"
+#include "runtime/sidecars/plugins/duck/chunk_scan.h"
 #include "runtime/sidecars/plugins/duck/column_sources.h"
 #include "runtime/sidecars/plugins/duck/frame_io.h"
 #include "runtime/sidecars/plugins/duck/parquet_files.h"
@@ -170,7 +170,7 @@ class FileReader {
       if (!is_wanted && (is_sparse || is_key(origin.name))) columns_.push_back({origin.name});
       if (!is_wanted) continue;
       check_precision(columns_.emplace_back(origin.name, origin.schema));
-      selected += origin.sql + ", ";
+      selected += (selected.empty() ? "" : ", ") + origin.sql;
       if (!origin.number) continue;
       is_read[*origin.number] = true;
       filter.add_column(origin.name, *origin.number, *origin.schema);
@@ -188,26 +188,28 @@ class FileReader {
   void send_rows() {
     RowFilter filter(connection_, *file_);
     const std::string selected = select_columns(filter);
-    if (!selection_.has_rows) {
-      if (!keeps_warnings()) return send_batch(nullptr, {});
-      Result kinds(connection_, "select " + selected + file_->from_clause() + " limit 0", Result::Rows::streamed);
-      return send_batch(kinds.empty_chunk().get(), {});
-    }
+    if (!selection_.has_rows) return keeps_warnings() ? send_kinds(selected) : send_batch(nullptr, {});
     const RowSpan span = file_->begin_reading(order_, wanted_leaves_);
     if (std::ranges::none_of(columns_, &SentColumn::schema)) return send_blank_rows(span);
     filter.keep_only(span);
     is_filtered_ = filter.add(selection_.conditions);
-    Result rows(connection_,
-                "select " + selected + (is_filtered_ ? "file_row_number" : "") + file_->from_clause() + filter.where(),
-                Result::Rows::streamed);
     earlier_rows_ = span.begin;
-    while (void* const next = rows.next_chunk()) {
-      const Owned chunk(next, "duckdb_destroy_data_chunk");
-      const auto count = call<std::uint64_t>("duckdb_data_chunk_get_size", next);
-      for (std::uint64_t at = 0; at < count; at += data::batch_rows_max)
-        send_batch(next, first_numbers(count).subspan(at, std::min(count - at, data::batch_rows_max)));
-    }
-    if (earlier_rows_ == span.begin) send_batch(rows.empty_chunk().get(), {});  // It still says the columns.
+    scan_chunks(connection_, selected + (is_filtered_ ? ", file_row_number" : ""),
+                file_->from_clause() + filter.where(), [this](void* chunk) { send_chunk(chunk); });
+    if (earlier_rows_ == span.begin) send_kinds(selected);
+  }
+
+  void send_chunk(void* chunk) {
+    const auto count = call<std::uint64_t>("duckdb_data_chunk_get_size", chunk);
+    for (std::uint64_t at = 0; at < count; at += data::batch_rows_max)
+      send_batch(chunk, first_numbers(count).subspan(at, std::min(count - at, data::batch_rows_max)));
+  }
+
+  // A batch without rows still describes the columns.
+  void send_kinds(const std::string& selected) {
+    is_filtered_ = false;
+    Result kinds(connection_, "select " + selected + file_->from_clause() + " limit 0", Result::Rows::streamed);
+    send_batch(kinds.empty_chunk().get(), {});
   }
 
   // The footer says how many rows there are.
@@ -266,10 +268,8 @@ class FileReader {
 void read_parquet_files(const std::optional<SelfConfinement>& confinement) {
   try {
     void* const connection = connect(confinement);
-    // The cache would keep what has been read, and more threads would only hold more row groups.
-    const unsigned threads = confinement ? 1 : std::clamp(std::thread::hardware_concurrency() / 2, 1U, 4U);
-    const Result settings(connection,
-                          "set enable_external_file_cache = false; set threads = " + std::to_string(threads));
+    // The cache would keep what has been read. With more cores, a flow starts more decoders.
+    const Result settings(connection, "set enable_external_file_cache = false; set threads = 1");
     send(runtime::duck_frame(DuckFrame::ready, call<const char*>("duckdb_library_version")));
     FileReader(connection, !confinement).serve();
   } catch (const Error& error) {

@@ -20,16 +20,14 @@ std::string new_path() {
   return std::getenv("HOME") + ("/" + std::to_string(++count)) + ".parquet";
 }
 
-// Reading ahead by itself, DuckDB 2.0 would hold whole row groups, and read the gaps between their columns too. Its
-// cache has one footer for each path, so it only stays small with the virtual one.
+// Reading ahead by itself, DuckDB 2.0 would hold whole row groups in fresh memory, and read the gaps between their
+// columns too. Its cache has one footer for each path, so it only stays small with the virtual one.
 void configure_duckdb(void* connection, bool is_fetched) {
-  static bool was_fetched = false;
+  static std::optional<bool> was_fetched;
   if (version < Version{2, 0} || std::exchange(was_fetched, is_fetched) == is_fetched) return;
-  const Result set(
-      connection,
-      is_fetched
-          ? "set read_ahead_depth = 0; set disable_parquet_prefetching = true; set parquet_metadata_cache = true"
-          : "reset read_ahead_depth; set disable_parquet_prefetching = false; set parquet_metadata_cache = false");
+  const Result set(connection, std::string("set read_ahead_depth = 0; set disable_parquet_prefetching = true; "
+                                           "set parquet_metadata_cache = ") +
+                                   (is_fetched ? "true" : "false"));
 }
 
 // DuckDB can read some files that it cannot describe, as when a text in the footer is not UTF-8.
