@@ -3,6 +3,7 @@
 
 #include "kernel/calendar/zone.h"
 #include "kernel/calendar/zone_table.h"
+#include "kernel/vm/fast_paths.h"
 #include "kernel/vm/heap.h"
 #include "kernel/vm/native.h"
 
@@ -31,6 +32,12 @@ NativeStatus offset(NativeCall& call) {
   auto zone = zone_of(call);
   return zone ? done(call, static_cast<Slot>(std::int64_t{zone->at(seconds_of(call)).offset_s})) : NativeStatus::raised;
 }
+// Most times in tables have this zone.
+std::int64_t fast_offset(vm::Stepper&, Slot& result, Slot zone, Slot, Slot) noexcept {
+  if (vm::text_of(zone) != "UTC") return 0;
+  result = 0;
+  return 1;
+}
 NativeStatus offset_of_local(NativeCall& call) {
   auto zone = zone_of(call);
   return zone ? done(call, static_cast<Slot>(std::int64_t{zone->offset_of_local(seconds_of(call))})) : NativeStatus::raised;
@@ -49,7 +56,7 @@ NativeStatus names(NativeCall& call) {
 }
 
 constexpr vm::NativeEntry zone_entries[] = {
-    {"zone.offset", offset},
+    {"zone.offset", offset, 0, 0, vm::for_all_types<fast_offset>},
     {"zone.offsetOfLocal", offset_of_local},
     {"zone.abbreviation", abbreviation},
     {"zone.names", names},
