@@ -26,6 +26,7 @@ class ItemMaker {
     for (const TableColumn& column : table.columns) {
       const bool is_any = !table.row_type || is_boxed(table.row_type->args[first_boxes_.size()]);
       has_only_anys_ &= is_any;
+      if (column.values && !(is_any && column.is_blank())) filled_.push_back(first_boxes_.size());
       first_boxes_.push_back(is_any && column.values && column.repeats_in(count)
                                  ? std::exchange(size, size + column.values->size())
                                  : SIZE_MAX);
@@ -36,9 +37,8 @@ class ItemMaker {
   // The rows of a sorted table lie all over its memory, so the loads of several rows should overlap.
   void prepare(std::size_t first, std::size_t count) {
     values_.resize(table_.columns.size());
-    for (std::size_t field = 0; field < values_.size(); ++field) {
+    for (const std::uint32_t field : filled_) {
       const TableColumn& column = table_.columns[field];
-      if (!column.values) continue;
       column.write_value_numbers(first, {values_[field].data(), count});
       for (std::size_t i = 0; column.rows && i < count; ++i)
         if (values_[field][i] != no_row) __builtin_prefetch(&column.values->words[values_[field][i]]);
@@ -47,10 +47,10 @@ class ItemMaker {
 
   Slot make(std::size_t prepared) {
     const types::Type* const type = table_.row_type;
-    if (!type) return field_of(0, prepared);
+    if (!type) return filled_.empty() ? 0 : field_of(0, prepared);
     const Root record(heap_, has_only_anys_ ? make_row_record(heap_, type) : make_record(heap_, type, 0));
-    for (std::uint32_t field = 0; field < values_.size(); ++field) {
-      const Slot cell = table_.columns[field].values ? field_of(field, prepared) : 0;
+    for (const std::uint32_t field : filled_) {
+      const Slot cell = field_of(field, prepared);
       field_slot(record.get(), field) = cell;
     }
     return table_.is_boxed ? make_box(heap_, type->id, record.get(), true) : record.get();
@@ -73,6 +73,7 @@ class ItemMaker {
   Root boxes_;
   std::vector<std::size_t> first_boxes_;  // Each column has its place in `boxes_`, or else SIZE_MAX.
   std::vector<std::array<std::uint32_t, prepared_max>> values_;
+  std::vector<std::uint32_t> filled_;  // The other fields stay None.
   bool has_only_anys_ = true;
 };
 

@@ -62,6 +62,7 @@ struct TableColumn {
   }
   void write_value_numbers(std::size_t first_row, std::span<std::uint32_t> to) const;
   [[gnu::always_inline]] FlatCell at(std::size_t row) const { return values->at(value_number(row)); }
+  bool is_blank() const { return values->size() == 1 && values->forms[0] == CellForm(); }  // All cells are None.
   // Returns whether it has so few values for this many rows that a result is worth remembering for each one.
   bool repeats_in(std::size_t row_count) const { return 2 * values->size() <= row_count; }
 };

@@ -91,14 +91,6 @@ inline std::uint32_t ColumnPacker::code_of(const Key& key, std::size_t hash, con
 [[gnu::flatten]] std::size_t ColumnPacker::add_codes(std::span<const FlatCell> cells, vm::ValueCodes& to) {
   constexpr std::size_t cached_keys_max = 512;
   ENSURE(cells.size() <= batch_cells, cells.size());
-  // A column that the reader skips has nothing but Nones.
-  if (cells.size() > 1 && std::ranges::all_of(cells, [](const FlatCell& cell) { return cell.form == CellForm(); })) {
-    const Key none = Key::of(cells[0]);
-    const std::uint32_t code = code_of(none, none.hash(), cells[0]);
-    if (code == vm::no_row) return 0;
-    std::fill_n(to.extend(cells.size()), cells.size(), code);
-    return cells.size();
-  }
   std::array<Key, batch_cells> keys;            // NOLINT(*-member-init): the first loop fills both
   std::array<std::size_t, batch_cells> hashes;  // NOLINT(*-member-init)
   const std::size_t mask = slots_.size() - 1;
@@ -145,7 +137,21 @@ void ColumnPacker::drop_codes() {
 
 void ColumnPacker::copy_shared() { append_copy(std::exchange(shared_, {}), std::exchange(count_, 0)); }
 
+void ColumnPacker::store_nones() {
+  const std::size_t count = std::exchange(waiting_nones_, 0);
+  count_ -= count;
+  if (shared_.values) copy_shared();
+  vm::note_cancellable_work(count);
+  const FlatCell none;
+  const std::uint32_t code = has_codes_ ? code_of(Key::of(none), Key::of(none).hash(), none) : vm::no_row;
+  if (has_codes_ && code == vm::no_row) drop_codes();
+  if (has_codes_) std::fill_n(codes_.extend(count), count, code);
+  for (std::size_t i = 0; !has_codes_ && i < count; ++i) add_to_store(store_, none);
+  count_ += count;
+}
+
 void ColumnPacker::add_batch(std::span<const FlatCell> cells) {
+  if (waiting_nones_ > 0) store_nones();
   if (shared_.values) copy_shared();
   const std::size_t coded = has_codes_ ? add_codes(cells, codes_) : 0;
   if (has_codes_ && coded < cells.size()) drop_codes();
@@ -164,6 +170,8 @@ bool ColumnPacker::continues_with(const vm::TableColumn& column) const {
 }
 
 void ColumnPacker::append(const vm::TableColumn& column, std::size_t count) {
+  if (column.is_blank()) return add_nones(count);
+  if (waiting_nones_ > 0) store_nones();
   if (!continues_with(column)) return append_copy(column, count);
   if (!shared_.values) {
     const std::size_t before = std::exchange(*this, ColumnPacker(is_part_)).count_;
@@ -174,6 +182,7 @@ void ColumnPacker::append(const vm::TableColumn& column, std::size_t count) {
 }
 
 void ColumnPacker::append_copy(const vm::TableColumn& column, std::size_t count) {
+  if (waiting_nones_ > 0) store_nones();
   if (shared_.values) copy_shared();
   const CellStore& more = *column.values;
   if (!has_codes_ && !column.codes && !column.rows && count == more.size()) return append_store(more);
@@ -218,6 +227,7 @@ void ColumnPacker::append_store(const CellStore& more) {
 }
 
 vm::TableColumn ColumnPacker::finish() && {
+  if (waiting_nones_ > 0) store_nones();
   if (shared_.values) return shared_;
   ENSURE(count_ == (has_codes_ ? codes_.size() : store_.size()), count_, store_.size());
   if (!is_part_) {

@@ -15,7 +15,12 @@ class ColumnPacker {
 
   std::size_t count() const { return count_; }
   std::size_t bytes() const { return store_.bytes() + codes_.bytes(); }
-  void add(const vm::FlatCell& cell) { add_batch({&cell, 1}); }
+  void add(const vm::FlatCell& cell) { cell.form == vm::CellForm() ? add_nones(1) : add_batch({&cell, 1}); }
+  // The columns that a reader skips have nothing but Nones, so those are only counted until another cell comes.
+  void add_nones(std::size_t count) {
+    count_ += count;
+    waiting_nones_ += count;
+  }
   // Cells are much cheaper in batches of up to this size, since their lookups wait for memory at the same time.
   static constexpr std::size_t batch_cells = 128;
   void add_batch(std::span<const vm::FlatCell> cells);
@@ -37,13 +42,14 @@ class ColumnPacker {
   std::uint32_t new_code(const Key& key, const vm::FlatCell& cell);
   std::size_t add_codes(std::span<const vm::FlatCell> cells, vm::ValueCodes& to);
   bool append_codes(const vm::TableColumn& column);
+  void store_nones();
   void drop_codes();
   void copy_shared();
   void append_store(const vm::CellStore& more);
 
   bool is_part_, has_codes_ = true;
-  std::size_t count_ = 0;
-  vm::TableColumn shared_;  // While it has values, it is all of this column.
+  std::size_t count_ = 0, waiting_nones_ = 0;  // The count includes those.
+  vm::TableColumn shared_;                     // While it has values, it is all of this column.
   vm::CellStore store_;
   vm::ValueCodes codes_;
   std::vector<Key> keys_;

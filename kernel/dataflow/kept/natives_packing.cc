@@ -287,6 +287,8 @@ NativeStatus pack_block(NativeCall& call) {
     if (field == SIZE_MAX) continue;
     if (scan)
       packer.table.column(i).append(scan->column_of_block(field), rows.size());
+    else if (block.is_blank(field))
+      packer.table.column(i).add_nones(rows.size());
     else if (spent(call, sizeof(Slot) * rows.size());
              !copy_cells(call.heap, block, field, rows, packer.table.column(i)))
       return packer.mapper->give_up();

@@ -47,7 +47,10 @@ bool TablePacker::expect(vm::Slot item) {
   // A row from Python has to stay the very same.
   if (vm::is_boxed(item_) && vm::schema_of(item)) return false;
   for (std::uint32_t field = 0; field < cells_.size(); ++field)
-    if (!cells_[field].read(row.type->args[field], vm::field_slot(row.value, field))) return false;
+    if (const vm::Slot cell = vm::field_slot(row.value, field); cell == 0 && vm::is_boxed(row.type->args[field]))
+      cells_[field] = {};
+    else if (!cells_[field].read(row.type->args[field], cell))
+      return false;
   return expect_type(row.type);
 }
 
@@ -55,7 +58,7 @@ void TablePacker::end_rows(std::size_t count) {
   count_ += count;
   if (count_ >= vm::no_row) throw vm::LimitPassed("a list can have at most 4,294,967,294 items");
   for (ColumnPacker& each : columns_) {
-    while (unites_ && each.count() < count_) each.add({});
+    if (unites_) each.add_nones(count_ - each.count());
     ENSURE(each.count() == count_, each.count(), count_);
   }
 }

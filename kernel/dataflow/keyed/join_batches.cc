@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <utility>
 #include <vector>
 
 #include "kernel/vm/cell_box.h"
@@ -46,26 +47,28 @@ class BatchPacker {
 
   void add(std::size_t row, bool keeps_gaps) {
     vm::note_cancellable_work(packed_cell_work_bytes * (2 + stored_.size()));
-    const bool is_gap = is_gap_key(vm::list_at(keys_, row));
+    const Slot given = vm::list_at(keys_, row);
+    const bool is_int = vm::held(given).type->kind == TypeKind::int_ && vm::cell_format(given) <= data::plain_cell;
+    const bool is_gap = !is_int && is_gap_key(given);
     if (is_gap && !keeps_gaps) return;
     const std::size_t offset = words_.size();
     words_.push_back(0);
     PackedKey key;
-    if (key.pack_any(vm::list_at(keys_, row)))
-      words_.insert(words_.end(), key.words().begin(), key.words().end());
+    if (key.pack_any(given))
+      add_words(key.words());
     else
       add_reference(vm::list_at(keys_, row));
     std::array<Slot, packed_words_max> cell;
     for (const std::size_t column : stored_) {
       const Slot value = vm::list_at(vm::entries_of(table_)[column].value, row);
       if (const std::size_t size = pack_cell(value, cell))
-        words_.insert(words_.end(), cell.begin(), cell.begin() + size);
+        add_words({cell.data(), size});
       else
         add_unusual(value, examples_[column]);
     }
     words_[offset] = std::bit_cast<Slot>(
         RowHead{.size = words_.size() - offset - 1, .key_size = std::max<Slot>(key.words().size(), 1), .batch = 0});
-    if (!is_gap) note_key(vm::list_at(keys_, row));
+    if (!is_gap && !(is_int && std::exchange(has_noted_int_, true))) note_key(vm::list_at(keys_, row));
     const Slot value = vm::list_at(keys_, row);
     row_words_.push_back(std::bit_cast<Slot>(RowSummary{.offset = offset,
                                                         .is_gap = is_gap,
@@ -90,6 +93,11 @@ class BatchPacker {
     vm::list_append(heap_, list, item);
   }
 
+  // Most cells have one or two words, for which a loop is quicker than a copy.
+  void add_words(std::span<const Slot> more) {
+    for (const Slot word : more) words_.push_back(word);
+  }
+
   void add_reference(Slot value) {
     words_.push_back(pack_reference(vm::list_count(batch().unpacked)));
     append(&JoinBatch::unpacked, value);
@@ -100,7 +108,7 @@ class BatchPacker {
     const std::size_t count = vm::list_count(batch().unpacked);
     if (const auto moment =
             example < count ? pack_moment(value, vm::list_at(batch().unpacked, example), example) : std::nullopt) {
-      words_.insert(words_.end(), moment->begin(), moment->end());
+      add_words(*moment);
       return;
     }
     example = count;
@@ -125,6 +133,7 @@ class BatchPacker {
   const vm::Root batch_;
   std::vector<std::size_t> stored_, examples_;
   std::vector<Slot> words_, row_words_, key_types_;
+  bool has_noted_int_ = false;
 };
 
 }  // namespace

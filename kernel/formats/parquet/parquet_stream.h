@@ -75,6 +75,7 @@ class ParquetStream final : public RowStream, private ColumnBlock {
   std::optional<data::CellFormat> format_of_reals(std::size_t field) const override {
     return key_at(field) ? std::nullopt : std::optional(rows_.field(field).format_of_reals());
   }
+  bool is_blank(std::size_t field) const override { return !key_at(field) && rows_.field(field).is_blank(); }
   bool is_small(std::size_t field, std::size_t row) const override;
   // Returns null unless the field is a key in the file's folders, or a column of other files.
   const Cell* key_at(std::size_t field) const {

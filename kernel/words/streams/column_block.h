@@ -29,6 +29,7 @@ class ColumnBlock {
   virtual vm::Slot make_cell(vm::Heap& heap, std::size_t field, std::size_t row) const = 0;
   // Returns null if only make_cell can express it. `room` may be used for the result.
   virtual const Cell* find_cell(std::size_t field, std::size_t row, Cell& room) const = 0;
+  virtual bool is_blank(std::size_t /*field*/) const { return false; }  // It is known that all cells are None.
   // Returns the format of a column's Floats, if it is known that they all have the same one.
   virtual std::optional<data::CellFormat> format_of_reals(std::size_t /*field*/) const { return std::nullopt; }
   // Returns whether make_cell needs no other memory than `small_cell_bytes` of the heap.
