@@ -1,6 +1,7 @@
 // Making typed core, and filling in at the end of a round what was found late.
 #include "kernel/checker/infer/carried.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/packed_calls.h"
 #include "kernel/types/type_size.h"
 
 #include <utility>
@@ -84,9 +85,11 @@ Expr* Inference::native(std::string_view word, const Type* type, Span span, std:
 
 // a + b of lists and maps: a copy of a, made longer.
 Expr* Inference::concat_lists(Expr* a, Expr* b, Span span) {
+  const bool are_tables = !context.module->is_library && expects_packed(*this, *a) && expects_packed(*this, *b);
   std::uint32_t local = 0;
   Expr* keep = copy_to_temp(a, local);
-  Expr* extend = native("list.extend", basic(TypeKind::none), span, {read_local(local, a->type, span), b});
+  Expr* extend = native(are_tables ? "kept.extend" : "list.extend", basic(TypeKind::none), span,
+                        {read_local(local, a->type, span), b});
   return block_of({keep, extend, read_local(local, a->type, span)}, span);
 }
 
@@ -163,20 +166,25 @@ Expr* Inference::error_rewrite(Span span, std::string message, Span at, std::str
   return poison(span);
 }
 
-Expr* Inference::unknown_name(std::string_view name, Span span, std::string_view what, const std::vector<std::string>& candidates) {
+Expr* Inference::unknown_name(std::string_view name, Span span, std::string_view what,
+                              const std::vector<std::string>& candidates) {
   reporter.unknown_name(name, span, what, candidates);
   return poison(span);
 }
 
 Expr* Inference::too_large_type(Span span) {
-  return error(span, "the type of this expression has more than " + std::to_string(type_parts_max) + " parts when written out in full",
-               "declare a named type for the part that repeats: `type Pair = Pair(a: Int, b: Int)`");
+  return error(
+      span,
+      "the type of this expression has more than " + std::to_string(type_parts_max) + " parts when written out in full",
+      "declare a named type for the part that repeats: `type Pair = Pair(a: Int, b: Int)`");
 }
 
 Expr* Inference::too_many_functions(Span span, const std::string& called) {
-  if (std::exchange(checker.said_too_many, true)) return poison(span);      // all others follow from the first
-  return error(span, "this program needs more than " + std::to_string(Checker::instances_max) + " function instances: one is compiled for each combination of argument types of " + called +
-                         " and of other generic functions",
+  if (std::exchange(checker.said_too_many, true)) return poison(span);  // all others follow from the first
+  return error(span,
+               "this program needs more than " + std::to_string(Checker::instances_max) +
+                   " function instances: one is compiled for each combination of argument types of " + called +
+                   " and of other generic functions",
                "declare parameter types to reduce the number of instances: `fn f(x: Any)`");
 }
 

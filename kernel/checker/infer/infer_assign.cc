@@ -4,10 +4,10 @@
 #include "kernel/checker/infer/destructure.h"
 #include "kernel/checker/infer/foreign_calls.h"
 #include "kernel/checker/infer/inference.h"
-#include "kernel/checker/infer/loop_globals.h"
-#include "kernel/checker/infer/part_conversions.h"
 #include "kernel/checker/infer/int_division.h"
 #include "kernel/checker/infer/iterables.h"
+#include "kernel/checker/infer/loop_globals.h"
+#include "kernel/checker/infer/part_conversions.h"
 #include "kernel/checker/infer/pattern_advice.h"
 #include "kernel/checker/infer/widening.h"
 #include "kernel/syntax/targets.h"
@@ -26,7 +26,8 @@ bool is_constant(const Node& node) {
     case Kind::record:
     case Kind::record_field:
     case Kind::tuple:
-    case Kind::list: return std::all_of(node.kids.begin(), node.kids.end(), [](const Node* kid) { return is_constant(*kid); });
+    case Kind::list:
+      return std::all_of(node.kids.begin(), node.kids.end(), [](const Node* kid) { return is_constant(*kid); });
     case Kind::int_lit:
     case Kind::float_lit:
     case Kind::string_lit:
@@ -35,8 +36,10 @@ bool is_constant(const Node& node) {
     case Kind::name:
     case Kind::index:
     case Kind::optional:
-    case Kind::member: return true;
-    default: return false;
+    case Kind::member:
+      return true;
+    default:
+      return false;
   }
 }
 
@@ -60,10 +63,12 @@ std::vector<const Node*> Inference::values_assigned(std::string_view name) {
   return values;
 }
 
-Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, const Node* value_node, const Type* declared) {
+Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, const Node* value_node,
+                             const Type* declared) {
   if (name == "_") return block_of({value, none_const(span)}, span);
   // The variable is still created, so that its uses are not reported as misuses of the capability.
-  if (is_capability(name) && is_cell_ && !lookup(name) && (name == "print" || name == "stdin" || name == "fs" || name == "sys" || name == "http"))
+  if (is_capability(name) && is_cell_ && !lookup(name) &&
+      (name == "print" || name == "stdin" || name == "fs" || name == "sys" || name == "http"))
     error(span, "`" + std::string(name) + "` is a capability and cannot be assigned to", "use a different name");
   const Type* type = vars.resolve(declared ? declared : value->type);
   Var* var = lookup(name);
@@ -73,15 +78,24 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
     if (hint != instance.name_hints.end() && !declared) type = hint->second;
     bool is_annotated = declared != nullptr;
     // A loop that has read the variable of an earlier cell will read it again, so both must have one type.
-    if (const auto earlier = checker.globals.find(name); is_cell_ && !loops_.empty() && !declared && earlier != checker.globals.end() && instance.globals.contains(earlier->first)) {
+    if (const auto earlier = checker.globals.find(name); is_cell_ && !loops_.empty() && !declared &&
+                                                         earlier != checker.globals.end() &&
+                                                         instance.globals.contains(earlier->first)) {
       Var old{.name = earlier->first, .type = earlier->second.type};
-      if (value_node && !instance.widened.contains(name) && refuse_int_division(*this, span, old.type, *value, value_node->span)) return poison(span);
+      if (value_node && !instance.widened.contains(name) &&
+          refuse_int_division(*this, span, old.type, *value, value_node->span))
+        return poison(span);
       is_annotated = earlier->second.is_annotated && is_wider(vars.zonk(old.type), vars.zonk(type));
-      if (is_annotated) type = old.type;
-      else widen_place(*this, {.root = &old, .type = old.type}, type, span);
+      if (is_annotated)
+        type = old.type;
+      else
+        widen_place(*this, {.root = &old, .type = old.type}, type, span);
     }
-    if (is_cell_ && !loops_.empty()) type = type_assigned_in_loop(*this, name, type, loops_.front(), {span.begin, std::max(span.end, (value_node ? value_node->span : value->span).end)});
-    var = is_cell_ && lambda_depth_ == 0 ? declare_global(name, type, span) : declare(name, type, span, Var::Origin::plain);
+    if (is_cell_ && !loops_.empty())
+      type = type_assigned_in_loop(*this, name, type, loops_.front(),
+                                   {span.begin, std::max(span.end, (value_node ? value_node->span : value->span).end)});
+    var = is_cell_ && lambda_depth_ == 0 ? declare_global(name, type, span)
+                                         : declare(name, type, span, Var::Origin::plain);
     var->is_annotated = is_annotated;
     var->is_created_here = true;
   } else if (declared && !var->is_global) {
@@ -102,20 +116,25 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
   if (of_value->kind == TypeKind::never) {
     set_assigned(*var);
     // It began as None, and the value that would have given it its type is wrong.
-    if (of_var->kind == TypeKind::none && value_node && (reporter.is_wrong_within(value_node->span) || (is_poison(value) && reporter.error_count() > 0))) var->type = of_value;
-    if (var->is_global && !checker.globals.count(name)) checker.globals[std::string(name)] = {var->type, nullptr, nullptr};
+    if (of_var->kind == TypeKind::none && value_node &&
+        (reporter.is_wrong_within(value_node->span) || (is_poison(value) && reporter.error_count() > 0)))
+      var->type = of_value;
+    if (var->is_global && !checker.globals.count(name))
+      checker.globals[std::string(name)] = {var->type, nullptr, nullptr};
     return value->op == Op::none ? poison(span) : value;
   }
   if (Expr* converted = try_coerce(value, of_var)) {
     value = converted;
-  } else if (!var->is_annotated && (of_var->kind == TypeKind::none || (hint != instance.name_hints.end() && of_value->kind != TypeKind::none &&
-                                                                       of_var == optional_of(of_value)))) {
+  } else if (!var->is_annotated && (of_var->kind == TypeKind::none ||
+                                    (hint != instance.name_hints.end() && of_value->kind != TypeKind::none &&
+                                     of_var == optional_of(of_value)))) {
     // It began as None.
     instance.name_hints[std::string(name)] = optional_of(vars.zonk(of_value));
     learned = true;
     set_assigned(*var);
     return poison(span);
-  } else if (context.module->is_library && !var->is_annotated && of_var->kind == TypeKind::int_ && of_value->kind == TypeKind::float_) {
+  } else if (context.module->is_library && !var->is_annotated && of_var->kind == TypeKind::int_ &&
+             of_value->kind == TypeKind::float_) {
     // What a word adds up in begins as its caller says: [0.5] | fold(0, (+)).
     instance.name_hints[std::string(name)] = of_value;
     learned = true;
@@ -125,14 +144,17 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
     value = wide;
   } else if (value_node && refuse_int_division(*this, span, of_var, *value, value_node->span)) {
     return poison(span);
-  } else if (widen_place(*this, {.root = var, .type = of_var}, of_value, value_node ? Span{span.begin, value_node->span.end} : span)) {
+  } else if (widen_place(*this, {.root = var, .type = of_var}, of_value,
+                         value_node ? Span{span.begin, value_node->span.end} : span)) {
     set_assigned(*var);
     return poison(span);
   } else if (Expr* said = value_node ? assigned_change(*this, span, *value_node, of_value) : nullptr) {
     return said;
   } else if (!var->is_annotated && of_value->kind == TypeKind::none && var->origin == Var::Origin::plain) {
-    return error(value_node ? value_node->span : span, "`" + std::string(name) + "` has type " + show(of_var) + ", so it cannot be set to None",
-                 "declare the type at its first assignment: `" + std::string(name) + ": " + show(optional_of(vars.zonk(of_var))) + " = ..`",
+    return error(value_node ? value_node->span : span,
+                 "`" + std::string(name) + "` has type " + show(of_var) + ", so it cannot be set to None",
+                 "declare the type at its first assignment: `" + std::string(name) + ": " +
+                     show(optional_of(vars.zonk(of_var))) + " = ..`",
                  {{{var->declared.end, var->declared.end}, ": " + show(optional_of(vars.zonk(of_var)))}});
   } else {
     std::string what = "`" + std::string(name) + "`";
@@ -141,16 +163,18 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
     if (reporter.error_count() > errors && !var->is_annotated && var->origin == Var::Origin::plain) {
       syntax::Diagnostic& made = instance.diagnostics.back();
       if (made.advice.empty())
-        made.advice = "its type is " + show(of_var) + "; use a different name, or declare `" + std::string(name) + ": " + show(of_var) + " | " +
-                      show(of_value) + " = ..` at its first assignment";
+        made.advice = "its type is " + show(of_var) + "; use a different name, or declare `" + std::string(name) +
+                      ": " + show(of_var) + " | " + show(of_value) + " = ..` at its first assignment";
       made.notes.push_back({context.source, var->declared, "its type was inferred here as " + show(of_var)});
     }
     return poison(span);
   }
   set_assigned(*var);
   forget(key_of(*var));
-  if (of_value->kind == TypeKind::int_ && value->op == Op::box) of_value = vars.resolve(value->kids[0]->type);      // it may have become a Float
-  if (!is_new && !declared && of_value->kind != TypeKind::none && of_var->kind == TypeKind::union_ && !is_subset(basic(TypeKind::none), of_value))
+  if (of_value->kind == TypeKind::int_ && value->op == Op::box)
+    of_value = vars.resolve(value->kids[0]->type);  // it may have become a Float
+  if (!is_new && !declared && of_value->kind != TypeKind::none && of_var->kind == TypeKind::union_ &&
+      !is_subset(basic(TypeKind::none), of_value))
     learn({key_of(*var), of_var}, of_value);
   if (!var->is_global) return set_local(var->local, value, span);
   Global& global = checker.globals[std::string(name)];
@@ -189,21 +213,26 @@ Expr* Inference::change_list(Var& var, std::string_view word, std::vector<Expr*>
   return block_of(steps, span);
 }
 
-// `xs = xs.drop(n)`, `xs = xs[n..]` and `xs = xs + ys` without a copy, so that a queue that is written so is linear. Null: it is none of them.
+// `xs = xs.drop(n)`, `xs = xs[n..]` and `xs = xs + ys` without a copy, so that a queue that is written so is linear.
+// Null: it is none of them.
 Expr* Inference::in_place(Var& var, const Node& assignment, const Expr* value) {
   if (vars.resolve(var.type)->kind != TypeKind::list || vars.zonk(value->type) != vars.zonk(var.type)) return nullptr;
   const auto is_it = [&](const Expr* read) {
-    return var.is_global ? read->op == Op::global && read->text == var.name : read->op == Op::local && read->index == var.local;
+    return var.is_global ? read->op == Op::global && read->text == var.name
+                         : read->op == Op::local && read->index == var.local;
   };
   const auto operand = [](const Expr* of) { return const_cast<Expr*>(of->kids[1]); };
   const Node& written = assignment[1];
   if (value->op == Op::native && value->text == "drop.list" && is_it(value->kids[0]))
     return change_list(var, "list.skip", {operand(value), bool_const(true, written.span)}, written.span);
-  if (value->op != Op::block || value->kids.size() < 2 || value->kids[0]->op != Op::set_local || !is_it(value->kids[0]->kids[0])) return nullptr;
+  if (value->op != Op::block || value->kids.size() < 2 || value->kids[0]->op != Op::set_local ||
+      !is_it(value->kids[0]->kids[0]))
+    return nullptr;
   const Expr* step = value->kids[1];
   if (written.is(Kind::slice) && !written[2] && step->op == Op::list_slice)
     return change_list(var, "list.skip", {operand(step), bool_const(false, written.span)}, written.span);
-  if ((written.is(Kind::binary) || written.is(Kind::list)) && step->op == Op::native && step->text == "list.extend")
+  if ((written.is(Kind::binary) || written.is(Kind::list)) && step->op == Op::native &&
+      (step->text == "list.extend" || step->text == "kept.extend"))
     return change_list(var, "list.extend", {operand(step)}, written.span);
   return nullptr;
 }
@@ -218,7 +247,8 @@ Expr* Inference::infer_assign(const Node& node) {
     const Type* expected = var ? vars.resolve(var->type) : nullptr;
     auto hint = instance.name_hints.find(std::string(target.text));
     if (!var && hint != instance.name_hints.end()) expected = hint->second;
-    if (expected && (expected->kind == TypeKind::never || expected->kind == TypeKind::none || is_variable(expected))) expected = nullptr;
+    if (expected && (expected->kind == TypeKind::never || expected->kind == TypeKind::none || is_variable(expected)))
+      expected = nullptr;
     const std::size_t writes = writes_.size();
     Expr* value = infer(node[1], expected);
     const bool only_reads = writes == writes_.size();
@@ -242,9 +272,12 @@ Expr* Inference::infer_assign(const Node& node) {
   if (!var) {
     infer(node[1]);
     if (checker.globals.count(target.text))
-      return error(target.span, "`" + std::string(target.text) + "` is a top-level variable, which a function can read but not assign to",
-                   "return the new value, and assign it at top level");
-    return says_constant(target) ? poison(target.span) : unknown_name(target.text, target.span, "the name", names_in_scope());
+      return error(
+          target.span,
+          "`" + std::string(target.text) + "` is a top-level variable, which a function can read but not assign to",
+          "return the new value, and assign it at top level");
+    return says_constant(target) ? poison(target.span)
+                                 : unknown_name(target.text, target.span, "the name", names_in_scope());
   }
   note_change(*var, node.span, target.span.begin);
   Expr* before = read_known(*var, target.span);
@@ -252,22 +285,26 @@ Expr* Inference::infer_assign(const Node& node) {
   Expr* value = infer(node[1], nullptr);
   const Type* type = vars.resolve(before->type);
   if (op == "+" && type->kind == TypeKind::list && vars.resolve(value->type)->kind == TypeKind::list) {
-    if (!converts(value, type) && widen_place(*this, {.root = var, .type = var->type}, value->type, node.span)) return poison(node.span);
+    if (!converts(value, type) && widen_place(*this, {.root = var, .type = var->type}, value->type, node.span))
+      return poison(node.span);
     const bool is_plain_global = before->op == Op::global && writes == writes_.size() && converts(value, type);
     note_write(*var, node.span);
     if (is_plain_global) return change_list(*var, "list.extend", {coerce(value, type, node[1].span)}, node.span);
     if (before->op == Op::local)
-      return native("list.extend", basic(TypeKind::none), node.span, {before, coerce(list_to_floats(value, type), type, node[1].span)});
+      return native("list.extend", basic(TypeKind::none), node.span,
+                    {before, coerce(list_to_floats(value, type), type, node[1].span)});
   }
   Expr* after = binary(op, before, value, node, node.span);
   if (vars.resolve(after->type)->kind == TypeKind::never) return after;
   const bool is_said = var->is_annotated || var->origin != Var::Origin::plain;
-  if (is_said && vars.resolve(var->type)->kind == TypeKind::int_ && vars.resolve(after->type)->kind == TypeKind::float_) {
+  if (is_said && vars.resolve(var->type)->kind == TypeKind::int_ &&
+      vars.resolve(after->type)->kind == TypeKind::float_) {
     // What stays an Int cannot take a Float: the operand is what can be changed, or the operator.
     const std::string what = "`" + var->name + "`";
     if (vars.resolve(value->type)->kind == TypeKind::float_) return coerce(value, var->type, node[1].span, what);
     const std::string right = reporter.source_text(target.span) + " //= " + reporter.source_text(node[1].span);
-    return error(node.span, what + ": expected Int, found Float", "use `//` for integer division: write `" + right + "`", {{node.span, right}});
+    return error(node.span, what + ": expected Int, found Float",
+                 "use `//` for integer division: write `" + right + "`", {{node.span, right}});
   }
   return assign_name(target.text, target.span, after, &node, nullptr);
 }
@@ -275,7 +312,8 @@ Expr* Inference::infer_assign(const Node& node) {
 Expr* Inference::infer_typed_assign(const Node& node) {
   const Type* declared = resolve_type(node[1], context, context.type_args);
   Expr* value = infer(node[2], declared);
-  if (declared->kind == TypeKind::never) return assign_name(node[0].text, node[0].span, poison(node.span), nullptr, nullptr);
+  if (declared->kind == TypeKind::never)
+    return assign_name(node[0].text, node[0].span, poison(node.span), nullptr, nullptr);
   if (vars.resolve(value->type)->kind != TypeKind::never) {
     std::size_t errors = reporter.error_count();
     value = as_declared(value, declared, node[2].span);
@@ -287,9 +325,11 @@ Expr* Inference::infer_typed_assign(const Node& node) {
 // `x: T = e` makes what holds an Any typed, with a check when it runs, also a list of them.
 Expr* Inference::as_declared(Expr* value, const Type* declared, Span span) {
   const Type* from = vars.zonk(value->type);
-  const bool inside = from->kind != TypeKind::any && !is_template(from) && !vars.is_open(from) && from != declared && holds_any(from) && may_be(from, declared);
+  const bool inside = from->kind != TypeKind::any && !is_template(from) && !vars.is_open(from) && from != declared &&
+                      holds_any(from) && may_be(from, declared);
   if (!inside || converts(value, declared)) return coerce(value, declared, span);
-  if (Expr* converted = holds_template(from) ? convert_by_parts(*this, value, declared, span) : nullptr) return converted;
+  if (Expr* converted = holds_template(from) ? convert_by_parts(*this, value, declared, span) : nullptr)
+    return converted;
   return make(Op::cast, declared, span, {coerce(value, basic(TypeKind::any), span)});
 }
 
@@ -305,10 +345,14 @@ Expr* Inference::infer_multi_assign(const Node& node) {
     type = vars.resolve(value->type);
   }
   if (type->kind != TypeKind::never && type->kind != TypeKind::tuple) {
-    error(value_node.span, "expected a tuple of " + std::to_string(count) + ", found " + show(type), advice_for_targets(*this, node, type));
+    error(value_node.span, "expected a tuple of " + std::to_string(count) + ", found " + show(type),
+          advice_for_targets(*this, node, type));
     type = basic(TypeKind::never);
   } else if (type->kind == TypeKind::tuple && type->args.size() != count) {
-    error(node.span, std::to_string(count) + " names cannot unpack a tuple of " + std::to_string(type->args.size()) + ": " + show(type), "write one name for each element, and `_` for those that you do not need");
+    error(node.span,
+          std::to_string(count) + " names cannot unpack a tuple of " + std::to_string(type->args.size()) + ": " +
+              show(type),
+          "write one name for each element, and `_` for those that you do not need");
     type = basic(TypeKind::never);
   }
   std::uint32_t local = 0;
@@ -317,8 +361,10 @@ Expr* Inference::infer_multi_assign(const Node& node) {
     const Node& target = node[i];
     Expr* part = nullptr;
     const bool is_new = target.is(Kind::name) && !lookup(target.text);
-    const std::optional<Path> held = !is_new && type->kind != TypeKind::never && value->op == Op::make_tuple ? path_of(target) : std::nullopt;
-    if (type->kind == TypeKind::never || (held && refuse_int_division(*this, target.span, held->type, *value->kids[i], value_node.span))) {
+    const std::optional<Path> held =
+        !is_new && type->kind != TypeKind::never && value->op == Op::make_tuple ? path_of(target) : std::nullopt;
+    if (type->kind == TypeKind::never ||
+        (held && refuse_int_division(*this, target.span, held->type, *value->kids[i], value_node.span))) {
       part = poison(target.span);
     } else {
       part = read_field(read_local(local, type, target.span), i, type->args[i]);

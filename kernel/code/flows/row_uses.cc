@@ -66,6 +66,8 @@ constexpr Move moves[] = {
     {"kept.add", 2, "", "[]", into_first},
     {"kept.addPart", 0, "", "", nowhere},
     {"kept.addPart", 2, "", "", into_first},
+    {"kept.extend", 0, "", "", nowhere},
+    {"kept.extend", 1, "", "", into_first},
     {"kept.finish", 0, "", ""},
     {"keys.toMap", 1, "[]", "{}"},
     {"list.append", 0, "", "", nowhere},

@@ -218,6 +218,20 @@ NativeStatus join_tables(NativeCall& call) {
                                       {call.args, call.args + 1}));
 }
 
+// args: a list (var), and another one. This is `list.extend` for lists that may both be packed.
+NativeStatus extend_table(NativeCall& call) {
+  if (vm::is_packed(call.args[0]) && vm::is_packed(call.args[1]) && may_pack(call)) {
+    if (TablePacker both(call.types[0]->args[0], false);
+        both.add(vm::rows_of(call.args[0])) && both.add(vm::rows_of(call.args[1]))) {
+      call.args[0] = vm::list_of_table(call.heap, std::move(both).finish(), {call.args, call.args + 1});
+      return done(call, 0);
+    }
+  }
+  for (const int i : {0, 1}) call.args[i] = vm::unpacked(call.fibril, call.args[i]);
+  static const vm::NativeFunction extend_list = vm::find_native("list.extend");
+  return extend_list(call);
+}
+
 NativeStatus box_as_it_is(NativeCall& call) {
   return done(call, vm::boxed_part(call.heap, call.types[0], call.args[0]));
 }
@@ -234,6 +248,7 @@ constexpr vm::NativeEntry kept_entries[] = {{"kept.scan", scan_table},
                                             {"kept.reshape", with_local_table<reshape_table>},
                                             {"kept.typed", with_local_table<type_table>},
                                             {"kept.join", with_local_table<join_tables>},
+                                            {"kept.extend", extend_table, 0, 1},
                                             {"kept.box", box_as_it_is}};
 
 }  // namespace

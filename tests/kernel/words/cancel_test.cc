@@ -25,6 +25,7 @@ using m31::test::short_words;
 // Each program gives its word so much that it would take some ten milliseconds at once.
 const std::map<std::string_view, std::string_view> long_words = {
     {"kept.completeRows", PACKED_TABLE "len(dropMissing(t))"},
+    {"kept.extend", PACKED_TABLE "len(t + t)"},
     {"kept.extremes", PACKED_TABLE "maxBy(t, .a)"},
     {"kept.join", PACKED_TABLE "len(joinBy(t, [{b: 1, c: 2}], .b))"},
     {"kept.numberKeys", PACKED_TABLE "len(uniqBy(t, .b))"},
