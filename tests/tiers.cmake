@@ -18,7 +18,7 @@ set(shortened
     cli/bombs_test cli/checker_bombs_test cli/http_test cli/long_session_test cli/memory_test cli/sealed_escapes_test cli/world_test
     architecture/build_test cli/streams_test cli/workflow_test:8 docs/examples_test
     flows/cuts_test:150 flows/objects_test flows/partitions_test:30 flows/resumed_summaries_test flows/scratch_test flows/sorting_test
-    flows/little_memory_test flows/object_tables_test flows/whole_tables_test:3 tables/delta_test tables/folders_test
+    flows/batch_lookups_test:9000 flows/little_memory_test flows/object_tables_test flows/whole_tables_test:3 tables/delta_test tables/folders_test
     flows/spellings_test:3 flows/summaries_test:30 flows/typed_flows_test:3 flows/typed_operators_test:10 flows/typed_skipping_test:20
     fuzz/programs_test:300 jit/compiled_test:1500 jupyter/kernel_test kernel/data/compact_fuzz_test:100000 kernel/vm/heap_test:3
     lang/programs_test lang/programs_test_compiled python/values_test:60

@@ -58,6 +58,7 @@ class TextWord {
     return {reinterpret_cast<const char*>(word & ((std::uint64_t{1} << address_bits) - 1)),
             word >> address_bits & ((1U << size_bits) - 1)};
   }
+  static std::uint64_t form(std::uint64_t word) { return word >> address_bits; }  // This has all but the address.
   static data::CellFormat format(std::uint64_t word) { return formats[word >> (address_bits + size_bits)]; }
 
  private:

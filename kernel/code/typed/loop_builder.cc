@@ -58,8 +58,9 @@ void LoopBuilder::add_row_loop(const std::function<void()>& body) {
     return LoopValue::of(none());
   }));
   is_in_row_loop_ = false;
+  const std::uint32_t is_first_block = local_of_loop(boolean(true));
   for (const Expr* statement : before_loop_) add(statement);
-  Kids for_block;
+  Kids for_block = before_block_;
   for (const auto& [column, list] : columns_) {
     const auto [field, kind] = column;
     add(set(list, make(Op::make_list, read(list)->type)));
@@ -67,6 +68,9 @@ void LoopBuilder::add_row_loop(const std::function<void()>& body) {
                                {read(list), read(block_), integer(field), integer(std::to_underlying(kind)),
                                 integer(layout_.columns[field].int_format)}));
   }
+  for_block.push_back(if_else(read(is_first_block),
+                              block({set(is_first_block, boolean(false)), native("block.hurry", none_type(), {})}),
+                              none()));
   const Expr* const count = native("block.count", int_type(), {read(block_)});
   const Expr* const rows = make(Op::make_range, types::basic(TypeKind::range), {integer(0), count});
   const std::optional<std::uint32_t> counter = counter_of(*for_row);
@@ -80,6 +84,10 @@ void LoopBuilder::add_row_loop(const std::function<void()>& body) {
 
 std::uint32_t LoopBuilder::local_of_loop(const Expr* start) {
   return before_loop_.emplace_back(set(add_local(start->type), start))->index;
+}
+
+std::uint32_t LoopBuilder::local_of_block(const Expr* start) {
+  return before_block_.emplace_back(set(add_local(start->type), start))->index;
 }
 
 void LoopBuilder::after_block(const Expr* statement) {
@@ -221,13 +229,15 @@ LoopBuilder::Word LoopBuilder::as_number(const Word& whole) {
   return kept(if_else(is_exact, prim(Prim::int_to_float, float_type(), {use(whole)}), odd(CellKind::number)));
 }
 
+const Expr* LoopBuilder::words_of(const LoopValue& cell, CellKind kind) {
+  const auto [column, is_new] = columns_.try_emplace({cell.index, kind});
+  if (is_new) column->second = add_local(types::list_of(is_float_word(kind) ? float_type() : int_type()));
+  return read(column->second);
+}
+
 LoopBuilder::Word LoopBuilder::word_of(const LoopValue& any, CellKind kind) {
   const types::Type* const type = is_float_word(kind) ? float_type() : int_type();
-  if (any.form == LoopValue::Form::cell) {
-    const auto [column, is_new] = columns_.try_emplace({any.index, kind});
-    if (is_new) column->second = add_local(types::list_of(type));
-    return kept(make(Op::list_get, type, {read(column->second), read(row_)}));
-  }
+  if (any.form == LoopValue::Form::cell) return kept(make(Op::list_get, type, {words_of(any, kind), read(row_)}));
   if (const CellKind own = kind_of(any); own == CellKind::integer || own == CellKind::real) {
     const Expr& atom = *any.unboxed().expr;
     const bool is_known =

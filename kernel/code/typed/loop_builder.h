@@ -40,6 +40,7 @@ class LoopBuilder : public ExprBuilder {
   void add_row_loop(const std::function<void()>& body);
   // Returns a new local that is set before the loop.
   std::uint32_t local_of_loop(const Expr* start);
+  std::uint32_t local_of_block(const Expr* start);  // This one is set before the rows of each block.
   // The statement runs after the rows of each block. There can only be one, since it takes all rows in their order.
   void after_block(const Expr* statement);
   const Expr* block_at_hand() const { return read(block_); }
@@ -69,6 +70,7 @@ class LoopBuilder : public ExprBuilder {
   };
   // Returns the kind that an Any is expected to have.
   static CellKind kind_of(const LoopValue& value);
+  const Expr* words_of(const LoopValue& cell, CellKind kind);  // Returns the list for all rows of the block.
   Word word_of(const LoopValue& any, CellKind kind);
   const Expr* use(const Word& word) const { return copy_of(*word.atom); }
   const Expr* are_usual(std::initializer_list<Word> words) const;
@@ -79,7 +81,7 @@ class LoopBuilder : public ExprBuilder {
   Word as_number(const Word& whole);
 
   const RowLayout& layout_;
-  Kids statements_, before_loop_;
+  Kids statements_, before_loop_, before_block_;
   const Expr* after_block_ = nullptr;
   bool has_row_loop_ = false, is_in_row_loop_ = false;
   std::uint32_t block_ = 0, row_ = 0;                                    // These are locals.

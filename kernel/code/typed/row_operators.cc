@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "kernel/code/typed/batch_lookup.h"
 #include "kernel/code/typed/operators.h"
 
 namespace m31::code {
@@ -171,27 +172,6 @@ KeyPart way_to_pass(const LoopBuilder& build, const LoopValue& part) {
   return format == 0 ? KeyPart::integer : format == data::plain_cell ? KeyPart::plain_integer : KeyPart::boxed;
 }
 
-// Returns a call of the native function with the table, the shape of the key, and its parts, or else null.
-const Expr* look_up_words(LoopBuilder& build, std::string_view native, const LoopValue& table,
-                          std::span<const LoopValue> parts) {
-  std::int64_t shape = 0;
-  for (std::size_t i = 0; i < parts.size(); ++i) {
-    const KeyPart way = way_to_pass(build, parts[i]);
-    if (way == KeyPart::end || i == key_parts_max) return nullptr;
-    shape |= std::int64_t{std::to_underlying(way)} << key_part_bits * i;
-  }
-  if (shape <= std::to_underlying(KeyPart::boxed)) return nullptr;
-  ExprBuilder::Kids arguments{build.code_of(table), build.integer(shape)};
-  for (const LoopValue& part : parts) {
-    const KeyPart way = way_to_pass(build, part);
-    arguments.push_back(
-        way == KeyPart::boxed || part.type->kind != TypeKind::any
-            ? build.code_of(part)
-            : build.use(build.word_of(part, way == KeyPart::text ? CellKind::text : CellKind::integer)));
-  }
-  return build.native(native, LoopBuilder::int_type(), arguments);
-}
-
 // Returns the result of `typed` unless that is `undecided`.
 LoopValue or_else(LoopBuilder& build, const Expr* typed, std::int64_t undecided, const Expr* ordinary) {
   const std::uint32_t result = build.add_local(LoopBuilder::int_type());
@@ -201,20 +181,57 @@ LoopValue or_else(LoopBuilder& build, const Expr* typed, std::int64_t undecided,
   return {.type = LoopBuilder::int_type(), .expr = build.read(result)};
 }
 
-std::optional<LoopValue> looked_up_key(const LoopOperation& operation) {
-  const LoopValue& key = operation.operands[1];
+const Expr* field_named(const LoopBuilder& build, const Expr* record, std::string_view name) {
+  const auto index = static_cast<std::uint32_t>(types::field_index(record->type, name));
+  return build.make(Op::field, record->type->constructors[0].types[index], {record}, index);
+}
+
+// Returns a call of the native function with the table, the shape of the key, and its parts, or else null. If all parts
+// are columns of the block, the call is only made for the rows that `batch` leaves undecided.
+const Expr* look_up_words(LoopBuilder& build, std::string_view native, const LoopValue& table,
+                          std::span<const LoopValue> parts, BatchLookup batch) {
+  for (std::size_t i = 0; i < parts.size(); ++i) {
+    const KeyPart way = way_to_pass(build, parts[i]);
+    if (way == KeyPart::end || i == key_parts_max) return nullptr;
+    batch.shape |= std::int64_t{std::to_underlying(way)} << key_part_bits * i;
+  }
+  if (batch.shape <= std::to_underlying(KeyPart::boxed)) return nullptr;
+  const Expr* const for_row = build.code_of(build.apart([&] {
+    ExprBuilder::Kids arguments{build.code_of(table), build.integer(batch.shape)};
+    for (const LoopValue& part : parts) {
+      const KeyPart way = way_to_pass(build, part);
+      const CellKind kind = way == KeyPart::text ? CellKind::text : CellKind::integer;
+      const bool is_word = way != KeyPart::boxed && part.type->kind == TypeKind::any;
+      arguments.push_back(is_word ? build.use(build.word_of(part, kind)) : build.code_of(part));
+      if (is_word && part.form == LoopValue::Form::cell) batch.columns.push_back(build.words_of(part, kind));
+    }
+    return LoopValue::of(build.native(native, LoopBuilder::int_type(), arguments));
+  }));
+  if (batch.columns.size() < parts.size() || !batch.is_table_unchanged) return for_row;
+  batch.table = build.code_of(table);
+  return build.code_of(build.apart([&] { return or_else(build, batch.result(build), batch.undecided, for_row); }));
+}
+
+// A key keeps its number until the groups move to partitions, and the table that then follows is partial.
+std::optional<LoopValue> looked_up_key(const LoopOperation& operation, bool may_batch) {
+  LoopBuilder& build = operation.build;
+  const LoopValue &table = operation.operands[0], &key = operation.operands[1];
   if (key.type->kind == TypeKind::named) return std::nullopt;
-  const Expr* const typed = look_up_words(operation.build, "keys.numberOfWords", operation.operands[0],
-                                          key.has_fields() ? std::span(key.parts) : std::span(&key, 1));
-  return typed ? std::optional(or_else(operation.build, typed, -1, operation.ordinary())) : std::nullopt;
+  BatchLookup batch{.native = "keys.findBatch", .undecided = -1};
+  if (may_batch)
+    batch.is_table_unchanged =
+        build.if_else(field_named(build, build.code_of(table), "isPartial"), build.boolean(false), build.boolean(true));
+  const Expr* const typed = look_up_words(build, "keys.numberOfWords", table,
+                                          key.has_fields() ? std::span(key.parts) : std::span(&key, 1), batch);
+  return typed ? std::optional(or_else(build, typed, -1, operation.ordinary())) : std::nullopt;
 }
 
 // Only packed lists have codes. Their groups never move to partitions, so a key keeps its number.
 std::optional<LoopValue> replace_number_of_key(const LoopOperation& operation) {
   LoopBuilder& build = operation.build;
   CodedFields inputs;
-  if (!build.add_inputs(operation.operands[1], inputs) || inputs.empty()) return looked_up_key(operation);
-  const auto look_up = [&] { return looked_up_key(operation).value_or(LoopValue::of(operation.ordinary())); };
+  if (!build.add_inputs(operation.operands[1], inputs) || inputs.empty()) return looked_up_key(operation, true);
+  const auto look_up = [&] { return looked_up_key(operation, false).value_or(LoopValue::of(operation.ordinary())); };
   return build.once_for_each(inputs, build.code_of(build.apart(look_up)));
 }
 
@@ -229,7 +246,12 @@ std::optional<LoopValue> replace_probe(const LoopOperation& operation) {
   std::vector<LoopValue> parts{key};
   if (key.unboxed().is_delayed(Op::make_tuple) && key.unboxed().parts.size() > 1) parts = key.unboxed().parts;
   for (LoopValue& part : parts) part = as_any(build, part);
-  const Expr* const typed = look_up_words(build, "join.probeWords", join, parts);
+  // The rows are only indexed again if the kinds of the keys change, which never returns them to 0.
+  const Expr* const kinds = field_named(build, field_named(build, build.code_of(join), "table"), "kinds");
+  BatchLookup batch{.native = "join.probeBatch", .undecided = needs_look};
+  if (join.is_invariant)
+    batch.is_table_unchanged = build.prim(Prim::int_eq, LoopBuilder::bool_type(), {kinds, build.integer(0)});
+  const Expr* const typed = look_up_words(build, "join.probeWords", join, parts, batch);
   if (!typed) return LoopValue::of(ordinary);
   const LoopValue is_known =
       build.once(build.native("join.knows", LoopBuilder::bool_type(), {build.code_of(join), build.code_of(first)}));

@@ -270,6 +270,21 @@ bool JoinIndex::may_have(Slot table, std::uint64_t hash) {
          vm::as<Fields>(table)->kinds.parsed != 0;
 }
 
+// The empty statement keeps GCC from removing the calls of a function that does nothing but prefetch.
+void JoinIndex::prefetch_slot(Slot table, std::uint64_t hash) {
+  const Slot slots = vm::as<Fields>(table)->slots;
+  __builtin_prefetch(address_in(slots, first_join_slot(hash >> (64 - RowSummary::hash_bits), word_count_of(slots))));
+  asm volatile("");
+}
+
+void JoinIndex::prefetch_row(Slot table, std::uint64_t hash) {
+  const Fields& fields = *vm::as<Fields>(table);
+  const std::size_t at = first_join_slot(hash >> (64 - RowSummary::hash_bits), word_count_of(fields.slots));
+  const Slot cursor = word_in(fields.slots, at) & cursor_mask;
+  __builtin_prefetch(cursor >= is_link ? address_in(fields.links, cursor - is_link) : address_in(fields.rows, cursor));
+  asm volatile("");
+}
+
 bool JoinIndex::has_string_keys(Slot table) {
   return vm::held(vm::as<Fields>(table)->sample).type->kind == types::TypeKind::string;
 }

@@ -35,6 +35,9 @@ class JoinIndex {
   static std::optional<Cursor> find_quickly(Slot table, Slot boxed_key);
   static std::optional<Cursor> find_words(Slot table, const PackedKey& key);
   static bool may_have(Slot table, std::uint64_t hash);
+  // These load what a lookup reads into the cache: first its slot, and then the row or the link in that slot.
+  static void prefetch_slot(Slot table, std::uint64_t hash);
+  static void prefetch_row(Slot table, std::uint64_t hash);
   static bool has_string_keys(Slot table);
   static Cursor after(Slot table, Cursor cursor);
   // Puts the cells of the row into a record. `places` has the field for each column, or -1. May collect.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 
+#include "kernel/dataflow/keyed/key_batch.h"
 #include "kernel/dataflow/keyed/word_lists.h"
 #include "kernel/vm/cell_equality.h"
 #include "kernel/vm/key_rules.h"
@@ -25,6 +26,10 @@ constexpr std::size_t found_key_bytes = 256;
 std::span<const Slot> key_words_of(const Slot* entry) { return {entry + entry_head_words, entry[1] & lower_half}; }
 std::size_t first_slot_of(std::uint64_t hash, std::size_t slot_count) {
   return hash >> std::countl_zero(slot_count - 1);
+}
+
+std::size_t slots_wanted_for(std::size_t key_count) {
+  return key_count + (key_count < sparse_keys_max ? 2 * key_count : key_count / 2) + 1;
 }
 
 void enter_slot(std::span<Slot> slots, Slot slot) {
@@ -74,6 +79,8 @@ std::size_t KeyTable::entry_after(std::size_t entry) const {
   return entry + entry_head_words + std::max<std::size_t>(key_words_of(entry_at(entry)).size(), 1);
 }
 
+std::span<const Slot> KeyTable::words_at(std::size_t entry) const { return key_words_of(entry_at(entry)); }
+
 Slot KeyTable::key_at(std::size_t entry) {
   const CopiedWords key(key_words_of(entry_at(entry)));
   if (!key.words().empty()) return ValueUnpacker(heap_, key.words().data()).next(key_type_);
@@ -117,7 +124,7 @@ std::optional<std::size_t> KeyTable::find_in_other_form(MakeKey make_key) {
 
 void KeyTable::make_room(std::size_t key_count) {
   const std::size_t before = vm::list_count(fields().slots);
-  const std::size_t wanted = key_count + (key_count < sparse_keys_max ? 2 * key_count : key_count / 2) + 1;
+  const std::size_t wanted = slots_wanted_for(key_count);
   if (wanted <= before) return;
   const std::size_t slot_count =
       std::bit_ceil(std::max({key_slots_min, wanted, before < sparse_keys_max ? 4 * before : 0}));
@@ -237,13 +244,34 @@ Slot KeyTable::find_words(Slot table, const PackedKey& key) {
   return entry && have_same_words(key_words_of(entry), key.words()) ? (entry[1] >> 32) + 1 : 0;
 }
 
+// The first keys and the first string leave notes in the table.
+inline bool KeyTable::needs_notes(const Fields& fields, bool is_any, bool is_text) {
+  return fields.needs_order || (is_any && (fields.count < sampled_keys || (is_text && !fields.has_strings)));
+}
+
+Slot KeyTable::find_or_add_words(Slot table, const PackedKey& key, bool is_any, bool is_text) {
+  Fields& fields = *vm::as<Fields>(table);
+  if (const Slot* const entry = first_entry_with(fields, key.hash()))
+    return have_same_words(key_words_of(entry), key.words()) ? (entry[1] >> 32) + 1 : 0;
+  auto* const entries = vm::as<vm::List>(fields.entries);
+  const std::size_t offset = entries->count, size = entry_head_words + key.words().size();
+  if (fields.shared() || entries->shared() || vm::object(fields.slots)->shared() || entries->room() < size ||
+      offset > entry_words_max || slots_wanted_for(fields.count + 1) > vm::list_count(fields.slots) ||
+      needs_notes(fields, is_any, is_text))
+    return 0;
+  Slot* to = entries->slots() + offset;
+  *to++ = key.hash();
+  *to++ = fields.count << 32 | key.words().size();
+  for (const Slot word : key.words()) *to++ = word;
+  entries->count += size;
+  enter_slot({vm::items_of(fields.slots), vm::list_count(fields.slots)}, (key.hash() & ~lower_half) | (offset + 1));
+  return ++fields.count;
+}
+
 std::optional<std::size_t> KeyTable::number_of_words(const PackedKey& key, bool is_text) {
   if (const Slot* const entry = first_entry_with(fields(), key.hash()))
     return have_same_words(key_words_of(entry), key.words()) ? std::optional(entry[1] >> 32) : std::nullopt;
-  // The first keys and the first string leave notes in the table.
-  const bool is_any = key_type_->kind == types::TypeKind::any;
-  if (fields().needs_order || (is_any && (count() < sampled_keys || (is_text && !fields().has_strings))))
-    return std::nullopt;
+  if (needs_notes(fields(), key_type_->kind == types::TypeKind::any, is_text)) return std::nullopt;
   add(key.hash(), key.words(), [] { return Slot{0}; });
   return count() - 1;
 }
@@ -256,15 +284,44 @@ std::optional<std::size_t> KeyTable::number_of_words(const PackedKey& key, bool 
   __builtin_prefetch(also_entry && (*slot ^ hash) <= lower_half ? entry_at(*slot & lower_half) : slot);
 }
 
+[[gnu::flatten]] void KeyTable::find_batch(KeyBatch& batch) const {
+  PackedKey key;
+  const auto find_key = [&](const Slot* parts) {
+    return key.pack_words(batch.shape, parts, false) ? find_words(table_, key) - 1 : SIZE_MAX;
+  };
+  const std::span recalled(vm::items_of(fields().by_int), vm::list_count(fields().by_int));
+  if (!recalled.empty() && batch.has_one_int() && 2 * recalled.size() >= count())
+    return batch.find_all([&](const Slot* parts) {
+      return *parts < recalled.size()       ? recalled[*parts] - 1
+             : would_recall(table_, *parts) ? SIZE_MAX
+                                            : find_key(parts);
+    });
+  if (count() <= KeyBatch::repeated_keys_max && batch.has_text()) return batch.find_repeated(find_key);
+  if (count() < sparse_keys_max) return batch.find_all(find_key);
+  const auto prepare = [&](const Slot* parts, std::uint64_t& hash) {
+    const bool is_packed = key.pack_words(batch.shape, parts, false);
+    prefetch(hash = key.hash(), false);
+    return is_packed;
+  };
+  batch.find_all_ahead(
+      prepare, SIZE_MAX, [this](std::uint64_t hash) __attribute__((always_inline)) { prefetch(hash, true); }, find_key);
+}
+
 void KeyTable::expect(const Slot& keys, std::size_t first) {
   if (count() < 2 * sparse_keys_max) return;
   std::array<std::uint64_t, keys_ahead> hashes{};
   for (std::size_t i = 0; i < keys_ahead && first + i < vm::list_count(keys); ++i) {
     PackedKey packed;
     if (!packed.pack(key_type_, vm::list_at(keys, first + i))) return;
-    prefetch(hashes[i] = packed.hash(), false);
+    hashes[i] = packed.hash();
   }
+  expect(hashes);
+}
+
+void KeyTable::expect(std::span<const std::uint64_t> hashes) const {
+  for (const std::uint64_t hash : hashes) prefetch(hash, false);
   for (const std::uint64_t hash : hashes) prefetch(hash, true);
+  asm volatile("");  // See `prefetch`.
 }
 
 std::vector<Slot> KeyTable::numbers_of(KeyTable& part) {

@@ -10,6 +10,8 @@
 
 namespace m31::words {
 
+class KeyBatch;
+
 class KeyTable {
  public:
   // `table` must be a root, such as an argument of a native function.
@@ -17,6 +19,7 @@ class KeyTable {
       : heap_(heap), table_(table), key_type_(table_type->args[0]) {}
 
   std::size_t count() const { return fields().count; }
+  bool is_partial() const { return fields().is_partial != 0; }
   // Returns the number of the key, which is added if it is new. `key` must be a root. May collect.
   std::size_t number_of(const Slot& key);
   // Returns the number plus one of a small Int that was looked up before, and otherwise 0. Such keys are common, and
@@ -32,9 +35,14 @@ class KeyTable {
   // words, and otherwise 0. The second adds it, unless only number_of can decide about it. It may collect.
   static Slot find_words(Slot table, const PackedKey& key);
   std::optional<std::size_t> number_of_words(const PackedKey& key, bool is_text);
+  // This is find_words, but it also adds a new key if that needs neither memory nor notes in the table.
+  static Slot find_or_add_words(Slot table, const PackedKey& key, bool is_any, bool is_text);
+  // Does what find_words does for each key of the batch, whose result is the number, or -1.
+  void find_batch(KeyBatch& batch) const;
   // Loads the places of the next `keys_ahead` keys of a list into the cache, all at once, if the table is large.
   static constexpr std::size_t keys_ahead = 32;
   void expect(const Slot& keys, std::size_t first);
+  void expect(std::span<const std::uint64_t> hashes) const;
   // Returns the numbers that the keys of `part` have here, or would get if they were added in order. May collect.
   std::vector<Slot> numbers_of(KeyTable& part);
   // Adds the keys of `part` that are new according to `numbers`, a root that holds the result of numbers_of.
@@ -42,6 +50,8 @@ class KeyTable {
 
   // An entry is known by its offset. The first one is at 0.
   std::size_t entry_after(std::size_t entry) const;
+  std::size_t next_entry() const { return vm::list_count(fields().entries); }  // The next new key gets this one.
+  std::span<const Slot> words_at(std::size_t entry) const;                     // It is empty if the key is not packed.
   std::uint64_t hash_at(std::size_t entry) const { return entry_at(entry)[0]; }
   Slot key_at(std::size_t entry);  // May collect.
 
@@ -76,6 +86,7 @@ class KeyTable {
     return key.type->kind == types::TypeKind::int_ && vm::cell_format(box) <= data::plain_cell;
   }
   static const Slot* first_entry_with(const Fields& fields, std::uint64_t hash);
+  static bool needs_notes(const Fields& fields, bool is_any, bool is_text);
   static Slot find_text(const Fields& fields, vm::ShortText text, Slot box);
   std::size_t look_up(const Slot& key);
   void make_room(std::size_t key_count);

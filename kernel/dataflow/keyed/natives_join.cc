@@ -10,6 +10,7 @@
 #include "kernel/code/typed/cell_words.h"
 #include "kernel/dataflow/keyed/instant.h"
 #include "kernel/dataflow/keyed/join_index.h"
+#include "kernel/dataflow/keyed/key_batch.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/fast_paths.h"
 #include "kernel/vm/ops.h"
@@ -254,7 +255,7 @@ vm::NativeStatus is_record_row(vm::NativeCall& call) {
   return done(call, type->kind == types::TypeKind::record || !types::field_names(type).empty());
 }
 
-// The next three functions are for typed loops. This one is `join.probe` for the shape and the parts of a key.
+// The following functions are for typed loops. This one is `join.probe` for the shape and the parts of a key.
 // REQUIRES: the join knows the row.
 [[gnu::always_inline]] inline JoinIndex::Cursor cursor_of_words(Slot of_join, Slot shape, const Slot* parts) {
   const Join& join = *vm::as<Join>(of_join);
@@ -287,6 +288,36 @@ std::int64_t fast_probe_word(vm::Stepper& stepper, Slot& result, Slot of_join, S
 }
 vm::FastPath fast_path_of_probe_words(std::span<const types::Type* const> types) {
   return types.size() == 3 ? fast_probe_word : fast_probe_words<false>;
+}
+
+// See KeyBatch.
+[[gnu::flatten]] void probe_batch(Slot of_join, KeyBatch& batch) {
+  const Slot table = vm::as<Join>(of_join)->table;
+  const auto load_row = [=](std::uint64_t hash) { JoinIndex::prefetch_row(table, hash); };
+  const auto find = [&](const Slot* parts) { return static_cast<Slot>(cursor_of_words(of_join, batch.shape, parts)); };
+  const auto prepare_int = [=](const Slot* parts, std::uint64_t& hash) {
+    const bool may_match = JoinIndex::may_have(table, hash = vm::hash_scalar(*parts)) || *parts == code::odd_word;
+    JoinIndex::prefetch_slot(table, may_match ? hash : 0);
+    return may_match;
+  };
+  const auto prepare_any = [&](const Slot* parts, std::uint64_t& hash) {
+    PackedKey key;
+    key.pack_words(batch.shape, parts, true);
+    JoinIndex::prefetch_slot(table, hash = key.hash());
+    return true;
+  };
+  constexpr std::uint64_t cached_rows_max = 4096;
+  const JoinFacts& facts = *vm::as<JoinFacts>(vm::as<Join>(of_join)->facts);
+  if (batch.has_one_int() && !facts.has_codes)
+    return batch.find_all_ahead(prepare_int, JoinIndex::no_row, load_row, find);
+  if (facts.count <= KeyBatch::repeated_keys_max && batch.has_text()) return batch.find_repeated(find);
+  facts.count <= cached_rows_max ? batch.find_all(find) : batch.find_all_ahead(prepare_any, needs_look, load_row, find);
+}
+vm::NativeStatus probe_join_batch(vm::NativeCall& call) {
+  if (!is_join_steady(call.args[1], 0)) return done(call, 0);
+  KeyBatch batch(call);
+  probe_batch(call.args[1], batch);
+  return done(call, 1);
 }
 
 // args: a join, a name. Returns the column of the index that joined rows have under this name, or -1. A column that is
@@ -341,6 +372,7 @@ constexpr vm::NativeEntry join_entries[] = {{"join.pack", pack_join_rows, 0, 1},
                                             {"join.isRecord", is_record_row},
                                             {"join.probe", probe_join, 0, 0, vm::for_all_types<fast_probe_join>},
                                             {"join.probeWords", probe_words, 0, 0, fast_path_of_probe_words},
+                                            {"join.probeBatch", probe_join_batch, 0, 1},
                                             {"join.columnOf", column_of_join},
                                             {"join.cell", cell_of_join, 0, 0, vm::for_all_types<fast_cell_of_join>},
                                             quick_entry<may_miss_code>("join.mayMissCode")};

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "kernel/code/typed/cell_words.h"
+#include "kernel/dataflow/keyed/key_batch.h"
 #include "kernel/dataflow/keyed/key_table.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/value_ops.h"
@@ -45,20 +46,20 @@ vm::NativeStatus number_of_words(vm::NativeCall& call) {
   return done(call, table_in(call, 0).number_of_words(key, is_text).value_or(SIZE_MAX));
 }
 
-template <bool has_one_part>
+template <bool has_one_part, bool is_any = false>
 [[gnu::flatten]] std::int64_t fast_number_of_words(vm::Stepper&, Slot& result, Slot table, Slot shape,
                                                    Slot parts) noexcept {
   PackedKey key;
   if (!key.pack_words(shape, has_one_part ? &parts : std::bit_cast<const Slot*>(parts), false))
     return result = SIZE_MAX, 1;
-  const Slot known = KeyTable::find_words(table, key);
+  const Slot known = KeyTable::find_or_add_words(table, key, is_any, shape == std::to_underlying(code::KeyPart::text));
   if (known != 0) result = known - 1;
   return known != 0;
 }
 
 std::int64_t fast_number_of_word(vm::Stepper& stepper, Slot& result, Slot table, Slot shape, Slot word) noexcept {
   if (shape == std::to_underlying(code::KeyPart::text) || !KeyTable::would_recall(table, word))
-    return fast_number_of_words<true>(stepper, result, table, shape, word);
+    return fast_number_of_words<true, true>(stepper, result, table, shape, word);
   result = KeyTable::recall(table, {types::basic(types::TypeKind::int_), word}, 0) - 1;
   return 1;
 }
@@ -66,6 +67,14 @@ std::int64_t fast_number_of_word(vm::Stepper& stepper, Slot& result, Slot table,
 vm::FastPath fast_path_of_words(std::span<const types::Type* const> types) {
   if (vm::is_boxed(types[0]->args[0])) return fast_number_of_word;
   return types.size() == 3 ? fast_number_of_words<true> : fast_number_of_words<false>;
+}
+
+// See KeyBatch. Most keys are new for a partial table.
+vm::NativeStatus find_key_batch(vm::NativeCall& call) {
+  if (table_in(call, 1).is_partial()) return done(call, 0);
+  KeyBatch batch(call);
+  table_in(call, 1).find_batch(batch);
+  return done(call, 1);
 }
 
 // args: a table (var), a list of keys. Returns their numbers.
@@ -129,6 +138,7 @@ vm::NativeStatus keys_to_list(vm::NativeCall& call) {
 
 constexpr vm::NativeEntry keys_entries[] = {{"keys.numberEach", number_each_key, 0, 1},
                                             {"keys.numberOfWords", number_of_words, 0, 1, fast_path_of_words},
+                                            {"keys.findBatch", find_key_batch, 0, 1},
                                             {"keys.toList", keys_to_list},
                                             {"keys.numberOf", number_of_key, 0b10, 1, fast_path_of_number},
                                             {"keys.numbersOf", numbers_of_keys},

@@ -18,12 +18,6 @@ namespace {
 using types::Type;
 using types::TypeKind;
 
-constexpr Slot has_side_text = 1 << 4;  // The spelling or the origin of the cell follows its value.
-
-Slot number_in_first_word(Slot word) {
-  return static_cast<Slot>(static_cast<std::int64_t>(word) >> packed_number_shift);
-}
-
 std::size_t words_of_text(std::size_t size) { return (size + sizeof(Slot) - 1) / sizeof(Slot); }
 
 // Writes the bytes, padded with zeros, and returns the end. REQUIRES: there is room for them, and for two words.
@@ -247,7 +241,7 @@ Slot ValueUnpacker::next_moment(std::size_t index) {
 
 Slot ValueUnpacker::next_any() {
   const Slot first = *words_++, number = number_in_first_word(first);
-  const auto format = static_cast<data::CellFormat>(first >> 8);
+  const data::CellFormat format = format_in_first_word(first);
   vm::Held x{types::basic(TypeKind::int_), number};
   switch (tag_in_first_word(first)) {
     case PackedTag::none:

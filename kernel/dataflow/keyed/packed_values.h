@@ -57,6 +57,11 @@ inline Slot first_word(PackedTag tag, Slot number, data::CellFormat format = 0) 
   return static_cast<Slot>(tag) | Slot{format} << 8 | number << packed_number_shift;
 }
 inline PackedTag tag_in_first_word(Slot word) { return static_cast<PackedTag>(word & 0xf); }
+inline data::CellFormat format_in_first_word(Slot word) { return static_cast<data::CellFormat>(word >> 8); }
+inline Slot number_in_first_word(Slot word) {
+  return static_cast<Slot>(static_cast<std::int64_t>(word) >> packed_number_shift);
+}
+inline constexpr Slot has_side_text = 1 << 4;  // The spelling or the origin of the cell follows its value.
 
 inline bool is_packed_string(std::span<const Slot> words, vm::ShortText text, data::CellFormat format) {
   return !words.empty() && words[0] == first_word(PackedTag::string, text.size, format) && words[1] == text.low &&

@@ -1,5 +1,7 @@
 // The native functions with which a typed loop reads its rows (kernel/code/typed/loop_builder.h). They only run in a
 // mapper. A block is passed as its address, which is safe because such a function is never saved or moved.
+#include <algorithm>
+
 #include "kernel/dataflow/keyed/word_lists.h"
 #include "kernel/dataflow/splits/mapper.h"
 #include "kernel/vm/fast_paths.h"
@@ -13,6 +15,14 @@ const ColumnBlock& block_at(Slot address) { return *std::bit_cast<const ColumnBl
 NativeStatus next_block(NativeCall& call) { return mapper_at_work(call).next_block(call); }
 NativeStatus give_up_block(NativeCall& call) { return mapper_at_work(call).give_up(); }
 NativeStatus count_of_block(NativeCall& call) { return done(call, block_at(call.args[0]).row_count()); }
+
+// The interpreter only turns to machine code when a portion of fuel ends, which would be after thousands of rows of
+// each split. The first rows still make their new keys and constants, and machine code would give up on those.
+NativeStatus end_portion_soon(NativeCall& call) {
+  constexpr std::int64_t interpreted_rows = 64;
+  call.fuel = std::min(call.fuel, interpreted_rows);
+  return done(call, 0);
+}
 
 // args: a list that nothing else refers to (var), a block, a field, a CellKind, the format of Ints.
 NativeStatus words_of_block(NativeCall& call) {
@@ -60,6 +70,7 @@ NativeStatus collects_from_block(NativeCall& call) {
 constexpr vm::NativeEntry block_entries[] = {{"block.next", next_block},
                                              {"block.giveUp", give_up_block},
                                              {"block.count", count_of_block},
+                                             {"block.hurry", end_portion_soon},
                                              {"block.words", words_of_block, 0, 1},
                                              {"block.blanks", list_of_blanks},
                                              {"block.put", put_for_code, 0b100, 1},
