@@ -73,7 +73,7 @@ COLLECTIONS = [
     "G.map(C).distinct()", "G.map(C).last(2)", "G.countBy(.c)", "g[0].id",
     "G.sortBy(N).map(.id)", "G.count(r => r.id > g.meanBy(.id))",
     "G.sumBy(r => len(g))", "[r.id for r in G]", "G.count({b: 1})",
-    "G.isEmpty()"]
+    "G.isEmpty()", "G.map(C).distinct().count()", "len(G.map(N).uniq())"]
 GUARDS = ["(if len(g) > 3: X else: None)", "(if len(g) < 0: X else: None)",
           "(if g.count(r => r.b == 0) == 0: X else: None)",
           "(len(g) > 3 and X != 0)", "(try: X catch e: None)",

@@ -29,6 +29,17 @@ constexpr Aggregate on_leaders(Aggregate own) {
   return own;
 }
 
+constexpr Aggregate on_distinct(Aggregate own) {
+  own.label = "distinct values";
+  own.start = "_noDistinct({like})";
+  own.add = "_keepDistinct({s}, at, {x})";
+  own.merge = "_mergeDistinct({s}, more.{s}, places)";
+  own.moved = "_movedDistinct(states.{s})";
+  own.absorb = "_absorbDistinct({s}, more.{s}.lists, places)";
+  own.weight = "{s}.seen.count // 8";
+  return own;
+}
+
 // The functions are those of share/m31/group_words.m31. A program cannot call a name that begins with `_`.
 // clang-format off
 constexpr Aggregate aggregates[] = {
@@ -50,10 +61,9 @@ constexpr Aggregate aggregates[] = {
     {.names = "last", .label = "last", .start = "_noLists({like})", .add = "_keepLast({s}, at, {x})",
      .merge = "for i in 0..len(more.{s}): for x in more.{s}[i]: _keepLast({s}, places[i], x)",
      .read = "_valuesOf(at, {s})", .is_applied_again = true},
-    {.names = "distinct uniq toSet", .label = "distinct values", .start = "_noDistinct({like})",
-     .add = "_keepDistinct({s}, at, {x})", .merge = "_mergeDistinct({s}, more.{s}.lists, places)",
-     .moved = "{{states.{s}.lists}}", .read = "_valuesOf(at, {s}.lists)", .weight = "{s}.seen.count // 8",
-     .is_applied_again = true, .returns_list = true},
+    on_distinct({.names = "distinct uniq toSet", .read = "_distinctValues(at, {s})", .is_applied_again = true,
+                 .returns_list = true}),
+    on_distinct({.names = "_distinctCount", .read = "_distinctCount(at, {s})"}),
     {.names = "_values", .label = "all values", .start = "_noLists({like})",
      .add = "_keepValue({s}, at, {x}); valueCount += 1", .merge = "_mergeValues({s}, more.{s}, places)",
      .read = "_valuesOf(at, {s})"},

@@ -184,7 +184,8 @@ std::int64_t GroupPlan::groups_worth_making() const {
   std::int64_t least = 0;
   for (const Step& step : steps_) {
     if (!step.aggregate) continue;
-    if (step.aggregate->has_name("distinct") || step.aggregate->has_name("_values")) return for_values;
+    if (step.aggregate->start == aggregate_named("distinct").start || step.aggregate->has_name("_values"))
+      return for_values;
     if (step.aggregate->is_applied_again) least = for_leaders;
   }
   return least;

@@ -58,6 +58,8 @@ class GroupRewriter {
     if (const std::optional<CallStep> call = library_call(node)) {
       if (const Aggregate* const aggregate = aggregate_of(*call); aggregate && is_chain(*call->input))
         return reduced(*call, *aggregate);
+      if (const Node* const values = counted_distinct(*call))
+        return read(chain_of(*values), {&aggregate_named("_distinctCount")}, node);
       const bool has_two_functions = call->arguments.size() == 2 && can_lift_arguments(*call) && is_chain(*call->input);
       if (has_two_functions && call->name == "correlation") return correlated(*call);
       if (has_two_functions && call->name == "sumBy" && plan_.has_one_group()) return summed_by_key(*call);
@@ -90,6 +92,14 @@ class GroupRewriter {
     const std::optional<CallStep> call = library_call(node);
     return call && (call->name == "map" || call->name == "filter") && call->arguments.size() == 1 &&
            can_lift(*call->arguments[0]) && is_chain(*call->input);
+  }
+
+  // Returns the chain in `chain | distinct | count`, or else null.
+  const Node* counted_distinct(const CallStep& call) {
+    if (!aggregate_named("count").has_name(call.name) || !call.arguments.empty()) return nullptr;
+    const std::optional<CallStep> inner = library_call(*call.input);
+    const bool is_distinct = inner && (inner->name == "distinct" || inner->name == "uniq") && inner->arguments.empty();
+    return is_distinct && is_chain(*inner->input) ? inner->input : nullptr;
   }
 
   static bool has_function(const CallStep& call, const Aggregate& aggregate) {

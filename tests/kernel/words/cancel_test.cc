@@ -19,6 +19,7 @@ namespace {
 
 using m31::test::short_words;
 
+#define DISTINCT_VALUES "kept = _noDistinct([0])\nfor i in 0..50000: _keepDistinct(kept, 0, i)\n"
 #define PACKED_TABLE \
   "t = spread(0..100000) | map(i => _cell({a: _cell(if i == 9: None else: i), b: i % 3, c: \"\\(i)\"})) | list\n"
 
@@ -167,6 +168,9 @@ const std::map<std::string_view, std::string_view> long_words = {
     {"keys.adopt",
      "a, b = _keyTable(list(0..0)), _keyTable(list(0..0))\nfor i in 0..50000: _ = _numberOf(b, i)\n"
      "_adoptKeys(a, b, list(0..50000))"},
+    {"distinct.count", DISTINCT_VALUES "_plainDistinctCount(0, kept)"},
+    {"distinct.merge", DISTINCT_VALUES "all = _noDistinct([0])\n_mergeDistinct(all, kept, [0])"},
+    {"distinct.values", DISTINCT_VALUES "len(_distinctValues(0, kept))"},
     {"keys.toMap", "sums = spread(0..50000) | sumBy(x => x, x => x)"},
     {"keys.numberEach", "keys = _keyTable([0])\n_numberEach(keys, list(0..100000))"},
     {"columns.plain", "len(_plainColumns([\"a\": _cell(list(0..400000))]))"},

@@ -187,6 +187,7 @@ inline const std::set<std::string_view> short_words = {
     "join.probeWords",
     "join.columnOf",
     "join.cell",
+    "distinct.link",
     "keys.findBatch",
     "keys.numberOfWords",
     "block.hurry",
