@@ -171,6 +171,8 @@ t | summarizeBy(r => r.id // 2, g => {a: g.maxBy(.k), m: g.map(.v).median()})
 t | groupBy(.v) | values | flatMap(g => g.reverse().map(.id))
 t | groupBy(.k) | map(pair => pair[1][0])
 t | spread | filter(r => r.n == 1) | list
+t | spread | map(r => {r.k, f: 1.5, e: None, s: "\\(r.v)"}) | list | sortBy(.s)
+all: List[Any] = t | spread | map(r => {r.v, b: r.n > 1}) | list; all + t
 t | toJson
 t | sql("select k, sum(n) from rows group by 1 order by 1")
 (t == list(t), t == u, t + u, [t], {t}, ["t": t], "\\(t)", t[1] in t)

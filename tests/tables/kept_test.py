@@ -114,6 +114,13 @@ class StaysPacked(Session):
                 self.assertIn(": on columns", plan)
                 self.assertNotIn("unpack", plan)
 
+    def test_chosen_columns_and_added_tables_are_packed(self):
+        for plan in self.ask(*(
+                f"u = {table}; print(explain(u | sumBy(.v), run: True))"
+                for table in ("t + t", 'files("t.csv") | csv'
+                              " | map(r => {r.v, one: 1}) | list"))):
+            self.assertIn(": on columns", plan)
+
     def test_answers_equal_those_of_python(self):
         sums = collections.Counter()
         for _, key, value, n in self.rows:

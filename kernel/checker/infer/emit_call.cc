@@ -1,21 +1,22 @@
-// The call of the function that was chosen: arguments, defaults, places of var parameters, the instance; one call for each member of a union.
+// The call of the function that was chosen: arguments, defaults, places of var parameters, the instance; one call for
+// each member of a union.
 #include <algorithm>
 
 #include "kernel/checker/infer/carried.h"
 #include "kernel/checker/infer/excerpt_calls.h"
+#include "kernel/checker/infer/flow_operators.h"
+#include "kernel/checker/infer/group_fusion.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/narrowed_place.h"
 #include "kernel/checker/infer/own_order.h"
+#include "kernel/checker/infer/packed_calls.h"
 #include "kernel/checker/infer/part_conversions.h"
 #include "kernel/checker/infer/program_warnings.h"
 #include "kernel/checker/infer/rounds.h"
 #include "kernel/checker/infer/secret_calls.h"
 #include "kernel/checker/infer/shown_functions.h"
-#include "kernel/code/purity.h"
 #include "kernel/code/flows/flow_shape.h"
-#include "kernel/checker/infer/group_fusion.h"
-#include "kernel/checker/infer/flow_operators.h"
-#include "kernel/checker/infer/packed_calls.h"
+#include "kernel/code/purity.h"
 
 namespace m31::types {
 
@@ -34,19 +35,26 @@ bool is_inclusive_range(const Node* node) {
 
 Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const Node& node, Span name_span) {
   const FnDef& def = *match.def;
-  if (Expr* done = def.context.module->is_library ? call_with_secrets(*this, match, args, node, name_span) : nullptr) return done;
-  if (Expr* done = def.context.module->is_library ? call_with_own_order(*this, match, args, node.span) : nullptr) return done;
+  if (Expr* done = def.context.module->is_library ? call_with_secrets(*this, match, args, node, name_span) : nullptr)
+    return done;
+  if (Expr* done = def.context.module->is_library ? call_with_own_order(*this, match, args, node.span) : nullptr)
+    return done;
   if (def.name == "step" && def.context.module->is_library && args[0].node) {
-    const std::vector<const Node*> written = args[0].node->is(Kind::name) ? values_assigned(args[0].node->text) : std::vector{args[0].node};
+    const std::vector<const Node*> written =
+        args[0].node->is(Kind::name) ? values_assigned(args[0].node->text) : std::vector{args[0].node};
     if (!written.empty() && std::ranges::all_of(written, is_inclusive_range))
       return call_overloads(functions_named("_stepThrough", context, def.context.module, args), args, node, name_span);
   }
   // Asking for the reader behind a stream does not use the stream up.
-  if (const Var* var = code::only_asks_stream(def.native) && args[0].node && args[0].node->is(Kind::name) ? lookup(args[0].node->text) : nullptr)
+  if (const Var* var = code::only_asks_stream(def.native) && args[0].node && args[0].node->is(Kind::name)
+                           ? lookup(args[0].node->text)
+                           : nullptr)
     flow_.moved[var->number] = 0;
   TypeArgs type_args;
   std::vector<const Type*> types = param_types(def, type_args);
-  if (!type_args.empty() && std::any_of(args.begin(), args.end(), [&](const Arg& arg) { return vars.resolve(arg.value->type)->kind == TypeKind::any; }))
+  if (!type_args.empty() && std::any_of(args.begin(), args.end(), [&](const Arg& arg) {
+        return vars.resolve(arg.value->type)->kind == TypeKind::any;
+      }))
     bind_dynamic(match, args, types);
   // Arguments are evaluated as they stand in the text, also where their names bring them into another order.
   std::vector<Expr*> before, after;
@@ -65,7 +73,8 @@ Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const No
   if (!in_order)
     for (std::size_t i = 0; i < args.size(); ++i) {
       bool changed = false;
-      for (std::size_t p = 0; p < def.params.size(); ++p) changed |= def.params[p].is_var && match.arg_of_param[p] == static_cast<int>(i);
+      for (std::size_t p = 0; p < def.params.size(); ++p)
+        changed |= def.params[p].is_var && match.arg_of_param[p] == static_cast<int>(i);
       Expr*& value = args[i].value;
       if (changed || is_int_literal(value) || is_template(vars.resolve(value->type))) continue;
       std::uint32_t local = 0;
@@ -82,10 +91,11 @@ Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const No
       bool is_function = is_template(vars.resolve(arg.value->type));
       if ((is_function ? 2 : binds_last(match, arg.value, types[i]) ? 1 : 0) != pass) continue;
       // The library gets an example with its own type, from which the compiler learns the fields to read.
-      const bool is_example = types[i] && !is_function && def.context.module->is_library && is_row_argument(vars.resolve(arg.value->type), types[i]);
+      const bool is_example = types[i] && !is_function && def.context.module->is_library &&
+                              is_row_argument(vars.resolve(arg.value->type), types[i]);
       values[i] = types[i] && !is_example ? coerce(arg.value, types[i], arg.span.end ? arg.span : arg.value->span,
-                                    "argument `" + std::string(def.params[i].name) + "`")
-                           : arg.value;
+                                                   "argument `" + std::string(def.params[i].name) + "`")
+                                          : arg.value;
     }
   fill_defaults(def, types, values, before, node);
   pass_entry_of_any(*this, def, values, before);
@@ -107,9 +117,11 @@ Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const No
     if (arg.node) place = place_of(*arg.node, true);
     const Type* held = place ? vars.resolve(place->type) : nullptr;
     const bool is_narrower = held && held->kind == TypeKind::union_ && vars.resolve(arg.value->type) != held;
-    const bool is_found_out = held && held->kind == TypeKind::any && (vars.resolve(values[i]->type)->kind != TypeKind::any || !place->keys.empty());
+    const bool is_found_out = held && held->kind == TypeKind::any &&
+                              (vars.resolve(values[i]->type)->kind != TypeKind::any || !place->keys.empty());
     if (is_narrower || is_found_out) {
-      // What is known of the place, or is seen when it runs, is narrower than what it holds: changed beside it, and put back.
+      // What is known of the place, or is seen when it runs, is narrower than what it holds: changed beside it, and put
+      // back.
       Expr* value = is_found_out ? values[i] : arg.value;
       const Type* type = value->type;
       std::uint32_t local = 0;
@@ -123,9 +135,11 @@ Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const No
     if (!place) {
       if (arg.node && arg.node->is(Kind::name)) return poison(node.span);
       return error(arg.span.end ? arg.span : node.span,
-                   "`" + std::string(def.name) + "` modifies its argument, but this argument is a temporary value, so the change would be lost",
-                   def.name == "pop" && vars.resolve(arg.value->type)->kind == TypeKind::list ? "to get the last element, write `last` instead of `pop`" :
-                   "assign the value to a variable first: `x = ..`, then `x." + std::string(def.name) + "(..)`");
+                   "`" + std::string(def.name) +
+                       "` modifies its argument, but this argument is a temporary value, so the change would be lost",
+                   def.name == "pop" && vars.resolve(arg.value->type)->kind == TypeKind::list
+                       ? "to get the last element, write `last` instead of `pop`"
+                       : "assign the value to a variable first: `x = ..`, then `x." + std::string(def.name) + "(..)`");
     }
     if (place->steps.empty() && !place->root->is_global) {
       values[i] = read_local(place->root->local, place->root->type, arg.span);
@@ -135,7 +149,8 @@ Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const No
       holes.emplace_back(*place, hole);
     }
   }
-  Expr* call = emit_call(def, values, type_args, node, name_span);
+  Expr* call = packing_call(*this, def, values, node.span);
+  if (!call) call = emit_call(def, values, type_args, node, name_span);
   if (def.context.module->is_library) warn_of_misleading_call(*this, def, *call, node, name_span);
   if (def.context.module->is_library) add_packed_form(*this, *call);
   for (auto at = holes.rbegin(); at != holes.rend(); ++at) {
@@ -159,8 +174,8 @@ Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const No
   return block_of(before, node.span);
 }
 
-Expr* Inference::emit_call(const FnDef& def, const std::vector<Expr*>& values, const TypeArgs& type_args, const Node& node,
-                           Span name_span) {
+Expr* Inference::emit_call(const FnDef& def, const std::vector<Expr*>& values, const TypeArgs& type_args,
+                           const Node& node, Span name_span) {
   if (Expr* length = length_of_any(*this, def, values, node.span)) return length;
   const Type* result = nullptr;
   if (def.result) {
@@ -174,15 +189,19 @@ Expr* Inference::emit_call(const FnDef& def, const std::vector<Expr*>& values, c
   if (def.uses && def.context.module->is_library)
     for (const Node* field : def.uses->kids) {
       std::string_view effect = field->text;
-      if (effect == "chan" || effect == "any") instance.effects.insert(std::string(effect));
-      else if (!use_capability(effect, name_span)) return poison(node.span);
+      if (effect == "chan" || effect == "any")
+        instance.effects.insert(std::string(effect));
+      else if (!use_capability(effect, name_span))
+        return poison(node.span);
     }
   if (def.native == "plan.aggregate")
-    return call_of_plan(*this, GroupPlan::of_one(values[3]->text, true), values[4]->text, {values[0], values[1], values[2], values[5]}, node.span);
+    return call_of_plan(*this, GroupPlan::of_one(values[3]->text, true), values[4]->text,
+                        {values[0], values[1], values[2], values[5]}, node.span);
   if (!def.native.empty()) {
     Expr* call = make_with(Op::native, result ? result : basic(TypeKind::none), node.span, values);
     call->text = def.native;
-    if (def.native == "display" || (def.native == "show" && is_template(vars.resolve(values[0]->type)))) return display(values[0], node.span);
+    if (def.native == "display" || (def.native == "show" && is_template(vars.resolve(values[0]->type))))
+      return display(values[0], node.span);
     const bool exports = def.native == "json.write" || def.native == "csv.write" || def.native == "tsv.write";
     if (exports || def.native == "show" || def.native == "table" || def.native == "table.grid") {
       std::vector<Expr*> shown = values;
@@ -197,7 +216,8 @@ Expr* Inference::emit_call(const FnDef& def, const std::vector<Expr*>& values, c
     }
     if (def.native == "data.read") return read_data(values[0], call->type, node.span);
     // The reader makes dates and times, whose types are declared in the library.
-    if (def.native == "parquet.stream") return native(def.native, call->type, node.span, {values[0], call_word("_noMoments", {}, node.span)});
+    if (def.native == "parquet.stream")
+      return native(def.native, call->type, node.span, {values[0], call_word("_noMoments", {}, node.span)});
     if (def.native == "stream.give") return give(values[0], node.span);
     return fuse(call);
   }
@@ -220,25 +240,31 @@ Expr* Inference::emit_call(const FnDef& def, const std::vector<Expr*>& values, c
     params.push_back(vars.zonk(values[i]->type));
     if (!vars.is_open(params.back())) continue;
     open = true;
-    unknown_.push_back({values[i]->span, "cannot infer the element type of this value, which `" + std::string(def.name) + "` needs",
+    unknown_.push_back({values[i]->span,
+                        "cannot infer the element type of this value, which `" + std::string(def.name) + "` needs",
                         advice_for_empty(params.back())});
   }
   if (open) {
     if (std::none_of(params.begin(), params.end(), [&](const Type* type) { return vars.is_open(type); }))
-      unknown_.push_back({node.span, "cannot infer a type parameter of `" + std::string(def.name) + "`", "declare the type of the result: `x: T = ..`"});
+      unknown_.push_back({node.span, "cannot infer a type parameter of `" + std::string(def.name) + "`",
+                          "declare the type of the result: `x: T = ..`"});
     Expr* probed = probe_call(*this, node.span, [&]() -> Instance* {
       if (result && def.context.module->is_library) return nullptr;
       for (const Capture& capture : def.captures) params.push_back(capture.type);
       return checker.instantiate(def, params, settled, nullptr, {&instance, context.source, name_span});
     });
     // What is done with an unknown `V?`, as `get` returns it, is only a guess about V.
-    const Effort needed = !result || !vars.is_open(result) ? Effort::plain : result->kind == TypeKind::union_ ? Effort::operands : Effort::patient;
+    const Effort needed = !result || !vars.is_open(result)   ? Effort::plain
+                          : result->kind == TypeKind::union_ ? Effort::operands
+                                                             : Effort::patient;
     return result && instance.effort >= needed ? make(Op::none, result, node.span) : probed;
   }
   std::vector<Expr*> all = values;
   for (const Capture& capture : def.captures) {
     Var* var = lookup(capture.name);
-    if (!var) return error(name_span, "`" + std::string(def.name) + "` cannot be called here: it captures a local variable that is not in scope");
+    if (!var)
+      return error(name_span, "`" + std::string(def.name) +
+                                  "` cannot be called here: it captures a local variable that is not in scope");
     all.push_back(read_var(*var, node.span));
     params.push_back(capture.type);
   }
@@ -248,32 +274,45 @@ Expr* Inference::emit_call(const FnDef& def, const std::vector<Expr*>& values, c
     std::string chain;
     std::vector<std::string> deep = checker.too_deep;
     auto name_in = [](const std::string& shown) { return shown.substr(0, shown.find('(')); };
-    std::size_t begin = 0;                 // where the repetition begins
+    std::size_t begin = 0;  // where the repetition begins
     while (begin < deep.size() && name_in(deep[begin]) != name_in(deep.back())) ++begin;
-    for (std::size_t i = begin; i < deep.size() && i < begin + 4; ++i) chain += (chain.empty() ? "" : " calls ") + deep[i];
+    for (std::size_t i = begin; i < deep.size() && i < begin + 4; ++i)
+      chain += (chain.empty() ? "" : " calls ") + deep[i];
     chain += " calls ..";
     std::string first = deep.empty() ? "" : deep.back().substr(0, deep.back().find('('));
-    bool itself = deep.size() < 2 || first == deep[deep.size() - 2].substr(0, deep[deep.size() - 2].find('(')) || first == def.name;
-    if (!itself) return error(name_span, "calls of functions without declared types are nested more than " + std::to_string(deep.size()) + " levels deep", "the call chain is: " + chain);
-    return error(name_span, "`" + std::string(def.name) + "` calls itself with new types each time, so it would need infinitely many instances",
+    bool itself = deep.size() < 2 || first == deep[deep.size() - 2].substr(0, deep[deep.size() - 2].find('(')) ||
+                  first == def.name;
+    if (!itself)
+      return error(name_span,
+                   "calls of functions without declared types are nested more than " + std::to_string(deep.size()) +
+                       " levels deep",
+                   "the call chain is: " + chain);
+    return error(name_span,
+                 "`" + std::string(def.name) +
+                     "` calls itself with new types each time, so it would need infinitely many instances",
                  "the call chain is: " + chain);
   }
   use_parent_of(callee, name_span);
   Expr* call = call_instance(callee, all, node.span);
   if (callee->uses_parent)
-    parent_calls_.push_back({call, callee, [this, &def, params, settled, name_span](const Type* out) {
-                               return checker.instantiate(def, params, settled, out, {&instance, context.source, name_span});
-                             }});
-  if (result && !def.context.module->is_library) call->type = result;
-  else if (result) call->type = vars.zonk(result);
+    parent_calls_.push_back(
+        {call, callee, [this, &def, params, settled, name_span](const Type* out) {
+           return checker.instantiate(def, params, settled, out, {&instance, context.source, name_span});
+         }});
+  if (result && !def.context.module->is_library)
+    call->type = result;
+  else if (result)
+    call->type = vars.zonk(result);
   if (!context.module->is_library) describe_written_call(*this, *call);
   return call;
 }
 
 // The first one says what the stream is one of.
 Expr* Inference::give(Expr* value, Span span) {
-  if (given_) value = coerce(value, given_, span, "the item");
-  else given_ = vars.resolve(value->type);
+  if (given_)
+    value = coerce(value, given_, span, "the item");
+  else
+    given_ = vars.resolve(value->type);
   return native("stream.give", basic(TypeKind::none), span, {value});
 }
 
@@ -323,21 +362,26 @@ Expr* Inference::call_per_member(const Callable& callable, std::vector<Arg>& arg
   const bool lacks_type = unknown_.size() > unknowns && callable.levels.size() == 1 && callable.levels[0].size() == 1 &&
                           std::ranges::none_of(args, [&](const Arg& arg) { return vars.is_open(arg.value->type); });
   const std::size_t unknowns_of_members = unknown_.size();
-  if (Expr* whole = lacks_type || !missing.empty() ? call_with_converted_parts(*this, callable, args, node, name_span) : nullptr) {
+  if (Expr* whole = lacks_type || !missing.empty() ? call_with_converted_parts(*this, callable, args, node, name_span)
+                                                   : nullptr) {
     unknown_.erase(unknown_.begin() + unknowns, unknown_.begin() + unknowns_of_members);
     return whole;
   }
   if (!missing.empty()) {
     std::string all, there;
-    for (std::size_t i = 0; i < missing.size(); ++i) all += std::string(i == 0 ? "" : i + 1 == missing.size() ? " and " : ", ") + "`" + missing[i] + "`";
+    for (std::size_t i = 0; i < missing.size(); ++i)
+      all += std::string(i == 0 ? "" : i + 1 == missing.size() ? " and " : ", ") + "`" + missing[i] + "`";
     std::size_t shown = 0;
     for (const auto& level : callable.levels)
       for (const FnDef* def : level)
         if (++shown <= 4) there += (shown > 1 ? ", " : "") + describe(*def);
     if (shown > 4) there += ", ..";
     bool none_only = missing.size() == 1 && missing[0] == "None";
-    return error(name_span, "`" + std::string(callable.name) + "` does not accept " + all + ", but the argument has type " + show(type) + ": each member of the union needs an overload",
-                 none_only ? "skip None with `?.`, or test for it first: `if x != None:`" : "use `match` to handle each type; the overloads are " + there);
+    return error(name_span,
+                 "`" + std::string(callable.name) + "` does not accept " + all + ", but the argument has type " +
+                     show(type) + ": each member of the union needs an overload",
+                 none_only ? "skip None with `?.`, or test for it first: `if x != None:`"
+                           : "use `match` to handle each type; the overloads are " + there);
   }
   const Type* result = join_all(calls, node.span, false);
   Expr* chain = calls.back();

@@ -1,9 +1,12 @@
 #include "kernel/checker/infer/packed_calls.h"
 
+#include <array>
+
 #include "kernel/checker/infer/flow_rewrites.h"
 #include "kernel/checker/infer/written_rows.h"
 #include "kernel/code/flows/packed_roles.h"
 #include "kernel/code/purity.h"
+#include "kernel/data/moment.h"
 #include "kernel/types/packable.h"
 
 namespace m31::types {
@@ -30,7 +33,7 @@ bool expects_packed(Inference& in, const Expr& list) {
     return std::ranges::any_of(list.kids, [&](const Expr* kid) { return expects_packed(in, *kid); });
   const std::string_view name = list_function_of(list);
   if (name.empty()) return list.op == Op::global || list.op == Op::call;
-  if (name == "sys.persist") return true;
+  if (name == "sys.persist" || name == "_listOfRecords") return true;
   const code::PackedRole role = code::packed_role_of(name);
   if (!role.returns_table) return false;
   if (!role.form.empty()) return list.packed_form != nullptr;
@@ -71,6 +74,20 @@ void add_packed_form(Inference& in, Expr& call) {
     values[0] = list;
     return in.call_word(form, values, call.span);
   });
+}
+
+Expr* packing_call(Inference& in, const FnDef& def, const std::vector<Expr*>& values, syntax::Span span) {
+  if (def.name != "list" || values.size() != 1 || !def.context.module->is_library || in.context.module->is_library)
+    return nullptr;
+  const Type* const stream = in.vars.zonk(values[0]->type);
+  if (stream->kind != TypeKind::stream || stream->args[0]->kind != TypeKind::record) return nullptr;
+  const auto is_cell = [](const Type* field) {
+    using enum TypeKind;
+    return std::ranges::count(std::array{any, none, boolean, int_, float_, string}, field->kind) > 0 ||
+           data::is_moment(field);
+  };
+  const bool is_flat = is_packable(list_of(stream->args[0])) && std::ranges::all_of(stream->args[0]->args, is_cell);
+  return is_flat ? in.call_word("_listOfRecords", values, span) : nullptr;
 }
 
 }  // namespace m31::types

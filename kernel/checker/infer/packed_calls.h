@@ -15,4 +15,8 @@ void add_packed_form(Inference& in, Expr& call, std::uint32_t depth, const std::
 // This does so if share/m31/kept_tables.m31 has a form for the called function.
 void add_packed_form(Inference& in, Expr& call);
 
+// For `list` of a stream of flat records, such as `map(r => {r.a, r.b})` makes, this returns a call that packs them.
+// It returns null for any other call.
+Expr* packing_call(Inference& in, const FnDef& def, const std::vector<Expr*>& values, syntax::Span span);
+
 }  // namespace m31::types
