@@ -58,11 +58,7 @@ void Codegen::run() {
     drafts_.local_is_ref.resize(reg);
     std::erase_if(drafts_.register_types, [reg](const RegisterType& entry) { return entry.reg >= reg; });
     drafts_.register_count = reg + 1u;
-    FnCode::CallSite site;
-    site.name = "vm.too_large";
-    site.native = vm::find_native(site.name);
-    site.result = types::basic(types::TypeKind::none);
-    emit(Op::native, reg, site_index(std::move(site)), reg);
+    emit(Op::native, reg, site_index(native_site("vm.too_large", types::basic(types::TypeKind::none))), reg);
     emit(Op::ret, reg);
   }
   assemble(drafts_, code_);
@@ -190,6 +186,15 @@ std::uint32_t Codegen::callee_index(const core::FnInstance* callee) {
   auto [at, is_new] = callee_numbers_.try_emplace(callee, code_.callees.size());
   if (is_new) code_.callees.push_back(callee_code_(context_, callee));
   return at->second;
+}
+
+FnCode::CallSite Codegen::native_site(std::string_view name, const types::Type* result, std::vector<const types::Type*> types) {
+  FnCode::CallSite site;
+  site.name = name;
+  site.native = vm::find_native(name);
+  site.types = std::move(types);
+  site.result = result;
+  return site;
 }
 
 std::uint32_t Codegen::site_index(FnCode::CallSite site) {

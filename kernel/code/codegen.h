@@ -87,6 +87,7 @@ class Codegen {
   std::uint32_t callee_index(const core::FnInstance* callee);
   std::uint32_t shape_index(const types::Type* type, std::int32_t tag);
   std::uint32_t site_index(FnCode::CallSite site);
+  static FnCode::CallSite native_site(std::string_view name, const types::Type* result, std::vector<const types::Type*> types = {});
   void keep_constants(std::uint32_t& local_count);
   std::optional<Reg> constant_register(const Expr& expr) const;
   void load_int(Reg dst, std::int64_t value);
@@ -141,6 +142,7 @@ class Codegen {
   // codegen_call.cc
   void gen_call(const Expr& expr, Reg dst);
   bool is_tail_call(const Expr& expr) const;
+  Reg argument_window(std::span<const Expr* const> kids, std::size_t first);   // It evaluates those from `first` on.
   void gen_tail_call(const Expr& expr);
   void gen_call_closure(const Expr& expr, Reg dst);
   void gen_native(const Expr& expr, Reg dst);

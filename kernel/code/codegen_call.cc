@@ -50,17 +50,22 @@ bool Codegen::is_tail_call(const Expr& expr) const {
   return false;
 }
 
-void Codegen::gen_tail_call(const Expr& expr) {
-  Temps scope(*this);
-  std::span<const Expr* const> kids = expr.kids;
+Reg Codegen::argument_window(std::span<const Expr* const> kids, std::size_t first) {
   temps(vm::frame_header_slots);
   auto window = static_cast<Reg>(top_);
-  for (std::size_t i = 0; i < kids.size(); ++i) {
+  for (std::size_t i = first; i < kids.size(); ++i) {
     Reg argument = temp();
     std::uint32_t keep = top_;
     operand_to(kids, i, argument);
     top_ = keep;
   }
+  return window;
+}
+
+void Codegen::gen_tail_call(const Expr& expr) {
+  Temps scope(*this);
+  std::span<const Expr* const> kids = expr.kids;
+  const Reg window = argument_window(kids, 0);
   emit(Op::tail_call, window, callee_index(expr.callee)).window_count = static_cast<std::uint16_t>(kids.size());
 }
 
@@ -68,14 +73,7 @@ void Codegen::gen_call_closure(const Expr& expr, Reg dst) {
   Temps scope(*this);
   std::span<const Expr* const> kids = expr.kids;
   Reg closure = operand(kids, 0);
-  temps(vm::frame_header_slots);
-  auto window = static_cast<Reg>(top_);
-  for (std::size_t i = 1; i < kids.size(); ++i) {
-    Reg argument = temp();
-    std::uint32_t keep = top_;
-    operand_to(kids, i, argument);
-    top_ = keep;
-  }
+  const Reg window = argument_window(kids, 1);
   emit(Op::call_closure, window, closure, dst).window_count = static_cast<std::uint16_t>(kids.size() - 1);
   set_type(dst, expr.type);
 }
@@ -83,10 +81,7 @@ void Codegen::gen_call_closure(const Expr& expr, Reg dst) {
 // Calls a function of kernel/vm/packed_list.cc.
 void Codegen::emit_list_native(std::string_view name, Reg dst, const types::Type* result, Reg list, const types::Type* type, std::initializer_list<Reg> numbers) {
   Temps scope(*this);
-  FnCode::CallSite site;
-  site.name = name;
-  site.native = vm::find_native(name);
-  site.result = result;
+  FnCode::CallSite site = native_site(name, result);
   const Reg window = temp();
   define(Op::move, window, site.types.emplace_back(type), list);
   for (const Reg number : numbers) define(Op::move, temp(), site.types.emplace_back(types::basic(TypeKind::int_)), number);

@@ -307,21 +307,13 @@ void Codegen::gen_for(const Expr& expr) {
 void Codegen::gen_for_stream(const Expr& expr) {
   Label body = new_label(), next = new_label(), end = new_label();
   Reg stream = gen_temp(*expr.kids[0], Use::borrow);
-  FnCode::CallSite begin;
-  begin.name = "stream.begin";
-  if (const vm::NativeEntry* entry = vm::find_native_entry(begin.name)) begin.native = entry->function;
-  begin.types = {expr.kids[0]->type};
-  begin.result = types::basic(TypeKind::none);
+  FnCode::CallSite begin = native_site("stream.begin", types::basic(TypeKind::none), {expr.kids[0]->type});
   Reg argument = temps(2);
   define(Op::move, argument, expr.kids[0]->type, stream);
   set_scalar(argument + 1u);
   emit(Op::native, argument, site_index(std::move(begin)), argument + 1u).window_count = 1;
-  FnCode::CallSite site;
-  site.name = "stream.next";
-  if (const vm::NativeEntry* entry = vm::find_native_entry(site.name)) site.native = entry->function;
-  site.types = {expr.kids[0]->type, types::basic(TypeKind::boolean)};
-  site.result = function_.locals[expr.index].type;
-  std::uint32_t number = site_index(std::move(site));
+  std::uint32_t number = site_index(
+      native_site("stream.next", function_.locals[expr.index].type, {expr.kids[0]->type, types::basic(TypeKind::boolean)}));
   jump(Op::jump, 0, 0, next);
   bind(body);
   loop_body(expr, next, end);

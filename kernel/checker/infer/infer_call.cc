@@ -288,11 +288,8 @@ Expr* Inference::infer_method_call(const Node& node) {
   std::uint32_t local = 0;
   Expr* keep = copy_to_temp(object, local);
   Access subject{type, [=, this] { return read_local(local, type, node.span); }};
-  std::vector<const Type*> rest;
-  for (const Type* each : type->args)
-    if (each->kind != TypeKind::none) rest.push_back(each);
   Access part;
-  narrowed(subject, union_of(rest), part, node.span);
+  narrowed(subject, without_none(type), part, node.span);
   Expr* value = call_method(node.text, part.make(), nullptr, std::move(args), node, name_span);
   if (vars.resolve(value->type)->kind == TypeKind::never) return poison(node.span);
   const Type* whole = join(basic(TypeKind::none), value->type);

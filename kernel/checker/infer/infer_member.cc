@@ -257,11 +257,8 @@ Expr* Inference::infer_safe(const Node& node) {
   std::uint32_t local = 0;
   Expr* keep = copy_to_temp(object, local);
   Access subject{type, [=, this] { return read_local(local, type, node.span); }};
-  std::vector<const Type*> rest;
-  for (const Type* each : type->args)
-    if (each->kind != TypeKind::none) rest.push_back(each);
   Access part;
-  narrowed(subject, union_of(rest), part, node.span);
+  narrowed(subject, without_none(type), part, node.span);
   Expr* value = member_of(part.make(), node.text, node, name_span);
   const Type* whole = optional_of(vars.zonk(value->type));
   Expr* test = prim(Prim::is_none, basic(TypeKind::boolean), node.span, {subject.make()});

@@ -478,13 +478,7 @@ Expr* Inference::infer_coalesce(const Node& node) {
   std::uint32_t local = 0;
   Expr* keep = copy_to_temp(left, local);
   Access subject{type, [=, this] { return read_local(local, type, node[0].span); }};
-  const Type* some = type;
-  if (!is_any) {
-    std::vector<const Type*> rest;
-    for (const Type* each : type->args)
-      if (each->kind != TypeKind::none) rest.push_back(each);
-    some = union_of(rest);
-  }
+  const Type* some = without_none(type);
   Access part = subject;
   if (!is_any) narrowed(subject, some, part, node.span);
   Flow before = flow_;

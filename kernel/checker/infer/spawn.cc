@@ -243,12 +243,9 @@ Expr* Inference::spawn_value(Expr* callee, std::vector<Arg> args, const Node& no
       if (result->kind == TypeKind::union_ && is_subset(basic(TypeKind::none), result)) {
         std::uint32_t kept = 0;
         Expr* keep = in.copy_to_temp(value, kept);
-        std::vector<const Type*> rest;
-        for (const Type* each : result->args)
-          if (each->kind != TypeKind::none) rest.push_back(each);
         Access whole{result, [&in, kept, result, &node] { return in.read_local(kept, result, node.span); }};
         Access part;
-        in.narrowed(whole, union_of(rest), part, node.span);
+        in.narrowed(whole, without_none(result), part, node.span);
         Expr* send = in.host("chan.send", basic(TypeKind::none), node.span, {in.parent_end(0, node.span), part.make()});
         in.sends_.push_back(send);
         Expr* test = in.prim(Prim::is_none, basic(TypeKind::boolean), node.span, {whole.make()});
