@@ -28,7 +28,7 @@ m31_batch_group(columns hot kernel/formats/columns/ kernel/dataflow/sums/ "kerne
 m31_batch_group(kept hottest kernel/dataflow/kept/ kernel/formats/segments/)
 m31_batch_group(formats hot kernel/formats/ "kernel/words/(csv|json)/" kernel/dataflow/typed/)
 m31_batch_group(keyed hottest "kernel/dataflow/(keyed|partitions|shards|sorting)/")
-m31_batch_group(flows cold kernel/dataflow/ kernel/words/natives_plot)
+m31_batch_group(flows cold kernel/dataflow/ kernel/words/natives_plot kernel/words/outline/)
 
 m31_batch_group(store hot store/)
 

@@ -30,6 +30,7 @@ inline constexpr std::size_t described_max = 100;   // of these, the first have 
 
 struct Inspection {
   std::string text;                      // plain, for a tooltip or pager
+  std::string variable{};                // the variable of the session that it describes, if any
 };
 
 // Over the program of a session. Used by one thread at a time, which is then the only one that uses the program.

@@ -115,13 +115,19 @@ std::optional<Inspection> Assistant::inspect(std::string_view text, std::uint32_
     if (!type) seek(std::string(text.substr(0, place.statement)) + "None\n", place.statement);
     if (!type) seek(std::string(text.substr(0, word.end)) + place.closers + "\n", word.begin);
   }
-  if (type) return of_value(name, type);
+  const auto of_variable = [&](const Type* own_type) {
+    const bool is_of_session = std::ranges::any_of(program_.known_names(), [&](const types::KnownName& each) {
+      return each.name == name && each.is_session && each.type == own_type;
+    });
+    return Inspection{of_value(name, own_type).text, is_of_session && program_.fields_of(own_type).empty() ? name : ""};
+  };
+  if (type) return of_variable(type);
   if (own != bound.end() && own->kind == Bound::Kind::variable) return std::nullopt;
   if (own != bound.end() && !own->signature.empty()) return Inspection{own->signature + "\n"};
   if (auto found = told(name)) {
     if (const std::vector<types::KnownName> all = program_.known_names(); detail >= 0)
       for (const types::KnownName& each : all)
-        if (each.name == name && each.is_session && each.type && each.kind == Description::Kind::value) return of_value(name, each.type);
+        if (each.name == name && each.is_session && each.type && each.kind == Description::Kind::value) return of_variable(each.type);
     return found;
   }
   return std::nullopt;

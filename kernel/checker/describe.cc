@@ -234,7 +234,7 @@ Description describe_built_in(std::string_view name) {
   static constexpr BuiltIn all[] = {
       {"print", "print(x, ...)", "Prints its arguments on one line, each formatted by `display`.", true},
       {"help", "help(x)", "Shows the documentation of a function, type, module or value. `help(\"topic\")` searches the library and the manual. At a prompt, `x?` and `:help x` do the same.", true},
-      {"reflect", "reflect(x)", "Returns a record that describes a value (type, fields, methods, size) or a function\n"
+      {"reflect", "reflect(x)", "Returns a record that describes a value (type, fields, methods, size, rows, memory, columns, shape, details) or a function\n"
                                 "(type, parameters, effects, doc, source, fingerprint, overloads).", false},
       {"explain", "explain(flow, run = False)", "Returns the plan of a pipeline without running it: its source and the size of the source, which stages share\n"
                                    "a pass over the data, what runs natively and what runs in the VM, and what is kept in memory. For `fs.search`,\n"

@@ -14,7 +14,7 @@ enum class OperationHandler : std::uint8_t {
   flush, follow, info, inspect, move, net, objects, observe, pause, policy, print, progress, random_float, random_int,
   records, remote, resident, sandbox, save, script, seal, secret, sh_close, sh_flow, sh_keep, sh_lines, sh_map,
   sh_output, sh_start, sh_status, sh_stop, sh_write, show, sleep, snapshot, stdin_, stop, stored_files, stored_import,
-  task, trace, write, write_part
+  task, trace, variable, write, write_part
 };
 // clang-format on
 

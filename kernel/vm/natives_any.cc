@@ -10,6 +10,7 @@
 #include "kernel/data/moment_spelling.h"
 #include "kernel/data/order.h"
 #include "kernel/data/secret_text.h"
+#include "kernel/data/varint.h"
 #include "kernel/types/any_operator.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/cell_equality.h"
@@ -26,9 +27,11 @@
 #include "kernel/vm/outlier.h"
 #include "kernel/vm/native.h"
 #include "kernel/vm/ops.h"
+#include "kernel/vm/packed_list.h"
 #include "kernel/vm/raise.h"
 #include "kernel/vm/spelt_number.h"
 #include "kernel/vm/value_ops.h"
+#include "kernel/vm/work.h"
 
 namespace m31::vm {
 
@@ -40,6 +43,18 @@ namespace {
 // Bytes of the compact form: what it takes to send or store it.
 NativeStatus reflect_size(NativeCall& call) {
   std::string bytes;
+  if (call.types[0]->kind == TypeKind::list && is_packed(call.args[0])) {   // Its rows need not fit in memory.
+    const Type* const type = call.types[0]->args[0];
+    data::write_varint(list_count(call.args[0]), bytes);
+    std::size_t size = bytes.size();
+    ListItems items(call.args[0]);
+    for (std::size_t i = 0; i < list_count(call.args[0]); ++i, size += bytes.size()) {
+      bytes.clear();
+      data::encode(type, read(type, items.at(i)), bytes);
+      note_cancellable_work(bytes.size());
+    }
+    return done(call, size);
+  }
   data::encode(call.types[0], read(call.types[0], call.args[0]), bytes);
   call.fuel -= static_cast<std::int64_t>(bytes.size() / 16);
   return done(call, bytes.size());

@@ -38,7 +38,7 @@ ORDER = {
     "kernel": ["base", "syntax", "types", "calendar", "data", "code", "code/flows", "code/typed", "vm", "jit", "words/text", "words/streams", "words/regex",
                "words/csv", "words/json", "formats/csv", "formats/json", "formats/saving", "formats/parquet", "formats/python", "formats/segments", "formats/columns", "formats",
                "dataflow/programs", "dataflow/splits", "dataflow/keyed", "dataflow/typed", "dataflow/exchange", "dataflow/sorting", "dataflow/sums", "dataflow/partitions",
-               "dataflow/shards", "dataflow/part_files", "dataflow/kept", "words",
+               "dataflow/shards", "dataflow/part_files", "dataflow/kept", "words/outline", "words",
                "checker", "checker/infer", "shipping", "assist"],
     "runtime": ["", *(f"{layer}/{folder}".rstrip("/") for layer, folders in RUNTIME_LAYERS.items() for folder in folders)],
     "shell": ["editor", "", "prompt", "top", "tools", "lsp"],

@@ -108,6 +108,7 @@ Expr* Inference::qualified(const Qualifier& qualifier, std::string_view name, co
 }
 
 Expr* Inference::infer_member(const Node& node) {
+  last_member_ = &node;
   Span name_span{node.span.end - static_cast<std::uint32_t>(std::min<std::size_t>(node.text.size(), node.span.end)), node.span.end};
   if (Qualifier qualifier = qualifier_of(node[0])) return qualified(qualifier, node.text, node, name_span);
   if (Qualifier hidden = hidden_module_unless_field(*this, node[0], node.text)) return qualified(hidden, node.text, node, name_span);

@@ -528,6 +528,7 @@ class Inference {
   bool is_cell_ = false;
   std::vector<std::uint32_t> loops_;       // where the loops around begin
   unsigned lambda_depth_ = 0;
+  const Node* last_member_ = nullptr;      // In `reflect(x).type`, the other fields need not be computed.
   std::vector<bool> breaks_;               // per loop: a break was seen
   std::uint32_t caught_local_ = UINT32_MAX;
   const Node* call_statement_ = nullptr;   // the call whose value nobody uses

@@ -27,13 +27,17 @@ const Template* lambda_in(const Type* type) {
 Expr* list_own_names(Inference& in, const std::vector<Arg>& args, const syntax::Node& node) {
   const syntax::Span span = node.span;
   if (!args.empty()) return in.error(span, "`:names` takes no argument", "use `:type e` for the type of one name");
+  const Type* const string = basic(TypeKind::string);
+  const bool has_sizes = node.is(syntax::Kind::command) && in.checker.environment.at_prompt;
   std::vector<Expr*> rows;
   const auto add = [&](std::string_view name, std::string_view kind, std::string_view type) {
     in.instance.named_calls += fmt::format("{} {} {};", name, kind, type);  // Code is reused by its identity.
-    rows.push_back(in.record_value({{"name", in.string_const(name, span)},
-                                    {"kind", in.string_const(kind, span)},
-                                    {"type", in.string_const(type, span)}},
-                                   span));
+    const auto text = [&](std::string_view each) { return in.string_const(each, span); };
+    std::vector<std::pair<std::string_view, Expr*>> row{
+        {"name", text(name)}, {"kind", text(kind)}, {"type", text(type)}};
+    if (has_sizes)
+      row.emplace_back("size", kind == "variable" ? in.host("variable.size", string, span, {text(name)}) : text(""));
+    rows.push_back(in.record_value(row, span));
   };
   for (const auto& [name, global] : in.checker.globals)
     if (global.type && name != "_" && !is_numbered_result(name, global)) add(name, "variable", in.show(global.type));
@@ -54,9 +58,9 @@ Expr* list_own_names(Inference& in, const std::vector<Arg>& args, const syntax::
         declaration.substr(std::min(declaration.find_first_not_of("= ", declaration.find('=')), declaration.size())));
   }
   const std::string_view columns[] = {"name", "kind", "type"};
-  const Type* const string = basic(TypeKind::string);
   const Type* const types[] = {string, string, string};
-  Expr* const table = in.make_with(Op::make_list, list_of(record_of(columns, types)), span, rows);
+  Expr* const table =
+      in.make_with(Op::make_list, list_of(rows.empty() ? record_of(columns, types) : rows[0]->type), span, rows);
   if (!node.is(syntax::Kind::command)) return table;
   return rows.empty() ? in.print_text("no names are defined", span) : in.call_word("view", {table}, span, "view");
 }

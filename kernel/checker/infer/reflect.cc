@@ -9,6 +9,7 @@
 #include "kernel/checker/infer/group_uses.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/own_names.h"
+#include "kernel/checker/infer/value_contents.h"
 
 namespace m31::types {
 
@@ -163,6 +164,7 @@ Expr* Inference::named_types(const std::vector<std::pair<std::string, std::strin
 Expr* Inference::reflect(std::vector<Arg> args, const Node& node) {
   const Span span = node.span;
   if (args.size() != 1 || !args[0].name.empty()) return error(span, "reflect takes one value", "write `reflect(x)`");
+  const std::string_view only_field = last_member_ && last_member_->kids[0] == &node ? last_member_->text : "";
   const auto text = [&](std::string_view value) { return string_const(value, span); };
   if (args[0].node) {
     const Description of = described(*args[0].node, nullptr);
@@ -209,7 +211,7 @@ Expr* Inference::reflect(std::vector<Arg> args, const Node& node) {
                          type->kind == TypeKind::fibril || type->kind == TypeKind::sandbox || type->kind == TypeKind::fn || type->kind == TypeKind::capability ||
                          type->kind == TypeKind::module || type->kind == TypeKind::type_value || type->kind == TypeKind::space || type->kind == TypeKind::secret;
   Expr* shown = type->kind == TypeKind::any ? native("reflect.type", text_type(), span, {kept()}) : text(show(type));
-  Expr* size = is_handle ? int_const(0, span) : native("reflect.size", basic(TypeKind::int_), span, {kept()});
+  Expr* size = is_handle || (!only_field.empty() && only_field != "size") ? int_const(0, span) : native("reflect.size", basic(TypeKind::int_), span, {kept()});
   // Where it is, what is written on it and where it comes from: of values in this fibril's own memory there is nothing to say.
   const Type* string = text_type();
   const Type* texts = map_of(string, string);
@@ -220,9 +222,12 @@ Expr* Inference::reflect(std::vector<Arg> args, const Node& node) {
     return has_place ? native(word, texts, span, {kept()}) : make_with(Op::make_map, texts, span, {});
   };
   Expr* place = record_value({{"node", text(this_node)}, {"uri", has_place ? native("reflect.uri", string, span, {kept()}) : text("")}}, span);
-  return block_of({keep, record_value({{"type", shown}, {"fields", named_types(fields, span)}, {"methods", text_list(methods_of(type), span)},
-                                       {"size", size}, {"place", place}, {"labels", told("reflect.labels")},
-                                       {"provenance", told("reflect.provenance")}}, span)}, span);
+  std::vector<std::pair<std::string_view, Expr*>> all{{"type", shown}, {"fields", named_types(fields, span)}, {"methods", text_list(methods_of(type), span)},
+                                                      {"size", size}, {"place", place}, {"labels", told("reflect.labels")},
+                                                      {"provenance", told("reflect.provenance")}};
+  if (std::ranges::none_of(all, [&](const auto& field) { return field.first == only_field; }))
+    keep = block_of({keep, add_content_fields(*this, kept, all)}, span);
+  return block_of({keep, record_value(all, span)}, span);
 }
 
 // For joinBy, the fields that a function gives as they are: `.id` has ["id"], `r => (r.a, r.b + 1)` ["a", ""].
@@ -278,12 +283,16 @@ Expr* Inference::help(std::vector<Arg> args, const Node& node) {
   of.kind = Description::Kind::value;
   of.name = reporter.source_text(args[0].span);
   of.type = show(type);
-  if (!is_template(type)) of.methods = methods_of(type);
-  if (!is_placed(type)) return block_of({value, tell(page, string_const(help_text(of), node.span), node.span)}, node.span);
-  flow_ = before;
-  Expr* text = make(Op::concat, text_type(), node.span,
-                    {string_const(help_text(of) + "\n  place: ", node.span), native("reflect.uri", text_type(), node.span, {value})});
-  return tell(page, text, node.span);
+  if (is_template(type)) return block_of({value, tell(page, string_const(help_text(of), node.span), node.span)}, node.span);
+  of.methods = methods_of(type);
+  if (is_placed(type)) flow_ = before;
+  std::uint32_t local = 0;
+  Expr* const keep = copy_to_temp(value, local);
+  const auto kept = [&] { return read_local(local, type, node.span); };
+  Expr* text = help_of_value(*this, kept, of);
+  if (is_placed(type))
+    text = make(Op::concat, text_type(), node.span, {text, string_const("\n  place: ", node.span), native("reflect.uri", text_type(), node.span, {kept()})});
+  return block_of({keep, tell(page, text, node.span)}, node.span);
 }
 
 Expr* Inference::shell_word(std::string_view name, std::vector<Arg> args, const Node& node) {

@@ -144,11 +144,16 @@ NativeStatus end_report(NativeCall& call) {
   return done(call, 0);
 }
 
-constexpr vm::NativeEntry explain_entries[] = {{"explain.splits", explain_splits},
-                                               {"explain.item", use_item},
-                                               {"explain.begin", begin_report},
-                                               {"explain.report", report_text},
-                                               {"explain.end", end_report}};
+// args: a stream. Returns the details for `reflect`.
+NativeStatus reflect_source(NativeCall& call) {
+  const std::string source = source_text_of(call.heap, call.args[0]);
+  const auto text = [](std::string_view each) { return data::Datum::of_text(each); };
+  return done(call, vm::build(call.heap, call.result_type, data::Datum::of_pairs({text("source"), text(source)})));
+}
+
+constexpr vm::NativeEntry explain_entries[] = {{"reflect.source", reflect_source}, {"explain.splits", explain_splits},
+                                               {"explain.item", use_item},         {"explain.begin", begin_report},
+                                               {"explain.report", report_text},    {"explain.end", end_report}};
 
 }  // namespace
 }  // namespace m31::words

@@ -140,4 +140,15 @@ StreamRoot root_of(vm::Heap& heap, Slot stream) {
   }
 }
 
+std::string source_text_of(vm::Heap& heap, Slot stream) {
+  std::string text = vm::as<vm::Handle>(stream)->object->plan();
+  if (const StreamRoot root = root_of(heap, stream); root.source)
+    text = root.source->plan() +
+           (root.is_parquet ? ", read as Parquet"
+            : root.has_rows ? ", read as rows"
+                            : "") +
+           (root.has_stages ? ", with further stages" : "");
+  return text.empty() ? "not known" : text;
+}
+
 }  // namespace m31::words

@@ -31,5 +31,7 @@ struct StreamRoot {
   bool has_rows = false, is_parquet = false;
 };
 StreamRoot root_of(vm::Heap& heap, Slot stream);
+// Returns what the stream reads, without reading from it. May collect.
+std::string source_text_of(vm::Heap& heap, Slot stream);
 
 }  // namespace m31::words

@@ -167,6 +167,8 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, Built
       return call.answer(0);
     case Builtin::script: return call.answer(vm::make_string(vm::heap_of(call.fibril), record_of(call.fibril).cell->name));
     case Builtin::show: return show(call, name);
+    case Builtin::variable:
+      return call.answer(vm::make_string(vm::heap_of(call.fibril), record_of(call.fibril).is_root ? session.kept->size_of(vm::text_of(call.args[0])) : ""));
     case Builtin::bytecode: {
       // The session's own code is read by the thread that checks it.
       if (session.home != &processor_ || !record_of(call.fibril).is_root)

@@ -8,6 +8,7 @@
 #include "runtime/execution/fibrils/host_steering.h"
 #include "runtime/isolation/sandbox/attenuation.h"
 #include "runtime/isolation/sandbox/policy.h"
+#include "runtime/isolation/sandbox/sandbox_facts.h"
 #include "runtime/isolation/sandbox/sandbox.h"
 #include "runtime/isolation/sandbox/tape.h"
 #include "runtime/execution/scheduler/processor.h"
@@ -203,6 +204,12 @@ HostStatus FibrilHost::sandbox_operation(HostCall& call, std::string_view name) 
     if (!fibril.is_root) return call.raise(ErrorKind::denied, "only the prompt itself can enter a sandbox");
     session.entering = {hold(sandbox_of(call)), std::string(vm::text_of(call.args[1]))};
     return HostStatus::done;
+  }
+  if (name == "sandbox.facts") {
+    std::vector<data::Datum> facts;
+    for (const auto& [key, value] : facts_of(sandbox_of(call), !fibril.sandbox))
+      for (const std::string_view each : {std::string_view(key), std::string_view(value)}) facts.push_back(data::Datum::of_text(each));
+    return call.answer(vm::build(vm::heap_of(call.fibril), call.result_type, data::Datum::of_pairs(std::move(facts))));
   }
   if (name == "sandbox.policy") {
     const Sandbox& sandbox = sandbox_of(call);

@@ -63,6 +63,7 @@ struct Trouble {
 class KeptRoots {
  public:
   virtual void each_kept(const std::function<void(vm::Fibril&)>& visit) = 0;   // on the home
+  virtual std::string size_of(std::string_view /*variable*/) { return {}; }    // for `:names`; any thread
 
  protected:
   ~KeptRoots() = default;

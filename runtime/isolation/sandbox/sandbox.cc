@@ -290,6 +290,10 @@ std::string Sandbox::describe(Resource resource) const {
                      shown(limit.unit, limits_[index(resource)]), limit.words, id_);
 }
 
+std::string amount_text(Resource resource, std::int64_t amount) {
+  return shown(limits_by_resource[index(resource)].unit, amount);
+}
+
 std::string Sandbox::used_of(Resource resource) const {
   const std::int64_t most = limits_[index(resource)];
   if (most == no_limit) return {};

@@ -39,6 +39,7 @@ inline constexpr std::size_t resource_count = 0
     ;
 inline constexpr std::int64_t no_limit = -1;
 std::string_view name_of(Resource resource);             // "memory"
+std::string amount_text(Resource resource, std::int64_t amount);   // "64 MB"
 
 class Attenuation;
 class Callback;

@@ -1,14 +1,20 @@
 #include "runtime/sessions/session/globals.h"
 
 #include <algorithm>
+#include <chrono>
 #include <ranges>
 #include <unordered_set>
 
+#include "kernel/base/cancel.h"
 #include "kernel/checker/numbered_results.h"
 #include "kernel/code/aliased_globals.h"
+#include "kernel/data/size_text.h"
+#include "kernel/dataflow/splits/stream_parts.h"
 #include "kernel/vm/environment.h"
 #include "kernel/vm/look.h"
 #include "kernel/vm/saved_parts.h"
+#include "kernel/words/outline/outline.h"
+#include "runtime/isolation/sandbox/sandbox_facts.h"
 
 namespace m31::runtime {
 namespace {
@@ -28,7 +34,59 @@ bool has_stream(const vm::KeptValue& value) {
                             &vm::HostObject::role) > 0;
 }
 
+const Sandbox* sandbox_in(const vm::KeptValue& value) {
+  if (value.type()->kind != types::TypeKind::sandbox) return nullptr;
+  return dynamic_cast<const Sandbox*>(vm::as<vm::Handle>(value.slot())->object);
+}
+
+// Finding the source allocates a little, so it is skipped after an error, which may have been a lack of memory.
+std::string source_of_variable(vm::Fibril& root, std::string_view name) try {
+  const bool is_wanted = vm::status_of(root) == vm::RunStatus::done &&
+                         vm::global_type(root, name)->kind == types::TypeKind::stream && vm::get_global(root, name);
+  return is_wanted ? words::source_text_of(vm::heap_of(root), vm::get_global(root, name)) : "";
+} catch (const std::exception&) {
+  return "";
+}
+
+// A cell that ends has to wait for a tooltip.
+class TooltipDeadline final : public Canceller {
+ public:
+  bool is_cancelled(std::size_t) override { return std::chrono::steady_clock::now() > end_; }
+
+ private:
+  const std::chrono::steady_clock::time_point end_ = std::chrono::steady_clock::now() + std::chrono::seconds(1);
+};
+
 }  // namespace
+
+std::string Globals::size_of(std::string_view name) const {
+  constexpr std::size_t reported_bytes_min = 1000;
+  const std::lock_guard lock(mutex_);
+  const auto known = values_.find(name);
+  if (known == values_.end()) return "";
+  const std::string& length = known->second.length;
+  const std::size_t bytes = known->second.kept->estimated_bytes();
+  return bytes < reported_bytes_min ? length : length + (length.empty() ? "" : ", ") + data::size_text(bytes);
+}
+
+std::string Globals::contents_of(std::string_view name) const {
+  const std::lock_guard lock(mutex_);
+  const auto known = values_.find(name);
+  if (known == values_.end()) return "";
+  const Value& value = known->second;
+  std::string brief = value.length.empty() ? "" : "  " + value.length + "\n";
+  if (!value.source.empty()) brief += words::detail_line("source", value.source);
+  if (value.sandbox)
+    for (const auto& [key, fact] : facts_of(*value.sandbox, true)) brief += words::detail_line(key, fact);
+  if (value.kept->holder()) return brief;
+  TooltipDeadline deadline;
+  const CancelScope scope(&deadline);
+  try {
+    return words::Outline::of(value.kept->type(), value.kept->slot()).text();
+  } catch (const Cancelled&) {
+    return brief;
+  }
+}
 
 Globals::Kept Globals::find(std::string_view name) const {
   const auto known = values_.find(name);
@@ -38,13 +96,17 @@ Globals::Kept Globals::find(std::string_view name) const {
 void Globals::set(const std::string& name, const Kept& value) {
   results_.forget(name);
   if (value)
-    values_[name] = {value, ++last_version_};
+    values_[name] = {.kept = value,
+                     .version = ++last_version_,
+                     .length = words::length_text(value->type(), value->slot()),
+                     .sandbox = sandbox_in(*value)};
   else
     values_.erase(name);
   if (is_interactive_) completion_.note_value(name, value ? value->type() : nullptr, value ? value->slot() : 0);
 }
 
 void Globals::begin_cell(const types::Checked& checked, const std::string& name) {
+  const std::lock_guard lock(mutex_);
   lent_.clear();
   if (!checked.changed.empty()) steps_.push_back({name});
   for (const std::string& changed : checked.changed) steps_.back().before[changed] = find(changed);
@@ -69,6 +131,7 @@ bool Globals::limit_steps() {
 }
 
 Globals::Undone Globals::undo() {
+  const std::lock_guard lock(mutex_);
   Undone undone{steps_.back().cell};
   for (const auto& [name, value] : steps_.back().before) {
     if (const Kept later = find(name); value && later && value != later) value->inherit_from(*later);
@@ -95,6 +158,7 @@ void Globals::lend_to(vm::Fibril& root, const types::Checked& checked, std::uint
 }
 
 void Globals::keep(const types::Checked& checked, Holder root) {
+  const std::lock_guard lock(mutex_);
   for (const std::string& name : checked.changed) results_.forget(name);
   take_changes(checked, root);
   lent_.clear();
@@ -127,6 +191,9 @@ void Globals::take_changes(const types::Checked& checked, const Holder& root) {
       names.push_back(symbol);
   }
 
+  std::vector<std::string> sources(assigned_count);
+  for (std::size_t i = 0; is_interactive_ && i < assigned_count; ++i) sources[i] = source_of_variable(*root, names[i]);
+
   const auto lent = std::views::values(lent_);
   const std::vector<Kept> taken =
       vm::KeptValue::take(root, names, std::vector<Kept>(lent.begin(), lent.end()), checked.cell->is_last_cell);
@@ -134,6 +201,7 @@ void Globals::take_changes(const types::Checked& checked, const Holder& root) {
     if (const Kept known = find(names[i])) taken[i]->inherit_from(*known);
     if (i < assigned_count) {
       set(std::string(names[i]), taken[i]);
+      values_.find(names[i])->second.source = sources[i];
       continue;
     }
     Value& read = values_.find(names[i])->second;
@@ -168,6 +236,7 @@ void Globals::each_value(const std::function<void(const NamedValue&)>& visit) co
 }
 
 void Globals::restore(const NamedValue& value, const Holder& holder) {
+  const std::lock_guard lock(mutex_);
   vm::set_global(*holder, value.name, value.type, value.value);
   const Kept kept = vm::KeptValue::take(holder, {&value.name, 1}, {})[0];
   if (value.code.empty())
@@ -208,6 +277,7 @@ std::size_t Globals::bytes() const {
 }
 
 void Globals::clear() {
+  const std::lock_guard lock(mutex_);
   last_root_.reset();
   lent_.clear();
   values_.clear();

@@ -3,12 +3,15 @@
 #pragma once
 
 #include <deque>
+#include <mutex>
 
 #include "kernel/vm/fibril.h"
 #include "runtime/sessions/session/data_completion.h"
 #include "runtime/sessions/session/kept_results.h"
 
 namespace m31::runtime {
+
+class Sandbox;
 
 class Globals {
  public:
@@ -22,6 +25,10 @@ class Globals {
   void clear();
   std::size_t bytes() const;  // These are the current values alone.
   const KeptResults& results() const { return results_; }
+
+  // These are for `:names` and Shift-Tab, and any thread may call them. They return "" if there is nothing to report.
+  std::string size_of(std::string_view name) const;
+  std::string contents_of(std::string_view name) const;
 
   // ---- for checkpoints
   void each_value(const std::function<void(const NamedValue&)>& visit) const;  // It includes the numbered results.
@@ -45,6 +52,9 @@ class Globals {
   struct Value {
     Kept kept;
     std::uint64_t version = 0, read_version = 0;
+    // A value with handles may move, so other threads use these instead.
+    std::string length, source;
+    const Sandbox* sandbox = nullptr;
   };
   struct Step {
     std::string cell;
@@ -58,6 +68,7 @@ class Globals {
 
   const bool is_interactive_;
   DataCompletion& completion_;
+  mutable std::mutex mutex_;  // It is held while `values_` changes or their objects move, and by other threads.
   std::map<std::string, Value, std::less<>> values_;
   KeptByName lent_;   // The running cell refers to these.
   Holder last_root_;  // The process may end without taking the time to free it.

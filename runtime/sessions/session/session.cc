@@ -189,6 +189,7 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
   std::string listing(std::string_view name) override;
   const code::FnCode* find(std::string_view identity) override;
   void each_kept(const std::function<void(vm::Fibril&)>& visit) override { globals_.each_holder(visit); }
+  std::string size_of(std::string_view variable) override { return globals_.size_of(variable); }
   const code::FnCode* generate(const core::FnInstance* instance);
   types::Environment environment() override;
   types::Checked check(const syntax::SourcePtr& text, std::string_view cell_id = {});
@@ -340,6 +341,8 @@ std::optional<std::string> SessionImplementation::inspect(std::string_view text,
   std::unique_lock lock(program_mutex_, std::defer_lock);
   if (!lock.try_lock_until(std::chrono::system_clock::now() + assist_wait_max)) return std::nullopt;
   auto found = assistant_.inspect(text, offset, detail_level, seen_environment_);
+  lock.unlock();
+  if (found && !found->variable.empty()) found->text.insert(found->text.find('\n') + 1, globals_.contents_of(found->variable));
   return found ? std::optional(std::move(found->text)) : std::nullopt;
 }
 

@@ -70,6 +70,8 @@ const std::map<std::string_view, std::string_view> long_words = {
     {"excerpt.tail", "x: Any = list(0..100000)\nlen(last(x, 90000))"},
     {"any.entries", "x: Any = [i: i for i in 0..100000]\nn = 0\nfor k, v in x: n += 1\nn"},
     {"any.merge", "x: Any = [\"k\\(i)\": i for i in 0..50000]\n{...x, a: 1}"},
+    {"reflect.outline", "reflect([i for i in 0..100000]).rows"},
+    {"reflect.page", "help([i for i in 0..100000])"},
     {"reflect.size", "reflect([i for i in 0..100000]).size"},
     {"map.pairs", "count(pairs([i: i for i in 0..100000]))"},
     {"words.string", "xs = words(repeat(\"ab \", 300000))\nlen(xs)"},

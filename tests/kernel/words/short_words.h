@@ -278,6 +278,7 @@ inline const std::set<std::string_view> short_words = {
     "any.refuse",
     "reflect.labels",
     "reflect.provenance",
+    "reflect.source",
     "reflect.type",
     "list.holdsFields",
     "list.holdsTuples",
