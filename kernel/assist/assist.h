@@ -42,6 +42,8 @@ class Assistant {
   // 1: all there is, with the source of the session's functions.
   std::optional<Inspection> inspect(std::string_view text, std::uint32_t offset, int detail, const types::Environment& environment);
   std::optional<syntax::Diagnostic> first_error(const syntax::SourcePtr& source, const types::Environment& environment);
+  // Returns the type of a local variable of a function around the offset, or null.
+  const types::Type* type_of_local(std::string_view text, std::uint32_t offset, std::string_view name, const types::Environment& environment);
   void forget();                         // the program has another cell
 
  private:

@@ -90,6 +90,13 @@ const std::vector<types::Foreseen>& Assistant::foreseen(std::string text, std::u
   return foreseen_.emplace(std::move(text), program_.foresee(source, environment, offset)).first->second;
 }
 
+const Type* Assistant::type_of_local(std::string_view text, std::uint32_t offset, std::string_view name, const types::Environment& environment) {
+  // Answers are cached by their text, so a comment adds the offset.
+  const auto& locals = foreseen(std::string(text) + "\n#" + std::to_string(offset), offset, environment);
+  const auto found = std::ranges::find(locals, name, &types::Foreseen::name);
+  return found == locals.end() ? nullptr : found->type;
+}
+
 // The statement with the expression in it is seldom whole: in its place the expression is given a name, whose type is asked for.
 const Type* Assistant::type_of(std::string_view text, const Place& place, Span left, const types::Environment& environment) {
   if (left.begin == left.end) return nullptr;

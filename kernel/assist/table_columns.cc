@@ -14,9 +14,10 @@ namespace {
 using syntax::Kind;
 using syntax::Node;
 
-constexpr std::string_view keep_columns[] = {"filter", "sortBy", "topBy", "uniqBy",  "takeWhile", "dropWhile",
-                                             "take",   "drop",   "list",  "reverse", "uniq",      "shuffle",
-                                             "sample", "spread", "typed", "progress"};
+constexpr std::string_view keep_columns[] = {"filter", "sortBy", "topBy", "uniqBy",   "takeWhile",   "dropWhile",
+                                             "take",   "drop",   "list",  "reverse",  "uniq",        "shuffle",
+                                             "sample", "spread", "typed", "progress", "dropMissing", "fillMissing"};
+// A warning needs certainty, so only these are checked for misspelt columns. Completion goes by types instead.
 constexpr std::string_view take_rows[] = {
     "filter",    "sortBy", "topBy", "uniqBy",  "takeWhile", "dropWhile", "map",     "flatMap", "each",
     "any",       "all",    "find",  "count",   "countBy",   "sumBy",     "groupBy", "minBy",   "maxBy",
@@ -48,20 +49,23 @@ bool binds(const Node& node, std::string_view name) {
 class ColumnUses {
  public:
   using Visit = std::function<void(std::string_view name, syntax::Span span, const KnownColumns& of)>;
-  ColumnUses(const TableSources& sources, Visit visit) : sources_(sources), visit_(std::move(visit)) {}
+  // With a cursor, it only looks into the functions around that offset.
+  ColumnUses(const TableSources& sources, Visit visit, std::optional<std::uint32_t> cursor = std::nullopt)
+      : sources_(sources), visit_(std::move(visit)), cursor_(cursor) {}
 
   void walk_cell(const syntax::SourcePtr& source) {
     constexpr std::size_t cell_bytes_max = 16 << 10;
     if (source->text().size() > cell_bytes_max || source->text().find_first_of(".[") == std::string_view::npos) return;
     const syntax::Parsed parsed = syntax::parse(source);
     if (!parsed.ok()) return;
+    text_ = source->text();
     root_ = parsed.tree->root;
     for (statement_ = 0; statement_ < root_->size(); ++statement_) walk((*root_)[statement_]);
   }
 
  private:
   KnownColumns table_of(const Node& node, std::size_t statement) const {
-    if (node.is(Kind::name)) return named(node.text, statement);
+    if (node.is(Kind::name)) return groups_.contains(node.text) ? groups_.at(node.text) : named(node.text, statement);
     const auto [word, args] = application_of(node);
     if (std::ranges::count(keep_columns, word) && !args.empty()) return table_of(*args[0], statement);
     if (args.size() != 1 || (word != "csv" && word != "tsv" && word != "json")) return {};
@@ -82,14 +86,37 @@ class ColumnUses {
 
   void walk(const Node& node) {
     const auto [word, args] = application_of(node);
-    for (std::size_t i = 1; i < args.size() && std::ranges::count(take_rows, word); ++i) {
+    for (std::size_t i = 1; !cursor_ && i < args.size() && std::ranges::count(take_rows, word); ++i) {
       const Node &function = *args[i], &table = *args[word == "joinBy" && i == 3];
       if (function.is(Kind::field_fn)) uses_in(function[0], "it", table);
       if (function.is(Kind::lambda) && function.size() == 2) uses_in(function[1], function[0].text, table);
     }
+    for (std::size_t i = 1; cursor_ && i < args.size(); ++i)
+      complete_in(args[i]->is(Kind::named_arg) ? (*args[i])[0] : *args[i], *args[word == "joinBy" && i == 3]);
     if (node.is(Kind::for_) && node[0].is(Kind::pat_bind)) uses_in(node[2], node[0].text, node[1]);
     if (node.is(Kind::member) && node[0].is(Kind::index)) tell(node, table_of(node[0][0], statement_));
     for (const Node* kid : word.empty() ? node.kids : std::span(args)) walk(*kid);
+  }
+
+  // The type of a parameter says whether it is a row or a group of rows. While the call still lacks arguments, no type
+  // is known, and a single parameter may be either.
+  void complete_in(const Node& function, const Node& input) {
+    if (!(function.is(Kind::field_fn) || function.is(Kind::lambda)) || cursor_ < function.span.begin ||
+        cursor_ > function.span.end)
+      return;
+    Application grouping = application_of(input);
+    if (grouping.word == "values" && !grouping.args.empty()) grouping = application_of(*grouping.args[0]);
+    const bool is_grouped = grouping.word == "groupBy" && !grouping.args.empty();
+    const KnownColumns columns = table_of(is_grouped ? *grouping.args[0] : input, statement_);
+    const Node& body = *function.kids.back();
+    for (std::size_t i = 0; !columns.names.empty() && i < std::max<std::size_t>(function.size() - 1, 1); ++i) {
+      const std::string_view name = function.is(Kind::field_fn) ? "it" : function[i].text;
+      const types::Type* const type = sources_.type_of_local(text_, body.span.begin, name);
+      if (binds(body, name) || (!type && function.size() > 2)) continue;
+      if (!type || type->kind == types::TypeKind::list || type->kind == types::TypeKind::tuple) groups_[name] = columns;
+      const bool may_be_row = !type || type->kind == types::TypeKind::any || type->kind == types::TypeKind::record;
+      if (may_be_row && !is_grouped) uses_of(body, name, columns);
+    }
   }
 
   void uses_in(const Node& body, std::string_view row, const Node& table) {
@@ -113,6 +140,9 @@ class ColumnUses {
 
   const TableSources& sources_;
   const Visit visit_;
+  const std::optional<std::uint32_t> cursor_;
+  std::map<std::string_view, KnownColumns> groups_;  // These are parameters of the functions around the cursor.
+  std::string_view text_;
   const Node* root_ = nullptr;
   std::size_t statement_ = 0;
 };
@@ -163,10 +193,12 @@ std::vector<std::string> columns_at(std::string_view before, char quote, const T
   constexpr std::string_view wanted = "m31column";
   const std::string closers = place_at(before, before.size() - (quote != 0)).closers;
   std::vector<std::string> names;
-  ColumnUses(sources,
-             [&](std::string_view name, syntax::Span, const KnownColumns& of) {
-               if (name == wanted) names = of.names;
-             })
+  ColumnUses(
+      sources,
+      [&](std::string_view name, syntax::Span, const KnownColumns& of) {
+        if (name == wanted) names = of.names;
+      },
+      before.size())
       .walk_cell(std::make_shared<const syntax::Source>(
           "", std::string(before).append(wanted).append(quote != 0, quote) + closers));
   return names;

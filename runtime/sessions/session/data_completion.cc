@@ -167,7 +167,8 @@ assist::TableSources DataCompletion::sources() {
           },
           [this](std::string_view pattern, std::string_view reader) {
             return may_use("host") ? columns_of_files(std::string(pattern), reader) : assist::KnownColumns();
-          }};
+          },
+          type_of_local_};
 }
 
 std::vector<syntax::Diagnostic> DataCompletion::misspelt_columns(const syntax::SourcePtr& source) {

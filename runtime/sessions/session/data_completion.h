@@ -14,7 +14,9 @@ class SessionGate;
 
 class DataCompletion {
  public:
-  DataCompletion(Node& node, SessionGate& gate) : node_(node), gate_(gate) {}
+  using TypeOfLocal = decltype(assist::TableSources::type_of_local);
+  DataCompletion(Node& node, SessionGate& gate, TypeOfLocal type_of_local)
+      : node_(node), gate_(gate), type_of_local_(std::move(type_of_local)) {}
 
   void set_environment(const types::Environment& environment);  // a sandbox sees neither files nor the store
   void note_value(const std::string& name, const types::Type* type, vm::Slot value);
@@ -31,6 +33,7 @@ class DataCompletion {
 
   Node& node_;
   SessionGate& gate_;
+  const TypeOfLocal type_of_local_;
   std::mutex mutex_;  // guards:
   std::vector<std::string> capabilities_;
   std::map<std::string, assist::KnownColumns, std::less<>> columns_;

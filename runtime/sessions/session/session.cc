@@ -193,6 +193,7 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
   const code::FnCode* generate(const core::FnInstance* instance);
   types::Environment environment() override;
   types::Checked check(const syntax::SourcePtr& text, std::string_view cell_id = {});
+  const types::Type* type_of_local(std::string_view cell, std::uint32_t offset, std::string_view name);
   void see_environment();                        // what is completed is seen from the place that the next cell runs in
   Outcome run_cell(const types::Checked& checked, const std::string& name, std::string_view cell_id, const EventSink& sink);
   Outcome finish_cell(const types::Checked& checked, const EventSink& sink);
@@ -222,7 +223,7 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
   std::optional<int> exit_status_;
   std::vector<SessionState::Entered> entered_;   // the innermost last
   Watchable watchable_{state_};
-  DataCompletion data_completion_{*node_, watchable_.gate()};
+  DataCompletion data_completion_{*node_, watchable_.gate(), std::bind_front(&SessionImplementation::type_of_local, this)};
   Globals globals_{options_.interactive, data_completion_};
   MemoryTrimmer trimmer_;
   RootDriver root_driver_{state_, watchable_};
@@ -335,6 +336,12 @@ assist::Suggestions SessionImplementation::complete(std::string_view text, std::
   // (By the system's clock, as thread sanitizers do not know of waiting by the steady one.)
   if (!lock.try_lock_until(std::chrono::system_clock::now() + assist_wait_max)) return {offset, offset, {}};
   return assistant_.complete(text, offset, seen_environment_);
+}
+
+const types::Type* SessionImplementation::type_of_local(std::string_view cell, std::uint32_t offset, std::string_view name) {
+  std::unique_lock lock(program_mutex_, std::defer_lock);
+  if (!lock.try_lock_until(std::chrono::system_clock::now() + assist_wait_max)) return nullptr;
+  return assistant_.type_of_local(cell, offset, name, seen_environment_);
 }
 
 std::optional<std::string> SessionImplementation::inspect(std::string_view text, std::uint32_t offset, int detail_level) {
