@@ -171,6 +171,7 @@ void Kernel::begin_cell(Request request) {
 Json Kernel::evaluate(const std::string& code, bool silent, const Json& expressions) try {
   publisher_.begin(cell_, parent_header(), silent);
   if (!silent) show_notes_in(cell_);
+  if (const std::string place = session_->place(); !place.empty() && !is_blank(code)) publisher_.view(cell_, sandbox_badge(place), {});
   questions_.begin(request_);
   reply_ = Json::object();
   payload_ = Json::array();

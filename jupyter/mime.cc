@@ -125,4 +125,10 @@ json mime_bundle(const types::Type* type, const Datum& value, const data::TableS
   return {{"text/plain", cut(text)}, {"text/html", html_table(grid_within(html_table_width))}};
 }
 
+nlohmann::json sandbox_badge(const std::string& name) {
+  const std::string style = "border: 1px solid #d08a00; border-radius: 4px; padding: 1px 6px; font-size: smaller";
+  return {{"text/plain", "[in the sandbox " + name + "]"},
+          {"text/html", std::string("<span class=\"") + no_formulas + "\" style=\"" + style + "\">in the sandbox <b>" + data::escaped(name) + "</b></span>"}};
+}
+
 }  // namespace m31::jupyter

@@ -26,7 +26,7 @@ std::expected<SpanFile, std::string> SpanFile::at(const std::string& path) {
 bool SpanFile::write(runtime::Session& session) const {
   session.stop_recording_spans();
   const auto ignore = [](const runtime::Event&) {};
-  while (!session.place().empty()) session.eval("--spans", ":exit", ignore);
+  while (!session.place().empty()) session.eval("--spans", ":leave", ignore);
   // The program may have used these names for its own values.
   session.eval("--spans", ":forget sys", ignore);
   session.eval("--spans", ":forget host", ignore);

@@ -49,7 +49,7 @@ std::span<const std::string_view> built_in_names() {
 
 std::span<const std::string_view> commands() {
   static constexpr std::string_view all[] = {"bench", "bytecode", "connect", "edit", "effects", "enter", "exit", "explain", "forget", "help", "history", "keys",
-                                             "names", "profile", "quit", "results", "save", "source", "top", "trace", "type", "undo"};
+                                             "leave", "names", "profile", "quit", "results", "save", "source", "top", "trace", "type", "undo"};
   return all;
 }
 

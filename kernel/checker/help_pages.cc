@@ -52,7 +52,7 @@ constexpr std::string_view prompt_commands =
     "  :fibrils    list the fibrils; :channels and :sandboxes list those\n"
     "  :inspect f  show the call stack of a fibril; :pause f, :resume f and :kill f control it\n"
     "  :stop       stop all fibrils\n"
-    "  :enter box  run further cells in a sandbox, until :exit\n"
+    "  :enter box  run further cells in a sandbox, until :leave\n"
     "  :info       show the version, and whether functions are compiled to machine code\n"
     "  :exit n     end the session; :quit and Ctrl-D also end it\n";
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "kernel/checker/checker.h"
+#include "kernel/checker/hidden_names.h"
 #include "kernel/checker/numbered_results.h"
 #include "kernel/checker/program_state.h"
 #include "kernel/checker/session_change.h"
@@ -120,8 +121,16 @@ Checked Program::Implementation::check_tree(std::shared_ptr<const syntax::Tree> 
     checked.why_no_spaces = checker.why_no_spaces();
     ok = std::none_of(checked.diagnostics.begin(), checked.diagnostics.end(),
                       [](const syntax::Diagnostic& each) { return each.severity == syntax::Severity::error; });
+    if (ok) checker.finish(*cell);
+    if (ok && !environment.hidden_names.empty()) {
+      std::vector<std::string_view> replaced(change.forgotten.begin(), change.forgotten.end());
+      replaced.insert(replaced.end(), checker.defined.begin(), checker.defined.end());
+      for (const Node* each : definitions_in(root)) replaced.push_back(each->text);
+      const auto refusal = use_of_hidden_name(environment, cell->core->globals, replaced, root, source);
+      if (refusal) checked.diagnostics = {*refusal};
+      ok = !refusal;
+    }
     if (ok) {
-      checker.finish(*cell);
       variables_of_closures.add_cell(*cell->core);
       cell->core->is_last_cell = environment.is_last;
       checked.cell = code.keep(*cell->core);

@@ -48,6 +48,8 @@ struct Environment {
   // The sandbox around it: its name at the prompt (empty: none), and the functions that its maker put in, with their types.
   std::string sandbox;
   std::vector<std::pair<std::string, const Type*>> functions;
+  // A cell is refused if it reads a variable of one of these names, or replaces any of them. They change nothing else, so they are not exported.
+  std::vector<std::string> hidden_names;
   // A line that is nothing but a dotted name and `?`, or `help`, asks for help.
   bool at_prompt = false;
   bool is_last = false;                    // No cell follows it, as after a script.

@@ -202,7 +202,7 @@ const Node* Parser::command() {
   Items args;
   if (!ends_statement() && !see(Tok::semicolon)) {
     args.push_back(expression());
-    while (take_comma_of_line()) args.push_back(expression());
+    while (take_comma_of_line()) args.push_back(see(Tok::name) && token_at(at_ + 1).kind == Tok::colon ? argument() : expression());
   }
   return make(Kind::command, from(first), name, args);
 }

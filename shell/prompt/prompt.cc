@@ -146,7 +146,10 @@ bool Prompt::run_command(const std::string& line) {
   const std::string name = line.substr(0, line.find(' ')),
                     operand = runtime::unquoted(words::trim(line.substr(name.size())));
   if (line.contains('\n')) return false;
-  if (line == ":keys") {
+  if (line == ":exit" && session_.place().empty() && std::exchange(has_failed_to_enter_, false)) {
+    tell(
+        "`:enter` has failed, so there is no sandbox to leave. Do you want to end the session? Then repeat `:exit`.\n");
+  } else if (line == ":keys") {
     show_keys();
   } else if (name == ":edit") {
     operand.empty() ? edit_previous_cell() : tell("`:edit` takes no argument: it opens the previous cell\n");
@@ -182,6 +185,7 @@ Outcome Prompt::run_cell(const std::string& typed, const std::string& code) {
   });
   if (outcome == Outcome::interrupted)
     face_.on({.kind = Event::Kind::error, .text = "interrupted: the cell was stopped; its definitions are kept"});
+  if (has_person_ && outcome != Outcome::ok && cell.code.contains(":enter")) has_failed_to_enter_ = true;
   if (outcome == Outcome::ok) proposed_.clear();
   if (outcome == Outcome::ok && is_for_script) transcript_.add(std::move(cell));
   return outcome;

@@ -40,6 +40,7 @@ class Prompt {
   std::string previous_, edited_;  // the cell that `:edit` opens, and what the next prompt begins with
   std::uint64_t cells_ = 0;
   std::chrono::steady_clock::time_point late_output_at_;
+  bool has_failed_to_enter_ = false;  // The next `:exit` may be meant for that sandbox.
 };
 
 }  // namespace m31::shell

@@ -33,7 +33,9 @@ class Notebook:
         reply, outputs = self.kernel.run(text)
         shown = ''.join('\n'.join(each['content']['traceback']) + '\n' if each['msg_type'] == 'error' else kernel_client.text_in([each])
                         for each in outputs) + ''.join(each['data']['text/plain'] for each in reply['payload'])
-        return None, re.sub(r'\x1b\[[0-9;]*m', '', shown).splitlines()
+        # A notebook has no prompt, and names the sandbox above the output instead.
+        sandbox, rest = re.fullmatch(r'(?s)(?:\[in the sandbox( .*?)\]\n)?(.*)', shown).groups('')
+        return f'm31{sandbox}>', re.sub(r'\x1b\[[0-9;]*m', '', rest).splitlines()
 
 
 @contextlib.contextmanager

@@ -19,7 +19,7 @@ using syntax::Span;
 
 namespace {
 
-constexpr std::string_view commands[] = {"bench", "bytecode", "connect", "effects", "enter", "explain", "help", "names", "profile", "results", "source", "top", "trace", "type"};
+constexpr std::string_view commands[] = {"bench", "bytecode", "connect", "effects", "enter", "explain", "help", "leave", "names", "profile", "results", "source", "top", "trace", "type"};
 
 constexpr std::string_view this_node = "/node/local";
 
@@ -306,6 +306,7 @@ Expr* Inference::shell_word(std::string_view name, std::vector<Arg> args, const 
   if (name == "names") return list_own_names(*this, args, node);
   if (name == "results")                            // The session answers it, because only it knows which values are kept.
     return error(span, "`:results` must be the only statement in its cell", "type it on its own at a prompt");
+  if (name == "leave") return error(span, "`:leave` must be the only statement in its cell", "type it on its own at a prompt");
   if (name == "connect") return error(span, "`:connect` must be the only line of its cell", "type it on its own at a prompt, or run a script with `--connect`");
   if (name == "source") return show_source(*this, std::move(args), node);
   if (name == "top") {

@@ -128,9 +128,11 @@ Expr* Inference::sandbox_on(Expr* box, std::vector<Arg>& args, const Node& node,
                near.empty() ? "the operations and events are " + listed(std::vector<std::string_view>(candidates.begin(), candidates.end())) : "did you mean `" + near + "`?");
 }
 
-// The prompt is inside from the next cell on, until :exit.
+// The prompt is inside from the next cell on, until :leave.
 Expr* Inference::enter_sandbox(std::vector<Arg>& args, const Node& node) {
-  if (args.size() != 1 || !args[0].node) return error(node.span, "`:enter` takes one sandbox", "write `:enter box`");
+  const bool has_option = args.size() == 2 && args[1].name == "variables" && args[1].node && args[1].node->is(Kind::bool_lit);
+  if ((args.size() != 1 && !has_option) || !args[0].node)
+    return error(node.span, "`:enter` takes one sandbox", "write `:enter box`, or `:enter box, variables: False` to hide the session's variables");
   Expr* box = value_of(args[0]);
   const Type* type = vars.resolve(box->type);
   if (type->kind == TypeKind::never) return poison(node.span);
@@ -140,7 +142,8 @@ Expr* Inference::enter_sandbox(std::vector<Arg>& args, const Node& node) {
     return error(node.span, "a sandbox can only be entered directly from the prompt", "to run code in the sandbox, write `box.run(f, [x])`");
   checker.library.lookups.has_source_text = true;
   const std::string text = reporter.source_text(args[0].span);
-  return host("sandbox.enter", basic(TypeKind::none), node.span, {box, string_const(text.size() > 24 ? "sandbox" : text, args[0].span)});
+  return host("sandbox.enter", basic(TypeKind::none), node.span, {box, string_const(text.size() > 24 ? "sandbox" : text, args[0].span),
+                                                                  has_option ? value_of(args[1]) : bool_const(true, node.span)});
 }
 
 // What runs in a box uses no more than the box grants.

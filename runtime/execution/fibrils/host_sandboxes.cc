@@ -203,6 +203,7 @@ HostStatus FibrilHost::sandbox_operation(HostCall& call, std::string_view name) 
     SessionState& session = *fibril.part->session;
     if (!fibril.is_root) return call.raise(ErrorKind::denied, "only the prompt itself can enter a sandbox");
     session.entering = {hold(sandbox_of(call)), std::string(vm::text_of(call.args[1]))};
+    if (!call.args[2]) session.entering.hidden = {"_"};   // The session adds its other names when the cell has ended.
     return HostStatus::done;
   }
   if (name == "sandbox.facts") {

@@ -137,6 +137,7 @@ struct SessionState {
   struct Entered {                               // a sandbox that the prompt is in
     std::shared_ptr<Sandbox> sandbox;
     std::string name;                            // as it was written
+    std::vector<std::string> hidden{};           // Its cells can neither read nor replace these names.
   };
   Entered entering;                              // by the cell that runs
   enum class Root : std::uint8_t { none, running, done, trapped, unflushed, interrupted } root_state = Root::none;

@@ -123,7 +123,7 @@ std::string Attenuation::refusal(std::string_view operation, std::string_view su
     if (!url || allows(*url)) return {};             // what is no address fails by itself
   } else {
     if (!view_.is_present() && !declared.works_in_view)
-      return std::string(view_.at ? "as it was at an earlier time" : "on a branch") + ", where only the records of spaces with versioning can be used; do this outside the sandbox, which `:exit` leaves at the prompt";
+      return std::string(view_.at ? "as it was at an earlier time" : "on a branch") + ", where only the records of spaces with versioning can be used; do this outside the sandbox, which `:leave` leaves at the prompt";
     if (!writes_ && declared.access != code::OperationAccess::reads) return "for reading only";
     if (only_.empty()) return {};
     if (declared.subject == Subject::space) {

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <unistd.h>
+#include <ranges>
 
 #include <ctime>
 #include <future>
@@ -25,8 +26,20 @@ constexpr std::size_t listed_losses_max = 20;
 struct SurroundingsRow {
   struct Entered {
     std::uint64_t sandbox = 0;
-    std::string name;
-    auto fields() { return std::tie(sandbox, name); }
+    std::string names;  // The name of the sandbox is followed by those that it hides, each after a zero byte.
+    auto fields() { return std::tie(sandbox, names); }
+
+    static Entered of(std::uint64_t sandbox, const SessionState::Entered& entered) {
+      Entered row{sandbox, entered.name};
+      for (const std::string& name : entered.hidden) (row.names += '\0') += name;
+      return row;
+    }
+    SessionState::Entered restored(Sandbox& box) const {
+      SessionState::Entered entered{hold(box), names.substr(0, names.find('\0'))};
+      for (const auto name : std::views::split(names, '\0') | std::views::drop(1))
+        entered.hidden.emplace_back(name.begin(), name.end());
+      return entered;
+    }
   };
   struct MadeUp {
     std::string space;
@@ -222,10 +235,10 @@ void DurableSession::restore_surroundings(const Rows& rows, StateReader& reader)
   }
   parts_.state.home->set_next_channel(row->next_channel);
   Sandbox::skip_ids_below(row->next_sandbox);
-  for (const auto& [id, name] : row->entered) entered_.push_back({hold(*reader.sandbox(id)), name});
+  for (const auto& each : row->entered) entered_.push_back(each.restored(*reader.sandbox(each.sandbox)));
   parts_.entered = entered_;
   if (row->entering.sandbox && !rows_of_kind(rows, RowKind::fibril).empty())
-    parts_.state.entering = {hold(*reader.sandbox(row->entering.sandbox)), row->entering.name};
+    parts_.state.entering = row->entering.restored(*reader.sandbox(row->entering.sandbox));
   for (const auto& [space, field] : row->made_up) parts_.state.made_up->note(space, field);
 }
 
@@ -332,8 +345,9 @@ void DurableSession::write_state(StateWriter& writer, Rows& rows, bool has_effec
   }
   rows[{RowKind::state}] = codec::encode(state);
   SurroundingsRow row{session.home->next_channel(), Sandbox::next_id()};
-  for (const auto& [sandbox, name] : entered_) row.entered.push_back({writer.refer_to(sandbox.get()), name});
-  row.entering = {writer.refer_to(session.entering.sandbox.get()), session.entering.name};
+  for (const auto& each : entered_)
+    row.entered.push_back(SurroundingsRow::Entered::of(writer.refer_to(each.sandbox.get()), each));
+  row.entering = SurroundingsRow::Entered::of(writer.refer_to(session.entering.sandbox.get()), session.entering);
   session.made_up->each([&](const std::string& space, code::RecordField field) {
     row.made_up.push_back({space, field});
   });

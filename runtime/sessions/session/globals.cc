@@ -59,11 +59,19 @@ class TooltipDeadline final : public Canceller {
 
 }  // namespace
 
+void Globals::hide(std::vector<std::string> names) {
+  const std::lock_guard lock(mutex_);
+  hidden_ = std::move(names);
+}
+
+bool Globals::is_hidden(std::string_view name) const { return std::ranges::count(hidden_, name) > 0; }
+
 std::string Globals::size_of(std::string_view name) const {
   constexpr std::size_t reported_bytes_min = 1000;
   const std::lock_guard lock(mutex_);
   const auto known = values_.find(name);
   if (known == values_.end()) return "";
+  if (is_hidden(name)) return "hidden";
   const std::string& length = known->second.length;
   const std::size_t bytes = known->second.kept->estimated_bytes();
   return bytes < reported_bytes_min ? length : length + (length.empty() ? "" : ", ") + data::size_text(bytes);
@@ -72,7 +80,7 @@ std::string Globals::size_of(std::string_view name) const {
 std::string Globals::contents_of(std::string_view name) const {
   const std::lock_guard lock(mutex_);
   const auto known = values_.find(name);
-  if (known == values_.end()) return "";
+  if (known == values_.end() || is_hidden(name)) return "";
   const Value& value = known->second;
   std::string brief = value.length.empty() ? "" : "  " + value.length + "\n";
   if (!value.source.empty()) brief += words::detail_line("source", value.source);
@@ -147,7 +155,7 @@ void Globals::lend_to(vm::Fibril& root, const types::Checked& checked, std::uint
   const std::set<std::string_view> aliased = code::aliased_globals(*checked.cell);
   const auto lend = [&](std::string_view symbol) {
     const Kept value = values_.contains(symbol) ? find(symbol) : results_.find(symbol);
-    if (!value) return;
+    if (!value || is_hidden(symbol)) return;
     if (const types::Type* const type = value->type(); aliased.contains(symbol))
       return vm::set_global(root, symbol, type, vm::copy_to(vm::heap_of(root), value->slot(), type->is_ref));
     lent_.emplace(symbol, value);

@@ -23,7 +23,8 @@ class Globals {
   void keep(const types::Checked& checked, Holder root);
   void each_holder(const std::function<void(vm::Fibril&)>& visit) const;
   void clear();
-  std::size_t bytes() const;  // These are the current values alone.
+  void hide(std::vector<std::string> names);  // From now on, these are neither lent nor described.
+  std::size_t bytes() const;                  // These are the current values alone.
   const KeptResults& results() const { return results_; }
 
   // These are for `:names` and Shift-Tab, and any thread may call them. They return "" if there is nothing to report.
@@ -61,6 +62,7 @@ class Globals {
     KeptByName before;  // A name that had no value has null.
   };
   void set(const std::string& name, const Kept& value);
+  bool is_hidden(std::string_view name) const;
   Kept find(std::string_view name) const;
   void take_changes(const types::Checked& checked, const Holder& root);
   bool limit_steps();
@@ -70,6 +72,7 @@ class Globals {
   DataCompletion& completion_;
   mutable std::mutex mutex_;  // It is held while `values_` changes or their objects move, and by other threads.
   std::map<std::string, Value, std::less<>> values_;
+  std::vector<std::string> hidden_;
   KeptByName lent_;   // The running cell refers to these.
   Holder last_root_;  // The process may end without taking the time to free it.
   std::uint64_t last_version_ = 0;

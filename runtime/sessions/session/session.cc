@@ -325,6 +325,7 @@ Outcome SessionImplementation::catch_up(const EventSink& sink) {
 void SessionImplementation::see_environment() {
   types::Environment now = environment();
   data_completion_.set_environment(now);
+  globals_.hide(now.hidden_names);
   std::lock_guard lock(program_mutex_);
   seen_environment_ = std::move(now);
   assistant_.forget();
@@ -373,6 +374,7 @@ types::Environment SessionImplementation::environment() {
     environment.sandbox = entered_.back().name;
     if (!sandbox.only_limits()) environment.capabilities = sandbox.names_granted();   // A slice keeps those of the session.
     environment.functions = environment_functions(sandbox);
+    environment.hidden_names = entered_.back().hidden;
   }
   environment.modules = &module_files_;
   // A program that does not name `fs` opens no store.
@@ -389,14 +391,16 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
   }
   state_.interrupted.store(false);               // from here on one stops this cell, also while it is checked
   // Whatever the sandbox grants, or has used up, one gets out of it.
-  if (!entered_.empty() && is_command(source, ":exit")) {
-    entered_.pop_back();
+  if (is_command(source, ":leave") || (!entered_.empty() && is_command(source, ":exit"))) {
+    if (entered_.empty()) sink({.kind = Event::Kind::note, .text = "the session is not in a sandbox\n"});
+    else entered_.pop_back();
     see_environment();
     sink({.kind = Event::Kind::done});
     return Outcome::ok;
   }
   if (is_command(source, ":results")) {
-    sink(globals_.results().listing());
+    const bool are_hidden = !entered_.empty() && !entered_.back().hidden.empty();
+    sink(are_hidden ? Event{.kind = Event::Kind::note, .text = "the results are hidden until you `:leave` the sandbox\n"} : globals_.results().listing());
     sink({.kind = Event::Kind::done});
     return Outcome::ok;
   }
@@ -523,7 +527,13 @@ Outcome SessionImplementation::finish_cell(const types::Checked& checked, const 
   else state_.errors->tell_all(state_);
   state_.errors->tell_rest(state_);
   state_.forget_trouble();
+  if (outcome == Outcome::ok && !entered_.empty() && std::ranges::count(checked.defined, "_", &types::GlobalBinding::symbol) > 0) {
+    for (SessionState::Entered& each : entered_) std::erase(each.hidden, "_");   // It is the sandbox's own result now.
+    see_environment();
+  }
   if (SessionState::Entered entering = std::exchange(state_.entering, {}); entering.sandbox && outcome == Outcome::ok) {
+    if (!entering.hidden.empty()) entering.hidden = names();
+    else if (!entered_.empty()) entering.hidden = entered_.back().hidden;
     entered_.push_back(std::move(entering));
     see_environment();
   }
