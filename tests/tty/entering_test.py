@@ -43,7 +43,7 @@ class Notebook(kernel_client.KernelCase):
 
     def test_hidden_variables(self):
         self.outputs("keys = [7]; get = () => keys; type P = {x: Int}\n"
-                     "fn peek(): keys\nbox = sandbox({print})")
+                     "fn peek(): keys\nbox = sandbox({print, sys})")
         result = f'_{self.kernel.run("keys[0]")[0]["execution_count"]}'
         self.outputs(":enter box, variables: False")
         for code in ("keys", "keys?", "peek()", "get()", "_", result,
