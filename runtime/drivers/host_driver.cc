@@ -1,5 +1,6 @@
 // The driver `host`: files and environment of the machine of the session.
 #include <errno.h>
+#include <fcntl.h>
 #include <sys/epoll.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -15,6 +16,7 @@
 #include "runtime/drivers/hidden_variables.h"
 #include "runtime/drivers/sources/file_search.h"
 #include "runtime/drivers/host_files.h"
+#include "runtime/drivers/host_tables.h"
 #include "runtime/drivers/deferred_outputs.h"
 #include "runtime/isolation/sandbox/attenuation.h"
 
@@ -59,6 +61,33 @@ Reply removal_of(const std::string& path) {
   return std::unexpected(file_failure("remove", path, errno));
 }
 
+// Returns 0 or the error number.
+int rename_path(const std::string& from, const std::string& to, bool replaces) {
+  if (renameat2(AT_FDCWD, from.c_str(), AT_FDCWD, to.c_str(), replaces ? 0 : RENAME_NOREPLACE) == 0) return 0;
+  if (errno != EINVAL || replaces) return errno;
+  // NFS does not support the flag.
+  if (struct stat status{}; lstat(to.c_str(), &status) == 0) return EEXIST;
+  return std::rename(from.c_str(), to.c_str()) == 0 ? 0 : errno;
+}
+
+// args: a list of the two paths, and whether to replace the target. `host.rename` returns False for a folder or a link. Moving those changes what other
+// paths lead to, so it takes `host.renameAny`, which a sandbox with `host.only` refuses.
+Reply renaming_of(const Call& call) {
+  if (call.args.size() != 2 || call.args[0].items.size() != 2) return std::unexpected(Failure{ErrorKind::unknown, "host.rename requires two paths"});
+  const std::string from = with_home(std::string(call.args[0].items[0].text.view())), to = with_home(std::string(call.args[0].items[1].text.view()));
+  if ((from + to).contains('\0')) return std::unexpected(Failure{ErrorKind::not_found, "a path or name cannot contain a NUL byte"});
+  struct stat status{};
+  if (lstat(from.c_str(), &status) != 0) return std::unexpected(file_failure("rename", from, errno));
+  if (call.operation == "host.rename" && !S_ISREG(status.st_mode)) return Datum::of_bool(false);
+  const int error = rename_path(from, to, call.args[1].integer != 0);
+  if (error == 0) return Datum::of_bool(true);
+  Failure failure = file_failure("rename", from + " to " + to, error);
+  if (error == EXDEV) failure.message += "; use `host.copy` and `host.remove` between file systems";
+  else if (stat(to.c_str(), &status) == 0 && S_ISDIR(status.st_mode)) failure.message += "; to move it into that folder, add its name to the target";
+  else if (error == EEXIST) failure.message += "; `replace: True` replaces it";
+  return std::unexpected(std::move(failure));
+}
+
 // The argument is a pattern or a list of names. The result is an encoded FoundFiles.
 Reply files_of(const Datum& wanted, const Sandbox* sandbox) {
   const auto may_enter = [&](const std::string& folder) { return may_read_below(sandbox, false, folder); };
@@ -86,9 +115,19 @@ Reply status_of(const std::string& path, bool wants_size) {
 class HostDriver {
  public:
   explicit HostDriver(IoThread& io) : io_(io) {}
-  Reply operator()(NativeFibril& self, const Call& call) { return perform(self, call); }
+  Reply operator()(NativeFibril& self, const Call& call) {
+    if (call.operation == "host.processes") return on_pool(self, process_table);
+    if (call.operation.starts_with("host.rename")) return on_pool(self, [&] { return renaming_of(call); });
+    return perform(self, call);
+  }
 
  private:
+  Reply on_pool(NativeFibril& self, const std::function<Reply()>& work) {
+    Reply reply;
+    if (!self.run_blocking(io_.pool(), [&] { reply = work(); })) return std::unexpected(node_is_stopping());
+    return reply;
+  }
+
   Reply perform(NativeFibril& self, const Call& call) {
     std::string_view operation = std::string_view(call.operation).substr(call.operation.find('.') + 1);
     const bool takes_two = operation == "write" || operation == "append" || operation == "env";
@@ -104,6 +143,7 @@ class HostDriver {
       const char* value = is_hidden_variable(path) ? nullptr : std::getenv(path.c_str());
       return value ? Datum::of_text(std::string_view(value)) : call.args[1];
     }
+    if (operation == "ls") return on_pool(self, [&] { return file_table(path); });
     if (operation != "list" && operation != "sized") path = with_home(path);
     if (operation == "read" || operation == "readBytes") return read(self, path);
     Reply reply = std::unexpected(Failure{ErrorKind::unknown, call.operation + " is not an operation of host"});

@@ -48,7 +48,7 @@ std::string refusal_to_read_live(vm::Fibril& vm, std::string_view capability) {
 }
 
 void warn_of_pending_output(const vm::HostCall& call, std::string_view operation) {
-  constexpr std::string_view readers[] = {"host.exists", "host.files",     "host.list",
+  constexpr std::string_view readers[] = {"host.exists", "host.files",     "host.list", "host.ls",
                                           "host.read",   "host.readBytes", "host.size"};
   if (!DeferredOutputs::of_process().is_dry_run || std::ranges::count(readers, operation) == 0) return;
   const data::Datum wanted = vm::read(call.types[0], call.args[0]);

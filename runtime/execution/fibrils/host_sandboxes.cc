@@ -71,6 +71,8 @@ constexpr std::pair<std::string_view, std::string_view> bypasses[] = {
     {"stored.place", "stored.write"},   {"stored.unplace", "stored.write"}, {"stored.placements", "stored.list"},
     {"fs.query", "fs.get"},    {"fs.query", "fs.search"}, {"fs.named", "fs.get"},         {"fs.named", "fs.search"},
     {"host.secretEnv", "host.env"}, {"host.secretFile", "host.read"}, {"http.sendSecret", "http.req"}, {"http.sendSecret", "http.send"},
+    {"host.ls", "host.list"}, {"host.ls", "host.size"}, {"host.ls", "host.mtime"}, {"host.ls", "host.exists"}, {"host.processes", "host.read"},
+    {"host.rename", "host.write"}, {"host.rename", "host.remove"}, {"host.rename", "host.read"},
     // A hook runs in a fibril of its own, which is not in the transaction.
     {"fs.begin", "fs.get"},    {"fs.begin", "fs.version"}, {"fs.begin", "fs.put"},        {"fs.begin", "fs.invoke"},    {"fs.begin", "fs.delete"},
 };

@@ -5,6 +5,7 @@
 #include "kernel/data/rows.h"
 #include "kernel/formats/saving/row_fields.h"
 #include "runtime/drivers/host_files.h"
+#include "runtime/drivers/sh/jail_notice.h"
 #include "runtime/drivers/sh/program_environment.h"
 #include "runtime/execution/fibrils/fibril_record.h"
 #include "runtime/execution/fibrils/host_secrets.h"
@@ -59,11 +60,21 @@ std::expected<void, Failure> read_variables(const vm::HostCall& call, vm::Held e
   return result;
 }
 
+// The command is the first argument or follows the input, and the last argument specifies whether there is a jail.
+void warn_of_jail(const vm::HostCall& call) {
+  const auto is_string = [&](std::uint32_t at) { return call.types[at]->kind == types::TypeKind::string; };
+  const std::uint32_t command = is_string(1) ? 1 : 0;
+  if (!call.args[call.arg_count - 1] || !is_string(command)) return;
+  if (const std::string notice = jail_notice(vm::text_of(call.args[command])); !notice.empty())
+    vm::warn(call.fibril, notice);
+}
+
 }  // namespace
 
 bool is_program_options(const types::Type* argument) { return argument->kind == types::TypeKind::tuple; }
 
 std::expected<ProgramOptions, Failure> program_options_of(const vm::HostCall& call) {
+  warn_of_jail(call);
   const FibrilRecord& fibril = record_of(call.fibril);
   ProgramOptions options{.cell = fibril.cell, .may_clean_up = !fibril.sandbox};
   if (!is_program_options(call.types[call.arg_count - 2])) return options;
