@@ -231,12 +231,13 @@ if(M31_HAS_JUPYTER)
   m31_executable(m31-kernel SHARED_RUNTIME SOURCES ${CMAKE_SOURCE_DIR}/jupyter/main.cc LINK m31_jupyter)
 endif()
 
-# Parses hostile input (HTML, zip, gzip, xlsx, SQL) on behalf of a node, in a process of its own.
+# Parses hostile input (HTML, archives, YAML, TOML, XML, xlsx, SQL) on behalf of a node, in a process of its own.
 if(M31_HAS_PARSE)
   m31_sources(parse_sources RECURSE IN runtime/sidecars/parse)
-  m31_batches(parse_sources)
+  m31_batches(parse_sources runtime/sidecars/parse/toml_read.cc)
   list(APPEND parse_sources runtime/base/addresses/url.cc runtime/base/processes/confine.cc)
-  m31_executable(m31-parse SOURCES ${parse_sources} LINK m31_kernel PkgConfig::ZIP PkgConfig::GUMBO PkgConfig::TABLES ${XLSXWRITER} ZLIB::ZLIB)
+  m31_executable(m31-parse SOURCES ${parse_sources} LINK m31_kernel PkgConfig::ZIP PkgConfig::GUMBO PkgConfig::TABLES ${XLSXWRITER}
+                 PkgConfig::YAML ${TAR_ARCHIVE} ZLIB::ZLIB)
 endif()
 m31_sources(duck_sources IN runtime/sidecars/plugins/duck)
 m31_batches(duck_sources runtime/sidecars/plugins/duck/batch_writer.cc)

@@ -10,6 +10,7 @@ required_libraries="libfmt-dev liblmdb-dev zlib1g-dev libzstd-dev liblzma-dev li
 libutf8proc-dev libcli11-dev libxxhash-dev libre2-dev libsodium-dev libmd-dev nlohmann-json3-dev rapidjson-dev"
 # Without one of these, CMake leaves out a part (cmake/libraries.cmake).
 optional_libraries="libzip-dev libgumbo-dev libexpat1-dev libsqlite3-dev libxlsxwriter-dev libcurl4-openssl-dev libbrotli-dev
+libarchive-dev libyaml-dev libtomlplusplus-dev
 libmicrohttpd-dev libgnutls28-dev libsimdjson-dev xeus-dev uuid-dev cppzmq-dev libzmq3-dev libssl-dev"
 required_packages="g++ cmake ninja-build pkg-config python3 tzdata $required_libraries"
 optional_packages="$optional_libraries golang-go"

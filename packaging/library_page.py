@@ -31,7 +31,8 @@ TOPICS = {
     "Numbers": "numbers int float statistics sums random chance",
     "Tables": "table_words cell_words gap_words summary_words window_words "
               "rows",
-    "Data formats": "interchange format_words duck jam",
+    "Data formats":
+        "interchange format_words document_words duck jam",
     "Dates and times": "time duration clock",
     "Plots and notebooks": "drawing plot_words view shown comm",
     "Files, programs and the network":

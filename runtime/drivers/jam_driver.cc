@@ -1,4 +1,5 @@
-// The driver `jam`: packed data, unpacked by the parse helper, which also serves workbooks, sql and host.sql.
+// The driver `jam`: packed data, unpacked by the parse helper, which also serves documents, workbooks, sql and host.sql.
+#include <algorithm>
 #include <filesystem>
 
 #include "runtime/drivers/call_queue.h"
@@ -20,6 +21,16 @@ Reply gunzip_reply(const data::Text& payload) {
   if (all.back() == 0) return text;
   return with_warning(std::move(text), "jam.gunzip: the bytes after the gzip data are ignored; `gzip -dcf` outputs them too");
 }
+
+ParseClient::Done answer_with_payload(Answer answer) {
+  return [answer = std::move(answer)](std::expected<data::Text, Failure> payload) {
+    answer(payload ? Reply(data::Datum::of_text(std::move(*payload))) : std::unexpected(payload.error()));
+  };
+}
+
+// The two arguments of these operations are the base and the body of the request, and their result is its payload.
+constexpr std::pair<std::string_view, ParseTask> direct_parse_tasks[] = {
+    {"jam.document", ParseTask::document}, {"jam.member", ParseTask::member}, {"jam.members", ParseTask::members}};
 
 class JamDriver final : public Driver {
  public:
@@ -48,14 +59,15 @@ class JamDriver final : public Driver {
     const std::string path = is_of_file ? std::filesystem::absolute(with_home(std::string(call.args[0].text.view())), ignored).native() : "";
     data::Text base = task == ParseTask::sql ? data::Text((call.sandbox ? "" : time_zone()) + "\n" + path)
                       : task == ParseTask::read_xlsx ? call.args[0].text : data::Text();
-    auto done = [answer = std::move(answer)](std::expected<data::Text, Failure> payload) {
-      answer(payload ? Reply(data::Datum::of_text(std::move(*payload))) : std::unexpected(payload.error()));
-    };
+    auto done = answer_with_payload(std::move(answer));
     ParseClient& client = task == ParseTask::read_xlsx ? *parsers_ : is_of_file || task == ParseTask::write_xlsx ? *with_files_ : *queries_;
     client.submit({task, std::move(base), call.args[1].text, call.fibril, std::move(done), task != ParseTask::read_xlsx && !call.sandbox});
   }
 
   void start(Call call, Answer answer) {
+    const auto* const direct = std::ranges::find_if(direct_parse_tasks, [&](const auto& each) { return each.first == call.operation; });
+    if (direct != std::end(direct_parse_tasks) && call.args.size() == 2)
+      return parsers_->submit({direct->second, call.args[0].text, call.args[1].text, call.fibril, answer_with_payload(std::move(answer))});
     if (call.args.size() == 2 && (call.operation.ends_with(".sql") || call.operation == "jam.xlsx" || call.operation == "jam.toXlsx")) return start_table_task(call, std::move(answer));
     ParseTask task = call.operation == "jam.unzip" ? ParseTask::unzip
                      : call.operation == "jam.gunzip" ? ParseTask::gunzip

@@ -28,6 +28,9 @@ const char* noun(ParseTask task) {
     case ParseTask::sql: return "query";
     case ParseTask::links: return "page";
     case ParseTask::s3_listing: return "listing";
+    case ParseTask::document: return "document";
+    case ParseTask::members:
+    case ParseTask::member:
     case ParseTask::unzip:
     case ParseTask::files: return "archive";
     case ParseTask::gunzip: return "gzip data";
@@ -145,7 +148,8 @@ ParseClient::Payload ParseClient::receive(NativeFibril& self, Helper& helper, St
   data::Text payload(buffer, std::string_view(buffer->bytes, head.size_bytes));
   status = read_all(self, helper.fd.get(), buffer->bytes, head.size_bytes, deadline);
   if (status != Io::done || done) return payload;
-  return std::unexpected(Failure{ErrorKind::bad_data, std::string(payload.view())});
+  const ErrorKind kind = head.verdict == ParseVerdict::missing_member ? ErrorKind::not_found : ErrorKind::bad_data;
+  return std::unexpected(Failure{kind, std::string(payload.view())});
 }
 
 Failure ParseClient::explain(NativeFibril& self, Helper& helper, Io status) {

@@ -8,6 +8,7 @@
 #include "kernel/data/moment.h"
 #include "kernel/data/packed_table.h"
 #include "kernel/formats/columns/column_lists.h"
+#include "kernel/formats/columns/unpacked_cell.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/work.h"
 #include "kernel/words/streams/record_stream.h"
@@ -143,17 +144,6 @@ Slot unpacked_moment(NativeCall& call, const Packed& cell) {
   return moment ? vm::make_cell(call.heap, type, vm::build(call.heap, type, *moment), format, cell.text) : 0;
 }
 
-Slot unpacked_cell(NativeCall& call, const Packed& cell) {
-  constexpr TypeKind kinds[] = {TypeKind::none,     TypeKind::int_,   TypeKind::float_, TypeKind::boolean,
-                                TypeKind::duration, TypeKind::string, TypeKind::bytes};
-  const bool is_moment = cell.kind >= Packed::Kind::day;
-  if (const Slot moment = is_moment ? unpacked_moment(call, cell) : 0) return moment;
-  const types::Type* const type = types::basic(is_moment ? TypeKind::string : kinds[static_cast<int>(cell.kind)]);
-  if (cell.kind == Packed::Kind::boolean) return vm::make_cell(call.heap, type, cell.bits != 0, data::plain_cell);
-  return shared_box(call.heap, type,
-                    type->is_ref ? vm::make_string(call.heap, cell.text, cell.kind == Packed::Kind::bytes) : cell.bits);
-}
-
 // args: the helper's answer, which it made of hostile bytes; Type[time.Date], Type[time.Time].
 NativeStatus unpack_table(NativeCall& call) {
   const data::Text kept = counted_text(call.args[0]);
@@ -197,6 +187,18 @@ constexpr vm::NativeEntry packed_entries[] = {
     {"columns.markMissing", mark_missing_words, 1}, {"columns.pack", pack_tables}, {"columns.unpack", unpack_table}};
 
 }  // namespace
+
+Slot unpacked_cell(NativeCall& call, const Packed& cell) {
+  constexpr TypeKind kinds[] = {TypeKind::none,     TypeKind::int_,   TypeKind::float_, TypeKind::boolean,
+                                TypeKind::duration, TypeKind::string, TypeKind::bytes};
+  const bool is_moment = cell.kind >= Packed::Kind::day;
+  if (const Slot moment = is_moment ? unpacked_moment(call, cell) : 0) return moment;
+  const types::Type* const type = types::basic(is_moment ? TypeKind::string : kinds[static_cast<int>(cell.kind)]);
+  if (cell.kind == Packed::Kind::boolean) return vm::make_cell(call.heap, type, cell.bits != 0, data::plain_cell);
+  return shared_box(call.heap, type,
+                    type->is_ref ? vm::make_string(call.heap, cell.text, cell.kind == Packed::Kind::bytes) : cell.bits);
+}
+
 }  // namespace m31::words
 
 namespace m31::vm {

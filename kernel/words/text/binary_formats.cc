@@ -37,8 +37,8 @@ constexpr BinaryFormat binary_formats[] = {
     {"\x5d\0\0"sv, "compressed with lzma (`sh(\"xz -d\")` unpacks it)"},
     {"\xff\xfe\0\0"sv, "UTF-32 (`sh(\"iconv -f utf-32 -t utf-8\")` converts it)"},
     {"\0\0\xfe\xff"sv, "UTF-32 (`sh(\"iconv -f utf-32 -t utf-8\")` converts it)"},
-    {"ustar\0"sv, "a tar archive (`sh(\"tar -xO\")` unpacks it)", 257},
-    {"ustar  \0"sv, "a tar archive (`sh(\"tar -xO\")` unpacks it)", 257},
+    {"ustar\0"sv, "a tar archive (`sh(\"tar -xO\")` unpacks it, and `jam.read` reads one file)", 257},
+    {"ustar  \0"sv, "a tar archive (`sh(\"tar -xO\")` unpacks it, and `jam.read` reads one file)", 257},
 };
 
 constexpr std::size_t sample_bytes = 512;

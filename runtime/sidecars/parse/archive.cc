@@ -9,19 +9,12 @@
 #include <memory>
 #include <unordered_set>
 
+#include "runtime/sidecars/parse/members.h"
+
 namespace m31::runtime {
 namespace {
 
 Refusal bad_data(std::string message) { return {ParseVerdict::bad_data, std::move(message)}; }
-
-bool is_bomb(std::uint64_t packed_bytes, std::uint64_t unpacked_bytes) {
-  return unpacked_bytes > unsuspected_bytes && unpacked_bytes / suspected_ratio > packed_bytes;
-}
-
-Refusal bomb(std::uint64_t packed_bytes, std::uint64_t unpacked_bytes) {
-  return {ParseVerdict::too_large, std::to_string(packed_bytes) + " bytes unpack to more than " +
-                                       std::to_string(unpacked_bytes) + ": rejected as a possible decompression bomb"};
-}
 
 // A name for messages: short, printable.
 std::string shown(std::string_view name) {
@@ -61,6 +54,7 @@ class Zip {
   }
 
   std::uint64_t count() const { return count_; }
+  bool describe(std::uint64_t index, zip_stat_t& status) const { return zip_stat_index(zip_.get(), index, 0, &status) == 0; }
 
   // Null: the entry is no regular file (a folder, a link).
   const char* file_name(std::uint64_t index) const {
@@ -106,6 +100,28 @@ class Zip {
 };
 
 }  // namespace
+
+bool is_bomb(std::uint64_t packed_bytes, std::uint64_t unpacked_bytes) {
+  return unpacked_bytes > unsuspected_bytes && unpacked_bytes / suspected_ratio > packed_bytes;
+}
+
+Refusal bomb(std::uint64_t packed_bytes, std::uint64_t unpacked_bytes) {
+  return {ParseVerdict::too_large, std::to_string(packed_bytes) + " bytes unpack to more than " +
+                                       std::to_string(unpacked_bytes) + ": rejected as a possible decompression bomb"};
+}
+
+ParseResult visit_zip(std::string_view bytes, std::uint64_t entries_max, const VisitMember& visit) {
+  auto zip = Zip::open(bytes, entries_max);
+  if (!zip) return std::unexpected(zip.error());
+  for (std::uint64_t i = 0; i < zip->count(); ++i) {
+    if (!zip->file_name(i)) continue;
+    zip_stat_t status;
+    if (!zip->describe(i, status)) return std::unexpected(bad_data("the directory of the zip archive is damaged"));
+    const auto read = [&](Payload& to) { return zip->read(i, status.name, to); };
+    if (auto result = visit({status.name, status.size, status.mtime, {}, read}); !result) return result;
+  }
+  return {};
+}
 
 ParseResult unzip(std::string_view bytes, std::uint64_t entries_max, Payload& text) {
   auto zip = Zip::open(bytes, entries_max);

@@ -11,6 +11,8 @@ namespace m31::runtime {
 // Deflate reaches 1032:1. Beyond this much, input that was blown up more than this is a bomb.
 inline constexpr std::uint64_t unsuspected_bytes = std::uint64_t{64} << 20;
 inline constexpr std::uint64_t suspected_ratio = 200;
+bool is_bomb(std::uint64_t packed_bytes, std::uint64_t unpacked_bytes);
+Refusal bomb(std::uint64_t packed_bytes, std::uint64_t unpacked_bytes);
 
 // The regular files of a zip, one after the other in archive order; a newline between two, unless the
 // first ends in one, so that no word reaches from one file into the next.

@@ -18,8 +18,11 @@ inline constexpr std::uint32_t parse_magic = 0x5033314d;        // "M31P"
 inline constexpr unsigned long_task_s = 3600;                   // a query, or a workbook that is written
 inline constexpr std::uint64_t refusal_bytes_max = 4096;
 
-enum class ParseTask : std::uint32_t { links = 1, unzip = 2, files = 3, gunzip = 4, read_xlsx = 5, write_xlsx = 6, sql = 7, s3_listing = 8 };
-enum class ParseVerdict : std::uint32_t { done = 0, bad_data = 1, too_large = 2, missing_entry = 3 };
+enum class ParseTask : std::uint32_t {
+  links = 1, unzip = 2, files = 3, gunzip = 4, read_xlsx = 5, write_xlsx = 6, sql = 7, s3_listing = 8, document = 9, members = 10, member = 11
+};
+// A missing entry is a part that a workbook needs. A missing member is one that the program has asked for.
+enum class ParseVerdict : std::uint32_t { done = 0, bad_data = 1, too_large = 2, missing_entry = 3, missing_member = 4 };
 
 struct ParseRequestHead {
   std::uint32_t magic;

@@ -1,4 +1,4 @@
-// m31-parse: parses hostile input (HTML, zip, gzip, xlsx, SQL) for a node, one request after the other on
+// m31-parse: parses hostile input (HTML, archives, YAML, TOML, XML, xlsx, SQL) for a node, one request after the other on
 // descriptor 0, until it is closed. Started by runtime/drivers/parse_client, killed by it when a deadline
 // passes; whatever happens to this process, the caller gets an error value and the node goes on.
 #include <errno.h>
@@ -14,7 +14,9 @@
 #include "runtime/base/io/fd.h"
 #include "runtime/sidecars/parse/archive.h"
 #include "runtime/base/processes/confine.h"
+#include "runtime/sidecars/parse/documents.h"
 #include "runtime/sidecars/parse/links.h"
+#include "runtime/sidecars/parse/members.h"
 #include "runtime/sidecars/parse/parse_frame.h"
 #include "runtime/sidecars/parse/s3_listing.h"
 #include "runtime/sidecars/parse/tables.h"
@@ -50,6 +52,9 @@ ParseResult perform(const ParseRequestHead& head, std::string_view base, std::st
     case ParseTask::write_xlsx: return write_xlsx(body, payload);
     case ParseTask::sql: return run_sql(base, body, payload);
     case ParseTask::s3_listing: return read_s3_listing(body, payload);
+    case ParseTask::document: return read_document(base, body, payload);
+    case ParseTask::members: return list_members(body, head.entries_max, payload);
+    case ParseTask::member: return read_member(body, head.entries_max, std::string(base), payload);
   }
   return std::unexpected(Refusal{ParseVerdict::bad_data, "unknown task"});
 }
