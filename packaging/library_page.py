@@ -32,7 +32,7 @@ TOPICS = {
     "Tables": "table_words cell_words gap_words summary_words window_words "
               "rows",
     "Data formats":
-        "interchange format_words document_words duck jam",
+        "interchange format_words document_words pattern_words duck jam",
     "Dates and times": "time duration clock",
     "Plots and notebooks": "drawing plot_words view shown comm",
     "Files, programs and the network":

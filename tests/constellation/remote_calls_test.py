@@ -38,6 +38,15 @@ print(sh("cat d/f", on: "b"), ["y", "x"] | sh("sort", on: "b") | lines)
 sh.run("touch x", on: "b").status''',
                            '["d/f"] 5 False\nb me\ntext! ["x", "y"]\n1')
 
+    def test_tables_of_files_and_processes(self):
+        self.assert_prints('''
+host.rename("t", "u", on: "b")
+print(host.ls(on: "b") | map(f => (f.path, f.size)))
+print(host.processes(on: "b") | any(p => p.name == "m31d"))
+print(files("u", on: "b") | parseLines("(?P<w>[a-z]+)") | map(.w) | list)
+print(sys.on("b", () => yaml("v: 3.10")).v)''',
+                           '[("u", 19)]\nTrue\n["one", "three"]\n3.10')
+
     def test_the_standard_error_of_a_program_is_shown(self):
         done = self.assert_ok(self.code('sh("cat nope | wc -l", on: "b")'))
         self.assertEqual(done.text, "0\n")

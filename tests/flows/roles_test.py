@@ -31,6 +31,7 @@ SPLIT = {
     "flatten": ROWS + " | map(r => [r.n]) | flatten | sum",
     "map": NUMBERS + " | sum",
     "parse": LINES + " | parse(Int) | sum",
+    "parseLines": LINES + ' | parseLines("(?P<k>.)") | countBy(.k)',
     "joinBy": ROWS + " | joinBy([{k: 1, v: 2}], .k) | sumBy(.k, .v)",
     "parquet": LINES + " | parquet | count",
     "withKeys": ROWS + " | withKeys | countBy(.k)",

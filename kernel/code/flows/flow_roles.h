@@ -65,6 +65,7 @@ inline constexpr FlowRoles flow_roles[] = {
     with_roles("flatten", Role::lazy_stage),
     with_roles("map", Role::lazy_stage, Role::also_for_lists),
     with_roles("parse", Role::lazy_stage),
+    with_roles("parseLines", Role::lazy_stage),
 
     with_roles("joinBy", Role::adds_columns),
     with_roles("withFile", Role::adds_columns, Role::for_each_node, Role::asks_reader),

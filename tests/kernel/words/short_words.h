@@ -252,6 +252,7 @@ inline const std::set<std::string_view> short_words = {
     "rows.source",
     "rows.withColumnType",
     "time.layout",
+    "rows.ofGroups",
     "typed.names",
     "typed.notePlace",
     "any.has",
