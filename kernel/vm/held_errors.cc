@@ -84,6 +84,10 @@ NativeStatus refuse_field(NativeCall& call, Held x, std::string_view name) {
   for (const std::string_view field : types::field_names(x.type))
     if (words::lower(field) == words::lower(name))
       return call.raise(ErrorKind::type_error, fmt::format("a value of type {} has no field {}; it has {}, and letter case matters", types::show(x.type), name, field));
+  if (x.type->kind == types::TypeKind::string && (name == "year" || name == "month" || name == "day" || name == "hour"))
+    return call.raise(ErrorKind::type_error, fmt::format("a value of type String has no field {}; `typed` converts a column of dates or times", name));
+  if (data::is_moment(x.type) && name == "strftime")
+    return call.raise(ErrorKind::type_error, fmt::format("a value of type {} has no field strftime; write `.format(layout)`", types::show(x.type)));
   if (data::is_moment(x.type))
     return call.raise(ErrorKind::type_error, fmt::format("a value of type {0} has no field {1}; a function is called as `.{1}()`", types::show(x.type), name));
   const std::string known = keys.empty() ? "" : fmt::format("; its keys are {}; if the key may be missing, get(\"{}\", ..) returns a default", fmt::join(keys, ", "), name);

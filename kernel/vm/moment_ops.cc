@@ -81,4 +81,19 @@ std::optional<NativeStatus> moment_binary(NativeCall& call, std::string_view op,
   return by % ns_per_day == 0 ? std::optional(shifted_date(call, a, by / ns_per_day)) : std::nullopt;
 }
 
+std::optional<std::int64_t> part_of_time(Held x, std::string_view name) {
+  if (!data::is_time(x.type)) return std::nullopt;
+  const auto divided_down = [](std::int64_t a, std::int64_t b) { return a / b - (a % b < 0 ? 1 : 0); };
+  std::int64_t seconds = divided_down(moment_field(x, 0), ns_per_second);
+  if (const auto zone = calendar::Zone::find(text_of(field_slot(x.value, 1)))) seconds += zone->at(seconds).offset_s;
+  const std::int64_t days = divided_down(seconds, data::seconds_per_day), rest = seconds - days * data::seconds_per_day;
+  const data::CivilDay date = data::CivilDay::of_number(days);
+  const std::pair<std::string_view, std::int64_t> parts[] = {{"year", date.year},        {"month", date.month},
+                                                             {"day", date.day},          {"hour", rest / 3600},
+                                                             {"minute", rest / 60 % 60}, {"second", rest % 60}};
+  for (const auto& [each, value] : parts)
+    if (each == name) return value;
+  return std::nullopt;
+}
+
 }  // namespace m31::vm

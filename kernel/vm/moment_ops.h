@@ -14,6 +14,9 @@ int compare_moments(Held a, Held b);
 int compare_moments_in_utc(Held a, Held b);
 __int128 utc_nanoseconds(Held moment);  // They are counted from 1970.
 
+// Returns the year, month, day, hour, minute or second of a time in its zone, and nothing for another value or name.
+std::optional<std::int64_t> part_of_time(Held x, std::string_view name);
+
 // Computes `a + b` or `a - b` as the result of the call. Returns nothing if there is no such operation.
 std::optional<NativeStatus> moment_binary(NativeCall& call, std::string_view op, Held a, Held b);
 

@@ -129,6 +129,7 @@ NativeStatus field(NativeCall& call) {
     if (const MapEntry* entry = map_find_text(x.value, name))
       return done(call, boxed_part(call.heap, x.type->args[1], entry->value));
   if (const Type* part = data::reply_part_type(x.type, name)) return done(call, boxed_part(call.heap, part, make_reply_part(call.heap, x.type, x.value, part)));
+  if (const auto part = part_of_time(x, name)) return done(call, boxed_part(call.heap, types::basic(TypeKind::int_), static_cast<Slot>(*part)));
   return refuse_field(call, x, name);
 }
 

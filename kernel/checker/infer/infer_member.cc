@@ -10,6 +10,7 @@
 #include "kernel/checker/infer/visible_names.h"
 #include "kernel/checker/store_words.h"
 #include "kernel/data/http_reply.h"
+#include "kernel/data/moment.h"
 
 namespace m31::types {
 
@@ -200,6 +201,9 @@ Expr* Inference::member_of(Expr* object, std::string_view name, const Node& node
     return error(name_span, "`" + std::string(name) + "` cannot be accessed on a value of type " + show(type), advice);
   }
   if (const Type* part = data::reply_part_type(type, name)) return native("reply.part", part, node.span, {object});
+  // A time has the fields of a date, and those of a clock. For an Any, vm::part_of_time does this.
+  constexpr std::string_view time_parts[] = {"year", "month", "day", "hour", "minute", "second"};
+  if (data::is_time(type) && std::ranges::count(time_parts, name) > 0) return call_word(name, {object}, node.span, "time");
   // A function without arguments, written as if it were a field.
   std::vector<Arg> args{{.value = object}};
   Callable callable = visible_functions(*this, name, nullptr, args);
@@ -213,6 +217,8 @@ Expr* Inference::member_of(Expr* object, std::string_view name, const Node& node
   }
   // A column may well have the name of a function, or one like it.
   const std::string column = advice_for_column(*this, type, name), or_column = column.empty() ? "" : ", or " + column;
+  if (const std::string_view habit = advice_for_call(std::string(name) + ":field"); !habit.empty() && type->kind == TypeKind::list)
+    return error(name_span, message, std::string(habit) + (column.empty() ? "" : "; if it is a column, " + column));
   if (!column.empty() && vars.resolve(type->args[0])->kind != TypeKind::any) return error(name_span, message, column);
   if (!callable.empty()) {
     std::string text(name);
