@@ -2,15 +2,17 @@
 
 #include <algorithm>
 #include <limits>
+#include <numeric>
 #include <unordered_map>
 
+#include "kernel/data/plot_scale.h"
 #include "kernel/data/rows.h"
 
 namespace m31::data {
 
 namespace {
 
-constexpr std::string_view kinds[] = {"bar", "plot", "line", "scatter", "hist", "timeline"};
+constexpr std::string_view kinds[] = {"bar", "plot", "line", "scatter", "hist", "timeline", "box"};
 constexpr std::int64_t cells_max = 1'000;
 
 std::size_t cells(const Datum& number) { return static_cast<std::size_t>(std::clamp<std::int64_t>(number.integer, 0, cells_max)); }
@@ -30,6 +32,11 @@ PlotSeries series_of(const Datum& record, PlotKind kind) {
     if (!made.x.empty()) made.x.resize(made.y.size() + 1);
     made.labels.clear();
     return made;
+  }
+  if (kind == PlotKind::box) {
+    if (made.y.size() < box_outliers) made.y.clear();
+    made.x.clear();
+    made.labels.clear();
   }
   if (made.x.empty() && kind != PlotKind::timeline)
     for (std::size_t i = 0; i < made.y.size(); ++i) made.x.push_back(static_cast<double>(i));
@@ -65,6 +72,50 @@ void name_axes(Plot& plot, std::string_view attachment) {
   plot.y_name = attachment.substr(tab + 1);
 }
 
+// Points without an x come last, so they leave no gap in the line.
+void order_by_x(PlotSeries& series) {
+  std::vector<std::size_t> order(series.y.size());
+  std::iota(order.begin(), order.end(), std::size_t{0});
+  std::ranges::stable_sort(order, {}, [&](std::size_t i) { return std::isnan(series.x[i]) ? std::numeric_limits<double>::infinity() : series.x[i]; });
+  for (std::vector<double>* const column : {&series.x, &series.y, &series.errors}) {
+    const std::vector<double> before = *column;
+    for (std::size_t i = 0; i < before.size(); ++i) (*column)[i] = before[order[i]];
+  }
+}
+
+// Returns the least-squares line, which has no points unless there are two different x values. It has many points,
+// because it is curved on a logarithmic axis.
+PlotSeries fitted_line(const PlotSeries& series, Axis axis) {
+  constexpr int steps = 48;
+  Range xs{.axis = axis};
+  double count = 0, mean_x = 0, mean_y = 0, xx = 0, xy = 0;
+  for (std::size_t i = 0; i < series.y.size(); ++i) {
+    const double x = series.x[i], y = series.y[i], dx = x - mean_x;
+    if (!std::isfinite(x) || !std::isfinite(y)) continue;
+    xs.add(x);
+    count += 1;
+    mean_x += dx / count;
+    mean_y += (y - mean_y) / count;
+    xx += dx * (x - mean_x);
+    xy += dx * (y - mean_y);
+  }
+  PlotSeries line;
+  line.name = series.name.empty() ? "" : series.name + ": ";
+  if (xx == 0 || xs.is_empty() || !std::isfinite(xx + xy)) {
+    line.name += "no line can be fitted";
+    return line;
+  }
+  const double slope = xy / xx, intercept = mean_y - slope * mean_x;
+  line.name += axis == Axis::time ? "y changes by " + number_text(slope * 86'400) + " per day"
+                                  : "y = " + number_text(slope) + (intercept < 0 ? " x - " : " x + ") + number_text(std::abs(intercept));
+  for (int i = 0; i <= steps; ++i) {
+    const double part = static_cast<double>(i) / steps;
+    line.x.push_back(axis == Axis::log ? xs.low * std::pow(xs.high / xs.low, part) : std::lerp(xs.low, xs.high, part));
+    line.y.push_back(mean_y + slope * (line.x.back() - mean_x));
+  }
+  return line;
+}
+
 // The words behind the kind (share/m31/shown.m31).
 void apply_options(Plot& plot, std::string_view words) {
   if (plot.kind == PlotKind::plot && words.contains(' ')) plot.kind = PlotKind::line;
@@ -74,7 +125,12 @@ void apply_options(Plot& plot, std::string_view words) {
     for (std::size_t i = 0; i < half; ++i) (plot.series[i].errors = plot.series[half + i].y).resize(plot.series[i].y.size());
     plot.series.resize(half);
   }
-  if (plot.kind == PlotKind::bar || plot.kind == PlotKind::hist) return;
+  if (plot.kind == PlotKind::bar || plot.kind == PlotKind::hist || plot.kind == PlotKind::box) return;
+  if (words.contains(" ordered") && !plot.has_places()) std::ranges::for_each(plot.series, order_by_x);
+  if (words.contains(" fit"))
+    for (const PlotSeries& each : plot.series) plot.fits.push_back(fitted_line(each, plot.x_axis));
+  if (plot.y_axis == Axis::log)
+    for (PlotSeries& each : plot.fits) std::ranges::replace_if(each.y, [](double y) { return y <= 0; }, std::numeric_limits<double>::quiet_NaN());
   std::size_t lost = 0;
   for (PlotSeries& each : plot.series)
     for (std::size_t i = 0; i < each.y.size(); ++i)
@@ -99,6 +155,10 @@ std::size_t Plot::place_count() const {
 
 const std::string& Plot::place(std::size_t i) const {
   return std::find_if(series.begin(), series.end(), [&](const PlotSeries& each) { return i < each.labels.size(); })->labels[i];
+}
+
+bool is_drawable_box(const PlotSeries& series) {
+  return series.y.size() >= box_outliers && std::ranges::all_of(series.y, [](double y) { return std::isfinite(y); });
 }
 
 bool is_plot(const types::Type* type) {

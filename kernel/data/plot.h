@@ -11,7 +11,10 @@
 
 namespace m31::data {
 
-enum class PlotKind : std::uint8_t { bar, plot, line, scatter, hist, timeline };
+enum class PlotKind : std::uint8_t { bar, plot, line, scatter, hist, timeline, box };
+
+// A series of a box plot is one box. These are the indexes in its `y`, and all further numbers are outliers.
+enum BoxPart : std::uint8_t { box_low, box_q1, box_median, box_q3, box_high, box_outliers };
 
 enum class Axis : std::uint8_t { linear, log, time };   // time: seconds since 1970 on the clock of its zone
 
@@ -29,11 +32,15 @@ struct Plot {
   std::vector<PlotSeries> series;
   Axis x_axis = Axis::linear, y_axis = Axis::linear;
   std::string x_name, y_name;                      // what the axes show, if that is known; an SVG uses them where it has no label
+  std::vector<PlotSeries> fits;                    // The fitted line of each series, named by its equation. It may be empty.
 
   bool has_places() const;             // names along the x axis in place of numbers
   std::size_t place_count() const;
   const std::string& place(std::size_t i) const;   // REQUIRES: i < place_count()
 };
+
+// Returns whether a series of a box plot has all of its parts, and only finite numbers.
+bool is_drawable_box(const PlotSeries& series);
 
 bool is_plot(const types::Type* type);
 // Nothing when it is no Plot, or of a kind that is not known.

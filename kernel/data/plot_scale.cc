@@ -127,6 +127,8 @@ Range y_range(const Plot& plot, std::size_t count) {
         all.add(each.y[i]);
         if (!each.errors.empty()) all.add(each.y[i] - each.errors[i]), all.add(each.y[i] + each.errors[i]);
       }
+  for (const PlotSeries& each : std::span(plot.fits).first(std::min(count, plot.fits.size())))
+    for (const double y : each.y) all.add(y);
   if (plot.kind == PlotKind::bar || plot.kind == PlotKind::hist) all.add(all.axis == Axis::log ? all.low / 2 : 0);
   return all;
 }

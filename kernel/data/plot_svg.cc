@@ -1,6 +1,7 @@
 #include "kernel/data/plot_svg.h"
 
 #include <algorithm>
+#include <set>
 
 #include "kernel/data/svg_page.h"
 #include "kernel/data/width.h"
@@ -37,6 +38,7 @@ class Picture {
         case PlotKind::hist: bins(); break;
         case PlotKind::line: case PlotKind::plot: case PlotKind::scatter: curves(); break;
         case PlotKind::timeline: lanes(); break;
+        case PlotKind::box: boxes(); break;
       }
     }
     remark(plot_.note);
@@ -208,8 +210,13 @@ class Picture {
       const auto kept = is_cloud ? thinned_cloud(each, marks_max / count_, x, y) : thinned_line(each, marks_max / count_);
       drawn += kept.size();
       for (std::size_t i : kept) error_bar(s, i, y, area_.x(x, each.x[i]));
-      if (!is_cloud) line(s, kept, x, y);
+      if (!is_cloud) line(each, s, kept, x, y);
       if (is_cloud || kept.size() <= (plot_.kind == PlotKind::plot ? 200U : 60U)) dots(s, kept, x, y, points);
+    }
+    for (std::size_t s = 0; s < std::min(count_, plot_.fits.size()); ++s) {
+      // A single series gets a line in another colour, which remains visible on top of many points.
+      line(plot_.fits[s], count_ == 1 ? 1 : s, thinned_line(plot_.fits[s], marks_max), x, y);
+      remark(plot_.fits[s].name);
     }
     if (is_cloud) {
       const std::size_t lost = not_finite(plot_, count_);
@@ -220,8 +227,7 @@ class Picture {
     remark(plot_.series.size() - count_, "series");
   }
 
-  void line(std::size_t s, const std::vector<std::size_t>& kept, const Scale& x, const Scale& y) {
-    const PlotSeries& each = plot_.series[s];
+  void line(const PlotSeries& each, std::size_t s, const std::vector<std::size_t>& kept, const Scale& x, const Scale& y) {
     std::string commands;
     bool goes_on = false;
     for (std::size_t i : kept) {
@@ -245,6 +251,38 @@ class Picture {
       if (points <= tips_max) tip = before_tip(s) + (i < each.labels.size() ? each.labels[i] : x.axis == Axis::time ? time_text(each.x[i], 0) : number_text(each.x[i])) + (is_cloud ? ", " : ": ") + number_text(each.y[i]);
       page_.dot(area_.x(x, each.x[i]), area_.y(y, each.y[i]), radius, svg_color(s), is_cloud ? 0.7 : 1, tip);
     }
+  }
+
+  // ---- boxes
+
+  // They are horizontal, which leaves room for long names.
+  void boxes() {
+    const std::size_t count = std::min(plot_.series.size(), lanes_max);
+    std::size_t letters = 1;
+    for (std::size_t s = 0; s < count; ++s) letters = std::max(letters, std::min<std::size_t>(display_width(plot_.series[s].name), 30));
+    const double room = std::clamp(320 / static_cast<double>(count), 18.0, 64.0);
+    frame(static_cast<double>(letters) * letter_width + 8, area_.top + room * static_cast<double>(count) + 26 + (y_label_.empty() ? 0 : 20), y_label_, x_label_);
+    const Scale scale = scale_of(y_range(plot_, count), 8, true);
+    draw_x_axis(page_, area_, scale, true);
+    for (std::size_t s = 0; s < count; ++s) {
+      const double middle = area_.top + (static_cast<double>(s) + 0.5) * room;
+      page_.text(area_.left - 6, middle + 4, plot_.series[s].name, Anchor::end, 30);
+      if (is_drawable_box(plot_.series[s])) box(s, scale, middle, room * 0.3);
+    }
+    remark(plot_.series.size() - count, "boxes");
+  }
+
+  void box(std::size_t s, const Scale& scale, double middle, double half) {
+    const std::vector<double>& values = plot_.series[s].y;
+    const auto at = [&](std::size_t part) { return area_.x(scale, values[part]); };
+    const auto across = [&](BoxPart part, double reach) { return "M" + SvgPage::point(at(part), middle - reach) + "L" + SvgPage::point(at(part), middle + reach); };
+    const auto along = [&](BoxPart from, BoxPart to) { return "M" + SvgPage::point(at(from), middle) + "L" + SvgPage::point(at(to), middle); };
+    page_.bar(at(box_q1), middle - half, at(box_q3) - at(box_q1), 2 * half, svg_color(s), 0.4,
+              before_tip(s) + "median " + number_text(values[box_median]) + ", quartiles " + number_text(values[box_q1]) + " and " + number_text(values[box_q3]));
+    page_.path(across(box_low, half / 2) + along(box_low, box_q1) + across(box_median, half) + along(box_q3, box_high) + across(box_high, half / 2), svg_color(s), "");
+    std::set<long> taken;  // Outliers that would cover each other are drawn once.
+    for (std::size_t i = box_outliers; i < values.size(); ++i)
+      if (taken.insert(std::lround(at(i) / 2)).second) page_.dot(at(i), middle, 2.2, svg_color(s), 0.7, number_text(values[i]));
   }
 
   // ---- lanes of spans

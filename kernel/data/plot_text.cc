@@ -28,6 +28,7 @@ class Drawing {
         case PlotKind::plot: points_in_order(); break;
         case PlotKind::line: case PlotKind::scatter: curves(); break;
         case PlotKind::timeline: lanes(); break;
+        case PlotKind::box: boxes(); break;
       }
     }
     if (!plot_.note.empty()) out_ += without_controls(plot_.note) + "\n";
@@ -177,9 +178,11 @@ class Drawing {
     std::size_t points = 0;
     for (const PlotSeries& each : plot_.series) points += each.y.size();
     // Few points are better seen as marks.
-    const bool is_braille = (options_.color || plot_.series.size() < 2) && (plot_.kind == PlotKind::line || points > 300);
+    const bool is_braille = (options_.color || plot_.series.size() < 2) && (plot_.kind == PlotKind::line || points > 300 || !plot_.fits.empty());
     TextCanvas canvas(columns, rows, is_braille);
-    for (std::size_t s = 0; s < series_count(); ++s) draw(canvas, plot_.series[s], s, x, y);
+    const std::size_t fits = std::min(series_count(), plot_.fits.size());
+    for (std::size_t s = 0; s < fits; ++s) draw(canvas, plot_.fits[s], s, x, y, true);
+    for (std::size_t s = 0; s < series_count(); ++s) draw(canvas, plot_.series[s], s, x, y, plot_.kind == PlotKind::line);
     std::vector<std::string> ticks(rows);
     for (double tick : y.ticks) ticks[static_cast<std::size_t>(std::lround(y.part(tick) * static_cast<double>(rows - 1)))] = y.text(tick);
     if (!plot_.y_label.empty()) line(without_controls(plot_.y_label));
@@ -197,10 +200,11 @@ class Drawing {
       line(std::string(end - std::min(end, width), ' ') + label);
     }
     legend(is_braille);
+    for (std::size_t s = 0; s < fits; ++s) line(without_controls(plot_.fits[s].name));
     if (const std::size_t lost = plot_.kind == PlotKind::scatter ? not_finite(plot_, series_count()) : 0) out_ += grouped(lost) + (lost == 1 ? " point is" : " points are") + " not finite and left out\n";
   }
 
-  void draw(TextCanvas& canvas, const PlotSeries& series, std::size_t s, const Scale& x, const Scale& y) const {
+  void draw(TextCanvas& canvas, const PlotSeries& series, std::size_t s, const Scale& x, const Scale& y, bool is_joined) const {
     bool has_before = false;
     std::size_t before_column = 0, before_row = 0;
     for (std::size_t i = 0; i < series.y.size(); ++i) {
@@ -212,12 +216,44 @@ class Drawing {
       const auto row_at = [&](double above) { return static_cast<std::size_t>(std::lround(y.part(series.y[i] + above) * static_cast<double>(canvas.dot_rows() - 1))); };
       const std::size_t row = row_at(0);
       if (!series.errors.empty() && std::isfinite(series.errors[i])) canvas.stroke(column, row_at(-series.errors[i]), column, row_at(series.errors[i]), s);
-      if (plot_.kind == PlotKind::line && has_before) canvas.stroke(before_column, before_row, column, row, s);
+      if (is_joined && has_before) canvas.stroke(before_column, before_row, column, row, s);
       else canvas.dot(column, row, s);
       has_before = true;
       before_column = column;
       before_row = row;
     }
+  }
+
+  // ---- boxes
+
+  void boxes() {
+    const std::size_t count = std::min(plot_.series.size(), drawn_lanes_max);
+    std::size_t wide = 0;
+    for (std::size_t s = 0; s < count; ++s) wide = std::max(wide, std::min(display_width(without_controls(plot_.series[s].name)), label_columns_max()));
+    const std::size_t likes = options_.columns - std::min(options_.columns, wide + 2);
+    const std::size_t columns = plot_.width_cells ? plot_.width_cells : std::clamp<std::size_t>(likes, 10, area_max);
+    const Scale scale = scale_of(y_range(plot_, count), static_cast<unsigned>(std::clamp<std::size_t>(columns / 10, 2, 10)), true);
+    if (!plot_.x_label.empty()) line(without_controls(plot_.x_label));
+    for (std::size_t s = 0; s < count; ++s)
+      line(padded(without_controls(plot_.series[s].name), wide) + " │" + in_color(box(plot_.series[s], scale, columns), s, options_.color));
+    out_ += ruler(wide + 1, columns, marks_of(scale, columns));
+    if (!plot_.y_label.empty()) line(padded(without_controls(plot_.y_label), wide + 2 + columns, true));
+    left_out(plot_.series.size() - count, "boxes");
+  }
+
+  static std::string box(const PlotSeries& series, const Scale& scale, std::size_t columns) {
+    if (!is_drawable_box(series)) return {};
+    const auto at = [&](std::size_t part) { return static_cast<std::size_t>(std::lround(scale.part(series.y[part]) * static_cast<double>(columns - 1))); };
+    std::vector<std::string_view> cells(columns, " ");
+    for (std::size_t i = box_outliers; i < series.y.size(); ++i) cells[at(i)] = "•";
+    for (std::size_t c = at(box_low); c < at(box_high); ++c) cells[c] = "─";
+    cells[at(box_low)] = "├";
+    cells[at(box_high)] = "┤";
+    for (std::size_t c = at(box_q1); c <= at(box_q3); ++c) cells[c] = "▒";
+    cells[at(box_median)] = "█";
+    std::string text;
+    for (const std::string_view cell : cells) text += cell;
+    return text;
   }
 
   // ---- lanes of spans

@@ -27,7 +27,11 @@ std::string closed(std::string_view element, const std::string& tip) {
 
 }  // namespace
 
-std::string_view svg_color(std::size_t series) { return svg_colors[series % std::size(svg_colors)]; }
+std::string_view svg_color(std::size_t series) {
+  constexpr std::string_view further[] = {"#9cc3ea", "#f2c14e", "#8fd6a4", "#8c2332", "#4f3a94", "#8a8a8a", "#f3b0c3", "#1d6343", "#1f4e79"};
+  series %= std::size(svg_colors) + std::size(further);
+  return series < std::size(svg_colors) ? svg_colors[series] : further[series - std::size(svg_colors)];
+}
 
 void SvgPage::text(double x, double y, std::string_view words, Anchor anchor, std::size_t characters_max) {
   constexpr const char* anchors[] = {"", " text-anchor=\"middle\"", " text-anchor=\"end\""};
