@@ -106,6 +106,7 @@ def check_faces(m31sh, text, expect, errors, fails):
         out, err = session.stdout.decode(errors='replace'), session.stderr.decode(errors='replace')
         for warning in re.findall(r'^warning: .*\n', err, re.M):  # A terminal shows them among the output.
             prompt = prompt.replace(warning, '', 1)
+        prompt = re.sub(r'warning: joinBy: column names clash.*\n', '', prompt)  # Only a prompt reports this.
         if out != expect:                                         # its last value is missing
             expect = run(m31sh, 'file', file.name, valueless, '').stdout.decode(errors='replace')
     problems = []

@@ -123,6 +123,10 @@ Expr* Inference::call_name(std::string_view name, std::vector<Arg> args, const N
   if (is_reflection(name)) return reflection(name, std::move(args), node);
   if (name == "orNone" && args.size() == 1 && args[0].node && !var && !is_global && functions_named(name, context, nullptr, {}).is_fallback)
     return infer_or_none(*args[0].node, node.span);
+  if (name == "_isAtPrompt" && context.module->is_library) {
+    if (checker.environment.at_prompt) instance.named_calls += name;  // A script must not reuse this code.
+    return bool_const(checker.environment.at_prompt, node.span);
+  }
   if (name == "_keyFields" && context.module->is_library) return key_fields(value_of(args[0])->type, node.span);
   if (Expr* said = missing_lambda(name, args)) return said;
   // Arguments are read once, before the functions of their types are sought.

@@ -333,6 +333,12 @@ NativeStatus warn_of_table(NativeCall& call) {
   return done(call, 0);
 }
 
+// Unlike vm::warn, this does not make a call on a packed table start again on its rows.
+NativeStatus note_on_table(NativeCall& call) {
+  if (call.fibril.host) call.fibril.host->warn(call.fibril, std::string(vm::text_of(call.args[0])));
+  return done(call, 0);
+}
+
 constexpr vm::NativeEntry columns_entries[] = {{"columns.split", split_rows},
                                                {"columns.zip", zip_columns<false>},
                                                {"columns.consume", zip_columns<true>},
@@ -345,6 +351,7 @@ constexpr vm::NativeEntry columns_entries[] = {{"columns.split", split_rows},
                                                {"columns.isReshapedBy", is_reshaped_by},
                                                {"columns.sharedField", shared_field},
                                                {"columns.codeAmong", code_among_numbers},
+                                               {"columns.note", note_on_table},
                                                {"columns.warn", warn_of_table}};
 
 }  // namespace
