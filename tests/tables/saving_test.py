@@ -164,7 +164,7 @@ class Formats(Saving):
     def test_what_cannot_be_saved_is_explained(self):
         for code, said in {
                 '[{a: 1}] | host.save("o.txt")': "end the name of the file",
-                '[{a: 1}] | host.save("o.xlsx")': "toXlsx",
+                'p = "o.xlsx"; [{a: 1}] | host.save(p)': "toXlsx",
                 '[1] | host.save("o", format: "xml")': "no format `xml`",
                 '[1] | host.save("o.parquet.gz")': "compressed inside",
                 '[1] | host.save("o.json", spreadsheet: True)': "only applies",

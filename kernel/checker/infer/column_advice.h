@@ -13,4 +13,10 @@ std::string advice_for_column(Inference& in, const Type* table, std::string_view
 // returns null.
 Expr* refuse_column_index(Inference& in, const Type* table, const syntax::Node& index);
 
+// Reports an error for a call such as `sortBy("age")`, in which the library requires `.age`. Otherwise it returns null.
+Expr* refuse_quoted_columns(Inference& in, const Callable& callable, const std::vector<Arg>& args);
+
+// Returns the entry `name:table` or `name:groups` of habits.def for a call that has failed, or an empty string.
+std::string advice_for_table_call(Inference& in, std::string_view name, const std::vector<Arg>& args);
+
 }  // namespace m31::types

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kernel/checker/infer/column_advice.h"
 #include "kernel/checker/infer/visible_names.h"
 
 namespace m31::types {
@@ -96,6 +97,8 @@ Expr* rewrite_call(Inference& in, const ForeignCall& call) {
 }
 
 Expr* advise_on_call(Inference& in, const ForeignCall& call) {
+  if (std::string advice = advice_for_table_call(in, call.name, call.args); !advice.empty())
+    return in.error(call.at, call.message, std::move(advice));
   const std::string_view last = without_prefix(call.name), own_advice = advice_for_call(call.name);
   const bool has_own_entry = last != call.name && !rewrites_of(call.name).empty();
   const bool has_synonym = !has_own_entry && !library_function_for(in, last).empty();

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "kernel/checker/habits.h"
+#include "kernel/checker/infer/column_advice.h"
 #include "kernel/checker/infer/float_results.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/iterables.h"
@@ -13,6 +14,7 @@
 #include "kernel/checker/infer/python_calls.h"
 #include "kernel/checker/infer/secret_calls.h"
 #include "kernel/checker/infer/read_once.h"
+#include "kernel/checker/infer/table_calls.h"
 #include "kernel/checker/infer/widening.h"
 #include "kernel/checker/infer/written_rows.h"
 
@@ -282,6 +284,8 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
     parts.push_back(poison(node.span));
     return block_of(parts, node.span);
   }
+  if (Expr* said = refuse_quoted_columns(*this, callable, args)) return said;
+  adapt_table_arguments(*this, callable, args);
   if (!args.empty()) args[0].value = argument_read_once(*this, callable, args);
   if (!args.empty() && is_reducer(callable)) {
     args[0].value = as_flow(*this, args[0].value);
@@ -324,7 +328,7 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
     }
     if (has_any && fits[0].score >= score_cast && fits.size() > 1 && fits[0].score != score_any) return any_call(callable, args, node, name_span);
     if (callable.name == "filter" && fits[0].def->context.module->is_library) note_space_filter(args, node);
-    return call_match(fits[0], args, node, name_span);
+    return with_summary_axes(*this, call_match(fits[0], args, node, name_span));
   };
   for (const auto& level : callable.levels)
     if (Expr* done = call_best(level, false)) return done;
@@ -357,6 +361,9 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
                  "declare its type where it is created: `" + name + (type->kind == TypeKind::list ? ": List[Int] = []`" : ": Map[String, Int] = [:]`"));
   }
 
+  if (total > 0 && callable.levels[0][0]->context.module->is_library)
+    if (std::string advice = advice_for_table_call(*this, callable.name, args); !advice.empty())
+      return error(name_span, "`" + std::string(callable.name) + "` cannot be called with these arguments", std::move(advice));
   if (Expr* said = habit_of_others(callable.name, args, node, name_span)) return said;
   // What came out of a mistake that is reported already.
   const auto is_left_over = [&](const Arg& arg) {

@@ -1,0 +1,20 @@
+// Calls of the library's functions for tables and charts whose meaning depends on how their arguments are written.
+#pragma once
+
+#include "kernel/checker/infer/inference.h"
+
+namespace m31::types {
+
+// Rewrites the arguments before an overload is chosen, so that the planner only has to know one spelling:
+//   sortBy(.a, .b)     gets one function that returns a tuple, and so do `countBy` and `uniqBy`
+//   sortBy(desc(.a))   gets a function that applies `desc` to the key
+//   t.floor("hour")    gets a Duration, because the result is a time, whereas that of "day" is a date
+//   save({A: rows})    gets a workbook, and so does a path that is written with the ending .xlsx
+//   save(map, path)    gets a path that warns if the file will lack a header
+// REQUIRES: all arguments have their values.
+void adapt_table_arguments(Inference& in, const Callable& callable, std::vector<Arg>& args);
+
+// Names the axes of a chart such as `meanBy(.hour, .delay) | line`. Any other call is returned unchanged.
+Expr* with_summary_axes(Inference& in, Expr* call);
+
+}  // namespace m31::types
