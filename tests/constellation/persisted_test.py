@@ -153,9 +153,11 @@ class Persisted(FlowAgentTest):
         prompt = self.loaded()
         prompt.run('u = t | dropColumns(["user"])')
         for other in "u", exchanges.TRIPS:
-            self.assert_sums(prompt, (
+            warning, sums = prompt.run(
                 f"print(t | joinBy({other}, .id) | filter(r => r.km2 > 10)"
-                " | sumBy(.city2, .id) | toJson)"))
+                " | sumBy(.city2, .id) | toJson)").splitlines()
+            self.assertIn("`km` is called `km2`", warning)
+            self.assertEqual(json.loads(sums), self.sums)
         prompt.run('t | filter(r => r.km < 0) | host.save("o.csv")')
         self.assertEqual(prompt.run('print(trim(host.read("o.csv")))'),
                          "id,user,km,city\n")
