@@ -43,7 +43,8 @@ bool Partitioner::is_memory_short(const vm::Fibril& fibril, std::uint64_t weight
 }
 
 bool Partitioner::is_full(vm::Fibril& fibril, FlowRun* flow, const TableLimits::Size& size, bool is_reluctant) {
-  const bool is_large = limits_.is_too_large(size) || (is_in_mapper() && TableLimits::fails_trial_in_split(size));
+  const bool is_large = limits_.is_too_large(size) || (is_in_mapper() && TableLimits::fails_trial_in_split(size)) ||
+                        (flow && TableLimits::will_outgrow(size, flow->projected(size.values)));
   const bool is_due = size.weight() >= sizes_.keys_max ||
                       (limits_.keeps_tables_small(size.rows)
                            ? is_large

@@ -32,6 +32,10 @@ class TableLimits {
   static bool suggests_exchange(const Size& size, std::uint64_t final_rows) {
     return final_rows >= 2 * large_weight && (hardly_repeats(size, 500) || size.weight() >= large_weight / 4);
   }
+  // Values grow with the input, unlike keys. Until they move, each one is copied to the owner and moved again later.
+  static bool will_outgrow(const Size& size, std::uint64_t final_values) {
+    return size.values >= std::max(size.entries, small_weight) && final_values >= large_weight;
+  }
   static bool fails_trial_in_split(const Size& size) { return hardly_repeats(size, 4 * small_weight); }
   void was_emptied(const Size& size) {
     if (keeps_tables_small(size.rows)) return;

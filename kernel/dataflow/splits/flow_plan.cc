@@ -108,7 +108,7 @@ void FlowPlan::committed(const Work& work) {
   split_work_.copy_ns += work.copy_ns;
   split_work_.merge_ns += work.merge_ns;
   split_work_.elapsed_ns += work.elapsed_ns;
-  if (++commits_ < commits_before_judging) return;
+  if (++commits_ < commits_before_judging || lengthens_typed_splits(work)) return;
   if (work.is_typed && is_cheaper_with_splits()) return;
   if (are_parts_too_large() || (threads_ == 1 && on_agents_ == 0)) return go_alone(2);
   if (is_quicker_with_splits()) return;
@@ -130,6 +130,13 @@ bool FlowPlan::awaits_longer_splits(const Work& work) const {
   const bool is_hopeless = work.copy_ns > work.read_ns / 2 && work.merge_ns > work.read_ns * 3 / 2;
   return !gives_items_ && work.result_bytes > 0 && !is_hopeless &&
          3 * static_cast<double>(work.read_ns) < std::min(handovers_per_split * handover_ns_, agent_split_ns_max);
+}
+
+// The owner has no typed loop, and its first rows met a small table. So its own rate says little, and the splits are
+// only judged once they are long enough for their keys to repeat.
+bool FlowPlan::lengthens_typed_splits(const Work& work) const {
+  return work.is_typed && !gives_items_ && !holds_items_ && on_agents_ == 0 &&
+         static_cast<double>(split_work_.read_ns) < commits_before_judging * usual_split_ns;
 }
 
 bool FlowPlan::is_cheaper_with_splits() const {
@@ -204,7 +211,7 @@ bool FlowPlan::wants_splits() const {
   if (runs_programs()) return true;
   if (bytes_ < alone_until_bytes_) return false;
   if (row_ranges_ || packed_rows_ > 0) return true;
-  const bool has_lasted = work_ns_ >= sizes_.cost_factor * alone_ns;
+  const bool has_lasted = work_ns_ >= sizes_.cost_factor * (is_long_table_ ? alone_ns / 4 : alone_ns);
   return is_held_ ? has_lasted || bytes_ >= held_sample_bytes : has_lasted && !is_bound_by_reading();
 }
 
@@ -219,10 +226,11 @@ bool FlowPlan::gains_from_own_copies() const {
   return !holds_items_ && text_bytes_max_ == SIZE_MAX && sizes_.cost_factor * ns_per_byte_ < ns_per_byte_max;
 }
 
-// All copies together stay below a tenth of the work so far, in case the input ends soon after.
+// All copies together stay below a tenth of the work so far, in case the input ends soon after. Over a long
+// table, a typed loop soon wins back as much as that whole work.
 bool FlowPlan::affords_mapper(std::uint64_t ns) const {
-  return runs_programs() ||
-         sizes_.cost_factor * (mappers_ns_ + ns) <= work_ns_ / 10 + packed_rows_ * saved_ns_per_packed_row;
+  return runs_programs() || sizes_.cost_factor * (mappers_ns_ + ns) <=
+                                work_ns_ / (is_long_table_ ? 1 : 10) + packed_rows_ * saved_ns_per_packed_row;
 }
 
 std::optional<std::size_t> FlowPlan::fixed_size() const {

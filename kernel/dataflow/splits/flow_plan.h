@@ -49,6 +49,8 @@ class FlowPlan {
   // The input names the rows of a packed list, which cost nothing to read. Each split builds and merges a result of its
   // own, so each thread gets only a few.
   void rows_are_packed(std::uint64_t rows, std::uint64_t bytes) { packed_rows_ = rows, packed_rows_bytes_ = bytes; }
+  // Mappers may read these files with a typed loop, which the owner cannot.
+  void rows_may_be_typed(std::uint64_t file_bytes) { is_long_table_ = file_bytes >= std::uint64_t{4} << 20; }
   void keep_on_agents() { stays_on_agents_ = true; }  // It stays split for as long as one over held texts would.
   void owner_read_rows(const Work& work, std::uint64_t group_bytes);
   std::uint64_t group_bytes() const { return row_ranges_ ? row_ranges_->group_bytes() : 0; }
@@ -106,6 +108,7 @@ class FlowPlan {
   double held_range_bytes(Input left) const;
   bool saves_traffic() const;
   bool awaits_longer_splits(const Work& work) const;
+  bool lengthens_typed_splits(const Work& work) const;
   bool is_cheaper_with_splits() const;
   bool are_parts_too_large() const;
   bool is_quicker_with_splits() const;
@@ -134,7 +137,7 @@ class FlowPlan {
   std::uint64_t own_bytes_ = 0, own_ns_ = 0;  // The owner has read this by itself since then.
   std::uint64_t waited_ns_ = 0;
   double parcel_bytes_per_byte_ = 0;  // It is 0 without an exchange.
-  bool keeps_parcels_ = false;
+  bool keeps_parcels_ = false, is_long_table_ = false;
   std::size_t waiting_bytes_max_ = std::size_t{256} << 20;
 };
 

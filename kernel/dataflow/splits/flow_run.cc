@@ -52,7 +52,8 @@ FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items, code::M
   gives_items &= !is_packed && !run->stays_on_agents();
   run->job_.may_pack = fibril.host->may_pack(fibril);
   run->job_.is_local = is_local || is_packed;
-  const FlowPlan plan(threads->count(), gives_items, threads->sizes());
+  FlowPlan plan(threads->count(), gives_items, threads->sizes());
+  if (may_be_typed) plan.rows_may_be_typed(vm::files_behind(rows->texts().source()).size_bytes());
   if (rows) {
     run->rows_ = retained(*rows);
     if (!is_local) run->divide_rows(fibril);

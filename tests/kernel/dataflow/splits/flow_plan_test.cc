@@ -206,3 +206,26 @@ TEST_CASE("cuts that fall into quoted cells are repeated at once while the owner
   }
   CHECK(plan.bytes_read() < 256 << 10);
 }
+
+TEST_CASE("a long table gets its mappers sooner, also if their values are large") {
+  for (const bool is_long : {false, true}) {
+    FlowPlan plan(2, false, {});
+    plan.rows_may_be_typed((is_long ? 50 : 1) * megabyte);
+    plan.owner_read(megabyte / 8, 2 * ms);
+    CHECK(plan.wants_splits() == is_long);
+    CHECK(plan.affords_mapper(ms) == is_long);
+  }
+}
+
+TEST_CASE("typed splits are not judged while they are short") {
+  FlowPlan plan = plan_after_a_megabyte(2, false);
+  const auto commit = [&](std::uint64_t ns) {
+    FlowPlan::Work work{.bytes = ns / 10, .read_ns = ns, .copy_ns = ns};
+    work.is_typed = true;
+    for (int i = 0; i < 10; ++i) plan.committed(work);
+  };
+  commit(ms);
+  CHECK(plan.wants_splits());
+  commit(20 * ms);
+  CHECK_FALSE(plan.wants_splits());
+}
