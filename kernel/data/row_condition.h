@@ -24,6 +24,7 @@ struct RowCondition {
     exists,
     only_dates,  // It rules nothing out, but anything else than a date raises an error.
     joins,       // The next step drops a row unless this is an Int between the two values.
+    contains,    // The value is a part of this string.
     any_of,      // All conditions of at least one alternative hold. It has no column.
     unknown,     // The rest of an alternative may do anything, so no later condition can be used.
     last = unknown

@@ -49,6 +49,7 @@ def condition(chance):
         column += "." + part
     return chance.choice([
         f"r.{column} in [{value}]", f"r.{column} != None",
+        f"{value} in r.{column}",
         *[f"r.{column} {operator} {value}",
           f"{value} {operator} r.{column}"] * 4])
 
@@ -110,6 +111,17 @@ class Skipping(parquet_test.WithDuckDB):
             'explain(files("t.parquet") | parquet | '
             "filter(r => r.n < 4 or r.m < -8996) | count, run: True)"))
         self.assertRegex(done.text, r"rows +7 read")
+
+    def test_the_decoder_drops_the_strings_that_lack_a_part(self):
+        self.duck("copy (select if(n % 2 = 0, null, 'a%' || n) s, [s] list "
+                  "from range(9000) t(n)) to 't.parquet'")
+        for test, count, read in [('"%899" in r.s', 6, 6),
+                                  ('"a%7" in r.list', 1, 9000),
+                                  ('"%899" not in r.s', 8994, 9000)]:
+            flow = f'files("t.parquet") | parquet | filter(r => {test})'
+            self.assert_prints(f"{flow} | count", str(count))
+            done = self.code(f"explain({flow} | count, run: True)")
+            self.assertRegex(done.text.replace(",", ""), f"rows +{read} read")
 
     def test_a_join_skips_the_groups_outside_of_its_keys(self):
         self.duck(SORTED)

@@ -175,6 +175,11 @@ class ConditionFinder {
     }
     if (expr.text != "any.binary") return false;
     const std::string_view name = expr.kids[0]->text;
+    if (name == "in") {
+      const std::optional<Term> part = term_of(*expr.kids[1], &scope), cell = term_of(*expr.kids[2], &scope);
+      return part && cell && part->value && cell->field && cell->part == CellPart::whole &&
+             add(*cell, Test::contains, part->value);
+    }
     const auto [less, greater] =
         name.size() == 1 ? std::pair(Test::less, Test::greater) : std::pair(Test::less_equal, Test::greater_equal);
     if (name.starts_with('<')) return add_comparison(*expr.kids[1], less, greater, *expr.kids[2], scope);

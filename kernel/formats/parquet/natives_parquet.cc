@@ -107,7 +107,8 @@ bool take_conditions(std::span<const Slot>& arguments, std::vector<data::RowCond
       arguments = arguments.subspan(condition_arguments);
       is_known &= take_conditions(arguments, condition.alternatives.emplace_back());
     }
-    const bool has_value = condition.test < Test::not_none || condition.test == Test::joins;
+    const bool has_value =
+        condition.test < Test::not_none || condition.test == Test::joins || condition.test == Test::contains;
     if (has_value && !(is_plain && add_value(condition, vm::held(value)))) {
       condition = {.test = Test::unknown};
       is_known = false;

@@ -170,6 +170,12 @@ std::optional<std::string> RowFilter::test_for(const RowCondition& condition, co
   const std::string& cell = column.sql;
   if (condition.part != RowCondition::Part::whole) return test_of_part(condition, column);
   if (condition.test == Test::joins) return test_of_join(condition, column);
+  if (condition.test == Test::contains) {
+    const bool are_strings =
+        condition.kind == Kind::text && id_of(file_.columns().type(column.number).get()) == varchar;
+    if (!are_strings || condition.values.size() != 1 || condition.values[0].empty()) return std::nullopt;
+    return "contains(" + cell + "::varchar, " + text_literal(condition.values[0]) + ")";
+  }
   if (condition.test == Test::only_dates) {
     const bool are_dates = id_of(file_.columns().type(column.number).get()) == date && !has_row(cell + " is null");
     return are_dates && !has_outliers(column) ? std::optional("") : std::nullopt;
