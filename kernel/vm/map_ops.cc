@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kernel/vm/cell_box.h"
 #include "kernel/vm/cell_equality.h"
 #include "kernel/vm/key_rules.h"
 #include "kernel/vm/layout.h"
@@ -140,9 +141,20 @@ static MapEntry* find_word(Slot map, const Box& key) {
   });
 }
 
+static bool is_plain_whole(Slot boxed) {
+  return boxed && as<Box>(boxed)->type_id == types::basic(types::TypeKind::int_)->id && cell_format(boxed) <= data::plain_cell;
+}
+
+// Such an Int only equals keys with its own hash, and has no other form.
+static MapEntry* find_whole(Slot map, const types::Type* any, Slot key) {
+  const Slot whole = as<Box>(key)->value;
+  return probe::find(map, hash_scalar(whole), [&](Slot other) { return is_plain_whole(other) ? as<Box>(other)->value == whole : is_same_key(any, other, key); });
+}
+
 [[gnu::noinline]] static MapEntry* find_other(Slot map, const types::Type* key_type, Slot key) {
   if (key_type->kind == types::TypeKind::int_) return probe::find(map, hash_scalar(key), [&](Slot other) { return other == key; });
   if (as<Map>(map)->live == 0) return nullptr;
+  if (key_type->kind == types::TypeKind::any && is_plain_whole(key)) return find_whole(map, key_type, key);
   if (key_type->kind == types::TypeKind::any && key)
     if (MapEntry* const entry = find_word(map, *as<Box>(key))) return entry;
   if (key_kind(key_type) == KeyKind::scalar) return map_find_hashed(map, key_type, hash_value(key_type, key), key);
@@ -166,6 +178,11 @@ MapEntry* map_find_again(Slot map, const types::Type* key_type, Slot key) {
 }
 
 void map_set(Heap& heap, Root& map, const types::Type* key_type, Slot key, Slot value) {
+  if (key_type->kind == types::TypeKind::any && is_plain_whole(key)) {
+    if (MapEntry* const entry = find_whole(map.get(), key_type, key)) entry->value = value;
+    else map_append(heap, map, {hash_scalar(as<Box>(key)->value), key, value});
+    return;
+  }
   const bool is_short = is_short_key(key_type, key);
   MapEntry* entry = is_short || !key_type->is_ref ? nullptr : found_before(map.get(), key_type, key);
   const std::uint64_t hash = is_short ? ShortText::of(key).hash() : entry ? 0 : hash_value(key_type, key);

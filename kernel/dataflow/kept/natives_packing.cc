@@ -249,18 +249,20 @@ NativeStatus pack_values(NativeCall& call) {
 
 [[gnu::flatten]] bool copy_cells(vm::Heap& heap, const ColumnBlock& block, std::size_t field,
                                  std::span<const Slot> rows, ColumnPacker& to) {
-  // The dates of a file all have the same form, so only the first needs a box.
-  std::vector<Slot> days;
-  if (!dynamic_cast<const TableScan*>(&block) && block.guess(field).kind == code::CellKind::date) {
-    days.resize(block.row_count());
-    block.write_words(field, {code::CellKind::date}, days.data());
+  // The dates or times of a file all have the same form, so only the first needs a box.
+  std::vector<Slot> moments;
+  const code::CellKind kind = dynamic_cast<const TableScan*>(&block) ? code::CellKind::other : block.guess(field).kind;
+  if (kind == code::CellKind::date || kind == code::CellKind::time) {
+    moments.resize(block.row_count());
+    block.write_words(field, {kind}, moments.data());
   }
   CellBatch batch(to);
   Cell room;
   vm::FlatCell boxed;
   for (const Slot row : rows) {
-    if (!days.empty() && days[row] != code::odd_word && boxed.form.kind == vm::CellForm::Kind::date) {
-      batch.next() = {boxed.form, days[row]};
+    if (!moments.empty() && moments[row] != code::odd_word && boxed.form.kind >= vm::CellForm::Kind::date &&
+        !boxed.form.has_note) {
+      batch.next() = {boxed.form, moments[row]};
     } else if (const Cell* const cell = block.find_cell(field, row, room)) {
       vm::FlatCell& flat = batch.next();
       flat = flattened(*cell);

@@ -15,7 +15,7 @@
 namespace m31::words {
 namespace {
 
-constexpr std::size_t distinct_value_work_bytes = 256;
+constexpr std::size_t distinct_value_work_bytes = 256, usual_distinct_values = 16;
 
 // These are the fields of the record in share/m31/rows.m31.
 struct DistinctValues : vm::Object {
@@ -135,6 +135,7 @@ vm::NativeStatus merge_distinct(vm::NativeCall& call) {
 // args: a group, the values.
 vm::NativeStatus list_distinct(vm::NativeCall& call) {
   std::vector<std::size_t> entries;
+  entries.reserve(usual_distinct_values);
   vm::as<DistinctValues>(call.args[1])->for_each_entry(call.args[0], [&](Slot entry) { entries.push_back(entry); });
   SeenPairs pairs(call, 1);
   const bool is_ref = call.result_type->args[0]->is_ref;

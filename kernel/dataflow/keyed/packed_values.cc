@@ -286,6 +286,8 @@ std::size_t packed_cell_size(const Slot* words) {
 
 Slot ValueUnpacker::next(const Type* type) {
   if (vm::is_boxed(type)) return next_any();
+  if (type->kind == TypeKind::int_ && tag_in_first_word(*words_) == PackedTag::small_int)
+    return number_in_first_word(*words_++);
   if (!has_fixed_fields(type)) return vm::held(next_any()).value;
   const vm::Root record(heap_, vm::make_record(heap_, type, 0));
   for (std::uint32_t i = 0; i < type->args.size(); ++i) {

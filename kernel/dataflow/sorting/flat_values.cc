@@ -251,23 +251,23 @@ class FlatReader {
 }  // namespace
 
 std::uint64_t FlatTypes::add(const Type* type) {
-  if (type == last_) return last_name_;
+  for (const auto& [known, name] : first_)
+    if (known == type) return name;
   const auto [found, is_new] = names_.try_emplace(type);
   if (is_new) {
     found->second = vm::hash_text(types::encode_type(type));
     by_name_[found->second] = type;
+    if (all_.size() < first_.size()) first_[all_.size()] = *found;
     all_.push_back(type);
   }
-  last_ = type;
-  return last_name_ = found->second;
+  return found->second;
 }
 
 const Type* FlatTypes::find(std::uint64_t name) {
-  if (name == last_name_) return last_;
+  for (const auto& [type, known] : first_)
+    if (known == name) return type;
   const auto found = by_name_.find(name);
-  if (found == by_name_.end()) return nullptr;
-  last_name_ = name;
-  return last_ = found->second;
+  return found == by_name_.end() ? nullptr : found->second;
 }
 
 bool write_flat(vm::Held value, FlatTypes& types, RecordBytes& to, std::size_t bytes_max) {

@@ -2,6 +2,7 @@
 // written and read straight from a heap, and a cell keeps its spelling and its origin.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <span>
 #include <string_view>
@@ -24,8 +25,8 @@ class FlatTypes {
   std::vector<const types::Type*> all_;
   std::unordered_map<const types::Type*, std::uint64_t> names_;
   std::unordered_map<std::uint64_t, const types::Type*> by_name_;
-  const types::Type* last_ = nullptr;
-  std::uint64_t last_name_ = 0;
+  // Most tables have a type of row, and perhaps dates and times. Those are found here without hashing.
+  std::array<std::pair<const types::Type*, std::uint64_t>, 4> first_{};
 };
 
 inline constexpr std::size_t usual_flat_bytes_max = std::size_t{1} << 20;

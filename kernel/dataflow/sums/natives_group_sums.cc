@@ -42,8 +42,12 @@ struct FlatSum {
     const bool is_float = kind == TypeKind::float_;
     const double number = is_float ? vm::float_of(x) : static_cast<double>(static_cast<std::int64_t>(x));
     if ((!is_float && kind != TypeKind::int_) || is_spilled) return false;
-    if (!is_float && !has_floats && std::abs(pair.high) + std::abs(number) >= flat_ints_max) return false;
-    if (!pair.try_add(number)) return false;
+    if (!is_float && !has_floats) {
+      if (std::abs(pair.high) + std::abs(number) >= flat_ints_max) return false;
+      pair.high += number;  // Nothing is rounded.
+    } else if (!pair.try_add(number)) {
+      return false;
+    }
     const Slot bits = (bits_of(*this) + bits_of({.count = 1})) | bits_of({.has_floats = is_float, .has_items = 1});
     std::memcpy(reinterpret_cast<char*>(this) + sizeof pair, &bits, sizeof bits);
     return true;
