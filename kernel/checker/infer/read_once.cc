@@ -136,10 +136,20 @@ Expr* flow_of(Inference& in, const Expr& list, ListReader reader) {
   return pure_call(in, forms.on_stream.empty() ? name : forms.on_stream, kids, list, reader.stages == Stages::any_pure);
 }
 
+// The sort evaluates the count too, which is only the same if that is a literal or a variable.
+Expr* with_wanted_count(Inference& in, Expr* flow, const Expr& count) {
+  const bool is_plain = count.op == Op::integer || count.op == Op::local || count.op == Op::global;
+  if (!flow || !is_plain || library_callee(*flow) != "_sortFlowBy") return flow;
+  std::vector<Expr*> kids = changeable_kids(*flow);
+  kids.back() = &(*in.none_const(count.span) = count);
+  return described(in, in.call_word("_sortFlowBy", kids, flow->span),
+                   {core::Operator::Kind::sort, "sortBy", "the items that may come first", false, true});
+}
+
 // If functions follow the sort, they still get all items, because they may raise an error.
 Expr* first_items_of(Inference& in, const Expr& list, Expr*& count) {
   if (in.vars.resolve(count->type)->kind != TypeKind::int_) return nullptr;
-  Expr* const plain = flow_of(in, list, {Stages::without_functions});
+  Expr* const plain = with_wanted_count(in, flow_of(in, list, {Stages::without_functions}), *count);
   Expr* const flow = plain || !operator_behind(list) || has_any_effect(in, *count) ? plain : flow_of(in, list, {});
   if (!flow) return nullptr;
   const auto [early, late] = evaluated_once(in, *count);

@@ -1,5 +1,6 @@
 // The native parts of share/m31/key_tables.m31.
 #include <bit>
+#include <queue>
 #include <utility>
 
 #include "kernel/code/typed/cell_words.h"
@@ -136,7 +137,27 @@ vm::NativeStatus keys_to_list(vm::NativeCall& call) {
   return done(call, keys.get());
 }
 
-constexpr vm::NativeEntry keys_entries[] = {{"keys.numberEach", number_each_key, 0, 1},
+// args: pairs of a key and an Int, n. Returns those that fewer than n earlier pairs precede in the order of `top`.
+vm::NativeStatus likely_best_pairs(vm::NativeCall& call) {
+  const auto precedes = [key_type = call.types[0]->args[0]->args[0]](Slot a, Slot b) {
+    const auto x = static_cast<std::int64_t>(vm::field_slot(a, 1)), y = static_cast<std::int64_t>(vm::field_slot(b, 1));
+    return x != y ? x > y : vm::compare(key_type, vm::field_slot(a, 0), vm::field_slot(b, 0)) < 0;
+  };
+  const std::size_t count = vm::list_count(call.args[0]), wanted = std::max<Slot>(call.args[1], 1);
+  const Slot likely = vm::make_list(call.heap, true, count);
+  std::priority_queue<Slot, std::vector<Slot>, decltype(precedes)> best(precedes);
+  for (const Slot pair : std::span(vm::items_of(call.args[0]), count)) {
+    vm::note_cancellable_work(entry_work_bytes);
+    if (best.size() == wanted && precedes(best.top(), pair)) continue;
+    best.push(pair);
+    if (best.size() > wanted) best.pop();
+    vm::share(vm::items_of(likely)[vm::as<vm::List>(likely)->count++] = pair);
+  }
+  return done(call, likely);
+}
+
+constexpr vm::NativeEntry keys_entries[] = {{"keys.likelyBest", likely_best_pairs},
+                                            {"keys.numberEach", number_each_key, 0, 1},
                                             {"keys.numberOfWords", number_of_words, 0, 1, fast_path_of_words},
                                             {"keys.findBatch", find_key_batch, 0, 1},
                                             {"keys.toList", keys_to_list},

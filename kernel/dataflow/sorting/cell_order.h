@@ -31,6 +31,7 @@ class CellOrder {
     std::optional<vm::KeyOrder> within;
   };
   Place guess_place(vm::Slot cell) const;  // It does not depend on the other cells.
+  bool may_go_by_texts() const { return !has(non_cells); }
 
   // The rest requires that all cells have been noted.
   Place place(vm::Slot cell) const;

@@ -76,6 +76,23 @@ void ItemRecords::append_placed(vm::Slot key, CellOrder::Place place) {
   if (place.within) key_bytes_.append({key_type_, key}, key_, *place.within);
 }
 
+// A cell is only compared with others that it keeps its order with if the guess of the places proves wrong. A code in
+// a later row would have numbers from a text file ordered by their spellings, so they have to lose in both orders.
+bool ItemRecords::may_lead(vm::Slot key, std::size_t count) {
+  enum Rivals : std::uint8_t { values, strings, spellings, rivals_count };
+  if (count == 0 || count > LeadingKeys::count_max) return true;
+  if (leaders_.empty()) leaders_.assign(rivals_count, {count, is_descending_});
+  const std::string_view bytes = key_of(key);
+  if (!guesses_places()) return leaders_[values].admit(bytes);
+  const data::CellFormat format = vm::cell_format(key);
+  if (vm::is_missing_number(key) || vm::is_unordered(key) || format == data::outlier_cell) return true;
+  if (vm::held(key).type->kind == types::TypeKind::string) return leaders_[strings].admit(bytes);
+  const bool leads_by_value = leaders_[values].admit(bytes);
+  if (!places_.may_go_by_texts()) return leads_by_value;
+  vm::CellText room;
+  return leaders_[spellings].admit(vm::text_of_cell(key, room)) || leads_by_value;
+}
+
 // A new key is made from the value. Only cells, strings and None can get another place, so other keys are not kept.
 void ItemRecords::append_key_cell(vm::Slot key) {
   if (key == 0 || vm::cell_format(key) != 0 || vm::held(key).type->kind == types::TypeKind::string)

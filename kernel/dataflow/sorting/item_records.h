@@ -9,10 +9,12 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "kernel/dataflow/sorting/cell_order.h"
 #include "kernel/dataflow/sorting/flat_values.h"
 #include "kernel/dataflow/sorting/key_bytes.h"
+#include "kernel/dataflow/sorting/leading_keys.h"
 #include "kernel/dataflow/sorting/sort_record.h"
 
 namespace m31::words {
@@ -35,6 +37,10 @@ class ItemRecords {
   bool guesses_places() const { return key_type_->kind == types::TypeKind::any; }
   bool needs_new_keys() const { return guesses_places() && !places_.was_guess_right(); }
   bool keeps_equals_together() const;  // Equal keys are neighbours. REQUIRES: all have been seen.
+
+  // Returns false if the item with this key cannot be among the first `count`, whatever keys follow. It must be asked
+  // once for each item, with the same count. REQUIRES: the items have keys.
+  bool may_lead(vm::Slot key, std::size_t count);
 
   // Appends a record. Returns false if the item has to be appended to `kept`, which has `kept_count` items so far.
   bool append(vm::Slot item, vm::Slot key, std::size_t kept_count, std::string& block,
@@ -60,6 +66,7 @@ class ItemRecords {
   KeyBytes key_bytes_;
   FlatTypes types_;
   RecordBytes key_, value_;
+  std::vector<LeadingKeys> leaders_;
 };
 
 }  // namespace m31::words

@@ -40,6 +40,11 @@ NativeStatus add_to_sorter(NativeCall& call) {
   return sorter_in(call.args[1]).add(call, call.args[0], call.args[2], call.args[3]);
 }
 
+// args: the sorter, a key, and the number of items that will be read.
+NativeStatus may_lead_sort(NativeCall& call) {
+  return done(call, sorter_in(call.args[0]).may_lead(call.fibril, call.args[1], call.args[2]));
+}
+
 // The list is empty if the items are sorted in the heap.
 NativeStatus take_sorter_part(NativeCall& call) {
   std::string part = vm::list_count(call.args[0]) > 0 ? sorter_in(call.args[0]).take_part() : "";
@@ -91,18 +96,14 @@ NativeStatus descending_key(NativeCall& call) {
   return done(call, vm::make_string(call.heap, bytes, true));
 }
 
-constexpr vm::NativeEntry sorting_entries[] = {{"sort.descending", descending_key},
-                                               {"sorter.maySpill", may_spill},
-                                               {"sorter.isSmallTable", is_small_table},
-                                               {"sorter.review", review_sorter},
-                                               {"stream.sorter", sorter_of_stream},
-                                               {"sorter.close", close_sorter},
-                                               {"sorter.start", start_sorter},
-                                               {"sorter.add", add_to_sorter, 0b100, 0b1},
-                                               {"sorter.take", take_sorter_part},
-                                               {"sorter.part", add_sorter_part},
-                                               {"sorter.next", next_sorted},
-                                               {"sorter.keepsEquals", keeps_equals}};
+constexpr vm::NativeEntry sorting_entries[] = {
+    {"sort.descending", descending_key},     {"sorter.maySpill", may_spill},
+    {"sorter.isSmallTable", is_small_table}, {"sorter.review", review_sorter},
+    {"stream.sorter", sorter_of_stream},     {"sorter.close", close_sorter},
+    {"sorter.start", start_sorter},          {"sorter.add", add_to_sorter, 0b100, 0b1},
+    {"sorter.mayLead", may_lead_sort},       {"sorter.take", take_sorter_part},
+    {"sorter.part", add_sorter_part},        {"sorter.next", next_sorted},
+    {"sorter.keepsEquals", keeps_equals}};
 
 }  // namespace
 }  // namespace m31::words

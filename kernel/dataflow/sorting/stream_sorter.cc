@@ -88,6 +88,12 @@ NativeStatus StreamSorter::pass_block_on(NativeCall& call) {
   return NativeStatus::done;
 }
 
+bool StreamSorter::may_lead(vm::Fibril& fibril, Slot key, std::size_t count) {
+  if (records_.may_lead(key, count)) return true;
+  warnings_.check(fibril, records_.sorted_by(0, key));
+  return false;
+}
+
 NativeStatus StreamSorter::add(NativeCall& call, Slot& kept, Slot item, Slot key) {
   warnings_.check(call.fibril, records_.sorted_by(item, key));
   if (!is_in_mapper_ && is_block_full())

@@ -23,6 +23,7 @@ class StreamSorter final : public NativeObject {
 
   // `kept` is a register of the call. The result says whether this was the first item.
   NativeStatus add(NativeCall& call, Slot& kept, Slot item, Slot key);
+  bool may_lead(vm::Fibril& fibril, Slot key, std::size_t count);  // Otherwise the item is not added.
   bool keeps_equals_together() const { return records_.keeps_equals_together(); }
   std::string take_part();
   NativeStatus add_part(NativeCall& call, const data::Text& part);

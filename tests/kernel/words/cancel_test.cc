@@ -177,6 +177,7 @@ const std::map<std::string_view, std::string_view> long_words = {
     {"keys.toMap", "sums = spread(0..50000) | sumBy(x => x, x => x)"},
     {"keys.numberEach", "keys = _keyTable([0])\n_numberEach(keys, list(0..100000))"},
     {"columns.plain", "len(_plainColumns([\"a\": _cell(list(0..400000))]))"},
+    {"keys.likelyBest", "len(_likelyBest([(i, 1) for i in 0..100000], 3))"},
     {"keys.toList", "spread(0..50000) | sumBy(x => x, x => x) | len"},
     {"sums.canMerge", "a = _noGroupSums([0])\n_addToSpilled(a, 100000, 1)\n_canAdd(a, a, list(0..=100000))"},
     {"sums.merge",
@@ -229,6 +230,7 @@ TEST_CASE("every native word is known to be short, or shown to stop") {
 TEST_CASE("what takes long stops and goes on, or asks whether it is to end, and can be left there") {
   for (const auto& [word, program] : long_words) {
     m31::test::Programs programs;
+    programs.environment.capabilities = {"print"};
     const auto checked = programs.program.check(std::make_shared<m31::syntax::Source>("test", std::string(program)),
                                                 programs.environment);
     INFO(word << ": " << program);

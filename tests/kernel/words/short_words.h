@@ -126,6 +126,7 @@ inline const std::set<std::string_view> short_words = {
     "sums.continue",
     "rows.asSource",
     "sorter.add",
+    "sorter.mayLead",
     "sorter.take",
     "sorter.part",
     "sorter.next",
