@@ -83,15 +83,29 @@ class TomlWriter {
   std::string_view rest_;  // This is the text from position_ on.
 };
 
+// After a backslash at the end of a line, toml++ would also remove spaces that TOML counts as text.
+void check_continuation(std::string_view text, std::size_t after_backslash) {
+  constexpr std::string_view spaces[] = {"\u0085", "\u00a0", "\u1680", "\u180e", "\u2028", "\u2029",
+                                         "\u202f", "\u205f", "\u2060", "\u3000", "\ufeff"};
+  const std::size_t next = text.find_first_not_of(" \t\r\n", after_backslash);
+  if (next == after_backslash || next == std::string_view::npos) return;
+  const std::string_view first = text.substr(next, 3);
+  if ((first >= "\u2000" && first <= "\u200b") ||
+      std::ranges::any_of(spaces, [&](std::string_view space) { return first.starts_with(space); }))
+    throw DocumentError(fmt::format(
+        "line {}: a continued string cannot resume with a Unicode space; write it as an escape, such as \\u00A0",
+        std::ranges::count(text.substr(0, next), '\n') + 1));
+}
+
 // toml++ limits the nesting of values, but a key with very many dots overflows its stack. Strings and comments are
 // skipped here, and no valid value has more than one dot.
-void limit_dotted_keys(std::string_view text) {
+void check_before_parsing(std::string_view text) {
   for (std::size_t at = 0, dots = 0; at < text.size(); ++at) {
     const char c = text[at];
     if (c == '"' || c == '\'') {
       const std::string quotes(text.substr(at, 3) == std::string(3, c) ? 3 : 1, c);
       for (at += quotes.size(); at < text.size() && !text.substr(at).starts_with(quotes); ++at)
-        if (c == '"' && text[at] == '\\') ++at;
+        if (c == '"' && text[at] == '\\') check_continuation(text, ++at);
       while (at + 1 < text.size() && text[at + 1] == c) ++at;
     } else if (c == '#') {
       at = std::min(text.find('\n', at), text.size()) - 1;
@@ -107,7 +121,7 @@ void limit_dotted_keys(std::string_view text) {
 }  // namespace
 
 void read_toml(std::string_view text, DocumentWriter& out) {
-  limit_dotted_keys(text);
+  check_before_parsing(text);
   try {
     TomlWriter(text, out).write(toml::parse(text), 0);
   } catch (const toml::parse_error& error) {
