@@ -23,6 +23,7 @@ inline const std::set<std::string_view> short_words = {
     "any.method",
     "columns.reshape",
     "columns.sharedField",
+    "columns.note",
     "columns.warn",
     "duck.checked",
     "duck.moment",
