@@ -67,8 +67,14 @@ NativeStatus split_like_rows(NativeCall& call, const Type* type) {
 
 NativeStatus split_packed_rows(NativeCall& call, const vm::ColumnTable& packed) {
   Root table(call.heap, vm::make_map(call.heap, true, true, packed.columns.size()));
-  for (std::size_t field = 0; field < packed.columns.size(); ++field)
-    vm::map_put_text(call.heap, table, packed.row_type->names[field], packed.only_column(field).make_list(call.heap));
+  Root nones(call.heap, 0);  // The columns that a program does not read are blank, and share one list.
+  for (std::size_t field = 0; field < packed.columns.size(); ++field) {
+    const bool is_blank = packed.columns[field].is_blank();
+    if (is_blank && !nones.get()) nones.set(list_of_nones(call.heap, packed.row_count));
+    vm::share(nones.get());
+    vm::map_put_text(call.heap, table, packed.row_type->names[field],
+                     is_blank ? nones.get() : packed.only_column(field).make_list(call.heap));
+  }
   return done(call, table.get());
 }
 
