@@ -33,6 +33,11 @@ class LargeTable(PenguinTest):
             "meanBy(.species, r => r.flipper > 200) | values": shares,
             "summarizeBy(.species, g => {m: g.meanBy(r => r.flipper > 200)})"
             " | map(.m)": shares,
+            "sumBy(r => r.flipper > 200)": long.sum(),
+            "sumBy(.species, r => r.flipper > 200) | values":
+                long.groupby(frame.species, sort=False).sum(),
+            "typed | sumBy(.species, .ringed) | values":
+                frame.groupby("species", sort=False).ringed.sum().tolist(),
             "typed | meanBy(.ringed)": frame.ringed.mean(),
             "typed | meanBy(.sex.len(), .ringed) | (m => m[0])":
                 frame.ringed[frame.sex.isna()].mean(),
@@ -64,6 +69,14 @@ class LargeTable(PenguinTest):
             self.assert_errors({
                 f'{source} | keepColumns(["mas"]) | list': "no column `mas`",
                 f'{source} | renameColumns(n => "a") | list': "two columns"})
+
+    def test_the_reader_skips_the_columns_that_are_not_kept(self):
+        self.write("w.csv", 'a,"b ""\\(c)",d\n' + "1,2,3\n" * 800_000)
+        flow = r'files("w.csv") | csv | keepColumns(["b \"\\(c)", "a"])'
+        plan, row = self.values(f'explain({flow} | host.save("o.csv"))',
+                                f"{flow} | first")
+        self.assertRegex(plan, r"(?m)read: a, b[^,]*$")
+        self.assertEqual(list(row.items()), [('b "\\(c)', 2), ("a", 1)])
 
     def test_several_keys_get_the_plan_of_a_tuple(self):
         for source in "t", STREAM:

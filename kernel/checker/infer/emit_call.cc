@@ -15,6 +15,7 @@
 #include "kernel/checker/infer/rounds.h"
 #include "kernel/checker/infer/secret_calls.h"
 #include "kernel/checker/infer/shown_functions.h"
+#include "kernel/checker/infer/table_calls.h"
 #include "kernel/code/flows/flow_shape.h"
 #include "kernel/code/purity.h"
 
@@ -150,6 +151,7 @@ Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const No
     }
   }
   Expr* call = packing_call(*this, def, values, node.span);
+  if (!call) call = projecting_call(*this, def, values, node.span);
   if (!call) call = emit_call(def, values, type_args, node, name_span);
   if (def.context.module->is_library) warn_of_misleading_call(*this, def, *call, node, name_span);
   if (def.context.module->is_library) add_packed_form(*this, *call);

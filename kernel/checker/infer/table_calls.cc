@@ -1,9 +1,13 @@
 #include "kernel/checker/infer/table_calls.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "kernel/checker/infer/flow_rewrites.h"
 #include "kernel/checker/infer/written_rows.h"
+#include "kernel/code/flows/reshaping_stages.h"
+#include "kernel/data/datum.h"
 #include "kernel/data/moment.h"
 
 namespace m31::types {
@@ -77,6 +81,28 @@ void adapt_table_arguments(Inference& in, const Callable& callable, std::vector<
   if (name == "sortBy" || name == "countBy" || name == "uniqBy") combine_key_functions(in, args);
   if (name == "floor") convert_clock_unit(in, first, args[1]);
   if (name == "save") adapt_saving(in, first->kind, args);
+}
+
+Expr* projecting_call(Inference& in, const FnDef& def, const std::vector<Expr*>& values, syntax::Span span) {
+  constexpr std::size_t columns_max = 256;
+  if (def.name != "keepColumns" || !def.context.module->is_library || values[1]->op != Op::make_list ||
+      !code::has_lasting_columns(*values[0]) || in.vars.zonk(values[0]->type)->args[0]->kind != TypeKind::any)
+    return nullptr;
+  std::vector<std::string> fields;
+  for (const Expr* name : values[1]->kids) {
+    const std::string field = fmt::format("{0}: (try: row[{0}] catch (e: errors.TypeError): _lackedColumn({0}))",
+                                          data::show(basic(TypeKind::string), data::Datum::of_text(name->text)));
+    if (name->op != Op::string || name->text.empty() || fields.size() == columns_max ||
+        std::ranges::count(fields, field) > 0)
+      return nullptr;
+    fields.push_back(field);
+  }
+  if (fields.empty()) return nullptr;
+  const std::string body = fmt::format("row => _cell({{{}}})", fmt::join(fields, ", "));
+  const std::string_view name = in.checker.arena.copy(std::string_view("_projection" + syntax::hash_bytes(body).hex()));
+  in.checker.library.add_function(*in.checker.library.find("cell_words"), name,
+                                  fmt::format("fn {}(): {}\n", name, body));
+  return in.call_word("map", {values[0], in.call_word(name, {}, span, "cell_words")}, span);
 }
 
 Expr* with_summary_axes(Inference& in, Expr* call) {

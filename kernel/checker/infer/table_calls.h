@@ -14,6 +14,10 @@ namespace m31::types {
 // REQUIRES: all arguments have their values.
 void adapt_table_arguments(Inference& in, const Callable& callable, std::vector<Arg>& args);
 
+// Turns `keepColumns` with literal names into a `map` if the rows come from a reader of tables, so that the flow is
+// split and the other columns are skipped. Returns null for any other call.
+Expr* projecting_call(Inference& in, const FnDef& def, const std::vector<Expr*>& values, syntax::Span span);
+
 // Names the axes of a chart such as `meanBy(.hour, .delay) | line`. Any other call is returned unchanged.
 Expr* with_summary_axes(Inference& in, Expr* call);
 
