@@ -36,7 +36,8 @@ std::string nearest(std::string_view name, const std::vector<std::string>& candi
   for (const std::string& each : candidates) {
     if (each == name || each.empty()) continue;
     unsigned d = distance(name, each, best);
-    if (d < best || (d == best && (found.empty() || each < found))) {
+    // A letter is more often left out than mistyped.
+    if (d < best || (d == best && (found.empty() || std::pair(each.size() <= name.size(), each) < std::pair(found.size() <= name.size(), found)))) {
       if (d >= 2 * name.size()) continue;
       best = d;
       found = each;

@@ -78,6 +78,8 @@ bool Parser::foreign_operator() {
 bool Parser::foreign_call() {
   const Token& name = previous();
   if (!stack_.back().bracket || name.kind != Tok::name || !begins_operand(look()) || is_word(look()) || token().line_first) return false;
+  if ((see_name("between") || see_name("like")) && begins_operand(token_at(at_ + 1).kind))
+    return error_here(found() + " is not an operator", see_name("like") ? "write `x.startsWith(\"a\")`, `\"a\" in x` or `x.matches(pattern)`" : "write `low <= x <= high`");
   std::uint32_t end = at_;
   while (end < tokens_[stack_.back().token].match && tokens_[end].kind != Tok::comma) end = group_end(end);
   const std::string right = std::string(name.text) + "(" + tokens_text(at_, end) + ")";

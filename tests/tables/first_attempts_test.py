@@ -5,7 +5,8 @@ import unittest
 
 from penguins import LOAD, PenguinTest
 
-WORKING = ['t.scatter(.flipper, .mass, color: .species)']
+WORKING = ['t.scatter(.flipper, .mass, color: .species)',
+           't.sumBy(.species, r => r.mass > 4000)']
 # Each entry has the attempt, a part of the advice, and where that leads.
 ADVISED = [
     ('t.shape', 'len(rows)', 'len(t)'),
@@ -57,6 +58,22 @@ ADVISED = [
     ('time.fromUnix(1)', 'time.ofUnix(1)', 'time.ofUnix(1)'),
     ('t.groupBy(.species, .island)',
      'groupBy(r => (', 't.groupBy(r => (r.species, r.island))'),
+    ('t.info()', 'describe(rows)', 'describe(t)'),
+    ('t.query("mass > 1")', 'filter(r => ', 't.filter(r => r.mass > 1)'),
+    ('t | get("mass")', 'map(.age)', 't | map(.mass)'),
+    ('t.meanBy(.species, .island, .mass)',
+     'meanBy(r => (', 't.meanBy(r => (r.species, r.island), .mass)'),
+    ('t.filter(r => r.mass between 1 and 2)',
+     'low <= x <= high', 't.filter(r => 1 <= r.mass <= 2)'),
+    ('t.filter(r => r.species like "A%")',
+     'startsWith', 't.filter(r => r.species.startsWith("A"))'),
+    ('t.map(r => dateTrunc("month", r.when))',
+     'floor("month")', 't.map(.when.floor("month"))'),
+    ('t | histogram(.mass)', '`hist`', 't | hist(.mass)'),
+    ('ps()', 'host.processes()', 'len(host.processes())'),
+    ('ls()', 'host.ls()', 'host.ls()'),
+    ('host.move("a", "b")', 'host.rename(', 'host.rename("out.csv", "b")'),
+    ('fromYaml("a: 1")', '`yaml`', 'yaml("a: 1")'),
 ]
 
 
