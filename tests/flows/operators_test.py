@@ -27,7 +27,8 @@ PLANS = {
     "sumBy(.k, .v) | top(3)": [GROUPS.format("sumBy(..)", "sum")],
     "counts | top(1 + 2)": [GROUPS.format("countBy(..)", "count")],
     "summarizeBy(.k, g => {n: len(g), m: g.meanBy(.v)}) | sortBy(.n) | first":
-        [GROUPS.format("summarizeBy(..)", "count, mean"), SORT],
+        [GROUPS.format("summarizeBy(..)", "count, mean"),
+         SORT.replace("all items", "the items that may come first")],
     "sumBy(.k, .v)": [NO_GROUPS.format("its whole result is kept")],
     "sumBy(.k, r => [r.v]) | count":
         [NO_GROUPS.format("its values are not numbers")],

@@ -230,7 +230,7 @@ TEST_CASE("every native word is known to be short, or shown to stop") {
 TEST_CASE("what takes long stops and goes on, or asks whether it is to end, and can be left there") {
   for (const auto& [word, program] : long_words) {
     m31::test::Programs programs;
-    programs.environment.capabilities = {"print"};
+    programs.environment.capabilities.emplace_back("print");
     const auto checked = programs.program.check(std::make_shared<m31::syntax::Source>("test", std::string(program)),
                                                 programs.environment);
     INFO(word << ": " << program);
