@@ -1,8 +1,12 @@
 #!/usr/bin/python3
 """Tab and Shift-Tab know the values of a session's variables."""
+import json
+import pathlib
 import unittest
 
 import kernel_client
+
+NOTEBOOKS = pathlib.Path(__file__).parents[2] / "share/examples/notebooks"
 
 
 class Columns(kernel_client.KernelCase):
@@ -42,6 +46,24 @@ class Columns(kernel_client.KernelCase):
                         "\nbox = sandbox({clock})")
         self.assertRegex(self.tooltip("s"), r"source: .*a\.txt")
         self.assertIn("grants: clock", self.tooltip("box"))
+
+
+class Example(kernel_client.KernelCase):
+    def test_the_notebook_that_explores_a_table(self):
+        self.kernel.run(f"shell.cd({json.dumps(str(NOTEBOOKS))})")
+        cells = json.loads((NOTEBOOKS / "exploring.ipynb").read_text())
+        shown = []
+        for cell in cells["cells"]:
+            if cell["cell_type"] == "code":
+                reply, outputs = self.kernel.run("".join(cell["source"]))
+                self.assertEqual(reply["status"], "ok", reply)
+                shown += [each["data"] for each in reply["payload"]]
+                shown += [each["content"]["data"] for each in outputs]
+        self.assertEqual(sum("image/svg+xml" in each for each in shown), 2)
+        text = "\n".join(each["text/plain"] for each in shown)
+        for part in ("110 rows, 6 columns", "Pleiades", "[in the sandbox box]",
+                     "slope", "at most 64 MB"):
+            self.assertIn(part, text)
 
 
 if __name__ == "__main__":

@@ -86,7 +86,7 @@ class Convert(ToolCase):
                 self.assertNotIn(wrong, page, name)
             source = "\n".join(each.source for each in nbformat.read(path, as_version=4).cells if each.cell_type == "code")
             pictures = pictures_in(page)
-            self.assertEqual(len(pictures), len(re.findall(r"\| (?:bar|hist|scatter|line)\(", source)) - source.count("beside("), name)
+            self.assertEqual(len(pictures), len(re.findall(r"\| (?:bar|boxPlot|hist|scatter|line)\(", source)) - source.count("beside("), name)
             for each in pictures:
                 self.assertRegex(each, "<(rect|path|circle|polyline) ", name)
             self.assertIn("<table", page, name)
