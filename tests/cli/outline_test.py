@@ -36,6 +36,8 @@ class Outline(shell.ShellTest):
             self.assertEqual([[c["name"], c["type"], c["missing"]]
                               for c in found["columns"]], expected)
             self.assertEqual(found["columns"][0]["examples"], ["0", "1", "2"])
+            self.assertLess(set(found["columns"][1]["examples"]),
+                            {"Oslo", "NA", "Lima", "Rome"})
             self.assertEqual((found["rows"], found["fields"]), (count, []))
             self.assertGreater(found["memory"], 8 * count)
             text = self.session(LOAD + "t?\n:names\n")

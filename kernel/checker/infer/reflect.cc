@@ -226,7 +226,7 @@ Expr* Inference::reflect(std::vector<Arg> args, const Node& node) {
                                                       {"size", size}, {"place", place}, {"labels", told("reflect.labels")},
                                                       {"provenance", told("reflect.provenance")}};
   if (std::ranges::none_of(all, [&](const auto& field) { return field.first == only_field; }))
-    keep = block_of({keep, add_content_fields(*this, kept, all)}, span);
+    keep = block_of({keep, add_content_fields(*this, kept, only_field.empty() || only_field == "columns" || only_field == "shape", all)}, span);
   return block_of({keep, record_value(all, span)}, span);
 }
 

@@ -18,7 +18,7 @@ Expr* details_of_handle(Inference& in, Expr* value) {
 
 }  // namespace
 
-Expr* add_content_fields(Inference& in, const ValueReader& value,
+Expr* add_content_fields(Inference& in, const ValueReader& value, bool needs_columns,
                          std::vector<std::pair<std::string_view, Expr*>>& fields) {
   using Names = std::array<std::string_view, 4>;
   constexpr Names names{"rows", "memory", "columns", "shape"}, column_names{"name", "type", "missing", "examples"};
@@ -28,7 +28,8 @@ Expr* add_content_fields(Inference& in, const ValueReader& value,
   Expr* const described = value();
   const syntax::Span span = described->span;
   std::uint32_t outline = 0;
-  Expr* const first = in.copy_to_temp(in.native("reflect.outline", all, span, {described}), outline);
+  Expr* const first = in.copy_to_temp(
+      in.native("reflect.outline", all, span, {described, in.bool_const(needs_columns, span)}), outline);
   for (std::uint32_t i = 0; i < names.size(); ++i) {
     fields.emplace_back(names[i], in.make(Op::field, all->args[i], span, {in.read_local(outline, all, span)}));
     fields.back().second->index = i;

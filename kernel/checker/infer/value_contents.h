@@ -11,7 +11,7 @@ namespace m31::types {
 using ValueReader = std::function<Expr*()>;
 
 // Appends the fields `rows`, `memory`, `columns`, `shape` and `details`. Returns the statement that must run first.
-Expr* add_content_fields(Inference& in, const ValueReader& value,
+Expr* add_content_fields(Inference& in, const ValueReader& value, bool needs_columns,
                          std::vector<std::pair<std::string_view, Expr*>>& fields);
 // Returns the string that `help` prints.
 Expr* help_of_value(Inference& in, const ValueReader& value, Description of);

@@ -7,17 +7,17 @@
 namespace m31::words {
 namespace {
 
-// args: a value. Returns its rows, memory, columns and shape.
+// args: a value, and whether its columns or its shape are read. Returns its rows, memory, columns and shape.
 vm::NativeStatus outline_as_tuple(vm::NativeCall& call) {
   using data::Datum;
   const auto text = [](std::string_view from) { return Datum::of_text(from); };
   const auto number = [](std::size_t from) { return Datum::of_int(static_cast<std::int64_t>(from)); };
-  const Outline outline = Outline::of(call.types[0], call.args[0]);
+  const Outline outline = Outline::of(call.types[0], call.args[0], call.args[1] != 0);
   Datum columns = Datum::of_items({});
   for (const Outline::Column& column : outline.columns) {
     if (column.is_nested) continue;
     Datum examples = Datum::of_items({});
-    for (const std::string& example : column.examples) examples.items.push_back(text(example));
+    for (const auto& example : column.examples) examples.items.push_back(text(example.text));
     columns.items.push_back(Datum::of_items({text(column.name), text(column.type), number(column.missing), examples}));
   }
   const Datum all = Datum::of_items({number(outline.rows), number(outline.memory_bytes), columns, text(outline.shape)});

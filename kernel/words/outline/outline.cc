@@ -13,7 +13,6 @@
 #include "kernel/vm/object_walk.h"
 #include "kernel/vm/packed_list.h"
 #include "kernel/vm/work.h"
-#include "kernel/words/outline/value_shape.h"
 
 namespace m31::words {
 namespace {
@@ -61,9 +60,14 @@ std::string outlined_columns_text(const Outline& outline) {
   std::vector<std::array<std::string, 4>> lines{{outline.is_table ? "column" : "field", "type", "missing", "examples"}};
   for (const Outline::Column& column : outline.columns) {
     if (lines.size() > outlined_columns_max) break;
+    std::string examples;
+    for (const auto& [text, is_string] : column.examples)
+      examples += (examples.empty() ? "" : ", ") + (is_string ? data::show(types::basic(types::TypeKind::string),
+                                                                           data::Datum::of_text(std::string_view(text)))
+                                                              : text);
     lines.push_back({data::cut_to_width(data::without_controls(column.name), outlined_name_columns_max),
                      data::without_controls(column.type), data::grouped(column.missing),
-                     data::without_controls(fmt::format("{}", fmt::join(column.examples, ", ")))});
+                     data::without_controls(examples)});
   }
   std::array<std::size_t, 3> widths{};
   for (const auto& line : lines)
@@ -98,8 +102,9 @@ std::string detail_line(std::string_view name, std::string_view value) {
   return fmt::format("  {}: {}\n", name, data::without_controls(value));
 }
 
-Outline Outline::of(const types::Type* type, vm::Slot value) {
+Outline Outline::of(const types::Type* type, vm::Slot value, bool fetches_rows) {
   ValueShape shape;
+  shape.fetches_rows = fetches_rows;
   shape.add(type, value);
   Outline outline{.length = length_text(type, value),
                   .rows = shape.item ? vm::list_count(vm::held(type, value).value) : 0,

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "kernel/vm/held.h"
+#include "kernel/words/outline/value_shape.h"
 
 namespace m31::words {
 
@@ -17,16 +17,16 @@ struct Outline {
     std::string name;  // A nested one has a path, such as `items[].price`.
     std::string type;
     std::size_t missing = 0;
-    std::vector<std::string> examples;
+    std::vector<ValueShape::Example> examples;
     bool is_nested = false;
   };
 
-  static Outline of(const types::Type* type, vm::Slot value);
+  static Outline of(const types::Type* type, vm::Slot value, bool fetches_rows = false);
   std::string text() const;  // Each line is indented and ended. The text is empty for a scalar.
 
   std::string length;  // See length_text.
   std::size_t rows = 0, memory_bytes = 0;
-  std::size_t examined_rows = 0;  // Of a table on agents, only the first rows are here.
+  std::size_t examined_rows = 0;  // Of a table on agents, these may be only the first.
   bool is_table = false, has_more_columns = false;
   std::string shape;
   std::vector<Column> columns;

@@ -18,7 +18,7 @@ namespace m31::words {
 namespace {
 
 constexpr std::size_t shaped_value_work_bytes = 64, example_candidates_max = 200, example_columns_max = 28;
-constexpr std::size_t leaf_types_max = 8;
+constexpr std::size_t leaf_types_max = 8, shaped_rows_per_fetch = 1 << 17;
 
 }  // namespace
 
@@ -54,10 +54,13 @@ bool ValueShape::wants_example() const { return examples.size() < examples_max &
 
 void ValueShape::note_example(const types::Type* type, vm::Slot value) {
   const vm::Held x = vm::held(type, value);
-  std::string text = data::is_moment(x.type) ? data::display(x.type, vm::read(x.type, x.value))
-                                             : vm::glimpse(type, value, 4 * example_columns_max);
-  text = data::cut_to_width(std::move(text), example_columns_max);
-  if (std::ranges::count(examples, text) == 0) examples.push_back(std::move(text));
+  constexpr std::size_t bytes_max = 8 * example_columns_max;
+  const bool is_string = x.type->kind == types::TypeKind::string;
+  std::string text = is_string                 ? std::string(vm::text_of(x.value).substr(0, bytes_max))
+                     : data::is_moment(x.type) ? data::display(x.type, vm::read(x.type, x.value))
+                                               : vm::glimpse(type, value, bytes_max);
+  Example example{data::cut_to_width(std::move(text), example_columns_max), is_string};
+  if (std::ranges::count(examples, example) == 0) examples.push_back(std::move(example));
 }
 
 void ValueShape::add(const types::Type* type, vm::Slot value) {
@@ -94,8 +97,14 @@ void ValueShape::add_object(vm::Held object) {
 void ValueShape::add_items(vm::Held list) {
   if (!item) item = make_part("");
   if (vm::is_packed(list.value)) {
-    item_count += vm::first_rows_of(list.value).row_count;
-    return item->add_table(vm::first_rows_of(list.value));
+    const std::size_t wanted = fetches_rows ? vm::list_count(list.value) : 0;
+    vm::ColumnTable part = vm::first_rows_of(list.value);
+    for (std::size_t seen = part.row_count;; seen += part.row_count) {
+      item->add_table(part);
+      item_count += part.row_count;
+      if (seen >= wanted) return;
+      part = vm::rows_of(list.value, seen, std::min(wanted - seen, shaped_rows_per_fetch));
+    }
   }
   const types::Type* const type = list.type->args[0];
   const std::size_t length = vm::list_count(list.value);

@@ -17,6 +17,12 @@ class ValueShape {
  public:
   static constexpr std::size_t fields_max = 1000, levels_max = 8, examples_max = 3;
 
+  struct Example {
+    std::string text;
+    bool is_string = false;
+    bool operator==(const Example&) const = default;
+  };
+
   void add(const types::Type* type, vm::Slot value);
   std::string text(bool with_fields) const;
 
@@ -27,7 +33,8 @@ class ValueShape {
   std::size_t count = 0;  // Missing values are not counted.
   std::size_t object_count = 0, item_count = 0;
   bool has_more_fields = false;
-  std::vector<std::string> examples;
+  bool fetches_rows = false;  // Otherwise it only examines the first rows of a table on agents.
+  std::vector<Example> examples;
   std::vector<std::unique_ptr<ValueShape>> fields;
   std::unique_ptr<ValueShape> item;
 
