@@ -7,6 +7,7 @@
 #include "jupyter/mime.h"
 #include "kernel/assist/assist.h"
 #include "kernel/assist/rest_of_word.h"
+#include "kernel/base/utf8.h"
 #include "runtime/sessions/session/command_errors.h"
 #include "runtime/sessions/session/typed_lines.h"
 
@@ -171,12 +172,13 @@ void Kernel::begin_cell(Request request) {
 Json Kernel::evaluate(const std::string& code, bool silent, const Json& expressions) try {
   publisher_.begin(cell_, parent_header(), silent);
   if (!silent) show_notes_in(cell_);
-  if (const std::string place = session_->place(); !place.empty() && !is_blank(code)) publisher_.view(cell_, sandbox_badge(place), {});
   questions_.begin(request_);
   reply_ = Json::object();
   payload_ = Json::array();
   const Json id = request_.metadata().value("cellId", Json());
   const std::string expanded = runtime::expand_line(*session_, code, false);
+  if (const std::string place = session_->place(); !place.empty() && !is_blank(code))
+    publisher_.view(cell_, sandbox_badge(place, words::trim(expanded) == ":leave" || words::trim(expanded) == ":exit"), {});
   const auto sink = [&](Event event) {
     runtime::advise_on_habit(event);
     runtime::quote_as_typed(event, code, expanded);

@@ -125,10 +125,11 @@ json mime_bundle(const types::Type* type, const Datum& value, const data::TableS
   return {{"text/plain", cut(text)}, {"text/html", html_table(grid_within(html_table_width))}};
 }
 
-nlohmann::json sandbox_badge(const std::string& name) {
+nlohmann::json sandbox_badge(const std::string& name, bool is_leaving) {
+  const std::string label = is_leaving ? "left the sandbox " : "in the sandbox ";
   const std::string style = "border: 1px solid #d08a00; border-radius: 4px; padding: 1px 6px; font-size: smaller";
-  return {{"text/plain", "[in the sandbox " + name + "]"},
-          {"text/html", std::string("<span class=\"") + no_formulas + "\" style=\"" + style + "\">in the sandbox <b>" + data::escaped(name) + "</b></span>"}};
+  return {{"text/plain", "[" + label + name + "]"},
+          {"text/html", std::string("<span class=\"") + no_formulas + "\" style=\"" + style + "\">" + label + "<b>" + data::escaped(name) + "</b></span>"}};
 }
 
 }  // namespace m31::jupyter

@@ -56,6 +56,16 @@ class Names(durable.DurableTest):
         return [(code, done.status, done.text, without_notes(done.complaint))
                 for code in cells for done in [run(code)]]
 
+    def test_hidden_variables_stay_hidden(self):
+        for code in ("key = 7; box = sandbox({print})",
+                     ":enter box, variables: False", "own = 5"):
+            self.output(code)
+        self.kill_session()
+        self.assertEqual(self.output("own"), "5")
+        self.assertIn("hidden from the sandbox", self.cell("key").complaint)
+        self.output(":leave")
+        self.assertEqual(self.output("key + own"), "12")
+
     def expected_transcript(self, cells):
         transcript = self.transcript(cells, lambda code: self.run_shell(
             "--attach", "plain", "-c", code))

@@ -38,7 +38,7 @@ class Notebook(kernel_client.KernelCase):
         self.outputs(":enter box")
         self.assertEqual(self.outputs("n += 1; n"),
                          ["[in the sandbox box]", "2"])
-        self.outputs(":leave")
+        self.assertEqual(self.outputs(":leave"), ["[left the sandbox box]"])
         self.assertEqual(self.outputs("n"), ["2"])
 
     def test_hidden_variables(self):

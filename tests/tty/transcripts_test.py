@@ -34,7 +34,7 @@ class Notebook:
         shown = ''.join('\n'.join(each['content']['traceback']) + '\n' if each['msg_type'] == 'error' else kernel_client.text_in([each])
                         for each in outputs) + ''.join(each['data']['text/plain'] for each in reply['payload'])
         # A notebook has no prompt, and names the sandbox above the output instead.
-        sandbox, rest = re.fullmatch(r'(?s)(?:\[in the sandbox( .*?)\]\n)?(.*)', shown).groups('')
+        sandbox, rest = re.fullmatch(r'(?s)(?:\[(?:in|left) the sandbox( .*?)\]\n)?(.*)', shown).groups('')
         return f'm31{sandbox}>', re.sub(r'\x1b\[[0-9;]*m', '', rest).splitlines()
 
 
