@@ -108,7 +108,7 @@ void FlowPlan::committed(const Work& work) {
   split_work_.copy_ns += work.copy_ns;
   split_work_.merge_ns += work.merge_ns;
   split_work_.elapsed_ns += work.elapsed_ns;
-  if (++commits_ < commits_before_judging || lengthens_typed_splits(work)) return;
+  if (++commits_ < commits_before_judging) return;
   if (work.is_typed && is_cheaper_with_splits()) return;
   if (are_parts_too_large() || (threads_ == 1 && on_agents_ == 0)) return go_alone(2);
   if (is_quicker_with_splits()) return;
@@ -130,13 +130,6 @@ bool FlowPlan::awaits_longer_splits(const Work& work) const {
   const bool is_hopeless = work.copy_ns > work.read_ns / 2 && work.merge_ns > work.read_ns * 3 / 2;
   return !gives_items_ && work.result_bytes > 0 && !is_hopeless &&
          3 * static_cast<double>(work.read_ns) < std::min(handovers_per_split * handover_ns_, agent_split_ns_max);
-}
-
-// The owner has no typed loop, and its first rows met a small table. So its own rate says little, and the splits are
-// only judged once they are long enough for their keys to repeat.
-bool FlowPlan::lengthens_typed_splits(const Work& work) const {
-  return work.is_typed && !gives_items_ && !holds_items_ && on_agents_ == 0 &&
-         static_cast<double>(split_work_.read_ns) < commits_before_judging * usual_split_ns;
 }
 
 bool FlowPlan::is_cheaper_with_splits() const {

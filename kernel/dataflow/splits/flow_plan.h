@@ -108,7 +108,6 @@ class FlowPlan {
   double held_range_bytes(Input left) const;
   bool saves_traffic() const;
   bool awaits_longer_splits(const Work& work) const;
-  bool lengthens_typed_splits(const Work& work) const;
   bool is_cheaper_with_splits() const;
   bool are_parts_too_large() const;
   bool is_quicker_with_splits() const;

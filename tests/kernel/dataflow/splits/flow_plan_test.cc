@@ -216,16 +216,3 @@ TEST_CASE("a long table gets its mappers sooner, also if their values are large"
     CHECK(plan.affords_mapper(ms) == is_long);
   }
 }
-
-TEST_CASE("typed splits are not judged while they are short") {
-  FlowPlan plan = plan_after_a_megabyte(2, false);
-  const auto commit = [&](std::uint64_t ns) {
-    FlowPlan::Work work{.bytes = ns / 10, .read_ns = ns, .copy_ns = ns};
-    work.is_typed = true;
-    for (int i = 0; i < 10; ++i) plan.committed(work);
-  };
-  commit(ms);
-  CHECK(plan.wants_splits());
-  commit(20 * ms);
-  CHECK_FALSE(plan.wants_splits());
-}
