@@ -3,6 +3,7 @@
 #include <bit>
 #include <cmath>
 
+#include "kernel/base/cancel.h"
 #include "kernel/dataflow/kept/persisted_table.h"
 #include "kernel/dataflow/kept/table_packer.h"
 #include "kernel/dataflow/keyed/word_lists.h"

@@ -159,6 +159,7 @@ class YamlReader {
 
   // An application's tag, such as !Ref, changes the meaning of its value, so it is kept as the key of a Map.
   const YamlNode& with_tag(const std::string& tag, const YamlNode& node) {
+    // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): the reader owns all nodes
     if (tag.size() <= 1 || is_value_tag(tag) || is_standard(tag, {"str", "seq", "map", "timestamp"})) return node;
     YamlNode& map = make(YamlNode::Kind::map);
     map.add(
