@@ -26,6 +26,7 @@ Reply outcome_of_saving(const std::function<void()>& work) {
 // Only the I/O thread uses it.
 struct SaveJob::Mailbox {
   std::shared_ptr<Plan> plan;
+  LoggedParts logged;
   data::Text part;
   SaveStep step = add_part;
   Answer answer;  // It is set while a call waits.
@@ -36,16 +37,33 @@ struct SaveJob::Mailbox {
     if (answer) std::exchange(answer, nullptr)(reply);
   }
 
+  static void add_encoded(PartWriter& writer, std::string_view bytes) {
+    writer.add(codec::decode<words::SavedPart>(bytes).value_or(words::SavedPart()));
+  }
+
+  void write_logged_parts(const SaveContext& context, PartWriter& writer) const {
+    std::string bytes;
+    for (std::uint64_t offset = 0; offset < logged.logged_bytes; offset += SaveLog::bytes_for(bytes)) {
+      context.block([&] { bytes = logged.log->read(offset, logged.logged_bytes); });
+      add_encoded(writer, bytes);
+    }
+  }
+
   void write_parts(const SaveContext& context, PartWriter& writer) {
+    write_logged_parts(context, writer);
     for (bool is_first = true;; is_first = false) {
       context.wait_until([&] { return answer != nullptr; });
       const data::Text bytes = std::move(part);
       const SaveStep asked = step;
       const bool changes_plan = is_first || asked == add_and_permit;
+      if (logged.log && asked != add_last_part) {
+        context.block([&] { logged.log->write(logged.logged_bytes, bytes.view()); });
+        logged.logged_bytes += SaveLog::bytes_for(bytes.view());
+      }
       if (asked == add_part && !changes_plan) answer_with(data::Datum());
-      writer.add(codec::decode<words::SavedPart>(bytes.view()).value_or(words::SavedPart()));
+      add_encoded(writer, bytes.view());
       if (asked == add_last_part) return writer.finish(plan->written);
-      if (is_first) plan->part_bytes = writer.bytes_per_part_elsewhere();
+      if (is_first && !logged.log) plan->part_bytes = writer.bytes_per_part_elsewhere();
       if (asked == add_and_permit) plan->permits = writer.permit(plan->sizes, plan->terms);
       if (changes_plan) answer_with(data::Datum());
     }
@@ -56,6 +74,7 @@ struct SaveJob::Mailbox {
     SaveTarget& target = *means.target;
     auto writer = std::make_unique<PartWriter>(context, std::move(means.target), means.programs);
     const Reply reply = outcome_of_saving([&] { write_parts(context, *writer); });
+    logged = {};
     writer->end_program();
     if (!reply) target.abandon(context);
     self.run_blocking(means.io.pool(), [&] { writer.reset(); });  // Freeing a large draft waits for the disk.
@@ -73,7 +92,8 @@ void SaveJob::check(Means means, Answer answer) {
   io.post([&io, body = std::move(body)]() mutable { io.fibrils().start(std::move(body)); });
 }
 
-SaveJob::SaveJob(Means means) : io_(means.io), mailbox_(std::make_shared<Mailbox>(Mailbox{plan})) {
+SaveJob::SaveJob(Means means, LoggedParts earlier)
+    : LoggedParts(earlier), io_(means.io), mailbox_(std::make_shared<Mailbox>(Mailbox{plan, std::move(earlier)})) {
   io_.post([mailbox = mailbox_, means = std::move(means)]() mutable {
     IoThread& io = means.io;
     mailbox->fibril = io.fibrils().start(

@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "kernel/formats/saving/parts_elsewhere.h"
+#include "runtime/drivers/saving/save_log.h"
 #include "runtime/drivers/saving/save_target.h"
 #include "runtime/drivers/sh/sh_driver.h"
 
@@ -13,7 +14,7 @@ namespace m31::runtime {
 // With the last of these, the job also makes the permits of its plan.
 enum SaveStep : std::uint8_t { check_target, add_part, add_last_part, add_and_permit };
 
-class SaveJob final : public words::PartsElsewhere {
+class SaveJob final : public words::PartsElsewhere, public LoggedParts {
  public:
   struct Means {
     IoThread& io;
@@ -22,8 +23,8 @@ class SaveJob final : public words::PartsElsewhere {
     std::shared_ptr<SaveTarget> target;
     std::shared_ptr<Sandbox> sandbox;  // The work is charged to it. It may be null.
   };
-  static void check(Means means, Answer answer);  // See SaveTarget::check.
-  explicit SaveJob(Means means);
+  static void check(Means means, Answer answer);            // See SaveTarget::check.
+  explicit SaveJob(Means means, LoggedParts earlier = {});  // It first writes the parts that are in the log.
   ~SaveJob() override;
 
   // `part` is an encoded words::SavedPart. The answer comes once the job has begun with it, so that the program can
