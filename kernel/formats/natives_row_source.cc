@@ -110,7 +110,7 @@ std::vector<std::string> fields_named_in(const NativeCall& call) {
 // args: a reader's stream, and the names of the fields that the program looks at (kernel/code/flows/used_fields.h).
 template <void (RowStream::*read)(std::vector<std::string>)>
 NativeStatus narrow_rows(NativeCall& call) {
-  if (auto* const rows = native_object<RowStream>(call.args[0]); rows->begin_narrowing())
+  if (auto* const rows = native_object<RowStream>(call.args[0]); rows->begin_narrowing(call.fibril))
     (rows->*read)(fields_named_in(call));
   return done(call, call.args[0]);
 }
@@ -124,7 +124,7 @@ NativeStatus expect_fields(NativeCall& call) {
 // It has the same arguments, but the reader has to report what it would report for whole rows.
 NativeStatus need_fields(NativeCall& call) {
   auto* const rows = native_object<RowStream>(call.args[0]);
-  if (!rows->begin_narrowing()) return done(call, call.args[0]);
+  if (!rows->begin_narrowing(call.fibril)) return done(call, call.args[0]);
   std::vector<std::string> names = fields_named_in(call);
   if (auto* const table = native_object<TableStream>(call.args[0])) {
     table->read_needed(std::move(names));

@@ -80,6 +80,12 @@ class Host {
   virtual std::function<void()> wake_of(Fibril&) { return nullptr; }
   // Returns null if this fibril has to sort in its heap.
   virtual std::shared_ptr<Scratch> scratch(Fibril&) { return nullptr; }
+  // A fibril that has to stay savable still gets this one, for data that it could neither keep nor save otherwise.
+  virtual std::shared_ptr<Scratch> last_resort_scratch(Fibril& fibril) { return scratch(fibril); }
+  // Returns whether a checkpoint may have to save the fibril before its present flow has ended.
+  virtual bool must_stay_savable(const Fibril&) { return false; }
+  // A native function calls this before it begins work that no checkpoint can save, and before it changes anything.
+  virtual void before_flow(Fibril&) {}
   // Returns a source with one count that decodes these Parquet files, or null if it cannot be done here.
   virtual ColumnSource* open_parquet(Fibril&, ChunkSource& /*files*/) { return nullptr; }
   // The names chan.make (args: type, capacity), chan.send, chan.recv, chan.close of the standard library are the

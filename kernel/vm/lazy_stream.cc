@@ -153,11 +153,13 @@ bool is_used_up(Slot stream) {
   return !lazy.has_ended_ && (lazy.runs_ || frame.rest(turn_rest) != lazy.turn_);
 }
 
-std::vector<const FnCode*> resting_functions(const Heap& heap) {
+std::vector<const FnCode*> resting_functions(const Heap& heap, bool only_unfinished) {
   std::vector<const FnCode*> functions;
   for (const External* each = heap.externals; each; each = each->next)
-    if (each->kind() == ObjectKind::handle && (each->header & flag_ref_items) && static_cast<const Handle*>(each)->word)
-      functions.push_back(code_of(static_cast<const Handle*>(each)->word));
+    if (each->kind() == ObjectKind::handle && (each->header & flag_ref_items) && static_cast<const Handle*>(each)->word) {
+      const Slot fixed = static_cast<const Handle*>(each)->word;
+      if (!only_unfinished || !stream_of(RestingFrame(fixed, code_of(fixed)->register_count)).has_ended()) functions.push_back(code_of(fixed));
+    }
   return functions;
 }
 

@@ -59,6 +59,7 @@ class LazyStream final : public ChunkSource, public ItemSource {
   // input, the stream counts as failed until `end` is called.
   void lend(bool is_resumable) { is_lent_ = true, runs_ = !is_resumable; }
   bool is_lent() const { return is_lent_; }
+  bool has_ended() const { return has_ended_; }
   void end() { runs_ = false, has_ended_ = true; }
 
   // A checkpoint keeps these. An item that a word on text has asked for is lost, as is that word's stream.
@@ -87,7 +88,7 @@ Slot argument_of(Slot stream, std::uint32_t index);   // REQUIRES: unread_functi
 bool is_used_up(Slot stream);
 
 // Returns the functions behind the lazy streams in a heap.
-std::vector<const code::FnCode*> resting_functions(const Heap& heap);
+std::vector<const code::FnCode*> resting_functions(const Heap& heap, bool only_unfinished = false);
 // A resting frame holds the addresses of its code and of the instruction at which it goes on, which differ in another process.
 FrameInfo resting_place(Slot frame);
 void set_resting_place(Slot frame, const FrameInfo& place);

@@ -37,11 +37,16 @@ class Signal {
   virtual void await_briefly() = 0;  // It returns when it is raised, or when the next cancellation point is due.
 };
 
+// Moving less to disk frees nothing, and it takes time to find out how much memory there is.
+inline constexpr std::size_t spilled_bytes_min = std::size_t{256} << 10;
+
 class Scratch : public virtual ScratchFile {
  public:
   // ---- for the fibril that has borrowed it
   virtual std::size_t memory_bytes() = 0;      // The borrower may take so much. Each call returns the same.
   virtual std::size_t free_bytes() const = 0;  // The fibril could still allocate so much.
+  // Returns whether data that had better stay in the heap has to leave it, once it takes so many bytes.
+  bool is_needed_for(std::size_t heap_bytes) const { return heap_bytes > free_bytes() / 3; }
   virtual unsigned thread_count() const = 0;
   virtual TableSizes sizes() const = 0;
   // Returns what wakes the fibril after a native function has returned `blocked`. It may be called on any thread.

@@ -82,7 +82,7 @@ NativeStatus has_native_lines(NativeCall& call) {
   const auto* const handle = vm::as<vm::Handle>(call.args[0]);
   if ((handle->header & vm::flag_ref_items) || handle->object->items()) return done(call, 0);
   const TextStream* const stream = TextStream::behind(call.args[0]);
-  return done(call, stream && stream->can_use() && !is_saved(*stream->source()));
+  return done(call, stream && stream->can_use() && !needs_position(*stream->source(), call.fibril));
 }
 
 // args: two such streams, and the name of the function.

@@ -164,7 +164,7 @@ class PlanWriter {
   const Expr* passes() const {
     const std::string with_disk = pass_text(explain_, true), without = pass_text(explain_, false);
     if (with_disk == without) return text(without);
-    const Expr* const may_spill = build_.native("sorter.maySpill", types::basic(types::TypeKind::boolean), {});
+    const Expr* const may_spill = build_.native("sorter.mayEverSpill", types::basic(types::TypeKind::boolean), {});
     return build_.if_else(may_spill, text(with_disk), text(without));
   }
 

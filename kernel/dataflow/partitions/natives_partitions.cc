@@ -12,7 +12,9 @@ namespace m31::words {
 namespace {
 
 Partitioner& partitioner_of(const NativeCall& call) {
-  return *native_object<Partitioner>(vm::list_at(call.args[0], 0));
+  Partitioner& partitioner = *native_object<Partitioner>(vm::list_at(call.args[0], 0));
+  partitioner.resume_in(call.fibril);
+  return partitioner;
 }
 PartitionTask& task_of(const NativeCall& call) { return *native_object<PartitionTask>(call.args[0]); }
 StreamSorter& result_sorter_of(const NativeCall& call) {
@@ -22,12 +24,14 @@ Reduction& reduction_of(const NativeCall& call) { return partitioner_of(call).re
 vm::Held argument_of(const NativeCall& call, std::size_t number) { return {call.types[number], call.args[number]}; }
 
 NativeStatus start_partitioner(NativeCall& call) {
+  if (call.fibril.host) call.fibril.host->before_flow(call.fibril);
   vm::Root made(call.heap, vm::make_list(call.heap, true, 1));
   const auto* const mapper = native_object<Mapper>(call.args[0]);
   const bool keeps_result = call.fibril.host && !native_object<ShareSource>(call.args[0]);
-  std::shared_ptr<vm::Scratch> scratch = keeps_result ? call.fibril.host->scratch(call.fibril) : nullptr;
+  std::shared_ptr<vm::Scratch> scratch = keeps_result ? call.fibril.host->last_resort_scratch(call.fibril) : nullptr;
   if (scratch || (mapper && mapper->is_asked_for_records())) {
     auto* const partitioner = new Partitioner(std::move(scratch), vm::text_of(call.args[1]), call.fibril);
+    if (keeps_result && call.fibril.host->must_stay_savable(call.fibril)) partitioner->stay_savable();
     if (mapper && !mapper->leaves_parcel()) partitioner->keep_tables_small();
     vm::list_append(call.heap, made, vm::make_handle(call.heap, partitioner));
   }

@@ -1,5 +1,7 @@
 #include "kernel/dataflow/partitions/partitioner.h"
 
+#include <utility>
+#include "kernel/data/codec.h"
 #include "kernel/dataflow/keyed/join_batches.h"
 #include "kernel/dataflow/keyed/key_table.h"
 #include "kernel/vm/layout.h"
@@ -11,9 +13,7 @@
 namespace m31::words {
 namespace {
 
-// Moving a smaller table frees nothing, and it takes time to find out how much memory there is.
-constexpr std::uint64_t moved_weight_min = 512;
-constexpr std::size_t moved_bytes_min = std::size_t{256} << 10;
+constexpr std::uint64_t moved_weight_min = 512;  // Moving a smaller table frees nothing.
 
 }  // namespace
 
@@ -22,6 +22,26 @@ Partitioner::Partitioner(std::shared_ptr<vm::Scratch> scratch, std::string_view 
       function_(function),
       sizes_(scratch_ ? scratch_->sizes() : vm::TableSizes()),
       first_heap_bytes_(vm::used_bytes(fibril)) {}
+
+Partitioner::Partitioner(std::string_view function, std::size_t first_heap_bytes)
+    : function_(function), first_heap_bytes_(first_heap_bytes), stays_savable_(true), is_decoded_(true) {}
+
+std::optional<std::string> Partitioner::encode() const {
+  if (!is_savable()) return std::nullopt;
+  return codec::encode(std::uint64_t{first_heap_bytes_}) + function_;
+}
+
+Counted<vm::HostObject> Partitioner::decode(std::string_view bytes) {
+  std::uint64_t first_heap_bytes = 0;
+  return Counted<vm::HostObject>(codec::read(bytes, first_heap_bytes) ? new Partitioner(bytes, first_heap_bytes)
+                                                                      : nullptr);
+}
+
+void Partitioner::resume_in(vm::Fibril& fibril) {
+  if (!std::exchange(is_decoded_, false)) return;
+  scratch_ = fibril.host->last_resort_scratch(fibril);
+  is_stuck_ = !scratch_;
+}
 
 void Partitioner::close() {
   reduction_.reset();
@@ -35,17 +55,18 @@ void Partitioner::close() {
 
 bool Partitioner::is_memory_short(const vm::Fibril& fibril, std::uint64_t weight, bool is_reluctant) {
   const std::size_t grown = vm::used_bytes(fibril) - std::min(vm::used_bytes(fibril), first_heap_bytes_);
-  if (is_in_mapper() || weight < moved_weight_min || grown < moved_bytes_min) return false;
+  if (is_in_mapper() || weight < moved_weight_min || grown < vm::spilled_bytes_min) return false;
   if (!is_reluctant) return grown > scratch_->memory_bytes() / 4;
   if (weight < checked_weight_ + checked_weight_ / 16) return false;
   checked_weight_ = weight;
-  return grown > scratch_->free_bytes() / 3;
+  return scratch_->is_needed_for(grown);
 }
 
 bool Partitioner::is_full(vm::Fibril& fibril, FlowRun* flow, const TableLimits::Size& size, bool is_reluctant) {
+  if (is_savable() && !is_memory_short(fibril, size.weight(), true)) return false;
   const bool is_large = limits_.is_too_large(size) || (is_in_mapper() && TableLimits::fails_trial_in_split(size)) ||
                         (flow && TableLimits::will_outgrow(size, flow->projected(size.values)));
-  const bool is_due = size.weight() >= sizes_.keys_max ||
+  const bool is_due = is_savable() || size.weight() >= sizes_.keys_max ||
                       (limits_.keeps_tables_small(size.rows)
                            ? is_large
                            : (is_large && !is_reluctant) || is_memory_short(fibril, size.weight(), is_reluctant));
@@ -61,7 +82,8 @@ bool Partitioner::is_full(vm::Fibril& fibril, FlowRun* flow, const TableLimits::
 
 // Building the index takes `bytes` more, and as much has to be left for the rest of the flow.
 bool Partitioner::is_too_large_for_join(std::size_t rows, std::size_t bytes) {
-  return rows >= sizes_.keys_max || (bytes > moved_bytes_min && bytes > scratch_->free_bytes() / 2);
+  return (rows >= sizes_.keys_max && !is_savable()) ||
+         (scratch_ && bytes > vm::spilled_bytes_min && bytes > scratch_->free_bytes() / 2);
 }
 
 bool Partitioner::write_records(NativeCall& call) {
@@ -106,7 +128,7 @@ NativeStatus Partitioner::put(NativeCall& call) {
 }
 
 NativeStatus Partitioner::add_part(NativeCall& call, const data::Text& part) {
-  if (!call.fibril.host->scratch(call.fibril))
+  if (!call.fibril.host->last_resort_scratch(call.fibril))
     return call.raise(ErrorKind::denied, function_ + ": this code may no longer use a scratch file");
   const NativeStatus status = shuffle_ ? shuffle_->make_room(call) : set(call.fibril).make_room(call);
   if (status != NativeStatus::done) return status;

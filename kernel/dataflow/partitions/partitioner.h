@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -18,6 +19,12 @@ class Partitioner final : public NativeObject {
   Partitioner(std::shared_ptr<vm::Scratch> scratch, std::string_view function, const vm::Fibril& fibril);
   ~Partitioner() override { close(); }
   void close();  // Frees the memory and the file.
+
+  // ---- for checkpoints, which can save it for as long as it has moved nothing
+  void stay_savable() { stays_savable_ = true; }  // It then only moves a table if memory is short.
+  std::optional<std::string> encode() const;
+  static Counted<vm::HostObject> decode(std::string_view bytes);
+  void resume_in(vm::Fibril& fibril);  // One that was decoded needs this before any other call.
 
   // ---- watching the table
   // With `is_reluctant`, a table is only moved if memory is short. If this returns true, it has to be moved next.
@@ -42,6 +49,8 @@ class Partitioner final : public NativeObject {
   const Findings& findings() const { return reduction_->findings(); }
 
  private:
+  Partitioner(std::string_view function, std::size_t first_heap_bytes);
+  bool is_savable() const { return stays_savable_ && !set_; }
   bool is_memory_short(const vm::Fibril& fibril, std::uint64_t weight, bool is_reluctant);
   bool write_records(NativeCall& call);
   PartitionSet& set(vm::Fibril& fibril);
@@ -55,7 +64,7 @@ class Partitioner final : public NativeObject {
   TableLimits limits_;
   RecordWriter writer_;
   std::uint64_t checked_weight_ = 0;
-  bool is_stuck_ = false;
+  bool is_stuck_ = false, stays_savable_ = false, is_decoded_ = false;
   std::shared_ptr<PartitionSet> set_;
   EarlyParts early_parts_;
   std::shared_ptr<Shuffle> shuffle_;  // If there is one, it has all records, and `set_` is empty.

@@ -14,13 +14,29 @@ namespace {
 StreamSorter& sorter_in(Slot list) { return *native_object<StreamSorter>(vm::list_at(list, 0)); }
 
 NativeStatus may_spill(NativeCall& call) {
+  if (call.fibril.host) call.fibril.host->before_flow(call.fibril);
   return done(call, call.fibril.host && call.fibril.host->scratch(call.fibril));
+}
+
+std::shared_ptr<vm::Scratch> last_resort_of(NativeCall& call) {
+  return call.fibril.host ? call.fibril.host->last_resort_scratch(call.fibril) : nullptr;
+}
+
+NativeStatus may_ever_spill(NativeCall& call) { return done(call, last_resort_of(call) != nullptr); }
+
+NativeStatus used_heap_bytes(NativeCall& call) { return done(call, vm::used_bytes(call.fibril)); }
+
+// args: the size of the heap when the sort began.
+NativeStatus must_spill(NativeCall& call) {
+  const std::size_t used = vm::used_bytes(call.fibril);
+  const auto scratch = used > call.args[0] + vm::spilled_bytes_min ? last_resort_of(call) : nullptr;
+  return done(call, scratch && scratch->is_needed_for(used - call.args[0]));
 }
 
 // args: a stream. Returns whether it is a reader of CSV files whose rows surely fit in memory, or have to.
 NativeStatus is_small_table(NativeCall& call) {
   constexpr std::uint64_t heap_bytes_per_byte = 40;
-  const auto scratch = call.fibril.host ? call.fibril.host->scratch(call.fibril) : nullptr;
+  const auto scratch = last_resort_of(call);
   auto* const table = native_object<TableStream>(call.args[0]);
   if (!scratch || !table) return done(call, !scratch);
   const vm::ChunkSource& files = table->texts().source();
@@ -103,7 +119,8 @@ constexpr vm::NativeEntry sorting_entries[] = {
     {"sorter.start", start_sorter},          {"sorter.add", add_to_sorter, 0b100, 0b1},
     {"sorter.mayLead", may_lead_sort},       {"sorter.take", take_sorter_part},
     {"sorter.part", add_sorter_part},        {"sorter.next", next_sorted},
-    {"sorter.keepsEquals", keeps_equals}};
+    {"sorter.keepsEquals", keeps_equals},    {"sorter.mayEverSpill", may_ever_spill},
+    {"sorter.heapBytes", used_heap_bytes},   {"sorter.mustSpill", must_spill}};
 
 }  // namespace
 }  // namespace m31::words

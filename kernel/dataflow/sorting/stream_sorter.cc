@@ -27,7 +27,7 @@ bool StreamSorter::is_block_full() const {
 
 NativeStatus StreamSorter::make_room(NativeCall& call) {
   if (!sort_) {
-    std::shared_ptr<vm::Scratch> scratch = call.fibril.host->scratch(call.fibril);
+    std::shared_ptr<vm::Scratch> scratch = call.fibril.host->last_resort_scratch(call.fibril);
     if (!scratch) return call.raise(ErrorKind::denied, "sort: this code may no longer use a scratch file");
     if (RunReport* const report = RunReport::of(call.fibril)) report->add(scratch);
     sort_ = std::make_unique<ExternalSort>(std::move(scratch), records_.order(),

@@ -32,8 +32,7 @@ FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items, code::M
   const bool is_local = places == code::MapperPlaces::here;
   if (!fibril.host) return nullptr;
   auto* const rows = native_object<RowStream>(head);
-  const bool may_be_typed =
-      rows && rows->has_blocks() && code::are_typed_loops_on() && !is_saved(rows->texts().source());
+  const bool may_be_typed = rows && rows->has_blocks() && code::are_typed_loops_on();
   vm::FlowThreads* const threads =
       may_be_typed ? fibril.host->any_flow_threads(fibril) : fibril.host->flow_threads(fibril);
   if (!threads || (is_local && !(may_be_typed && fibril.host->may_pack(fibril)))) return nullptr;
@@ -43,7 +42,7 @@ FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items, code::M
       lines && lines->can_use() && !lines->stages().empty() && lines->stages()[0] == Stage::lines;
   if (rows ? !rows->texts().source().can_look() : !has_whole_lines || !lines->source()->can_look()) return nullptr;
   // Whoever takes the items may write them. A checkpoint then has to save its position, which the mappers would hold.
-  if (gives_items && is_saved(rows ? rows->texts().source() : *lines->source())) return nullptr;
+  if (gives_items && needs_position(rows ? rows->texts().source() : *lines->source(), fibril)) return nullptr;
 
   Counted<FlowRun> run(new FlowRun(*threads));
   const bool is_packed = rows && rows->texts().source().packed_rows() > 0;

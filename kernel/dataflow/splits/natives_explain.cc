@@ -95,7 +95,7 @@ NativeStatus explain_splits(NativeCall& call) {
   const bool is_followed = call.args[followed_argument] != 0;
   const std::string stages(vm::text_of(call.args[stages_argument]));
   // See RowStream::begin_narrowing.
-  const bool has_all_fields = is_followed ? root.has_rows && is_saved(*source) : root.has_rows;
+  const bool has_all_fields = is_followed ? root.has_rows && needs_position(*source, call.fibril) : root.has_rows;
   const std::string fields(has_all_fields ? "" : vm::text_of(call.args[fields_argument]));
   const auto say = [&](std::string_view what, std::string_view where, std::string_view agents = {}) {
     return done(call, vm::make_string(call.heap,
@@ -109,8 +109,8 @@ NativeStatus explain_splits(NativeCall& call) {
   if (root.has_stages && !is_followed)
     return say("none", "the consumer cannot take over the stages of this stream; write them in the same pipeline");
   const bool is_parquet = root.is_parquet || stages.starts_with("parquet |");
-  if (call.args[items_argument] && is_saved(*source) && !is_parquet)
-    return say("none", "a durable session only splits reductions, so that checkpoints can save the reader's position");
+  if (call.args[items_argument] && needs_position(*source, call.fibril) && !is_parquet)
+    return say("none", "the flow has effects, so the checkpoints of this session have to save the reader's position");
   if (const auto budget = threads->budget_of(call.fibril, *source); budget && budget->reserve().mappers == 0)
     return say("none", "the sandbox has too little memory or time left for other cores");
   const auto cores = static_cast<unsigned>(within_free_memory({threads->count()}, *threads).mappers);

@@ -30,6 +30,7 @@ Mapper* mapper_of(const NativeCall& call) { return native_object<Mapper>(call.ar
 
 // args: the source, whether the parts are items, a MapperPlaces.
 NativeStatus flow_begin(NativeCall& call) {
+  if (call.fibril.host) call.fibril.host->before_flow(call.fibril);
   const bool gives_items = call.args[1] != 0;
   NodeSource* const source = gives_items ? nullptr : NodeSource::under(call.args[0]);
   if (!source) {

@@ -89,7 +89,7 @@ StreamRecord record_of_rows(RowStream& rows, StreamOrigins& origins) {
   StreamRecord record{.reader = SavedReader::rows, .state = rows.state()->encode(), .use = rows.use};
   if (rows.texts().has_ended())
     record.input = SavedInput::ended;
-  else if (!rows.was_read_as_columns)
+  else if (!rows.was_read_as_columns && !rows.is_narrowed_for_loan())
     describe_input(rows.texts().source(), false, origins, record);
   return record;
 }

@@ -1,4 +1,6 @@
 #include "kernel/words/streams/marked_source.h"
+#include "kernel/vm/host.h"
+#include "kernel/vm/layout.h"
 
 #include <algorithm>
 
@@ -8,6 +10,10 @@ bool is_saved(const vm::ChunkSource& source) {
   if (source.inputs().count() == 0) return false;
   const auto* const files = dynamic_cast<const SavedSource*>(&source.host_source());
   return files && files->is_saved();
+}
+
+bool needs_position(const vm::ChunkSource& source, const vm::Fibril& reader) {
+  return is_saved(source) && (!reader.host || reader.host->must_stay_savable(reader));
 }
 
 MarkedSource::MarkedSource(Counted<vm::ChunkSource> whole, StreamMark from)

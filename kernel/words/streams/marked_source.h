@@ -24,6 +24,8 @@ class SavedSource {
   ~SavedSource() = default;
 };
 bool is_saved(const vm::ChunkSource& source);
+// Returns whether a checkpoint may have to save how far this fibril has read it.
+bool needs_position(const vm::ChunkSource& source, const vm::Fibril& reader);
 
 struct StreamMark {
   std::size_t text = 0;

@@ -9,8 +9,8 @@
 namespace m31::words {
 
 // A checkpoint does not save a loan.
-bool RowStream::begin_narrowing() {
-  if (lent_in_cell_ && (!can_read_all_later() || is_saved(texts().source()))) return false;
+bool RowStream::begin_narrowing(const vm::Fibril& fibril) {
+  if (lent_in_cell_ && (!can_read_all_later() || needs_position(texts().source(), fibril))) return false;
   return !std::exchange(is_narrowed_, true);
 }
 

@@ -53,10 +53,11 @@ class RowStream : public ItemStream {
   // The consumer names exactly these fields. A CSV table that lacks one is BadData, and other JSON numbers may have any size.
   virtual void require_fields(std::vector<std::string>) {}
   // Returns whether read_only or read_sparse may be called now. It returns true once at most.
-  bool begin_narrowing();
+  bool begin_narrowing(const vm::Fibril& fibril);
   // Others may read on after the next consumer, and they need all fields. The loan also ends with the fibril's cell, as after Ctrl-C.
   void lend(vm::Fibril& fibril);
   bool is_lent() const { return lent_in_cell_.has_value(); }
+  bool is_narrowed_for_loan() const { return is_lent() && is_narrowed_; }
   void end_loan() { is_loan_over_ = true; }
   void restore_fields(vm::Fibril& fibril);   // Each reader calls this first.
   virtual std::string_view file_name() const = 0;   // Returns the file of the row that was read last, or an empty string.

@@ -211,6 +211,7 @@ OpenedFlow make_object_flow(IoThread& io, std::shared_ptr<ObjectSet> set) {
   for (const RemoteObject& object : set->objects) {
     flow->paths.push_back(object.name);
     if (object.version.size_bytes) flow->sizes.push_back(*object.version.size_bytes);
+    if (object.version.is_identified()) flow->versions.push_back(object.version.etag + object.version.modified);
     if (!object.has_ranges || !object.version.is_identified()) set->has_ranges = false;
   }
   const vm::TextRange all{0, set->objects.size()};

@@ -76,7 +76,7 @@ void BucketFolder::require_unused(const SaveContext& context) const {
 void BucketFolder::require_no_versions_above(const SaveContext& context) const {
   for (std::string_view key = address_.key; is_key_folder(key);) {
     key = parent_of_folder(key);
-    const BucketFolder outer(server_, parsers_, {address_.bucket, std::string(key)});
+    const BucketFolder outer(server_, parsers_, {address_.bucket, std::string(key)}, save_);
     const auto marks = or_failure([&] { return outer.marks(context); });
     if ((marks || marks.error().kind != ErrorKind::denied) && or_throw(marks).has_commit())
       throw Failure{
@@ -105,9 +105,28 @@ void BucketFolder::remove(const SaveContext& context, const Names& names) const 
   });
 }
 
+std::string BucketFolder::first_mark() const { return SaveMarks::saving(SaveMarks::first_version(save_)); }
+
+bool BucketFolder::has_own_success(const SaveContext& context) const {
+  const auto success = server_->ask(context.self, {.target = target_of_success(), .method = "HEAD"});
+  return success && success->header(upload_mark_header) == std::to_string(save_);
+}
+
+// The mark stays, so that readers refuse the folder meanwhile, and a further attempt recognises it.
+void BucketFolder::remove_earlier_attempt(const SaveContext& context) const {
+  Names names = list(context);
+  const bool has_own_mark = std::erase(names, first_mark()) > 0,
+             has_success = std::erase(names, SaveMarks::success) > 0;
+  const auto is_first_part = [](const std::string& name) { return version_of_part(name) == ""; };
+  if (!std::ranges::all_of(names, is_first_part) || !(has_success ? has_own_success(context) : has_own_mark)) return;
+  touch(context, first_mark());
+  if (has_success) remove(context, {std::string(SaveMarks::success)});
+  remove(context, names);
+}
+
 // If two saves begin at the same time, at least one sees the other's mark. The save with the greater mark fails.
 void BucketFolder::begin_first_version(const SaveContext& context) {
-  mark_ = SaveMarks::saving(SaveMarks::first_version(static_cast<std::uint32_t>(random_word())));
+  mark_ = first_mark();
   touch(context, mark_);
   for (unsigned looks = 1;; ++looks) {
     const Names others = first_names(context);
@@ -227,7 +246,9 @@ std::string BucketFolder::target_of_mark() const {
   return mark_.empty() ? "" : or_throw(address_of(mark_).target("write"));
 }
 std::string BucketFolder::target_of_success() const { return or_throw(address_of(SaveMarks::success).target("write")); }
-void BucketFolder::write_success(const SaveContext& context) const { touch(context, SaveMarks::success); }
+void BucketFolder::write_success(const SaveContext& context) const {
+  ObjectUpload(context, server_, address_of(SaveMarks::success), {.writer = std::to_string(save_)}).write_bytes({});
+}
 
 void BucketFolder::remove_mark(const SaveContext& context) const {
   if (!mark_.empty()) remove(context, {mark_});

@@ -18,13 +18,16 @@ class BucketFolder {
  public:
   using Names = std::vector<std::string>;
 
-  BucketFolder(std::shared_ptr<ObjectServer> server, ParseClient& parsers, S3Address address)
-      : server_(std::move(server)), parsers_(parsers), address_(std::move(address)) {}
+  // `save` is the writer of a SaveAttempt.
+  BucketFolder(std::shared_ptr<ObjectServer> server, ParseClient& parsers, S3Address address, std::uint32_t save)
+      : server_(std::move(server)), parsers_(parsers), address_(std::move(address)), save_(save) {}
 
   Names list(const SaveContext& context) const;
   bool is_also_an_object(const SaveContext& context) const;
   void require_no_versions_above(const SaveContext& context) const;
   void require_unused(const SaveContext& context) const;
+  // Removes the first version, finished or not, if this very save has written it and no other has touched it since.
+  void remove_earlier_attempt(const SaveContext& context) const;
 
   // A save calls one of these three before it writes its first file.
   void begin_first_version(const SaveContext& context);
@@ -43,6 +46,8 @@ class BucketFolder {
  private:
   S3Address address_of(std::string_view name) const { return {address_.bucket, address_.key + std::string(name)}; }
   BucketListing listing(std::string_view prefix, BucketListing::Depth depth) const;
+  std::string first_mark() const;
+  bool has_own_success(const SaveContext& context) const;
   SaveMarks marks(const SaveContext& context) const;
   Names first_names(const SaveContext& context) const;
   [[noreturn]] void refuse_as_used(const Names& names) const;
@@ -57,6 +62,7 @@ class BucketFolder {
   const std::shared_ptr<ObjectServer> server_;
   ParseClient& parsers_;
   const S3Address address_;
+  const std::uint32_t save_;
   std::string mark_, version_;
   std::string writer_, keys_text_, mark_prefix_;  // Only an update has these.
   Names superseded_;                              // These are the marks of updates whose files it replaces completely.

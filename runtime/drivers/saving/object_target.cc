@@ -33,12 +33,17 @@ S3Address address_to_write(const std::string& path) {
 
 class ObjectTarget final : public SaveTarget {
  public:
-  ObjectTarget(const std::string& address, SavedObjects kind, BucketAccess access, ParseClient& parsers)
-      : SaveTarget(address, kind != SavedObjects::files), kind_(kind), access_(std::move(access)), parsers_(parsers) {}
+  ObjectTarget(const std::string& address, SavedObjects kind, BucketAccess access, ParseClient& parsers,
+               SaveAttempt attempt)
+      : SaveTarget(address, kind != SavedObjects::files),
+        kind_(kind),
+        access_(std::move(access)),
+        parsers_(parsers),
+        attempt_(attempt) {}
 
   void check(const SaveContext& context) override {
     connect(context);
-    if (kind_ == SavedObjects::new_parts) folder_->require_unused(context);
+    if (kind_ == SavedObjects::new_parts && !attempt_.is_repeated) folder_->require_unused(context);
     if (kind_ == SavedObjects::replacing_parts)
       for (const std::string& name : folder_->list(context)) require_part(name);
     if (has_parts()) folder_->require_no_versions_above(context);
@@ -131,12 +136,13 @@ class ObjectTarget final : public SaveTarget {
     or_throw(address.target("write"));
     server_ = std::make_shared<ObjectServer>(or_throw(access_.open_bucket(context.self, context.io, address.bucket)));
     address.key.resize(folder_in(address.key).size());
-    folder_ = std::make_unique<BucketFolder>(server_, parsers_, std::move(address));
+    folder_ = std::make_unique<BucketFolder>(server_, parsers_, std::move(address), attempt_.writer);
   }
 
   void begin(const SaveContext& context) {
     if (folder_) return;
     connect(context);
+    if (kind_ == SavedObjects::new_parts && attempt_.is_repeated) folder_->remove_earlier_attempt(context);
     if (kind_ == SavedObjects::new_parts) folder_->begin_first_version(context);
     if (kind_ == SavedObjects::replacing_parts) folder_->begin_next_version(context);
     if (!has_parts() && updated_keys().need_mark()) folder_->begin_update(context, path(), updated_keys());
@@ -171,6 +177,7 @@ class ObjectTarget final : public SaveTarget {
   const SavedObjects kind_;
   const BucketAccess access_;
   ParseClient& parsers_;
+  const SaveAttempt attempt_;
   std::shared_ptr<ObjectServer> server_;
   std::unique_ptr<BucketFolder> folder_;
   std::optional<ObjectUpload> upload_;
@@ -182,8 +189,8 @@ class ObjectTarget final : public SaveTarget {
 }  // namespace
 
 std::shared_ptr<SaveTarget> make_object_target(const std::string& address, SavedObjects kind, BucketAccess access,
-                                               ParseClient& parsers) {
-  return std::make_shared<ObjectTarget>(address, kind, std::move(access), parsers);
+                                               ParseClient& parsers, SaveAttempt attempt) {
+  return std::make_shared<ObjectTarget>(address, kind, std::move(access), parsers, attempt);
 }
 
 }  // namespace m31::runtime

@@ -69,7 +69,7 @@ ObjectUpload::ObjectUpload(const SaveContext& context, std::shared_ptr<ObjectSer
       server_(std::move(server)),
       name_(address.shown()),
       target_(or_throw(address.target("write"))),
-      mark_(guard.check ? guard.writer : fmt::format("{:016x}", random_word())),
+      mark_(!guard.writer.empty() ? guard.writer : fmt::format("{:016x}", random_word())),
       guard_(std::move(guard)) {}
 
 // The server compares the signed hash with what it receives.
@@ -166,7 +166,7 @@ void ObjectUpload::complete(const std::vector<std::string>& etags) {
 
 void ObjectUpload::write_bytes(std::string bytes) {
   ObjectServer::Request put = request("PUT", target_, std::move(bytes));
-  if (guard_.check) put.begin = [&] { return HttpHeaders{{upload_mark_header, mark_}}; };
+  if (!guard_.writer.empty()) put.begin = [&] { return HttpHeaders{{upload_mark_header, mark_}}; };
   or_throw(etag_of_put(name_, ask_guarded(put)));
 }
 

@@ -313,7 +313,7 @@ class StreamSource final : public FlowSource, public words::CachedFiles, public 
   }
 
   State skip_files(vm::Fibril& fibril, const Filter& filter) override {
-    if (is_part_ || !TextPruning::applies_to(*this) || (refusal_ && !refusal_(fibril, capability_).empty())) return State::end;
+    if (is_part_ || !TextPruning::applies_to(*this, fibril) || (refusal_ && !refusal_(fibril, capability_).empty())) return State::end;
     if (!pruning_) pruning_ = std::make_unique<TextPruning>(*this, filter, make_wake_);
     if (const State state = pruning_->read_sample(fibril); state != State::end) return state;
     if (auto fewer = std::exchange(pruning_, nullptr)->apply()) std::exchange(producer_, std::move(fewer))->abandon();

@@ -56,6 +56,7 @@ struct Flow {
   std::vector<std::string> paths;          // of files; of a descriptor and a space its name
   std::vector<std::uint64_t> sizes;        // There is one for each path if they can be read again, and none otherwise.
   std::vector<FileStamp> stamps;           // Local and stored files have one for each size.
+  std::vector<std::string> versions;       // Each object whose server identifies its contents has one.
   TableFacts tables;
   bool is_pruned = false;                  // TextPruning has removed files.
   vm::About about;
@@ -120,7 +121,8 @@ using FlowOpened = std::function<void(std::expected<OpenedFlow, Failure>)>;
 
 class FlowSource : public vm::ChunkSource, public words::SavedSource {
  public:
-  bool is_saved() const final { return flow()->is_saved.load(std::memory_order_relaxed) && !flow()->stamps.empty(); }
+  // A checkpoint would lose the folders that were pruned, which also determine the types of the keys.
+  bool is_saved() const final { return flow()->is_saved.load(std::memory_order_relaxed) && !flow()->stamps.empty() && !flow()->is_pruned; }
   std::string plan() const final { return plan_of(*flow()); }
   vm::About about() const final { return flow()->about; }
   std::uint64_t size_bytes() const final { return flow()->total; }

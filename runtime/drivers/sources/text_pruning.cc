@@ -28,11 +28,10 @@ bool header_has_column(std::string_view line, std::string_view name) {
 
 }  // namespace
 
-// A checkpoint would lose the skipped folders, which also determine the types of the keys.
-bool TextPruning::applies_to(const FlowSource& source) {
+bool TextPruning::applies_to(const FlowSource& source, const vm::Fibril& reader) {
   const Flow& flow = *source.flow();
-  return flow.sizes.size() > 1 && !flow.has_begun && !flow.is_pruned && flow.tables.empty() && !source.is_saved() &&
-         flow.from != Flow::From::stored;
+  return flow.sizes.size() > 1 && !flow.has_begun && !flow.is_pruned && flow.tables.empty() &&
+         flow.from != Flow::From::stored && !words::needs_position(source, reader);
 }
 
 // The sample has a flow of its own, because other threads may inspect a flow that has begun.

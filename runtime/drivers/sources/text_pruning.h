@@ -16,7 +16,7 @@ Items items_at(const Items& all, const std::deque<std::size_t>& numbers) {
 
 class TextPruning {
  public:
-  static bool applies_to(const FlowSource& source);
+  static bool applies_to(const FlowSource& source, const vm::Fibril& reader);
   TextPruning(const FlowSource& source, vm::KeyedFiles::Filter filter, const MakeWake& make_wake);
 
   vm::ChunkSource::State read_sample(vm::Fibril& fibril);  // It returns `end` when `apply` may be called.

@@ -9,10 +9,12 @@
 #include "kernel/words/streams/text_stream.h"
 #include "runtime/drivers/deferred_outputs.h"
 #include "runtime/drivers/host_files.h"
+#include "runtime/drivers/saving/save_context.h"
 #include "runtime/drivers/sources/file_search.h"
 #include "runtime/drivers/sources/follow_source.h"
 #include "runtime/drivers/sources/stream_source.h"
 #include "runtime/execution/fibrils/fibril_host.h"
+#include "runtime/execution/fibrils/host_saving.h"
 #include "runtime/execution/fibrils/host_streams.h"
 #include "runtime/execution/node/node.h"
 #include "runtime/execution/scheduler/processor.h"
@@ -23,17 +25,24 @@ namespace {
 
 // The parts of a file that are collected until it is complete. They vanish with the last handle, so an error or Ctrl-C
 // leaves the old file, and a stream can be written to the file that it reads.
-struct Draft final : words::NativeObject {
+struct Draft final : words::NativeObject, LoggedParts {
+  explicit Draft(LoggedParts earlier) : LoggedParts(std::move(earlier)) {}
   Fd file;
 
-  std::expected<void, Failure> add(const std::string& path, std::string_view part, bool is_last) {
+  void append(const std::string& path, std::string_view part) const {
+    if (!write_all(file.get(), part)) throw file_failure("write", path, errno);
+  }
+
+  void add(const std::string& path, std::string_view part, bool is_last) {
     if (!file.is_open()) {
-      auto opened = open_draft(path);
-      if (!opened) return std::unexpected(opened.error());
-      file = std::move(*opened);
+      file = or_throw(open_draft(path));
+      std::string earlier;
+      for (std::uint64_t offset = 0; offset < logged_bytes; offset += SaveLog::bytes_for(earlier))
+        append(path, earlier = log->read(offset, logged_bytes));
     }
-    if (!write_all(file.get(), part)) return std::unexpected(file_failure("write", path, errno));
-    return is_last ? write_whole_from(path, std::exchange(file, Fd())) : std::expected<void, Failure>();
+    append(path, part);
+    if (is_last) return or_throw(write_whole_from(path, std::exchange(file, Fd())));
+    if (log) log->write(logged_bytes, part);
   }
 };
 
@@ -153,17 +162,23 @@ vm::HostStatus follow_files(Processor& here, vm::HostCall& call) {
 // last.
 vm::HostStatus FibrilHost::write_part(vm::HostCall& call) {
   if (flush_first(call)) return vm::HostStatus::blocked;
-  const std::string path(vm::text_of(call.args[0]));
+  const std::string path(vm::text_of(call.args[written_path]));
   if (path.contains('\0')) return call.raise(ErrorKind::not_found, "a path or name cannot contain a NUL byte");
-  const bool is_first = vm::list_count(call.args[2]) == 0, is_last = call.args[3] != 0;
-  if (is_first) warn_if_not_compressed(call.fibril, path, vm::text_of(call.args[1]));
-  auto* const begun = is_first ? nullptr : words::native_object<Draft>(vm::list_at(call.args[2], 0));
-  const std::shared_ptr<Draft> draft = begun ? words::retained(*begun) : words::Counted<Draft>(new Draft);
+  const data::Text part(vm::text_of(call.args[written_part]));
+  const bool is_last = call.args[is_last_written] != 0;
+  if (vm::list_count(call.args[written_draft]) == 0) warn_if_not_compressed(call.fibril, path, part.view());
   FibrilRecord& fibril = record_of(call.fibril);
+  if (auto earlier = parts_to_begin_with(call.args[written_draft], fibril, processor_.journal()))
+    call.args[written_draft] = list_with_handle(vm::heap_of(call.fibril), new Draft(std::move(*earlier)));
+  auto* const begun = words::native_object<Draft>(vm::list_at(call.args[written_draft], 0));
+  ENSURE(begun);
+  const std::shared_ptr<Draft> draft = words::retained(*begun);
   auto pending = processor_.open_call(fibril, FibrilState::calling);
   limit_call(fibril, pending);
-  node_of(fibril).io().pool().submit([pending, draft, path, is_last, part = data::Text(vm::text_of(call.args[1]))] {
-    pending->processor->deliver([pending, draft, added = draft->add(with_home(path), part.view(), is_last)] {
+  node_of(fibril).io().pool().submit([pending, draft, path, is_last, part] {
+    const auto added = or_failure([&] { draft->add(with_home(path), part.view(), is_last); });
+    pending->processor->deliver([pending, draft, added, is_last, bytes = SaveLog::bytes_for(part.view())] {
+      draft->count_part(bytes, !added || is_last);
       if (!added) return pending->processor->on_reply(*pending, std::unexpected(added.error()));
       if (FibrilRecord* const waiting = pending->processor->close_call(*pending))
         pending->processor->resume(*waiting,

@@ -461,6 +461,7 @@ HostStatus FibrilHost::open_space(HostCall& call, std::string_view name, bool ma
 void Processor::on_flow(PendingCall& pending, vm::HostObject* adopted, std::shared_ptr<Flow> flow) {
   FibrilRecord* waiting = close_call(pending);
   if (!waiting) return adopted->drop();
+  if (journal_) journal_->opened(*waiting, *flow);
   waiting->part->session->watch(std::move(flow));
   resume(*waiting, vm::make_handle(vm::heap_of(*waiting->vm), adopted));
 }

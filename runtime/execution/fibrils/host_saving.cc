@@ -2,6 +2,7 @@
 #include "runtime/execution/fibrils/host_saving.h"
 
 #include "kernel/words/streams/record_stream.h"
+#include "runtime/base/concurrency/random.h"
 #include "runtime/drivers/objects/object_driver.h"
 #include "runtime/drivers/parquet/parquet_source.h"
 #include "runtime/drivers/saving/local_target.h"
@@ -11,6 +12,7 @@
 #include "runtime/drivers/store/stored_driver.h"
 #include "runtime/execution/fibrils/fibril_host.h"
 #include "runtime/execution/fibrils/host_streams.h"
+#include "runtime/execution/fibrils/journal.h"
 #include "runtime/execution/node/node.h"
 #include "runtime/execution/scheduler/processor.h"
 #include "runtime/execution/scheduler/session_state.h"
@@ -23,13 +25,27 @@ void resume_saver(PendingCall& pending, const Reply& reply, SaveJob* job) {
   if (!reply) return pending.processor->on_reply(pending, reply);
   FibrilRecord* const waiting = pending.processor->close_call(pending);
   if (!waiting) return;
-  vm::Heap& heap = vm::heap_of(*waiting->vm);
-  vm::Root list(heap, vm::make_list(heap, true, 1));
-  if (job) vm::list_append(heap, list, vm::make_handle(heap, words::retained(*job).release()));
-  pending.processor->resume(*waiting, list.get());
+  SaveJob* const held = job ? words::retained(*job).release() : nullptr;
+  pending.processor->resume(*waiting, list_with_handle(vm::heap_of(*waiting->vm), held));
 }
 
 }  // namespace
+
+std::optional<LoggedParts> parts_to_begin_with(vm::Slot unfinished, FibrilRecord& fibril, Journal* journal) {
+  if (vm::list_count(unfinished) == 0) return LoggedParts{journal ? journal->log_for_save(fibril) : nullptr};
+  auto* const interrupted = words::native_object<InterruptedSave>(vm::list_at(unfinished, 0));
+  if (!interrupted) return std::nullopt;
+  LoggedParts earlier{interrupted->log, interrupted->logged_bytes};
+  interrupted->count_part(0, true);
+  return earlier;
+}
+
+vm::Slot list_with_handle(vm::Heap& heap, vm::HostObject* adopted) {
+  words::Counted<vm::HostObject> object(adopted);
+  vm::Root list(heap, vm::make_list(heap, true, 1));
+  if (object) vm::list_append(heap, list, vm::make_handle(heap, object.release()));
+  return list.get();
+}
 
 // args: a pattern of the files, which is what a sandbox has allowed; the path; a part; a list that is empty or has the
 // result of the last call; a SaveStep; whether the path is that of part files; for `http.save`, whether they replace a
@@ -43,6 +59,7 @@ vm::HostStatus FibrilHost::save_part(vm::HostCall& call, std::string_view name) 
   const bool is_stored = name == "stored.save";
   if (const std::string why = is_stored ? refusal_to_write(fibril) : ""; !why.empty())
     return call.raise(ErrorKind::store_error, why);
+  Journal* const journal = processor_.journal();
   const auto make_target = [&] {
     const bool has_parts = call.args[saves_parts] != 0 && path.find('*', path.rfind('/')) != std::string::npos;
     if (is_stored)
@@ -57,8 +74,10 @@ vm::HostStatus FibrilHost::save_part(vm::HostCall& call, std::string_view name) 
       for (std::uint32_t i = first_bucket_option; i < call.arg_count; ++i)
         question.args.push_back(vm::read(call.types[i], call.args[i]));
       if (fibril.sandbox) question.sandbox = hold(*fibril.sandbox);
+      const SaveAttempt attempt =
+          journal ? journal->attempt_of_save(fibril) : SaveAttempt{static_cast<std::uint32_t>(random_word())};
       return make_object_target(path, has_parts ? parts : SavedObjects::files, objects.access_for(question),
-                                objects.parsers());
+                                objects.parsers(), attempt);
     }
     return make_local_target(path, vm::text_of(call.args[saved_files]) != path, has_parts);
   };
@@ -76,18 +95,18 @@ vm::HostStatus FibrilHost::save_part(vm::HostCall& call, std::string_view name) 
   }
   // Only the fibril may hold the job, so that the job ends with it. The list is an argument, and so lives during the
   // call.
-  if (vm::list_count(call.args[saved_job]) == 0) {
-    vm::Heap& heap = vm::heap_of(call.fibril);
-    vm::Root list(heap, vm::make_list(heap, true, 1));
-    vm::list_append(heap, list, vm::make_handle(heap, new SaveJob(means())));
-    call.args[saved_job] = list.get();
-  }
+  if (auto earlier = parts_to_begin_with(call.args[saved_job], fibril, journal))
+    call.args[saved_job] = list_with_handle(vm::heap_of(call.fibril), new SaveJob(means(), std::move(*earlier)));
   SaveJob* const job = words::native_object<SaveJob>(vm::list_at(call.args[saved_job], 0));
-  job->add(
-      words::counted_text(call.args[saved_part]), static_cast<SaveStep>(call.args[save_step]),
-      [pending, job](Reply reply) {
-        pending->processor->deliver([pending, job, reply = std::move(reply)] { resume_saver(*pending, reply, job); });
-      });
+  const auto step = static_cast<SaveStep>(call.args[save_step]);
+  data::Text part = words::counted_text(call.args[saved_part]);
+  const std::uint64_t bytes = SaveLog::bytes_for(part.view());
+  job->add(std::move(part), step, [pending, job, step, bytes](Reply reply) {
+    pending->processor->deliver([pending, job, step, bytes, reply = std::move(reply)] {
+      if (pending->fibril) job->count_part(bytes, !reply || step == add_last_part);
+      resume_saver(*pending, reply, job);
+    });
+  });
   return vm::HostStatus::blocked;
 }
 

@@ -7,6 +7,9 @@
 namespace m31::runtime {
 
 class Channel;
+class SaveLog;
+struct Flow;
+struct SaveAttempt;
 struct FibrilRecord;
 struct PendingCall;
 struct StoreWrite;
@@ -19,6 +22,10 @@ class Journal {
   virtual void ended(FibrilRecord& fibril) = 0;
   virtual void changed(Channel& channel) = 0;
   virtual void ended(Channel& channel) = 0;
+  virtual void opened(FibrilRecord& fibril, const Flow& flow) = 0;
+  // The fibril begins to write a file in parts. Returns null if a restart would not need those parts.
+  virtual std::shared_ptr<SaveLog> log_for_save(FibrilRecord& fibril) = 0;
+  virtual SaveAttempt attempt_of_save(FibrilRecord& fibril) = 0;
 
   // Both end the call with Processor::on_verdict. The first returns true if the next checkpoint has no room for the
   // fibril's buffered writes, which it then has to flush again.

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "kernel/data/codec.h"
+#include "runtime/base/concurrency/random.h"
 #include "runtime/drivers/store/fs.h"
 #include "runtime/execution/node/node.h"
 #include "runtime/execution/scheduler/session_state.h"
@@ -21,17 +22,19 @@ constexpr std::size_t held_bytes_max = std::size_t{8} << 20, command_overhead_by
 
 }  // namespace
 
-Checkpoints::Checkpoints(SessionState& session, CheckpointOwner& owner, CheckpointWriter& writer, std::uint64_t machine)
+Checkpoints::Checkpoints(SessionState& session, CheckpointOwner& owner, CheckpointWriter& writer, std::uint64_t machine,
+                         const std::string& folder_of_saves)
     : session_(session),
       home_(*session.home),
       owner_(owner),
       writer_(writer),
       machine_(machine),
       streams_(session, machine),
+      save_logs_(folder_of_saves),
       sandboxes_(session),
       state_writer_(streams_, {[this](Channel& channel) { channels_.refer_to(channel); },
                                [this](Sandbox& sandbox) { sandboxes_.refer_to(sandbox); }}),
-      reader_(std::make_unique<StateReader>(session, streams_)) {}
+      reader_(std::make_unique<StateReader>(session, streams_, save_logs_)) {}
 
 Checkpoints::~Checkpoints() { *is_alive_ = false; }
 
@@ -64,7 +67,7 @@ std::vector<std::string> Checkpoints::restore_fibrils(const Checkpoint& checkpoi
   reader_->release();
   std::vector<std::string> lost;
   for (const RestoredFibril& fibril : restored) {
-    fibrils_.restored(fibril);
+    fibrils_.restored(fibril, checkpoint.rows);
     if (!fibril.lost.empty() && !fibril.record->is_hidden)
       lost.push_back(is_muted(*fibril.record) ? "a fibril in a sandbox"
                      : fibril.record->is_root ? "the running cell"
@@ -96,6 +99,7 @@ void Checkpoints::deliver_verdicts(const Checkpoint& checkpoint, const std::vect
 
 void Checkpoints::begin() {
   reader_.reset();
+  save_logs_.remove_unknown();
   complete_ns_ = cost_since_ns_ = monotonic_ns();
   next_full_save_ns_ = complete_ns_ + full_save_every_ns;
   after(checkpoint_every, [this] { tick(); });
@@ -122,8 +126,19 @@ void Checkpoints::answered(FibrilRecord& fibril) {
   if (tracked.step != FibrilTracker::CallStep::made) return;
   // Until the reply is saved, a restart would raise Unknown.
   tracked.step = FibrilTracker::CallStep::none;
+  if (std::exchange(tracked.ends_save, false)) fibrils_.end_publication(fibril);
   fibrils_.improve(fibril);
   take_soon();
+}
+
+std::shared_ptr<SaveLog> Checkpoints::log_for_save(FibrilRecord& fibril) {
+  return fibrils_.of(fibril).needs_save_log ? save_logs_.make() : nullptr;
+}
+
+SaveAttempt Checkpoints::attempt_of_save(FibrilRecord& fibril) {
+  SaveAttempt& attempt = fibrils_.of(fibril).attempt;
+  if (attempt.writer == 0) attempt.writer = static_cast<std::uint32_t>(random_word()) | 1U;
+  return attempt;
 }
 
 bool Checkpoints::postpones_flush(const std::shared_ptr<PendingCall>& call) {
@@ -150,7 +165,6 @@ void Checkpoints::pause(FibrilRecord& fibril) {
 }
 
 void Checkpoints::await_commit(FibrilRecord& fibril) {
-  fibrils_.interacted(fibril);
   waiting_.callers.push_back(home_.open_call(fibril, FibrilState::flushing));
   take_soon();
 }
@@ -217,6 +231,8 @@ void Checkpoints::commit() {
   };
   owner_.write_changes(state_writer_, rows_);
   write_shared();
+  if (SaveLogs::Paths unused = save_logs_.take_unused(); !unused.empty())
+    waiting_.others.emplace_back([unused = std::move(unused)] { SaveLogs::remove(unused); });
   if (rows_.empty() && waiting_.empty()) return;
   owner_.write_state(state_writer_, rows_, !waiting_.writers.empty() || !waiting_.callers.empty());
   write_shared();

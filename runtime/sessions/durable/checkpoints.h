@@ -31,7 +31,8 @@ class CheckpointOwner {
 class Checkpoints final : public Journal {
  public:
   // `machine` identifies the one on which this process runs.
-  Checkpoints(SessionState& session, CheckpointOwner& owner, CheckpointWriter& writer, std::uint64_t machine);
+  Checkpoints(SessionState& session, CheckpointOwner& owner, CheckpointWriter& writer, std::uint64_t machine,
+              const std::string& folder_of_saves);
   ~Checkpoints();
 
   // ---- restoring, in this order
@@ -67,6 +68,9 @@ class Checkpoints final : public Journal {
   void ended(FibrilRecord& fibril) override;
   void changed(Channel& channel) override { channels_.changed(channel); }
   void ended(Channel& channel) override { channels_.ended(channel, rows_); }
+  void opened(FibrilRecord& fibril, const Flow& flow) override { fibrils_.of(fibril).inputs.add(flow); }
+  std::shared_ptr<SaveLog> log_for_save(FibrilRecord& fibril) override;
+  SaveAttempt attempt_of_save(FibrilRecord& fibril) override;
   bool postpones_flush(const std::shared_ptr<PendingCall>& call) override;
   void hold(std::shared_ptr<PendingCall> call, StoreWrite write) override;
 
@@ -98,10 +102,11 @@ class Checkpoints final : public Journal {
   const std::shared_ptr<bool> is_alive_ = std::make_shared<bool>(true);
   Rows rows_;  // These are the changes for the next checkpoint.
   HostStreams streams_;
+  SaveLogs save_logs_;
   ChannelRows channels_;
   SandboxRows sandboxes_;
   StateWriter state_writer_;
-  FibrilTracker fibrils_{state_writer_, rows_};
+  FibrilTracker fibrils_{state_writer_, rows_, save_logs_};
   std::unique_ptr<StateReader> reader_;
 
   Waiting waiting_;

@@ -1,5 +1,8 @@
 #include "runtime/sessions/durable/durable_host.h"
 
+#include <algorithm>
+#include "kernel/vm/layout.h"
+#include "kernel/vm/lazy_stream.h"
 #include "runtime/execution/channels/closed_end.h"
 #include "runtime/execution/fibrils/host_saving.h"
 #include "runtime/execution/scheduler/processor.h"
@@ -15,11 +18,41 @@ constexpr std::size_t cheap_state_bytes = std::size_t{64} << 10;
 constexpr std::int64_t saved_sleep_ns_min = 1'000'000'000;
 constexpr vm::Slot select_timer_arm = 2;
 
-// Some calls need less than their operation declares. The checkpoint before the first part of a file covers the later
-// parts, because the fibril holds the unfinished file from then on.
+// A loop over many short flows spends at most a tenth of its time on saving the fibril before them.
+constexpr std::uint64_t flow_save_factor = 10, flow_save_credit_ns = 2'000'000'000;
+
+// A hook turns any operation into an exchange with another fibril.
+bool has_hooks(const FibrilRecord& fibril) {
+  for (const Sandbox* sandbox = fibril.sandbox; sandbox; sandbox = sandbox->parent())
+    if (!sandbox->callbacks().empty()) return true;
+  return false;
+}
+
+// Returns whether a save could change the result of this operation, without an InputDigest showing that.
+bool reads_unknown_version(std::string_view name) {
+  const code::HostOperation* const declared = code::find_operation(name);
+  if (!declared || declared->restart == AfterRestart::opens_stream) return false;
+  using enum code::OperationSubject;
+  return name == "sh.duck" || declared->subject == file || declared->subject == files || declared->subject == prefix ||
+         declared->subject == url;
+}
+
+struct PartOfSave {
+  std::string path;
+  SaveStep step;
+  bool is_first;
+};
+
+PartOfSave part_of_save(const vm::HostCall& call, std::string_view name) {
+  if (is_save(name))
+    return {std::string(vm::text_of(call.args[saved_path])), static_cast<SaveStep>(call.args[save_step]),
+            vm::list_count(call.args[saved_job]) == 0};
+  return {std::string(vm::text_of(call.args[written_path])), call.args[is_last_written] != 0 ? add_last_part : add_part,
+          vm::list_count(call.args[written_draft]) == 0};
+}
+
+// Some calls need less than their operation declares.
 AfterRestart kind_of_operation(std::string_view name, const vm::HostCall& call) {
-  if (name == "host.writePart" && vm::list_count(call.args[2]) > 0) return AfterRestart::repeatable;
-  if (is_save(name) && vm::list_count(call.args[saved_job]) > 0) return AfterRestart::repeatable;
   if (name.starts_with("http.send")) {
     const std::string_view method = vm::text_of(vm::field_slot(call.args[1], 0));
     if (method == "GET" || method == "HEAD") return AfterRestart::download;
@@ -157,16 +190,15 @@ vm::HostStatus DurableHost::operation(vm::HostCall& call, std::string_view name)
     return call.raise(ErrorKind::io_error,
                       "the session has moved, and the files and programs that this code means are on the machine "
                       "where it was started: name a node with `on:`, or run it again in a new cell");
-  AfterRestart kind = kind_of_operation(name, call);
-  if (is_save(name) && call.args[save_step] != check_target && tracked.rests_before_save && !has_writes(fibril)) {
-    kind = AfterRestart::repeatable;
-    tracked.rests_before_save = call.args[save_step] == add_part;
-  }
+  if ((is_save(name) || name == "host.writePart") && !is_transacting(fibril)) return write_part(call, name);
+  const AfterRestart kind = kind_of_operation(name, call);
   if (kind >= AfterRestart::idempotent && !is_transacting(fibril)) return after_checkpoint(call, name, kind);
   if (kind == AfterRestart::internal && !may_interact(fibril)) return vm::HostStatus::blocked;
   if (name.starts_with("service.") && !fibril.sandbox && !is_transacting(fibril))
     if (const auto status = serve_(call, name)) return *status;
   prepare(call, name, kind);
+  if (name == "stdin") tracked.has_read_stdin = true;
+  if (reads_unknown_version(name)) tracked.inputs.is_complete = false;
   const vm::HostStatus status = with_children(fibril, [&] { return host_.operation(call, name); });
   if (kind == AfterRestart::internal && fibril.state == FibrilState::calling)
     tracked.awaits_others = tracked.awaits == FibrilStanding::Awaits::nothing;
@@ -181,8 +213,9 @@ void DurableHost::prepare(const vm::HostCall& call, std::string_view name, After
     if (has_sandbox) checkpoints_.sandboxes().changed(static_cast<Sandbox*>(vm::as<vm::Handle>(call.args[0])->object));
     if (name.starts_with("net.")) checkpoints_.sandboxes().changed(fibril.sandbox);
     for (std::uint32_t end = 1; name == "sh.keep" && end < call.arg_count; ++end) use_end(call.args[end]);
-  } else if (kind == AfterRestart::opens_stream ||
-             (kind == AfterRestart::download && vm::used_bytes(call.fibril) < cheap_state_bytes)) {
+  } else if (kind == AfterRestart::opens_stream) {
+    save_before_flow(fibril, tracker.has_interacted(fibril) && !tracker.of(fibril).is_overdue);
+  } else if (kind == AfterRestart::download && vm::used_bytes(call.fibril) < cheap_state_bytes) {
     if (tracker.has_interacted(fibril)) tracker.try_to_save(fibril);
   } else if (name == "sys.sleep" && static_cast<std::int64_t>(call.args[0]) >= saved_sleep_ns_min) {
     tracker.improve(fibril);
@@ -196,11 +229,11 @@ vm::HostStatus DurableHost::after_checkpoint(vm::HostCall& call, std::string_vie
   if (tracked.step != Step::permitted) {
     tracked.step = Step::asked;
     tracked.is_idempotent = kind == AfterRestart::idempotent;
+    checkpoints_.changed(fibril);
     checkpoints_.await_commit(fibril);
     return vm::HostStatus::blocked;
   }
   tracked.step = Step::made;
-  tracked.rests_before_save = is_save(name) && call.args[save_step] == check_target;
   const vm::HostStatus status = with_children(fibril, [&] { return host_.operation(call, name); });
   if (tracked.awaits == FibrilStanding::Awaits::hook) {
     tracked.step = Step::none;  // The hook has taken the place of the call, and is saved like any other fibril.
@@ -208,6 +241,70 @@ vm::HostStatus DurableHost::after_checkpoint(vm::HostCall& call, std::string_vie
     checkpoints_.answered(fibril);
   }
   return status;
+}
+
+// ------------------------------------------------------------------------------------ flows and saves
+
+bool DurableHost::must_stay_savable(const vm::Fibril& fibril) {
+  using Verdict = code::RepeatableFlows::Verdict;
+  const AttachedSection attached;
+  if (has_writes(record_of(fibril)) || has_hooks(record_of(fibril))) return true;
+  Verdict best = Verdict::no;
+  std::string_view callee;
+  for (const vm::FrameInfo& frame : vm::trace(fibril)) {
+    best = std::max(best, flows_.at(*frame.function, frame.offset, callee));
+    callee = frame.function->name;
+  }
+  if (best != Verdict::if_streams_only_read) return best == Verdict::no;
+  return !std::ranges::all_of(vm::resting_functions(fibril.heap, true), [](const code::FnCode* stage) {
+    return code::RepeatableFlows::only_reads(*stage->instance);
+  });
+}
+
+void DurableHost::before_flow(vm::Fibril& fibril) {
+  const AttachedSection attached;
+  save_before_flow(record_of(fibril), false);
+}
+
+// The flow can begin again from this row, so no checkpoint has to wait for its end.
+void DurableHost::save_before_flow(FibrilRecord& fibril, bool is_urgent) {
+  FibrilTracker& tracker = checkpoints_.fibrils();
+  const FibrilTracker::Tracked& tracked = tracker.of(fibril);
+  if (!tracker.has_interacted(fibril) && !tracked.is_overdue && tracked.inputs.is_complete) return;
+  const std::uint64_t began_ns = monotonic_ns();
+  if (!is_urgent && paid_until_ns_ > began_ns + flow_save_credit_ns) return;
+  tracker.save_now(fibril);
+  if (!is_urgent) paid_until_ns_ = std::max(paid_until_ns_, began_ns) + flow_save_factor * (monotonic_ns() - began_ns);
+}
+
+// Parts only go to drafts, so nothing waits for a checkpoint until the files may become visible.
+vm::HostStatus DurableHost::write_part(vm::HostCall& call, std::string_view name) {
+  FibrilRecord& fibril = record_of(call.fibril);
+  if (has_writes(fibril)) return host_.operation(call, "fs.flush");
+  FibrilTracker& tracker = checkpoints_.fibrils();
+  FibrilTracker::Tracked& tracked = tracker.of(fibril);
+  const PartOfSave part = part_of_save(call, name);
+  tracked.ends_save = part.step == add_last_part;
+  if (tracked.step == Step::permitted || tracked.has_read_stdin)
+    return after_checkpoint(call, name, AfterRestart::idempotent);
+  if (part.step == check_target) save_before_flow(fibril, false);
+  if (part.is_first)
+    tracked.needs_save_log = part.step == add_part && must_stay_savable(call.fibril) && tracker.save_now(fibril);
+  if (part.step <= add_part) return with_children(fibril, [&] { return host_.operation(call, name); });
+
+  tracker.save_now(fibril);
+  checkpoints_.attempt_of_save(fibril);
+  if (!tracker.begin_publication(fibril, part.path)) {
+    const std::string target = tracked.target;
+    tracker.end_publication(fibril);
+    return call.raise(ErrorKind::unknown, "the session was restarted while it saved " + target +
+                                              ", which may or may not have been written; the save is not repeated, "
+                                              "because its input may have changed since");
+  }
+  tracked.step = Step::asked;
+  tracked.is_idempotent = true;
+  checkpoints_.await_commit(fibril);
+  return vm::HostStatus::blocked;
 }
 
 }  // namespace m31::runtime

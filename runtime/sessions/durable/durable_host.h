@@ -3,6 +3,7 @@
 // Other sessions call the processor's host directly, and so pay nothing for this.
 #pragma once
 
+#include "kernel/code/flows/repeatable_flows.h"
 #include "kernel/code/operations.h"
 #include "runtime/execution/fibrils/fibril_host.h"
 #include "runtime/sessions/durable/checkpoints.h"
@@ -39,7 +40,15 @@ class DurableHost final : public vm::Host {
     return host_.mapper_proxies(fibril, source);
   }
   vm::Insight insight(const vm::Fibril& fibril) override { return host_.insight(fibril); }
-  // It lends no scratch file and packs no table, because a checkpoint can only save rows that are in the heap.
+  // A checkpoint can only save data that is in the heap.
+  bool must_stay_savable(const vm::Fibril& fibril) override;
+  void before_flow(vm::Fibril& fibril) override;
+  bool may_pack(const vm::Fibril& fibril) override { return host_.may_pack(fibril) && !must_stay_savable(fibril); }
+  std::function<void()> wake_of(vm::Fibril& fibril) override { return host_.wake_of(fibril); }
+  std::shared_ptr<vm::Scratch> scratch(vm::Fibril& fibril) override {
+    return must_stay_savable(fibril) ? nullptr : host_.scratch(fibril);
+  }
+  std::shared_ptr<vm::Scratch> last_resort_scratch(vm::Fibril& fibril) override { return host_.scratch(fibril); }
   vm::ColumnSource* open_parquet(vm::Fibril& fibril, vm::ChunkSource& files) override {
     return host_.open_parquet(fibril, files);
   }
@@ -52,10 +61,14 @@ class DurableHost final : public vm::Host {
   vm::HostStatus with_children(FibrilRecord& fibril, Forward forward);
   void prepare(const vm::HostCall& call, std::string_view name, code::AfterRestart kind);
   vm::HostStatus after_checkpoint(vm::HostCall& call, std::string_view name, code::AfterRestart kind);
+  vm::HostStatus write_part(vm::HostCall& call, std::string_view name);
+  void save_before_flow(FibrilRecord& fibril, bool is_urgent);
 
   FibrilHost& host_;
   Checkpoints& checkpoints_;
   const Serve serve_;
+  code::RepeatableFlows flows_;
+  std::uint64_t paid_until_ns_ = 0;  // The time that save_before_flow has taken is a small part of that until then.
   std::uint64_t calls_before_stop_ = 0;
   std::function<void()> stop_;
 };

@@ -176,6 +176,7 @@ std::vector<RestoredFibril> restore_fibrils(const Rows& rows, StateReader& reade
     if (!record) continue;
     RestoredFibril& fibril = all.emplace_back(record, row->standing, row->lost);
     fibril.since_ticks = row->since_ticks;
+    fibril.save_logs = row->state.save_logs();
     if (row->answers) hooks.emplace_back(record, std::move(*row->answers));
     if (!row->lost.empty()) fibril.standing.awaits = Awaits::nothing;
     if (row->wakes_ticks) fibril.wakes_ns = local_deadline(*row->wakes_ticks, reader.session());

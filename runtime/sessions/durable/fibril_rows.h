@@ -29,6 +29,7 @@ struct RestoredFibril {
   std::shared_ptr<PendingCall> call;  // It is set if the fibril awaits a verdict or a hook.
   std::optional<std::uint64_t> wakes_ns;
   std::uint64_t since_ticks = 0;
+  std::vector<std::string> save_logs;
 };
 
 // Makes the records, in the order in which they should go on, which is that in which they began to wait. `make_root`

@@ -1,5 +1,6 @@
 #include "runtime/sessions/durable/fibril_tracker.h"
 
+#include "kernel/data/codec.h"
 #include "kernel/vm/look.h"
 #include "runtime/execution/scheduler/processor.h"
 #include "runtime/execution/scheduler/session_state.h"
@@ -12,6 +13,13 @@ using CallStep = FibrilTracker::CallStep;
 
 // Attempts that fail take at most a tenth of the time.
 constexpr std::uint64_t attempt_pause_factor = 10;
+
+struct PublicationRow {
+  std::uint32_t writer = 0;
+  std::string target;
+  InputDigest inputs;
+  auto fields() { return std::tie(writer, target, inputs); }
+};
 
 // Its state belongs to another thread, or does not show that it is about to end.
 bool is_untouchable(const FibrilRecord& fibril) {
@@ -34,16 +42,54 @@ bool is_at_work(const FibrilRecord& fibril) {
 
 }  // namespace
 
-void FibrilTracker::restored(const RestoredFibril& fibril) {
+void FibrilTracker::restored(const RestoredFibril& fibril, const Rows& rows) {
   const FibrilStanding& standing = fibril.standing;
   tracked_[fibril.record] = {.awaits = standing.awaits,
                              .step = standing.has_begun_call ? CallStep::interrupted : CallStep::none,
                              .machine = standing.machine,
                              .row = fibril.lost.empty() ? TrackedRow::exact : TrackedRow::lost};
   interacted_.erase(fibril.record);
+  Tracked& tracked = of(*fibril.record);
+  hold_logs(tracked, fibril.save_logs);
+  const auto found = rows.find({RowKind::publication, fibril.record->id});
+  if (const auto row = found == rows.end() ? std::nullopt : codec::decode<PublicationRow>(found->second)) {
+    tracked.attempt = {row->writer, true};
+    tracked.target = row->target;
+    tracked.published = row->inputs;
+  }
+}
+
+void FibrilTracker::hold_logs(Tracked& tracked, const std::vector<std::string>& names) {
+  tracked.save_logs.clear();
+  for (const std::string& name : names) tracked.save_logs.push_back(logs_.named(name));
+}
+
+bool FibrilTracker::begin_publication(FibrilRecord& fibril, std::string_view target) {
+  Tracked& tracked = of(fibril);
+  if (tracked.published && (tracked.target != target || !tracked.published->matches(tracked.inputs))) return false;
+  tracked.target = target;
+  write_publication(fibril);
+  return true;
+}
+
+void FibrilTracker::write_publication(FibrilRecord& fibril) {
+  Tracked& tracked = of(fibril);
+  rows_[{RowKind::publication, fibril.id}] =
+      codec::encode(PublicationRow{tracked.attempt.writer, tracked.target, tracked.inputs});
+}
+
+// The fibril's older row must not be committed without that record.
+void FibrilTracker::end_publication(FibrilRecord& fibril) {
+  Tracked& tracked = of(fibril);
+  if (std::exchange(tracked.target, {}).empty()) return;
+  rows_[{RowKind::publication, fibril.id}].clear();
+  tracked.attempt.is_repeated = false;
+  tracked.published.reset();
+  interacted(fibril);
 }
 
 void FibrilTracker::ended(FibrilRecord& fibril) {
+  end_publication(fibril);
   if (of(fibril).row != TrackedRow::none) rows_[{RowKind::fibril, fibril.id}].clear();
   tracked_.erase(&fibril);
   interacted_.erase(&fibril);
@@ -62,10 +108,16 @@ void FibrilTracker::keep_row(FibrilRecord& fibril, SavingResult state) {
   // A call that is under way has used up its arguments, so even an idempotent one cannot be made again from this state.
   const bool has_begun_call =
       tracked.step != CallStep::none && (!tracked.is_idempotent || tracked.step >= CallStep::made);
+  hold_logs(tracked, state ? state->save_logs() : std::vector<std::string>());
   rows_[{RowKind::fibril, fibril.id}] =
       row_of_fibril(fibril, {tracked.awaits, has_begun_call, tracked.machine}, std::move(state), writer_);
   tracked.row = row;
-  tracked.rests_before_save = false;
+  tracked.inputs = {};
+  tracked.is_overdue = tracked.has_read_stdin = false;
+  if (tracked.step == CallStep::asked && tracked.is_idempotent && !tracked.target.empty())
+    write_publication(fibril);
+  else
+    end_publication(fibril);
   tracked.saved_slices = fibril.slices - (fibril.state == FibrilState::running);
   interacted_.erase(&fibril);
   if (row == TrackedRow::exact)
@@ -78,16 +130,23 @@ bool FibrilTracker::try_to_save(FibrilRecord& fibril) {
   Tracked& tracked = of(fibril);
   if ((fibril.is_root && !saves_root_) || tracked.step == CallStep::made || awaits_quick_answer(fibril, tracked))
     return false;
-  if (tracked.rests_before_save && !has_interacted(fibril)) return false;
+  // The record of a publication describes what has happened since the present row.
+  if (!tracked.target.empty() && !has_interacted(fibril)) return false;
   const std::uint64_t began_ns = monotonic_ns();
   if (began_ns < tracked.next_attempt_ns) return false;
   SavingResult state = save_state_of(fibril, writer_);
   if (!state || !state->is_exact) {
+    tracked.is_overdue = true;
     tracked.next_attempt_ns = began_ns + attempt_pause_factor * (monotonic_ns() - began_ns);
     return false;
   }
   keep_row(fibril, std::move(state));
   return true;
+}
+
+bool FibrilTracker::save_now(FibrilRecord& fibril) {
+  of(fibril).next_attempt_ns = 0;
+  return try_to_save(fibril);
 }
 
 bool FibrilTracker::save_all_that_ran() {

@@ -22,6 +22,7 @@ enum class RowKind : char {
   surroundings = 'e',
   cell = 'c',
   fibril = 'f',
+  publication = 'p',
   channel = 'h',
   sandbox = 's',
   usage = 'u',

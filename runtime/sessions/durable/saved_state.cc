@@ -1,6 +1,7 @@
 #include "runtime/sessions/durable/saved_state.h"
 
 #include "kernel/data/codec.h"
+#include "kernel/dataflow/partitions/partitioner.h"
 #include "kernel/formats/saving/saver.h"
 #include "kernel/vm/saved_state.h"
 #include "runtime/cluster/offload/turn_state.h"
@@ -59,6 +60,13 @@ std::string encode_lost_error(const LostError& error) {
 
 }  // namespace
 
+std::vector<std::string> SavedState::save_logs() const {
+  std::vector<std::string> names;
+  for (const SavedHandle& handle : handles)
+    if (handle.kind == HandleKind::save_log && !handle.bytes.empty()) names.push_back(handle.bytes);
+  return names;
+}
+
 bool SavedState::holds_stream() const {
   return std::ranges::any_of(handles, [](const SavedHandle& handle) {
     return handle.kind == HandleKind::stream || handle.kind == HandleKind::records;
@@ -93,8 +101,14 @@ std::optional<SavedHandle> StateWriter::write_handle(vm::HostObject& object, boo
   if (auto* const resident = dynamic_cast<Resident*>(&object))
     return SavedHandle{HandleKind::resident, resident->identity(), resident->node()};
   if (auto node = node_of_resident_call(object)) return SavedHandle{HandleKind::resident_call, 0, std::move(*node)};
-  if (const auto* const saver = dynamic_cast<words::Saver*>(&object))
+  if (const auto* const saver = dynamic_cast<words::Saver*>(&object); saver && !saver->exchanged)
     return SavedHandle{HandleKind::saver, 0, saver->encode()};
+  if (const auto* const parts = dynamic_cast<LoggedParts*>(&object); parts && (parts->log || parts->is_over))
+    return SavedHandle{HandleKind::save_log, parts->logged_bytes, parts->log ? parts->log->path().filename() : ""};
+  if (const auto* const partitioner = dynamic_cast<words::Partitioner*>(&object))
+    return partitioner->encode().transform([](const auto& bytes) {
+      return SavedHandle{HandleKind::partitioner, 0, bytes};
+    });
   auto stream = words::save_stream(object, streams_);
   if (!stream) return std::nullopt;
   is_exact = is_exact && stream->is_exact;
@@ -242,6 +256,13 @@ words::Counted<vm::HostObject> StateReader::read_handle(const SavedHandle& handl
       return read_resident(handle);
     case HandleKind::saver:
       return words::Saver::decode(handle.bytes);
+    case HandleKind::save_log: {
+      const bool is_over = handle.bytes.empty();
+      return words::Counted<vm::HostObject>(
+          new InterruptedSave({is_over ? nullptr : logs_.named(handle.bytes), handle.id, is_over}));
+    }
+    case HandleKind::partitioner:
+      return words::Partitioner::decode(handle.bytes);
     case HandleKind::records:
       break;
   }

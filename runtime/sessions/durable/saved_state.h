@@ -12,6 +12,7 @@
 #include "kernel/vm/saved_parts.h"
 #include "runtime/isolation/sandbox/sandbox.h"
 #include "runtime/sessions/durable/host_streams.h"
+#include "runtime/sessions/durable/save_logs.h"
 
 namespace m31::runtime {
 
@@ -32,7 +33,9 @@ struct SavedHandle {
     resident,
     resident_call,
     saver,
-    last = saver
+    save_log,
+    partitioner,
+    last = partitioner
   };
   Kind kind{};
   std::uint64_t id = 0;
@@ -45,6 +48,7 @@ struct SavedState {
   std::vector<SavedHandle> handles;
   bool is_exact = true;  // If not, one of its streams raises Unknown after a restart.
   auto fields() { return std::tie(bytes, handles); }
+  std::vector<std::string> save_logs() const;  // Returns their names.
   bool holds_stream() const;
 };
 
@@ -86,7 +90,8 @@ using OwnedState = std::unique_ptr<vm::Fibril, DestroyFibril>;
 // then go as usual.
 class StateReader {
  public:
-  StateReader(SessionState& session, HostStreams& streams) : session_(session), streams_(streams) {}
+  StateReader(SessionState& session, HostStreams& streams, SaveLogs& logs)
+      : session_(session), streams_(streams), logs_(logs) {}
   ~StateReader() { release(); }
   StateReader(const StateReader&) = delete;
 
@@ -116,6 +121,7 @@ class StateReader {
 
   SessionState& session_;
   HostStreams& streams_;
+  SaveLogs& logs_;
   vm::FindVariable find_variable_;
   std::map<std::uint64_t, Channel*> channels_;
   std::unordered_map<std::uint64_t, words::Counted<Sandbox>> sandboxes_;

@@ -77,7 +77,8 @@ std::optional<DurableStart> SessionClaim::run() {
     if (step == Step::adopted) {
       auto checkpoint = (*store)->read();
       if (checkpoint)
-        return DurableStart{std::move(*store), std::move(*checkpoint), machine_, ticket_.name, node_.options().name};
+        return DurableStart{std::move(*store), std::move(*checkpoint), machine_,
+                            ticket_.name,      node_.options().name,   files_.folder_of_saves()};
       step = on_store_error(checkpoint.error());
     }
     if (step == Step::stop || !stand_by()) return std::nullopt;

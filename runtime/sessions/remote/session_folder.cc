@@ -113,7 +113,11 @@ std::expected<void, std::string> SessionFiles::write_ticket(const SessionTicket&
 
 void SessionFiles::remove_ticket() const {
   for (const char* ending : {".ticket", ".failure", ".ending", ".services"}) ::unlink(path(ending).c_str());
+  std::error_code ignored;
+  std::filesystem::remove_all(path(".saves"), ignored);
 }
+
+std::string SessionFiles::folder_of_saves() const { return state_path(state_file(".saves")); }
 
 std::string SessionFiles::failure() const { return read_state_file(state_file(".failure")); }
 

@@ -6,6 +6,7 @@
 //   NAME.ticket   on its own machine, and on each that may adopt it
 //   NAME.failure  why it cannot be restored; only an attaching front end tries again
 //   NAME.services what `m31sh sessions` shows of its services
+//   NAME.saves    a folder with the rows of its unfinished saves
 //   NAME.ending   It has been ended, and its checkpoint has yet to be removed from the store.
 #pragma once
 
@@ -38,6 +39,7 @@ class SessionFiles {
   std::optional<SessionTicket> read_ticket() const;
   std::expected<void, std::string> write_ticket(const SessionTicket& ticket) const;
   void remove_ticket() const;  // It also removes the failure and the mark of an ending.
+  std::string folder_of_saves() const;
   std::string failure() const;
   void set_failure(std::string_view why) const;  // An empty string removes it.
   bool is_ending() const;

@@ -106,7 +106,7 @@ DurableSession::DurableSession(const Parts& parts, DurableStart& start)
       writer_(std::move(start.store), std::move(start.handlers)),
       cells_(parts.state),
       names_(parts.globals),
-      checkpoints_(parts.state, *this, writer_, start.machine),
+      checkpoints_(parts.state, *this, writer_, start.machine, start.folder_of_saves),
       services_(parts.state, checkpoints_, writer_, {name_, agent_, writer_.lease()}),
       host_(parts.state.home->host(), checkpoints_,
             [this](vm::HostCall& call, std::string_view name) { return services_.operation(call, name); }) {

@@ -15,7 +15,7 @@ struct DurableStart {
   std::unique_ptr<CheckpointStore> store;
   Checkpoint checkpoint;
   std::uint64_t machine = 0;
-  std::string name, agent;
+  std::string name, agent, folder_of_saves;
   CheckpointWriter::Handlers handlers;
   std::function<void(Rows&)> write_output;  // It is called on the session's processor.
 };
