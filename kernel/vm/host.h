@@ -82,6 +82,7 @@ class Host {
   virtual std::shared_ptr<Scratch> scratch(Fibril&) { return nullptr; }
   // A fibril that has to stay savable still gets this one, for data that it could neither keep nor save otherwise.
   virtual std::shared_ptr<Scratch> last_resort_scratch(Fibril& fibril) { return scratch(fibril); }
+  virtual bool takes_checkpoints() const { return false; }
   // Returns whether a checkpoint may have to save the fibril before its present flow has ended.
   virtual bool must_stay_savable(const Fibril&) { return false; }
   // A native function calls this before it begins work that no checkpoint can save, and before it changes anything.

@@ -64,6 +64,20 @@ read()""", name=f"work{number}")
                    'files("packed.gz") | lines', 'files("rows.json") | json',
                    'files("*.csv") | csv')
 
+    @unittest.skipUnless(shell.HAS_DUCKDB, "needs duckdb")
+    def test_parquet(self):
+        self.assert_ok(self.code("""for n in 0..3:
+  files("\\(n).csv") | csv | map(r => {...r, k: n})
+    | host.save("t/a.parquet", by: "k")
+files("*.csv") | csv | fs.save("/a.parquet")"""))
+        rows = 'files("t/*/a.parquet") | parquet'
+        self.check(rows, f"{rows} | map(.id)", f"{rows} | sortBy(.id)",
+                   f"{rows} | filter(r => r.k > 0 and r.id > 99)",
+                   f"{rows} | filter(r => r.id != 7) | map(.name)",
+                   'fs.files("/a.parquet") | parquet')
+        self.assert_fails(self.run_with_kills(rows, "touch t/k=2/a.parquet"),
+                          "Unknown: ", "has changed since it was opened")
+
     def test_functions_of_streams(self):
         self.check(
             'files("*.csv") | csv | map(r => r.id) | filter(n => n % 3 > 0)',
@@ -72,7 +86,10 @@ read()""", name=f"work{number}")
     def test_results_that_are_read_once(self):
         self.check(*(f'files("*.csv") | csv | {steps}' for steps in (
             '(rows => sortBy(rows, .id)) | dropColumns(["name"])',
-            "reverse | fillMissing({id: 0})",
+            "reverse | fillMissing({id: 0})", "uniqBy(r => (r.id, r.name))",
+            'joinBy(files("0.csv") | csv, .id)',
+            "summarizeBy(r => (r.id, r.name), g => {n: len(g)})",
+            "groupBy(.id) | values | flatMap(rows => reverse(rows))",
             "columns(t => {...t, sum: cumulative(t.id)})")))
 
     def test_reductions_of_fields_are_split(self):

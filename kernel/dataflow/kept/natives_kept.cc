@@ -11,6 +11,7 @@
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/packed_list.h"
 #include "kernel/vm/work.h"
+#include "kernel/words/streams/marked_source.h"
 
 namespace m31::words {
 namespace {
@@ -50,6 +51,7 @@ vm::RowNumbers row_numbers_in(Slot list, std::size_t limit) {
 }
 
 NativeStatus scan_table(NativeCall& call) {
+  before_flow(call);
   if (!vm::is_packed(call.args[0])) return refuse_rows(call);
   if (vm::DistantRows* const distant = vm::distant_rows_of(call.args[0]))
     return done(call, vm::make_handle(call.heap, static_cast<PersistedTable*>(distant)->scan()));
@@ -57,6 +59,7 @@ NativeStatus scan_table(NativeCall& call) {
 }
 
 NativeStatus scan_names(NativeCall& call) {
+  before_flow(call);
   const ColumnTable* const table = named_table_in(call.args[0]);
   return table ? done(call, vm::make_handle(call.heap, TableScan::open_names(*table, may_pack(call))))
                : refuse_rows(call);
@@ -64,6 +67,7 @@ NativeStatus scan_names(NativeCall& call) {
 
 // args: a packed list, the number of the key of each row, the group of each key, and how many groups there are.
 NativeStatus scan_groups(NativeCall& call) {
+  before_flow(call);
   if (!vm::is_packed(call.args[0])) return refuse_rows(call);
   const vm::RowNumbers groups = row_numbers_in(call.args[2], call.args[3]);
   const std::span keys(vm::items_of(call.args[1]), vm::list_count(call.args[1]));

@@ -12,6 +12,7 @@
 #include "kernel/formats/segments/table_scan.h"
 #include "kernel/types/packable.h"
 #include "kernel/vm/packed_list.h"
+#include "kernel/words/streams/marked_source.h"
 
 namespace m31::words {
 namespace {
@@ -107,6 +108,7 @@ NativeStatus first_packer(NativeCall& call) {
 // The third argument is an item.
 NativeStatus collect_item(NativeCall& call) {
   constexpr std::size_t rows_between_reviews = 16;
+  if (vm::list_count(call.args[0]) + 1 == vm::packed_rows_min()) before_flow(call);
   Collection items(call);
   if (Packer* const packer = items.packer()) {
     if (packer->unites_files)

@@ -7,6 +7,7 @@
 #include "kernel/vm/layout.h"
 #include "kernel/vm/raise.h"
 #include "kernel/words/streams/bytes_result.h"
+#include "kernel/words/streams/marked_source.h"
 
 namespace m31::words {
 namespace {
@@ -24,7 +25,7 @@ Reduction& reduction_of(const NativeCall& call) { return partitioner_of(call).re
 vm::Held argument_of(const NativeCall& call, std::size_t number) { return {call.types[number], call.args[number]}; }
 
 NativeStatus start_partitioner(NativeCall& call) {
-  if (call.fibril.host) call.fibril.host->before_flow(call.fibril);
+  before_flow(call);
   vm::Root made(call.heap, vm::make_list(call.heap, true, 1));
   const auto* const mapper = native_object<Mapper>(call.args[0]);
   const bool keeps_result = call.fibril.host && !native_object<ShareSource>(call.args[0]);

@@ -7,6 +7,7 @@
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/lazy_stream.h"
 #include "kernel/words/streams/bytes_result.h"
+#include "kernel/words/streams/marked_source.h"
 
 namespace m31::words {
 namespace {
@@ -14,7 +15,7 @@ namespace {
 StreamSorter& sorter_in(Slot list) { return *native_object<StreamSorter>(vm::list_at(list, 0)); }
 
 NativeStatus may_spill(NativeCall& call) {
-  if (call.fibril.host) call.fibril.host->before_flow(call.fibril);
+  before_flow(call);
   return done(call, call.fibril.host && call.fibril.host->scratch(call.fibril));
 }
 

@@ -76,6 +76,7 @@ FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items, code::M
 }
 
 void FlowRun::insist_on_agents(vm::Fibril& fibril, const vm::ChunkSource& source) {
+  if (fibril.host->takes_checkpoints()) return;  // The table has to survive the process, and its depots would not.
   const vm::ChunkSource& files = vm::files_behind(source);
   const auto agents = files.inputs().count() > 0 ? fibril.host->mapper_proxies(fibril, files) : nullptr;
   job_.stays_on_agents = agents && agents->exclusive()->favours_exchange() && fibril.host->scratch(fibril) &&

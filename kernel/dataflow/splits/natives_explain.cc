@@ -109,7 +109,7 @@ NativeStatus explain_splits(NativeCall& call) {
   if (root.has_stages && !is_followed)
     return say("none", "the consumer cannot take over the stages of this stream; write them in the same pipeline");
   const bool is_parquet = root.is_parquet || stages.starts_with("parquet |");
-  if (call.args[items_argument] && needs_position(*source, call.fibril) && !is_parquet)
+  if (call.args[items_argument] && needs_position(*source, call.fibril))
     return say("none", "the flow has effects, so the checkpoints of this session have to save the reader's position");
   if (const auto budget = threads->budget_of(call.fibril, *source); budget && budget->reserve().mappers == 0)
     return say("none", "the sandbox has too little memory or time left for other cores");

@@ -4,6 +4,7 @@
 #include "kernel/dataflow/splits/flow_run.h"
 #include "kernel/dataflow/splits/node_sources.h"
 #include "kernel/vm/layout.h"
+#include "kernel/words/streams/marked_source.h"
 
 namespace m31::words {
 namespace {
@@ -30,7 +31,7 @@ Mapper* mapper_of(const NativeCall& call) { return native_object<Mapper>(call.ar
 
 // args: the source, whether the parts are items, a MapperPlaces.
 NativeStatus flow_begin(NativeCall& call) {
-  if (call.fibril.host) call.fibril.host->before_flow(call.fibril);
+  before_flow(call);
   const bool gives_items = call.args[1] != 0;
   NodeSource* const source = gives_items ? nullptr : NodeSource::under(call.args[0]);
   if (!source) {

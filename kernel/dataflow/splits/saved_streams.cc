@@ -2,6 +2,7 @@
 
 #include "kernel/data/codec.h"
 #include "kernel/dataflow/splits/split_codec.h"
+#include "kernel/formats/parquet/parquet_stream.h"
 #include "kernel/words/streams/one_text.h"
 #include "kernel/words/streams/record_stream.h"
 #include "kernel/words/text/text_source.h"
@@ -46,12 +47,13 @@ struct StreamRecord {
   std::optional<StreamMark> mark;
   std::vector<std::uint8_t> stages;
   std::string state;  // The options of a reader of rows are part of it.
+  std::string parquet_position;
   bool is_plain_text = false, is_pulled = false;
   std::uint64_t pulled = 0;
   vm::StreamUse use;
   auto fields() {
-    return std::tie(reader, input, content, mark, stages, state, is_plain_text, is_pulled, pulled, use.taken,
-                    use.is_at_item, use.is_continued, use.reported_in, use.was_reported);
+    return std::tie(reader, input, content, mark, stages, state, parquet_position, is_plain_text, is_pulled, pulled,
+                    use.taken, use.is_at_item, use.is_continued, use.reported_in, use.was_reported);
   }
 };
 using SavedReader = StreamRecord::Reader;
@@ -87,16 +89,18 @@ StreamRecord record_of_texts(TextStream& texts, StreamOrigins& origins) {
 
 StreamRecord record_of_rows(RowStream& rows, StreamOrigins& origins) {
   StreamRecord record{.reader = SavedReader::rows, .state = rows.state()->encode(), .use = rows.use};
-  if (rows.texts().has_ended())
-    record.input = SavedInput::ended;
-  else if (!rows.was_read_as_columns && !rows.is_narrowed_for_loan())
-    describe_input(rows.texts().source(), false, origins, record);
+  if (rows.texts().has_ended()) record.input = SavedInput::ended;
+  if (rows.texts().has_ended() || rows.was_read_as_columns || rows.is_narrowed_for_loan()) return record;
+  const auto* const parquet = dynamic_cast<const ParquetStream*>(&rows);
+  if (parquet) record.parquet_position = parquet->position().value_or("");
+  describe_input(record.parquet_position.empty() ? rows.texts().source() : parquet->files(), false, origins, record);
   return record;
 }
 
 std::optional<StreamRecord> record_of_stream(vm::HostObject& object, StreamOrigins& origins) {
   if (auto* const lazy = dynamic_cast<vm::LazyStream*>(&object))
-    return StreamRecord{SavedReader::lazy, SavedInput::ended, codec::encode(*lazy), {}, {}, {}, {}, {}, {}, lazy->use};
+    return StreamRecord{
+        .reader = SavedReader::lazy, .input = SavedInput::ended, .content = codec::encode(*lazy), .use = lazy->use};
   if (auto* const texts = dynamic_cast<TextStream*>(&object)) return record_of_texts(*texts, origins);
   if (auto* const rows = dynamic_cast<RowStream*>(&object)) return record_of_rows(*rows, origins);
   if (object.items()) return StreamRecord{SavedReader::items};
@@ -183,6 +187,11 @@ Counted<vm::HostObject> restore_stream(std::string_view bytes, StreamOrigins& or
   }
   Counted<vm::ChunkSource> source = open_input(*record, origins);
   if (record->reader == SavedReader::source) return source;
+  if (record->input == SavedInput::host && !record->parquet_position.empty()) {
+    ParquetStream* const rows = ParquetStream::resume(origins.open_parquet(*source), record->parquet_position);
+    if (rows) rows->use = record->use;
+    return Object(rows);
+  }
   ChunkReader input(source.release());
   if (record->reader == SavedReader::rows) return Object(restore_rows(*record, std::move(input)));
   return Object(restore_texts(*record, std::move(input)));

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include "kernel/vm/column_source.h"
 #include "kernel/words/streams/marked_source.h"
 
 namespace m31::words {
@@ -20,6 +21,7 @@ class StreamOrigins {
   // Returns an unread source, or why the files from this mark on cannot be read as they were.
   virtual std::expected<Counted<vm::ChunkSource>, std::string> reopen(std::string_view description,
                                                                       const StreamMark& from) = 0;
+  virtual Counted<vm::ColumnSource> open_parquet(vm::ChunkSource& reopened) = 0;
 
  protected:
   ~StreamOrigins() = default;

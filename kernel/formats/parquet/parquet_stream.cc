@@ -37,6 +37,14 @@ struct ParquetStream::State final : ReaderState {
   auto fields() { return std::tie(moments, is_in_text, warnings, found_columns, all_columns); }
 };
 
+// Conditions only save work, so a resumed reader does without them. That is why rows are found by their numbers.
+struct ParquetStream::Position {
+  std::string state;
+  std::optional<std::vector<std::string>> sparse, named;
+  Place taken;
+  auto fields() { return std::tie(state, sparse, named, taken); }
+};
+
 ParquetStream::ParquetStream(ChunkReader reader, vm::ColumnSource* columns, MomentTypes moments)
     : texts_(new EachText(std::move(reader))),
       columns_(columns ? retained(*columns) : nullptr),
@@ -67,6 +75,43 @@ void ParquetStream::take_over(const ReaderState& state, const ReadCounts&) {
   for (const std::string& column : taken.found_columns) note_found(column);
 }
 
+std::optional<std::string> ParquetStream::position() const {
+  if (!columns_ || texts_->has_cuts() || repeated_rows_ > 0) return std::nullopt;
+  const Place taken = last_taken();
+  std::size_t namesakes = 0;
+  for (std::size_t i = 0; i < files().inputs().count(); ++i) namesakes += files().text_name(i) == taken.file ? 1 : 0;
+  if (taken.row > 0 && namesakes != 1) return std::nullopt;
+  return codec::encode(Position{state()->encode(), sparse_, named_, taken});
+}
+
+auto ParquetStream::last_taken() const -> Place {
+  return is_resuming_ || next_row_ == 0 ? taken_ : Place{file_, static_cast<std::uint64_t>(line())};
+}
+
+ParquetStream* ParquetStream::resume(Counted<vm::ColumnSource> columns, std::string_view position) {
+  auto saved = codec::decode<Position>(position);
+  if (!saved || saved->state.empty()) return nullptr;
+  const SharedState state = decode_state(saved->state);
+  if (!state) return nullptr;
+  const bool has_begun = saved->taken.row > 0;
+  if (has_begun) columns.reset(columns->reopen());  // No flow can divide that source, which would begin at its start.
+  auto* const rows = new ParquetStream(ChunkReader(retained(*columns).release()), columns.get(),
+                                       static_cast<const State&>(*state).moments);
+  if (saved->sparse) rows->read_sparse(std::move(*saved->sparse));
+  if (saved->named) rows->read_only(std::move(*saved->named));
+  if (!has_begun) return rows;
+  rows->take_over(*state, {});
+  rows->is_in_text_ = rows->is_unread_ = false;
+  rows->taken_ = std::move(saved->taken);
+  rows->is_resuming_ = true;
+  return rows;
+}
+
+void ParquetStream::skip_to_resumed_row() {
+  is_resuming_ = file_ != taken_.file || earlier_rows_ + row_count_ < taken_.row;
+  next_row_ = is_resuming_ ? row_count_ : taken_.row - std::min(taken_.row, earlier_rows_);
+}
+
 void ParquetStream::note_found(std::string_view column) {
   if (std::ranges::count(found_columns_, column) > 0) return;
   found_columns_.emplace_back(column);
@@ -74,7 +119,7 @@ void ParquetStream::note_found(std::string_view column) {
 }
 
 void ParquetStream::read_only(std::vector<std::string> names) {
-  if (is_unread_ && !std::exchange(has_selected_, true)) columns_->select(names, false);
+  if (is_unread_ && !std::exchange(has_selected_, true)) columns_->select(named_.emplace(std::move(names)), false);
 }
 
 void ParquetStream::read_sparse(std::vector<std::string> names) {
@@ -151,6 +196,7 @@ bool ParquetStream::read_rows(std::string_view bytes) {
   row_count_ = count;
   next_row_ = std::min(repeated_rows_, count);
   repeated_rows_ -= next_row_;
+  if (is_resuming_) skip_to_resumed_row();
   return true;
 }
 
@@ -168,6 +214,7 @@ bool ParquetStream::read_notice(NativeCall& call, data::BatchTag tag, std::strin
 }
 
 NativeStatus ParquetStream::read_batch(NativeCall& call) {
+  taken_ = last_taken();
   batch_ = texts_->take();
   spent(call, batch_.view().size());
   row_count_ = next_row_ = 0;
@@ -196,7 +243,7 @@ NativeStatus ParquetStream::read_batch(NativeCall& call) {
 NativeStatus ParquetStream::answer_to(NativeCall& call, vm::ChunkSource::State state) {
   using enum vm::ChunkSource::State;
   if (state == failed) return call.raise(texts_->failure());
-  if (state == again && !texts_->stops_at_cut(repeated_rows_ == 0)) return NativeStatus::again;
+  if (state == again && !texts_->stops_at_cut(repeated_rows_ == 0 && !is_resuming_)) return NativeStatus::again;
   return state == wait ? NativeStatus::blocked : NativeStatus::done;
 }
 

@@ -44,8 +44,22 @@ class ParquetStream final : public RowStream, private ColumnBlock {
   static constexpr char state_tag = 'p';
   static SharedState decode_state(std::string_view bytes);  // Returns null if they are malformed.
 
+  // ---- for checkpoints
+  std::optional<std::string> position() const;  // Returns nothing if no other reader could go on from here.
+  const vm::ChunkSource& files() const { return columns_->files(); }  // REQUIRES: it has a position.
+  // Returns a reader of these unread files that goes on at the position, or null if that is malformed.
+  static ParquetStream* resume(Counted<vm::ColumnSource> columns, std::string_view position);
+
  private:
   struct State;
+  struct Position;
+  struct Place {
+    std::string file;  // It is empty before the first row.
+    std::uint64_t row = 0;
+    auto fields() { return std::tie(file, row); }
+  };
+  Place last_taken() const;
+  void skip_to_resumed_row();
   bool can_read_all_later() const override {
     return is_unread_ && !has_selected_ && columns_->files().inputs().count() > 0;
   }
@@ -85,7 +99,9 @@ class ParquetStream final : public RowStream, private ColumnBlock {
   Counted<EachText> texts_;
   Counted<vm::ColumnSource> columns_;  // It is null in a mapper.
   std::uint64_t repeated_rows_ = 0;    // After read_all, so many rows come that have been read already.
-  std::optional<std::vector<std::string>> sparse_;
+  std::optional<std::vector<std::string>> sparse_, named_;
+  Place taken_;               // This is the last row that was taken from an earlier batch.
+  bool is_resuming_ = false;  // The batches have not reached that row yet.
   const MomentTypes moments_;
   Counted<vm::ColumnSource> survey_;
   std::map<std::string, std::string_view> surveyed_kinds_;

@@ -1,4 +1,5 @@
 #include "kernel/words/streams/marked_source.h"
+#include "kernel/vm/column_source.h"
 #include "kernel/vm/host.h"
 #include "kernel/vm/layout.h"
 
@@ -13,7 +14,12 @@ bool is_saved(const vm::ChunkSource& source) {
 }
 
 bool needs_position(const vm::ChunkSource& source, const vm::Fibril& reader) {
-  return is_saved(source) && (!reader.host || reader.host->must_stay_savable(reader));
+  const auto* const decoded = dynamic_cast<const vm::ColumnSource*>(&source);
+  return is_saved(decoded ? decoded->files() : source) && (!reader.host || reader.host->must_stay_savable(reader));
+}
+
+void before_flow(vm::NativeCall& call) {
+  if (call.fibril.host) call.fibril.host->before_flow(call.fibril);
 }
 
 MarkedSource::MarkedSource(Counted<vm::ChunkSource> whole, StreamMark from)

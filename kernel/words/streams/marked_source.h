@@ -26,6 +26,7 @@ class SavedSource {
 bool is_saved(const vm::ChunkSource& source);
 // Returns whether a checkpoint may have to save how far this fibril has read it.
 bool needs_position(const vm::ChunkSource& source, const vm::Fibril& reader);
+void before_flow(vm::NativeCall& call);  // See vm::Host.
 
 struct StreamMark {
   std::size_t text = 0;

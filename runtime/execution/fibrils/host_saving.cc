@@ -115,11 +115,14 @@ vm::ColumnSource* FibrilHost::open_parquet(vm::Fibril& vm, vm::ChunkSource& file
   auto* const source = dynamic_cast<FlowSource*>(&files);
   if (!source) return nullptr;
   const FibrilRecord& fibril = record_of(vm);
-  Node& node = node_of(fibril);
+  return decode_parquet(*source, *fibril.part->session, fibril.sandbox);
+}
+
+vm::ColumnSource* decode_parquet(FlowSource& files, SessionState& session, Sandbox* sandbox) {
+  Node& node = *session.node;
   return make_parquet_source(
-      *source,
-      {static_cast<ShDriver&>(*node.driver("sh")), fibril.sandbox ? hold(*fibril.sandbox) : nullptr, make_wake,
-       show_errors, node.io(), fibril.sandbox ? nullptr : fibril.part->session->idle_decoders, refusal_to_read});
+      files, {static_cast<ShDriver&>(*node.driver("sh")), sandbox ? hold(*sandbox) : nullptr, make_wake, show_errors,
+              node.io(), sandbox ? nullptr : session.idle_decoders, refusal_to_read});
 }
 
 }  // namespace m31::runtime

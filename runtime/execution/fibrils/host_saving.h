@@ -1,18 +1,22 @@
-// The arguments of the host operations behind `host.save`, `fs.save` and `http.save`.
+// What the hosts of all sessions share of `host.save`, `fs.save`, `http.save`, `host.write` and `parquet`.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <string_view>
 
+#include "kernel/vm/column_source.h"
 #include "runtime/drivers/saving/save_job.h"
 
 #include "runtime/drivers/saving/save_log.h"
 
 namespace m31::runtime {
 
+class FlowSource;
 class Journal;
+class Sandbox;
 struct FibrilRecord;
+struct SessionState;
 
 enum SaveArgument : std::uint8_t {
   saved_files,
@@ -36,5 +40,8 @@ enum WrittenArgument : std::uint8_t { written_path, written_part, written_draft,
 // still running. Otherwise a new one has to take its place in the list.
 std::optional<LoggedParts> parts_to_begin_with(vm::Slot unfinished, FibrilRecord& fibril, Journal* journal);
 vm::Slot list_with_handle(vm::Heap& heap, vm::HostObject* adopted);  // For null, the list is empty.
+
+// The result has one count. `sandbox` may be null.
+vm::ColumnSource* decode_parquet(FlowSource& files, SessionState& session, Sandbox* sandbox);
 
 }  // namespace m31::runtime

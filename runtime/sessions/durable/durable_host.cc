@@ -214,7 +214,7 @@ void DurableHost::prepare(const vm::HostCall& call, std::string_view name, After
     if (name.starts_with("net.")) checkpoints_.sandboxes().changed(fibril.sandbox);
     for (std::uint32_t end = 1; name == "sh.keep" && end < call.arg_count; ++end) use_end(call.args[end]);
   } else if (kind == AfterRestart::opens_stream) {
-    save_before_flow(fibril, tracker.has_interacted(fibril) && !tracker.of(fibril).is_overdue);
+    save_before_flow(fibril, tracker.has_interacted(fibril));
   } else if (kind == AfterRestart::download && vm::used_bytes(call.fibril) < cheap_state_bytes) {
     if (tracker.has_interacted(fibril)) tracker.try_to_save(fibril);
   } else if (name == "sys.sleep" && static_cast<std::int64_t>(call.args[0]) >= saved_sleep_ns_min) {

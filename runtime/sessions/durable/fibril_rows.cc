@@ -92,7 +92,7 @@ FibrilRecord* make_saved_record(std::uint64_t id, FibrilRow& row, StateReader& r
   const code::FnCode* const code = session.code->find(row.function);
   const Cell* const cell = reader.cell(row.generation);
   if (!code || !cell) return nullptr;
-  OwnedState state = row.lost.empty() ? reader.read(row.state) : nullptr;
+  OwnedState state = row.lost.empty() ? reader.read_in_sandbox(row.state, row.sandbox) : nullptr;
   if (!state && row.lost.empty()) row.lost = "values that cannot be read again";
   vm::Fibril* vm = !state && row.is_root ? make_root(*cell) : vm::make_fibril(code, {});
   if (state) vm::replace(vm, state.release());

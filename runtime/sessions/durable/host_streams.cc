@@ -6,6 +6,7 @@
 #include "runtime/cluster/wire/value_codec.h"
 #include "runtime/drivers/store/record_flow.h"
 #include "runtime/drivers/store/stored_driver.h"
+#include "runtime/execution/fibrils/host_saving.h"
 #include "runtime/execution/fibrils/host_streams.h"
 #include "runtime/execution/node/node.h"
 #include "runtime/execution/scheduler/session_state.h"
@@ -93,6 +94,10 @@ std::expected<words::Counted<vm::ChunkSource>, std::string> HostStreams::reopen(
   source->flow()->done = bytes_of_first(saved, from.text) + from.offset;
   session_.watch(source->flow());
   return source;
+}
+
+words::Counted<vm::ColumnSource> HostStreams::open_parquet(vm::ChunkSource& reopened) {
+  return words::Counted<vm::ColumnSource>(decode_parquet(static_cast<FlowSource&>(reopened), session_, sandbox_));
 }
 
 std::string HostStreams::save_records(const RecordFlow& flow) {

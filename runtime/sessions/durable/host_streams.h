@@ -6,6 +6,7 @@
 namespace m31::runtime {
 
 class RecordFlow;
+class Sandbox;
 struct SessionState;
 
 class HostStreams final : public words::StreamOrigins {
@@ -16,6 +17,8 @@ class HostStreams final : public words::StreamOrigins {
   std::optional<std::string> describe(const vm::ChunkSource& source, bool is_unread) override;
   std::expected<words::Counted<vm::ChunkSource>, std::string> reopen(std::string_view description,
                                                                      const words::StreamMark& from) override;
+  words::Counted<vm::ColumnSource> open_parquet(vm::ChunkSource& reopened) override;
+  void set_sandbox(Sandbox* sandbox) { sandbox_ = sandbox; }  // It pays for the decoders that are opened next.
 
   static std::string save_records(const RecordFlow& flow);
   words::Counted<vm::HostObject> restore_records(std::string_view bytes);  // Returns null if they are malformed.
@@ -23,6 +26,7 @@ class HostStreams final : public words::StreamOrigins {
  private:
   SessionState& session_;
   const std::uint64_t machine_;
+  Sandbox* sandbox_ = nullptr;
 };
 
 }  // namespace m31::runtime

@@ -269,6 +269,13 @@ words::Counted<vm::HostObject> StateReader::read_handle(const SavedHandle& handl
   return streams_.restore_records(handle.bytes);
 }
 
+OwnedState StateReader::read_in_sandbox(const SavedState& state, std::uint64_t id) {
+  streams_.set_sandbox(sandbox(id));
+  OwnedState restored = read(state);
+  streams_.set_sandbox(nullptr);
+  return restored;
+}
+
 OwnedState StateReader::read(const SavedState& state, const Channel* on) {
   std::vector<words::Counted<vm::HostObject>> held;
   std::vector<vm::HostObject*> objects;

@@ -99,6 +99,7 @@ class StateReader {
   // Returns null if it cannot be read. For values, the fibril's result is a list of them. `on` is the channel in which
   // they are queued.
   OwnedState read(const SavedState& state, const Channel* on = nullptr);
+  OwnedState read_in_sandbox(const SavedState& state, std::uint64_t id);
   // The state of a running cell refers to the variables that it reads.
   void find_variables_with(vm::FindVariable find) { find_variable_ = std::move(find); }
   const Cell* cell(std::uint32_t generation) const;  // Returns null if no cell has this generation.
