@@ -128,7 +128,8 @@ std::shared_ptr<vm::Scratch> FibrilHost::scratch(vm::Fibril& vm) {
   const AttachedSection attached;
   const FibrilRecord& fibril = record_of(vm);
   if (fibril.sandbox && !may_write_any_file(*fibril.sandbox)) return nullptr;
-  if (!std::ranges::binary_search(fibril.part->session->capabilities, "host")) return nullptr;
+  const SessionState& session = *fibril.part->session;
+  if (!session.runs_program_of_login && !std::ranges::binary_search(session.capabilities, "host")) return nullptr;
   return std::make_shared<LentScratch>(node_of(fibril).mapper_threads(),
                                        fibril.sandbox ? hold(*fibril.sandbox) : nullptr);
 }

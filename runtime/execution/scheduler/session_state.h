@@ -78,6 +78,7 @@ struct SessionState {
   std::uint64_t began_ns = 0;
   std::uint64_t ticks_offset_ns = 0;             // clock.ticks adds it to the machine's clock, modulo 2^64, to go on after a restart.
   bool is_durable = false;
+  bool runs_program_of_login = false;            // It is a resident or a call of `sys.on`.
   FibrilLimit fibril_limit;
   std::vector<std::string> capabilities;         // of the session itself; sorted
   std::shared_ptr<SpanRecorder> spans;           // It is null unless every cell is recorded.

@@ -63,6 +63,7 @@ class CallServer final : private CodeSource, private KeptRoots {
       // A call may have waited for a slow login until the shell gave it up.
       if (pollfd hangup{.fd = socket_, .events = POLLRDHUP}; ::poll(&hangup, 1, 0) > 0) return vm::destroy(*restored);
       if (request->has_input) state_.stdin_fd = reader.input();
+      state_.runs_program_of_login = request->kind != CallKind::library;
       if (request->kind == CallKind::resident) state_.inbox = &reader.inbox();
       state_.interrupted ? vm::destroy(*restored) : run(*restored, request->kind);
       state_.inbox = nullptr;
