@@ -14,6 +14,7 @@
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/fast_paths.h"
 #include "kernel/vm/ops.h"
+#include "kernel/vm/reachable_bytes.h"
 #include "kernel/vm/value_ops.h"
 
 namespace m31::words {
@@ -90,6 +91,7 @@ vm::NativeStatus keys_are_comparable(vm::NativeCall& call) {
 }
 vm::NativeStatus key_has_gap(vm::NativeCall& call) { return done(call, is_gap_key(call.args[0])); }
 vm::NativeStatus types_of_key(vm::NativeCall& call) { return done(call, types_of_join_key(call.args[0])); }
+vm::NativeStatus bytes_of_cells(vm::NativeCall& call) { return done(call, vm::reachable_bytes(call.args[0])); }
 
 // args: a time.
 vm::NativeStatus kind_of_instant(vm::NativeCall& call) {
@@ -360,6 +362,7 @@ constexpr vm::NativeEntry join_entries[] = {{"join.pack", pack_join_rows, 0, 1},
                                             {"join.instant", number_of_instant},
                                             {"join.kindOfInstant", kind_of_instant},
                                             {"join.typesOfKey", types_of_key},
+                                            {"join.bytesOfCells", bytes_of_cells},
                                             {"join.areComparable", keys_are_comparable},
                                             {"join.isGapKey", key_has_gap},
                                             quick_entry<is_join_late>("join.isLate"),

@@ -4,41 +4,18 @@
 
 #include <algorithm>
 #include <array>
-#include <unordered_set>
 
 #include "kernel/data/plot_scale.h"
 #include "kernel/data/rows.h"
 #include "kernel/data/size_text.h"
 #include "kernel/data/width.h"
-#include "kernel/vm/object_walk.h"
 #include "kernel/vm/packed_list.h"
-#include "kernel/vm/work.h"
+#include "kernel/vm/reachable_bytes.h"
 
 namespace m31::words {
 namespace {
 
 constexpr std::size_t outlined_columns_max = 100, outlined_name_columns_max = 48;
-
-// Remembering a shared cell would take more memory than the cell does, so it counts each time. What a closure or a
-// handle refers to is private.
-std::size_t reachable_bytes(vm::Slot root) {
-  std::size_t bytes = 0;
-  std::unordered_set<vm::Slot> seen;
-  for (std::vector<vm::Slot> waiting{root}; !waiting.empty();) {
-    const vm::Slot next = waiting.back();
-    waiting.pop_back();
-    if (!next) continue;
-    vm::Object* const object = vm::object(next);
-    const vm::ObjectKind kind = object->kind();
-    if (kind == vm::ObjectKind::closure || kind == vm::ObjectKind::handle) continue;
-    const bool is_cell = kind == vm::ObjectKind::box || kind == vm::ObjectKind::str;
-    if (!is_cell && !seen.insert(next).second) continue;
-    vm::note_cancellable_work(sizeof(vm::Box));
-    bytes += vm::size_bytes(object) + (kind == vm::ObjectKind::str_ext ? vm::as<vm::StrExt>(next)->length_bytes : 0);
-    vm::visit_slots(object, [&](vm::Slot part) { waiting.push_back(part); });
-  }
-  return bytes;
-}
 
 void add_outlined_columns(const ValueShape& shape, const std::string& path, Outline& outline) {
   outline.has_more_columns |= shape.has_more_fields;
@@ -108,7 +85,7 @@ Outline Outline::of(const types::Type* type, vm::Slot value, bool fetches_rows) 
   shape.add(type, value);
   Outline outline{.length = length_text(type, value),
                   .rows = shape.item ? vm::list_count(vm::held(type, value).value) : 0,
-                  .memory_bytes = type->is_ref ? reachable_bytes(value) : sizeof value,
+                  .memory_bytes = type->is_ref ? vm::reachable_bytes(value) : sizeof value,
                   .examined_rows = shape.item_count,
                   .is_table = shape.item && !shape.item->fields.empty() && shape.item->object_count == shape.item_count,
                   .shape = shape.text(true)};

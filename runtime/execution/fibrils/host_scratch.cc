@@ -59,12 +59,10 @@ class LentScratch final : public vm::Scratch, public UnnamedScratchFile {
   std::size_t memory_bytes() override {
     if (memory_bytes_ == 0) memory_bytes_ = forced_sort_bytes();
     if (memory_bytes_ > 0) return memory_bytes_;
-    return memory_bytes_ = std::clamp<std::uint64_t>(free_bytes() / 2, sort_bytes_min, sort_bytes_max);
+    return memory_bytes_ = std::clamp<std::uint64_t>(std::min(share_of_free_memory(), allowed_bytes() / 2),
+                                                     sort_bytes_min, sort_bytes_max);
   }
-  std::size_t free_bytes() const override {
-    const std::int64_t allowed = sandbox_ ? std::max<std::int64_t>(sandbox_->left(Resource::memory), 0) : INT64_MAX;
-    return std::min<std::uint64_t>(free_memory_bytes(), allowed);
-  }
+  std::size_t free_bytes() const override { return std::min(free_memory_bytes(), allowed_bytes()); }
   unsigned thread_count() const override { return sandbox_ ? 1 : threads_.count(); }
   vm::TableSizes sizes() const override {
     const char* const set = std::getenv("M31_TABLE_KEYS");
@@ -115,6 +113,10 @@ class LentScratch final : public vm::Scratch, public UnnamedScratchFile {
   }
 
  private:
+  std::size_t allowed_bytes() const {
+    return sandbox_ ? std::max<std::int64_t>(sandbox_->left(Resource::memory), 0) : INT64_MAX;
+  }
+
   vm::FlowThreads& threads_;
   const std::shared_ptr<Sandbox> sandbox_;
   std::size_t memory_bytes_ = 0;

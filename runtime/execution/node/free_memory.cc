@@ -55,6 +55,18 @@ bool has_free_memory(std::size_t bytes) {
   return bytes < process_bytes_max.load() && ::malloc_trim(0) != 0 && bytes <= free_memory_bytes();
 }
 
+// A join, a grouping and a sort in a row hold their shares at the same time. Under a tight limit, halving what is left
+// would starve the last one, whose tiny blocks would then need more memory for their index than they save.
+std::size_t share_of_free_memory() {
+  const std::size_t limit = process_bytes_max.load();
+  if (limit == 0 || limit > tight_limit_bytes) return free_memory_bytes() / 2;
+  constexpr std::size_t other_bytes = std::size_t{80} << 20;  // These are for the code, the heap and the readers.
+  const std::size_t least = limit / 8, share = std::max(least, (limit - std::min(limit, other_bytes)) / 4);
+  if (has_free_memory(2 * share)) return share;
+  const std::size_t free = free_memory_bytes();
+  return std::max(free / 2, std::min(free, least));
+}
+
 std::size_t free_memory_bytes() {
   std::uint64_t allowed = SIZE_MAX;
   if (const std::size_t bytes_max = process_bytes_max.load()) {

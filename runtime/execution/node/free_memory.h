@@ -11,6 +11,8 @@ namespace m31::runtime {
 bool has_free_memory(std::size_t bytes);
 // Returns the most for which that holds.
 std::size_t free_memory_bytes();
+// Returns how much one sort, grouping or join may take before it uses the disk.
+std::size_t share_of_free_memory();
 // Returns whether this process could grow to twice its size.
 bool has_spare_memory();
 // From now on it is this process that may have so much in all, whatever the machine has left, unless it

@@ -79,6 +79,7 @@ inline const std::set<std::string_view> short_words = {
     "join.isGapKey",
     "join.areComparable",
     "join.typesOfKey",
+    "join.bytesOfCells",
     "partitioner.start",
     "partitioner.review",
     "partitioner.reviewJoin",
