@@ -4,7 +4,7 @@
 #include <sys/stat.h>
 #include <sys/types.h>
 #include <unistd.h>
-#include <zlib.h>
+#include <xxhash.h>
 
 #include <cerrno>
 
@@ -18,9 +18,7 @@ struct LoggedHeader {
   std::uint64_t size = 0, checksum = 0;
 };
 
-std::uint64_t checksum_of_part(std::string_view part) {
-  return ::crc32_z(1, reinterpret_cast<const unsigned char*>(part.data()), part.size());
-}
+std::uint64_t checksum_of_part(std::string_view part) { return XXH3_64bits(part.data(), part.size()); }
 
 bool read_logged(const Fd& file, void* to, std::uint64_t size, std::uint64_t offset) {
   return ::pread(file.get(), to, size, static_cast<off_t>(offset)) == static_cast<ssize_t>(size);
