@@ -52,6 +52,27 @@ class HeldMirror(mirror.Mirror):
         return super().zip_of(index)
 
 
+class Gate:
+    """A file whose first reader waits. The `with` block begins once there is
+    one, and later readers find an empty file."""
+
+    def __init__(self, path):
+        self.path = path
+        os.mkfifo(path)
+
+    def open_if_awaited(self):
+        with contextlib.suppress(OSError):
+            return os.open(self.path, os.O_WRONLY | os.O_NONBLOCK)
+
+    def __enter__(self):
+        self.writer = agents.eventually(self.open_if_awaited, "it is read")
+        os.remove(self.path)
+        os.close(os.open(self.path, os.O_CREAT))
+
+    def __exit__(self, *_):
+        os.close(self.writer)
+
+
 def session_processes(folder):
     """Returns the processes of the sessions whose home is below a folder."""
     found = []
