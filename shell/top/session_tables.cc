@@ -36,10 +36,18 @@ runtime::top::Table table_of_sessions(const runtime::SessionList& list) {
 runtime::top::Table table_of_services(const runtime::SessionList& list) {
   using runtime::top::count_text;
   runtime::top::Table table{{{"service"}, {"session"}, {"calls", true}, {"errors", true}, {"waiting", true}, {"type"}}};
+  bool has_long_call = false;
   for (const auto& [agent, info] : list.sessions)
-    for (const auto& [offer, calls, errors, waiting] : info.services)
-      add_printable_row(table, {"/service/" + offer.name, agent + ":" + info.name, count_text(calls),
-                                count_text(errors), count_text(waiting), offer.question + " -> " + offer.answer});
+    for (const auto& service : info.services.all) has_long_call |= service.busy_s > 0;
+  if (has_long_call) table.columns.insert(table.columns.end() - 1, {"busy", true});
+  for (const auto& [agent, info] : list.sessions)
+    for (const auto& [offer, calls, errors, waiting, busy_s] : info.services.all) {
+      std::vector<std::string> row{"/service/" + offer.name, agent + ":" + info.name, count_text(calls),
+                                   count_text(errors), count_text(waiting)};
+      if (has_long_call) row.push_back(busy_s > 0 ? rough_time(busy_s) : "");
+      row.push_back(offer.question + " -> " + offer.answer);
+      add_printable_row(table, std::move(row));
+    }
   return table;
 }
 

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Services of durable sessions on one machine."""
 import pathlib
+import re
 import signal
 import socket
 import struct
@@ -33,6 +34,12 @@ fn slow(n: Int) -> Int:
   begun
 counter = net.service("counter", slow)"""
 BEGUN = 'fs.get({step: "begun"})?.n'
+STUCK = """fn stuck(total: Int, n: Int) -> (Int, Int):
+  if n < 0: raise errors.KeyError("negative")
+  while n == 0: None
+  (total + n, total + n)
+"""
+BUSY = r"waiting busy type /service/counter here:work 0 0 0 \d+s Int"
 
 
 class ServiceTest(durable.DurableTest):
@@ -47,6 +54,21 @@ class ServiceTest(durable.DurableTest):
         self.output(SLOW)
         caller = self.start("-c", CLIENT + "print(tried(() => c.call(1)))")
         agents.eventually(lambda: self.stored(BEGUN) == "1")
+        return caller
+
+    def await_listing(self, pattern, command="sessions"):
+        def listing():
+            return " ".join(self.run_shell(command).text.split())
+        agents.eventually(lambda: re.search(pattern, listing()), listing)
+
+    def begin_gated_call(self):
+        """The call has no effects, and returns once the file `go` exists."""
+        self.output(f"""fn gated(total: Int, n: Int):
+  while not host.exists("{self.path("go")}"): sys.sleep(5ms)
+  (total + n, total + n)
+net.service("counter", gated, state: 10)""")
+        caller = self.start("-c", CLIENT + "c.call(1)")
+        self.await_listing(BUSY)
         return caller
 
 
@@ -214,12 +236,138 @@ fn start():
 start()""")
         self.assertEqual(self.ask("c.call(5)"), "5")
         done = self.use_other_build()("counter.call(1)")
-        self.assertEqual(self.assert_ok(done).text, "1\n")
+        self.assertEqual(self.assert_ok(done).text, "6\n")
         self.assertIn("the service counter was started again", done.complaint)
         self.assertIn("the service imported was started", done.complaint)
         self.assertIn("the service nameless has ended", done.complaint)
         self.assertRegex(self.finish(caller)[0], "^Unknown: .* it ended")
-        self.assertEqual(self.ask("c.call(1)"), "2")
+        self.assertEqual(self.ask("c.call(1)"), "7")
+
+
+class Upgrades(ServiceTest):
+    def test_it_comes_back_unattended_with_its_state_and_its_limit(self):
+        self.output(STUCK + TYPES + """
+fn note(seen: Map[String, Answer?], q: Question):
+  seen[q.item] = Price(len(seen))
+  (seen, Parts([each ?? Missing for each in values(seen)]))
+first: Map[String, Answer?] = ["none": None]
+net.service("prices", note, state: first).call(Question("tea", 1))
+net.service("counter", stuck, state: 0, limit: 2s).call(3)""")
+        self.use_other_build()
+        self.assertRegex(
+            self.ask("print(tried(() => c.call(0)), c.call(1))"),
+            "^Unknown: .* limit of 2s.* 4$")
+        self.assert_prints(
+            TYPES + f'show({PRICES}.call(Question("jam", 2)))',
+            "Parts(all: [Missing(), Price(cents: 1), Price(cents: 2)])")
+
+    def test_a_call_without_effects_is_begun_again(self):
+        caller = self.begin_gated_call()
+        self.output("1")  # Its checkpoint records that the call has begun.
+        self.use_other_build()
+        self.write("go", "")
+        self.assertEqual(self.finish(caller)[0], "11\n")
+        self.assertEqual(self.ask("c.call(1)"), "12")
+
+    def test_a_state_that_does_not_fit_stops_it_and_is_kept(self):
+        self.output(COUNTER + "\ncounter.call(5)")
+        self.output("fn count(total: Float, n: Int): (total, round(total))\n"
+                    "fn rounded(total: Float, n: Int): count(total, n)")
+        self.output("""fn apply(f: fn() -> Int, n: Int): (f, f())
+net.service("closure", apply, state: () => 1)""")
+        run = self.use_other_build()
+        self.await_listing("failed.*the service counter has ended")
+        agents.eventually(lambda: "Stale" in self.code(CLIENT).complaint)
+        done = run('net.service("counter", rounded, '
+                   'convert: (n: Int) => toFloat(n)).call(0)')
+        self.assertEqual(self.assert_ok(done).text, "5\n")
+        self.assertIn("its state is kept", done.complaint)
+        self.assertRegex(done.complaint, "closure has ended.* state is lost")
+        self.assert_fails(run('net.service("closure", apply, state: () => 1, '
+                              'resume: True)'), "BadData", "not plain data")
+
+
+class Takeovers(ServiceTest):
+    def test_only_resume_keeps_the_state_until_it_is_stopped(self):
+        resumed = COUNTER.replace("0)", "0, resume: True)")
+        for code, total in [(resumed, 1), (resumed, 2), (COUNTER, 1)]:
+            self.assertEqual(self.output(code + "\ncounter.call(1)"),
+                             str(total))
+        self.output(":stop")
+        self.kill_session()
+        again = 'net.service("counter", count, resume: True).call(1)'
+        self.assertEqual(self.output(again), "2")
+        self.output("counter.stop()")
+        self.assert_fails(self.cell(again), "NotFound", "no state")
+
+    def test_a_failed_conversion_leaves_the_old_service(self):
+        self.output(COUNTER)
+        start = """type Tally = {total: Int}
+fn tally(t: Tally?, n: Int) -> (Tally?, Int): (t, -(t?.total ?? 0))
+fn wrap(n: Int) -> Tally?: Tally(n)
+net.service("counter", tally, %s).call(0)"""
+        for total, (option, said) in enumerate([
+                ("resume: True", "has the type Int, not"),
+                ("convert: n => wrap(n)", "declare the type of the old"),
+                ("convert: (s: String) => wrap(0)", "TypeError"),
+                ("convert: (n: Int) => wrap([1][n])", "IndexError")], 1):
+            self.assertIn(said, self.cell(start % option).complaint)
+            self.assertEqual(self.ask("c.call(1)"), str(total))
+        for _ in range(2):
+            self.assertEqual(self.output(start % "convert: wrap"), "-4")
+
+    def test_it_waits_for_the_present_call_also_after_a_restart(self):
+        caller = self.begin_gated_call()
+        self.output("""fn double(total: Int, n: Int): (2 * total, 2 * total)
+fn takeOver(): net.service("counter", double, resume: True)
+taking = spawn takeOver()""")
+        second = self.start("-c", CLIENT + "c.call(1)")
+        self.await_listing("here:work 0 0 1 ")
+        self.kill_session()
+        self.write("go", "")
+        # The restart may have put the first call back among the waiting ones.
+        self.assertIn((self.finish(caller)[0], self.finish(second)[0]),
+                      [("11\n", "22\n"), ("20\n", "40\n"), ("40\n", "20\n")])
+
+    def test_no_call_is_lost_while_functions_take_over(self):
+        self.output(COUNTER)
+        self.assertEqual(self.output("""
+fn calls(): [counter.call(1) for _ in 0..50]
+callers = [spawn calls() for _ in 0..4]
+for _ in 0..20: net.service("counter", count, resume: True)
+(sys.gather(callers) | flatten | sort) == list(1..201)"""), "True")
+
+
+class Overload(ServiceTest):
+    def test_calls_that_have_timed_out_are_not_begun(self):
+        self.begin_gated_call()
+        # These are more calls than one connection has room for.
+        caller = self.start("-c", CLIENT + """
+fn late(): tried(() => c.call(100, timeout: 1s))
+_ = sys.gather([spawn late() for _ in 0..3000])
+print("late")
+c.call(1)""", text=True)
+        self.assertEqual(caller.stdout.readline(), "late\n")
+        self.await_listing("here:work 0 0 1 ")
+        self.write("go", "")
+        self.assertEqual(caller.stdout.readline(), "12\n")
+
+    def test_more_calls_than_a_connection_holds_are_all_answered(self):
+        self.output(COUNTER)
+        self.assertEqual(self.ask(
+            "sys.gather([spawn c.call(1) for _ in 0..3000]) | max"), "3000")
+
+    def test_top_shows_a_call_that_does_not_return(self):
+        self.begin_gated_call()
+        self.await_listing(BUSY, "top")
+
+    def test_a_limit_stops_a_call_and_leaves_the_state(self):
+        start = STUCK + 'net.service("counter", stuck, state: 0, limit: %s)'
+        self.assert_fails(self.cell(start % "0s"), "must be positive")
+        self.output(start % "2s")
+        self.assertRegex(
+            self.ask("for n in [2, 0, -1, 3]: print(tried(() => c.call(n)))"),
+            r"^2\nUnknown: .* limit of 2s.*\nKeyError: .*\n5$")
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@ M31_TEST_SECONDS=600 repeats the faults for so long.
 import concurrent.futures
 import itertools
 import os
+import pathlib
 import sys
 import time
 import unittest
@@ -86,12 +87,46 @@ class OneSystem(moving.MovingTest):
             if each.process.poll() is not None:
                 self.fail(each.process.stderr.read())
 
-    def test_each_call_counts_once_while_its_machine_fails(self):
-        self.in_session(COUNTER)
+    def start_clients(self):
         self.shells += [self.guest("desk"), self.guest("tablet")]
         clients = [Client(each) for each in self.shells]
         pool = concurrent.futures.ThreadPoolExecutor()
-        listening = [pool.submit(each.listen) for each in clients]
+        return clients, [pool.submit(each.listen) for each in clients]
+
+    def finish_clients(self, clients, listening):
+        """Returns their answers, of which none is repeated or skipped."""
+        self.write("enough", "")
+        for each, heard in zip(clients, listening):
+            heard.result(60 * shell.PATIENCE)
+            self.assertEqual(each.process.wait(), 0)
+        totals = sorted(total for each in clients for total in each.totals)
+        self.assertTrue(totals == list(range(1, len(totals) + 1)))
+        return totals
+
+    def test_each_call_counts_once_while_all_members_are_upgraded(self):
+        self.in_session("""fn tally(total: Int, mark: String):
+  (total + 1, (mark, total + 1))
+_ = net.service("counter", tally, state: 0)""")
+        for program in "m31d", "m31sh", "m31-store":
+            folder = pathlib.Path(self.other_build(program)).parent
+        clients, listening = self.start_clients()
+        for member in self.members:
+            self.await_answers(clients)
+            start = self.kill(member)
+            member.prefix = [*member.prefix, f"PATH={folder}:/usr/bin",
+                             "sh", "-c", 'exec "${0##*/}" "$@"']
+            self.assertIn("0" * 12, member.output("m31d", "-V"))
+            start()
+            self.await_voters()
+        # Nobody has attached, and yet an upgraded member can adopt it.
+        self.await_answers(clients)
+        self.kill(agents.eventually(self.owner))
+        self.await_answers(clients)
+        print(len(self.finish_clients(clients, listening)), "calls were exact")
+
+    def test_each_call_counts_once_while_its_machine_fails(self):
+        self.in_session(COUNTER)
+        clients, listening = self.start_clients()
         faults, moves = (self.kill, self.stop, self.cut_off), 0
         until = time.monotonic() + SECONDS
         while moves < len(faults) or time.monotonic() < until:
@@ -103,12 +138,7 @@ class OneSystem(moving.MovingTest):
             repair()
             self.await_voters()
             moves += 1
-        self.write("enough", "")
-        for each, heard in zip(clients, listening):
-            heard.result(60 * shell.PATIENCE)
-            self.assertEqual(each.process.wait(), 0)
-        totals = sorted(total for each in clients for total in each.totals)
-        self.assertTrue(totals == list(range(1, len(totals) + 1)))
+        totals = self.finish_clients(clients, listening)
         self.assertEqual(int(self.stored('fs.get({name: "tens"})?.n')),
                          len(totals) // 10)
         self.assertEqual(int(self.stored(CALL)), len(totals) + 1)

@@ -74,8 +74,8 @@ class ServicesTest(golden_homes.HomesTest):
         self.m31sh(home, "store", "check", "--store", store)
 
     def assert_session_is_back(self, home, store, agent):
-        """The build that wrote the archive resumes the services and the
-        server. Any other build restarts the services and ends the server."""
+        """The services have their states. Only the build that wrote the
+        archive also resumes the server."""
         def cell(code):
             return self.assert_ok(self.run_shell(
                 "--connect", agent, "--attach", "shop", "-c", code,
@@ -85,10 +85,8 @@ class ServicesTest(golden_homes.HomesTest):
         self.assertEqual(first.text + self.script(home, store, "services.m31"),
                          (GOLDEN / "expected-session.txt").read_text())
         sale = self.script(home, store, "buy.m31")
-        if self.m31d("-V").stdout == (self.root / "build").read_text():
-            self.assertEqual(sale, SALE_WITH_SAVED_STATE)
-        else:
-            self.assertEqual(sale, SALE_WITH_FIRST_STATE)
+        self.assertEqual(sale, SALE_WITH_SAVED_STATE)
+        if self.m31d("-V").stdout != (self.root / "build").read_text():
             self.assertIn("sales", first.complaint)
             lines = (GOLDEN / "session.m31").read_text().splitlines()
             cell(next(line for line in lines if "net.serve(" in line))

@@ -12,6 +12,11 @@ class LocalStore(golden_services.ServicesTest):
         self.start_member("solo")
         self.assert_session_is_back("solo", "local", "local")
 
+    def test_its_service_comes_back_unattended_with_its_state(self):
+        self.start_member("solo")
+        self.assertEqual(self.script("solo", "local", "buy.m31"),
+                         golden_services.SALE_WITH_SAVED_STATE)
+
     def test_the_backup_is_restored_to_a_local_store(self):
         self.m31sh("fresh", "store", "restore", "backup.mdb")
         self.assert_whole("fresh", "local")

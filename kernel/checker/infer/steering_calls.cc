@@ -112,7 +112,14 @@ bool type_service_function(Inference& in, std::vector<Arg>& args) {
   const auto function =
       args.size() > 1 && args[1].name.empty() ? args.begin() + 1 : std::ranges::find(args, "f", &Arg::name);
   if (function == args.end()) return true;
-  const bool has_state = std::ranges::count(args, "state", &Arg::name) > 0;
+  const bool has_state = std::ranges::any_of(
+      args, [](const Arg& arg) { return arg.name == "state" || arg.name == "resume" || arg.name == "convert"; });
+  const auto convert = std::ranges::find(args, "convert", &Arg::name);
+  if (convert != args.end() && !give_declared_type(in, *convert, in.vars.fresh())) {
+    in.error(convert->span, "the function `convert` must declare the type of the old state",
+             "write `convert: (total: Int) => {total, calls: 0}`");
+    return false;
+  }
   const std::string source = name_for_later_cells(in, *function);
   if (give_declared_type(in, *function, in.vars.fresh()) &&
       can_be_service(in, in.vars.resolve(function->value->type), has_state)) {

@@ -129,7 +129,7 @@ std::string_view refusal_of_network(const Sandbox* sandbox, std::string_view ope
   if (!sandbox) return {};
   if (operation.starts_with("net."))
     return "only the owner of the session can start or control a server, not code in a sandbox";
-  if (operation == "service.open" || operation == "service.stop")
+  if (operation == "service.open" || operation == "service.stop" || operation == "service.take")
     return "only the owner of the session can start or stop a service, not code in a sandbox";
   return sandbox->only_limits() ? ""
                                 : "code in a sandbox cannot use services, which would see the key of this machine: "

@@ -104,6 +104,8 @@ std::expected<store::ServiceOffer, Failure> offer_of(std::string_view name, cons
   return store::ServiceOffer{std::string(name), *asked, *answered};
 }
 
+std::expected<std::string, Failure> description_of(const Type* type) { return TypeDescription::of(type); }
+
 std::uint64_t hash_of_types(const store::ServiceOffer& offer) {
   const std::string both = offer.question + '\n' + offer.answer;
   return XXH3_64bits(both.data(), both.size());

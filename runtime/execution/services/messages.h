@@ -9,6 +9,7 @@ namespace m31::runtime::services {
 // are stored, and therefore never change. Fails if the name is not valid, or if a type is not plain data.
 std::expected<store::ServiceOffer, Failure> offer_of(std::string_view name, const types::Type* question,
                                                      const types::Type* answer);
+std::expected<std::string, Failure> description_of(const types::Type* type);
 std::uint64_t hash_of_types(const store::ServiceOffer& offer);
 Failure wrong_types(const store::ServiceOffer& offered, const store::ServiceOffer& expected);
 

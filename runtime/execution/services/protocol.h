@@ -12,6 +12,8 @@ namespace m31::runtime::services {
 
 inline constexpr std::string_view uri_prefix = "/service/";
 inline constexpr std::size_t body_bytes_max = std::size_t{16} << 20, frame_bytes_max = body_bytes_max + 4096;
+// The session stops reading from a caller whose questions and responses take more than this.
+inline constexpr std::size_t held_by_caller_bytes_max = std::size_t{32} << 20;
 // A caller only repeats a question for half of the time for which the session remembers it.
 inline constexpr std::chrono::minutes remembered_for{20}, repeated_for{10};
 
@@ -40,6 +42,12 @@ struct Question {
   std::uint64_t types = 0;  // See hash_of_types.
   std::string body;         // This is the value in compact form.
   auto fields() { return std::tie(lane, number, service, types, body); }
+
+  // A question without a service withdraws the one with its lane and number. Release 0.5.0 refuses it, which is
+  // harmless.
+  bool is_withdrawal() const { return service.empty(); }
+  // Each question counts for so much that a caller has about a thousand under way at most.
+  std::size_t counted_bytes() const { return body.size() + (std::size_t{32} << 10); }
 };
 
 struct Response {

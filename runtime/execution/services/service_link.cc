@@ -15,6 +15,8 @@ namespace m31::runtime::services {
 namespace {
 
 constexpr std::chrono::milliseconds watch_every{100}, silence_max{500}, idle_max{20'000};
+// The session has to keep reading, or else a withdrawal would only arrive after its question has been handled.
+constexpr std::size_t under_way_bytes_max = held_by_caller_bytes_max / 4 * 3;
 
 // This clock goes on while the machine sleeps, as does that of the service.
 std::uint64_t boot_ns() { return time_of(CLOCK_BOOTTIME); }
@@ -44,7 +46,8 @@ void ServiceLink::call(Order order) {
   call.timer = io_.loop().add_timer(deadline_after(std::chrono::ceil<std::chrono::milliseconds>(order.timeout)),
                                     [this, lane] { time_out(lane); });
   call.order = std::move(order);
-  stream_ ? send(call) : look_up();
+  if (stream_) backlog_[call.question.number] = lane;
+  stream_ ? send_backlog() : look_up();
   if (!is_watching_) watch();
 }
 
@@ -53,14 +56,26 @@ void ServiceLink::cancel(std::uint64_t fibril) {
     give_up(found->second, call_was_cancelled());
 }
 
-void ServiceLink::send(OpenCall& call) {
-  if (call.first_sent_ns == 0) call.first_sent_ns = boot_ns();
-  call.is_under_way = true;
-  stream_->send(codec::encode(call.question));
+void ServiceLink::send_backlog() {
+  while (stream_ && !backlog_.empty()) {
+    OpenCall& call = calls_.at(backlog_.begin()->second);
+    if (under_way_bytes_ + call.question.counted_bytes() > under_way_bytes_max) return;
+    backlog_.erase(backlog_.begin());
+    if (call.first_sent_ns == 0) call.first_sent_ns = boot_ns();
+    call.is_under_way = true;
+    under_way_bytes_ += call.question.counted_bytes();
+    stream_->send(codec::encode(call.question));
+  }
+}
+
+void ServiceLink::take_back(OpenCall& call) {
+  backlog_.erase(call.question.number);
+  if (std::exchange(call.is_under_way, false)) under_way_bytes_ -= call.question.counted_bytes();
 }
 
 void ServiceLink::finish(std::uint64_t lane, Reply reply) {
   const auto ended = calls_.extract(lane);
+  take_back(ended.mapped());
   io_.loop().cancel_timer(ended.mapped().timer);
   lane_of_fibril_.erase(ended.mapped().order.fibril);
   ended.mapped().order.answer(std::move(reply));
@@ -68,7 +83,9 @@ void ServiceLink::finish(std::uint64_t lane, Reply reply) {
 
 // The lane is not used again, because the service may still be working on its question.
 void ServiceLink::give_up(std::uint64_t lane, Failure failure) {
-  if (calls_.at(lane).first_sent_ns != 0)
+  const OpenCall& call = calls_.at(lane);
+  if (call.is_under_way) stream_->send(codec::encode(Question{lane, call.question.number}));
+  if (call.first_sent_ns != 0)
     failure = {ErrorKind::unknown, "the call may or may not take effect: " + failure.message};
   finish(lane, std::unexpected(std::move(failure)));
 }
@@ -89,6 +106,7 @@ void ServiceLink::watch() {
   is_watching_ = !calls_.empty();
   io_.loop().cancel_timer(idle_timer_);
   if (!is_watching_) return disconnect_when_idle();
+  send_backlog();
   if (!stream_ || has_unsent_ || time_since(heard_ns_) > silence_max) look_up();
   io_.after(watch_every, [this] { watch(); });
 }
@@ -125,8 +143,9 @@ void ServiceLink::on_found(const Found& found, std::optional<TunnelEnd> end) {
     else if (call.first_sent_ns != 0 && time_since(call.first_sent_ns) > repeated_for)
       give_up(lane, {ErrorKind::unknown, "it was made over 10 minutes ago, and its connection was lost"});
     else if (stream_)
-      send(call);
+      backlog_[call.question.number] = lane;
   }
+  send_backlog();
 }
 
 void ServiceLink::switch_to(const store::NamedService& service, TunnelEnd end) {
@@ -148,7 +167,7 @@ void ServiceLink::disconnect(const std::string& why) {
   trouble_ = fmt::format("the session {} at {} is not connected ({})", service_.session, service_.agent,
                          reason.empty() ? why : reason);
   stream_.reset();
-  for (auto& [lane, call] : calls_) call.is_under_way = false;
+  for (auto& [lane, call] : calls_) take_back(call);
 }
 
 void ServiceLink::on_frame(std::string_view frame) {
@@ -161,7 +180,7 @@ void ServiceLink::on_frame(std::string_view frame) {
   OpenCall& call = found->second;
   if (response->kind == Response::Kind::outdated) {
     call.first_sent_ns = 0;
-    call.is_under_way = false;
+    take_back(call);
     has_unsent_ = true;
     return;
   }
@@ -171,6 +190,7 @@ void ServiceLink::on_frame(std::string_view frame) {
              ? decode_body("answer", call.order.answer_type, response->body)
              : std::unexpected(Failure{kind_named(response->error_type),
                                        fmt::format("{}{}: {}", uri_prefix, name_, response->body), response->code}));
+  send_backlog();
 }
 
 }  // namespace m31::runtime::services

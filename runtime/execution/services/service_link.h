@@ -39,7 +39,8 @@ class ServiceLink {
   };
   using Found = std::expected<store::NamedService, Failure>;
 
-  void send(OpenCall& call);
+  void send_backlog();
+  void take_back(OpenCall& call);
   void finish(std::uint64_t lane, Reply reply);
   void give_up(std::uint64_t lane, Failure failure);
   void time_out(std::uint64_t lane);
@@ -58,6 +59,8 @@ class ServiceLink {
   const std::string name_;
   std::map<std::uint64_t, OpenCall> calls_;  // by lane
   std::map<std::uint64_t, std::uint64_t> lane_of_fibril_;
+  std::map<std::uint64_t, std::uint64_t> backlog_;  // These lanes wait for room on the connection, by their numbers.
+  std::size_t under_way_bytes_ = 0;
   std::vector<std::uint64_t> free_lanes_;
   std::uint64_t last_number_ = 0;
   store::NamedService service_;

@@ -19,6 +19,8 @@ enum class RowKind : char {
   output = 'O',
   services = 'V',
   lane = 'L',
+  service_state = 'T',
+  repeatable_questions = 'R',
   surroundings = 'e',
   cell = 'c',
   fibril = 'f',

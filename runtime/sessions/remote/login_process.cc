@@ -12,7 +12,6 @@
 #include "runtime/base/processes/spawn_process.h"
 #include "runtime/cluster/constellation/remote_calls.h"
 #include "runtime/cluster/constellation/state_files.h"
-#include "runtime/cluster/launchers/build_id.h"
 #include "runtime/cluster/offload/turn_process.h"
 #include "runtime/execution/depots/depot_messages.h"
 #include "runtime/execution/imports/import_server.h"
@@ -164,7 +163,7 @@ void LoginProcesses::restart_sessions(const LoginOptions& options, const Log& lo
     const auto ticket = files->read_ticket();
     if (!lock.is_open() || !ticket || files->has_process()) continue;
     if (!files->is_ending() && !files->failure().empty()) continue;
-    if (!files->is_ending() && ticket->build != build_id()) {
+    if (!files->is_ending() && !files->may_start_unattended(ticket->build)) {
       files->set_failure("it was saved by m31 " + ticket->build + ": attach to it to restore its names");
       continue;
     }

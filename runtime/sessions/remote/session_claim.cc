@@ -3,6 +3,7 @@
 #include <poll.h>
 
 #include <thread>
+#include <vector>
 
 #include "kernel/data/codec.h"
 #include "runtime/base/io/frame_stream.h"
@@ -17,6 +18,9 @@ namespace {
 constexpr std::uint64_t owner_silence_ns = 10'000'000'000;
 // While the store has no quorum the owner cannot be heard either, so it gets this long to be heard again.
 constexpr std::uint64_t readable_ns_min = 4'000'000'000, read_gap_ns_max = 2'000'000'000;
+// A member with the owner's build gets the first chance, because it can also restore the fibrils.
+constexpr std::uint64_t other_build_waits_ns = 3'000'000'000;
+constexpr std::uint64_t services_read_every_ns = 1'000'000'000;
 constexpr int watch_every_ms = 250, face_speaks_within_ms = 1000;
 
 store::Result<std::unique_ptr<CheckpointStore>> open_checkpoints(Node& node, const SessionTicket& ticket) {
@@ -48,8 +52,9 @@ void OwnerWatch::saw(const store::SessionHead& head, std::uint64_t now_ns) {
   read_ns_ = now_ns;
 }
 
-bool OwnerWatch::is_silent(std::uint64_t now_ns) const {
-  return read_ns_ != 0 && now_ns - changed_ns_ >= owner_silence_ns && now_ns - readable_since_ns_ >= readable_ns_min;
+bool OwnerWatch::is_silent(std::uint64_t now_ns, std::uint64_t extra_ns) const {
+  return read_ns_ != 0 && now_ns - changed_ns_ >= owner_silence_ns + extra_ns &&
+         now_ns - readable_since_ns_ >= readable_ns_min + extra_ns;
 }
 
 // A socket that is closed before its peer has written may lose the answer.
@@ -60,11 +65,14 @@ void turn_face_away(Fd face, const attach::FromSession& answer) {
 }
 
 std::optional<DurableStart> SessionClaim::run() {
-  auto store = open_checkpoints(node_, ticket_);
-  if (!store) {
-    fail(store.error().message);
+  auto opened = node_.store_source()->open();
+  if (!opened) {
+    fail(opened.error().message);
     return std::nullopt;
   }
+  store::Store& registry = **opened;
+  auto store =
+      std::make_unique<CheckpointStore>(std::move(*opened), ticket_.name, ticket_.secret, std::string(build_id()));
   if (cause_ == Cause::creation) {
     const auto written = files_.write_ticket(ticket_);
     if (!written || machine_ == 0) {
@@ -73,16 +81,33 @@ std::optional<DurableStart> SessionClaim::run() {
     }
   }
   for (;;) {
-    Step step = consider(**store);
+    Step step = consider(*store);
     if (step == Step::adopted) {
-      auto checkpoint = (*store)->read();
+      auto checkpoint = store->read();
       if (checkpoint)
-        return DurableStart{std::move(*store), std::move(*checkpoint), machine_,
-                            ticket_.name,      node_.options().name,   files_.folder_of_saves()};
+        return DurableStart{std::move(store), std::move(*checkpoint), machine_,
+                            ticket_.name,     node_.options().name,   files_.folder_of_saves()};
       step = on_store_error(checkpoint.error());
     }
+    if (step == Step::again) note_services(registry);
     if (step == Step::stop || !stand_by()) return std::nullopt;
   }
+}
+
+bool SessionClaim::may_restore(const std::string& build) const {
+  return build.empty() || cause_ == Cause::attaching || files_.may_start_unattended(build);
+}
+
+// After an upgrade, the agent has to know without the store whether the session has services.
+void SessionClaim::note_services(store::Store& store) {
+  if (monotonic_ns() < next_services_ns_) return;
+  next_services_ns_ = monotonic_ns() + services_read_every_ns;
+  const auto all = store.services("");
+  if (!all) return;
+  std::vector<services::Summary> own;
+  for (const store::NamedService& each : *all)
+    if (each.session == ticket_.name && each.lease != 0) own.push_back({each.offer});
+  files_.write_services(own);
 }
 
 SessionClaim::Step SessionClaim::consider(CheckpointStore& store) {
@@ -94,16 +119,17 @@ SessionClaim::Step SessionClaim::consider(CheckpointStore& store) {
     if (found->has_value()) return consider_foreign(store, head);
   }
   const bool is_own = head.owner.machine == machine_;
-  const bool is_of_this_build = head.build.empty() || head.build == build_id() || cause_ == Cause::attaching;
-  if (is_own && !is_of_this_build) {
+  const bool is_restorable = may_restore(head.build);
+  if (is_own && !is_restorable) {
     fail("it was saved by m31 " + head.build + ": attach to it to restore its names");
     return Step::stop;
   }
   if (!is_own) {
     files_.remove_info();
     watch_.saw(head, monotonic_ns());
-    answer_ = {head.owner.agent, "it belongs to " + head.owner.agent + ", which does not answer", is_of_this_build};
-    if (!is_of_this_build || !watch_.is_silent(monotonic_ns())) return Step::again;
+    answer_ = {head.owner.agent, "it belongs to " + head.owner.agent + ", which does not answer", is_restorable};
+    const bool gives_way = head.build != build_id() && cause_ != Cause::attaching;
+    if (!is_restorable || !watch_.is_silent(monotonic_ns(), gives_way ? other_build_waits_ns : 0)) return Step::again;
   }
   if (ticket_.uses_shared_store && is_handing_over_sessions()) {
     if (is_own) answer_ = {"", "its machine is leaving, so it is moving to another member", true};
@@ -165,7 +191,7 @@ bool SessionClaim::stand_by() {
   if (waited[0].revents) sockets_.first_face.reset(::accept4(sockets_.listener.get(), nullptr, nullptr, SOCK_CLOEXEC));
   const auto present = files_.read_ticket();
   return !waited[1].revents && !files_.is_ending() && present && present->secret == ticket_.secret &&
-         present->build == ticket_.build;
+         present->build == ticket_.build && may_restore(ticket_.build);
 }
 
 bool remove_stranded_session(const std::string& name) {

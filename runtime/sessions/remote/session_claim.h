@@ -12,7 +12,7 @@ namespace m31::runtime {
 class OwnerWatch {
  public:
   void saw(const store::SessionHead& head, std::uint64_t now_ns);
-  bool is_silent(std::uint64_t now_ns) const;
+  bool is_silent(std::uint64_t now_ns, std::uint64_t extra_ns = 0) const;
   bool has_seen_life() const { return has_seen_life_; }
 
  private:
@@ -45,6 +45,8 @@ class SessionClaim {
   Step consider_foreign(CheckpointStore& store, const store::SessionHead& head);
   Step on_store_error(const store::Error& error);
   Step give_up(const attach::FromSession& answer);
+  bool may_restore(const std::string& build) const;
+  void note_services(store::Store& store);
   bool stand_by();  // Returns false if the process has to exit.
 
   Node& node_;
@@ -54,6 +56,7 @@ class SessionClaim {
   const Sockets sockets_;
   const std::uint64_t machine_ = session_machine();
   OwnerWatch watch_;
+  std::uint64_t next_services_ns_ = 0;
   attach::Elsewhere answer_;
 };
 

@@ -71,11 +71,16 @@ std::optional<SessionInfo> SessionFiles::read_info() const { return codec::decod
 void SessionFiles::write_info(const SessionInfo& info) const { replace(".info", codec::encode(info)); }
 
 std::vector<services::Summary> SessionFiles::read_services() const {
-  return codec::decode<std::vector<services::Summary>>(read(".services")).value_or(std::vector<services::Summary>());
+  return codec::decode<services::Summaries>(read(".services")).value_or(services::Summaries()).all;
+}
+
+bool SessionFiles::may_start_unattended(std::string_view saving_build) const {
+  return saving_build == build_id() || !read_services().empty();
 }
 
 void SessionFiles::write_services(const std::vector<services::Summary>& all) const {
-  if (const std::string bytes = codec::encode(all); bytes != codec::encode(read_services()))
+  if (const std::string bytes = codec::encode(services::Summaries{all});
+      bytes != codec::encode(services::Summaries{read_services()}))
     replace(".services", bytes);
 }
 
@@ -168,7 +173,8 @@ std::vector<KeptSession> kept_sessions() {
     const auto ticket = files ? files->read_ticket() : std::nullopt;
     if (!ticket || !ticket->uses_shared_store || files->is_ending()) continue;
     const bool is_owner = files->read_info().has_value();
-    if (is_owner || (ticket->build == build_id() && files->failure().empty())) kept.push_back({name, is_owner});
+    if (is_owner || (files->may_start_unattended(ticket->build) && files->failure().empty()))
+      kept.push_back({name, is_owner});
   }
   return kept;
 }
@@ -208,7 +214,7 @@ std::vector<ListedSession> list_sessions(std::string_view which) {
     if (which == only_shared) info->cell = info->client = "";
     info->memory_bytes = pages * ::sysconf(_SC_PAGESIZE);
     info->since_s = std::max<std::uint64_t>(std::time(nullptr), info->since_s) - info->since_s;
-    all.push_back({std::move(*info), files->read_services()});
+    all.push_back({std::move(*info), {files->read_services()}});
   }
   std::ranges::sort(all, {}, &SessionInfo::name);
   return all;

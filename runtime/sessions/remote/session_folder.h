@@ -5,7 +5,7 @@
 // A durable session also has these files:
 //   NAME.ticket   on its own machine, and on each that may adopt it
 //   NAME.failure  why it cannot be restored; only an attaching front end tries again
-//   NAME.services what `m31sh sessions` shows of its services
+//   NAME.services what `m31sh sessions` shows of its services; a member that stands by has their names
 //   NAME.saves    a folder with the rows of its unfinished saves
 //   NAME.ending   It has been ended, and its checkpoint has yet to be removed from the store.
 #pragma once
@@ -29,6 +29,8 @@ class SessionFiles {
   std::optional<SessionInfo> read_info() const;
   void write_info(const SessionInfo& info) const;
   std::vector<services::Summary> read_services() const;
+  // Another build ends the fibrils of a session, so it waits for a person, unless callers are waiting for services.
+  bool may_start_unattended(std::string_view saving_build) const;
   void write_services(const std::vector<services::Summary>& all) const;
   Fd make_spool() const;  // a file without a name
   void remove() const;

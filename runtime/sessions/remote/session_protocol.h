@@ -58,7 +58,7 @@ struct SessionInfo {
 
 // An agent sends this to a shell of its own build.
 struct ListedSession : SessionInfo {
-  std::vector<services::Summary> services;
+  services::Summaries services;
   auto fields() { return std::tuple_cat(SessionInfo::fields(), std::tie(services)); }
 };
 

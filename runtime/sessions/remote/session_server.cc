@@ -110,8 +110,12 @@ void SessionServer::run_cells(LocalSession& session) {
   const Outcome resumed = session.catch_up(sink);
   if (durable_ && durable_->session->restored_progress().is_running)
     end_cell(session, durable_->session->restored_progress().number, resumed);
-  if (durable_)
-    durable_->session->restart_services([&](const std::string& cell) { return session.eval("restart", cell, sink); });
+  const auto run = [&](const std::string& cell) { return session.eval("restart", cell, sink); };
+  if (const std::string failure = durable_ ? durable_->session->restart_services(run) : ""; !failure.empty())
+    io_.post([this, failure] {
+      shown_failure_ = failure_ = failure;
+      if (!is_running_) set_state("failed");
+    });
   for (;;) {
     std::unique_lock lock(mutex_);
     changed_.wait(lock, [this] { return is_ending_ || next_cell_; });

@@ -16,7 +16,7 @@ struct SessionTicket {
 
   std::uint32_t version = present_version;
   std::string name, secret;
-  std::string build;  // Only agents of this build start the session by themselves.
+  std::string build;  // Only agents of this build start the session by themselves, unless it has services.
   bool uses_shared_store = false, reads_stale = false;
   std::string store_directory, connect, terminal_type;
   Place place = Place::automatic;

@@ -1,5 +1,8 @@
 #include "runtime/sessions/services/question_desk.h"
 
+#include <algorithm>
+
+#include "kernel/data/codec.h"
 #include "runtime/execution/inspect/row_values.h"
 #include "runtime/execution/node/node.h"
 #include "runtime/execution/scheduler/processor.h"
@@ -11,6 +14,13 @@ namespace m31::runtime::services {
 namespace {
 
 constexpr std::size_t error_message_bytes_max = std::size_t{64} << 10;
+
+// This is a stored format.
+struct QuestionId {
+  std::uint64_t lane = 0, number = 0;
+  bool operator==(const QuestionId&) const = default;
+  auto fields() { return std::tie(lane, number); }
+};
 
 Response error_response(std::string_view type, std::string_view message) {
   return {.kind = Response::Kind::error,
@@ -55,6 +65,19 @@ void QuestionDesk::remove(const std::string& name) {
   for (const auto& asked : removed.mapped().queue) admit(asked);
 }
 
+void QuestionDesk::set_held(const std::string& name, bool is_held) {
+  const auto found = services_.find(name);
+  if (found == services_.end()) return;
+  found->second.is_held = is_held;
+  wake(found->second);
+}
+
+std::optional<std::uint64_t> QuestionDesk::busy_since_ns(const std::string& name) const {
+  const auto service = services_.find(name);
+  const auto taken = service == services_.end() ? taken_.end() : taken_.find(service->second.terms.fibril);
+  return taken == taken_.end() ? std::nullopt : std::optional(taken->second.since_ns);
+}
+
 void QuestionDesk::dismiss(Offered& service) {
   if (const auto call = std::exchange(service.idle_call, nullptr); call && call->fibril)
     session_.home->on_reply(*call, data::Datum::of_items({}));
@@ -63,12 +86,27 @@ void QuestionDesk::dismiss(Offered& service) {
 // ---------------------------------------------------------------------------------------- questions
 
 void QuestionDesk::take(std::shared_ptr<Asked> asked) {
+  if (asked->question.is_withdrawal()) return withdraw(*asked);
   Offered* const service = admit(asked);
   if (!service) return;
   service->queue.push_back(std::move(asked));
-  const FibrilRecord* const idle = service->idle_call ? service->idle_call->fibril : nullptr;
-  if (auto question = idle ? hand_out(*service, vm::pending_type(*idle->vm)) : std::nullopt)
-    session_.home->on_reply(*std::exchange(service->idle_call, nullptr), std::move(*question));
+  wake(*service);
+}
+
+void QuestionDesk::withdraw(const Asked& withdrawal) {
+  const auto is_meant = [&](const std::shared_ptr<Asked>& each) {
+    return each->question.lane == withdrawal.question.lane && each->question.number == withdrawal.question.number &&
+           each->caller == withdrawal.caller;
+  };
+  for (auto& [name, service] : services_)
+    if (const auto found = std::ranges::find_if(service.queue, is_meant); found != service.queue.end())
+      service.queue.erase(found);
+}
+
+void QuestionDesk::wake(Offered& service) {
+  const FibrilRecord* const idle = service.idle_call ? service.idle_call->fibril : nullptr;
+  if (auto question = idle ? hand_out(service, vm::pending_type(*idle->vm)) : std::nullopt)
+    session_.home->on_reply(*std::exchange(service.idle_call, nullptr), std::move(*question));
 }
 
 // A question that has been handed out before gets the response of that time, even if its service has ended since.
@@ -101,7 +139,7 @@ QuestionDesk::Offered* QuestionDesk::admit(const std::shared_ptr<Asked>& asked) 
 
 // The question is admitted again, because a copy of it may have been handled, or the service replaced, while it waited.
 std::optional<data::Datum> QuestionDesk::hand_out(Offered& service, const types::Type* list) {
-  while (!service.queue.empty()) {
+  while (!service.is_held && !service.queue.empty()) {
     const std::shared_ptr<Asked> asked = std::move(service.queue.front());
     service.queue.pop_front();
     if (!admit(asked)) continue;
@@ -112,7 +150,7 @@ std::optional<data::Datum> QuestionDesk::hand_out(Offered& service, const types:
       continue;
     }
     lanes_.set(question.lane, {question.number, service.terms.fibril}, monotonic_ns());
-    taken_[service.terms.fibril] = {question.lane, asked};
+    taken_[service.terms.fibril] = {question.lane, asked, monotonic_ns()};
     data::Datum one = data::Datum::of_items({});
     one.items.push_back(std::move(*value));
     return one;
@@ -124,7 +162,7 @@ vm::HostStatus QuestionDesk::next(vm::HostCall& call) {
   FibrilRecord& fibril = record_of(call.fibril);
   // The fibril was restored from a row that is older than its question, so it had done nothing but compute.
   if (const auto unhandled = taken_.extract(fibril.id)) {
-    const auto& [lane, asked] = unhandled.mapped();
+    const auto& [lane, asked, since_ns, is_repeatable] = unhandled.mapped();
     lanes_.set(lane, {lanes_.find(lane)->number}, monotonic_ns());
     if (asked) take(asked);
   }
@@ -195,10 +233,29 @@ bool QuestionDesk::write_changes(Rows& rows) {
   return std::exchange(has_responses_, false);
 }
 
-void QuestionDesk::restore(const Rows& rows, const std::set<std::uint64_t>& fibrils) {
+// The effects of all fibrils count, because the service's function may have asked another fibril for them.
+void QuestionDesk::write_repeatable(Rows& rows, bool has_effects) {
+  std::vector<QuestionId> repeatable;
+  for (auto& [fibril, taken] : taken_) {
+    if (has_effects) taken.is_repeatable = false;
+    if (taken.is_repeatable) repeatable.push_back({taken.lane, lanes_.find(taken.lane)->number});
+  }
+  rows[{RowKind::repeatable_questions}] = repeatable.empty() ? "" : codec::encode(repeatable);
+}
+
+void QuestionDesk::restore(const Rows& rows, const std::set<std::uint64_t>& fibrils, bool is_upgrade) {
+  std::vector<QuestionId> repeatable;
+  if (const auto row = rows.find({RowKind::repeatable_questions}); row != rows.end())
+    repeatable = codec::decode<std::vector<QuestionId>>(row->second).value_or(repeatable);
   for (const std::uint64_t lane : lanes_.restore(rows, monotonic_ns())) {
-    const std::uint64_t taker = lanes_.find(lane)->taker;
-    taken_[taker] = {lane};
+    const std::uint64_t taker = lanes_.find(lane)->taker, number = lanes_.find(lane)->number;
+    const bool is_repeatable = std::ranges::count(repeatable, QuestionId{lane, number}) > 0;
+    // If the fibril was lost in another way, this question may be what made the session die.
+    if (is_upgrade && is_repeatable) {
+      lanes_.set(lane, {number}, monotonic_ns());
+      continue;
+    }
+    taken_[taker] = {lane, nullptr, monotonic_ns(), is_repeatable};
     if (!fibrils.contains(taker)) fibril_ended(taker);
   }
 }

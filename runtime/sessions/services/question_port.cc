@@ -8,18 +8,16 @@
 namespace m31::runtime::services {
 namespace {
 
-// Each question counts for so much that a caller has about a thousand under way at most.
-constexpr std::size_t held_by_caller_bytes_max = std::size_t{32} << 20, question_overhead_bytes = std::size_t{32} << 10;
 constexpr std::size_t connections_max = 1000;
 constexpr std::chrono::milliseconds resume_tried_every{5};
 
 }  // namespace
 
 Asked::Asked(std::shared_ptr<Caller> from, Question asked) : caller(std::move(from)), question(std::move(asked)) {
-  caller->held_bytes += question.body.size() + question_overhead_bytes;
+  caller->held_bytes += question.counted_bytes();
 }
 
-Asked::~Asked() { caller->held_bytes -= question.body.size() + question_overhead_bytes; }
+Asked::~Asked() { caller->held_bytes -= question.counted_bytes(); }
 
 void QuestionPort::open() {
   raise_descriptor_limit(connections_max);

@@ -11,7 +11,7 @@
 
 namespace m31::runtime::services {
 
-// The arguments are a Service[Question, Answer], `allow`, and the source code.
+// The first arguments are a Service[Question, Answer], `allow`, and the source code.
 std::expected<Terms, Failure> Terms::of(const vm::HostCall& open) {
   auto offer = offer_of(vm::text_of(vm::field_slot(open.args[0], 0)), open.types[0]->args[0], open.types[0]->args[1]);
   if (!offer) return std::unexpected(offer.error());
@@ -44,13 +44,16 @@ std::optional<Failure> Terms::refusal_of(const Visitor& visitor) const {
   return std::nullopt;
 }
 
-std::string Terms::cell_that_starts_it() const {
+std::string Terms::cell_that_starts_it(std::uint64_t limit_ns) const {
   if (arguments.empty()) return {};
   std::string allow;
   if (allowed_keys)
     allow =
         allowed_keys->empty() ? ", allow: []" : fmt::format(", allow: [\"{}\"]", fmt::join(*allowed_keys, "\", \""));
-  return fmt::format("_ = net.service(\"{}\", {}{})", offer.name, arguments, allow);
+  // Release 0.5.0 has stored the first state as the option. It only serves to check the type of the saved one.
+  return fmt::format("_ = net.service(\"{}\", {}{}{}{})", offer.name, arguments,
+                     arguments.contains(", state: ") ? ", resume: True" : "", allow,
+                     limit_ns == 0 ? "" : fmt::format(", limit: {}ns", limit_ns));
 }
 
 }  // namespace m31::runtime::services

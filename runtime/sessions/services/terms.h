@@ -10,11 +10,11 @@ namespace m31::runtime::services {
 struct Terms {
   static std::expected<Terms, Failure> of(const vm::HostCall& open);  // The call is `service.open`.
   std::optional<Failure> refusal_of(const Visitor& visitor) const;
-  std::string cell_that_starts_it() const;  // It is empty if the function has no name.
+  std::string cell_that_starts_it(std::uint64_t limit_ns) const;  // It is empty if the function has no name.
 
   store::ServiceOffer offer;
   std::optional<std::vector<std::string>> allowed_keys;  // By default, members that run and work are allowed.
-  std::string arguments;                                 // This is the source code of the function and the first state.
+  std::string arguments;  // This is the name of the function, and an option if it has a state.
   std::uint64_t fibril = 0;
   auto fields() { return std::tie(offer, allowed_keys, arguments, fibril); }
 };

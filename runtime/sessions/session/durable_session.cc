@@ -142,6 +142,7 @@ std::expected<std::optional<types::Checked>, std::string> DurableSession::restor
   const bool had_fibrils = !rows_of_kind(checkpoint.rows, RowKind::fibril).empty();
   const std::string why_ended = reason_to_end_fibrils(checkpoint, *state);
   const bool keeps_handles = is_same_build && std::ranges::all_of(checkpoint.damaged, is_portable);
+  services_.restore_states(checkpoint.rows);
   drop_rows(checkpoint, [&](RowKind kind) {
     return kind == RowKind::fibril || kind == RowKind::server
                ? !why_ended.empty()
@@ -153,7 +154,7 @@ std::expected<std::optional<types::Checked>, std::string> DurableSession::restor
                       why_ended));
 
   restore_servers(parts_.state, checkpoint.rows, epoch_, tell_);
-  auto unrestored = services_.restore(checkpoint.rows);
+  auto unrestored = services_.restore(checkpoint.rows, !is_same_build);
   if (!unrestored) return std::unexpected(unrestored.error());
   unrestored_services_ = std::move(*unrestored);
   StateReader& reader = checkpoints_.restore_shared(checkpoint.rows);
@@ -242,17 +243,22 @@ void DurableSession::restore_surroundings(const Rows& rows, StateReader& reader)
   for (const auto& [space, field] : row->made_up) parts_.state.made_up->note(space, field);
 }
 
-void DurableSession::restart_services(const std::function<Outcome(const std::string&)>& run) {
-  for (const services::Terms& terms : std::exchange(unrestored_services_, {})) {
-    const std::string cell = terms.cell_that_starts_it();
-    const bool has_started = !cell.empty() && run(cell) == Outcome::ok;
-    tell_(fmt::format("the service {} {}", terms.offer.name,
-                      has_started ? "was started again from its function, with its first state"
-                                  : "has ended, and could not be started from its function: call `net.service` again"));
-    checkpoints_.guarded([this, fibril = terms.fibril] { services_.fibril_ended(fibril); })();
+std::string DurableSession::restart_services(const std::function<Outcome(const std::string&)>& run) {
+  std::string failure;
+  for (const services::Restart& service : std::exchange(unrestored_services_, {})) {
+    if (!service.cell.empty() && run(service.cell) == Outcome::ok) {
+      tell_(fmt::format("the service {} was started again from its function", service.name));
+    } else {
+      failure = fmt::format("the service {} has ended, because {}: {}", service.name,
+                            service.cell.empty() ? "its function has no name" : "it could not be started again",
+                            service.advice);
+      tell_(failure);
+    }
+    checkpoints_.guarded([this, fibril = service.fibril] { services_.fibril_ended(fibril); })();
     // The front ends have not sent this cell, so they still hear how their last one has ended.
     std::ignore = finish_cell(static_cast<Outcome>(restored_progress_.outcome), restored_progress_.exit_status);
   }
+  return failure;
 }
 
 // -------------------------------------------------------------------------------------------- cells
@@ -325,12 +331,16 @@ void DurableSession::write_changes(StateWriter& writer, Rows& rows) {
   write_output_(rows);
   write_changed_servers(parts_.state, rows);
   if (services_.write_changes(rows)) good_epoch_ = epoch_;
-  if (good_epoch_ != epoch_ && monotonic_ns() - began_ns_ > good_life_ns) write_state(writer, rows, true);
+  if (good_epoch_ != epoch_ && monotonic_ns() - began_ns_ > good_life_ns) {
+    good_epoch_ = epoch_;
+    write_state(writer, rows, false);
+  }
 }
 
 void DurableSession::write_state(StateWriter& writer, Rows& rows, bool has_effects) {
   SessionState& session = parts_.state;
   if (has_effects) good_epoch_ = epoch_;
+  services_.write_repeatable(rows, has_effects);
   StateRow state{progress_,
                  agent_,
                  checkpoints_.machine(),

@@ -49,7 +49,8 @@ class DurableSession final : private CheckpointOwner {
   // ---- These are for whoever calls `eval`, on that thread.
   const CellProgress& restored_progress() const { return restored_progress_; }
   // Starts the services whose fibrils could not be restored again from their functions. `run` evaluates a cell.
-  void restart_services(const std::function<Outcome(const std::string&)>& run);
+  // Returns the message for a service that could not be started, or an empty string.
+  std::string restart_services(const std::function<Outcome(const std::string&)>& run);
   void expect_cell(std::uint64_t number, std::string label);
   // Waits until the cell is saved, or returns why it is not yet.
   std::expected<void, std::string> finish_cell(Outcome outcome, std::optional<int> exit_status);
@@ -84,7 +85,7 @@ class DurableSession final : private CheckpointOwner {
   Checkpoints checkpoints_;
   services::SessionServices services_;
   DurableHost host_;
-  std::vector<services::Terms> unrestored_services_;
+  std::vector<services::Restart> unrestored_services_;
 
   CellProgress restored_progress_, next_cell_;  // These two and the next belong to the thread in `eval`.
   std::string next_source_;

@@ -6,6 +6,8 @@
 #include "runtime/execution/services/messages.h"
 #include "runtime/sessions/durable/checkpoint_store.h"
 #include "runtime/sessions/services/lanes.h"
+#include "runtime/sessions/services/service_states.h"
+#include "runtime/sessions/services/summary.h"
 #include "runtime/sessions/services/terms.h"
 #include "tests/store/temporary_directory.h"
 #include "tests/store/words_space.h"
@@ -97,6 +99,8 @@ TEST_CASE("The rows and the messages of services have their first bytes") {
   CHECK(std::string(std::istreambuf_iterator<char>(file), {}).contains(key + row));
   CHECK(codec::encode(Terms{{"n", "Q", "A"}, std::vector{"k"s}, "f", 2}) == "\1n\1Q\1A\1\1\1k\1f\2");
   CHECK(codec::encode(Lane{2, 3, Response{4, 5, Response::Kind::error, "m", "T", 6}}) == "\2\3\1\4\5\1\1m\1T\6");
+  CHECK(codec::encode(ServiceState{"n", 2, 3, 4, ServiceState::Form::lost, nullptr, "w"}) == "\1n\2\3\4\2\0\1w"s);
+  CHECK(codec::decode<Summaries>("\1\1n\1Q\1A\2\3\4").value_or(Summaries()).all.size() == 1);
   CHECK(codec::encode(Question{2, 3, "n", 4, "v"}) == "\2\3\1n\4\1v");
   CHECK(codec::encode(Destination{"s", "m", 2}) == "\1s\1m\2");
   CHECK(codec::encode(Visitor{{{"k", "n", true}}}) == "\1\1k\1n\1");
