@@ -54,6 +54,13 @@ struct AlterSpace {
   std::optional<std::vector<std::string>> adding;  // Only these attributes merge by adding from now on.
   GivenOptions options;
 };
+// Outcome::number is 1 if there was such a space.
+struct DropSpace {
+  std::string name;
+  auto fields() { return std::tie(name); }
+};
+// Store::spaces() is indexed by id, and ids are never reused. So a dropped space leaves a tombstone without a name.
+inline bool is_dropped(const Space& space) { return space.name.empty(); }
 struct SetDefaults {
   GivenOptions options;
 };
@@ -184,7 +191,7 @@ struct Change : std::variant<Writes, RetireSessions, AddSpace, AlterSpace, SetDe
                              DropBranch, MergeBranch, Watch, Sweep, SetLabels, RemoveLabel, PutChunks, BeginUpload,
                              PutFile, RemoveFiles, DropUploads, Upgrade, Place, Unplace, AddBlock, ChangeCopies,
                              DropChunks, AbandonUploads, KeepDeadUploads, AdoptSession, StagePieces, CommitCheckpoint,
-                             EndSession, NameAuthors, NameServices> {
+                             EndSession, NameAuthors, NameServices, DropSpace> {
   using variant::variant;
   // These are compiled once, in entry.cc, because each has a branch for every alternative.
   Change();

@@ -14,6 +14,7 @@
 #include "store/history/expiry.h"
 #include "store/history/watch_feed_reader.h"
 #include "store/lmdb/formats.h"
+#include "store/lmdb/key.h"
 #include "store/history/history.h"
 #include "store/records/index.h"
 #include "store/records/labels.h"
@@ -29,6 +30,12 @@ namespace m31::store {
 namespace {
 
 constexpr std::size_t commands_max = 1'000'000;  // of one transaction
+
+std::uint64_t bytes_of_databases(const lmdb::Transaction& txn) {
+  std::uint64_t bytes = 0;
+  for (unsigned i = 0; i < lmdb::database_count; ++i) bytes += txn.used_bytes(static_cast<Database>(i));
+  return bytes;
+}
 
 }  // namespace
 
@@ -125,7 +132,7 @@ Result<T> LmdbStore::reading(std::uint32_t space, const View& view, Body body) {
 Result<std::vector<Space>> LmdbStore::spaces() {
   return reading<std::vector<Space>>([&](Tables&) {
     std::vector<Space> all;
-    for (const auto& each : catalogue_.spaces()) all.push_back(each->space);
+    for (const auto& each : catalogue_.slots()) all.push_back(each->space);
     return all;
   });
 }
@@ -220,6 +227,11 @@ Result<void> LmdbStore::write_index(const std::function<void(Tables&)>& body) {
   });
 }
 
+bool LmdbStore::may_have_room_for_slice(Tables& tables, std::uint32_t space) const {
+  const auto refused = refused_bytes_.find(space);
+  return refused == refused_bytes_.end() || bytes_of_databases(tables.txn()) + refused->second <= store_bytes_max_;
+}
+
 void LmdbStore::write_slice(std::uint32_t space) {
   // LMDB's lock is not fair: who takes it again at once is quicker than who was woken.
   if (catching_up_.contains(space)) std::this_thread::sleep_for(std::chrono::milliseconds(1));
@@ -227,11 +239,38 @@ void LmdbStore::write_slice(std::uint32_t space) {
   bool has_more = false;
   const auto written = write_index([&](Tables& tables) {
     next = catching_up_[space];
+    const std::uint64_t before_bytes = bytes_of_databases(tables.txn());
     has_more = catalogue_.find(space) && index_step(tables, *catalogue_.find(space), limits_, next);
+    refused_bytes_.erase(space);
+    const std::uint64_t after_bytes = tables.failure() ? 0 : bytes_of_databases(tables.txn());
+    if (after_bytes <= std::max(before_bytes, store_bytes_max_)) return;
+    refused_bytes_[space] = after_bytes - before_bytes;
+    tables.fail({ErrorCode::full, "there is no room for the index"});
   });
   // Where nothing can be written (a full disk), searches are slower and as right.
   if (written && has_more) catching_up_[space] = next;
   else catching_up_.erase(space);
+}
+
+Result<std::vector<std::uint32_t>> LmdbStore::indexed_spaces() {
+  return reading<std::vector<std::uint32_t>>([&](Tables& tables) {
+    std::vector<std::uint32_t> ids;
+    for (const auto& known : catalogue_.spaces()) {
+      std::string prefix;
+      append_u32(known->space.id, prefix);
+      if (tables.has_any(Database::index, prefix) && count_behind(tables.txn(), *known, behind_max + 1) <= behind_max)
+        ids.push_back(known->space.id);
+    }
+    return ids;
+  });
+}
+
+void LmdbStore::want_index(std::uint32_t space) {
+  const auto has_work = reading<bool>(space, {}, [&](Tables& tables, const KnownSpace& known, const ViewReader*) {
+    return may_have_room_for_slice(tables, space) &&
+           (run_count(tables, known) > 0 || count_behind(tables.txn(), known, behind_max + 1) > behind_max);
+  });
+  if (has_work.value_or(false)) catching_up_.try_emplace(space);
 }
 
 void LmdbStore::catch_up() {
@@ -248,7 +287,8 @@ Result<T> LmdbStore::searched(std::uint32_t space, const std::vector<Condition>&
     if (is_new) runs->second = run_count(tables, known);
     const std::size_t few = std::min(behind_max, limits_.slice_records);
     // Runs that this process is working on are merged while it is idle.
-    catches_up = may_catch_up && (count_behind(tables.txn(), known, few + 1) > few || (runs->second > 0 && !catching_up_.contains(space)));
+    catches_up = may_catch_up && may_have_room_for_slice(tables, space) &&
+                 (count_behind(tables.txn(), known, few + 1) > few || (runs->second > 0 && !catching_up_.contains(space)));
     return catches_up ? Result<T>() : body(Search(tables.txn(), known, predicate_, runs->second));
   });
   if (!catches_up) return result;

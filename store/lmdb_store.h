@@ -66,6 +66,13 @@ class LmdbStore final : public Store {
   Result<void> retire(std::uint64_t incarnation_high, std::uint64_t incarnation_low) override;
   Result<bool> retire_killed() override;
 
+  // Returns the spaces that have an index which is nearly up to date.
+  Result<std::vector<std::uint32_t>> indexed_spaces();
+  // Makes catch_up work on the index of this space, if that is behind.
+  void want_index(std::uint32_t space);
+  // The index only grows while all databases together stay within this size.
+  void limit_index(std::uint64_t store_bytes_max) { store_bytes_max_ = store_bytes_max; }
+
  private:
   // These call `body` in a read transaction, with the catalogue up to date.
   template <class T, class Body>
@@ -76,6 +83,7 @@ class LmdbStore final : public Store {
   template <class T, class Body>
   Result<T> searched(std::uint32_t space, const std::vector<Condition>& conditions, const View& view, bool may_catch_up, Body body);
   Result<void> write_index(const std::function<void(Tables&)>& body);
+  bool may_have_room_for_slice(Tables& tables, std::uint32_t space) const;
   void write_slice(std::uint32_t space);
   Result<void> keep_watching(std::uint32_t space);
   std::vector<Result<BatchResult>> apply_some(std::span<const Batch> batches);
@@ -88,6 +96,8 @@ class LmdbStore final : public Store {
   std::map<std::uint32_t, std::uint32_t> run_counts_;      // by space, in that state
   Predicate predicate_;                                    // of the search being made
   std::map<std::uint32_t, std::string> catching_up_;       // by space: for index_step
+  std::uint64_t store_bytes_max_ = UINT64_MAX;
+  std::map<std::uint32_t, std::uint64_t> refused_bytes_;   // by space: the size of the slice that did not fit
 };
 
 }  // namespace m31::store

@@ -73,6 +73,10 @@ class StateMachine::Application {
   Result<Outcome> apply(const AlterSpace& change) {
     return done(alter_space(tables_, catalogue(), change, stamp_, failures_max_, rules_));
   }
+  Result<Outcome> apply(const DropSpace& change) {
+    return map_value(drop_space(tables_, catalogue(), change.name),
+                     [](bool existed) { return Outcome{.number = existed}; });
+  }
   Result<Outcome> apply(const SetDefaults& change) { return done(set_defaults(tables_, change, failures_max_)); }
   Result<Outcome> apply(const AddTag& change) { return done(add_tag(tables_, change.name, stamp_)); }
   Result<Outcome> apply(const RemoveTag& change) { return done(remove_tag(tables_, change.name)); }
@@ -269,7 +273,8 @@ const std::vector<Verdict>& StateMachine::prepare_writes(std::span<const Batch> 
 template <class Transact>
 Result<std::vector<Outcome>> StateMachine::run(const Entry& entry, Transact transact) {
   const bool changes_spaces = std::ranges::any_of(entry.changes, [](const Change& change) {
-    return std::holds_alternative<AddSpace>(change) || std::holds_alternative<AlterSpace>(change);
+    return std::holds_alternative<AddSpace>(change) || std::holds_alternative<AlterSpace>(change) ||
+           std::holds_alternative<DropSpace>(change);
   });
   Result<std::vector<Outcome>> outcomes;
   bool needs_care = false;

@@ -241,6 +241,7 @@ bool changes_stored_data(std::string_view operation) {
   constexpr std::string_view beginnings[] = {"fs.put",       "fs.invoke",     "fs.delete",  "fs.unlabel",
                                              "stored.write", "stored.remove", "stored.save"};
   return operation == "fs.label" || operation == "fs.labelAny" || operation == "fs.labelFile" ||
+         operation == "fs.dropSpace" ||
          std::ranges::any_of(beginnings, [&](std::string_view each) { return operation.starts_with(each); });
 }
 

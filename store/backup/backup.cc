@@ -36,8 +36,8 @@ int sync_directory_of(const std::filesystem::path& file) {
 
 // Running programs know spaces and attributes by their numbers, so those must mean the same in both.
 bool have_same_spaces(const Catalogue& a, const Catalogue& b) {
-  for (std::size_t i = 0; i < std::min(a.spaces().size(), b.spaces().size()); ++i) {
-    const std::vector<Space>&one = a.spaces()[i]->definitions, &other = b.spaces()[i]->definitions;
+  for (std::size_t i = 0; i < std::min(a.slots().size(), b.slots().size()); ++i) {
+    const std::vector<Space>&one = a.slots()[i]->definitions, &other = b.slots()[i]->definitions;
     for (std::size_t j = 0; j < std::min(one.size(), other.size()); ++j)
       if (one[j].name != other[j].name || !difference(one[j], other[j]).empty()) return false;
   }
@@ -74,12 +74,12 @@ int replace_contents(Snapshot& source, Tables& to, const Catalogue& now) {
       return code;
   }
   Tables from(source.txn);
-  const std::size_t restored = source.catalogue.spaces().size();
+  const std::size_t restored = source.catalogue.slots().size();
   const std::uint64_t branches = std::max(from.number("n/branch"), to.number("n/branch"));
-  replace_meta(from, to, restored > now.spaces().size() ? "BDHPbcdghikrusn" : "BDHPbcdghikru");
+  replace_meta(from, to, restored > now.slots().size() ? "BDHPbcdghikrusn" : "BDHPbcdghikru");
   if (branches > 0) to.set_number("n/branch", branches);
-  for (std::size_t id = restored; id < now.spaces().size(); ++id)
-    if (const KnownSpace& kept = *now.spaces()[id]; kept.definitions.size() > 1 || !is_plain(kept.space))
+  for (std::size_t id = restored; id < now.slots().size(); ++id)
+    if (const KnownSpace& kept = *now.slots()[id]; kept.definitions.size() > 1 || !is_plain(kept.space))
       write_definitions(to, kept.space.id, kept.definitions, kept.versioned_since);
   note_catalogue_change(to);
   mark_restored(to, last_stamp(from));

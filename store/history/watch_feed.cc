@@ -94,6 +94,20 @@ void trim_feed(Tables& tables, const Catalogue& catalogue, std::uint64_t now) {
   tables.set_number(feed_bytes_key, bytes);
 }
 
+void forget_feed_of_space(Tables& tables, const KnownSpace& space) {
+  std::uint64_t bytes = tables.number(feed_bytes_key);
+  std::vector<std::string> rows;
+  tables.each(Database::changes, {}, {}, [&](std::string_view row, std::string_view value) {
+    if (row.size() < feed_row_head_bytes || !space.has_partition(read_u32(row.substr(8)))) return true;
+    bytes -= std::min<std::uint64_t>(bytes, row.size() + value.size());
+    rows.emplace_back(row);
+    return true;
+  });
+  for (const std::string& row : rows) tables.remove(Database::changes, row);
+  if (!rows.empty()) tables.set_number(feed_bytes_key, bytes);
+  tables.remove(Database::meta, row_of_space('w', space.space.id));
+}
+
 void reset_feed(Tables& tables) {
   tables.found(tables.txn().clear(Database::changes));
   tables.remove_all(Database::meta, "w");

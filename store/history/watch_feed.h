@@ -43,6 +43,8 @@ Result<void> renew_watch(Tables& tables, std::uint32_t space, std::uint64_t now)
 bool has_feed_to_trim(Tables& tables, std::uint64_t now);
 // Removes all that is too much, and a bounded part of what is too old.
 void trim_feed(Tables& tables, const Catalogue& catalogue, std::uint64_t now);
+// Removes the changes of one space, and ends its watch.
+void forget_feed_of_space(Tables& tables, const KnownSpace& space);
 // Empties the feed. Every watcher is stale afterwards.
 void reset_feed(Tables& tables);
 // Returns the stamp after which the feed has every change of the space, or nothing if nobody watches it.

@@ -5,6 +5,7 @@
 
 #include "kernel/data/shape.h"
 #include "kernel/data/varint.h"
+#include "store/entry.h"
 #include "store/lmdb/formats.h"
 #include "store/lmdb/key.h"
 #include "store/records/record.h"
@@ -125,7 +126,9 @@ const types::Type* Space::record_type() const {
   return types::record_of(names, types);
 }
 
-Error no_such_space(std::uint32_t id) { return {ErrorCode::no_space, "there is no space number " + std::to_string(id)}; }
+Error no_such_space(std::uint32_t id) {
+  return {ErrorCode::no_space, "there is no space number " + std::to_string(id) + "; it may have been dropped"};
+}
 
 std::string number_bytes(std::uint64_t value) {
   std::string bytes;
@@ -153,13 +156,17 @@ Result<void> Catalogue::refresh(lmdb::Transaction& txn) {
   for (std::uint64_t id = 0, end = tables.number(next_space_key); id < end && !tables.failure(); ++id)
     if (!spaces.emplace_back(read_space(tables, static_cast<std::uint32_t>(id)))) tables.damaged("space " + std::to_string(id) + " cannot be read");
   if (tables.failure()) return tables.checked<void>({});
+  slots_ = spaces;
+  std::erase_if(spaces, [](const auto& known) { return is_dropped(known->space); });
   spaces_ = std::move(spaces);
   version_ = version;
   ++reloads_;
   return {};
 }
 
-const KnownSpace* Catalogue::find(std::uint32_t id) const { return id < spaces_.size() ? spaces_[id].get() : nullptr; }
+const KnownSpace* Catalogue::find(std::uint32_t id) const {
+  return id < slots_.size() && !is_dropped(slots_[id]->space) ? slots_[id].get() : nullptr;
+}
 
 const KnownSpace* Catalogue::find(std::string_view name) const {
   for (const auto& known : spaces_)
@@ -252,6 +259,16 @@ void write_space(Tables& tables, const Space& wanted) {
   tables.set_number(count_key(id), 0);
   note_catalogue_change(tables);
   if (!is_plain(wanted)) write_definitions(tables, id, {wanted}, 0);
+}
+
+void write_tombstone(Tables& tables, const KnownSpace& dropped) {
+  std::string bytes;
+  data::write_varint(dropped.first_partition, bytes);
+  write_plain({.key = {"(dropped)", types::basic(types::TypeKind::boolean)}, .options = {.partitions = 1}}, bytes);
+  tables.put(Database::meta, row_of_space('s', dropped.space.id), bytes);
+  tables.remove(Database::meta, row_of_space('i', dropped.space.id));
+  tables.remove(Database::meta, count_key(dropped.space.id));
+  note_catalogue_change(tables);
 }
 
 void write_definitions(Tables& tables, std::uint32_t id, const std::vector<Space>& definitions, std::uint64_t versioned_since) {

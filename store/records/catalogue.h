@@ -27,10 +27,12 @@ class Catalogue {
   const KnownSpace* find(std::string_view name) const;
   const KnownSpace* owner_of(std::uint32_t partition) const;
   const std::vector<std::shared_ptr<const KnownSpace>>& spaces() const { return spaces_; }
+  // Is indexed by id. Unlike the functions above, it includes the tombstones of dropped spaces.
+  const std::vector<std::shared_ptr<const KnownSpace>>& slots() const { return slots_; }
 
  private:
   std::uint64_t version_ = 0, reloads_ = 0, format_ = 0;
-  std::vector<std::shared_ptr<const KnownSpace>> spaces_;   // by id
+  std::vector<std::shared_ptr<const KnownSpace>> spaces_, slots_;
 };
 
 Error no_such_space(std::uint32_t id);
@@ -42,6 +44,8 @@ std::string difference(const Space& existing, const Space& wanted);
 bool is_plain(const Space& space);
 // Gives `wanted` its id and partitions and writes it. REQUIRES: a write transaction; fault_of is empty; no space of that name.
 void write_space(Tables& tables, const Space& wanted);
+// Replaces the definitions of a space by a tombstone, which earlier releases read as an empty space without a name.
+void write_tombstone(Tables& tables, const KnownSpace& dropped);
 // Writes all definitions that a space has had, and KnownSpace::versioned_since.
 void write_definitions(Tables& tables, std::uint32_t id, const std::vector<Space>& definitions, std::uint64_t versioned_since);
 

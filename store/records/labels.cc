@@ -207,6 +207,19 @@ void remove_labels(Tables& tables, std::string_view key) {
   for (const Label& label : read_labels(tables, key)) remove_label(tables, key, label.name);
 }
 
+void remove_labels_of_partition(Tables& tables, std::uint32_t partition) {
+  std::vector<std::pair<std::string, std::string>> found;
+  tables.each(Database::labels, partition_prefix(partition), {}, [&](auto row, auto value) {
+    std::string_view subject;
+    if (auto label = label_in(row, value, &subject))
+      found.emplace_back(long_key(subject), std::move(label->name));
+    else
+      tables.damaged("a label cannot be read");
+    return true;
+  });
+  for (const auto& [key, name] : found) remove_label(tables, key, name);
+}
+
 std::vector<Label> read_labels(Tables& tables, std::string_view key) {
   std::vector<Label> labels;
   tables.each(Database::labels, short_key(key), {}, [&](std::string_view row, std::string_view value) {

@@ -28,6 +28,8 @@ bool remove_label(Tables& tables, std::string_view key, const std::string& name)
 void remove_labels(Tables& tables, std::string_view key);
 std::vector<Label> read_labels(Tables& tables, std::string_view key);
 
+void remove_labels_of_partition(Tables& tables, std::uint32_t partition);
+
 Result<std::vector<Subject>> find_labeled(Tables& tables, const Catalogue& catalogue,
                                           const std::vector<Condition>& conditions);
 

@@ -4,8 +4,10 @@
 
 #include "store/history/authors.h"
 #include "store/history/tags_and_branches.h"
+#include "store/history/watch_feed.h"
 #include "store/lmdb/formats.h"
 #include "store/lmdb/key.h"
+#include "store/records/labels.h"
 #include "store/result.h"
 
 namespace m31::store {
@@ -159,6 +161,35 @@ class Alteration {
   bool has_changed_ = false;
 };
 
+// Returns whether a tag or a branch may show records of the space.
+bool is_pinned(Tables& tables, const KnownSpace& known) {
+  if (!known.space.options.versioning || pinned_stamps(tables).empty()) return false;
+  const std::vector<Mark> branches = all_branches(tables);
+  for (std::uint32_t i = 0; i < known.space.options.partitions; ++i) {
+    const std::string prefix = partition_prefix(known.first_partition + i);
+    const auto has_written = [&](const Mark& mark) {
+      const auto branch = find_branch(tables, mark.name);
+      return branch && tables.has_any(Database::branches, branch->prefix() + prefix);
+    };
+    if (tables.has_any(Database::records, prefix) || tables.has_any(Database::history, prefix) ||
+        std::ranges::any_of(branches, has_written))
+      return true;
+  }
+  return false;
+}
+
+// Each replica builds its own index, so these rows must not affect the digest that replicas compare.
+void remove_index(Tables& tables, const KnownSpace& known) {
+  const std::uint64_t digest = tables.txn().digest();
+  std::string prefix;
+  append_u32(known.space.id, prefix);
+  tables.remove_all(Database::index, prefix);
+  tables.remove_all(Database::meta, row_of_space('r', known.space.id));
+  for (std::uint32_t i = 0; i < known.space.options.partitions; ++i)
+    tables.remove_all(Database::behind, partition_prefix(known.first_partition + i));
+  tables.txn().begin_digest(digest);
+}
+
 }  // namespace
 
 std::optional<Result<Space>> existing_space(const Catalogue& catalogue, const AddSpace& wanted) {
@@ -241,6 +272,27 @@ Result<void> alter_space(Tables& tables, const Catalogue& catalogue, const Alter
   write_definitions(tables, known.space.id, definitions,
                     is_versioned && !was_versioned ? stamp : known.versioned_since);
   return {};
+}
+
+Result<bool> drop_space(Tables& tables, const Catalogue& catalogue, const std::string& name) {
+  const KnownSpace* const known = catalogue.find(name);
+  if (!known) return false;
+  if (catalogue.format() < 2) return std::unexpected(needs_upgrade("a dropped space", tables.txn().directory()));
+  if (is_pinned(tables, *known))
+    return refuse_space(name,
+                        "its history cannot be dropped while there are tags or branches; remove them with fs.untag "
+                        "and fs.dropBranch");
+  for (std::uint32_t partition = known->first_partition; known->has_partition(partition); ++partition) {
+    remove_labels_of_partition(tables, partition);
+    tables.remove_all(Database::records, partition_prefix(partition));
+    tables.remove_all(Database::history, partition_prefix(partition));
+  }
+  tables.remove(Database::meta, row_of_space('h', known->space.id));
+  forget_authors_of_space(tables, known->space.id);
+  forget_feed_of_space(tables, *known);
+  remove_index(tables, *known);
+  write_tombstone(tables, *known);
+  return true;
 }
 
 Result<void> set_defaults(Tables& tables, const SetDefaults& change, std::uint32_t failures_max) {

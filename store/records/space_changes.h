@@ -1,4 +1,4 @@
-// The changes that add and alter spaces, and that set the defaults for new ones. Each is applied by the state machine.
+// The changes that add, alter and drop spaces, and that set the defaults for new ones. The state machine applies them.
 // `failures_max` is that of the entry.
 #pragma once
 
@@ -19,6 +19,9 @@ Result<std::optional<Space>> altered_space(const Catalogue& catalogue, const Alt
                                            std::uint32_t failures_max, Rules rules = Rules::present);
 Result<void> alter_space(Tables& tables, const Catalogue& catalogue, const AlterSpace& change, std::uint64_t stamp,
                          std::uint32_t failures_max, Rules rules);
+
+// Removes a space with its records, history, labels, index and feed. Returns whether it existed.
+Result<bool> drop_space(Tables& tables, const Catalogue& catalogue, const std::string& name);
 
 Result<void> set_defaults(Tables& tables, const SetDefaults& change, std::uint32_t failures_max);
 

@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 """The members of a shared store are upgraded one at a time, and programs keep
 working on all of them. M31_OTHER_SHELL names the m31sh of release 551ca8e,
-which has no blocks, or that of eb6beea, which has no services."""
+which has no blocks, that of eb6beea, which has no services, or that of
+15f4807, which cannot drop a space."""
 import os
 import subprocess
 import unittest
@@ -117,6 +118,25 @@ class Upgrade(agents.AgentTest):
         self.work_everywhere()
         self.assertIn("upgrade m31 on this machine", first.complaint(
             f"{RELEASED}/m31sh", *shared('fs.read("/large1")')[1:]))
+
+    @needs_version("0.5.0")
+    def test_drops_wait_for_the_last_member(self):
+        self.await_leader().output(*shared(
+            "fs.addSpace({key: {id: Int}, value: {serial: Int}})\n"
+            "for id in 0..3000: fs.put({id, serial: id})"))
+        first, _, last = self.upgrade_all_but_one()
+        drop = shared('fs.count({serial: 7}) == 1 and fs.dropSpace("id")')
+        self.assertIn(f"upgrade {last.name}", first.complaint(*drop))
+        self.work_everywhere()
+
+        last.upgrade()
+        self.work_everywhere()
+        self.assertEqual(first.output(*drop), "True")
+        self.assertEqual(
+            first.output(f"{RELEASED}/m31sh",
+                         *shared('fs.invoke({k: "runs"}).n')[1:]),
+            str(self.runs))
+        self.work_everywhere()
 
     @needs_version("0.4.0")
     def test_services_wait_for_the_last_member(self):

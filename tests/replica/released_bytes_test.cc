@@ -119,4 +119,8 @@ TEST_CASE("The change and the query of services have their first bytes") {
   check_bytes(store::NamedService{{"n", "q", "a"}, "s", "p", "m", 2}, "016e0171016101730170016d02");
 }
 
+TEST_CASE("The change that drops a space has its first bytes") {
+  check_bytes(store::Change(store::DropSpace{"s"}), "210173");
+}
+
 }  // namespace m31::runtime::replication

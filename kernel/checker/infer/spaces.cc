@@ -230,7 +230,8 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
     if (name == "count" && type->kind == TypeKind::string) return call_with({value}, basic(TypeKind::int_), "");
     bool declared = type->kind == TypeKind::named && !type->decl->is_sum && !type->constructors.empty();
     if (type->kind != TypeKind::record && !declared) {
-      if (type->kind != TypeKind::any) return refuse_as_record(*this, name, type, args);
+      const bool is_object = type->kind == TypeKind::map && vars.resolve(type->args[0])->kind == TypeKind::string;
+      if (type->kind != TypeKind::any && !is_object) return refuse_as_record(*this, name, type, args);
     } else {
       std::uint32_t local = 0;
       before.push_back(copy_to_temp(value, local));
@@ -287,7 +288,9 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
     Expr* value = literal ? value_of(args[0]) : args[0].value;
     if (vars.resolve(value->type)->kind == TypeKind::never) return poison(node.span);
     if (refuse_secret(*this, *value, at, "used in the store")) return poison(node.span);
-    return call_with({coerce(value, any, at)}, result_of(name, any), "Any");
+    Expr* const call = call_with({coerce(value, any, at)}, result_of(name, any), "Any");
+    if (writes) call->integer = is_statement && !has_version;
+    return call;
   }
   const SpaceShape space = *fits[0];
   const Type* record = record_of_space(space);

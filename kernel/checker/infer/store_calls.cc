@@ -175,6 +175,9 @@ Expr* call_store_word(Inference& in, std::string_view name, std::vector<Arg>& ar
   if (name == "history") return call.history();
   if (name == "watch") return call.watch();
   if (name == "label" || name == "unlabel" || name == "labels") return call.on_labels(std::string(name));
+  // A later space may have the same fields, and calls would be ambiguous if this one were still known.
+  if (name == "dropSpace" && args.size() == 1 && args[0].node && args[0].node->is(syntax::Kind::string_lit))
+    std::erase_if(in.checker.spaces, [&](const SpaceShape& space) { return space.name == args[0].node->text; });
   if (name == "atomic" && args.size() == 1 && call.always_raises(args[0]))
     return call.call_private("_atomicWithoutResult", args);
   if ((name == "labeled" || name == "unplace") && args.size() == 1) call.spell_out_ranges(args[0]);

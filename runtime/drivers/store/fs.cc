@@ -8,8 +8,10 @@
 
 #include "runtime/drivers/store/fs_call.h"
 #include "runtime/drivers/store/fs_reply.h"
+#include "runtime/drivers/store/fs_schema.h"
 #include "runtime/drivers/store/fs_transaction.h"
 #include "runtime/drivers/store/store_write.h"
+#include "store/entry.h"
 
 namespace m31::runtime {
 namespace {
@@ -113,10 +115,23 @@ std::expected<std::vector<store::Space>, Failure> FsDriver::spaces() {
     if (!self.open()) return promise.set_value(std::unexpected(self.open_failure_));
     auto spaces = self.store_->spaces();
     if (!spaces) return promise.set_value(std::unexpected(failure_of(spaces.error())));
+    self.publish(spaces);
+    std::erase_if(*spaces, store::is_dropped);
     promise.set_value(std::move(*spaces));
   };
   push(std::move(request));
   return promise.get_future().get();
+}
+
+std::shared_ptr<const std::vector<store::Space>> FsDriver::recent_spaces() {
+  const std::lock_guard lock(mutex_);
+  return recent_spaces_;
+}
+
+void FsDriver::publish(store::Result<std::vector<store::Space>> spaces) {
+  auto shared = spaces ? std::make_shared<const std::vector<store::Space>>(std::move(*spaces)) : nullptr;
+  const std::lock_guard lock(mutex_);
+  recent_spaces_.swap(shared);
 }
 
 void FsDriver::trace(const std::string& line) const {
@@ -265,6 +280,7 @@ void FsDriver::answer_read(Request& request) {
     reply = request.call.transaction ? request.call.transaction->answer(*store_, request.call) : read_or_declare(*store_, request.call);
   } catch (const std::bad_alloc&) {
   }
+  if (reply && is_schema_operation(request.call.operation)) publish(store_->cached_spaces());
   request.answer(std::move(reply));
 }
 
@@ -298,6 +314,7 @@ void FsDriver::write(std::vector<Request>& writes) {
   after_write();
   for (std::size_t i = 0; i < results.size(); ++i)
     askers[i]->answer(reply_to_write(*store_, *spaces, receipt_of(*askers[i], batches[i]), askers[i]->call, std::move(results[i])));
+  publish(std::move(spaces));
 }
 
 void FsDriver::after_write() {
@@ -316,7 +333,9 @@ void FsDriver::push_task(std::function<void(FsDriver&)> task) {
 
 void FsDriver::note_other_write() {
   push_task([](FsDriver& self) {
-    if (self.open()) self.after_write();
+    if (!self.open()) return;
+    self.after_write();
+    self.publish(self.store_->cached_spaces());
   });
 }
 

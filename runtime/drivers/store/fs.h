@@ -45,6 +45,8 @@ class FsDriver final : public Driver {
   void note_other_write();
   // The catalogue, for the checker.
   std::expected<std::vector<store::Space>, Failure> spaces();
+  // Returns the spaces by id as this driver last saw them, or null. It does not block.
+  std::shared_ptr<const std::vector<store::Space>> recent_spaces();
 
  private:
   struct Request;
@@ -54,6 +56,7 @@ class FsDriver final : public Driver {
   bool open();
   void write(std::vector<Request>& writes);
   void after_write();
+  void publish(store::Result<std::vector<store::Space>> spaces);
   void wait_for_work(std::unique_lock<std::mutex>& lock);
   void watch(Request& request);
   void tidy_up();
@@ -69,6 +72,7 @@ class FsDriver final : public Driver {
   std::condition_variable wake_;
   std::deque<Request> queue_;
   std::thread thread_;
+  std::shared_ptr<const std::vector<store::Space>> recent_spaces_;
   bool stopping_ = false;
   bool has_commit_ = false;                     // by any process, while there are watchers
   bool has_watchers_ = false;                   // has had

@@ -11,6 +11,7 @@
 #include "runtime/drivers/store/fs_query.h"
 #include "runtime/drivers/store/fs_reply.h"
 #include "runtime/drivers/store/fs_schema.h"
+#include "store/entry.h"
 
 namespace m31::runtime {
 namespace {
@@ -35,42 +36,87 @@ Failure no_attribute(const store::Space& space, std::string_view name) {
   return {ErrorKind::store_error, "space " + space.name + " has no attribute " + std::string(name) + (was_dropped ? " any more, because it was dropped" : "") + "; it has " + names};
 }
 
-// The record behind an Any, or the record itself.
+// The fields of a record, or of a map with String keys such as a JSON object.
 struct RecordView {
-  const Type* type = nullptr;
-  const Datum* value = nullptr;
+  std::vector<std::string_view> names;
+  std::vector<const Type*> types;
+  std::vector<const Datum*> values;
 };
 
-std::expected<RecordView, Failure> record_argument(const Call& call) {
-  if (call.args.empty() || call.types.empty()) return wrong_arguments(call);
-  RecordView view{call.types[0], &call.args[0]};
-  if (view.value->kind == DatumKind::boxed) view = {view.value->type, &view.value->items[0]};
-  if (view.type->kind != TypeKind::record) return fail(ErrorKind::type_error, call.operation + " needs a record, not " + types::show(view.type));
+std::optional<RecordView> view_as_record(const Type* type, const Datum& value) {
+  const bool is_object = type->kind == TypeKind::map && type->args[0]->kind == TypeKind::string;
+  if (!is_object && type->kind != TypeKind::record) return std::nullopt;
+  RecordView view;
+  for (std::size_t i = 0; i < value.items.size(); i += is_object ? 2 : 1) {
+    view.names.push_back(is_object ? value.items[i].text.view() : type->names[i]);
+    view.types.push_back(type->args[is_object ? 1 : i]);
+    view.values.push_back(&value.items[is_object ? i + 1 : i]);
+  }
   return view;
 }
 
-std::expected<const store::Space*, Failure> space_of_record(const std::vector<store::Space>& spaces, const RecordView& record) {
-  return space_of_fields(spaces, {record.type->names.begin(), record.type->names.end()});
+std::expected<RecordView, Failure> record_argument(const Call& call) {
+  if (call.args.empty() || call.types.empty()) return wrong_arguments(call);
+  const Datum& given = call.args[0];
+  const bool has_box = given.kind == DatumKind::boxed;
+  const Type* const type = has_box ? given.type : call.types[0];
+  if (auto view = view_as_record(type, has_box ? given.items[0] : given)) return std::move(*view);
+  std::string_view function = call.operation;
+  for (const std::string_view suffix : {"Any", "If"})
+    if (function.ends_with(suffix)) function.remove_suffix(suffix.size());
+  return fail(ErrorKind::type_error, std::string(function) + " needs a record, not " + (is_boxed(type) ? "None" : types::show(type)));
+}
+
+// Converts each element of a list, or each key and value of a map.
+Reply convert_items(const Type* to, const Type* from, Datum value, const std::string& what) {
+  for (std::size_t i = 0; i < value.items.size(); ++i) {
+    const std::size_t part = i % to->args.size();
+    auto item = convert(to->args[part], from->args[part], value.items[i], "an element of " + what);
+    if (!item) return item;
+    value.items[i] = std::move(*item);
+  }
+  return value;
+}
+
+// Returns the fields of a record or of a declared record type as a record type, or null. Dates and times are left out,
+// because their fields would not be validated.
+const Type* as_record_type(const Type* type) {
+  if (type->kind == TypeKind::record) return type;
+  if (type->kind != TypeKind::named || type->constructors.size() != 1 || data::is_moment(type)) return nullptr;
+  const auto& only = type->constructors[0];
+  return only.fields.size() == only.types.size() ? types::record_of(only.fields, only.types) : nullptr;
+}
+
+// REQUIRES: `given` has exactly the fields of `to`, in any order.
+Reply convert_fields(const Type* to, const RecordView& given, const std::string& what) {
+  std::vector<Datum> fields(to->names.size());
+  for (std::size_t i = 0; i < fields.size(); ++i) {
+    const int place = types::field_index(to, given.names[i]);
+    auto field = convert(to->args[place], given.types[i], *given.values[i], what + "." + std::string(given.names[i]));
+    if (!field) return field;
+    fields[place] = std::move(*field);
+  }
+  return Datum::of_items(std::move(fields));
 }
 
 std::expected<store::Command, Failure> command_of_record(const std::vector<store::Space>& spaces, const Call& call, store::Command command) {
   auto record = record_argument(call);
   if (!record) return std::unexpected(record.error());
-  auto space = space_of_record(spaces, *record);
+  auto space = space_of_fields(spaces, record->names);
   if (!space) return std::unexpected(space.error());
   command.space = (*space)->id;
   bool has_key = false;
-  for (std::size_t i = 0; i < record->type->names.size(); ++i) {
-    std::string_view name = record->type->names[i];
+  for (std::size_t i = 0; i < record->names.size(); ++i) {
+    std::string_view name = record->names[i];
     std::uint32_t number = 0;
     const store::Attribute* attribute = find_attribute(**space, name, number);
-    const Datum& field = record->value->items[i];
+    const Datum& field = *record->values[i];
     const Datum& held = field.kind == DatumKind::boxed ? field.items[0] : field;
     if (held.kind == DatumKind::handle && held.text.view().find("Int.incr") != std::string_view::npos) {
       command.changes.push_back({number, store::Operation::add, Datum::of_int(1)});
       continue;
     }
-    auto value = convert(attribute->type, record->type->args[i], field, std::string(name));
+    auto value = convert(attribute->type, record->types[i], field, std::string(name));
     if (!value) return std::unexpected(value.error());
     if (number == UINT32_MAX) {
       command.key = std::move(*value);
@@ -124,7 +170,7 @@ Reply status_reply(store::Store& store, const std::vector<store::Space>& spaces,
   if (!redundancy) return std::unexpected(failure_of(redundancy.error()));
   std::vector<Datum> rows;
   for (const store::Space& space : spaces) {
-    if (!view.is_present() && !space.options.versioning) continue;
+    if (store::is_dropped(space) || (!view.is_present() && !space.options.versioning)) continue;
     const Reply records = number_reply(store.count(space.id, {}, view)), unindexed = number_reply(store.count_unindexed(space.id));
     if (!records || !unindexed) return records ? unindexed : records;
     rows.push_back(Datum::of_items({Datum::of_text(space.name), *records, *unindexed, Datum::of_int(redundancy->copies), Datum::of_text(state_of(space, *redundancy))}));
@@ -135,11 +181,11 @@ Reply status_reply(store::Store& store, const std::vector<store::Space>& spaces,
 std::expected<Query, Failure> query_of_record(const std::vector<store::Space>& spaces, const Call& call) {
   auto record = record_argument(call);
   if (!record) return std::unexpected(record.error());
-  auto space = space_of_record(spaces, *record);
+  auto space = space_of_fields(spaces, record->names);
   if (!space) return std::unexpected(space.error());
   Query query{*space};
-  for (std::size_t i = 0; i < record->type->names.size(); ++i)
-    if (auto failure = add_condition(query, record->type->names[i], store::Comparison::equal, record->type->args[i], record->value->items[i]))
+  for (std::size_t i = 0; i < record->names.size(); ++i)
+    if (auto failure = add_condition(query, record->names[i], store::Comparison::equal, record->types[i], *record->values[i]))
       return std::unexpected(*failure);
   if (call.operation == "fs.versionAny" || call.operation == "fs.versionsAny" || call.operation.contains("label"))
     std::erase_if(query.conditions, [&](const auto& each) { return each.attribute != query.space->key.name; });
@@ -176,7 +222,8 @@ Reply read_with(store::Store& store, const std::vector<store::Space>& spaces, co
   std::string_view operation = std::string_view(call.operation).substr(3);
   if (operation == "spaces") {
     std::vector<Datum> names;
-    for (const store::Space& space : spaces) names.push_back(Datum::of_text(std::string_view(space.name)));
+    for (const store::Space& space : spaces)
+      if (!store::is_dropped(space)) names.push_back(Datum::of_text(std::string_view(space.name)));
     return Datum::of_items(std::move(names));
   }
   if (operation == "status") return status_reply(store, spaces, call.view);
@@ -308,14 +355,23 @@ std::expected<Datum, Failure> convert(const Type* to, const Type* from, const Da
   if (to->kind == TypeKind::float_ && from->kind == TypeKind::int_) return Datum::of_float(static_cast<double>(value.integer));
   // The cell of a table is also the text that stood there.
   if (to->kind == TypeKind::string && data::format_of_cell(from, value)) return Datum::of_text(data::cell_text(from, value));
+  // The arrays and objects of JSON have elements of type Any.
+  if (from->kind == to->kind && (to->kind == TypeKind::list || (to->kind == TypeKind::map && to->args[0] == from->args[0])))
+    return convert_items(to, from, value, what);
+  if (const auto given = view_as_record(from, value))
+    if (const Type* const record = as_record_type(to); record && std::ranges::is_permutation(given->names, record->names))
+      return convert_fields(record, *given, what);
+  if (const Type* const held = to->kind == TypeKind::union_ ? types::without_none(to) : to; held != to && !is_boxed(held))
+    if (auto converted = convert(held, from, value, what)) return Datum::of_box(held, std::move(*converted));
   return refuse(from);
 }
 
 std::expected<const store::Space*, Failure> find_space(const std::vector<store::Space>& spaces, std::string_view name) {
   for (const store::Space& space : spaces)
-    if (space.name == name) return &space;
+    if (space.name == name && !store::is_dropped(space)) return &space;
   std::string known;
-  for (const store::Space& space : spaces) known += (known.empty() ? "" : ", ") + space.name;
+  for (const store::Space& space : spaces)
+    if (!store::is_dropped(space)) known += (known.empty() ? "" : ", ") + space.name;
   return fail(ErrorKind::not_found, "there is no space " + std::string(name) + (known.empty() ? "; the store has no spaces" : "; there are " + known));
 }
 
@@ -323,6 +379,7 @@ std::expected<const store::Space*, Failure> space_of_fields(const std::vector<st
                                                             const std::vector<std::string_view>& fields) {
   std::vector<const store::Space*> fitting, by_key;
   for (const store::Space& space : spaces) {
+    if (store::is_dropped(space)) continue;
     std::uint32_t number = 0;
     if (!std::all_of(fields.begin(), fields.end(), [&](std::string_view field) { return find_attribute(space, field, number); })) continue;
     fitting.push_back(&space);

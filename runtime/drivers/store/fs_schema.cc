@@ -179,7 +179,7 @@ Datum schema_datum(const store::Space& space) {
 
 bool is_schema_operation(std::string_view operation) {
   return operation == "fs.addSpace" || operation == "fs.alterSpace" || operation == "fs.schema" ||
-         operation == "fs.defaults" || operation == "fs.setDefaults";
+         operation == "fs.defaults" || operation == "fs.setDefaults" || operation == "fs.dropSpace";
 }
 
 Reply schema_operation(store::Store& store, const Call& call) {
@@ -189,6 +189,10 @@ Reply schema_operation(store::Store& store, const Call& call) {
     return defaults ? options_datum(*defaults) : nothing_or_failure(defaults);
   }
   if (call.args.empty()) return wrong_arguments(call);
+  if (call.operation == "fs.dropSpace") {
+    const auto outcome = store.change(store::DropSpace{std::string(call.args[0].text.view())});
+    return outcome ? Datum::of_bool(outcome->number > 0) : nothing_or_failure(outcome);
+  }
   if (call.operation == "fs.setDefaults") {
     const auto options = written_options(call.args[0]);
     if (!options) return std::unexpected(options.error());

@@ -6,6 +6,7 @@
 #include "runtime/drivers/store/fs_call.h"
 #include "runtime/drivers/store/fs_reply.h"
 #include "runtime/drivers/store/fs_transaction.h"
+#include "store/entry.h"
 
 namespace m31::runtime {
 
@@ -57,9 +58,10 @@ Reply reply_to_write(store::Store& store, const std::vector<store::Space>& space
   if (!receipt.wants_last) return data::Datum();
   if (receipt.deletes) return data::Datum::of_bool(verdict->last.has_value());
   if (Reply reply = RecordReplies(store, spaces[receipt.space], call).record(verdict->last)) return reply;
-  // Another process has altered the space since the commands were made.
+  // Another process has altered or dropped the space since the commands were made.
   return with_spaces(store, [&](const std::vector<store::Space>& now) {
-    return RecordReplies(store, now[receipt.space], call).written(verdict->last);
+    const auto& latest = store::is_dropped(now[receipt.space]) ? spaces : now;
+    return RecordReplies(store, latest[receipt.space], call).written(verdict->last);
   });
 }
 

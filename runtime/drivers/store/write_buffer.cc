@@ -119,6 +119,16 @@ WriteBuffer::Entry& WriteBuffer::entry_of(std::uint32_t space, std::string_view 
   return entry;
 }
 
+bool WriteBuffer::has_record(std::string_view space_name, std::string_view key) const {
+  const std::size_t mask = slots_.size() - 1;
+  for (std::uint32_t space = 0; space < spaces_.size() && !empty(); ++space) {
+    if (spaces_[space].name != space_name) continue;
+    for (std::size_t at = XXH3_64bits_withSeed(key.data(), key.size(), space) & mask; slots_[at].entry; at = (at + 1) & mask)
+      if (const Entry& entry = entries_[slots_[at].entry - 1]; entry.space == space && entry.key() == key) return true;
+  }
+  return false;
+}
+
 WriteBuffer::Change& WriteBuffer::change_of(Entry& entry, std::uint32_t attribute) {
   Change* at = &entry.first;
   if (at->attribute == none) at->attribute = attribute;

@@ -65,6 +65,7 @@ class WriteBuffer {
   void replace(std::uint32_t space, std::string_view key);    // put: all attributes to zero; assignments follow
   void remove(std::uint32_t space, std::string_view key);
 
+  bool has_record(std::string_view space_name, std::string_view key) const;
   bool empty() const { return entries_.empty(); }
   bool is_full() const { return entries_.size() >= limits_.entries_max || bytes_ >= limits_.bytes_max; }
   std::size_t entry_count() const { return entries_.size(); }

@@ -36,6 +36,7 @@
 #include "runtime/execution/fibrils/host_streams.h"
 #include "runtime/execution/fibrils/host_tasks.h"
 #include "runtime/execution/fibrils/program_arguments.h"
+#include "runtime/execution/fibrils/untyped_writes.h"
 #include "runtime/cluster/launchers/build_id.h"
 #include "runtime/execution/node/node.h"
 #include "runtime/cluster/offload/turn_state.h"
@@ -135,7 +136,7 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, Built
         return call.raise(ErrorKind::denied, why);
       [[fallthrough]];
     case Builtin::instruction:
-    case Builtin::driver: return call_driver(call, name, may_be_stale);
+    case Builtin::driver: return buffer_untyped_write(call, name) ? call.answer(0) : call_driver(call, name, may_be_stale);
     case Builtin::sandbox: return sandbox_operation(call, name);
     case Builtin::remote: return remote(call, name);
     case Builtin::fibril: return own_operation(call, name);

@@ -5,6 +5,7 @@
 #include "kernel/code/operations.h"
 #include "runtime/execution/fibrils/callback.h"
 #include "runtime/execution/fibrils/fibril_host.h"
+#include "runtime/execution/fibrils/untyped_writes.h"
 #include "runtime/execution/fibrils/host_steering.h"
 #include "runtime/isolation/sandbox/attenuation.h"
 #include "runtime/isolation/sandbox/policy.h"
@@ -67,6 +68,7 @@ constexpr std::pair<std::string_view, std::string_view> bypasses[] = {
     {"sh.runFor", "sh.run"},   {"sh.runFor", "sh.text"}, {"http.files", "http.req"}, {"http.files", "http.send"},
     {"fs.history", "fs.get"},  {"fs.history", "fs.search"}, {"fs.watch", "fs.get"},       {"fs.watch", "fs.search"},    {"fs.labeled", "fs.search"},
     {"fs.merge", "fs.put"},    {"fs.merge", "fs.invoke"}, {"fs.merge", "fs.delete"},      {"fs.alterSpace", "fs.addSpace"}, {"fs.alterSpace", "fs.put"},
+    {"fs.dropSpace", "fs.addSpace"}, {"fs.dropSpace", "fs.put"}, {"fs.dropSpace", "fs.invoke"}, {"fs.dropSpace", "fs.delete"},
     {"stored.where", "stored.entries"}, {"stored.where", "stored.exists"}, {"stored.where", "stored.list"},
     {"stored.place", "stored.write"},   {"stored.unplace", "stored.write"}, {"stored.placements", "stored.list"},
     {"fs.query", "fs.get"},    {"fs.query", "fs.search"}, {"fs.named", "fs.get"},         {"fs.named", "fs.search"},
@@ -246,7 +248,7 @@ HostStatus FibrilHost::admit(HostCall& call, std::string_view operation, bool& i
   const code::HostOperation& declared = *code::find_operation(operation);
   const std::string_view capability = declared.name == "env" ? operation.substr(operation.find('.') + 1) : declared.capability;
   // What is kept back goes out before anything is charged, for then the call is done again.
-  const bool is_kept_back = (call.result_unused && is_bufferable(operation)) || is_transacting(fibril);
+  const bool is_kept_back = (call.result_unused && is_bufferable(operation)) || is_transacting(fibril) || can_buffer_untyped_write(call, operation);
   if (!is_kept_back && flush_first(call)) return HostStatus::blocked;
   const auto charge = [&](Resource resource, std::size_t bytes, const Sandbox* last) {
     const Sandbox* refusing = fibril.sandbox->try_charge(resource, static_cast<std::int64_t>(bytes), last);

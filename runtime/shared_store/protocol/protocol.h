@@ -22,7 +22,7 @@ inline constexpr std::uint32_t protocol_version = 1;
 // The bytes of a released message never change. A new message is appended to its variant, and is only sent to a replica
 // that has reported its level.
 inline constexpr std::uint32_t blocks_level = 2, fences_level = 3, sessions_level = 4, authors_level = 5,
-                               restores_level = 6, services_level = 7, known_level = services_level;
+                               restores_level = 6, services_level = 7, drops_level = 8, known_level = drops_level;
 
 inline constexpr std::size_t request_bytes_max = std::size_t{128} << 20, response_bytes_max = std::size_t{256} << 20;
 inline constexpr std::size_t usual_request_bytes_max = std::size_t{8} << 20;  // Only a single batch may be larger.
