@@ -83,4 +83,24 @@ TEST_CASE("A store that has grown beyond its limit serves reads, deletes and bac
   CHECK(stage.world.violation == "");
 }
 
+TEST_CASE("Replicas compact themselves after a drop, and lose no write when they are killed meanwhile") {
+  LimitedStage stage(GENERATE(1, 2, 3));
+  const int kills_at = GENERATE(34, 38, 42, 46, 1000);
+  stage.limit_all(3 * small_limit_bytes);
+  std::int64_t stored = 0;
+  while (stored < 200'000 && stage.put(stored, 5000)) stored += 5000;
+  // The level can only be raised once the restarted members have reported theirs.
+  stage.world.run_for(second_ns);
+  REQUIRE(stage.user.await(write_of({store::DropSpace{"plain"}})));
+  stage.world.run_for(second_ns);
+  for (int round = 0; round < 160; ++round) {
+    stage.world.run_for(replica_tick_ns);
+    if (round == kills_at) stage.limit_all(3 * small_limit_bytes);
+    REQUIRE(stage.increment() == round + 2);
+  }
+  stage.calm_down();
+  for (const Machine& machine : stage.world.machines) CHECK(machine.replica->report().used_bytes < small_limit_bytes);
+  CHECK(stage.world.violation == "");
+}
+
 }  // namespace m31::tests

@@ -66,9 +66,16 @@ struct ShelfCompared {
   auto fields() { return std::tie(generation); }
 };
 
+// The leader repeats which spaces it has indexed, so that its successor has the same indexes. It needs drops_level.
+struct IndexedSpaces {
+  GenerationId generation = 0;
+  std::vector<std::uint32_t> spaces;
+  auto fields() { return std::tie(generation, spaces); }
+};
+
 struct PeerMessage {
   using Body = std::variant<Report, RaftMessage, SnapshotPiece, PieceTaken, PassedRequest, PassedResponse,
-                            CurrentGrants, FullReport, ShelfCompared>;
+                            CurrentGrants, FullReport, ShelfCompared, IndexedSpaces>;
   std::uint32_t version = protocol_version;
   Body body;
   auto fields() { return std::tie(version, body); }

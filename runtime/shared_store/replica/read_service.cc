@@ -52,16 +52,26 @@ void ReadService::fetch_copy(Ticket ticket, const FetchCopy& fetch) {
   tickets_.answer(ticket, Response::Status::done, std::move(*bytes));
 }
 
+void ReadService::list_indexed_spaces(std::function<void(std::vector<std::uint32_t>)> done) {
+  if (!readers_->has_index()) return done({});
+  jobs_.run(
+      Host::Thread::reads, [readers = readers_] { return readers->indexed_spaces(); }, std::move(done));
+}
+
 void ReadService::tick(store::Redundancy redundancy, std::shared_ptr<const Disks> disks) {
   disks_ = std::move(disks);
   redundancy_ = std::move(redundancy);
   std::erase_if(copies_, [&](const auto& each) { return host_.now_ns() >= each.second.kept_until_ns; });
   const std::uint64_t version = consensus_.state().catalogue_version;
   const bool removes_dropped = tended_version_ != version;
-  if (is_tending_ || !(removes_dropped || readers_->is_index_behind())) return;
+  if (is_tending_ || !(removes_dropped || !wanted_indexes_.empty() || readers_->is_index_behind())) return;
   is_tending_ = true;
   jobs_.run(
-      Host::Thread::reads, [readers = readers_, removes_dropped] { return readers->tend_index(removes_dropped); },
+      Host::Thread::reads,
+      [readers = readers_, removes_dropped, wanted = std::exchange(wanted_indexes_, {})] {
+        readers->want_indexes(wanted);
+        return readers->tend_index(removes_dropped);
+      },
       [this, version](bool has_more) {
         is_tending_ = false;
         if (!has_more) tended_version_ = version;

@@ -6,6 +6,7 @@
 #include "runtime/shared_store/replica/tickets.h"
 
 #include <deque>
+#include <functional>
 
 namespace m31::runtime::replication {
 
@@ -28,6 +29,11 @@ class ReadService {
   void fetch_copy(Ticket ticket, const FetchCopy& fetch);
   void tick(store::Redundancy redundancy, std::shared_ptr<const Disks> disks);
 
+  void limit_index(std::uint64_t store_bytes_max) { readers_->limit_index(store_bytes_max); }
+  void list_indexed_spaces(std::function<void(std::vector<std::uint32_t>)> done);
+  // The next ticks bring these indexes up to date.
+  void want_indexes(std::vector<std::uint32_t> spaces) { wanted_indexes_ = std::move(spaces); }
+
  private:
   struct Waiting {
     Ticket ticket = 0;
@@ -49,6 +55,7 @@ class ReadService {
   std::shared_ptr<const Disks> disks_ = std::make_shared<Disks>();
   std::deque<Waiting> waiting_;
   std::map<std::uint64_t, Lent> copies_;
+  std::vector<std::uint32_t> wanted_indexes_;
   bool is_tending_ = false;
   std::optional<std::uint64_t> tended_version_;  // of the catalogue, whose dropped attributes have left the index
 };

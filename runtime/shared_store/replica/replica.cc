@@ -10,7 +10,7 @@
 namespace m31::runtime::replication {
 namespace {
 
-constexpr std::uint64_t ticks_between_reports = 4, ticks_between_rare_reports = 8;
+constexpr std::uint64_t ticks_between_reports = 4, ticks_between_rare_reports = 8, ticks_between_index_lists = 20;
 constexpr std::uint64_t retry_after_ns = 5 * second_ns;
 constexpr std::uint64_t measurements_until_full = 8, free_bytes_per_log_byte = 4;
 constexpr std::size_t generations_replaced_max = 256;
@@ -53,6 +53,7 @@ std::optional<store::Error> Replica::excess_of(const StateSummary& state) const 
 }
 
 void Replica::open() {
+  folder_.remove_compacted();
   auto disk = is_suspect_ ? std::unexpected(store::Error{store::ErrorCode::damaged, "it crashes on its files"})
                           : folder_.open(host_.random() | 1);
   if (!disk) return stop(disk.error());
@@ -61,6 +62,7 @@ void Replica::open() {
   consensus_ = std::make_unique<Consensus>(host_, options_.tuning, std::move(*disk), static_cast<Events&>(*this));
   receiver_ = std::make_unique<SnapshotReceiver>(host_, folder_, *consensus_);
   if (consensus_->environment()) reads_ = std::make_unique<ReadService>(host_, folder_, *consensus_, tickets_);
+  if (reads_) compactor_ = std::make_unique<Compactor>(host_, folder_, *consensus_);
   seated_ns_ = host_.now_ns();
   measure_disk();
   review();
@@ -71,6 +73,7 @@ void Replica::close() {
   for (const auto stage : {Tickets::Stage::here, Tickets::Stage::led, Tickets::Stage::proposed})
     tickets_.abandon(stage, "the replica at " + options_.name + " is restarting");
   leader_.reset();
+  compactor_.reset();
   reads_.reset();
   receiver_.reset();
   host_.drain();
@@ -138,6 +141,7 @@ void Replica::measure_disk() {
   measured_used_bytes_ = state().used_bytes;
   const Room left = room();
   holder_.shelf().set_limits(left.free_for_blocks_bytes, left.blocks_bytes_max);
+  if (reads_) reads_->limit_index(left.indexed_bytes_max);
   // A long log only spares a replica that is behind a snapshot, which is not worth the last room on the disk.
   // Its old segment has to be deleted well before writes are refused for lack of that room.
   if (consensus_) consensus_->limit_log(space_.free_bytes / free_bytes_per_log_byte);
@@ -150,6 +154,30 @@ void Replica::measure_disk_if_grown() {
   if (state().used_bytes <= measured_used_bytes_ + space_.free_bytes / measurements_until_full) return;
   measure_disk();
   review();
+}
+
+void Replica::compact() {
+  const Compactor::Step step = compactor_->tick(room().wants_compaction);
+  if (step == Compactor::Step::wait || (step == Compactor::Step::hand_over && hand_over())) return;
+  store::Result<void> installed;
+  {
+    const RaftLog log = consensus_->log();
+    close();
+    installed = folder_.install_compacted(log);
+  }
+  open();
+  if (installed) host_.log("this replica was compacted to " + std::to_string(state().used_bytes) + " bytes");
+  if (!installed && compactor_) compactor_->fail(installed.error());
+}
+
+void Replica::announce_indexes() {
+  reads_->list_indexed_spaces([this](const std::vector<std::uint32_t>& spaces) {
+    for (const Seat& seat : state().applied.seats) {
+      const Report* const theirs = peers_.answering(seat.member);
+      if (!spaces.empty() && theirs && std::min(options_.tuning.level, theirs->level) >= drops_level)
+        send_to(host_, seat.member, Host::Lane::control, IndexedSpaces{state().applied.generation.id, spaces});
+    }
+  });
 }
 
 // A replica without a state only speaks to those that speak to it. So a constellation without a store is quiet.
@@ -220,6 +248,9 @@ bool Replica::take(const MemberId& from, PeerMessage::Body body) {
     heard_grants_ns_ = host_.now_ns();
   } else if (const auto* const compared = std::get_if<ShelfCompared>(&body)) {
     peers_.note_compared(from, compared->generation);
+  } else if (auto* const indexed = std::get_if<IndexedSpaces>(&body)) {
+    if (reads_ && indexed->generation == state().applied.generation.id)
+      reads_->want_indexes(std::move(indexed->spaces));
   } else if (const auto* const taken = std::get_if<PieceTaken>(&body)) {
     if (leader_) leader_->snapshots().came(*taken);
   } else if (auto* const piece = std::get_if<SnapshotPiece>(&body)) {
@@ -367,6 +398,8 @@ void Replica::tick() {
   follow_leadership();
   if (++ticks_ % ticks_between_reports == 0) measure_disk();
   if (ticks_ % ticks_between_reports == 0) check_self();
+  if (ticks_ % ticks_between_reports == 0 && compactor_) compact();
+  if (ticks_ % ticks_between_index_lists == 0 && leader_) announce_indexes();
   if (ticks_ % ticks_between_reports == 0) send_reports(report(), false);
   review();
   if (leader_) leader_->tick();

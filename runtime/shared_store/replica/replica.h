@@ -5,6 +5,7 @@
 
 #include "runtime/shared_store/client/held_files.h"
 #include "runtime/shared_store/replica/block_holder.h"
+#include "runtime/shared_store/replica/compactor.h"
 #include "runtime/shared_store/replica/disk/ballast.h"
 #include "runtime/shared_store/replica/leader.h"
 #include "runtime/shared_store/replica/restore_fence.h"
@@ -75,6 +76,8 @@ class Replica final : private Consensus::Events {
   Room room() const { return room_of(space_, options_.disk_bytes_max, state(), holder_.shelf().used_bytes()); }
   void measure_disk();
   void measure_disk_if_grown();
+  void compact();
+  void announce_indexes();
   void review();
   void stop_for_vanished_state();
   void check_self();
@@ -119,7 +122,8 @@ class Replica final : private Consensus::Events {
   Stopped stopped_;  // It applies while the parts below are closed.
   std::unique_ptr<Consensus> consensus_;
   std::unique_ptr<SnapshotReceiver> receiver_;
-  std::unique_ptr<ReadService> reads_;  // It needs a state.
+  std::unique_ptr<ReadService> reads_;    // It needs a state.
+  std::unique_ptr<Compactor> compactor_;  // It needs a state.
   std::unique_ptr<Leader> leader_;
 };
 

@@ -15,10 +15,18 @@ constexpr std::uint64_t reserve_of_blocks = 20, reserve_of_records = 80;  // as 
 constexpr std::uint64_t ballast_bytes_max = 16 << 20, ballast_of_disk = 100, ballast_of_limit = 8;
 // A write takes room in the log and in the state. A small one fits into the reserve.
 constexpr std::uint64_t room_per_byte = 2, small_write_bytes = 64 << 10;
+// The index is optional, so it leaves this part of the room to writes.
+constexpr std::uint64_t reserve_from_index = 4;
+constexpr std::uint64_t compacted_bytes_min = 1 << 20;
 
 std::uint64_t minus(std::uint64_t a, std::uint64_t b) { return a - std::min(a, b); }
-// The state's file never shrinks, but the pages of what was deleted are used again.
+// The pages of what was deleted stay in the state's file until it is compacted, but records use them again.
 std::uint64_t live_bytes(const StateSummary& state) { return minus(state.used_bytes, state.reusable_bytes); }
+
+// Compaction copies all live pages, so at least as many must be free. They must also add a quarter to the free room.
+bool is_worth_compacting(const StateSummary& state, std::uint64_t free_bytes) {
+  return state.reusable_bytes >= std::max({compacted_bytes_min, live_bytes(state), free_bytes / 4});
+}
 
 template <class T, class... Kinds>
 constexpr bool is_one_of = (std::is_same_v<T, Kinds> || ...);
@@ -34,7 +42,8 @@ bool is_deletion(const store::Change& change) {
     // A session that waits for room still has to show that it lives, or it would move from member to member.
     if constexpr (std::is_same_v<T, CommitCheckpoint>) return held.checkpoint.number == 0;
     return is_one_of<T, NameAuthors, AdoptSession, EndSession, RetireSessions, RemoveTag, DropBranch, Watch, Sweep,
-                     RemoveLabel, RemoveFiles, Unplace, ChangeCopies, DropChunks, AbandonUploads, KeepDeadUploads>;
+                     RemoveLabel, RemoveFiles, Unplace, ChangeCopies, DropChunks, AbandonUploads, KeepDeadUploads,
+                     DropSpace>;
   };
   return std::visit(frees, static_cast<const Change::variant&>(change));
 }
@@ -48,12 +57,18 @@ Room room_of(const Folder::Space& space, std::uint64_t disk_bytes_max, const Sta
   const std::uint64_t within_limit = minus(disk_bytes_max, state.used_bytes + blocks_bytes);
   // Blocks that are over a lowered limit are moved away, and so do not count against the records.
   const std::uint64_t blocks_bytes_max = minus(disk_bytes_max, state.used_bytes + limit / reserve_of_blocks);
-  return {.free_bytes = std::min(space.free_bytes, within_limit),
+  const std::uint64_t free_bytes = std::min(space.free_bytes, within_limit);
+  const std::uint64_t state_bytes_max =
+      std::min(state.used_bytes + space.free_bytes, minus(disk_bytes_max, blocks_bytes));
+  const bool has_room_for_copy = space.free_bytes > live_bytes(state) + system / reserve_of_records;
+  return {.free_bytes = free_bytes,
           .free_for_blocks_bytes = minus(space.free_bytes, system / reserve_of_blocks),
           .blocks_bytes_max = blocks_bytes_max,
           .is_nearly_full =
               space.free_bytes + std::min(space.free_bytes, state.reusable_bytes) < system / reserve_of_records ||
-              minus(disk_bytes_max, live_bytes(state)) < limit / reserve_of_records};
+              minus(disk_bytes_max, live_bytes(state)) < limit / reserve_of_records,
+          .indexed_bytes_max = state_bytes_max - std::min(state_bytes_max, large_disk_bytes) / reserve_from_index,
+          .wants_compaction = has_room_for_copy && is_worth_compacting(state, free_bytes)};
 }
 
 Headroom::Headroom(const Peers& peers, const Report& own, std::uint64_t reusable_bytes)
@@ -61,9 +76,8 @@ Headroom::Headroom(const Peers& peers, const Report& own, std::uint64_t reusable
   for (const Seat& seat : own.seats) {
     const Report* const report = seat.member == own.member ? &own : peers.answering(seat.member);
     if (!seat.votes || !report || !report->failure.empty()) continue;
-    // A report is up to a second old, and its sender is going to grow as much as the leader has.
-    const std::uint64_t growth_bytes = minus(own.used_bytes, report->used_bytes);
-    const std::uint64_t room_bytes = minus(report->free_bytes + reusable_bytes, growth_bytes);
+    // Its sender is going to have as many live pages as the leader, even if only one of their files was compacted.
+    const std::uint64_t room_bytes = minus(report->free_bytes + report->used_bytes + reusable_bytes, own.used_bytes);
     working_.push_back({seat.name, report->is_nearly_full || (report->free_bytes > 0 && room_bytes == 0), room_bytes});
   }
 }

@@ -11,6 +11,8 @@ struct Room {
   std::uint64_t free_bytes = 0;                                   // for records
   std::uint64_t free_for_blocks_bytes = 0, blocks_bytes_max = 0;  // See BlockShelf::set_limits.
   bool is_nearly_full = false;
+  std::uint64_t indexed_bytes_max = 0;  // The index does not make the state larger than this.
+  bool wants_compaction = false;        // The state's free pages are worth returning, and its copy would fit.
 };
 
 // Blocks leave a reserve, so that records can still be written when no more files can.

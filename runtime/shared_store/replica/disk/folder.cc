@@ -44,6 +44,20 @@ bool continues(const RaftLog& log, const LogHead& head, const Applied& applied) 
   return applied.term == (applied.index == head.base_index ? head.base_term : log.term_at(applied.index));
 }
 
+// Makes the copy of a state in `directory` as recent as `wanted`. Each of its commits is synced.
+Result<void> roll_forward(const std::string& directory, std::uint32_t level, const RaftLog& log,
+                          const Applied& wanted) {
+  const auto environment = store::open_environment(directory, {});
+  if (!environment) return std::unexpected(environment.error());
+  State state(*environment, level);
+  auto summary = state.summary();
+  while (summary && summary->applied.index < wanted.index && summary->applied.index >= log.head().base_index)
+    summary = state.apply(log, wanted.index, [](const std::vector<EntryResult>&) {});
+  if (!summary || (summary->applied.index == wanted.index && summary->applied.digest == wanted.digest))
+    return store::without_value(summary);
+  return std::unexpected(store::Error{store::ErrorCode::stale, "the log cannot bring the copy up to date"});
+}
+
 }  // namespace
 
 Result<std::string> Copy::read(std::uint64_t at, std::size_t bytes_max) const {
@@ -56,7 +70,8 @@ Result<std::string> Copy::read(std::uint64_t at, std::size_t bytes_max) const {
 bool Folder::has_state(const std::string& path) { return ::access((path + "/replica/data.mdb").c_str(), F_OK) == 0; }
 
 void Folder::remove_leftovers() const {
-  for (const char* name : {"/next", "/incoming.mdb", "/upload.mdb", "/discarded"}) remove_tree(path_ + name);
+  for (const char* name : {"/next", "/incoming.mdb", "/upload.mdb", "/discarded", "/compacted"})
+    remove_tree(path_ + name);
 }
 
 void Folder::remove_upload() const { remove_tree(path_of(Arriving::backup)); }
@@ -196,6 +211,32 @@ Result<Applied> Folder::finish_snapshot() const {
 Result<void> Folder::install_snapshot() const {
   ::unlink((path_ + "/replica/lock.mdb").c_str());
   return rename_durably(path_of(Arriving::snapshot), path_ + "/replica/data.mdb");
+}
+
+void Folder::remove_compacted() const { remove_tree(path_ + "/compacted"); }
+
+Result<void> Folder::write_compacted(store::lmdb::Environment& environment) const {
+  const auto txn = environment.read();
+  if (!txn) return std::unexpected(txn.error());
+  const std::string directory = path_ + "/compacted", path = directory + "/data.mdb";
+  remove_compacted();
+  if (::mkdir(directory.c_str(), 0700) != 0) return file_error("create", directory);
+  // One sync of a whole large file would stall the log's own, so each write is synced.
+  const Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_DSYNC | O_CLOEXEC, 0600));
+  if (!file.is_open()) return file_error("create", path);
+  if (const int code = environment.copy_to(file.get()))
+    return std::unexpected(store::lmdb::error_of(code, "cannot copy", environment.directory()));
+  return {};
+}
+
+Result<void> Folder::install_compacted(const RaftLog& log) const {
+  const std::string directory = path_ + "/compacted";
+  auto done = store::and_then(
+      read_state(), [&](const StateSummary& present) { return roll_forward(directory, level_, log, present.applied); });
+  if (done) done = rename_durably(directory + "/data.mdb", path_of(Arriving::snapshot));
+  if (done) done = install_snapshot();
+  remove_compacted();
+  return done;
 }
 
 // Entries that were never committed are applied too: another replica, now lost, may have acknowledged them. A damaged

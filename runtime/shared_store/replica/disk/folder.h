@@ -5,6 +5,7 @@
 //   blocks/          a BlockFolder
 //   ballast          a Ballast
 //   next/            the replica of a generation that is being prepared
+//   compacted/       a copy of the state without its free pages, which is about to replace it
 //   incoming.mdb     a snapshot that is arriving
 //   upload.mdb       a backup that is arriving
 //   replaced-N/      a replica that was moved aside; `m31sh --store` reads it, and nothing ever deletes it.
@@ -65,6 +66,12 @@ class Folder {
   std::uint64_t arrived_bytes(Arriving file) const;
   store::Result<Applied> finish_snapshot() const;
   store::Result<void> install_snapshot() const;
+
+  // Copies the state without its free pages, while the replica keeps running.
+  store::Result<void> write_compacted(store::lmdb::Environment& environment) const;
+  // Applies the log to that copy until it equals the state, and replaces the state with it. It removes the copy.
+  store::Result<void> install_compacted(const RaftLog& log) const;
+  void remove_compacted() const;
 
   // Replaces the replica by the first one of a new generation, and returns where the old one was moved.
   store::Result<std::string> begin_generation(const BeginGeneration& order, const Seat& founder,

@@ -10,14 +10,17 @@ namespace m31::runtime::replication {
 // One that has begun to catch the index up is preferred, so that it goes on.
 std::unique_ptr<store::LmdbStore> Readers::take() {
   const std::lock_guard lock(mutex_);
-  if (idle_.empty()) return std::make_unique<store::LmdbStore>(environment_);
+  if (idle_.empty()) idle_.push_back(std::make_unique<store::LmdbStore>(environment_));
   std::ranges::partition(idle_, [](const auto& each) { return !each->is_behind(); });
   auto reader = std::move(idle_.back());
   idle_.pop_back();
+  reader->limit_index(store_bytes_max_);
   return reader;
 }
 
 void Readers::give_back(std::unique_ptr<store::LmdbStore> reader) {
+  if (!has_index_)
+    if (const auto txn = environment_->read(); txn && txn->entry_count(store::Database::index) > 0) has_index_ = true;
   const std::lock_guard lock(mutex_);
   idle_.push_back(std::move(reader));
 }
@@ -36,6 +39,19 @@ std::optional<std::string> Readers::run(const Read& read, const store::Redundanc
 bool Readers::is_index_behind() {
   const std::lock_guard lock(mutex_);
   return std::ranges::any_of(idle_, [](const auto& each) { return each->is_behind(); });
+}
+
+std::vector<std::uint32_t> Readers::indexed_spaces() {
+  auto reader = take();
+  auto spaces = reader->indexed_spaces().value_or(std::vector<std::uint32_t>());
+  give_back(std::move(reader));
+  return spaces;
+}
+
+void Readers::want_indexes(const std::vector<std::uint32_t>& spaces) {
+  auto reader = take();
+  for (const std::uint32_t space : spaces) reader->want_index(space);
+  give_back(std::move(reader));
 }
 
 bool Readers::tend_index(bool removes_dropped) {
