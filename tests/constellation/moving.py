@@ -12,10 +12,14 @@ DURABLE = ("--attach", "work", "--durable", "--store", "shared")
 
 
 class MovingTest(agents.AgentTest):
+    settings = {}  # These are environment variables of all members.
+
     def setUp(self):
         super().setUp()
         self.members = [store_group.Member(self, name)
                         for name in store_group.NAMES[:3]]
+        for member in self.members:
+            member.prefix += map("=".join, self.settings.items())
         self.first, *others = self.members
         self.first.start_agent("--listen", "0.0.0.0")
         for each in others:
