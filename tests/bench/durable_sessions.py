@@ -17,12 +17,18 @@ IMPORT = """fs.addSpace({key: {id: Int}, value: {name: String}})
 for row in files("PATH") | csv: fs.put({id: row.id, name: row.name})
 fs.count({id: 0..10**9})"""
 
+SORT = """files("PATH") | csv | joinBy(files("PATH") | csv, .id)
+  | summarizeBy(.name, g => {n: len(g), id: g.sumBy(.id)})
+  | sortBy(.name) | host.save("PATH.sorted.csv")
+sha256(host.read("PATH.sorted.csv"))"""
+
 
 class Sessions:
     """An agent, and the sessions `plain` and `durable` at it."""
 
     def __init__(self, bench):
         self.bench, self.stores = bench, 0
+        self.plain_options = ["--processors=1"]
         self.environment = {**bench.environment,
                             "XDG_RUNTIME_DIR": bench.folder}
         self.agent = subprocess.Popen(
@@ -46,9 +52,9 @@ class Sessions:
 
     def run(self, name, *arguments):
         """Returns the seconds and the output of a whole shell."""
-        option = "--durable" if name == "durable" else "--processors=1"
+        options = ["--durable"] if name == "durable" else self.plain_options
         began = time.monotonic()
-        done = self.shell("--attach", name, option, *arguments)
+        done = self.shell("--attach", name, *options, *arguments)
         if done.returncode:
             sys.exit(f"the session {name} failed: {done.stderr}")
         return time.monotonic() - began, done.stdout
@@ -112,10 +118,15 @@ def measure_jobs(bench, sessions):
                      lambda _: ["-c", IMPORT.replace("PATH", path)])
     sessions.compare("100 programs, one after another", bench.rounds,
                      lambda _: ["-c", 'for _ in 0..100: sh("true")'])
+    sessions.plain_options = []
+    plain, durable = sessions.compare(
+        "a join, a grouping, a sort and a save of a million rows",
+        bench.rounds, lambda _: ["-c", SORT.replace("PATH", path)])
+    bench.goal("that flow, durable / plain on all cores", durable / plain, 1.2)
 
 
 def measure(bench):
-    print("durable: whole shells that attach to a session on one processor")
+    print("durable: whole shells that attach to a session")
     with contextlib.closing(Sessions(bench)) as sessions:
         measure_cells(bench, sessions)
         measure_jobs(bench, sessions)
