@@ -9,6 +9,7 @@
 #include "kernel/data/rows.h"
 #include "kernel/formats/csv/table_stream.h"
 #include "kernel/formats/parquet/parquet_stream.h"
+#include "kernel/formats/records/record_reader.h"
 
 namespace m31::words {
 namespace {
@@ -31,7 +32,7 @@ RowStream* latest_reader(const vm::Heap& heap) {
   for (const vm::External* each = heap.externals; each; each = each->next) {
     if (each->kind() != vm::ObjectKind::handle) continue;
     auto* const rows = dynamic_cast<RowStream*>(static_cast<const vm::Handle*>(each)->object);
-    if (!rows || rows->texts().source().packed_rows() > 0) continue;
+    if (!rows || rows->texts().source().packed_rows() > 0 || dynamic_cast<RecordReader*>(rows)) continue;
     if ((!latest || rows->use.begun_at > latest->use.begun_at) && is_at_row(*rows)) latest = rows;
   }
   return latest;

@@ -21,6 +21,7 @@ struct RowRange {
 // A flow can divide this source into ranges of rows. Its files are Parquet files, or the segments of a table on agents.
 class DivisibleSource : public ChunkSource {
  public:
+  bool has_batches() const final { return true; }
   virtual ChunkSource& files() const = 0;
   virtual HostObject* distant_table() const { return nullptr; }  // The segments belong to it.
   // From now on the source itself is empty, its inputs are the files, and their rows are read in ranges. Returns false

@@ -135,6 +135,7 @@ class ChunkSource : public HostObject {
   virtual const InputSet& inputs() const { return InputSet::empty(); }
   // Returns where in its file the text goes on after what was taken. It returns nothing unless reading can be taken up there.
   virtual std::optional<std::uint64_t> next_offset() const { return std::nullopt; }
+  virtual bool has_batches() const { return false; }        // Each chunk holds whole rows, and cannot be divided.
   virtual std::uint64_t packed_rows() const { return 0; }   // Its chunks only name so many rows of a packed list.
   virtual const ChunkSource& host_source() const { return *this; }    // Returns the source whose bytes this one passes on.
 

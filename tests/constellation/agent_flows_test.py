@@ -53,6 +53,19 @@ class AgentFlows(flow_agents.FlowAgentTest):
             self.local(name)
         self.assertEqual(self.flow(NUMBERS + " | sum", TOTAL), (names, set()))
 
+    def test_agents_are_sent_the_records_of_a_space(self):
+        self.local("a")
+        both = "local," + self.without_login("b").address
+        self.assert_ok(self.code(f"""
+fs.addSpace({{key: {{id: Int}}, value: {{km: Float?}}}})
+for id in 0..{LINES}: fs.put({{id, km: if id % 3 > 0: 0.5 else: None}})"""))
+        for name in '"id"', '"i" + "d"':
+            self.assertEqual(
+                self.flow(f"fs.space({name}) | map(r => r.id) | sum", TOTAL,
+                          connect=both),
+                (set(), {"a", "b"}))
+            self.same_as_alone(f"fs.space({name}) | countBy(.km)")
+
     def test_parts_of_every_kind_come_back(self):
         self.local("a")
         self.write("data/t.csv", "k,v\n" + "".join(

@@ -111,7 +111,8 @@ files("*.csv") | csv | fs.save("/a.parquet")"""))
         self.assert_ok(self.code(f"""fs.write("/a.txt", host.read("plain.txt"))
 fs.addSpace({{key: {{id: Int}}, value: {{n: Int}}}})
 for id in 0..{COUNT}: fs.put({{id, n: 2 * id}})"""))
-        self.check('fs.files("/a.txt")', 'fs.space("id")')
+        self.check('fs.files("/a.txt")', 'fs.space("id")',
+                   'fs.space("i" + "d")', 'fs.space("id") | sortBy(r => -r.n)')
 
     @unittest.skipUnless(shell.HAS_DUCKDB, "needs duckdb")
     def test_the_files_of_a_delta_table_keep_what_its_log_says(self):

@@ -11,6 +11,7 @@
 #include "kernel/code/flows/reshaping_stages.h"
 #include "kernel/code/flows/used_fields.h"
 #include "kernel/code/loop_shape.h"
+#include "kernel/types/local_read.h"
 
 namespace m31::code {
 namespace {
@@ -165,6 +166,11 @@ bool is_fresh_source(const Expr& head) {
   if (value.op == Op::native) return (is_reader(value) || is_narrowing(value)) && is_fresh_source(*value.kids[0]);
   return value.op == Op::host && (value.text == "host.files" || value.text == "host.filesOf" ||
                                   value.text == "http.files" || value.text == "stored.files" || value.text == "stdin");
+}
+
+bool is_space(const Expr& head) {
+  const Expr& value = value_of(head);
+  return value.op == Op::host && core::without_consistency(value.text) == "fs.records";
 }
 
 bool is_parts_loop(const Expr& expr) {

@@ -57,6 +57,7 @@ bool is_mapped_program(const core::Expr& expr);
 bool may_be_source(const core::Expr& head);
 // Returns whether it opens such a source right here, so that nothing else can read from it.
 bool is_fresh_source(const core::Expr& head);
+bool is_space(const core::Expr& head);  // Returns whether it is a call of `fs.space`.
 
 // Returns whether this is the source of a stream that has been taken apart.
 inline bool is_opened(const core::Expr& expr) { return expr.op == core::Op::native && expr.text.ends_with(".opened"); }

@@ -30,7 +30,7 @@ bool is_sieve(const Expr& call) {
 
 // Returns how `expr` reads its first kid, given how its own value is read.
 Reading reading_by(const Expr& expr, const Reading& of_result) {
-  if (expr.op == Op::for_stream) return {true, expr.kids[1], true};
+  if (expr.op == Op::for_stream) return {true, expr.kids[1], true, nullptr, true};
   const bool is_call = is_library_call(expr);
   if (is_call ? has_role(expr.callee->name, Role::asks_reader) : expr.op != Op::native && expr.op != Op::host)
     return {};
@@ -38,7 +38,9 @@ Reading reading_by(const Expr& expr, const Reading& of_result) {
       (only_asks_stream(expr.text) || expr.text == "stream.give" || expr.text.starts_with("any.")))
     return {};
   Reading reading{.is_here = true};
-  if (expr.type->kind == types::TypeKind::stream) reading = {of_result.is_here, of_result.loop_body};
+  if (expr.type->kind == types::TypeKind::stream)
+    reading = {.is_here = of_result.is_here, .loop_body = of_result.loop_body, .has_effects = of_result.has_effects};
+  reading.has_effects |= is_call ? has_effects(*expr.callee) : expr.op == Op::host;
   if (!is_call) return reading;
   reading.is_by_item = uses_of(*expr.callee->body, 0) == 1 && loops_over_first_parameter(*expr.callee->body);
   if (is_sieve(expr)) reading.sieve = expr.callee;
@@ -56,7 +58,9 @@ bool is_worth_handing_over(const FlowChain& chain, const Reading& reading) {
 }
 
 bool can_run_ahead(const FlowChain& chain, const Reading& reading) {
-  if (!reading.is_here || !is_fresh_source(*chain.head) || !is_worth_handing_over(chain, reading)) return false;
+  // A reader with effects may change later records of a space, and would not see that if mappers had read them.
+  const bool may_read_ahead = is_fresh_source(*chain.head) || (is_space(*chain.head) && !reading.has_effects);
+  if (!reading.is_here || !may_read_ahead || !is_worth_handing_over(chain, reading)) return false;
   // Mappers have copies of the globals, so those must not change while the flow runs.
   return !reading.loop_body || std::ranges::none_of(chain.middle, [&](const Expr* stage) {
     return stage->op == Op::call && std::ranges::any_of(stage->callee->globals, [&](std::string_view symbol) {

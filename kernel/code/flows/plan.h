@@ -26,6 +26,7 @@ struct Reading {
   const core::Expr* loop_body = nullptr;    // That loop runs this between two items.
   bool is_by_item = false;                  // The reader takes one item at a time, unlike a native word on text.
   const core::FnInstance* sieve = nullptr;  // The reader is this function, and applying it twice changes nothing.
+  bool has_effects = false;                 // The program may have effects between two items.
 };
 
 // Returns how `expr` reads one of its parts, given how its own value is read.

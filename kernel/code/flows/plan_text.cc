@@ -58,7 +58,7 @@ bool only_opens(const Expr& expr, unsigned depth) {
 bool can_open(const Expr& source) {
   const Expr& value = value_of(source);
   if (!is_stream(value)) return false;
-  if (value.op == Op::host) return is_fresh_source(value) || core::without_consistency(value.text) == "fs.records";
+  if (value.op == Op::host) return is_fresh_source(value) || is_space(value);
   if (value.op == Op::call) return !is_library_call(value) && only_opens(source, 0);
   return is_distant_scan(value) || value.op == Op::local || value.op == Op::global;
 }

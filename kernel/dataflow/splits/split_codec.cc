@@ -9,6 +9,7 @@
 #include "kernel/formats/csv/table_state.h"
 #include "kernel/formats/json/json_lines.h"
 #include "kernel/formats/parquet/parquet_stream.h"
+#include "kernel/formats/records/record_reader.h"
 #include "kernel/formats/segments/table_scan.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/state_code.h"
@@ -79,6 +80,7 @@ SharedState decode_state(std::string_view bytes) {
   if (bytes.starts_with(TableState::tag)) return TableState::decode(bytes);
   if (bytes.starts_with(ParquetStream::state_tag)) return ParquetStream::decode_state(bytes);
   if (bytes.starts_with(TableScan::state_tag)) return TableScan::decode_state(bytes);
+  if (bytes.starts_with(RecordReader::state_tag)) return RecordReader::only_state();
   return bytes.starts_with(JsonLines::state_tag) ? JsonLines::decode_state(bytes) : nullptr;
 }
 

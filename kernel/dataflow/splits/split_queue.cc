@@ -20,7 +20,7 @@ constexpr int looks_before_cut_max = 8;
 SplitQueue::SplitQueue(Counted<vm::ChunkSource> source, std::size_t text, bool has_rows, FlowPlan plan)
     : PieceSource(*source),
       plan_(plan),
-      has_batches_(dynamic_cast<const vm::DivisibleSource*>(source.get()) != nullptr || source->packed_rows() > 0),
+      has_batches_(source->has_batches()),
       source_(std::move(source)),
       text_(text),
       ranges_(texts(), has_rows ? start_of_text_bytes : 0) {

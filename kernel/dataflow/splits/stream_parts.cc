@@ -6,6 +6,7 @@
 #include "kernel/formats/csv/table_stream.h"
 #include "kernel/formats/json/json_lines.h"
 #include "kernel/formats/parquet/parquet_stream.h"
+#include "kernel/formats/records/record_reader.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/lazy_stream.h"
 #include "kernel/vm/ops.h"
@@ -132,7 +133,8 @@ StreamRoot root_of(vm::Heap& heap, Slot stream) {
     auto* const rows = native_object<RowStream>(stream);
     vm::ChunkSource* const source = rows ? &rows->texts().source() : text_source_of(stream);
     if (source && source->can_look())
-      return {retained(*source), has_stages, rows != nullptr, native_object<ParquetStream>(stream) != nullptr};
+      return {retained(*source), has_stages, rows && !native_object<RecordReader>(stream),
+              native_object<ParquetStream>(stream) != nullptr};
     const auto* const lines = native_object<TextStream>(stream);
     const std::shared_ptr<const TextStage> stage = lines ? lines->made_by : nullptr;
     stream = stage ? stage->input(heap, stream) : vm::stage_of(stream).input;

@@ -34,6 +34,7 @@ class RowRangeSource final : public CountedSource<> {
   bool can_look() const override { return can_be_split_; }
   State look(vm::Fibril& fibril) override { return poll(fibril); }
   std::function<void()> wake_of(vm::Fibril& fibril) override { return fibril.host->wake_of(fibril); }
+  bool has_batches() const override { return true; }
   std::uint64_t packed_rows() const override { return weight_; }
 
  private:

@@ -111,6 +111,11 @@ class ChunkProducer {
   ChunkIntake intake;
 };
 
+// It stands for the producer of a source that gets its data in another way.
+struct NoBytes final : ChunkProducer {
+  void start() override {}
+};
+
 // An opened flow, on its way from a driver's thread to the processor that makes a value of it.
 struct OpenedFlow {
   std::shared_ptr<ChunkProducer> producer;
@@ -125,7 +130,7 @@ class FlowSource : public vm::ChunkSource, public words::SavedSource {
   bool is_saved() const final { return flow()->is_saved.load(std::memory_order_relaxed) && !flow()->stamps.empty() && !flow()->is_pruned; }
   std::string plan() const final { return plan_of(*flow()); }
   vm::About about() const final { return flow()->about; }
-  std::uint64_t size_bytes() const final { return flow()->total; }
+  std::uint64_t size_bytes() const override { return flow()->total; }
   bool is_of_several() const final { return flow()->paths.size() > 1 || flow()->is_pruned; }
   virtual const std::shared_ptr<Flow>& flow() const = 0;
   virtual const std::shared_ptr<ChunkProducer>& producer() const = 0;

@@ -129,11 +129,12 @@ std::expected<store::Command, Failure> command_of_record(const std::vector<store
   return command;
 }
 
-// Of fs.page: the records and where the next page begins.
+// Of fs.page: the records and where the next page begins. Records of the type Any are left for their reader to box.
 Reply page_reply(store::Store& store, const Query& query, const Call& call) {
   auto page = store.page(query.space->id, query.conditions, std::string(call.args.back().text.view()), call.view);
   if (!page) return std::unexpected(failure_of(page.error()));
-  auto records = RecordReplies(store, *query.space, call).records(std::move(page->records));
+  const bool is_untyped = call.result_type && call.result_type == types::list_of(types::basic(TypeKind::any));
+  auto records = is_untyped ? compact_list_of(std::move(page->records)) : RecordReplies(store, *query.space, call).records(std::move(page->records));
   if (!records) return records;
   return Datum::of_items({std::move(*records), Datum::of_text(std::string_view(page->next))});
 }

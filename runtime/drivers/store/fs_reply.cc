@@ -129,17 +129,20 @@ Reply RecordReplies::history(const types::Type* wanted, store::Versions& page) c
 Reply RecordReplies::records(store::Records found) const {
   const types::Type* const list = call_.result_type;
   if (!list || list->kind != types::TypeKind::list) return other_record_type(space_, found.type);
-  if (list->args[0] == found.type) {
-    data::Buffer* const bodies = data::Buffer::adopt(std::move(found.bodies));
-    return data::Datum{.kind = data::DatumKind::compact_list,
-                       .integer = static_cast<std::int64_t>(found.count),
-                       .text = {bodies, {bodies->bytes, bodies->size_bytes}}};
-  }
+  if (list->args[0] == found.type) return compact_list_of(std::move(found));
   if (found.type != space_.record_type()) return other_record_type(space_, found.type);
   std::vector<Found> all;
   all.reserve(found.count);
   for (data::Datum& each : found.decoded()) all.push_back({std::move(each), call_.view.at});
   return all_shaped(list->args[0], found.type, std::move(all));
+}
+
+data::Datum compact_list_of(store::Records found) {
+  data::Buffer* const bodies = data::Buffer::adopt(std::move(found.bodies));
+  return {.kind = data::DatumKind::compact_list,
+          .integer = static_cast<std::int64_t>(found.count),
+          .text = {bodies, {bodies->bytes, bodies->size_bytes}},
+          .type = found.type};
 }
 
 Reply with_spaces(store::Store& store, const std::function<Reply(const std::vector<store::Space>&)>& read) {

@@ -47,6 +47,8 @@ class RecordReplies {
   const Call& call_;
 };
 
+data::Datum compact_list_of(store::Records found);  // The `type` of the result is that of the records.
+
 // Calls `read` with the spaces of the store. If it fails, and another process has altered a space meanwhile, it is
 // called again.
 Reply with_spaces(store::Store& store, const std::function<Reply(const std::vector<store::Space>&)>& read);

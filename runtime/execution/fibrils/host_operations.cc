@@ -24,7 +24,7 @@
 #include "runtime/drivers/store/authors.h"
 #include "runtime/drivers/store/fs_call.h"
 #include "runtime/drivers/store/fs_transaction.h"
-#include "runtime/drivers/store/record_flow.h"
+#include "runtime/drivers/store/record_pages.h"
 #include "runtime/drivers/store/store_write.h"
 #include "runtime/drivers/store/stored_driver.h"
 #include "runtime/drivers/sources/stream_source.h"
@@ -452,7 +452,7 @@ HostStatus FibrilHost::open_space(HostCall& call, std::string_view name, bool ma
       flow->paths.emplace_back(pages.args[0].text.view());
       flow->total = static_cast<std::uint64_t>(reply->integer);
       flow->about.uri = "/fs/" + data::as_uri_path(flow->paths[0]);
-      pending->processor->on_flow(*pending, new RecordFlow(*fs, pages, flow, make_wake, refusal_to_read), flow);
+      pending->processor->on_flow(*pending, RecordPages::open(*fs, pages, flow, make_wake, refusal_to_read, {}), flow);
     });
   });
   return HostStatus::blocked;

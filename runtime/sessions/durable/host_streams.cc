@@ -4,7 +4,7 @@
 
 #include "kernel/data/codec.h"
 #include "runtime/cluster/wire/value_codec.h"
-#include "runtime/drivers/store/record_flow.h"
+#include "runtime/drivers/store/record_pages.h"
 #include "runtime/drivers/store/stored_driver.h"
 #include "runtime/execution/fibrils/host_saving.h"
 #include "runtime/execution/fibrils/host_streams.h"
@@ -28,12 +28,10 @@ struct SavedRecords {
   const types::Type* result_type = nullptr;
   store::View view;
   std::uint64_t fibril = 0;
-  std::optional<std::uint64_t> compact_count;  // If it is set, `rest` has so many records in compact form.
-  std::string rest, from;
-  bool is_last = false;
+  RecordPages::Position position;
   auto fields() {
     return std::tie(operation, arguments, types, result_type, view.branch, view.at, view.may_be_stale, fibril,
-                    compact_count, rest, from, is_last);
+                    position);
   }
 };
 
@@ -100,26 +98,19 @@ words::Counted<vm::ColumnSource> HostStreams::open_parquet(vm::ChunkSource& reop
   return words::Counted<vm::ColumnSource>(decode_parquet(static_cast<FlowSource&>(reopened), session_, sandbox_));
 }
 
-std::string HostStreams::save_records(const RecordFlow& flow) {
-  const Call& question = flow.question();
-  const auto [rest, from, is_last] = flow.position();
-  const bool is_compact = rest.kind == data::DatumKind::compact_list;
+std::optional<std::string> HostStreams::save_records(vm::HostObject& stream) {
+  const RecordPages* const pages = RecordPages::behind(stream);
+  if (!pages) return std::nullopt;
+  const Call& question = pages->question();
   return codec::encode(SavedRecords{question.operation, encode_value(data::Datum::of_items(question.args)),
                                     question.types, question.result_type, question.view, question.fibril,
-                                    is_compact ? std::optional<std::uint64_t>(rest.integer) : std::nullopt,
-                                    is_compact ? std::string(rest.text.view()) : encode_value(rest), from, is_last});
+                                    pages->position_of(static_cast<const words::RecordReader&>(stream))});
 }
 
 words::Counted<vm::HostObject> HostStreams::restore_records(std::string_view bytes) {
-  const auto saved = codec::decode<SavedRecords>(bytes);
-  data::Datum arguments, rest;
+  auto saved = codec::decode<SavedRecords>(bytes);
+  data::Datum arguments;
   if (!saved || !ValueReader(saved->arguments).read(arguments) || arguments.items.empty()) return nullptr;
-  if (saved->compact_count)
-    rest = {.kind = data::DatumKind::compact_list,
-            .integer = static_cast<std::int64_t>(*saved->compact_count),
-            .text = data::Text(std::string_view(saved->rest))};
-  else if (!ValueReader(saved->rest).read(rest))
-    return nullptr;
   auto flow = std::make_shared<Flow>();
   flow->from = Flow::From::space;
   flow->paths.emplace_back(arguments.items[0].text.view());
@@ -131,10 +122,8 @@ words::Counted<vm::HostObject> HostStreams::restore_records(std::string_view byt
                 .fibril = saved->fibril,
                 .view = saved->view,
                 .made_up = session_.made_up};
-  words::Counted<RecordFlow> records(
-      new RecordFlow(*session_.node->driver("fs"), std::move(question), flow, make_wake, refusal_to_read));
-  records->resume({std::move(rest), saved->from, saved->is_last});
-  return records;
+  return words::Counted<vm::HostObject>(RecordPages::open(*session_.node->driver("fs"), std::move(question), flow,
+                                                          make_wake, refusal_to_read, std::move(saved->position)));
 }
 
 }  // namespace m31::runtime

@@ -5,7 +5,6 @@
 
 namespace m31::runtime {
 
-class RecordFlow;
 class Sandbox;
 struct SessionState;
 
@@ -20,7 +19,8 @@ class HostStreams final : public words::StreamOrigins {
   words::Counted<vm::ColumnSource> open_parquet(vm::ChunkSource& reopened) override;
   void set_sandbox(Sandbox* sandbox) { sandbox_ = sandbox; }  // It pays for the decoders that are opened next.
 
-  static std::string save_records(const RecordFlow& flow);
+  // Returns nothing unless it is a stream of the store that only its own fibril reads.
+  static std::optional<std::string> save_records(vm::HostObject& stream);
   words::Counted<vm::HostObject> restore_records(std::string_view bytes);  // Returns null if they are malformed.
 
  private:

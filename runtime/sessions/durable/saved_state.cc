@@ -6,7 +6,6 @@
 #include "kernel/vm/saved_state.h"
 #include "runtime/cluster/offload/turn_state.h"
 #include "runtime/drivers/hidden_variables.h"
-#include "runtime/drivers/store/record_flow.h"
 #include "runtime/execution/channels/closed_end.h"
 #include "runtime/execution/fibrils/resident.h"
 #include "runtime/execution/node/node.h"
@@ -96,8 +95,7 @@ std::optional<SavedHandle> StateWriter::write_handle(vm::HostObject& object, boo
     return SavedHandle{HandleKind::secret, secret->identity(), encode_labels(*secret)};
   if (const auto* const origin = dynamic_cast<ErrorOrigin*>(&object))
     return SavedHandle{HandleKind::error, 0, encode_lost_error(origin->error())};
-  if (const auto* const records = dynamic_cast<RecordFlow*>(&object))
-    return SavedHandle{HandleKind::records, 0, HostStreams::save_records(*records)};
+  if (auto records = HostStreams::save_records(object)) return SavedHandle{HandleKind::records, 0, std::move(*records)};
   if (auto* const resident = dynamic_cast<Resident*>(&object))
     return SavedHandle{HandleKind::resident, resident->identity(), resident->node()};
   if (auto node = node_of_resident_call(object)) return SavedHandle{HandleKind::resident_call, 0, std::move(*node)};

@@ -12,11 +12,6 @@ namespace {
 // Agents that come or return while a flow runs are noticed within this time.
 constexpr std::chrono::milliseconds repeat_wish_every{250};
 
-// Parcels are read by lookups, so their source only lists them.
-struct NoBytes final : ChunkProducer {
-  void start() override {}
-};
-
 }  // namespace
 
 ConstellationProxies::ConstellationProxies(IoThread& io, Constellation& constellation, const FlowSource& source,
@@ -50,6 +45,7 @@ std::shared_ptr<vm::MapperProxies> ConstellationProxies::exclusive() const {
   return std::make_shared<ConstellationProxies>(*this, options);
 }
 
+// Parcels are read by lookups, so their source only lists them.
 vm::ChunkSource* ConstellationProxies::source_for(std::span<const KeptParcel> parcels) const {
   const auto flow = std::make_shared<Flow>();
   const auto layout = std::make_shared<StoredLayout>(std::vector<StoredText>(parcels.size()));

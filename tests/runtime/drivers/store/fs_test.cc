@@ -79,8 +79,8 @@ Reply flush(FsDriver& fs, store::Token token, Flush what, const types::Type* res
 
 std::string shown(const types::Type* type, const Reply& reply) {
   if (reply && reply->kind == data::DatumKind::compact_list) {
-    const store::Records records{type->args[0], static_cast<std::size_t>(reply->integer), std::string(reply->text.view())};
-    return data::show(type, data::Datum::of_items(records.decoded()));
+    const store::Records records{reply->type, static_cast<std::size_t>(reply->integer), std::string(reply->text.view())};
+    return data::show(types::list_of(reply->type), data::Datum::of_items(records.decoded()));
   }
   return reply ? data::show(type, *reply) : std::string(name_of(reply.error().kind)) + ": " + reply.error().message;
 }
