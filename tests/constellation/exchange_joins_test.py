@@ -101,6 +101,18 @@ class Joins(JoinTest):
             ' | map(r => {k: r.id % 3, n: r.id, pad: repeat("x", 900)}),'
             " r => r.id % 3, .k) | map(r => r.n + len(r.pad))")
 
+    @shared_store.needs_release
+    def test_a_shell_with_little_memory_looks_up_long_rows(self):
+        self.write("wide.csv", "user,note\n" + "".join(
+            f"u{n},x{n:020000}\n" for n in range(9000)))
+        # No mapper can copy a channel, so the shell reads the first table.
+        code = (f'ends = [chan(Int)]\nfiles("wide.csv") | csv | joinBy({USERS}'
+                ", .user) | map(r => len(r.note) * len(ends)) | sum")
+        done = self.run_shell("--memory", "130MB", *self.arguments(code),
+                              **self.small)
+        self.assertIn("joining", self.compare(
+            self.alone(code), done.status, done.text, done.complaint))
+
     def test_errors_name_the_same_row(self):
         fails = f"map(r => {{...r, n: 1 // (r.id - {ROWS - 7})}})"
         self.check(

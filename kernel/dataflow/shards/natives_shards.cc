@@ -1,4 +1,6 @@
 // The native parts of share/m31/join_shards.m31, which describes their arguments.
+#include <algorithm>
+
 #include "kernel/dataflow/keyed/join_index.h"
 #include "kernel/dataflow/shards/row_fetch.h"
 #include "kernel/dataflow/splits/stream_parts.h"
@@ -82,7 +84,16 @@ NativeStatus leave_shards(NativeCall& call) {
   return done(call, 0);
 }
 
-NativeStatus heap_bytes_in_use(NativeCall& call) { return done(call, vm::used_bytes(call.fibril)); }
+// Two batches are alive at a time, and the collector copies them.
+NativeStatus bytes_of_batch(NativeCall& call) {
+  constexpr std::size_t bytes_min = 256 << 10, bytes_max = 8'000'000;
+  const auto* const mapper = dynamic_cast<Mapper*>(call.fibril.host);
+  const auto scratch = mapper ? nullptr : call.fibril.host->scratch(call.fibril);
+  const std::size_t room = mapper    ? mapper->job().limits.heap_bytes / 8
+                           : scratch ? scratch->free_bytes() / 32
+                                     : SIZE_MAX;
+  return done(call, std::clamp(room, bytes_min, bytes_max));
+}
 
 constexpr vm::NativeEntry shard_entries[] = {{"shards.offer", offer_shards},
                                              {"shards.decline", decline_shards},
@@ -97,7 +108,7 @@ constexpr vm::NativeEntry shard_entries[] = {{"shards.offer", offer_shards},
                                              {"shards.rowsOfKeys", fetch_rows_of_keys},
                                              {"shards.rowsOfShard", fetch_rows_of_shard},
                                              {"shards.leave", leave_shards},
-                                             {"shards.heapBytes", heap_bytes_in_use}};
+                                             {"shards.batchBytes", bytes_of_batch}};
 
 }  // namespace
 }  // namespace m31::words

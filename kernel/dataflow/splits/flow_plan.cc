@@ -345,8 +345,11 @@ std::uint64_t FlowPlan::range_bytes_by_time(Input left) const {
   using enum RowRangeSizes::Items;
   if (row_ranges_)
     return row_ranges_->for_mapper(left.bytes, mappers_, holds_items_ ? held : gives_items_ ? given : reduced);
-  const double most = gives_items_ || holds_items_ ? split_bytes_max : range_bytes_max,
-               rate = ns_per_byte(left.is_packed);
+  // A mapper with a limit would give up on a long range whose result is as large as its text.
+  const std::uint64_t allowed = std::max(text_bytes_max_ / splits_per_thread, split_bytes_min);
+  const auto most =
+      static_cast<double>(std::min(gives_items_ || holds_items_ ? split_bytes_max : range_bytes_max, allowed));
+  const double rate = ns_per_byte(left.is_packed);
   if (is_held_ && on_agents_ > 0)
     return static_cast<std::uint64_t>(std::clamp<double>(held_range_bytes(left), split_bytes_min, most));
   return static_cast<std::uint64_t>(

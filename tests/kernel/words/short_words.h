@@ -109,7 +109,7 @@ inline const std::set<std::string_view> short_words = {
     "shards.rowsOfKeys",
     "shards.rowsOfShard",
     "shards.leave",
-    "shards.heapBytes",
+    "shards.batchBytes",
     "partitioner.take",
     "partitioner.add",
     "partitioner.leftover",

@@ -195,6 +195,16 @@ TEST_CASE("a flow over held texts stays at the holders unless its results are la
   CHECK_FALSE(stays_with(2 * megabyte));
 }
 
+TEST_CASE("the ranges of mappers with a limit fit into it, also over held texts") {
+  FlowPlan plan(2, false, {});
+  if (GENERATE(false, true)) plan.texts_are_held();
+  plan.owner_read(100 * megabyte, 10 * ms);
+  plan.set_mappers(0, 3);
+  CHECK(plan.range_bytes({1000 * megabyte}) > 6 * megabyte);
+  plan.restrict_to(1, 6 * megabyte);
+  CHECK(plan.range_bytes({1000 * megabyte}) == 2 * megabyte);
+}
+
 TEST_CASE("cuts that fall into quoted cells are repeated at once while the owner is in the first stored chunk") {
   FlowPlan plan(2, false, {});
   plan.texts_are_held();
