@@ -75,6 +75,19 @@ class Loading(shell.ShellTest):
             '  assert isEmpty(rows)\nfs.atomic(load)'), "isEmpty")
         self.assert_prints('fs.count("id")', "0")
 
+    def test_missing_cells_are_none_unless_a_string_fits(self):
+        self.write("rows.csv", "id,km,open,day,note\n1,,,,\n"
+                   "2,2,true,2026-01-02,a\n3,NA,NA,NA,NA\n")
+        space = ("fs.addSpace({key: {id: Int}, value: {km: Float?,"
+                 " open: Bool?, day: time.Date?, note: String?}})\n")
+        show = 'print(fs.space("id") | map(r => (r.km, r.note)) | list)'
+        for reader in 'csv | dropColumns(["day", "open"])', "csv | typed":
+            self.assert_prints(
+                space + LOAD.replace("| csv", "| " + reader) + show,
+                '[(None, ""), (2.0, "a"), (None, "NA")]')
+        self.write("rows.csv", "id\n1\nNA\n")
+        self.assert_fails(self.code(LOAD), "id: expected Int, found a missing")
+
     def test_nested_json_gets_the_types_of_the_space(self):
         self.write("rows.jsonl", '{"id": 1, "tags": ["a"], "km": 2, "n": null,'
                    ' "at": {"y": 2, "x": 1}}\n{"id": 2, "tags": [[]]}\n')

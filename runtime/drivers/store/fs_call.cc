@@ -364,7 +364,10 @@ std::expected<Datum, Failure> convert(const Type* to, const Type* from, const Da
       return convert_fields(record, *given, what);
   if (const Type* const held = to->kind == TypeKind::union_ ? types::without_none(to) : to; held != to && !is_boxed(held))
     if (auto converted = convert(held, from, value, what)) return Datum::of_box(held, std::move(*converted));
-  return refuse(from);
+  if (from->kind != TypeKind::string || !data::is_missing_format(data::format_of_cell(from, value))) return refuse(from);
+  // The cell is empty, or has a word such as NA.
+  if (types::is_subset(types::basic(TypeKind::none), to)) return convert(to, types::basic(TypeKind::none), Datum(), what);
+  return fail(ErrorKind::type_error, what + ": expected " + types::show(to) + ", found a missing cell; declare it as " + types::show(to) + "?, or use `fillMissing`");
 }
 
 std::expected<const store::Space*, Failure> find_space(const std::vector<store::Space>& spaces, std::string_view name) {
