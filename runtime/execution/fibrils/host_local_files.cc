@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "kernel/base/ensure.h"
 #include "kernel/base/utf8.h"
 #include "kernel/data/codec.h"
 #include "kernel/words/streams/text_stream.h"

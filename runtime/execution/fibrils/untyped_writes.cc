@@ -14,6 +14,7 @@
 #include "runtime/execution/fibrils/fibril_host.h"
 #include "runtime/execution/fibrils/fibril_record.h"
 #include "runtime/execution/node/node.h"
+#include "runtime/execution/scheduler/session_state.h"
 
 namespace m31::runtime {
 namespace {
