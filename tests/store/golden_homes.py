@@ -19,14 +19,15 @@ HOMES = ("a", "b", "c", "fresh", "solo")
 
 
 class HomesTest(durable.DurableTest):
-    golden: pathlib.Path  # This folder contains stores.tar.xz.
+    golden: pathlib.Path  # This folder contains the archive.
+    archive = "stores.tar.xz"
     address: str  # The number of a home replaces its `{}`.
 
     def setUp(self):
         super().setUp()
         self.environment = {"PATH": os.environ["PATH"], "TZ": "UTC"}
         self.root = pathlib.Path(self.folder)
-        with tarfile.open(self.golden / "stores.tar.xz") as archive:
+        with tarfile.open(self.golden / self.archive) as archive:
             archive.extractall(self.root)
         for home in HOMES:
             (self.root / home / "run").mkdir(0o700, parents=True)

@@ -30,6 +30,7 @@ class OldFibril {
     require(rest_.empty());
   }
   bool is_valid() const { return is_valid_; }
+  std::uint32_t generation() const { return generation_; }
   std::size_t closure_functions() const { return closure_codes_.size(); }
   data::Datum state(const types::Type* type) {
     require(type->is_ref || !is_object_);
@@ -73,7 +74,8 @@ class OldFibril {
   void skip_record() {
     skip_numbers(3);  // standing
     require(next<std::string_view>().contains("_answerAll-"));
-    skip_numbers(17);  // counters, ids and flags
+    generation_ = next<std::uint32_t>();
+    skip_numbers(16);  // counters, ids and flags
     for (int time = 0; time < 3; ++time) next<std::optional<std::uint64_t>>();
     skip_strings(5);                            // limit_message, writes, name, anchor, on
     skip_numbers(1);                            // memory_bytes
@@ -277,6 +279,7 @@ class OldFibril {
   std::vector<const types::Type*> types_;
   std::vector<Object> objects_;
   std::uint64_t state_ = 0;
+  std::uint32_t generation_ = 0;
   std::size_t values_ = 0;
 };
 
@@ -299,7 +302,9 @@ std::optional<OldFibril> read_old_fibril(std::string_view row) {
 
 }  // namespace
 
-bool is_old_service_fibril(std::string_view row) { return read_old_fibril(row).has_value(); }
+std::optional<std::uint32_t> generation_of_old_fibril(std::string_view row) {
+  return read_old_fibril(row).transform(&OldFibril::generation);
+}
 
 std::optional<data::Datum> state_in_old_fibril(std::string_view row, const types::Type* type) {
   auto fibril = read_old_fibril(row);

@@ -3,6 +3,7 @@
 // The layouts here are those of that release, and do not follow the present ones.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string_view>
 
@@ -10,8 +11,9 @@
 
 namespace m31::runtime::services {
 
-bool is_old_service_fibril(std::string_view row);
-// The row does not record the type, so only the shape of the value can be checked.
+// Returns that of the cell in which the fibril began, or nothing if this is not such a row.
+std::optional<std::uint32_t> generation_of_old_fibril(std::string_view row);
+// The row does not record the type, so only the shape of the value can be checked (see service_starts.h).
 std::optional<data::Datum> state_in_old_fibril(std::string_view row, const types::Type* type);
 
 }  // namespace m31::runtime::services

@@ -4,6 +4,7 @@
 #include <xxhash.h>
 
 #include <new>
+#include <span>
 #include <utility>
 
 #include "kernel/data/codec.h"
@@ -29,12 +30,6 @@ std::string spelt_out(const types::Type* type) { return description_of(type).val
 
 Reply value_of_state(const ServiceState& state, const types::Type* type) {
   if (state.form == Form::lost) return std::unexpected(lost_state(state, state.bytes));
-  if (state.form == Form::old_fibril) {
-    if (auto value = state_in_old_fibril(state.bytes, type)) return std::move(*value);
-    return std::unexpected(
-        Failure{ErrorKind::type_error,
-                lost_state(state, "what release 0.5.0 has saved cannot be read as " + spelt_out(type)).message});
-  }
   data::Datum value;
   if (!state.type || !ValueReader(state.bytes).read(value) || !data::conforms(state.type, value))
     return std::unexpected(lost_state(state, "it is damaged"));
@@ -52,13 +47,32 @@ Reply value_of_state(const ServiceState& state, const types::Type* type) {
                   uri_prefix, state.name, spelt_out(state.type), spelt_out(type))});
 }
 
-ServiceState state_without_row(const Terms& terms, const Rows& rows) {
+// The bits of a value fit all types of its shape, so they are only accepted if the session's code leaves one type.
+void recover_old_state(ServiceState& state, std::string_view row, std::span<const types::Type* const> candidates) {
+  for (const types::Type* type : candidates) {
+    const auto value = state_in_old_fibril(row, type);
+    if (!value) continue;
+    if (state.type && spelt_out(state.type) != spelt_out(type)) {
+      state.form = Form::lost;
+      state.bytes = fmt::format("release 0.5.0 has not saved which of the types {} and {} it has",
+                                spelt_out(state.type), spelt_out(type));
+      return;
+    }
+    state.form = Form::plain;
+    state.type = type;
+    state.bytes = encode_value(*value);
+  }
+}
+
+ServiceState state_without_row(const Terms& terms, const Rows& rows, const CellsByGeneration& cells) {
   ServiceState state{.name = terms.offer.name, .fibril = terms.fibril};
   if (!terms.arguments.empty() && !terms.arguments.contains(',')) return state;
+  state.form = Form::lost;
+  state.bytes = "this build cannot read it";
   const auto fibril = rows.find({RowKind::fibril, terms.fibril});
-  const bool is_old = fibril != rows.end() && is_old_service_fibril(fibril->second);
-  state.form = is_old ? Form::old_fibril : Form::lost;
-  state.bytes = is_old ? fibril->second : "this build cannot read it";
+  if (fibril == rows.end()) return state;
+  if (const auto generation = generation_of_old_fibril(fibril->second))
+    recover_old_state(state, fibril->second, possible_state_types(cells, terms, *generation));
   return state;
 }
 
@@ -157,13 +171,13 @@ void ServiceStates::write_changes(Rows& rows) {
   }
 }
 
-void ServiceStates::restore(const Rows& rows, const std::vector<Terms>& running) {
+void ServiceStates::restore(const Rows& rows, const std::vector<Terms>& running, const CellsByGeneration& cells) {
   for (const auto& [key, bytes] : rows_of_kind(rows, RowKind::service_state))
     if (auto state = codec::decode<ServiceState>(bytes)) put(std::move(*state));
   changed_.clear();
   for (const Terms& terms : running)
     if (const ServiceState* const state = find(terms.offer.name); !state || state->fibril != terms.fibril)
-      put(state_without_row(terms, rows));
+      put(state_without_row(terms, rows, cells));
 }
 
 }  // namespace m31::runtime::services

@@ -14,6 +14,7 @@
 
 #include "kernel/vm/fibril.h"
 #include "runtime/sessions/durable/rows.h"
+#include "runtime/sessions/services/service_starts.h"
 #include "runtime/sessions/services/terms.h"
 
 namespace m31::runtime::services {
@@ -21,11 +22,10 @@ namespace m31::runtime::services {
 // This is a stored format.
 struct ServiceState {
   enum class Form : std::uint8_t {
-    none,        // The service has no state.
-    plain,       // The bytes are those of encode_value.
-    lost,        // The bytes explain why there is no value.
-    old_fibril,  // The bytes are the row of a fibril of release 0.5.0 (old_state.h).
-    last = old_fibril
+    none,   // The service has no state.
+    plain,  // The bytes are those of encode_value.
+    lost,   // The bytes explain why there is no value.
+    last = lost
   };
   // It only copies the argument, because many answers may share one checkpoint, and encoding is much slower.
   void set(vm::HostCall& call, std::size_t argument);
@@ -56,7 +56,8 @@ class ServiceStates {
   void release_all_without_row(const Rows& rows);
 
   void write_changes(Rows& rows);
-  void restore(const Rows& rows, const std::vector<Terms>& running);  // Each of these can then be found.
+  // Each of the running services can then be found.
+  void restore(const Rows& rows, const std::vector<Terms>& running, const CellsByGeneration& cells);
 
  private:
   std::map<std::string, ServiceState> states_;

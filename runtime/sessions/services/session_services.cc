@@ -182,7 +182,9 @@ void SessionServices::summarise() {
   summaries_.set(std::move(all));
 }
 
-void SessionServices::restore_states(const Rows& rows) { states_.restore(rows, terms_in(rows)); }
+void SessionServices::restore_states(const Rows& rows, const CellsByGeneration& cells) {
+  states_.restore(rows, terms_in(rows), cells);
+}
 
 std::expected<std::vector<Restart>, std::string> SessionServices::restore(const Rows& rows, bool is_upgrade) {
   states_.release_all_without_row(rows);

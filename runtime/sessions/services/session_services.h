@@ -29,7 +29,8 @@ class SessionServices {
   void fibril_ended(std::uint64_t fibril);
   bool write_changes(Rows& rows);  // Returns whether a response waits for them.
   void write_repeatable(Rows& rows, bool has_effects) { desk_.write_repeatable(rows, has_effects); }
-  void restore_states(const Rows& rows);  // It comes first, and needs the rows of another build's fibrils, too.
+  // It comes first, and needs the rows of another build's fibrils, too.
+  void restore_states(const Rows& rows, const CellsByGeneration& cells);
   // Returns the services whose fibrils are not in the rows. Their questions wait until each has been replaced, or has
   // been ended by `fibril_ended`.
   std::expected<std::vector<Restart>, std::string> restore(const Rows& rows, bool is_upgrade);

@@ -50,7 +50,7 @@ std::string Terms::cell_that_starts_it(std::uint64_t limit_ns) const {
   if (allowed_keys)
     allow =
         allowed_keys->empty() ? ", allow: []" : fmt::format(", allow: [\"{}\"]", fmt::join(*allowed_keys, "\", \""));
-  // Release 0.5.0 has stored the first state as the option. It only serves to check the type of the saved one.
+  // Release 0.5.0 has stored the first state as the option. It must have the type of the saved one.
   return fmt::format("_ = net.service(\"{}\", {}{}{}{})", offer.name, arguments,
                      arguments.contains(", state: ") ? ", resume: True" : "", allow,
                      limit_ns == 0 ? "" : fmt::format(", limit: {}ns", limit_ns));

@@ -142,7 +142,7 @@ std::expected<std::optional<types::Checked>, std::string> DurableSession::restor
   const bool had_fibrils = !rows_of_kind(checkpoint.rows, RowKind::fibril).empty();
   const std::string why_ended = reason_to_end_fibrils(checkpoint, *state);
   const bool keeps_handles = is_same_build && std::ranges::all_of(checkpoint.damaged, is_portable);
-  services_.restore_states(checkpoint.rows);
+  services_.restore_states(checkpoint.rows, cells->that_ran);
   drop_rows(checkpoint, [&](RowKind kind) {
     return kind == RowKind::fibril || kind == RowKind::server
                ? !why_ended.empty()

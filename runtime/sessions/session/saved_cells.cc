@@ -73,7 +73,10 @@ std::expected<SavedCells::Restored, std::string> SavedCells::restore(const Rows&
     const std::vector<SourceRow::Defined> now = defined_by(*checked);
     for (const SourceRow::Defined& before : row->defined)
       if (std::ranges::find(now, before) == now.end()) restored.retyped.insert(before.name);
-    if (row->generation > 0) session_.made_up->add_cell(row->generation, *checked->cell);
+    if (row->generation > 0) {
+      session_.made_up->add_cell(row->generation, *checked->cell);
+      restored.that_ran[row->generation] = checked->cell;
+    }
     generation = std::max(generation, row->generation);
     restored.last = std::move(*checked);
     sources_ = key.id + 1;

@@ -4,6 +4,7 @@
 // Used on the session's processor.
 #pragma once
 
+#include <map>
 #include <set>
 
 #include "runtime/execution/scheduler/session_state.h"
@@ -25,7 +26,8 @@ class SavedCells {
 
   struct Restored {
     types::Checked last;
-    std::set<std::string> retyped;  // This build infers another type for these names.
+    std::map<std::uint32_t, const core::FnInstance*> that_ran;  // The key is the generation.
+    std::set<std::string> retyped;                              // This build infers another type for these names.
   };
   std::expected<Restored, std::string> restore(const Rows& rows, const ImportCell& import);
 
