@@ -1,7 +1,7 @@
 // Mutated requests and messages. The sanitizer builds run this too, and M31_TEST_ROUNDS makes it longer.
 #include <catch2/catch.hpp>
 
-#include "runtime/shared_store/replica/messages.h"
+#include "runtime/shared_store/replica/host/messages.h"
 #include "tests/replica/counters.h"
 #include "tests/replica/stored_files.h"
 #include "tests/support/seed.h"

@@ -6,7 +6,7 @@
 
 #include "runtime/shared_store/queries/queries.h"
 #include "runtime/shared_store/replica/disk/state.h"
-#include "runtime/shared_store/replica/messages.h"
+#include "runtime/shared_store/replica/host/messages.h"
 #include "tests/replica/released_samples.h"
 #include "tests/support/places.h"
 

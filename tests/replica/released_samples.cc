@@ -4,7 +4,7 @@
 
 #include "runtime/shared_store/queries/queries.h"
 #include "runtime/shared_store/replica/disk/state.h"
-#include "runtime/shared_store/replica/messages.h"
+#include "runtime/shared_store/replica/host/messages.h"
 
 namespace m31::tests {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <map>
 
-#include "runtime/shared_store/replica/loopback.h"
+#include "runtime/shared_store/replica/host/loopback.h"
 
 namespace m31::runtime::replication {
 

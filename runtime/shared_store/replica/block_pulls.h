@@ -3,7 +3,7 @@
 #pragma once
 
 #include "runtime/shared_store/replica/block_shelf.h"
-#include "runtime/shared_store/replica/loopback.h"
+#include "runtime/shared_store/replica/host/loopback.h"
 
 namespace m31::runtime::replication {
 

@@ -6,7 +6,7 @@
 #include <map>
 
 #include "runtime/shared_store/replica/disk/block_folder.h"
-#include "runtime/shared_store/replica/host.h"
+#include "runtime/shared_store/replica/host/host.h"
 
 namespace m31::runtime::replication {
 

@@ -9,7 +9,7 @@
 
 #include "runtime/shared_store/replica/consensus.h"
 #include "runtime/shared_store/replica/disk/folder.h"
-#include "runtime/shared_store/replica/host.h"
+#include "runtime/shared_store/replica/host/host.h"
 
 namespace m31::runtime::replication {
 

@@ -5,7 +5,7 @@
 #include <map>
 
 #include "runtime/shared_store/replica/disk/folder.h"
-#include "runtime/shared_store/replica/host.h"
+#include "runtime/shared_store/replica/host/host.h"
 
 namespace m31::runtime::replication {
 

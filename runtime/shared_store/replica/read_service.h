@@ -3,7 +3,7 @@
 
 #include "runtime/shared_store/replica/consensus.h"
 #include "runtime/shared_store/replica/disk/readers.h"
-#include "runtime/shared_store/replica/tickets.h"
+#include "runtime/shared_store/replica/host/tickets.h"
 
 #include <deque>
 #include <functional>

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "runtime/shared_store/replica/disk/state.h"
-#include "runtime/shared_store/replica/loopback.h"
+#include "runtime/shared_store/replica/host/loopback.h"
 
 namespace m31::runtime::replication {
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "runtime/shared_store/replica/consensus.h"
-#include "runtime/shared_store/replica/messages.h"
+#include "runtime/shared_store/replica/host/messages.h"
 
 namespace m31::runtime::replication {
 

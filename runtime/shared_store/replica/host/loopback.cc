@@ -1,4 +1,4 @@
-#include "runtime/shared_store/replica/loopback.h"
+#include "runtime/shared_store/replica/host/loopback.h"
 
 #include "runtime/shared_store/protocol/levels.h"
 

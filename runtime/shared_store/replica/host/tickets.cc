@@ -1,6 +1,6 @@
-#include "runtime/shared_store/replica/tickets.h"
+#include "runtime/shared_store/replica/host/tickets.h"
 
-#include "runtime/shared_store/replica/messages.h"
+#include "runtime/shared_store/replica/host/messages.h"
 
 #include <algorithm>
 

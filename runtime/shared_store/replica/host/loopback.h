@@ -6,7 +6,7 @@
 
 #include "runtime/shared_store/client/client.h"
 #include "runtime/shared_store/queries/queries.h"
-#include "runtime/shared_store/replica/tickets.h"
+#include "runtime/shared_store/replica/host/tickets.h"
 
 namespace m31::runtime::replication {
 

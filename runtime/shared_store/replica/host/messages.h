@@ -2,7 +2,7 @@
 #pragma once
 
 #include "kernel/data/codec.h"
-#include "runtime/shared_store/replica/host.h"
+#include "runtime/shared_store/replica/host/host.h"
 
 namespace m31::runtime::replication {
 

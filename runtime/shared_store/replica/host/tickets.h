@@ -4,7 +4,7 @@
 
 #include <map>
 
-#include "runtime/shared_store/replica/host.h"
+#include "runtime/shared_store/replica/host/host.h"
 #include "store/store.h"
 
 namespace m31::runtime::replication {
