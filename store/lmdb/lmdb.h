@@ -21,6 +21,7 @@
 #include <string_view>
 #include <utility>
 
+#include "store/lmdb/gate.h"
 #include "store/lmdb/preallocation.h"
 #include "store/lmdb/process_locks.h"
 #include "store/lmdb/stop_signals.h"
@@ -97,7 +98,7 @@ class Environment : public std::enable_shared_from_this<Environment> {
   std::pair<std::uint64_t, std::uint64_t> identity_;   // device, inode
   bool is_known_ = false;
   std::size_t first_map_bytes_ = 0;
-  std::shared_mutex gate_;                 // guards what follows
+  Gate gate_;                              // guards what follows
   int refusal_ = 0;                        // why this process may only read: an errno
   bool is_registered_ = true;              // in the table of readers
   bool has_map_ = false;
@@ -175,7 +176,7 @@ class Transaction {
   Transaction* outer_ = nullptr;
   std::shared_ptr<Environment> environment_;
   MDB_txn* txn_ = nullptr;
-  std::shared_lock<std::shared_mutex> open_;  // before txn_ in every order of ending
+  std::shared_lock<Gate> open_;               // before txn_ in every order of ending
   std::optional<StopSignalsDeferred> deferred_;
 };
 
