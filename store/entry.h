@@ -160,6 +160,12 @@ struct AbandonUploads {
 // A backup repeats this, so that the bytes of the files that are removed meanwhile stay.
 struct KeepDeadUploads {};
 
+// Adds a space whose records are kept in shards (store/spreading.h). One that exists stays as it is.
+struct AddSpreadSpace {
+  AddSpace add;
+  auto fields() { return std::tie(add); }
+};
+
 // Durable sessions have these changes, and those in store/sessions/session.h.
 // Sends pieces ahead of a checkpoint that is too large for one entry. They only count once it is committed.
 struct StagePieces {
@@ -191,7 +197,7 @@ struct Change : std::variant<Writes, RetireSessions, AddSpace, AlterSpace, SetDe
                              DropBranch, MergeBranch, Watch, Sweep, SetLabels, RemoveLabel, PutChunks, BeginUpload,
                              PutFile, RemoveFiles, DropUploads, Upgrade, Place, Unplace, AddBlock, ChangeCopies,
                              DropChunks, AbandonUploads, KeepDeadUploads, AdoptSession, StagePieces, CommitCheckpoint,
-                             EndSession, NameAuthors, NameServices, DropSpace> {
+                             EndSession, NameAuthors, NameServices, DropSpace, AddSpreadSpace> {
   using variant::variant;
   // These are compiled once, in entry.cc, because each has a branch for every alternative.
   Change();
@@ -206,11 +212,14 @@ struct Change : std::variant<Writes, RetireSessions, AddSpace, AlterSpace, SetDe
 // have to agree.
 enum class Rules : std::uint8_t { released, present };
 
+class Spreading;
+
 struct Entry {
   std::uint64_t clock_ns = 0;  // since 1970
   std::vector<Change> changes;
   std::uint32_t failures_max = 0;  // that the available machines could tolerate. A strict space may not ask for more.
   Rules rules = Rules::present;
+  Spreading* spreading = nullptr;  // The root of a shared store has one.
 };
 
 }  // namespace m31::store

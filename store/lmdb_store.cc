@@ -119,6 +119,7 @@ Result<T> LmdbStore::reading(std::uint32_t space, const View& view, Body body) {
   return reading<T>([&](Tables& tables) -> Result<T> {
     const KnownSpace* const known = catalogue_.find(space);
     if (!known) return std::unexpected(no_such_space(space));
+    if (known->is_spread) return std::unexpected(spread_elsewhere(*known));
     std::optional<ViewReader> reader;
     if (!view.is_present()) {
       const auto opened = ViewReader::open(tables, *known, view);
@@ -258,7 +259,7 @@ Result<std::vector<std::uint32_t>> LmdbStore::indexed_spaces() {
     for (const auto& known : catalogue_.spaces()) {
       std::string prefix;
       append_u32(known->space.id, prefix);
-      if (tables.has_any(Database::index, prefix) && count_behind(tables.txn(), *known, behind_max + 1) <= behind_max)
+      if (tables.has_any(Database::index, prefix) && count_behind(tables.txn(), *known, behind_max_ + 1) <= behind_max_)
         ids.push_back(known->space.id);
     }
     return ids;
@@ -268,7 +269,7 @@ Result<std::vector<std::uint32_t>> LmdbStore::indexed_spaces() {
 void LmdbStore::want_index(std::uint32_t space) {
   const auto has_work = reading<bool>(space, {}, [&](Tables& tables, const KnownSpace& known, const ViewReader*) {
     return may_have_room_for_slice(tables, space) &&
-           (run_count(tables, known) > 0 || count_behind(tables.txn(), known, behind_max + 1) > behind_max);
+           (run_count(tables, known) > 0 || count_behind(tables.txn(), known, behind_max_ + 1) > behind_max_);
   });
   if (has_work.value_or(false)) catching_up_.try_emplace(space);
 }
@@ -285,7 +286,7 @@ Result<T> LmdbStore::searched(std::uint32_t space, const std::vector<Condition>&
     if (reader || !predicate_.can_use_index()) return body(Search(tables.txn(), known, predicate_, 0, reader));
     const auto [runs, is_new] = run_counts_.try_emplace(space);
     if (is_new) runs->second = run_count(tables, known);
-    const std::size_t few = std::min(behind_max, limits_.slice_records);
+    const std::size_t few = std::min(behind_max_, limits_.slice_records);
     // Runs that this process is working on are merged while it is idle.
     catches_up = may_catch_up && may_have_room_for_slice(tables, space) &&
                  (count_behind(tables.txn(), known, few + 1) > few || (runs->second > 0 && !catching_up_.contains(space)));
@@ -302,7 +303,15 @@ Result<Records> LmdbStore::search(std::uint32_t space, const std::vector<Conditi
 }
 
 Result<Page> LmdbStore::page(std::uint32_t space, const std::vector<Condition>& conditions, const std::string& from, const View& view) {
-  return searched<Page>(space, conditions, view, from.empty(), [&](Search search) { return search.page(from); });
+  return short_page(space, conditions, from, view, {});
+}
+
+Result<Page> LmdbStore::short_page(std::uint32_t space, const std::vector<Condition>& conditions, const std::string& from, const View& view, PageSize size) {
+  return searched<Page>(space, conditions, view, from.empty(), [&](Search search) { return search.page(from, size); });
+}
+
+Result<SearchFigures> LmdbStore::figures(std::uint32_t space, const std::vector<Condition>& conditions, Reading reading, const View& view) {
+  return searched<SearchFigures>(space, conditions, view, true, [&](Search search) { return search.figures(reading); });
 }
 
 Result<std::uint64_t> LmdbStore::count(std::uint32_t space, const std::vector<Condition>& conditions, const View& view) {
@@ -372,7 +381,9 @@ Result<std::vector<Label>> LmdbStore::labels(const Subject& subject) {
 }
 
 Result<std::vector<Subject>> LmdbStore::labeled(const std::vector<Condition>& conditions) {
-  return reading<std::vector<Subject>>([&](Tables& tables) { return find_labeled(tables, catalogue_, conditions); });
+  return reading<std::vector<Subject>>([&](Tables& tables) {
+    return and_then(catalogue_.refuse_if_spread(), [&] { return find_labeled(tables, catalogue_, conditions); });
+  });
 }
 
 Result<SessionPage> LmdbStore::session(const std::string& name, const std::optional<std::string>& from) {

@@ -8,9 +8,11 @@
 #include <vector>
 
 #include "store/records/catalogue.h"
+#include "store/records/index.h"
 #include "store/records/index_runs.h"
 #include "store/lmdb/lmdb.h"
 #include "store/records/predicate.h"
+#include "store/records/search.h"
 #include "store/state_machine.h"
 #include "store/store.h"
 
@@ -66,10 +68,16 @@ class LmdbStore final : public Store {
   Result<void> retire(std::uint64_t incarnation_high, std::uint64_t incarnation_low) override;
   Result<bool> retire_killed() override;
 
+  // A shard gives these parts of the answers for its space.
+  Result<Page> short_page(std::uint32_t space, const std::vector<Condition>& conditions, const std::string& from, const View& view, PageSize size);
+  Result<SearchFigures> figures(std::uint32_t space, const std::vector<Condition>& conditions, Reading reading, const View& view);
+
   // Returns the spaces that have an index which is nearly up to date.
   Result<std::vector<std::uint32_t>> indexed_spaces();
   // Makes catch_up work on the index of this space, if that is behind.
   void want_index(std::uint32_t space);
+  // It is one of so many shards, which together should lag no more than the index of a whole space.
+  void share_index_lag(std::size_t shards) { behind_max_ = behind_max / shards; }
   // The index only grows while all databases together stay within this size.
   void limit_index(std::uint64_t store_bytes_max) { store_bytes_max_ = store_bytes_max; }
 
@@ -97,6 +105,7 @@ class LmdbStore final : public Store {
   Predicate predicate_;                                    // of the search being made
   std::map<std::uint32_t, std::string> catching_up_;       // by space: for index_step
   std::uint64_t store_bytes_max_ = UINT64_MAX;
+  std::size_t behind_max_ = behind_max;
   std::map<std::uint32_t, std::uint64_t> refused_bytes_;   // by space: the size of the slice that did not fit
 };
 

@@ -20,6 +20,7 @@
 #include "store/result.h"
 #include "store/sessions/service_rows.h"
 #include "store/sessions/session_rows.h"
+#include "store/spreading.h"
 
 namespace m31::store {
 
@@ -30,14 +31,14 @@ class StateMachine::Application {
   Application(StateMachine& machine, Tables& tables, bool is_careful)
       : machine_(machine), catalogue_(machine.catalogue_), tables_(tables), is_careful_(is_careful) {}
 
-  Result<std::vector<Outcome>> apply(const Entry& entry) {
+  Result<std::vector<Outcome>> apply(const Entry& entry, bool is_replay = false) {
     std::vector<Outcome> outcomes;
     failures_max_ = entry.failures_max;
     rules_ = entry.rules;
+    spreading_ = entry.spreading;
     for (const Change& change : entry.changes) {
-      stamp_ = std::max(last_stamp(tables_) + 1, entry.clock_ns);
-      auto outcome =
-          std::visit([&](const auto& held) { return apply(held); }, static_cast<const Change::variant&>(change));
+      stamp_ = is_replay ? entry.clock_ns : std::max(last_stamp(tables_) + 1, entry.clock_ns);
+      auto outcome = concerns_shards(change) ? apply_with_shards(change) : apply_here(change);
       if (!outcome || tables_.failure())
         return std::unexpected(tables_.failure().value_or(outcome ? Error{} : outcome.error()));
       tables_.set_number(stamp_key(format_of(tables_)), stamp_);
@@ -56,6 +57,19 @@ class StateMachine::Application {
     return catalogue_;
   }
 
+  Result<Outcome> apply_here(const Change& change) {
+    return std::visit([&](const auto& held) { return apply(held); }, static_cast<const Change::variant&>(change));
+  }
+  bool concerns_shards(const Change& change) {
+    return spreading_ && (format_of(tables_) == spread_format || std::holds_alternative<AddSpreadSpace>(change));
+  }
+  Result<Outcome> apply_with_shards(const Change& change);
+  Result<std::optional<Record>> spread_batch(Tables& tables, std::span<const Batch> batches, std::uint32_t number);
+  bool is_spread(const Subject& subject) {
+    const KnownSpace* const space = subject.path.empty() ? catalogue().find(subject.space) : nullptr;
+    return space && space->is_spread;
+  }
+
   Result<Outcome> apply(const Writes& change);
   std::optional<Error> apply_together(std::span<const Batch> batches, std::vector<Verdict>& verdicts);
   void apply_each(std::span<const Batch> batches, std::vector<Verdict>& verdicts);
@@ -70,6 +84,7 @@ class StateMachine::Application {
     return Outcome{.number = change.tokens_max - left};
   }
   Result<Outcome> apply(const AddSpace& change) { return done(add_space(tables_, catalogue(), change, failures_max_)); }
+  Result<Outcome> apply(const AddSpreadSpace& change) { return apply(change.add); }
   Result<Outcome> apply(const AlterSpace& change) {
     return done(alter_space(tables_, catalogue(), change, stamp_, failures_max_, rules_));
   }
@@ -84,10 +99,12 @@ class StateMachine::Application {
   Result<Outcome> apply(const DropBranch& change) { return done(drop_branch(tables_, change.name)); }
   Result<Outcome> apply(const Watch& change) { return done(renew_watch(tables_, change.space, stamp_)); }
   Result<Outcome> apply(const SetLabels& change) {
+    if (is_spread(change.subject)) return {};
     return done(and_then(key_of_subject(tables_, catalogue(), change.subject),
                          [&](const std::string& key) { return set_labels(tables_, key, change.labels); }));
   }
   Result<Outcome> apply(const RemoveLabel& change) {
+    if (is_spread(change.subject)) return {};
     return map_value(key_of_subject(tables_, catalogue(), change.subject), [&](const std::string& key) {
       return Outcome{.number = remove_label(tables_, key, change.name)};
     });
@@ -149,8 +166,10 @@ class StateMachine::Application {
   bool needs_care_ = false;
   std::uint32_t failures_max_ = 0;
   Rules rules_ = Rules::present;
-  const VersionFloors* floors_ = nullptr;  // while the batch of a merge is applied
-  std::span<const Authorship> authors_;    // of the next batches
+  Spreading* spreading_ = nullptr;
+  const VersionFloors* floors_ = nullptr;       // while the batch of a merge is applied
+  std::span<const Authorship> authors_;         // of the next batches
+  std::vector<MergeConflict> shard_conflicts_;  // of the merge that is being applied
   std::uint64_t stamp_ = 0;  // of the change that is being applied; afterwards the last one that it has used
 };
 
@@ -158,6 +177,27 @@ std::vector<std::vector<std::uint32_t>> StateMachine::Application::steps_by_batc
   std::vector<std::vector<std::uint32_t>> steps(count);
   for (const std::uint32_t step : machine_.prepared_.order) steps[machine_.prepared_.steps[step].batch].push_back(step);
   return steps;
+}
+
+// A merge is made in the root and in all shards, or nowhere.
+Result<Outcome> StateMachine::Application::apply_with_shards(const Change& change) {
+  auto of_shards = spreading_->judge(tables_, catalogue(), change);
+  if (!of_shards) return of_shards;
+  shard_conflicts_ = std::move(of_shards->conflicts);
+  auto outcome = apply_here(change);
+  if (!outcome || !outcome->conflicts.empty() || tables_.failure()) return outcome;
+  outcome->number += of_shards->number;
+  spreading_->follow(tables_, catalogue(), change, stamp_);
+  return outcome;
+}
+
+Result<std::optional<Record>> StateMachine::Application::spread_batch(Tables& tables, std::span<const Batch> batches,
+                                                                      std::uint32_t number) {
+  const Prepared& prepared = machine_.prepared_;
+  const auto steps = std::ranges::equal_range(prepared.spread, number, {}, &Step::batch);
+  if (steps.empty()) return {};
+  const Authorship* const named = number < authors_.size() ? &authors_[number] : nullptr;
+  return spreading_->take(tables, {number, batches[number], named, prepared, steps, stamp_ + number});
 }
 
 std::optional<Error> StateMachine::Application::apply_together(std::span<const Batch> batches,
@@ -170,7 +210,9 @@ std::optional<Error> StateMachine::Application::apply_together(std::span<const B
     if (verdicts[i]) continue;
     const auto is_new = applier.admit(batches[i]);
     if (!is_new) return is_new.error();
-    verdicts[i] = BatchResult{.applied_before = !*is_new};
+    auto last = *is_new ? spread_batch(tables_, batches, i) : std::nullopt;
+    if (!last) return last.error();
+    verdicts[i] = BatchResult{!*is_new, std::move(*last)};
     is_on_trunk[i] = *is_new && batches[i].branch.empty();
     if (!*is_new || is_on_trunk[i]) continue;
     // A branch reads the trunk only at its base, so it does not matter that the trunk's batches come later.
@@ -197,9 +239,11 @@ void StateMachine::Application::apply_each(std::span<const Batch> batches, std::
     if (is_new && *is_new)
       refused = batches[i].branch.empty() ? applier.run(prepared, steps[i], all)
                                           : applier.run_on_branch(batches[i].branch, prepared, steps[i]);
+    auto last = is_new && *is_new && !refused ? spread_batch(tables, batches, i) : std::nullopt;
+    if (!last) refused = last.error();
     if (tables.failure()) refused = tables.failure();
     tables_.found(refused ? tables.code() : inner->commit());
-    BatchResult result{.applied_before = is_new && !*is_new};
+    BatchResult result{is_new && !*is_new, std::move(last).value_or(std::nullopt)};
     for (auto& [batch, record] : applier.wanted()) result.last = std::move(record);
     verdicts[i] = refused ? Result<BatchResult>(std::unexpected(*refused)) : std::move(result);
   }
@@ -211,6 +255,10 @@ Result<Outcome> StateMachine::Application::apply(const Writes& change) {
   if (catalogue().reloads() != machine_.prepared_reloads_ || machine_.prepared_batches_ != batches.data())
     machine_.prepare_writes(batches);
   std::vector<Verdict> verdicts = machine_.refusals_;
+  if (!machine_.prepared_.spread.empty()) {
+    if (!spreading_) return std::unexpected(spread_elsewhere(*machine_.prepared_.spread.front().space));
+    if (auto foreseen = spreading_->foresee(tables_, catalogue_, batches, verdicts); !foreseen) return done(foreseen);
+  }
   if (is_careful_) {
     apply_each(batches, verdicts);
   } else if (auto refused = apply_together(batches, verdicts)) {
@@ -231,6 +279,8 @@ Result<Outcome> StateMachine::Application::apply(const MergeBranch& change) {
   auto plan = and_then(
       branch, [&](const Branch& found) { return plan_merge(tables_, catalogue(), change, found, stamp_, rules_); });
   if (!plan) return std::unexpected(plan.error());
+  std::ranges::move(std::exchange(shard_conflicts_, {}), std::back_inserter(plan->conflicts));
+  sort_conflicts(plan->conflicts);
   if (!plan->conflicts.empty() || tables_.failure()) return Outcome{.conflicts = std::move(plan->conflicts)};
   machine_.prepared_batches_ = nullptr;
   floors_ = &plan->floors;
@@ -274,7 +324,7 @@ template <class Transact>
 Result<std::vector<Outcome>> StateMachine::run(const Entry& entry, Transact transact) {
   const bool changes_spaces = std::ranges::any_of(entry.changes, [](const Change& change) {
     return std::holds_alternative<AddSpace>(change) || std::holds_alternative<AlterSpace>(change) ||
-           std::holds_alternative<DropSpace>(change);
+           std::holds_alternative<DropSpace>(change) || std::holds_alternative<AddSpreadSpace>(change);
   });
   Result<std::vector<Outcome>> outcomes;
   bool needs_care = false;
@@ -323,6 +373,14 @@ Result<std::vector<Outcome>> StateMachine::apply(Tables& outer, const Entry& ent
     if (code != ECANCELED) outer.found(code == 0 ? inner->commit() : code);
     return outer.checked<void>({});
   });
+}
+
+// The root has checked `failures` against the members, so no limit applies here.
+Result<Outcome> StateMachine::replay(Tables& tables, std::vector<Change> changes, std::uint64_t stamp) {
+  auto outcomes = Application(*this, tables, false).apply({stamp, std::move(changes), UINT32_MAX}, true);
+  prepared_batches_ = nullptr;
+  prepared_.clear();
+  return map_value(std::move(outcomes), [](std::vector<Outcome> all) { return std::move(all.back()); });
 }
 
 std::uint64_t wall_clock_ns() {

@@ -25,6 +25,10 @@ class StateMachine {
   Result<std::vector<Outcome>> commit(lmdb::Environment& environment, const Entry& entry);
   // Applies an entry inside a transaction that the caller commits. A failure of LMDB is also noted in `outer`.
   Result<std::vector<Outcome>> apply(Tables& outer, const Entry& entry);
+  // Applies changes that the root of a shared store has accepted to a shard, under the root's stamp. After a failure,
+  // the caller has to give up the transaction.
+  Result<Outcome> replay(Tables& tables, std::vector<Change> changes, std::uint64_t stamp);
+
   // Does beforehand what needs no transaction, so that other writers do not wait for it. The next entry must have these
   // batches. Returns the verdicts of those that cannot be applied to any state.
   const std::vector<Verdict>& prepare_writes(std::span<const Batch> batches);

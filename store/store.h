@@ -60,6 +60,7 @@ struct GivenOptions {
   std::optional<std::uint32_t> partitions, failures;
   std::optional<bool> versioning, strict;
   std::optional<std::uint64_t> keep_ns;
+  std::optional<bool> spread{};                // Only a shared store heeds it, and only for a new space.
 
   static GivenOptions all_of(const SpaceOptions& all) { return {all.partitions, all.failures, all.versioning, all.strict, all.keep_ns}; }
   SpaceOptions over(const SpaceOptions& others) const {
@@ -237,6 +238,16 @@ struct Redundancy {
   std::string advice;                          // how to make it tolerate more, if that is not obvious
 };
 
+// One part of a spread space.
+struct ShardStatus {
+  std::uint32_t number = 0;
+  std::optional<std::uint64_t> records;        // It is unknown while no holder answers.
+  std::uint64_t used_bytes = 0;                // of one copy
+  std::uint64_t behind_bytes = 0;              // of the writes that some copy still lacks
+  std::vector<std::string> nodes;              // the members that have a sound copy and answer
+  auto fields() { return std::tie(number, records, used_bytes, behind_bytes, nodes); }
+};
+
 struct KeyInView {
   std::uint32_t space = 0;
   data::Datum key;
@@ -319,6 +330,8 @@ class Store {
   virtual Result<std::vector<NamedService>> services(const std::string& name) = 0;
 
   virtual Result<Redundancy> redundancy() { return Redundancy{}; }
+  // Returns nothing for a space that is whole.
+  virtual Result<std::vector<ShardStatus>> shards(std::uint32_t /*space*/) { return {}; }
   // Any thread: makes a read that waits for another machine give up.
   virtual void interrupt() {}
   virtual Result<std::uint64_t> count_unindexed(std::uint32_t space) = 0;

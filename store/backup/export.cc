@@ -134,12 +134,14 @@ Result<void> export_file(Snapshot& snapshot, std::string_view stored, const Line
 }  // namespace
 
 Result<void> export_space(Snapshot& snapshot, const KnownSpace& space, const LineWriter& write) {
+  if (space.is_spread) return std::unexpected(spread_elsewhere(space));
   return each_record(snapshot, space,
                      [&](const data::Datum& record) { write(json_record(space.record_type, record)); });
 }
 
 Result<void> export_all(Snapshot& snapshot, const LineWriter& write) {
-  Result<void> done;
+  Result<void> done = snapshot.catalogue.refuse_if_spread();
+  if (!done) return done;
   for (const auto& known : snapshot.catalogue.spaces()) {
     const std::string name = json_text(known->space.name);
     write(fmt::format(R"({{"space":{},"type":{}}})", name, json_text(types::show(known->record_type))));

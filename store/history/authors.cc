@@ -9,22 +9,6 @@
 namespace m31::store {
 namespace {
 
-constexpr std::size_t batch_row_bytes = 4 + 4 + 8;
-
-struct AuthorRow {
-  std::uint64_t versions = 0;
-  Author author;
-  auto fields() { return std::tie(versions, author); }
-};
-
-std::string author_key(const VersionsOfBatch& versions, std::string_view record_key = {}) {
-  std::string key;
-  append_u32(versions.branch, key);
-  append_u32(versions.space, key);
-  append_u64(versions.stamp, key);
-  return key.append(record_key);
-}
-
 std::optional<AuthorRow> find_author_row(Tables& tables, const std::string& key) {
   const auto bytes = tables.get(Database::authors, key);
   // Damage here must not make the versions themselves unreadable. `verify` reports it.
@@ -32,6 +16,26 @@ std::optional<AuthorRow> find_author_row(Tables& tables, const std::string& key)
 }
 
 }  // namespace
+
+std::string author_key(const VersionsOfBatch& versions, std::string_view record_key) {
+  std::string key;
+  append_u32(versions.branch, key);
+  append_u32(versions.space, key);
+  append_u64(versions.stamp, key);
+  return key.append(record_key);
+}
+
+std::optional<VersionInRow> version_in_row(const KnownSpace& space, Database database, std::string_view key,
+                                           std::string_view stored) {
+  const bool has_versions =
+      database == Database::records || database == Database::history || database == Database::branches;
+  RecordView record;
+  if (!has_versions || key.size() < record_key_prefix_bytes || read_record(stored, record)) return std::nullopt;
+  if (database == Database::branches)
+    return VersionInRow{{read_u32(key), space.space.id, record.stamp}, long_key(key.substr(4))};
+  if (database == Database::history) key.remove_suffix(sizeof record.stamp);
+  return VersionInRow{{0, space.space.id, record.stamp}, std::string(key)};
+}
 
 std::uint8_t place_among(std::vector<Author>& authors, Author author) {
   const auto place = static_cast<std::size_t>(std::ranges::find(authors, author) - authors.begin());
@@ -122,7 +126,8 @@ void forget_authors_of_branch(Tables& tables, std::uint32_t branch) {
 
 const char* fault_of_author_row(std::string_view key, std::string_view value) {
   const auto row = codec::decode<AuthorRow>(value);
-  return key.size() >= batch_row_bytes && row && row->versions > 0 ? nullptr : "the author of a version is damaged";
+  return key.size() >= batch_author_key_bytes && row && row->versions > 0 ? nullptr
+                                                                          : "the author of a version is damaged";
 }
 
 }  // namespace m31::store

@@ -26,6 +26,23 @@ struct VersionsOfBatch {
   auto operator<=>(const VersionsOfBatch&) const = default;
 };
 
+struct AuthorRow {
+  std::uint64_t versions = 0;
+  Author author;
+  auto fields() { return std::tie(versions, author); }
+};
+// Without a record's key, it is the key of the batch's row.
+std::string author_key(const VersionsOfBatch& versions, std::string_view record_key = {});
+inline constexpr std::size_t batch_author_key_bytes = 4 + 4 + 8;
+
+struct VersionInRow {
+  VersionsOfBatch batch;
+  std::string record_key;
+};
+// Returns nothing unless it is a sound row of the records, the history or the branches.
+std::optional<VersionInRow> version_in_row(const KnownSpace& space, Database database, std::string_view key,
+                                           std::string_view stored);
+
 class AuthorWriter {
  public:
   // `named` has one item for each batch, or is empty.

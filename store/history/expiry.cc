@@ -52,8 +52,10 @@ std::optional<std::uint64_t> replaced_at(Tables& tables, std::string_view row) {
 
 }  // namespace
 
+std::uint64_t swept_horizon_of(Tables& tables, const KnownSpace& space) { return pass_of(tables, space).horizon; }
+
 std::uint64_t horizon_of(Tables& tables, const KnownSpace& space) {
-  const std::uint64_t swept = pass_of(tables, space).horizon;
+  const std::uint64_t swept = swept_horizon_of(tables, space);
   // What has expired cannot be read, whether or not a sweep has come yet.
   return space.space.options.keep_ns == 0 ? swept : std::max(swept, expired_before(space, last_stamp(tables)));
 }

@@ -15,6 +15,9 @@ namespace m31::store {
 // Returns the earliest stamp at which the space can be read without a tag.
 std::uint64_t horizon_of(Tables& tables, const KnownSpace& space);
 
+// Returns the stamp up to which a sweep has come.
+std::uint64_t swept_horizon_of(Tables& tables, const KnownSpace& space);
+
 bool has_versions_to_expire(Tables& tables, const KnownSpace& space, std::uint64_t now);
 // Does a bounded part of the work. REQUIRES: has_versions_to_expire.
 void expire_versions(Tables& tables, const KnownSpace& space, std::uint64_t now);

@@ -156,10 +156,13 @@ Result<MergePlan> plan_merge(Tables& tables, const Catalogue& catalogue, const M
                 });
     if (reader && !*reader) return std::unexpected(reader->error());
   }
-  std::ranges::stable_sort(plan.conflicts, [](const MergeConflict& a, const MergeConflict& b) {
+  return plan;
+}
+
+void sort_conflicts(std::vector<MergeConflict>& conflicts) {
+  std::ranges::stable_sort(conflicts, [](const MergeConflict& a, const MergeConflict& b) {
     return a.space != b.space ? a.space < b.space : data::compare(a.key, b.key) < 0;
   });
-  return plan;
 }
 
 }  // namespace m31::store

@@ -23,5 +23,7 @@ struct MergePlan {
 // Only reads.
 Result<MergePlan> plan_merge(Tables& tables, const Catalogue& catalogue, const MergeBranch& change,
                              const Branch& branch, std::uint64_t stamp, Rules rules);
+// Orders them by space and key.
+void sort_conflicts(std::vector<MergeConflict>& conflicts);
 
 }  // namespace m31::store

@@ -109,6 +109,13 @@ class FeedCursor {
 
 std::string position_after(std::uint64_t stamp) { return FeedPosition{stamp + 1}.bytes(); }
 
+FeedPlace place_of_position(std::string_view position) {
+  FeedPosition parsed = FeedPosition::parse(position);
+  return {parsed.stamp, std::move(parsed.key_min)};
+}
+
+std::string position_of_place(const FeedPlace& place) { return FeedPosition{place.stamp, {}, place.key}.bytes(); }
+
 Result<void> check_position(Tables& tables, const KnownSpace& space, const std::string& from) {
   const auto complete_after = feed_complete_after(tables, space.space.id);
   const std::uint64_t stamp = FeedPosition::parse(from).stamp;

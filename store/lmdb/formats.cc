@@ -5,11 +5,11 @@ namespace m31::store {
 std::uint64_t format_of(Tables& tables) {
   const std::uint64_t format = tables.number("f");
   const std::string& directory = tables.txn().directory();
-  if (format > store_format)
+  if (format > spread_format)
     tables.fail({ErrorCode::newer_format, "the store in " + directory + " has format " + std::to_string(format) +
                                               ", but this program supports formats up to " +
-                                              std::to_string(store_format) + ": use the newer program that wrote it"});
-  if (format == store_format && !tables.txn().has(Database::labeled))
+                                              std::to_string(spread_format) + ": use the newer program that wrote it"});
+  if (format >= store_format && !tables.txn().has(Database::labeled))
     tables.fail({ErrorCode::newer_format,
                  "the store in " + directory + " was upgraded after this program opened it: start the program again"});
   return format;
@@ -44,7 +44,8 @@ bool is_replica(const lmdb::Transaction& txn) {
 }
 
 void remove_replica_rows(Tables& tables) {
-  for (const std::string_view rows : {applied_row, client_rows, grant_rows, keep_dead_row, fence_row})
+  for (const std::string_view rows :
+       {applied_row, client_rows, grant_rows, keep_dead_row, fence_row, spread_default_row})
     tables.remove_all(Database::meta, rows);
 }
 

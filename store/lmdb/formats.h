@@ -9,6 +9,8 @@
 namespace m31::store {
 
 inline constexpr std::uint32_t store_format = 2;
+// The root of a shared store has this format while it has a spread space, which older programs would show as empty.
+inline constexpr std::uint32_t spread_format = 3;
 
 // Returns 0 for a store that has just been created. A format that this program does not know is a failure of `tables`.
 std::uint64_t format_of(Tables& tables);
@@ -26,7 +28,9 @@ void note_catalogue_change(Tables& tables);
 
 // The rows of `m` that only a replica of a shared store has begin with these letters. Backups leave them out.
 inline constexpr std::string_view applied_row = "a", client_rows = "q", grant_rows = "p", keep_dead_row = "K",
-                                  fence_row = "F";
+                                  fence_row = "F", spread_default_row = "I";
+// These letters begin the rows that mark a spread space in a root, and one that was spread in a backup.
+inline constexpr char spread_space_rows = 'U', once_spread_rows = 'W';
 bool is_replica(const lmdb::Transaction& txn);
 void remove_replica_rows(Tables& tables);
 

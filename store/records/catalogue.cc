@@ -107,7 +107,9 @@ std::shared_ptr<const KnownSpace> read_space(Tables& tables, std::uint32_t id) {
       if (!read_definition(*all, definitions.emplace_back())) return nullptr;
     } while (!all->empty());
   }
-  return std::make_shared<KnownSpace>(id, static_cast<std::uint32_t>(first_partition), std::move(definitions), versioned_since);
+  auto known = std::make_shared<KnownSpace>(id, static_cast<std::uint32_t>(first_partition), std::move(definitions), versioned_since);
+  known->is_spread = tables.get(Database::meta, row_of_space(spread_space_rows, id)).has_value();
+  return known;
 }
 
 Error damaged_catalogue(std::string_view what, const std::string& directory) {
@@ -178,6 +180,12 @@ const KnownSpace* Catalogue::owner_of(std::uint32_t partition) const {
   for (const auto& known : spaces_)
     if (known->has_partition(partition)) return known.get();
   return nullptr;
+}
+
+Result<void> Catalogue::refuse_if_spread() const {
+  for (const auto& known : spaces_)
+    if (known->is_spread) return std::unexpected(spread_elsewhere(*known));
+  return {};
 }
 
 std::string fault_of(const Space& space) {
@@ -261,11 +269,16 @@ void write_space(Tables& tables, const Space& wanted) {
   if (!is_plain(wanted)) write_definitions(tables, id, {wanted}, 0);
 }
 
-void write_tombstone(Tables& tables, const KnownSpace& dropped) {
+std::string tombstone_row(std::uint32_t first_partition) {
   std::string bytes;
-  data::write_varint(dropped.first_partition, bytes);
+  data::write_varint(first_partition, bytes);
   write_plain({.key = {"(dropped)", types::basic(types::TypeKind::boolean)}, .options = {.partitions = 1}}, bytes);
-  tables.put(Database::meta, row_of_space('s', dropped.space.id), bytes);
+  return bytes;
+}
+
+void write_tombstone(Tables& tables, const KnownSpace& dropped) {
+  tables.put(Database::meta, row_of_space('s', dropped.space.id), tombstone_row(dropped.first_partition));
+  tables.remove(Database::meta, row_of_space(once_spread_rows, dropped.space.id));
   tables.remove(Database::meta, row_of_space('i', dropped.space.id));
   tables.remove(Database::meta, count_key(dropped.space.id));
   note_catalogue_change(tables);

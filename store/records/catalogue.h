@@ -29,6 +29,8 @@ class Catalogue {
   const std::vector<std::shared_ptr<const KnownSpace>>& spaces() const { return spaces_; }
   // Is indexed by id. Unlike the functions above, it includes the tombstones of dropped spaces.
   const std::vector<std::shared_ptr<const KnownSpace>>& slots() const { return slots_; }
+  // Fails if a space is spread, because whatever reads the whole store would then miss its records.
+  Result<void> refuse_if_spread() const;
 
  private:
   std::uint64_t version_ = 0, reloads_ = 0, format_ = 0;
@@ -46,6 +48,7 @@ bool is_plain(const Space& space);
 void write_space(Tables& tables, const Space& wanted);
 // Replaces the definitions of a space by a tombstone, which earlier releases read as an empty space without a name.
 void write_tombstone(Tables& tables, const KnownSpace& dropped);
+std::string tombstone_row(std::uint32_t first_partition);
 // Writes all definitions that a space has had, and KnownSpace::versioned_since.
 void write_definitions(Tables& tables, std::uint32_t id, const std::vector<Space>& definitions, std::uint64_t versioned_since);
 

@@ -24,6 +24,11 @@ Error in_space(const KnownSpace& space, ErrorCode code, const std::string& what)
   return {code, "space " + space.space.name + ": " + what};
 }
 
+Error spread_elsewhere(const KnownSpace& space) {
+  return in_space(space, ErrorCode::denied,
+                  "its records are spread over the members, and this replica does not have them; use `--store shared`");
+}
+
 KnownSpace::KnownSpace(std::uint32_t id, std::uint32_t its_first_partition, std::vector<Space> its_definitions,
                        std::uint64_t its_versioned_since)
     : space(its_definitions.back()),

@@ -48,6 +48,7 @@ struct KnownSpace {
   std::vector<Space> definitions;
   std::uint64_t versioned_since = 0;  // There is no history from before this stamp.
   std::uint32_t first_partition = 0;
+  bool is_spread = false;  // Its records are in shards, and not in this store.
   const types::Type* record_type = nullptr;
   std::uint64_t type_fingerprint = 0, first_fingerprint = 0;
   std::vector<const types::Type*> field_types;  // the key, then the attributes
@@ -71,6 +72,8 @@ struct KnownSpace {
   std::vector<Layout> layouts_;
 };
 
+// Returns the refusal to read a spread space from a store that only has its definition.
+Error spread_elsewhere(const KnownSpace& space);
 Error in_space(const KnownSpace& space, ErrorCode code, const std::string& what);
 
 }  // namespace m31::store

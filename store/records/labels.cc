@@ -162,6 +162,7 @@ Result<std::string> key_of_subject(Tables& tables, const Catalogue& catalogue, c
   }
   const KnownSpace* const space = catalogue.find(subject.space);
   if (!space) return std::unexpected(no_such_space(subject.space));
+  if (space->is_spread) return std::unexpected(spread_elsewhere(*space));
   if (const std::string fault = data::misfit(space->space.key.type, subject.key); !fault.empty())
     return std::unexpected(in_space(*space, ErrorCode::bad_record, "key " + space->space.key.name + ": " + fault));
   std::string key = space->key_of(subject.key);

@@ -100,12 +100,12 @@ std::optional<Error> add_steps(const Catalogue& catalogue, const Batch& batch, s
     if (!space) return no_such_space(command.space);
     if (const std::string fault = fault_of(*space, command); !fault.empty())
       return in_space(*space, ErrorCode::bad_record, fault);
-    Step& step = to.steps.emplace_back();
+    Step& step = (space->is_spread ? to.spread : to.steps).emplace_back();
     step = {.command = &command, .space = space, .batch = number, .at = static_cast<std::uint32_t>(to.bytes.size())};
     append_record_key(space->first_partition, space->space.options.partitions, space->space.key.type, command.key,
                       to.bytes);
     step.key_size = static_cast<std::uint16_t>(to.bytes.size() - step.at);
-    if (step.at < bodies_bytes_max)
+    if (step.at < bodies_bytes_max && !space->is_spread)
       step.body_size = static_cast<std::uint16_t>(append_body(*space, command, operands, to.bytes));
     step.is_wanted = batch.wants_last && i + 1 == batch.commands.size();
     step.forgets_labels = command.deletes || command.forgets_labels;
@@ -118,10 +118,12 @@ std::optional<Error> add_steps(const Catalogue& catalogue, const Batch& batch, s
 void Prepared::clear() {
   steps.clear();
   order.clear();
+  spread.clear();
   bytes.clear();
   if (bytes.capacity() <= kept_bytes_max) return;
   steps.shrink_to_fit();
   order.shrink_to_fit();
+  spread.shrink_to_fit();
   bytes.shrink_to_fit();
 }
 
@@ -134,10 +136,11 @@ void prepare(const Catalogue& catalogue, std::span<const Batch> batches, std::ve
   prepared.bytes.reserve(commands * usual_bytes);
   for (std::uint32_t i = 0; i < batches.size(); ++i) {
     if (verdicts[i]) continue;
-    const std::size_t steps_before = prepared.steps.size();
+    const std::size_t steps_before = prepared.steps.size(), spread_before = prepared.spread.size();
     if (auto error = add_steps(catalogue, batches[i], i, prepared)) {
       verdicts[i] = std::unexpected(std::move(*error));
       prepared.steps.resize(steps_before);
+      prepared.spread.resize(spread_before);
     }
   }
   sort_steps(prepared);

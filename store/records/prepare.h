@@ -29,6 +29,7 @@ struct Step {
 struct Prepared {
   std::vector<Step> steps;           // in the order of the batches
   std::vector<std::uint32_t> order;  // numbers of steps, by key, then in that order
+  std::vector<Step> spread;          // The steps on spread spaces are only here, in the order of the batches.
   std::string bytes;
 
   std::string_view key_of(const Step& step) const { return {&bytes[step.at], step.key_size}; }

@@ -17,6 +17,10 @@ Result<Preview> preview_commands(Tables& tables, const KnownSpace& space, const 
     edit.begin(space, !view && space.space.options.versioning ? version_at_delete(tables, record_key) : 0);
   else if (auto fault = edit.begin(space, stored, key))
     return std::unexpected(std::move(*fault));
+  return preview_from(edit, space, commands);
+}
+
+Preview preview_from(RecordEdit& edit, const KnownSpace& space, const std::vector<const Command*>& commands) {
   Preview preview{.stamp_read = edit.stamp()};
   for (const Command* const command : commands) {
     const std::string fault = fault_of(space, *command);

@@ -8,6 +8,7 @@
 #include "store/records/index.h"
 #include "store/lmdb/key.h"
 #include "store/records/record.h"
+#include "store/result.h"
 
 namespace m31::store {
 namespace {
@@ -15,7 +16,6 @@ namespace {
 constexpr std::size_t few_places = 1000;          // so many are never too many for the index
 constexpr std::size_t few_bytes = 1000;           // of a record: no more are reserved before it is known to match
 constexpr std::size_t page_reads_max = 200'000;   // so that a page takes no longer where nothing matches
-constexpr char by_index = 'x', by_keys = 'k';     // the first byte of Page::next
 
 Error damaged(const KnownSpace& space, std::string_view what, const std::string& directory) {
   return {ErrorCode::damaged, "the store in " + directory + " is damaged: space " + space.space.name + ": " + std::string(what)};
@@ -162,7 +162,7 @@ void Search::choose(Reading reading) {
 
 [[gnu::always_inline]] inline bool Search::consider(std::string_view key, std::string_view bytes) {
   if (matches_ == matches_max_ || reads_ == reads_max_ || found_.records.bodies.size() >= bytes_max_) {
-    found_.next.assign(1, driver_ ? by_index : by_keys).append(key);
+    found_.next.assign(1, driver_ ? position_by_index : position_by_keys).append(key);
     return false;
   }
   const auto refuse = [&](const char* fault) {
@@ -236,12 +236,12 @@ Result<Records> Search::records(std::size_t records_max) {
   return std::move(found_.records);
 }
 
-Result<Page> Search::page(std::string_view from) {
+Result<Page> Search::page(std::string_view from, PageSize size) {
   keeps_records_ = true;
-  matches_max_ = page_records_max;
+  matches_max_ = size.records_max;
   reads_max_ = page_reads_max;
-  bytes_max_ = page_bytes_max;
-  may_use_index_ = !from.starts_with(by_keys);
+  bytes_max_ = size.bytes_max;
+  may_use_index_ = !from.starts_with(position_by_keys);
   first_key_ = from.substr(from.empty() ? 0 : 1);
   run(Reading::in_pages);
   if (error_) return std::unexpected(std::move(*error_));
@@ -255,36 +255,45 @@ Result<std::uint64_t> Search::count() {
   return matches_;
 }
 
-Result<std::string> Search::explain(Reading reading) {
+Result<SearchFigures> Search::figures(Reading reading) {
   run(reading);
   if (error_) return std::unexpected(std::move(*error_));
   const auto total = read_number(txn_, count_key(space_.space.id), directory_);
   if (!total) return std::unexpected(total.error());
+  if (!driver_ && !view_ && predicate_.can_use_index()) behind_ = count_behind(txn_, space_, SIZE_MAX);
+  return SearchFigures{driver_ ? driver_->field : 0, *total, index_entries_, behind_, reads_, matches_};
+}
+
+Result<std::string> Search::explain(Reading reading) {
+  return map_value(figures(reading), [&](const SearchFigures& found) { return explain_search(space_, predicate_, view_ != nullptr, found); });
+}
+
+std::string explain_search(const KnownSpace& space, const Predicate& predicate, bool has_view, const SearchFigures& figures) {
+  const auto& [driver, total, index_entries, behind, reads, matches] = figures;
   std::string asked, filters;
   bool has_key = false;
-  for (const auto& [field, condition] : predicate_.terms()) {
+  for (const auto& [field, condition] : predicate.terms()) {
     asked += (asked.empty() ? "  " : ", ") + condition->attribute + " " + std::string(comparison_signs[static_cast<std::size_t>(condition->comparison)]) + " " +
-             data::show(space_.field_types[field], condition->value);
+             data::show(space.field_types[field], condition->value);
     has_key |= field == 0;
     const std::string filter = ", filter " + condition->attribute;
-    if (field != (driver_ ? driver_->field : 0) && !filters.ends_with(filter)) filters += filter;
+    if (field != driver && !filters.ends_with(filter)) filters += filter;
   }
-  const std::string partitions = std::to_string(space_.space.options.partitions);
-  std::string text = "explain: search " + space_.space.name + asked + "\n plan     ";
-  if (predicate_.keys().point) {
-    text += "get by key " + space_.space.key.name + filters + "\n regions  1 of " + partitions + " partitions visited";
-  } else if (driver_) {
-    text += "drive " + space_.space.attributes[driver_->field - 1].name + " (" + std::to_string(index_entries_) + " rows)" + filters +
+  const std::string partitions = std::to_string(space.space.options.partitions);
+  std::string text = "explain: search " + space.space.name + asked + "\n plan     ";
+  if (predicate.keys().point) {
+    text += "get by key " + space.space.key.name + filters + "\n regions  1 of " + partitions + " partitions visited";
+  } else if (driver) {
+    text += "drive " + space.space.attributes[driver - 1].name + " (" + std::to_string(index_entries) + " rows)" + filters +
             "\n regions  one index range, for all " + partitions + " partitions";
-  } else if (view_) {
+  } else if (has_view) {
     text += (has_key ? "read a range of keys" : "read the whole space") + filters + "; a view cannot use the index\n regions  all " + partitions + " partitions visited";
   } else {
-    text += (has_key ? "read a range of keys" : "read the whole space (" + std::to_string(*total) + " records)") + filters + "\n regions  all " + partitions +
+    text += (has_key ? "read a range of keys" : "read the whole space (" + std::to_string(total) + " records)") + filters + "\n regions  all " + partitions +
             " partitions visited";
-    if (predicate_.can_use_index()) behind_ = count_behind(txn_, space_, SIZE_MAX);
   }
-  return text + "\n rows     " + std::to_string(index_entries_) + " index, " + (behind_ ? std::to_string(behind_) + " newer than the index, " : "") +
-         std::to_string(reads_) + " records read, " + std::to_string(matches_) + " returned";
+  return text + "\n rows     " + std::to_string(index_entries) + " index, " + (behind ? std::to_string(behind) + " newer than the index, " : "") +
+         std::to_string(reads) + " records read, " + std::to_string(matches) + " returned";
 }
 
 }  // namespace m31::store

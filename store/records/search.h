@@ -21,6 +21,21 @@ std::optional<Error> fault_of_key(const KnownSpace& space, const data::Datum& ke
 Result<std::optional<Record>> get_record(const lmdb::Transaction& txn, const KnownSpace& space, const data::Datum& key,
                                          const ViewReader* view = nullptr);
 
+inline constexpr char position_by_index = 'x', position_by_keys = 'k';   // the first byte of Page::next
+
+struct PageSize {
+  std::size_t records_max = page_records_max, bytes_max = page_bytes_max;
+  auto fields() { return std::tie(records_max, bytes_max); }
+};
+
+// What a search has done. Those of the shards of a space add up.
+struct SearchFigures {
+  std::size_t driver = 0;   // the field whose index has led to the records, or 0
+  std::uint64_t total = 0, index_entries = 0, behind = 0, reads = 0, matches = 0;
+  auto fields() { return std::tie(driver, total, index_entries, behind, reads, matches); }
+};
+std::string explain_search(const KnownSpace& space, const Predicate& predicate, bool has_view, const SearchFigures& figures);
+
 // For one question. What it is given must outlive it. `runs` is the space's run_count, if the predicate can use the index.
 class Search {
  public:
@@ -28,8 +43,9 @@ class Search {
       : txn_(txn), space_(space), predicate_(predicate), directory_(txn.directory()), runs_(runs), view_(view), found_{.records = {.type = space.record_type}} {}
 
   Result<Records> records(std::size_t records_max);               // the first ones in key order
-  Result<Page> page(std::string_view from);
+  Result<Page> page(std::string_view from, PageSize size = {});
   Result<std::uint64_t> count();
+  Result<SearchFigures> figures(Reading reading);
   Result<std::string> explain(Reading reading);                   // makes the search, and says what it did
 
  private:

@@ -274,14 +274,17 @@ Result<void> alter_space(Tables& tables, const Catalogue& catalogue, const Alter
   return {};
 }
 
+Error pinned_history_of(const KnownSpace& space) {
+  return in_space(space, ErrorCode::bad_record,
+                  "its history cannot be dropped while there are tags or branches; remove them with fs.untag and "
+                  "fs.dropBranch");
+}
+
 Result<bool> drop_space(Tables& tables, const Catalogue& catalogue, const std::string& name) {
   const KnownSpace* const known = catalogue.find(name);
   if (!known) return false;
   if (catalogue.format() < 2) return std::unexpected(needs_upgrade("a dropped space", tables.txn().directory()));
-  if (is_pinned(tables, *known))
-    return refuse_space(name,
-                        "its history cannot be dropped while there are tags or branches; remove them with fs.untag "
-                        "and fs.dropBranch");
+  if (is_pinned(tables, *known)) return std::unexpected(pinned_history_of(*known));
   for (std::uint32_t partition = known->first_partition; known->has_partition(partition); ++partition) {
     remove_labels_of_partition(tables, partition);
     tables.remove_all(Database::records, partition_prefix(partition));

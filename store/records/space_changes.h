@@ -23,6 +23,9 @@ Result<void> alter_space(Tables& tables, const Catalogue& catalogue, const Alter
 // Removes a space with its records, history, labels, index and feed. Returns whether it existed.
 Result<bool> drop_space(Tables& tables, const Catalogue& catalogue, const std::string& name);
 
+// Returns the refusal to drop a space that a tag or a branch may show.
+Error pinned_history_of(const KnownSpace& space);
+
 Result<void> set_defaults(Tables& tables, const SetDefaults& change, std::uint32_t failures_max);
 
 }  // namespace m31::store

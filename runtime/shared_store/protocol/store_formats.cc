@@ -72,6 +72,21 @@ bool Format<data::Datum>::read(std::string_view& bytes, data::Datum& value) {
          (value.type && value.items.size() == 1 && data::fits(value.type, value.items[0]));
 }
 
+void Format<store::GivenOptions>::write(const store::GivenOptions& options, std::string& to) {
+  const auto& [partitions, failures, versioning, strict, keep_ns, spread] = options;
+  codec::write(partitions, to);
+  codec::write(failures, to);
+  codec::write(versioning, to);
+  codec::write(strict, to);
+  codec::write(keep_ns, to);
+}
+
+bool Format<store::GivenOptions>::read(std::string_view& bytes, store::GivenOptions& options) {
+  auto& [partitions, failures, versioning, strict, keep_ns, spread] = options;
+  return codec::read(bytes, partitions) && codec::read(bytes, failures) && codec::read(bytes, versioning) &&
+         codec::read(bytes, strict) && codec::read(bytes, keep_ns);
+}
+
 void Format<store::Command>::write(const store::Command& command, std::string& to) {
   const auto& [space, key, changes, replace, deletes, only_checks, forgets_labels, author, if_version, if_stamp] =
       command;

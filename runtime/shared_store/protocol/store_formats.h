@@ -48,8 +48,6 @@ inline constexpr std::size_t member_count<store::Attribute> = 7;
 template <>
 inline constexpr std::size_t member_count<store::SpaceOptions> = 5;
 template <>
-inline constexpr std::size_t member_count<store::GivenOptions> = 5;
-template <>
 inline constexpr std::size_t member_count<store::Space> = 6;
 template <>
 inline constexpr std::size_t member_count<store::AttributeChange> = 3;
@@ -200,6 +198,13 @@ requires std::same_as<T, store::Sweep> || std::same_as<T, store::Upgrade> || std
 struct Format<T> {
   static void write(const T&, std::string&) {}
   static bool read(std::string_view&, T&) { return true; }
+};
+
+// The released bytes have no room for `spread`, for which there is a change of its own.
+template <>
+struct Format<store::GivenOptions> {
+  static void write(const store::GivenOptions& options, std::string& to);
+  static bool read(std::string_view& bytes, store::GivenOptions& options);
 };
 
 // Batches have many thousand of these, so their flags share a byte.
