@@ -29,7 +29,12 @@ void Client::begin(Question question, std::uint64_t now_ns, std::uint64_t patien
   // Several pieces of blocks share the link.
   const auto* const read = std::get_if<ReadBlock>(&request_.question);
   const auto* const put = std::get_if<PutBlock>(&request_.question);
-  const std::uint64_t piece = put ? put->chunks.size() : read ? read->count * store::stored_chunk_bytes : 0;
+  std::uint64_t piece = put ? put->chunks.size() : read ? read->count * store::stored_chunk_bytes : 0;
+  if (const auto* const rows = std::get_if<PutRows>(&request_.question)) piece = rows->page.rows.size();
+  if (const auto* const ask = std::get_if<AskShard>(&request_.question)) piece = ask->ask.size();
+  if (const auto* const visit = std::get_if<VisitHolder>(&request_.question))
+    for (const Feed& feed : visit->feeds)
+      for (const std::string& row : feed.rows) piece += row.size();
   silence_ns_max_ += 3 * piece * slowest_ns_per_byte;
   patience_ns += 3 * piece * slowest_ns_per_byte;
   is_active_ = has_only_refusals_ = true;
@@ -84,7 +89,11 @@ void Client::take(Response response, std::uint64_t now_ns) {
   }
   switch (response.status) {
     case working:
-      deadline_ns_ = std::max(deadline_ns_, now_ns + extension_ns);
+      // Between members, nothing shows that a large response is on its way.
+      silence_ns_max_ +=
+          std::min<std::uint64_t>(codec::decode<std::uint64_t>(response.body).value_or(0), response_bytes_max) *
+          slowest_ns_per_byte;
+      deadline_ns_ = std::max(deadline_ns_, now_ns + std::max(extension_ns, silence_ns_max_));
       return made_progress(now_ns);
     case in_doubt:
       is_in_doubt_ |= is_write() && !is_opening();

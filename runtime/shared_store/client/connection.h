@@ -59,10 +59,4 @@ class Connection {
   static Fd make_wake();
 };
 
-// Returns the value that a question was answered with.
-template <class T>
-store::Result<T> decode_answer(const store::Result<std::string>& bytes) {
-  return decode_result<store::Result<T>>(bytes ? store::Result<std::string>(codec::encode(true) + *bytes) : bytes);
-}
-
 }  // namespace m31::runtime::replication

@@ -10,6 +10,8 @@
 #include <variant>
 #include <vector>
 
+#include "runtime/shared_store/protocol/ids.h"
+#include "runtime/shared_store/protocol/shard_messages.h"
 #include "store/files/block.h"
 #include "store/store.h"
 
@@ -22,19 +24,12 @@ inline constexpr std::uint32_t protocol_version = 1;
 // The bytes of a released message never change. A new message is appended to its variant, and is only sent to a replica
 // that has reported its level.
 inline constexpr std::uint32_t blocks_level = 2, fences_level = 3, sessions_level = 4, authors_level = 5,
-                               restores_level = 6, services_level = 7, drops_level = 8, known_level = drops_level;
+                               restores_level = 6, services_level = 7, shards_level = 8, known_level = shards_level;
 
 inline constexpr std::size_t request_bytes_max = std::size_t{128} << 20, response_bytes_max = std::size_t{256} << 20;
 inline constexpr std::size_t usual_request_bytes_max = std::size_t{8} << 20;  // Only a single batch may be larger.
 inline constexpr std::size_t piece_bytes = std::size_t{1} << 20;              // of a copy of the store
 inline constexpr std::uint64_t millisecond_ns = 1'000'000, second_ns = 1000 * millisecond_ns;
-
-// None of these is ever 0.
-using ReplicaId = std::uint64_t;
-using GenerationId = std::uint64_t;
-using ClientId = std::uint64_t;
-// The public key of a member as text, or the name of an agent of `m31d --local`.
-using MemberId = std::string;
 
 // Creating, restoring and recovering the store each begin a generation, with one voter.
 struct Generation {
@@ -230,13 +225,6 @@ struct BeginGeneration {  // nothing
 
 // ---- The holder that one of these names serves it, and other replicas pass it on.
 
-struct Holder {
-  store::DiskId disk = 0;
-  MemberId member;
-  std::string name;
-  auto fields() { return std::tie(disk, member, name); }
-};
-
 inline constexpr std::uint32_t piece_chunks = 4, read_chunks_max = 8;
 
 // The pieces of a block are sent in order, and may be repeated. The last one is answered once the block is durable.
@@ -304,9 +292,11 @@ struct DropFormerBlock {  // a bool: whether it is being deleted, which a block 
   auto fields() { return std::tie(holder, block, present); }
 };
 
-using Question = std::variant<OpenClient, Write, Read, AwaitCommit, Grant, Evict, BeginCopy, FetchCopy, Describe,
-                              UploadBackup, BeginGeneration, Reclaim, PutBlock, PullBlock, ReadBlock, CheckBlocks,
-                              Drain, DescribeFully, Fence, DescribeFolder, ListBlocks, VerifyBlock, DropFormerBlock>;
+using Question =
+    std::variant<OpenClient, Write, Read, AwaitCommit, Grant, Evict, BeginCopy, FetchCopy, Describe, UploadBackup,
+                 BeginGeneration, Reclaim, PutBlock, PullBlock, ReadBlock, CheckBlocks, Drain, DescribeFully, Fence,
+                 DescribeFolder, ListBlocks, VerifyBlock, DropFormerBlock, VisitHolder, AskShard, FetchRows, PutRows,
+                 BeginBackup, FetchRootRows, AbandonShards, DescribeShards>;
 
 // Returns null unless the question is for a holder.
 inline const Holder* holder_of(const Question& question) {
@@ -329,7 +319,7 @@ struct Response {
   enum class Status : std::uint8_t {
     done,
     failed,            // The body is a store::Error.
-    working,           // Another response follows.
+    working,           // Another response follows. The body may have its size.
     not_taken,         // The body says why. The client may try again.
     in_doubt,          // This is the same, but the request may still take effect.
     no_store,          // This replica has never heard of a store.

@@ -146,7 +146,8 @@ struct Preview {
   std::vector<store::Command> commands;
   store::View view;
   auto fields() { return std::tie(space, key, commands, view); }
-  store::Result<store::Preview> run(const Sources& from) const;
+  std::vector<const store::Command*> each_command() const;
+  auto run(const Sources& from) const { return from.store.preview(space, key, each_command(), view); }
 };
 // It cannot read blocks, and is only used if the shell or the replica is older than they are.
 struct ReadFile {
@@ -183,11 +184,26 @@ struct Services {
   auto run(const Sources& from) const { return from.store.services(name); }
 };
 
+struct Shards {
+  std::uint32_t space = 0;
+  auto fields() { return std::tie(space); }
+  auto run(const Sources& from) const { return from.store.shards(space); }
+};
+
+// Returns whether the space of this name is spread. If there is none, it returns whether a new one would be because it
+// has several partitions.
+struct IsSpread {
+  std::string name;
+  auto fields() { return std::tie(name); }
+  store::Result<bool> run(const Sources& from) const;
+};
+
 // A new one goes last.
-using Query = std::variant<Defaults, ExistingSpace, Repeated, Get, Search, Page, Count, Explain, History, Tags,
-                           Branches, StampAt, WatchFrom, Changes, Labels, Labeled, Unindexed, Spaces, Redundancy,
-                           FindFile, ListFiles, Preview, ReadFile, Placements, ChooseHolders, IsConfined, Locate,
-                           ReadChunks, CopiesOn, FactsOf, PlanBlocks, DroppedValues, Session, Authors, Services>;
+using Query =
+    std::variant<Defaults, ExistingSpace, Repeated, Get, Search, Page, Count, Explain, History, Tags, Branches, StampAt,
+                 WatchFrom, Changes, Labels, Labeled, Unindexed, Spaces, Redundancy, FindFile, ListFiles, Preview,
+                 ReadFile, Placements, ChooseHolders, IsConfined, Locate, ReadChunks, CopiesOn, FactsOf, PlanBlocks,
+                 DroppedValues, Session, Authors, Services, Shards, IsSpread>;
 
 }  // namespace queries
 
@@ -197,6 +213,8 @@ using ResultOf = decltype(std::declval<Query>().run(std::declval<Sources>()));
 std::string encode_query(const queries::Query& query);
 // Returns the encoded result, which is an error if the query is malformed or its result is too large.
 std::string run_query(std::string_view query, const Sources& from);
+// Returns an encoded result as it is, or a failure if it is too large.
+std::string within_limit(std::string result);
 std::string encode_failure(store::Error error);  // as the result of any query or write
 
 template <class T>
@@ -204,6 +222,12 @@ T decode_result(const store::Result<std::string>& bytes) {
   if (!bytes) return std::unexpected(bytes.error());
   if (auto result = codec::decode<T>(*bytes)) return std::move(*result);
   return std::unexpected(store::Error{store::ErrorCode::io, "the shared store sent a malformed answer"});
+}
+
+// Returns the value that a question was answered with.
+template <class T>
+store::Result<T> decode_answer(const store::Result<std::string>& bytes) {
+  return decode_result<store::Result<T>>(bytes ? store::Result<std::string>(codec::encode(true) + *bytes) : bytes);
 }
 
 // Returns whether the replica is too old for a query that concerns blocks. None of those fails in this way otherwise.

@@ -29,11 +29,12 @@ class Host {
   virtual bool send(const MemberId& to, Lane lane, std::string frame) = 0;
   virtual void respond(ConnectionNumber to, std::string frame) = 0;
 
-  // The jobs of one of these run in order, except for reads and blocks.
-  enum class Thread : std::uint8_t { log, state, copies, reads, blocks };
+  // The jobs of one of these run in order, except for `reads` and those after it.
+  enum class Thread : std::uint8_t { log, state, copies, reads, feeds, blocks, shards };
   virtual void run(Thread thread, Task job) = 0;
   virtual void post(Task task) = 0;  // Only jobs call this.
-  // It waits for the jobs that run, and destroys those that have not begun. It leaves those of blocks alone.
+  // It waits for the jobs that run, and destroys those that have not begun. It leaves alone those of
+  // blocks and shards, which do not use the state.
   virtual void drain() = 0;
 
  protected:

@@ -66,7 +66,7 @@ struct ShelfCompared {
   auto fields() { return std::tie(generation); }
 };
 
-// The leader repeats which spaces it has indexed, so that its successor has the same indexes. It needs drops_level.
+// The leader repeats which spaces it has indexed, so that its successor has the same indexes. It needs shards_level.
 struct IndexedSpaces {
   GenerationId generation = 0;
   std::vector<std::uint32_t> spaces;

@@ -8,7 +8,7 @@ namespace m31::runtime::replication {
 namespace {
 
 constexpr std::uint64_t tell_every_ns = 300 * millisecond_ns;
-constexpr std::size_t small_response_bytes = 4096;
+constexpr std::size_t small_response_bytes = 4096, announced_response_bytes = 256 << 10;
 
 }  // namespace
 
@@ -46,6 +46,11 @@ void Tickets::answer(Ticket ticket, Response::Status status, std::string body) {
   response.status = status;
   response.body = std::move(body);
   pass_back(ticket, std::move(response));
+}
+
+void Tickets::answer_at_length(Ticket ticket, std::string body) {
+  if (body.size() >= announced_response_bytes) answer(ticket, Response::Status::working, codec::encode(body.size()));
+  answer(ticket, Response::Status::done, std::move(body));
 }
 
 void Tickets::fail(Ticket ticket, const store::Error& error) {

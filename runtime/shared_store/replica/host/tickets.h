@@ -42,6 +42,7 @@ class Tickets {
   }
   // These do nothing for a ticket that was answered or forgotten.
   void answer(Ticket ticket, Response::Status status, std::string body = {});
+  void answer_at_length(Ticket ticket, std::string body);  // It tells the asker first if the body is large.
   void fail(Ticket ticket, const store::Error& error);
   void pass_back(Ticket ticket, Response response);
   void abandon(Stage stage, const std::string& why);
