@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <fstream>
 
 #include "runtime/shared_store/replica/disk/durable_files.h"
 #include "store/lmdb_store.h"
@@ -13,17 +12,10 @@
 namespace m31::runtime::replication {
 namespace {
 
-// It is 0 if the file is missing or malformed.
-std::uint64_t number_in(const std::string& path) {
-  std::uint64_t number = 0;
-  return std::ifstream(path) >> number ? number : 0;
-}
-
-store::Result<void> write_number(const std::string& path, std::uint64_t number) {
-  const Fd file(::open((path + ".new").c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
-  if (!file.is_open() || !write_all(file.get(), fmt::format("{}\n", number)) || ::fsync(file.get()) != 0)
-    return file_error("write", path);
-  return rename_durably(path + ".new", path);
+store::DiskId disk_id_in(const std::string& directory, store::DiskId new_id) {
+  for (const char* const file : {"/blocks/id", "/shards/id"})
+    if (const store::DiskId id = number_in(directory + file)) return id;
+  return new_id;
 }
 
 std::string name_of(const BlockFile& file) {
@@ -56,7 +48,7 @@ void each_name_in(const std::string& path, Visit visit) {
 }  // namespace
 
 BlockFolder::BlockFolder(const std::string& directory, store::DiskId new_id)
-    : path_(directory + "/blocks"), id_(number_in(path_ + "/id") != 0 ? number_in(path_ + "/id") : new_id) {
+    : path_(directory + "/blocks"), id_(disk_id_in(directory, new_id)) {
   std::error_code ignored;
   std::filesystem::remove_all(path_ + "/incoming", ignored);
 }

@@ -24,7 +24,7 @@ struct BlockFile {
 
 class BlockFolder {
  public:
-  // A folder that has no id yet gets `new_id`. What was incoming is removed.
+  // A disk that has no id yet, here or among its shards, gets `new_id`. What was incoming is removed.
   BlockFolder(const std::string& directory, store::DiskId new_id);
 
   store::DiskId id() const { return id_; }

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 
 #include <filesystem>
+#include <fstream>
 
 #include "runtime/base/io/fd.h"
 #include "store/store.h"
@@ -26,6 +27,19 @@ inline store::Result<void> sync_path(const std::string& path) {
 inline store::Result<void> rename_durably(const std::string& from, const std::string& to) {
   if (::rename(from.c_str(), to.c_str()) != 0) return file_error("rename", from);
   return sync_path(std::filesystem::path(to).parent_path());
+}
+
+// It is 0 if the file is missing or malformed.
+inline std::uint64_t number_in(const std::string& path) {
+  std::uint64_t number = 0;
+  return std::ifstream(path) >> number ? number : 0;
+}
+
+inline store::Result<void> write_number(const std::string& path, std::uint64_t number) {
+  const Fd file(::open((path + ".new").c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+  if (!file.is_open() || !write_all(file.get(), std::to_string(number) + '\n') || ::fsync(file.get()) != 0)
+    return file_error("write", path);
+  return rename_durably(path + ".new", path);
 }
 
 }  // namespace m31::runtime::replication
