@@ -42,6 +42,8 @@ m31_batch_group(network-drivers cold "runtime/drivers/(http|objects|publish|savi
 m31_batch_group(drivers cold runtime/drivers/)
 m31_batch_group(remote-sessions cold "runtime/sessions/(remote|services)/")
 m31_batch_group(sessions cold runtime/sessions/)
+m31_batch_group(shards hot runtime/shared_store/shards/)
+m31_batch_group(shard-services cold runtime/shared_store/replica/shards/)
 m31_batch_group(replica cold runtime/shared_store/replica/)
 m31_batch_group(store-client cold runtime/shared_store/)
 

@@ -25,6 +25,7 @@ Disks known_disks(const Peers& peers, const Report& own, GenerationId own_compar
          .is_lost = is_lost,
          .is_leaving = !report.keeps_copies || is_evicted(report.member),
          .has_records = seat != own.seats.end() && peers.works(*seat, own),
+         .knows_shards = report.level >= shards_level,
          .is_compared = compared == own.generation.id || std::min(report.level, own.level) < fences_level});
   };
   add(own, true, false, own_compared);

@@ -1,5 +1,6 @@
 #include "runtime/shared_store/replica/leader.h"
 #include "runtime/base/addresses/address.h"
+#include "runtime/shared_store/protocol/deletions.h"
 #include "runtime/shared_store/protocol/levels.h"
 
 #include <algorithm>
@@ -15,6 +16,11 @@ constexpr std::size_t grants_max = 1000, grant_bytes_max = 200;
 constexpr std::uint64_t idle_upload_graces = 6, pressed_idle_upload_ns = 60 * second_ns,
                         reclaiming_lasts_ns = second_ns;
 
+BackedWrite as_backed(Proposal write) {
+  auto* const backed = std::get_if<BackedWrite>(&write);
+  return backed ? std::move(*backed) : BackedWrite{std::get<Write>(std::move(write))};
+}
+
 }  // namespace
 
 Leader::Leader(const Parts& parts)
@@ -24,7 +30,9 @@ Leader::Leader(const Parts& parts)
       steward_(parts.host, parts.tuning, parts.consensus, parts.peers),
       snapshots_(parts.host, parts.tuning, parts.folder, parts.consensus),
       mover_(parts.host, parts.loopback),
+      shards_(parts.root, *this, parts.reads.completer()),
       expires_ns_(parts.host.now_ns() + parts.tuning.expire_every_ns) {
+  parts.reads.set_leading(&shards_.reads());
   const StateSummary& state = parts.consensus.state();
   if (std::ranges::count_if(state.applied.seats, &Seat::votes) > 1) staffed_version_ = state.catalogue_version;
 }
@@ -55,14 +63,7 @@ void Leader::serve(Ticket ticket, Question question) {
   tickets.set_stage(ticket, Tickets::Stage::led);
   if (auto* const write = std::get_if<Write>(&question)) {
     if (const auto lack = lack_of_level(write->level)) return tickets.fail(ticket, *lack);
-    if (const auto lack = headroom_.refusal(write->changes.size(), pending_bytes_); lack && !only_deletes(*write)) {
-      reclaim();
-      return tickets.fail(ticket, *lack);
-    }
-    if (const std::uint32_t level = level_preferred_by(*write); level > write->level && may_raise_to(level))
-      write->level = level;
-    pending_bytes_ += write->changes.size();
-    waiting_.emplace_back(ticket, std::move(*write));
+    shards_.writes().take(ticket, std::move(*write));
   } else if (auto* const grant = std::get_if<Grant>(&question)) {
     const bool has_room = grant->rights == Rights::none || parts_.consensus.state().grants.size() < grants_max;
     if (!has_room || grant->key.size() + grant->name.size() > grant_bytes_max)
@@ -84,9 +85,29 @@ void Leader::serve(Ticket ticket, Question question) {
     awaiting_.push_back({ticket, await->after, parts_.host.now_ns() + await_commit_ns});
   } else if (const auto* const fetch = std::get_if<FetchCopy>(&question)) {
     parts_.reads.fetch_copy(ticket, *fetch);
+  } else if (auto* const rows = std::get_if<FetchRootRows>(&question)) {
+    shards_.reads().fetch_root_rows(ticket, std::move(rows->request));
   } else {
     unconfirmed_.push_back({ticket, std::move(question)});
   }
+}
+
+void Leader::admit(Ticket ticket, BackedWrite backed) {
+  Write& write = backed.write;
+  if (const auto lack = headroom_.refusal(write.changes.size(), pending_bytes_); lack && !only_deletes(write)) {
+    reclaim();
+    return parts_.tickets.fail(ticket, *lack);
+  }
+  if (const std::uint32_t level = level_preferred_by(write); level > write.level && may_raise_to(level))
+    write.level = level;
+  pending_bytes_ += write.changes.size();
+  enqueue(ticket, backed.evidence.empty() && backed.attempts == 0 ? Proposal(std::move(write)) : std::move(backed));
+}
+
+bool Leader::has_applied(std::uint64_t mark) {
+  for (; !marks_.empty() && marks_.front().first <= parts_.consensus.state().applied.index; marks_.pop_front())
+    applied_mark_ = marks_.front().second;
+  return applied_mark_ >= mark;
 }
 
 void Leader::reclaim() {
@@ -101,20 +122,26 @@ void Leader::propose() {
   Proposals entry{.clock_ns = parts_.peers.median_clock_ns(parts_.consensus.state().applied.seats),
                   .failures_max = parts_.peers.failures_max()};
   std::vector<Ticket> tickets;
-  std::size_t bytes = 0;
+  std::size_t bytes = 0, evidence_bytes = 0;
   for (; !waiting_.empty() && tickets.size() < proposals_max; waiting_.pop_front()) {
     auto& [ticket, proposal] = waiting_.front();
-    if (const auto* const write = std::get_if<Write>(&proposal)) {
-      if (bytes + write->changes.size() > usual_request_bytes_max && !tickets.empty()) break;
+    const auto* const backed = std::get_if<BackedWrite>(&proposal);
+    if (const auto* const write = backed ? &backed->write : std::get_if<Write>(&proposal)) {
+      if (backed) evidence_bytes += codec::encode(backed->evidence).size();
+      if (bytes + evidence_bytes + write->changes.size() > usual_request_bytes_max && !tickets.empty()) break;
       bytes += write->changes.size();
       entry.level = std::max(entry.level, write->level);
     }
+    if (backed || std::holds_alternative<TendShards>(proposal)) entry.level = std::max(entry.level, shards_level);
     if (std::holds_alternative<ExpireUploads>(proposal)) entry.level = std::max(entry.level, blocks_level);
     if (std::holds_alternative<Fence>(proposal)) entry.level = std::max(entry.level, fences_level);
     tickets.push_back(ticket);
     entry.proposals.push_back(std::move(proposal));
   }
-  if (!parts_.consensus.raft().propose(codec::encode(entry))) {
+  const bool is_proposed = parts_.consensus.raft().propose(codec::encode(entry));
+  has_applied(0);  // It drops the marks that have passed.
+  marks_.emplace_back(parts_.consensus.last_proposed(), dequeued_ += tickets.size());
+  if (!is_proposed) {
     pending_bytes_ -= bytes;
     for (const Ticket ticket : tickets)
       parts_.tickets.answer(ticket, Response::Status::not_taken, "the leader of the shared store is handing over");
@@ -123,18 +150,20 @@ void Leader::propose() {
   for (const Ticket ticket : tickets) parts_.tickets.set_stage(ticket, Tickets::Stage::proposed);
   const bool changes_grants =
       std::ranges::any_of(entry.proposals, [](const Proposal& each) { return std::holds_alternative<Grant>(each); });
-  proposed_[parts_.consensus.last_proposed()] = {std::move(tickets), bytes, changes_grants};
+  proposed_[marks_.back().first] = {std::move(tickets), std::move(entry.proposals), bytes, changes_grants};
 }
 
 void Leader::decided(std::vector<EntryResult> results) {
   for (EntryResult& result : results) {
-    const auto own = proposed_.extract(result.index);
+    auto own = proposed_.extract(result.index);
     if (!own) continue;
-    const auto& [tickets, bytes, changes_grants] = own.mapped();
+    auto& [tickets, proposals, bytes, changes_grants] = own.mapped();
     pending_bytes_ -= bytes;
     if (result.term != term_ || tickets.size() != result.verdicts.size()) continue;
     for (std::size_t i = 0; i < result.verdicts.size(); ++i) {
-      if (tickets[i] != 0)
+      if (auto& lacking = result.verdicts[i].lacking)
+        shards_.writes().take_again(tickets[i], as_backed(std::move(proposals[i])), std::move(*lacking));
+      else if (tickets[i] != 0)
         held_.push_back({tickets[i], result.index, parts_.host.now_ns(), result.catalogue_version,
                          std::move(result.verdicts[i]), changes_grants});
       else if (codec::decode<bool>(result.verdicts[i].body).value_or(false))
@@ -180,6 +209,9 @@ void Leader::answer_eviction(Ticket ticket, const MemberId& member, bool waits_f
   if (waits_for_blocks && has_blocks_level() && parts_.consensus.state().files_index != 0)
     is_drained = disk != disks_->all.end() ? mover_.has_drained(*disk, parts_.consensus.state().files_index)
                                            : disks_->is_complete;
+  if (const auto has_no_shards = waits_for_blocks ? shards_.has_drained(member) : true;
+      is_drained && !has_no_shards.value_or(false))
+    is_drained = has_no_shards;
   if (!is_drained) return parts_.tickets.fail(ticket, is_drained.error());
   parts_.tickets.answer(ticket, Response::Status::done, codec::encode(is_unseated && *is_drained));
 }
@@ -203,6 +235,10 @@ void Leader::run_reads() {
         answer_eviction(ticket, evict->member, false);
       else if (const auto* const drain = std::get_if<Drain>(&question))
         answer_eviction(ticket, drain->member, true);
+      else if (const auto* const abandon = std::get_if<AbandonShards>(&question))
+        shards_.abandon(ticket, abandon->space);
+      else if (std::holds_alternative<BeginBackup>(question))
+        shards_.reads().begin_backup(ticket);
       else
         parts_.reads.begin_copy(ticket);
     }
@@ -215,15 +251,17 @@ void Leader::run_reads() {
 }
 
 void Leader::settle() {
+  run_reads();
+  if (has_applied_own_entry()) shards_.settle();
   propose();
   confirm_reads();
   release_verdicts();
-  run_reads();
 }
 
 void Leader::review(const Report& own, std::shared_ptr<const Disks> disks) {
   disks_ = std::move(disks);
   headroom_ = Headroom(parts_.peers, own, parts_.consensus.state().reusable_bytes);
+  shards_.set_root_room(own.free_bytes + parts_.consensus.state().reusable_bytes);
   // The founder of a restore has to keep its seat, because only its own state tells it to lift an abandoned fence.
   if (!parts_.consensus.state().fence) steward_.plan(own);
   const auto voters = static_cast<std::size_t>(std::ranges::count_if(own.seats, &Seat::votes));
@@ -234,6 +272,7 @@ void Leader::review(const Report& own, std::shared_ptr<const Disks> disks) {
 void Leader::tick() {
   steward_.tick();
   snapshots_.tick();
+  if (has_applied_own_entry()) shards_.tick();
   // The mover raises the level if it finds a large file in the state.
   if (has_blocks_level() || (disks_->is_complete && !lack_of_level(blocks_level)))
     mover_.tick(parts_.consensus.state().files_index, *disks_);

@@ -5,12 +5,13 @@
 #include "runtime/shared_store/replica/block_mover.h"
 #include "runtime/shared_store/replica/read_service.h"
 #include "runtime/shared_store/replica/room.h"
+#include "runtime/shared_store/replica/shards/shard_leader.h"
 #include "runtime/shared_store/replica/snapshots.h"
 #include "runtime/shared_store/replica/steward.h"
 
 namespace m31::runtime::replication {
 
-class Leader {
+class Leader final : private Proposer {
  public:
   struct Parts {
     Host& host;
@@ -21,8 +22,10 @@ class Leader {
     Tickets& tickets;
     ReadService& reads;
     Loopback& loopback;
+    RootAccess root;
   };
   explicit Leader(const Parts& parts);
+  ~Leader() { parts_.reads.set_leading(nullptr); }
 
   std::uint64_t term() const { return term_; }
   // Before that, its state may lack what earlier leaders have acknowledged.
@@ -38,6 +41,7 @@ class Leader {
 
   std::uint64_t began_ns() const { return began_ns_; }
   const BlockTally& block_tally() const { return mover_.tally(); }
+  const ShardLeader& shards() const { return shards_; }
   Steward& steward() { return steward_; }
   SnapshotSender& snapshots() { return snapshots_; }
 
@@ -58,6 +62,7 @@ class Leader {
   };
   struct Proposed {
     std::vector<Ticket> tickets;
+    std::vector<Proposal> proposals;  // A write is proposed again if it has lacked evidence.
     std::uint64_t bytes = 0;
     bool changes_grants = false;
   };
@@ -65,6 +70,12 @@ class Leader {
     Ticket ticket = 0;
     std::uint64_t after = 0, until_ns = 0;
   };
+
+  void admit(Ticket ticket, BackedWrite backed) override;
+  void enqueue(Ticket ticket, Proposal proposal) override { waiting_.emplace_back(ticket, std::move(proposal)); }
+  std::uint64_t pending_bytes() const override { return pending_bytes_; }
+  std::uint64_t mark() const override { return dequeued_ + waiting_.size(); }
+  bool has_applied(std::uint64_t mark) override;
 
   bool has_blocks_level() const { return parts_.consensus.state().applied.level >= blocks_level; }
   Proposal next_expiry() const;
@@ -86,13 +97,16 @@ class Leader {
   Steward steward_;
   SnapshotSender snapshots_;
   BlockMover mover_;
+  ShardLeader shards_;
   std::shared_ptr<const Disks> disks_ = std::make_shared<Disks>();
   Headroom headroom_;
 
-  std::deque<std::pair<Ticket, Proposal>> waiting_;  // The ticket of an Expire is 0.
+  std::deque<std::pair<Ticket, Proposal>> waiting_;  // The leader's own have the ticket 0.
   std::map<std::uint64_t, Proposed> proposed_;       // by index
   std::deque<Held> held_;
-  std::uint64_t pending_bytes_ = 0;               // of the writes that wait or are proposed
+  std::uint64_t dequeued_ = 0, applied_mark_ = 0;              // These count proposals.
+  std::deque<std::pair<std::uint64_t, std::uint64_t>> marks_;  // the index of an entry, and the mark after it
+  std::uint64_t pending_bytes_ = 0;                            // of the writes that wait or are proposed
   std::optional<std::uint64_t> staffed_version_;  // the last one of the catalogue whose spaces have their voters
   std::uint64_t expires_ns_, reclaims_until_ns_ = 0;
 

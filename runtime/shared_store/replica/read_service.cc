@@ -10,18 +10,31 @@ constexpr std::uint64_t copy_kept_ns = 60 * second_ns, fetched_copy_kept_ns = 5 
 }  // namespace
 
 void ReadService::read(Ticket ticket, Read read) {
+  if (!(leading_reads_ ? *leading_reads_ : stale_reads_).take(ticket, read)) complete(ticket, std::move(read), nullptr);
+}
+
+SpreadReads::Complete ReadService::completer() {
+  return [this](Ticket ticket, Read read, SpreadReads::Finish finish) {
+    complete(ticket, std::move(read), std::move(finish));
+  };
+}
+
+void ReadService::complete(Ticket ticket, Read read, SpreadReads::Finish finish) {
   tickets_.set_stage(ticket, Tickets::Stage::here);
-  jobs_.run(
-      Host::Thread::reads,
-      [readers = readers_, read = std::move(read), redundancy = redundancy_, disks = disks_] {
-        return readers->run(read, redundancy, *disks);
-      },
-      [this, ticket, version = consensus_.state().catalogue_version](std::optional<std::string> answer) {
-        // A client may take the spaces that it has read for those of this version, so it must not be a later one.
-        tickets_.set_context(consensus_.head().generation, version);
-        answer ? tickets_.answer(ticket, Response::Status::done, std::move(*answer))
-               : tickets_.fail(ticket, {store::ErrorCode::too_large, "the results are too large to be sent at once"});
-      });
+  auto work = [readers = readers_, read = std::move(read), finish = std::move(finish), redundancy = redundancy_,
+               disks = disks_]() -> Verdict {
+    const std::optional<SpreadResults> known = finish ? finish() : SpreadResults();
+    if (!known) return {Response::Status::not_taken, "a shard has changed while it was read"};
+    if (auto answer = readers->run(read, redundancy, *disks, *known)) return {.body = std::move(*answer)};
+    return {Response::Status::failed,
+            codec::encode(store::Error{store::ErrorCode::too_large, "the results are too large to be sent at once"})};
+  };
+  jobs_.run(Host::Thread::reads, std::move(work),
+            [this, ticket, version = consensus_.state().catalogue_version](Verdict verdict) {
+              // A client may take the spaces that it has read for those of this version, so it must not be a later one.
+              tickets_.set_context(consensus_.head().generation, version);
+              tickets_.answer(ticket, verdict.status, std::move(verdict.body));
+            });
 }
 
 void ReadService::settle() {
@@ -29,7 +42,12 @@ void ReadService::settle() {
     read(waiting_.front().ticket, std::move(waiting_.front().read));
 }
 
+// A copy of the root alone would look like a store whose spread spaces are empty.
 void ReadService::begin_copy(Ticket ticket) {
+  if (!consensus_.state().shards->spaces.empty())
+    return tickets_.fail(ticket, {store::ErrorCode::newer_format,
+                                  "the shared store has spread spaces, which this m31sh cannot copy: upgrade m31 on "
+                                  "this machine"});
   tickets_.set_stage(ticket, Tickets::Stage::here);
   jobs_.run(
       Host::Thread::copies, [folder = folder_, from = consensus_.environment()] { return folder.copy(*from); },
@@ -58,7 +76,7 @@ void ReadService::list_indexed_spaces(std::function<void(std::vector<std::uint32
       Host::Thread::reads, [readers = readers_] { return readers->indexed_spaces(); }, std::move(done));
 }
 
-void ReadService::tick(store::Redundancy redundancy, std::shared_ptr<const Disks> disks) {
+void ReadService::review(store::Redundancy redundancy, std::shared_ptr<const Disks> disks) {
   disks_ = std::move(disks);
   redundancy_ = std::move(redundancy);
   std::erase_if(copies_, [&](const auto& each) { return host_.now_ns() >= each.second.kept_until_ns; });

@@ -33,6 +33,8 @@ Replica::Replica(Host& host, ReplicaOptions options)
       loopback_(host, tickets_,
                 [this](Ticket ticket, Request request) { serve(ticket, {}, std::move(request), false); }),
       holder_(host, options_.tuning, options_.directory, tickets_, loopback_),
+      shards_(host, options_.tuning, options_.directory, holder_.shelf().folder().id(), tickets_, loopback_,
+              options_.is_suspect),
       is_suspect_(options_.is_suspect) {
   folder_.remove_leftovers();
   open();
@@ -61,7 +63,7 @@ void Replica::open() {
   if (auto excess = excess_of(disk->summary)) return stop(std::move(*excess));
   consensus_ = std::make_unique<Consensus>(host_, options_.tuning, std::move(*disk), static_cast<Events&>(*this));
   receiver_ = std::make_unique<SnapshotReceiver>(host_, folder_, *consensus_);
-  if (consensus_->environment()) reads_ = std::make_unique<ReadService>(host_, folder_, *consensus_, tickets_);
+  if (consensus_->environment()) reads_ = std::make_unique<ReadService>(folder_, *consensus_, root_access());
   if (reads_) compactor_ = std::make_unique<Compactor>(host_, folder_, *consensus_);
   seated_ns_ = host_.now_ns();
   measure_disk();
@@ -138,7 +140,7 @@ Report Replica::report() const {
 
 void Replica::measure_disk() {
   space_ = folder_.space();
-  measured_used_bytes_ = state().used_bytes;
+  measured_used_bytes_ = state().used_bytes + shards_.used_bytes();
   const Room left = room();
   holder_.shelf().set_limits(left.free_for_blocks_bytes, left.blocks_bytes_max);
   if (reads_) reads_->limit_index(left.indexed_bytes_max);
@@ -151,7 +153,8 @@ void Replica::measure_disk() {
 
 // Between two regular measurements, fast writes can use up the whole reserve of a small disk.
 void Replica::measure_disk_if_grown() {
-  if (state().used_bytes <= measured_used_bytes_ + space_.free_bytes / measurements_until_full) return;
+  if (state().used_bytes + shards_.used_bytes() <= measured_used_bytes_ + space_.free_bytes / measurements_until_full)
+    return;
   measure_disk();
   review();
 }
@@ -174,7 +177,7 @@ void Replica::announce_indexes() {
   reads_->list_indexed_spaces([this](const std::vector<std::uint32_t>& spaces) {
     for (const Seat& seat : state().applied.seats) {
       const Report* const theirs = peers_.answering(seat.member);
-      if (!spaces.empty() && theirs && std::min(options_.tuning.level, theirs->level) >= drops_level)
+      if (!spaces.empty() && theirs && std::min(options_.tuning.level, theirs->level) >= shards_level)
         send_to(host_, seat.member, Host::Lane::control, IndexedSpaces{state().applied.generation.id, spaces});
     }
   });
@@ -276,8 +279,8 @@ void Replica::follow_leadership() {
   for (const auto stage : {Tickets::Stage::led, Tickets::Stage::proposed})
     tickets_.abandon(stage, peers_.why_no_leader(report()));
   if (should_lead)
-    leader_ = std::make_unique<Leader>(
-        Leader::Parts{host_, options_.tuning, folder_, *consensus_, peers_, tickets_, *reads_, loopback_});
+    leader_ = std::make_unique<Leader>(Leader::Parts{host_, options_.tuning, folder_, *consensus_, peers_, tickets_,
+                                                     *reads_, loopback_, root_access()});
   host_.log(should_lead ? "this replica leads, in term " + std::to_string(leader_->term())
                         : "this replica no longer leads");
   if (should_lead) review();  // The leader has to know the room that is left before it takes a write.
@@ -296,7 +299,7 @@ void Replica::settle_consensus() {
     if (reads_) reads_->settle();
     receiver_->settle();
     const bool has_worked = consensus_->settle();
-    if (auto failure = consensus_->failure()) {
+    if (auto failure = leader_ && leader_->shards().failure() ? leader_->shards().failure() : consensus_->failure()) {
       stop(std::move(*failure));
     } else if (consensus_->wants_snapshot_installed()) {
       close();
@@ -385,11 +388,11 @@ void Replica::review() {
   if (!reads_) return;
   const Report own = report();
   const DiskClocks clocks{host_.now_ns(), options_.tuning.grace_ns, leader_ ? host_.now_ns() - leader_->began_ns() : 0};
-  const auto disks = std::make_shared<const Disks>(
+  disks_ = std::make_shared<const Disks>(
       known_disks(peers_, own, holder_.compared_generation(), clocks,
                   [this](const MemberId& member) { return leader_ && leader_->steward().is_evicting(member); }));
-  if (leader_) leader_->review(own, disks);
-  reads_->tick(peers_.redundancy(own), disks);
+  if (leader_) leader_->review(own, disks_);
+  reads_->review(peers_.redundancy(own), disks_);
 }
 
 void Replica::tick() {
@@ -403,8 +406,13 @@ void Replica::tick() {
   if (ticks_ % ticks_between_reports == 0) send_reports(report(), false);
   review();
   if (leader_) leader_->tick();
+  if (reads_) reads_->tick();
   const Report own = leads() ? report() : Report();
   holder_.tick(leads() ? &own : known_leader());
+  const BlockShelf& shelf = holder_.shelf();
+  shards_.tick(
+      leads() ? &own : known_leader(),
+      {shelf.capacity_bytes() - std::min(shelf.capacity_bytes(), shelf.used_bytes()), room().free_for_blocks_bytes});
 }
 
 }  // namespace m31::runtime::replication

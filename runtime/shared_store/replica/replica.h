@@ -11,6 +11,7 @@
 #include "runtime/shared_store/replica/restore_fence.h"
 #include "runtime/shared_store/replica/room.h"
 #include "runtime/shared_store/replica/self_check.h"
+#include "runtime/shared_store/replica/shards/shard_holder.h"
 
 namespace m31::runtime::replication {
 
@@ -46,6 +47,8 @@ class Replica final : private Consensus::Events {
   bool leads() const { return leader_ != nullptr; }
   const Report* known_leader() const;  // It is another replica, or null.
   Report report() const;
+  ShardsReport shards_report() const;
+  std::uint64_t applied_index() const { return state().applied.index; }
   Doubt doubt() const { return consensus_ ? consensus_->doubt() : Doubt(); }
   // Answers a mapper on this machine. The descriptor is not open if this member lacks the chunk, or the caller the
   // rights.
@@ -73,7 +76,12 @@ class Replica final : private Consensus::Events {
   void start_over(const std::string& why, bool keeps_state);
   void follow_leadership();
   void settle_consensus();
-  Room room() const { return room_of(space_, options_.disk_bytes_max, state(), holder_.shelf().used_bytes()); }
+  Room room() const {
+    return room_of(space_, options_.disk_bytes_max, state(), holder_.shelf().used_bytes(), shards_.used_bytes());
+  }
+  RootAccess root_access() {
+    return {host_, options_.tuning, tickets_, loopback_, options_.member, state(), consensus_->environment(), disks_};
+  }
   void measure_disk();
   void measure_disk_if_grown();
   void compact();
@@ -110,8 +118,10 @@ class Replica final : private Consensus::Events {
   Loopback loopback_;
   RestoreFence fence_{host_, loopback_};
   BlockHolder holder_;
+  ShardHolder shards_;
+  std::shared_ptr<const Disks> disks_ = std::make_shared<Disks>();
   Folder::Space space_;
-  std::uint64_t measured_used_bytes_ = 0;  // the size of the state when `space_` was measured
+  std::uint64_t measured_used_bytes_ = 0;  // the size of the state and the shards when `space_` was measured
   CurrentGrants heard_grants_;
   std::uint64_t heard_grants_ns_ = 0;
   bool has_port_ = false, is_suspect_;

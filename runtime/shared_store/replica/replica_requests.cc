@@ -19,7 +19,7 @@ constexpr std::uint64_t heard_grants_last_ns = 2 * second_ns;
 bool is_for_this_replica(const Question& question) {
   return std::holds_alternative<Describe>(question) || std::holds_alternative<DescribeFully>(question) ||
          std::holds_alternative<DescribeFolder>(question) || std::holds_alternative<UploadBackup>(question) ||
-         std::holds_alternative<BeginGeneration>(question);
+         std::holds_alternative<BeginGeneration>(question) || std::holds_alternative<DescribeShards>(question);
 }
 
 store::Error replaced_meanwhile() {
@@ -53,7 +53,10 @@ void Replica::serve(Ticket ticket, const Caller& caller, Request request, bool w
   auto* const read = std::get_if<Read>(&request.question);
   // A follower may not have applied a new grant yet, so it leaves a refusal to the leader.
   const bool needs_leader = !leads() && known_leader() && denial_of(caller, request.question, state().grants);
-  const bool reads_here = read && reads_ && !needs_leader &&
+  // Only the leader knows which copies of a shard are up to date.
+  const bool prefers_leader = read && reads_ && read->consistency == Consistency::local && !was_passed_on && !leads() &&
+                              known_leader() && reads_->concerns_shards(*read);
+  const bool reads_here = read && reads_ && !needs_leader && !prefers_leader &&
                           (read->consistency == Consistency::local ||
                            (read->consistency == Consistency::preferred && !leads() && !known_leader()));
   const bool is_for_leader = !reads_here && !is_for_this_replica(request.question);
@@ -99,6 +102,10 @@ void Replica::serve_holder(Ticket ticket, const Caller& caller, Request request,
   if (const auto denial = denial_of(caller, request.question, current_grants()))
     return tickets_.answer(ticket, Status::not_taken, denial->message);
   const Holder holder = *holder_of(request.question);
+  if (holder.member == options_.member && ShardHolder::serves(request.question))
+    return holder.disk == holder_.shelf().folder().id()
+               ? shards_.serve(ticket, std::move(request.question))
+               : tickets_.fail(ticket, {store::ErrorCode::not_found, "the member has another disk by now"});
   if (holder.member == options_.member) return holder_.serve(ticket, std::move(request.question));
   if (was_passed_on || !pass_on(ticket, holder.member, caller, std::move(request)))
     tickets_.fail(ticket, {store::ErrorCode::unavailable, printable(holder.name) + " does not answer"});
@@ -170,6 +177,14 @@ FolderReport Replica::folder_report() const {
           .fenced_by = state().fence.value_or(Fence{}).name};
 }
 
+ShardsReport Replica::shards_report() const {
+  ShardsReport said{shards_.kept()};
+  for (const auto& [id, space] : state().shards->spaces)
+    said.spaces.push_back({id, space.known->space.name, space.shards});
+  if (leader_) said.concerns = leader_->shards().concerns();
+  return said;
+}
+
 void Replica::administer(Ticket ticket, Question question) {
   if (const auto* const piece = std::get_if<UploadBackup>(&question)) {
     const auto written = folder_.write_piece(Folder::Arriving::backup, piece->at, piece->bytes);
@@ -190,6 +205,8 @@ void Replica::administer(Ticket ticket, Question question) {
                              !is_beyond_quorum(report(), peers_.all_answering());
     return needs_fence ? restore_behind_fence(*order) : begin_generation(*order);
   }
+  if (std::holds_alternative<DescribeShards>(question))
+    return tickets_.answer(ticket, Status::done, codec::encode(shards_report()));
   if (std::holds_alternative<DescribeFolder>(question))
     return tickets_.answer(ticket, Status::done, codec::encode(folder_report()));
   Description description{.own = report(), .heard = peers_.all_answering(), .grants = state().grants};

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "runtime/base/concurrency/progress_text.h"
-#include "runtime/shared_store/protocol/store_formats.h"
 
 namespace m31::runtime::replication {
 namespace {
@@ -28,38 +27,19 @@ bool is_worth_compacting(const StateSummary& state, std::uint64_t free_bytes) {
   return state.reusable_bytes >= std::max({compacted_bytes_min, live_bytes(state), free_bytes / 4});
 }
 
-template <class T, class... Kinds>
-constexpr bool is_one_of = (std::is_same_v<T, Kinds> || ...);
-
-bool is_deletion(const store::Change& change) {
-  using namespace store;
-  const auto frees = []<class T>(const T& held) {
-    if constexpr (std::is_same_v<T, Writes>)
-      return std::ranges::all_of(held.batches, [](const Batch& batch) {
-        return std::ranges::all_of(batch.commands,
-                                   [](const Command& command) { return command.deletes || command.only_checks; });
-      });
-    // A session that waits for room still has to show that it lives, or it would move from member to member.
-    if constexpr (std::is_same_v<T, CommitCheckpoint>) return held.checkpoint.number == 0;
-    return is_one_of<T, NameAuthors, AdoptSession, EndSession, RetireSessions, RemoveTag, DropBranch, Watch, Sweep,
-                     RemoveLabel, RemoveFiles, Unplace, ChangeCopies, DropChunks, AbandonUploads, KeepDeadUploads,
-                     DropSpace>;
-  };
-  return std::visit(frees, static_cast<const Change::variant&>(change));
-}
-
 }  // namespace
 
 Room room_of(const Folder::Space& space, std::uint64_t disk_bytes_max, const StateSummary& state,
-             std::uint64_t blocks_bytes) {
+             std::uint64_t blocks_bytes, std::uint64_t shards_bytes) {
   const std::uint64_t system = std::min(space.size_bytes, large_disk_bytes),
                       limit = std::min(disk_bytes_max, large_disk_bytes);
-  const std::uint64_t within_limit = minus(disk_bytes_max, state.used_bytes + blocks_bytes);
+  const std::uint64_t within_limit = minus(disk_bytes_max, state.used_bytes + blocks_bytes + shards_bytes);
   // Blocks that are over a lowered limit are moved away, and so do not count against the records.
-  const std::uint64_t blocks_bytes_max = minus(disk_bytes_max, state.used_bytes + limit / reserve_of_blocks);
+  const std::uint64_t blocks_bytes_max =
+      minus(disk_bytes_max, state.used_bytes + shards_bytes + limit / reserve_of_blocks);
   const std::uint64_t free_bytes = std::min(space.free_bytes, within_limit);
   const std::uint64_t state_bytes_max =
-      std::min(state.used_bytes + space.free_bytes, minus(disk_bytes_max, blocks_bytes));
+      std::min(state.used_bytes + space.free_bytes, minus(disk_bytes_max, blocks_bytes + shards_bytes));
   const bool has_room_for_copy = space.free_bytes > live_bytes(state) + system / reserve_of_records;
   return {.free_bytes = free_bytes,
           .free_for_blocks_bytes = minus(space.free_bytes, system / reserve_of_blocks),
@@ -120,11 +100,6 @@ bool must_stop_growing(const Peers& peers, const MemberId& own, const StateSumma
 
 std::uint64_t ballast_bytes(const Folder::Space& space, std::uint64_t disk_bytes_max) {
   return std::min({ballast_bytes_max, space.size_bytes / ballast_of_disk, disk_bytes_max / ballast_of_limit});
-}
-
-bool only_deletes(const Write& write) {
-  const auto changes = codec::decode<std::vector<store::Change>>(write.changes);
-  return changes && std::ranges::all_of(*changes, is_deletion);
 }
 
 }  // namespace m31::runtime::replication

@@ -15,9 +15,9 @@ struct Room {
   bool wants_compaction = false;        // The state's free pages are worth returning, and its copy would fit.
 };
 
-// Blocks leave a reserve, so that records can still be written when no more files can.
+// Blocks and shards share their room, and leave a reserve, so that the state can still grow when they cannot.
 Room room_of(const Folder::Space& space, std::uint64_t disk_bytes_max, const StateSummary& state,
-             std::uint64_t blocks_bytes);
+             std::uint64_t blocks_bytes, std::uint64_t shards_bytes);
 
 // How much the voters can still take, as the leader sees it.
 class Headroom {
@@ -38,9 +38,6 @@ class Headroom {
   std::vector<Voter> working_;
   std::size_t quorum_ = 0;
 };
-
-// Such a write is taken even then.
-bool only_deletes(const Write& write);
 
 // Returns whether a replica has to stop because of its limit. That is only so if the store goes on growing without it.
 // Otherwise the store refuses writes, and the replica is needed for reads and deletes.

@@ -269,15 +269,12 @@ Result<std::string> Folder::begin_generation(const BeginGeneration& order, const
       store::and_then(done, [&] { return store::open_environment(next, {}); }), [&](const auto& opened) {
         if (auto applied = order.from == own_log ? apply_whole_log(opened) : Result<void>(); !applied) return applied;
         State state(opened, level_);
-        const auto grants = (order.from == own_log ? state.summary() : read_state()).value_or(StateSummary{}).grants;
-        return store::and_then(state.begin_generation(order.generation, founder, grants, clock_ns),
-                               [&](const Applied& first) {
-                                 const LogHead head{founder.id,  first.generation.id, {first.term, 0, first.index},
-                                                    first.index, first.term,          first.index,
-                                                    first.term};
-                                 return store::and_then(RaftLog::open(next + "/log"),
-                                                        [&](const RaftLog& log) { return log.write(head, {}); });
-                               });
+        const StateSummary before = (order.from == own_log ? state.summary() : read_state()).value_or(StateSummary{});
+        return store::and_then(state.begin_generation(order, founder, before, clock_ns), [&](const Applied& first) {
+          const LogHead head{founder.id,  first.generation.id, {first.term, 0, first.index}, first.index, first.term,
+                             first.index, first.term};
+          return store::and_then(RaftLog::open(next + "/log"), [&](const RaftLog& log) { return log.write(head, {}); });
+        });
       });
   auto aside = store::and_then(store::and_then(done, [&] { return sync_folders(next); }), [&] {
     return move_aside(order.from == own_log ? "the store was recovered here" : "the store was restored here");

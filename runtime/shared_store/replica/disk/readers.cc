@@ -25,13 +25,18 @@ void Readers::give_back(std::unique_ptr<store::LmdbStore> reader) {
   idle_.push_back(std::move(reader));
 }
 
-std::optional<std::string> Readers::run(const Read& read, const store::Redundancy& redundancy, const Disks& disks) {
+std::optional<std::string> Readers::run(const Read& read, const store::Redundancy& redundancy, const Disks& disks,
+                                        std::span<const std::optional<std::string>> known) {
   auto reader = take();
   store::Files files(environment_);
   std::string answer = codec::encode(read.queries.size());
   const auto fits = [&] { return answer.size() < response_bytes_max - piece_bytes; };
-  for (const std::string& query : read.queries)
-    if (fits()) codec::write(run_query(query, {*reader, files, *environment_, redundancy, disks}), answer);
+  for (std::size_t i = 0; i < read.queries.size() && fits(); ++i) {
+    if (i < known.size() && known[i])
+      codec::write(*known[i], answer);
+    else
+      codec::write(run_query(read.queries[i], {*reader, files, *environment_, redundancy, disks}), answer);
+  }
   give_back(std::move(reader));
   return fits() ? std::optional(std::move(answer)) : std::nullopt;
 }

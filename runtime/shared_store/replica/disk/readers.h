@@ -13,8 +13,9 @@ class Readers {
  public:
   explicit Readers(std::shared_ptr<store::lmdb::Environment> environment) : environment_(std::move(environment)) {}
 
-  // Returns the answer to a Read, or nothing if it would be too large.
-  std::optional<std::string> run(const Read& read, const store::Redundancy& redundancy, const Disks& disks);
+  // Returns the answer to a Read, or nothing if it would be too large. `known` may have results for some queries.
+  std::optional<std::string> run(const Read& read, const store::Redundancy& redundancy, const Disks& disks,
+                                 std::span<const std::optional<std::string>> known);
   // Does a bounded amount of work on the index, which is each replica's own. Returns whether there are more
   // entries of dropped attributes to remove.
   bool tend_index(bool removes_dropped);

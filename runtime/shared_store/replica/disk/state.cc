@@ -4,6 +4,7 @@
 
 #include "runtime/shared_store/protocol/levels.h"
 #include "runtime/shared_store/protocol/store_formats.h"
+#include "runtime/shared_store/shards/spreader.h"
 #include "store/files/block_rows.h"
 #include "store/files/files.h"
 #include "store/files/placements.h"
@@ -194,6 +195,9 @@ store::Result<StateSummary> State::summary() {
     files_index_ = summary.applied.index;
   summary.files_index = files_index_;
   summary.fence = read_fence(tables);
+  summary.spreads_by_default = tables.get(Database::meta, store::spread_default_row).has_value();
+  if (!shards_) shards_ = std::make_shared<ShardMap>(read_shard_map(tables, catalogue_));
+  summary.shards = shards_;
   for (const auto& known : catalogue_.spaces())
     summary.failures_wanted = std::max(summary.failures_wanted, known->space.options.failures);
   for (const store::Placement& rule : store::read_placements(tables))
@@ -209,10 +213,15 @@ store::Result<StateSummary> State::summary() {
 }
 
 store::Result<store::Outcome> State::apply_changes(Tables& tables, std::vector<store::Change> changes,
-                                                   const Proposals& context) {
+                                                   const Proposals& context, const Evidence& evidence,
+                                                   std::optional<Wants>* lacking) {
   has_touched_files_ |= std::ranges::any_of(changes, concerns_files);
   const store::Rules rules = context.level >= fences_level ? store::Rules::present : store::Rules::released;
-  auto outcomes = machine_.apply(tables, {context.clock_ns, std::move(changes), context.failures_max, rules});
+  Spreader spreader(evidence, changes.size() == 1);
+  auto outcomes =
+      machine_.apply(tables, {context.clock_ns, std::move(changes), context.failures_max, rules, &spreader});
+  if (spreader.has_written()) shards_.reset();
+  if (lacking) *lacking = std::move(spreader.lacking());
   if (!outcomes && is_local_failure(outcomes.error())) tables.fail(outcomes.error());
   if (!outcomes) return std::unexpected(outcomes.error());
   for (const store::Outcome& outcome : *outcomes)
@@ -221,7 +230,7 @@ store::Result<store::Outcome> State::apply_changes(Tables& tables, std::vector<s
   return outcomes->empty() ? store::Outcome{} : std::move(outcomes->back());
 }
 
-Verdict State::apply_write(Tables& tables, const Write& write, const Proposals& context) {
+Verdict State::apply_write(Tables& tables, const Write& write, const Evidence& evidence, const Proposals& context) {
   auto row = parse_row<ClientRow>(tables, tables.get(Database::meta, row_of_client(write.client)));
   if (!row) return {Response::Status::unknown_client};
   if (write.number < row->number) return {Response::Status::not_taken, "a later request has been applied"};
@@ -238,7 +247,9 @@ Verdict State::apply_write(Tables& tables, const Write& write, const Proposals& 
   } else if (changes) {
     note_sessions(*changes, *row);
     note_uploads(*changes, context.level, *row);
-    outcome = apply_changes(tables, std::move(*changes), context);
+    std::optional<Wants> lacking;
+    outcome = apply_changes(tables, std::move(*changes), context, evidence, &lacking);
+    if (lacking) return {Response::Status::not_taken, "the shards have not been asked", std::move(lacking)};
   }
   row->seen_ns = context.clock_ns;
   row->number = write.number;
@@ -278,6 +289,13 @@ Verdict State::expire(Tables& tables, const ExpireUploads* limits, const Proposa
   return {.body = codec::encode(has_more)};
 }
 
+Verdict State::tend_shards(Tables& tables, const TendShards& tending, std::uint64_t index, std::uint64_t clock_ns) {
+  shards_.reset();
+  std::uint64_t made = 0;
+  for (const ShardUpdate& update : tending.updates) made += update_shard(tables, catalogue_, update, index, clock_ns);
+  return {.body = tending.is_counted ? codec::encode(made) : ""};
+}
+
 std::vector<Verdict> State::apply_entry(Tables& tables, const LogEntry& entry, Applied& applied) {
   if (entry.data.empty()) return {};  // Each leader begins with such an entry.
   if (entry.is_change) {
@@ -298,7 +316,11 @@ std::vector<Verdict> State::apply_entry(Tables& tables, const LogEntry& entry, A
   for (std::size_t i = 0; i < verdicts.size() && !tables.failure(); ++i) {
     const Proposal& proposal = context->proposals[i];
     if (const auto* const write = std::get_if<Write>(&proposal)) {
-      verdicts[i] = apply_write(tables, *write, *context);
+      verdicts[i] = apply_write(tables, *write, {}, *context);
+    } else if (const auto* const backed = std::get_if<BackedWrite>(&proposal)) {
+      verdicts[i] = apply_write(tables, backed->write, backed->evidence, *context);
+    } else if (const auto* const tending = std::get_if<TendShards>(&proposal)) {
+      verdicts[i] = tend_shards(tables, *tending, entry.index, context->clock_ns);
     } else if (const auto* const grant = std::get_if<Grant>(&proposal)) {
       write_grant(tables, *grant);
     } else if (const auto* const fence = std::get_if<Fence>(&proposal)) {
@@ -352,9 +374,9 @@ store::Result<StateSummary> State::apply(const RaftLog& log, std::uint64_t last,
   return std::unexpected(store::Error{ErrorCode::no_memory, "there is not enough memory to apply the log"});
 }
 
-store::Result<Applied> State::begin_generation(const Generation& generation, const Seat& founder,
-                                               const std::vector<Grant>& grants, std::uint64_t clock_ns) {
-  Applied applied{.generation = generation, .index = 1, .term = 1, .clock_ns = clock_ns, .seats = {founder}};
+store::Result<Applied> State::begin_generation(const BeginGeneration& order, const Seat& founder,
+                                               const StateSummary& before, std::uint64_t clock_ns) {
+  Applied applied{.generation = order.generation, .index = 1, .term = 1, .clock_ns = clock_ns, .seats = {founder}};
   std::optional<store::Error> failure;
   const auto written = store::lmdb::write_whole(*environment_, [&](store::lmdb::Transaction& txn) {
     Tables tables(txn);
@@ -373,7 +395,13 @@ store::Result<Applied> State::begin_generation(const Generation& generation, con
     store::reset_feed(tables);
     tables.set_number(store::stamp_key(store::store_format), std::max(store::last_stamp(tables), clock_ns) + 1);
     if (store::has_any_block(tables) || !store::read_placements(tables).empty()) applied.level = blocks_level;
-    for (const Grant& grant : grants) write_grant(tables, grant);
+    if (store::format_of(tables) == store::spread_format) applied.level = shards_level;
+    if (auto refreshed = catalogue_.refresh(txn); !refreshed) tables.fail(refreshed.error());
+    if (order.from == BeginGeneration::From::own_log)
+      begin_recovery_of_shards(tables, catalogue_, before.applied.generation.id);
+    if (level_ >= shards_level && (before.spreads_by_default || order.generation.replaces.empty()))
+      tables.put(Database::meta, store::spread_default_row, "");
+    for (const Grant& grant : before.grants) write_grant(tables, grant);
     tables.put(Database::meta, store::applied_row, codec::encode(applied));
     return code_of(tables, failure);
   });

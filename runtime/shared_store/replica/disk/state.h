@@ -5,6 +5,7 @@
 //   q [client 8] → the client's last request and its answer
 //   p [key]      → a Grant
 //   F            → a Fence, while a restore is under way
+//   I            → nothing: a new space with several partitions is spread
 //
 // Its functions block, and one thread at a time may call them.
 #pragma once
@@ -13,6 +14,7 @@
 #include <memory>
 
 #include "runtime/shared_store/replica/disk/raft_log.h"
+#include "runtime/shared_store/shards/shard_updates.h"
 #include "store/state_machine.h"
 
 namespace m31::runtime::replication {
@@ -28,7 +30,20 @@ struct ExpireUploads {
   std::uint64_t dead_kept_ns = 0, idle_kept_ns = 0;  // for the uploads of removed files, and for those that are open
   auto fields() { return std::tie(dead_kept_ns, idle_kept_ns); }
 };
-using Proposal = std::variant<OpenClient, Write, Grant, Expire, ExpireUploads, Fence>;
+// Only a leader makes these two, which need shards_level.
+struct BackedWrite {
+  Write write;
+  Evidence evidence;
+  unsigned attempts = 0;  // The leader counts those that have lacked evidence.
+  auto fields() { return std::tie(write, evidence); }
+};
+struct TendShards {
+  std::vector<ShardUpdate> updates;
+  bool is_counted = false;  // Its answer is then the number of updates that were made.
+  auto fields() { return std::tie(updates, is_counted); }
+};
+
+using Proposal = std::variant<OpenClient, Write, Grant, Expire, ExpireUploads, Fence, BackedWrite, TendShards>;
 inline constexpr std::size_t proposals_max = 1 << 12;  // of one entry
 
 // The data of an ordinary entry. The level comes first, so that every build can read it.
@@ -43,6 +58,7 @@ struct Proposals {
 struct Verdict {
   Response::Status status = Response::Status::done;
   std::string body;
+  std::optional<Wants> lacking{};  // If it is set, the write has changed nothing, and has to be proposed again.
 };
 
 struct EntryResult {
@@ -60,6 +76,8 @@ struct StateSummary {
   // No entry after this index concerns files. It is only 0 if there are no files or blocks.
   std::uint64_t files_index = 0;
   std::optional<Fence> fence;
+  bool spreads_by_default = false;
+  std::shared_ptr<const ShardMap> shards = std::make_shared<ShardMap>();
 };
 
 // Returns why a store with this fence takes no request.
@@ -78,23 +96,26 @@ class State {
   store::Result<StateSummary> apply(const RaftLog& log, std::uint64_t last, const Decided& decided);
 
   // Makes it the first state of a generation that has one voter. Any clients are forgotten, and the stamps go on
-  // after `clock_ns`.
-  store::Result<Applied> begin_generation(const Generation& generation, const Seat& founder,
-                                          const std::vector<Grant>& grants, std::uint64_t clock_ns);
+  // after `clock_ns`. It inherits the grants of `before`, and whether spaces are spread by default.
+  store::Result<Applied> begin_generation(const BeginGeneration& order, const Seat& founder, const StateSummary& before,
+                                          std::uint64_t clock_ns);
 
  private:
   std::vector<Verdict> apply_entry(store::Tables& tables, const LogEntry& entry, Applied& applied);
-  Verdict apply_write(store::Tables& tables, const Write& write, const Proposals& context);
+  Verdict apply_write(store::Tables& tables, const Write& write, const Evidence& evidence, const Proposals& context);
+  Verdict tend_shards(store::Tables& tables, const TendShards& tending, std::uint64_t index, std::uint64_t clock_ns);
   Verdict expire(store::Tables& tables, const ExpireUploads* limits, const Proposals& context);
   store::Result<store::Outcome> apply_changes(store::Tables& tables, std::vector<store::Change> changes,
-                                              const Proposals& context);
+                                              const Proposals& context, const Evidence& evidence = {},
+                                              std::optional<Wants>* lacking = nullptr);
 
   const std::shared_ptr<store::lmdb::Environment> environment_;
   const std::uint32_t level_;
   store::Catalogue catalogue_;
   store::StateMachine machine_{catalogue_};
   std::uint64_t files_index_ = 0;  // It is not stored, because any index up to the applied one will do after a restart.
-  bool has_touched_files_ = false;  // in the entry that is being applied
+  std::shared_ptr<const ShardMap> shards_;  // It is null if their rows may have changed since it was read.
+  bool has_touched_files_ = false;          // in the entry that is being applied
 };
 
 }  // namespace m31::runtime::replication

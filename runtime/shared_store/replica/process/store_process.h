@@ -23,7 +23,7 @@ class StoreProcess final : private Host {
   void run(Thread thread, Task job) override;
   void post(Task task) override { loop_.post(std::move(task)); }
   void drain() override {
-    std::erase_if(pools_, [](const auto& pool) { return pool.first != Thread::blocks; });
+    std::erase_if(pools_, [](const auto& pool) { return pool.first < Thread::blocks; });
   }
 
   void hear_agent();
