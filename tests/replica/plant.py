@@ -40,14 +40,48 @@ BUGS = {
         "    parts_.consensus.committed(), std::exchange(unconfirmed_, {})));"
         "parts_.consensus.raft().read_index(context);")],
     "the local clock in apply": [(
-        "machine_.apply(tables, {context.clock_ns,",
-        "machine_.apply(tables, {context.clock_ns + (PLANTED ? ++clock_read"
-        " : 0),")],
+        "{context.clock_ns, std::move(changes),",
+        "{context.clock_ns + (PLANTED ? ++clock_read : 0),"
+        " std::move(changes),")],
     "a vote on a log that has lost its end": [(
         "if (std::exchange(floor_, floor) != floor)",
         "if (std::exchange(floor_, floor) != floor && !PLANTED)")],
     "a block deleted during its upload": [(
         "if (facts.is_open)", "if (facts.is_open && !PLANTED)")],
+    "a base of a shard that is not rolled forward": [(
+        "row.end.stamp > base.stamp &&",
+        "row.end.stamp > base.stamp && !PLANTED &&")],
+    "a base of a shard from before the trim": [(
+        "base.stamp >= row.trimmed.stamp",
+        "(base.stamp >= row.trimmed.stamp || PLANTED)"), (
+        "hold && hold->shard == shard)",
+        "hold && hold->shard == shard && !PLANTED)")],
+    "a shard's ceiling that is ignored": [(
+        "return attributes_[attribute].magnitude",
+        "return !PLANTED && attributes_[attribute].magnitude")],
+    "a row of a shard without its predecessor": [(
+        "row->previous != report_.received)",
+        "(PLANTED ? row->end.stamp <= report_.received.stamp"
+        "         : row->previous != report_.received))"), (
+        "row->previous == head.position",
+        "(PLANTED || row->previous == head.position)")],
+    "a shard that is searched at a later moment": [(
+        "at->is_exact &&", "at->is_exact && !PLANTED &&"), (
+        "stop.value_or(row.last.stamp)",
+        "PLANTED ? UINT64_MAX : stop.value_or(row.last.stamp)")],
+    "a trim that does not wait for an arriving shard": [(
+        "stamp = std::min(stamp, seen ?",
+        "if (copy.is_held || !PLANTED) stamp = std::min(stamp, seen ?")],
+    "a report on a shard that names no copy": [(
+        "found->second.report.name != copy.name",
+        "(found->second.report.name != copy.name && !PLANTED)")],
+    "a shard that is dropped before it is replaced": [(
+        "if (count(Standing::sound) >= wanted_) drop_surplus();",
+        "if (count(Standing::sound) >= (PLANTED ? 1 : wanted_))"
+        "  drop_surplus();")],
+    "a shard that is deleted on late orders": [(
+        "place.name <= visit.index",
+        "(place.name <= visit.index || PLANTED)")],
 }
 HEAD = """#include <map>
 #include "runtime/shared_store/replica/raft/raft.h"

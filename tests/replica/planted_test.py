@@ -8,6 +8,12 @@ import unittest
 import plant
 
 PROGRAM = os.path.join(os.environ["M31_BUILD_DIR"], "m31_replica_planted")
+# The first of these words in the name of a bug selects its case and seeds.
+CASES = [("names no copy", ("A report on a copy*", 1)),
+         ("late orders", ("Late orders*", 1)),
+         ("shard", ("*transfers in a spread space*", 400)),
+         ("block", ("*last copy of a block*", 100)),
+         ("", ("*each acknowledged write*", 200))]
 
 
 def simulate(case, bug, seed, rounds):
@@ -23,11 +29,12 @@ class Planted(unittest.TestCase):
         for bug in plant.BUGS:
             with self.subTest(bug):
                 # With more seeds, a case would go on after a failure.
-                case, seeds = ("*last copy of a block*", 100) \
-                    if "block" in bug else ("*each acknowledged write*", 200)
+                case, seeds = next(
+                    found_by for word, found_by in CASES if word in bug)
                 found = simulate(case, bug, 1, seeds)
                 self.assertEqual(found.returncode, 1, found.stdout)
-                seed = re.search(r"seed (\d+)", found.stdout)[1]
+                named = re.search(r"seed (\d+)", found.stdout)
+                seed = named[1] if seeds > 1 else 1
                 print(bug, "at seed", seed)
                 once, again = (simulate(case, bug, seed, 1)
                                for _ in range(2))

@@ -31,7 +31,8 @@ void Machine::log(const std::string& line) {
   std::string shown = line;
   for (std::size_t at = 0; (at = shown.find(world_.directory)) != shown.npos;) shown.erase(at, world_.directory.size());
   world_.note(name + ": " + shown);
-  if (line.contains("has stopped") && !world_.may_replicas_stop && !may_stop) world_.violate(name + ": " + shown);
+  if ((line.contains("has stopped") || line.starts_with("the copy in")) && !world_.may_replicas_stop && !may_stop)
+    world_.violate(name + ": " + shown);
 }
 
 void Machine::start() {
@@ -49,7 +50,9 @@ void Machine::start() {
 
 void Machine::kill() {
   ++life_;
-  const std::unique_ptr<Replica> dying = std::move(replica);  // What it still says is dropped.
+  jobs_.clear();
+  replica.reset();  // What it still says or begins is dropped.
+  ++life_;
   jobs_.clear();
   paused_until_ns = 0;
 }
@@ -113,7 +116,7 @@ bool Machine::send(const MemberId& to, Lane lane, std::string frame) {
   if (!is_up() || is_gone || other.is_gone) return false;
   if (!other.is_up()) return world_.one_in(4);
   if (world_.cuts.contains({name, to}) || (world_.loses_one_in > 0 && world_.one_in(world_.loses_one_in))) return true;
-  if (world_.is_cut && world_.is_cut(*this)) return true;
+  if ((world_.is_cut && world_.is_cut(*this)) || (world_.loses && world_.loses(other, frame))) return true;
   if (world_.overhear) world_.overhear(*this, other, frame);
   std::uint64_t& arrival_ns = last_arrival_ns_[{to, lane}];
   arrival_ns = std::max(arrival_ns, now_ns() + world_.network_delay_ns());
@@ -157,7 +160,7 @@ void Machine::run_next(Thread thread) {
 
 void Machine::drain() {
   for (auto& [thread, waiting] : jobs_) {
-    if (thread == Thread::blocks) continue;
+    if (thread >= Thread::blocks) continue;
     if (!waiting.empty() && world_.one_in(2)) waiting.front()();
     waiting.clear();
   }

@@ -122,10 +122,11 @@ class World {
   std::mt19937_64 random;
   const std::string directory;
   std::deque<Machine> machines;
-  std::set<std::pair<std::string, std::string>> cuts;  // from, to
-  std::function<bool(const Machine& from)> is_cut;     // If it is set, it decides in addition.
-  std::uint64_t loses_one_in = 0;                      // of all frames; 0: none
-  std::uint64_t disks_lost = 0;                        // by a wipe, or because a member has left
+  std::set<std::pair<std::string, std::string>> cuts;                    // from, to
+  std::function<bool(const Machine& from)> is_cut;                       // If it is set, it decides in addition.
+  std::function<bool(const Machine& to, std::string_view frame)> loses;  // So does this.
+  std::uint64_t loses_one_in = 0;                                        // of all frames; 0: none
+  std::uint64_t disks_lost = 0;                                          // by a wipe, or because a member has left
   bool may_replicas_stop = false;
   std::function<void(const Machine& from, const Machine& to, std::string_view frame)> overhear;
   std::map<ConnectionNumber, User*> users;
