@@ -40,12 +40,15 @@ constexpr std::string_view store_usage = R"(usage:
 
   --store STORE  local (the default, $XDG_DATA_HOME/m31/store), shared, a directory, or a backup file
   --replace      let backup overwrite a file, and restore overwrite a store
-  --no-files     let a backup of the shared store leave out the bytes of the files that lie in blocks)";
+  --no-files     let a backup of the shared store leave out the bytes of the files that lie in blocks
+  --spread SPACE let a restore to the shared store spread that space over the members
+  --whole SPACE  let it keep that space whole, although it was spread when the backup was made)";
 
 struct StoreRequest {
   std::string store;
   std::string operand;
   bool may_replace = false, is_shared = false, omits_blocks = false;
+  runtime::replication::SpreadChoice spread_choice;
   store::CompleteCopy complete_copy;
   std::vector<std::string> lost_files;  // complete_copy finds these.
   std::string title() const { return is_shared ? "the shared store" : store; }
@@ -70,6 +73,12 @@ extern "C" void on_damaged_page(int /*signal*/) {
 }
 
 using runtime::replication::listed_paths;
+
+// The root of a shared store lacks the records of its spread spaces, so it must not pass for a whole store.
+store::Result<void> refuse_root(const std::string& path) {
+  const auto now = store::Snapshot::open(path);
+  return now ? now->catalogue.refuse_if_spread() : store::Result<void>();
+}
 
 // `absent` gets the files whose bytes are not in it. For the shared store, the members have been asked about those.
 int check_contents(const StoreRequest& request, std::vector<std::string>& absent) {
@@ -120,7 +129,10 @@ int show_stats(const StoreRequest& request) {
   for (const auto& known : now->catalogue.spaces()) {
     const auto records = store::read_number(now->txn, store::count_key(known->space.id), request.store);
     if (!records) return complain(records.error().message);
-    row(data::without_controls(known->space.name), *records, store::count_behind(now->txn, *known, SIZE_MAX));
+    if (known->is_spread)
+      row(data::without_controls(known->space.name), "spread", "-");
+    else
+      row(data::without_controls(known->space.name), *records, store::count_behind(now->txn, *known, SIZE_MAX));
   }
   put_line("");
   row("part", "entries", "bytes");
@@ -198,7 +210,8 @@ int restore_shared_store(const StoreRequest& request) {
   if (const int status = check_contents({.store = request.operand}, absent)) return status;
   runtime::replication::Routes routes;
   runtime::warn_of_ending_sessions(routes.agents(), "m31sh", "a restore");
-  if (const int status = status_of(restore_shared(routes, request.operand, request.may_replace))) return status;
+  if (const int status = status_of(restore_shared(routes, request.operand, request.may_replace, request.spread_choice)))
+    return status;
   put_line("restored to the shared store");
   return 0;
 }
@@ -288,6 +301,7 @@ int run_on_shared_store(const StoreVerb& verb, StoreRequest request) {
   const auto copy = fetch_copy(routes);
   if (!copy) return complain(copy.error().message);
   request.store = "/proc/self/fd/" + std::to_string(copy->get());
+  if (!refuse_root(request.store)) return complain("a spread space was added while the store was copied; try again");
   if (const int status = verb.run == check_store ? check_shared_blocks(routes) : 0) return status;
   if (!request.omits_blocks)
     request.complete_copy = [&](store::lmdb::Environment& state) {
@@ -319,10 +333,18 @@ int run_store_verb(const Arguments& words, StoreRequest request) {
     return wrong_store_usage("--no-files is only for a backup of the shared store");
   if (request.store.empty())
     return wrong_store_usage("neither XDG_DATA_HOME nor HOME is set: name the store with --store");
+  const auto& [spread, whole] = request.spread_choice;
+  if (spread.size() + whole.size() > 0 && !(request.is_shared && verb->run == restore_store))
+    return wrong_store_usage("--spread and --whole are only for a restore to the shared store");
+  if (const auto both = std::ranges::find_first_of(spread, whole); both != spread.end())
+    return wrong_store_usage(*both + " cannot be both spread and whole");
   if (words.size() > 1) request.operand = words[1];
   for (const int signal : {SIGSEGV, SIGBUS, SIGABRT, SIGFPE}) std::signal(signal, on_damaged_page);
   std::signal(SIGPIPE, SIG_DFL);
   std::signal(SIGXFSZ, SIG_IGN);
+  if (verb->run == restore_store || (!request.is_shared && (verb->run == back_up_store || verb->run == check_store)))
+    if (const int refused = status_of(refuse_root(verb->run == restore_store ? request.operand : request.store)))
+      return refused;
   const bool exports_all = verb->run == export_store && request.operand.empty();
   const int status = request.is_shared                                      ? run_on_shared_store(*verb, request)
                      : exports_all && is_replica_with_blocks(request.store) ? export_replica(request)
@@ -345,6 +367,12 @@ int run_store(const Arguments& arguments) {
       request.may_replace = true;
     else if (*at == "--no-files")
       request.omits_blocks = true;
+    else if ((*at == "--spread" || *at == "--whole") && at + 1 == arguments.end())
+      return wrong_store_usage(*at + " needs the name of a space");
+    else if (*at == "--spread")
+      request.spread_choice.spread.push_back(*++at);
+    else if (*at == "--whole")
+      request.spread_choice.whole.push_back(*++at);
     else if (*at == "--store=" || (*at == "--store" && at + 1 != arguments.end() && at[1].empty()))
       return wrong_store_usage("--store needs a path");
     else if (at->starts_with("--store="))

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
@@ -76,7 +77,7 @@ int replace_contents(Snapshot& source, Tables& to, const Catalogue& now) {
   Tables from(source.txn);
   const std::size_t restored = source.catalogue.slots().size();
   const std::uint64_t branches = std::max(from.number("n/branch"), to.number("n/branch"));
-  replace_meta(from, to, restored > now.slots().size() ? "BDHPbcdghikrusn" : "BDHPbcdghikru");
+  replace_meta(from, to, restored > now.slots().size() ? "BDHPWbcdghikrusn" : "BDHPWbcdghikru");
   if (branches > 0) to.set_number("n/branch", branches);
   for (std::size_t id = restored; id < now.slots().size(); ++id)
     if (const KnownSpace& kept = *now.slots()[id]; kept.definitions.size() > 1 || !is_plain(kept.space))
@@ -180,7 +181,7 @@ Result<void> write_backup(const Snapshot& source, int fd, const std::string& scr
 }
 
 // Each transaction is small, because its pages stay in memory until it commits.
-Result<void> copy_rows(Snapshot& source, Database database, const std::function<bool(std::string_view)>& wants,
+Result<void> copy_rows(Snapshot& source, Database database, std::span<const Selection> selections,
                        lmdb::Environment& to) {
   constexpr std::size_t transaction_bytes = std::size_t{16} << 20;
   std::vector<std::pair<std::string_view, std::string_view>> rows;
@@ -198,7 +199,8 @@ Result<void> copy_rows(Snapshot& source, Database database, const std::function<
     return written ? 0 : ECANCELED;
   };
   int code = lmdb::for_each(source.txn, database, {}, [&](std::string_view key, std::string_view value) {
-    if (!wants(key)) return 0;
+    if (!std::ranges::all_of(selections, [&](const Selection& each) { return each.wants(database, key, value); }))
+      return 0;
     rows.emplace_back(key, value);
     size_bytes += key.size() + value.size() + sizeof rows[0];
     return size_bytes < transaction_bytes ? 0 : write();
@@ -238,21 +240,15 @@ Result<void> rename_backup(const std::string& from, const std::string& to) {
   return code == 0 ? Result<void>() : copy_error(code, from, to);
 }
 
-Result<void> copy_with_chunks_of(Snapshot& source, const std::set<UploadId>& uploads, int fd,
-                                 const std::function<void(Tables&)>& complete) {
-  return change_in_place(fd, temporary_name(), [&](lmdb::Environment& to) {
-    for (unsigned i = 0; i < lmdb::database_count; ++i) {
-      const auto database = static_cast<Database>(i);
-      const auto wants = [&](std::string_view key) {
-        UploadId upload{};
-        key.copy(upload.data(), upload.size(), std::min(key.size(), sizeof(std::uint32_t)));
-        return database != Database::chunks || uploads.contains(upload);
-      };
-      if (auto copied = copy_rows(source, database, wants, to); !copied) return copied;
-    }
+Result<void> write_store_file(int fd, const CompleteCopy& fill) { return change_in_place(fd, temporary_name(), fill); }
+
+Result<void> copy_selection(Snapshot& source, std::span<const Selection> selections, int fd) {
+  return write_store_file(fd, [&](lmdb::Environment& to) {
+    for (unsigned i = 0; i < lmdb::database_count; ++i)
+      if (auto copied = copy_rows(source, static_cast<Database>(i), selections, to); !copied) return copied;
     return lmdb::write_whole(to, [&](lmdb::Transaction& txn) {
       Tables tables(txn);
-      complete(tables);
+      for (const Selection& each : selections) each.complete(tables);
       return tables.code();
     });
   });

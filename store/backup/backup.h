@@ -3,7 +3,7 @@
 #pragma once
 
 #include <functional>
-#include <set>
+#include <span>
 #include <string>
 
 #include "store/backup/snapshot.h"
@@ -21,9 +21,14 @@ Result<void> back_up(const std::string& directory, const std::string& file, cons
 Result<void> back_up(const std::string& directory, int fd, const CompleteCopy& complete = {});
 Result<void> rename_backup(const std::string& from, const std::string& to);
 
-// Writes a store to the empty file `fd` that has all rows of the source, but only the chunks of these uploads.
-Result<void> copy_with_chunks_of(Snapshot& source, const std::set<UploadId>& uploads, int fd,
-                                 const std::function<void(Tables&)>& complete);
+// Opens the empty file `fd` as a store, and lets `fill` write to it.
+Result<void> write_store_file(int fd, const CompleteCopy& fill);
+// Writes a store to the empty file `fd` that has some rows of the source, and what `complete` makes of them.
+struct Selection {
+  std::function<bool(lmdb::Database, std::string_view key, std::string_view value)> wants;
+  std::function<void(Tables&)> complete;
+};
+Result<void> copy_selection(Snapshot& source, std::span<const Selection> selections, int fd);
 
 // Makes the store in `directory` what `backup` has, whole or not at all. One that is in use is changed in one
 // transaction, and keeps, empty, the spaces that were added since. REQUIRES: the backup is sound (store_dump.h).

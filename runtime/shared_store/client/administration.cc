@@ -1,12 +1,14 @@
 #include "runtime/shared_store/client/administration.h"
 
 #include <algorithm>
+#include <map>
 #include <thread>
 
 #include "runtime/base/concurrency/event_count.h"
 #include "runtime/base/concurrency/random.h"
 #include "runtime/drivers/store/store_source.h"
 #include "runtime/shared_store/client/scratch_file.h"
+#include "runtime/shared_store/client/spread_backup.h"
 #include "store/lmdb_store.h"
 #include "store/result.h"
 
@@ -28,7 +30,9 @@ store::Result<Survey::Answer> ask_replica(Routes& routes, const std::string& age
   if (!full) return std::unexpected(full.error());
   auto folder = brief->own.level < fences_level ? FolderReport{} : decode_answer<FolderReport>(ask(DescribeFolder{}));
   if (!folder) return std::unexpected(folder.error());
-  return Survey::Answer{agent, std::move(full->description), std::move(*folder)};
+  auto shards = brief->own.level < shards_level ? ShardsReport{} : decode_answer<ShardsReport>(ask(DescribeShards{}));
+  if (!shards) return std::unexpected(shards.error());
+  return Survey::Answer{agent, std::move(full->description), std::move(*folder), std::move(*shards)};
 }
 
 }  // namespace
@@ -62,6 +66,18 @@ const Survey::Answer* Survey::principal() const {
     const Report& own = answer.description.own;
     return std::tuple(own.generation.id == live.front(), own.leads ? own.term : 0, own.last_term, own.last_index);
   });
+}
+
+std::vector<Report> Survey::reports() const {
+  std::map<MemberId, Report> by_member;
+  for (const Answer& answer : answers) {
+    by_member[answer.description.own.member] = answer.description.own;
+    for (const Report& heard : answer.description.heard) by_member.try_emplace(heard.member, heard);
+  }
+  std::vector<Report> reports;
+  reports.reserve(by_member.size());
+  for (auto& [member, report] : by_member) reports.push_back(std::move(report));
+  return reports;
 }
 
 Generation Survey::successor() const {
@@ -117,6 +133,7 @@ store::Result<void> begin_generation(Routes& routes, const std::string& agent, c
 store::Result<Fd> fetch_copy(Routes& routes) {
   Connection connection(routes);
   const auto info = decode_answer<CopyInfo>(connection.ask(BeginCopy{}));
+  if (!info && info.error().code == store::ErrorCode::newer_format) return fetch_root_and_shards(routes);
   if (!info) return std::unexpected(info.error());
   store::make_directory(data_directory());
   auto file = open_scratch_file(data_directory(), info->size_bytes);

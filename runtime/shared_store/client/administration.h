@@ -10,7 +10,8 @@ struct Survey {
   struct Answer {
     std::string agent;
     Description description;
-    FolderReport folder;  // It is empty for an older build.
+    FolderReport folder;  // These two are empty for an older build.
+    ShardsReport shards{};
   };
   std::vector<Answer> answers;
 
@@ -20,7 +21,8 @@ struct Survey {
   // A leader only notices after a second or two that it has lost its quorum, so enough voters must have answered too.
   bool has_leader() const;
   std::vector<GenerationId> live_generations() const;
-  Generation successor() const;  // It returns a new generation that replaces all that were seen.
+  std::vector<Report> reports() const;  // of each member that has answered, or that one of those hears
+  Generation successor() const;         // It returns a new generation that replaces all that were seen.
 };
 store::Result<Survey> survey(Routes& routes);
 // Does the same, but gives a store that is only electing a leader the time to do so.

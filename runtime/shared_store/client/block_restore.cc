@@ -18,18 +18,6 @@ namespace {
 
 constexpr unsigned restoring_threads = 4;
 
-std::vector<Report> reports_in(const Survey& seen) {
-  std::map<MemberId, Report> by_member;
-  for (const Survey::Answer& answer : seen.answers) {
-    by_member[answer.description.own.member] = answer.description.own;
-    for (const Report& heard : answer.description.heard) by_member.try_emplace(heard.member, heard);
-  }
-  std::vector<Report> reports;
-  reports.reserve(by_member.size());
-  for (auto& [member, report] : by_member) reports.push_back(std::move(report));
-  return reports;
-}
-
 // Works on a few blocks at a time, and stops at the first error. The bar counts the blocks that have such disks.
 store::Result<void> for_blocks_with(std::vector<const KnownDisk*> RestoredBlock::*disks,
                                     std::span<RestoredBlock> blocks, const char* title,
@@ -70,14 +58,14 @@ BlockRestore::BlockRestore(Routes& routes, store::Snapshot& backup)
 }
 
 bool BlockRestore::is_possible(const Survey& seen) {
-  return std::ranges::all_of(reports_in(seen), [](const Report& report) { return report.level >= restores_level; });
+  return std::ranges::all_of(seen.reports(), [](const Report& report) { return report.level >= restores_level; });
 }
 
 // A member that has fallen silent since its report is left out, as it would be a moment later.
 store::Result<void> BlockRestore::list_disks(const Survey& seen) {
   disks_ = {};
   shelves_.clear();
-  for (const Report& report : reports_in(seen)) {
+  for (const Report& report : seen.reports()) {
     const Holder holder{report.disk.id, report.member, report.name};
     Shelf shelf;
     store::Result<ShelfPage> page = ShelfPage{.next = store::BlockId{}};
@@ -165,7 +153,7 @@ store::Result<void> BlockRestore::prepare(const Survey& seen) {
   std::uint64_t state_bytes = backup_.environment->used_bytes();
   for (const RestoredBlock& block : blocks_)
     state_bytes -= std::min(state_bytes, block.is_in_backup ? block.size_bytes : 0);
-  for (const Report& report : std::exchange(has_prepared_, true) ? std::vector<Report>() : reports_in(seen))
+  for (const Report& report : std::exchange(has_prepared_, true) ? std::vector<Report>() : seen.reports())
     for (KnownDisk& disk : disks_.all)
       if (std::uint64_t& capacity = disk.report.capacity_bytes; disk.holder.member == report.member)
         capacity = std::max(capacity + report.used_bytes, state_bytes) - state_bytes;
@@ -240,25 +228,24 @@ store::Result<void> BlockRestore::make_room(GenerationId present) {
 }
 
 // A block that only a silent member may have gets a row without copies, to which that member offers it when it returns.
-store::Result<Fd> BlockRestore::write_state() {
+store::Selection BlockRestore::state_rows() const {
   std::set<store::UploadId> kept;
-  std::uint64_t size_bytes = backup_.environment->used_bytes() - backup_.txn.used_bytes(store::Database::chunks);
   for (const store::FileRecord& file : files_) kept.insert(file.upload);
   for (const RestoredBlock& block : blocks_) kept.erase(block.id.upload);
-  for (const store::FileRecord& file : files_) size_bytes += kept.contains(file.upload) ? file.size_bytes : 0;
-  store::make_directory(data_directory());
-  auto file = open_scratch_file(data_directory(), size_bytes);
-  if (!file) return file;
-  const auto written = store::copy_with_chunks_of(backup_, kept, file->get(), [this](store::Tables& tables) {
+  const auto wants = [kept = std::move(kept)](store::Database database, std::string_view key, std::string_view) {
+    store::UploadId upload{};
+    key.copy(upload.data(), upload.size(), std::min(key.size(), sizeof(std::uint32_t)));
+    return database != store::Database::chunks || kept.contains(upload);
+  };
+  const auto complete = [this](store::Tables& tables) {
     store::forget_all_blocks(tables);
     for (const RestoredBlock& block : blocks_) {
       store::AddBlock row{block.id, block.chunks, block.size_bytes};
       for (const KnownDisk* const disk : block.having) row.disks.push_back(disk->holder.disk);
       store::write_block(tables, row, 1);
     }
-  });
-  if (!written) return std::unexpected(written.error());
-  return file;
+  };
+  return {wants, complete};
 }
 
 }  // namespace m31::runtime::replication

@@ -9,7 +9,7 @@
 #include "runtime/shared_store/client/administration.h"
 #include "runtime/shared_store/client/connection_pool.h"
 #include "runtime/shared_store/placement/restore_plan.h"
-#include "store/backup/snapshot.h"
+#include "store/backup/backup.h"
 
 namespace m31::runtime::replication {
 
@@ -32,7 +32,7 @@ class BlockRestore {
   bool has_unsent() const;
   // Deletes as many blocks of former stores as the planned copies need. REQUIRES: the store has been replaced.
   store::Result<void> make_room(GenerationId present);
-  store::Result<Fd> write_state();  // Returns a file without a name.
+  store::Selection state_rows() const;  // It leaves out the chunks that lie in blocks, and adds the rows of those.
 
  private:
   using Shelf = std::map<store::BlockId, std::uint64_t>;  // It has the size of each block.

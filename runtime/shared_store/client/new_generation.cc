@@ -43,7 +43,7 @@ CopyTally await_copies(Routes& routes, GenerationId generation, std::uint32_t fa
 
 std::size_t count_agents(Routes& routes) { return routes.names().value_or(std::vector<std::string>()).size(); }
 
-store::Result<std::uint32_t> found_generation(Routes& routes, const std::string& agent, BeginGeneration::From from,
+store::Result<std::uint32_t> found_generation(Routes& routes, const std::string& agent, const BeginGeneration& order,
                                               const Survey& before, std::string_view program) {
   const Survey::Answer* const principal = before.principal();
   const auto old_voters = principal ? std::ranges::count_if(principal->description.own.seats, &Seat::votes) : 0;
@@ -51,9 +51,8 @@ store::Result<std::uint32_t> found_generation(Routes& routes, const std::string&
   const auto keepers =
       static_cast<std::uint32_t>(std::max<std::size_t>(count_keepers(before, count_agents(routes)), 1));
   const std::uint32_t failures = std::min(old_failures, (keepers - 1) / 2);
-  const Generation generation = before.successor();
-  if (auto begun = begin_generation(routes, agent, {from, generation}); !begun) return std::unexpected(begun.error());
-  const CopyTally tally = await_copies(routes, generation.id, failures);
+  if (auto begun = begin_generation(routes, agent, order); !begun) return std::unexpected(begun.error());
+  const CopyTally tally = await_copies(routes, order.generation.id, failures);
   if (tally.copies == 0)
     return std::unexpected(store::Error{
         store::ErrorCode::unavailable,

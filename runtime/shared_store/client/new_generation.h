@@ -6,9 +6,9 @@
 
 namespace m31::runtime::replication {
 
-// Begins a generation at `agent` that replaces all in `before`, and returns the number of its copies. It fails unless
+// Begins a generation at `agent` that replaces those in `before`, and returns the number of its copies. It fails unless
 // the new store comes to tolerate as many failures as the old one, as far as the members that answer can.
-store::Result<std::uint32_t> found_generation(Routes& routes, const std::string& agent, BeginGeneration::From from,
+store::Result<std::uint32_t> found_generation(Routes& routes, const std::string& agent, const BeginGeneration& order,
                                               const Survey& before, std::string_view program);
 
 std::size_t count_agents(Routes& routes);

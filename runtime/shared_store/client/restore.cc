@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <filesystem>
+#include <optional>
+#include <span>
 #include <thread>
 
 #include "runtime/base/concurrency/event_count.h"
@@ -114,13 +116,32 @@ store::Result<Survey> survey_for_restore(Routes& routes, bool may_replace) {
   return seen;
 }
 
-store::Result<void> replace_state(Routes& routes, const Survey& seen, const std::string& state) {
+// Returns a file without a name.
+store::Result<Fd> write_state(store::Snapshot& backup, std::span<const store::Selection> selections) {
+  std::uint64_t size_bytes = 0;
+  for (unsigned i = 0; i < store::lmdb::database_count; ++i)
+    store::lmdb::for_each(backup.txn, static_cast<store::Database>(i), {}, [&](auto key, auto value) {
+      const auto wants = [&](const auto& each) { return each.wants(static_cast<store::Database>(i), key, value); };
+      if (std::ranges::all_of(selections, wants)) size_bytes += store::lmdb::node_bytes(key.size() + value.size());
+      return 0;
+    });
+  store::make_directory(data_directory());
+  auto file = open_scratch_file(data_directory(), size_bytes);
+  if (!file) return file;
+  if (auto written = store::copy_selection(backup, selections, file->get()); !written)
+    return std::unexpected(written.error());
+  return file;
+}
+
+store::Result<void> replace_state(Routes& routes, const Survey& seen, const std::string& state,
+                                  GenerationId generation) {
   const Survey::Answer* const principal = seen.principal();
   const std::string agent = principal ? principal->agent : routes.names().value_or(std::vector<std::string>(1)).front();
   if (auto fits = principal ? refuse_unless_it_fits(state, principal->description.own) : store::Result<void>(); !fits)
     return fits;
   if (auto uploaded = upload(routes, agent, state); !uploaded) return uploaded;
-  return store::without_value(found_generation(routes, agent, BeginGeneration::From::upload, seen, "m31sh"));
+  const BeginGeneration order{BeginGeneration::From::upload, {generation, seen.successor().replaces}};
+  return store::without_value(found_generation(routes, agent, order, seen, "m31sh"));
 }
 
 // The present store keeps all its files meanwhile.
@@ -182,28 +203,39 @@ std::string listed_paths(const std::vector<std::string>& paths) {
                                           : fmt::format("{}\n  and {} more", text, paths.size() - listed_paths_max);
 }
 
-store::Result<void> restore_shared(Routes& routes, const std::string& backup, bool may_replace) {
+store::Result<void> restore_shared(Routes& routes, const std::string& backup, bool may_replace,
+                                   const SpreadChoice& choice) {
   auto seen = survey_for_restore(routes, may_replace);
   if (!seen) return std::unexpected(seen.error());
   auto source = store::Snapshot::open(backup);
   if (!source) return std::unexpected(source.error());
-  if (source->txn.entry_count(store::Database::objects) == 0) return replace_state(routes, *seen, backup);
-  if (!BlockRestore::is_possible(*seen)) {
+  const GenerationId generation = seen->successor().id;
+  ShardRestore shards(routes, *source);
+  if (auto chosen = shards.choose_spaces(choice); !chosen) return chosen;
+  const bool has_files = source->txn.entry_count(store::Database::objects) > 0;
+  std::optional<BlockRestore> blocks;
+  if (has_files && BlockRestore::is_possible(*seen)) blocks.emplace(routes, *source);
+  if (has_files && !blocks && !shards.has_spaces())
     warn_of_restore("a member has an older build, so all files pass through the replicas, whatever `fs.place` says");
-    return replace_state(routes, *seen, backup);
-  }
-  BlockRestore blocks(routes, *source);
-  if (auto sent = store::and_then(blocks.prepare(*seen), [&] { return send_blocks_ahead(blocks); }); !sent)
-    return with_preface(sent, "nothing was restored, because ");
-  const auto state = blocks.write_state();
+  if (!blocks && !shards.has_spaces()) return replace_state(routes, *seen, backup, generation);
+
+  auto sent = shards.has_spaces() ? shards.prepare(*seen) : store::Result<void>();
+  if (sent && blocks) sent = store::and_then(blocks->prepare(*seen), [&] { return send_blocks_ahead(*blocks); });
+  if (sent) sent = shards.send(generation);
+  if (!sent) return with_preface(sent, "nothing was restored, because ");
+  std::vector<store::Selection> selections;
+  if (blocks) selections.push_back(blocks->state_rows());
+  if (shards.has_spaces()) selections.push_back(shards.state_rows());
+  const auto state = write_state(*source, selections);
   if (!state) return std::unexpected(state.error());
+
   seen = survey_for_restore(routes, may_replace);  // Sending may have taken hours.
   if (!seen) return std::unexpected(seen.error());
-  auto replaced = replace_state(routes, *seen, "/proc/self/fd/" + std::to_string(state->get()));
-  if (!replaced && blocks.has_unsent())
+  auto replaced = replace_state(routes, *seen, "/proc/self/fd/" + std::to_string(state->get()), generation);
+  if (!replaced && blocks && blocks->has_unsent())
     replaced.error().message += "\nRepeat the restore then, because some files have not been sent.";
-  if (!replaced || !blocks.has_blocks()) return replaced;
-  return with_preface(send_remaining_blocks(routes, blocks),
+  if (!replaced || !blocks || !blocks->has_blocks()) return replaced;
+  return with_preface(send_remaining_blocks(routes, *blocks),
                       "the records were restored, but not all files, so repeat the restore: ");
 }
 
