@@ -112,8 +112,11 @@ void add_store_commands(CLI::App& app, Arguments& arguments) {
   grant->add_option("NAME", arguments.subject, "name or public key")->required();
   auto* read_only = grant->add_flag("--read-only", arguments.read_only, "only let it read");
   grant->add_flag("--undo", arguments.undo, "take its rights away")->excludes(read_only);
-  store->add_subcommand("recover", "go on with the most advanced replica after the quorum was lost for good")
-      ->add_flag("--force", arguments.force, "do it, instead of only showing what would be kept");
+  auto* recover =
+      store->add_subcommand("recover", "go on with the most advanced replica after the quorum was lost for good");
+  recover->add_flag("--force", arguments.force, "do it, instead of only showing what would be kept");
+  recover->add_option("--abandon", arguments.subject, "only empty those shards of this space that have no copy left")
+      ->type_name("SPACE");
 }
 
 void add_commands(CLI::App& app, Arguments& arguments) {

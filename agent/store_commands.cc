@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "agent/session_moves.h"
+#include "agent/shard_status.h"
 #include "agent/store_status.h"
 #include "runtime/base/concurrency/event_count.h"
 #include "runtime/cluster/constellation/key_files.h"
@@ -44,7 +45,7 @@ void print_former_states(const Survey& seen) {
 }
 
 Done begin_store(Routes& routes, const std::string& agent, BeginGeneration::From from, const Survey& before) {
-  const auto copies = found_generation(routes, agent, from, before, "m31d");
+  const auto copies = found_generation(routes, agent, {from, before.successor()}, before, "m31d");
   if (!copies) return message_of(copies.error());
   fmt::print("the shared store was {}, with {} {}:  m31sh --store shared\n",
              from == BeginGeneration::From::nothing ? "created" : "recovered", *copies,
@@ -154,6 +155,7 @@ Done recover_store(bool is_forced) {
     fmt::print(stderr, "m31d: warning: writes that {} has acknowledged may be missing there, because {}\n",
                printable(own.name),
                own.failure.empty() ? "the end of its log was torn or damaged" : printable(own.failure));
+  for (const std::string& loss : losses_of_recovery(*seen, *best)) fmt::print(stderr, "m31d: warning: {}\n", loss);
   warn_of_ending_sessions(routes.agents(), "m31d", "a recovery");
   if (!is_forced)
     return std::unexpected("nothing was changed: with --force, " + printable(own.name) +
@@ -161,7 +163,22 @@ Done recover_store(bool is_forced) {
   return begin_store(routes, best->agent, BeginGeneration::From::own_log, *seen);
 }
 
-bool holds_blocks(const Survey& seen, const MemberId& member) {
+Done abandon_shards(const std::string& space, bool is_forced) {
+  if (!is_forced)
+    return std::unexpected("nothing was changed: with --force, the shards of " + printable(space) +
+                           " that no member which answers has are emptied, and their records are lost for good");
+  Routes routes;
+  const auto count = decode_answer<std::uint64_t>(Connection(routes).ask(AbandonShards{space}));
+  if (!count) return message_of(count.error());
+  fmt::print("{} of the shards of {} {} emptied\n", *count, printable(space), *count == 1 ? "was" : "were");
+  return {};
+}
+
+bool holds_blocks_or_shards(const Survey& seen, const MemberId& member) {
+  for (const ShardsReport::Space& space : seen.principal()->shards.spaces)
+    for (const ShardRow& row : space.shards)
+      if (std::ranges::any_of(row.copies, [&](const ShardCopy& copy) { return copy.holder.member == member; }))
+        return true;
   return std::ranges::any_of(seen.answers, [&](const Survey::Answer& answer) {
     return answer.description.own.member == member && answer.description.own.disk.used_bytes > 0;
   });
@@ -181,7 +198,7 @@ Done release_from_store(const Member& member, bool is_patient) {
   const Survey::Answer* const principal = seen ? seen->principal() : nullptr;
   if (!principal) return {};
   const bool is_seated = std::ranges::count(principal->description.own.seats, id, &Seat::member) > 0;
-  if (!is_seated && !(is_patient && holds_blocks(*seen, id))) return {};
+  if (!is_seated && !(is_patient && holds_blocks_or_shards(*seen, id))) return {};
   const bool waits_for_blocks = is_patient && principal->description.own.store_level >= blocks_level;
   const Question eviction = waits_for_blocks ? Question(Drain{id}) : Evict{id};
   std::string why = "no other member that answers can keep the shared store";
@@ -213,6 +230,7 @@ Done release_from_store(const Member& member, bool is_patient) {
 Done run_store_command(const Arguments& arguments) {
   const std::string& command = arguments.store_command;
   if (command == "init") return create_store();
+  if (command == "recover" && !arguments.subject.empty()) return abandon_shards(arguments.subject, arguments.force);
   if (command == "recover") return recover_store(arguments.force);
   if (command == "status") return print_store_status();
   return grant_rights(arguments.subject, arguments.undo        ? Rights::none

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "agent/shard_status.h"
 #include "runtime/base/concurrency/text_columns.h"
 
 #include <algorithm>
@@ -78,10 +79,12 @@ class StatusWriter {
     add_problem_of_room();
     add_problems_of_folders();
     add_problems_of_blocks(blocks, status_.problems);
+    std::ranges::copy(problems_of_shards(shards_), std::back_inserter(status_.problems));
     std::ranges::sort(rows_);
     std::vector<std::string> header{"name", "part", "state", "behind", "records", "free"};
     if (shows_blocks()) header.emplace_back("blocks");
-    status_.table = text_columns(header, rows_) + progress_of(blocks);
+    if (!shards_.spaces.empty()) header.emplace_back("shards");
+    status_.table = text_columns(header, rows_) + progress_of(blocks) + progress_of_shards(shards_);
     for (const Grant& grant : principal_.grants)
       status_.table += fmt::format("{} may {}\n", printable(grant.name.empty() ? grant.key : grant.name),
                                    grant.rights == Rights::read ? "only read" : "read and write");
@@ -97,12 +100,19 @@ class StatusWriter {
            std::ranges::any_of(reports_, has_blocks);
   }
 
+  std::string shards_text(const Report* report) const {
+    const auto answer =
+        std::ranges::find(survey_.answers, report, [](const auto& each) { return &each.description.own; });
+    return answer == survey_.answers.end() ? "-" : size_text(bytes_of_shards(answer->shards, main_.generation.id));
+  }
+
   void add_row(const std::string& name, const char* part, const char* state, const Report* report) {
     const bool has_copy = report && report->generation.id == main_.generation.id;
     rows_.push_back({printable(name), part, state,
                      has_copy ? std::to_string(main_.applied - std::min(main_.applied, report->applied)) : "-",
                      has_copy ? size_text(report->used_bytes) : "-", report ? size_text(report->free_bytes) : "-"});
     if (shows_blocks()) rows_.back().push_back(report ? size_text(report->disk.used_bytes) : "-");
+    if (!shards_.spaces.empty()) rows_.back().push_back(shards_text(report));
     if (report && !report->failure.empty())
       status_.problems.push_back(
           fmt::format("the replica at {} has stopped: {}", rows_.back()[0], printable(report->failure)));
@@ -190,6 +200,7 @@ class StatusWriter {
   const Survey& survey_;
   const Description& principal_;
   const Report& main_;
+  const ShardsReport& shards_ = survey_.principal()->shards;
   std::map<MemberId, const Report*> reports_;
   std::vector<std::vector<std::string>> rows_;
   std::vector<std::string> missing_, full_;

@@ -10,7 +10,10 @@ _m31d() {
     'store grant '*)
       flags='-h --help --read-only --undo' files=0 ;;
     'store recover '*)
-      flags='-h --help --force' files=0 ;;
+      case $prev in
+        --abandon) return ;;
+      esac
+      flags='-h --help --force --abandon' files=0 ;;
     'status '*)
       flags='-h --help' files=0 ;;
     'invite '*)

@@ -72,3 +72,4 @@ complete -c m31d -n '__fish_seen_subcommand_from store; and __fish_is_nth_token 
 complete -c m31d -n '__fish_seen_subcommand_from store; and __fish_seen_subcommand_from recover' -f
 complete -c m31d -n '__fish_seen_subcommand_from store; and __fish_seen_subcommand_from recover' -s h -l help -d 'print this help message and exit'
 complete -c m31d -n '__fish_seen_subcommand_from store; and __fish_seen_subcommand_from recover' -l force -d 'do it, instead of only showing what would be kept'
+complete -c m31d -n '__fish_seen_subcommand_from store; and __fish_seen_subcommand_from recover' -l abandon -x -d 'only empty those shards of this space that have no copy left'
