@@ -179,10 +179,10 @@ Expr* Inference::fs_add_space(std::vector<Arg>& args, const Node& node) {
       else if (each->text == "failures" && given.is(Kind::int_lit)) failures = given.number;
       else if (each->text == "versioning" && given.is(Kind::bool_lit)) versioning = given.number != 0;
       else if (each->text == "strict" && given.is(Kind::bool_lit)) strict = given.number != 0;
-      else if (each->text != "keep" && each->text != "merge") {
-        std::string near = nearest(each->text, {"partitions", "failures", "versioning", "strict", "keep", "merge"});
+      else if (each->text != "keep" && each->text != "merge" && each->text != "spread") {
+        std::string near = nearest(each->text, {"partitions", "failures", "versioning", "strict", "keep", "merge", "spread"});
         return error(at, "the space option `" + std::string(each->text) + "` is unknown or has an invalid value",
-                     near.empty() ? "`partitions` and `failures` take an Int literal; `versioning` and `strict` take True or False; the others are `keep` and `merge`" : "did you mean `" + near + "`?");
+                     near.empty() ? "`partitions` and `failures` take an Int literal; `versioning` and `strict` take True or False; the others are `keep`, `merge` and `spread`" : "did you mean `" + near + "`?");
       }
     }
   bool known_space = false;

@@ -129,7 +129,7 @@ std::expected<store::Command, Failure> command_of_record(const std::vector<store
   return command;
 }
 
-// Of fs.page: the records and where the next page begins. Records of the type Any are left for their reader to box.
+// Returns the records of fs.page, and where the next page begins. Records of the type Any are left for their reader to box.
 Reply page_reply(store::Store& store, const Query& query, const Call& call) {
   auto page = store.page(query.space->id, query.conditions, std::string(call.args.back().text.view()), call.view);
   if (!page) return std::unexpected(failure_of(page.error()));
@@ -166,15 +166,34 @@ std::string state_of(const store::Space& space, const store::Redundancy& redunda
          (redundancy.advice.empty() ? "" : "; " + redundancy.advice);
 }
 
+// A spread space is as safe as its weakest shard, and no safer than the store that orders its writes.
+store::Redundancy redundancy_of(const std::vector<store::ShardStatus>& shards, store::Redundancy of_store) {
+  if (shards.empty()) return of_store;
+  of_store.copies = UINT32_MAX;
+  for (const store::ShardStatus& shard : shards) of_store.copies = std::min(of_store.copies, static_cast<std::uint32_t>(shard.nodes.size()));
+  of_store.failures_tolerated = std::min(of_store.failures_tolerated, std::max(of_store.copies, 1U) - 1);
+  return of_store;
+}
+
 Reply status_reply(store::Store& store, const std::vector<store::Space>& spaces, const store::View& view) {
   const auto redundancy = store.redundancy();
   if (!redundancy) return std::unexpected(failure_of(redundancy.error()));
   std::vector<Datum> rows;
   for (const store::Space& space : spaces) {
     if (store::is_dropped(space) || (!view.is_present() && !space.options.versioning)) continue;
+    const auto shards = store.shards(space.id);
+    if (!shards) return std::unexpected(failure_of(shards.error()));
+    if (const auto missing = std::ranges::count_if(*shards, [](const store::ShardStatus& shard) { return !shard.records; })) {
+      std::int64_t known = 0;
+      for (const store::ShardStatus& shard : *shards) known += static_cast<std::int64_t>(shard.records.value_or(0));
+      const std::string state = "unavailable: " + std::to_string(missing) + " of " + std::to_string(shards->size()) + " shards do not answer, and are not counted";
+      rows.push_back(Datum::of_items({Datum::of_text(space.name), Datum::of_int(known), Datum::of_int(0), Datum::of_int(0), Datum::of_text(state)}));
+      continue;
+    }
+    const store::Redundancy own = redundancy_of(*shards, *redundancy);
     const Reply records = number_reply(store.count(space.id, {}, view)), unindexed = number_reply(store.count_unindexed(space.id));
     if (!records || !unindexed) return records ? unindexed : records;
-    rows.push_back(Datum::of_items({Datum::of_text(space.name), *records, *unindexed, Datum::of_int(redundancy->copies), Datum::of_text(state_of(space, *redundancy))}));
+    rows.push_back(Datum::of_items({Datum::of_text(space.name), *records, *unindexed, Datum::of_int(own.copies), Datum::of_text(state_of(space, own))}));
   }
   return Datum::of_items(std::move(rows));
 }

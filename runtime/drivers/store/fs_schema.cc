@@ -32,13 +32,17 @@ std::string_view read_option(const store::Label& option, WrittenOptions& to) {
     (name == "strict" ? to.given.strict : to.given.versioning) = number != 0;
     return holds_kind(value, TypeKind::boolean) ? "" : "takes True or False";
   }
+  if (name == "spread") {
+    to.given.spread = number != 0;
+    return holds_kind(value, TypeKind::boolean) ? "" : "takes True or False";
+  }
   if (name == "keep") {
     to.given.keep_ns = number;
     const bool fits = value.kind == data::DatumKind::none || (holds_kind(value, TypeKind::duration) && number > 0);
     return fits ? "" : "takes a positive duration such as 30d, or None to keep versions for ever";
   }
   if (name != "merge")
-    return "is unknown; the options are `versioning`, `keep`, `merge`, `partitions`, `failures` and `strict`";
+    return "is unknown; the options are `versioning`, `keep`, `merge`, `partitions`, `failures`, `spread` and `strict`";
   const auto rules = named_values(value, name);
   const auto adds = [](const store::Label& rule) {
     return holds_kind(rule.value, TypeKind::string) && rule.value.items[0].text.view() == "add";
@@ -136,6 +140,10 @@ Reply alter_space(store::Store& store, const store::Space& space, const Call& ca
   const auto added = attributes_of(call.args[1]);
   const auto options = written_options(call.args[4]);
   if (!added || !options) return std::unexpected(added ? options.error() : added.error());
+  if (options->given.spread)
+    return std::unexpected(
+        Failure{ErrorKind::value_error,
+                "`spread` cannot be altered; restore a backup with `m31sh store restore --spread` or `--whole`"});
   store::AlterSpace change{.name = space.name, .add = *added, .adding = options->adding, .options = options->given};
   std::vector<store::Attribute> all = *added;
   all.insert(all.end(), space.attributes.begin(), space.attributes.end());
@@ -175,11 +183,27 @@ Datum schema_datum(const store::Space& space) {
                           Datum::of_items(std::move(rows)), options_datum(space.options)});
 }
 
+Reply shards_reply(store::Store& store, const store::Space& space) {
+  const auto shards = store.shards(space.id);
+  if (!shards) return nothing_or_failure(shards);
+  const auto number = [](std::uint64_t value) { return Datum::of_int(static_cast<std::int64_t>(value)); };
+  std::vector<Datum> rows;
+  for (const store::ShardStatus& shard : *shards) {
+    std::vector<Datum> nodes(shard.nodes.size());
+    std::ranges::transform(shard.nodes, nodes.begin(), [](std::string_view name) { return Datum::of_text(name); });
+    const Datum records = shard.records ? Datum::of_box(types::basic(TypeKind::int_), number(*shard.records)) : Datum();
+    rows.push_back(Datum::of_items({number(shard.number), records, number(shard.used_bytes), number(shard.behind_bytes),
+                                    Datum::of_items(std::move(nodes))}));
+  }
+  return Datum::of_items(std::move(rows));
+}
+
 }  // namespace
 
 bool is_schema_operation(std::string_view operation) {
   return operation == "fs.addSpace" || operation == "fs.alterSpace" || operation == "fs.schema" ||
-         operation == "fs.defaults" || operation == "fs.setDefaults" || operation == "fs.dropSpace";
+         operation == "fs.defaults" || operation == "fs.setDefaults" || operation == "fs.dropSpace" ||
+         operation == "fs.shards";
 }
 
 Reply schema_operation(store::Store& store, const Call& call) {
@@ -196,6 +220,8 @@ Reply schema_operation(store::Store& store, const Call& call) {
   if (call.operation == "fs.setDefaults") {
     const auto options = written_options(call.args[0]);
     if (!options) return std::unexpected(options.error());
+    if (options->given.spread)
+      return std::unexpected(Failure{ErrorKind::value_error, "`spread` cannot be a default; give it to fs.addSpace"});
     if (options->adding)
       return std::unexpected(Failure{ErrorKind::value_error,
                                      "`merge` names attributes, so it cannot be a default; give it to fs.addSpace"});
@@ -204,6 +230,7 @@ Reply schema_operation(store::Store& store, const Call& call) {
   return with_spaces(store, [&](const std::vector<store::Space>& spaces) -> Reply {
     const auto space = find_space(spaces, call.args[0].text.view());
     if (!space) return std::unexpected(space.error());
+    if (call.operation == "fs.shards") return shards_reply(store, **space);
     return call.operation == "fs.schema" ? schema_datum(**space) : alter_space(store, **space, call);
   });
 }

@@ -1,6 +1,7 @@
 #include "runtime/shared_store/client/remote_store.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <map>
 #include <thread>
 
@@ -130,6 +131,11 @@ class RemoteStore final : public store::Store {
   }
   Result<store::Redundancy> redundancy() override { return ask(queries::Redundancy{}); }
   Result<std::uint64_t> count_unindexed(std::uint32_t space) override { return ask(queries::Unindexed{space}); }
+  Result<std::vector<store::ShardStatus>> shards(std::uint32_t space) override {
+    auto found = ask(queries::Shards{space});
+    // A replica that is too old for the query has no spread space.
+    return has_failed_as(found, store::ErrorCode::bad_record) ? std::vector<store::ShardStatus>() : found;
+  }
   void interrupt() override { connection_.interrupt(); }
   Result<void> retire(std::uint64_t incarnation_high, std::uint64_t incarnation_low) override;
 
@@ -180,6 +186,8 @@ class RemoteStore final : public store::Store {
     expected_.clear();
     return in_same_catalogue([&] { return connection_.write(request, usual_patience_ns, true); });
   }
+  Result<store::Outcome> write_new_space(const store::AddSpace& asked);
+  Result<store::Space> check_spread(store::Space found, bool wanted);
   Result<store::Outcome> write_with_authors(const Write& request, std::span<const store::Batch> batches);
   void apply_some(std::span<const store::Batch> batches, std::string_view encoded,
                   std::vector<Result<store::BatchResult>>& results);
@@ -204,11 +212,39 @@ Result<std::vector<store::Space>> RemoteStore::spaces() {
 Result<store::Space> RemoteStore::add_space(const store::Space& wanted, const store::GivenOptions& options) {
   const queries::ExistingSpace query{wanted, options};
   auto found = connection_.read(query, Consistency::preferred);
-  if (!has_failed_as(found, store::ErrorCode::not_writable)) return found;
-  store::AddSpace asked{wanted, options};
-  if (wanted.name.empty()) asked.space.name = wanted.key.name;
-  return store::and_then(connection_.write(write_of({asked})),
-                         [&](const store::Outcome&) { return connection_.read(query, Consistency::linearizable); });
+  if (has_failed_as(found, store::ErrorCode::not_writable)) {
+    store::AddSpace asked{wanted, options};
+    if (wanted.name.empty()) asked.space.name = wanted.key.name;
+    found = store::and_then(write_new_space(asked),
+                            [&](const store::Outcome&) { return connection_.read(query, Consistency::linearizable); });
+  }
+  return found && options.spread ? check_spread(std::move(*found), *options.spread) : found;
+}
+
+// A space that is only spread because of its partitions stays whole while a member is too old for that.
+Result<store::Outcome> RemoteStore::write_new_space(const store::AddSpace& asked) {
+  static const bool spreads_all = std::getenv("M31_SPREAD_ALL") != nullptr;  // It is for tests.
+  const std::optional<bool> is_given = asked.options.spread;
+  Result<bool> spreads = is_given.value_or(spreads_all);
+  if (!is_given && !spreads_all && asked.options.partitions.value_or(1) > 1)
+    spreads = connection_.read(queries::IsSpread{asked.space.name}, Consistency::linearizable);
+  if (!spreads && !has_failed_as(spreads, store::ErrorCode::bad_record)) return std::unexpected(spreads.error());
+  if (spreads.value_or(false))
+    if (auto added = connection_.write(write_of({store::AddSpreadSpace{asked}}));
+        is_given || !has_failed_as(added, store::ErrorCode::older_format))
+      return added;
+  return connection_.write(write_of({asked}));
+}
+
+Result<store::Space> RemoteStore::check_spread(store::Space found, bool wanted) {
+  const auto is_spread = connection_.read(queries::IsSpread{found.name}, Consistency::preferred);
+  if (!is_spread && !has_failed_as(is_spread, store::ErrorCode::bad_record)) return std::unexpected(is_spread.error());
+  if (is_spread.value_or(false) == wanted) return found;
+  return std::unexpected(store::Error{store::ErrorCode::different_space,
+                                      "space " + found.name + " already exists, and is " +
+                                          (wanted ? "whole" : "spread") +
+                                          "; to convert it, restore a backup with `m31sh store restore " +
+                                          (wanted ? "--spread " : "--whole ") + found.name + "`"});
 }
 
 Result<store::Outcome> RemoteStore::change(store::Change change) {
