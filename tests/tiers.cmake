@@ -6,7 +6,7 @@ set(release_quick constellation/local)
 # Every change has to pass these, so they must not need a downloaded server or a fast machine.
 set(release_distributed demo/demo_test constellation/sample_of_
     "constellation/(boundaries|earlier_cells|turns|remote_calls|steering|slices|residents|agent_cuts|agent_programs|node_flows|store_kills|linearizable|persisted|secrets|services)_test$"
-    "constellation/(backups|durable_(names|kills|programs|streams|golden|jobs|tasks))_test$" "store/golden_(homes|services)")
+    "constellation/(backups|durable_(names|kills|programs|streams|golden|jobs|tasks))_test$" "store/golden_(homes|retyped|services)")
 set(attached_sample "constellation/attached/cli/(ask|sh_terminal|pipes|scripts|modules|interrupt)_test")
 set(release_all "[^ ]*_long$" jupyter/notebook_test jupyter/lab_test serve/browser_test observe/outside_tools_test tables/pyarrow_test constellation/attached/)
 set(release_ci "[^ ]*(_full|_packed|/planted_test)$" lint/ architecture/headers constellation/ demo/kill editors/ flows/minio tables/deltalake jupyter/tools jupyter/conformance packaging/ "python/(clusters|install|notebook|packages)" tables/older_duckdb_test serve/nginx_test store/golden_shared_services)
@@ -22,14 +22,14 @@ set(shortened
     flows/spellings_test:3 flows/summaries_test:30 flows/typed_flows_test:3 flows/typed_operators_test:10 flows/typed_skipping_test:20
     fuzz/programs_test:300 jit/compiled_test:1500 jupyter/kernel_test kernel/data/compact_fuzz_test:100000 kernel/vm/heap_test:3
     lang/programs_test lang/programs_test_compiled python/values_test:60
-    replica/block_simulation_test:8 replica/restores_test:12 replica/simulation_test:30 sim/simulator_test:400
+    replica/block_simulation_test:8 replica/restores_test:12 replica/shard_simulation_test:15 replica/shard_twins_test:3 replica/simulation_test:30 sim/simulator_test:400
     states/forged_test:30 store/failures_test
     tables/fetched_parquet_test:4 tables/formats_test tables/formats_test_split tables/kept_test:4 tables/missing_cells_test:6 tables/oracle_test:90
     tables/parquet_test tables/pruning_test tables/round_trips_test:3 tables/streaming_test_split)
 
 # The other builds run these in `./m31 test ci`, and the rest in `./m31 test all`. The rest of `tsan` has the label `named`, and only
 # runs in `./m31 test tsan NAME`.
-set(torment_ci allocations/ kernel/ store/ runtime/ "replica/(damaged_logs|full_store|fuzz|raft_log|restores|scenarios|voters)" shell/ lang/ "flows/(cuts|keyed_sums|partitions|read_once|scratch|sorting|spellings|summaries|text_tools|programs|typed)" tables/answers tables/kept tables/oracle tables/saving tables/windows fuzz/ jit/ sim/ states/ demo/figure2 "cli/(failed_steps|list_index|long_session|parallel|session_model|tasks)" "python/(frames|functions|session|values)" "constellation/(mapped_programs|turns|remote_calls|parquet_flows|persisted|exchange(_saving|_joins)?_test|many_nodes|steering|random_steering|residents|secrets|services|moved_loops|durable_(names|kills|streams|jobs|servers))")
+set(torment_ci allocations/ kernel/ store/ runtime/ "replica/(damaged_logs|full_store|fuzz|raft_log|restores|scenarios|shard_scenarios|shard_twins|voters)" shell/ lang/ "flows/(cuts|keyed_sums|partitions|read_once|scratch|sorting|spellings|summaries|text_tools|programs|typed)" tables/answers tables/kept tables/oracle tables/saving tables/windows fuzz/ jit/ sim/ states/ demo/figure2 "cli/(failed_steps|list_index|long_session|parallel|session_model|tasks)" "python/(frames|functions|session|values)" "constellation/(mapped_programs|turns|remote_calls|parquet_flows|persisted|exchange(_saving|_joins)?_test|many_nodes|steering|random_steering|residents|secrets|services|moved_loops|durable_(names|kills|streams|jobs|servers))")
 # This one takes minutes, and `ci` has the same programs interpreted, and the tests of jit/, in that build.
 set(torment_all lang/programs_test_compiled)
 set(tsan_ci runtime/ store/ "flows/(cuts|objects|partitions|sandboxes|scratch|sorting|summaries|programs|typed_flows)" tables/decoder tables/fetched_parquet tables/kept tables/saving cli/tasks "python/(functions|session)" "constellation/(mapped_programs|turns|remote_calls|agent_flows|parquet_flows|persisted|exchange(_saving|_joins)?_test|random_steering|residents|services)" "constellation/attached/cli/(ask|sh_terminal)_test")
@@ -49,9 +49,9 @@ set(serial lint/lint architecture/headers "constellation/(exchange_scale|same_ou
 # These start first, so that no core is idle while the last of them runs.
 set(slow "[^ ]*_long$" lang/programs runtime/drivers/parse "cli/(bombs|streams|world)_test_full" "demo/(demo|kill)" store/golden_homes constellation/sliced_output tty/editor jupyter/)
 # These mostly wait, so that more of them can run at a time.
-set(waiting "constellation/(network|sessions|routes|slurm|launchers|store_faults|store_repairs|stored_blocks|backups|maintenance|operator|services|shared_services|durable_(servers|jobs|moves|names|kills|streams))"
+set(waiting "constellation/(network|sessions|routes|slurm|launchers|spread_spaces|store_faults|store_repairs|stored_blocks|backups|maintenance|operator|services|shared_services|durable_(servers|jobs|moves|names|kills|streams))"
     "cli/(program_signals|sh_limits|streams)" flows/object "jupyter/(sequences|widgets|xeus)" "observe/(exports|top)" serve/limits
-    "store/golden_(homes|replicas|services|shared_services)" "tty/(editor|prompt|resize|transcripts)")
+    "store/golden_(homes|replicas|retyped|services|shared_services)" "tty/(editor|prompt|resize|transcripts)")
 
 set(test_environment
     M31_BUILD_DIR=${CMAKE_BINARY_DIR} M31_SOURCE_DIR=${CMAKE_SOURCE_DIR} AWS_EC2_METADATA_DISABLED=true

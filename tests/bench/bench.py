@@ -3,7 +3,7 @@
 
     bench.py --build DIR [--rounds N] [start] [words] [fibrils] [calls] [interpreter] [compile] [oneliners]
              [sandbox] [notebook] [bombs] [scaling] [constellation] [compiled] [prompt] [tables] [flows] [strings] [store] [versions]
-             [interrupts] [pauses] [instructions] [machines] [workflows] [replicas] [serve] [observe] [summaries] [suite] [steering] [durable] [secrets] [join] [blocks] [saving] [exchange] [python] [services]
+             [interrupts] [pauses] [instructions] [machines] [workflows] [replicas] [spread] [serve] [observe] [summaries] [suite] [steering] [durable] [secrets] [join] [blocks] [saving] [exchange] [python] [services]
              [session]
 
 Without names, all but `join`, `blocks`, `saving` and `exchange` run; those write several gigabytes.
@@ -41,6 +41,7 @@ import other_build  # noqa: E402
 import pauses  # noqa: E402
 import prompt  # noqa: E402
 import replicas  # noqa: E402
+import spread_spaces  # noqa: E402
 import saving  # noqa: E402
 import scaling  # noqa: E402
 import secret_costs  # noqa: E402
@@ -342,7 +343,9 @@ def main():
              "tables": lambda: tables.measure(bench),
              "strings": lambda: texts_and_maps.measure(bench),
              "store": lambda: store.measure(bench),
-             "replicas": lambda: replicas.measure(bench),
+             "replicas": lambda: [replicas.measure(bench),
+                                  spread_spaces.measure(bench)],
+             "spread": lambda: spread_spaces.measure(bench),
              "serve": lambda: serve.measure(bench),
              "observe": lambda: observe.measure(bench),
              "join": lambda: replicas.measure_join(bench),

@@ -33,6 +33,9 @@ class Manual(agents.AgentTest):
     def test_large_files(self):
         self.type_page("docs/large-files.md", "nas")
 
+    def test_spread_spaces(self):
+        self.type_page("docs/spread-spaces.md", "nas")
+
     def test_readme(self):
         self.type_page("README.md")
 

@@ -48,7 +48,7 @@ class SharedPrograms(agents.AgentTest):
         self.await_voters(**environment)
         return group
 
-    def outcomes(self, text):
+    def outcomes(self, text, spreads):
         """Runs a program on a new local store and on a new shared one."""
         home = tempfile.mkdtemp(dir=self.folder)
         own = {"XDG_DATA_HOME": home, "XDG_STATE_HOME": home,
@@ -57,16 +57,24 @@ class SharedPrograms(agents.AgentTest):
         stdin = "".join(line + "\n" for line
                         in programs_test.directives(text, "stdin")).encode()
         group = self.start_three(**own)
-        shared = self.run_shell("--store", "shared", path, stdin=stdin, **own)
+        shared = self.run_shell("--store", "shared", path, stdin=stdin, **own,
+                                **{"M31_SPREAD_ALL": "1"} if spreads else {})
         shared_store.crash(group)
         self.assertFalse(os.path.exists(f"{home}/m31/store/data.mdb"))
         return self.run_shell(path, stdin=stdin, **own), shared
 
     def test_the_store_programs_print_the_same(self):
+        self.check_store_programs(spreads=False)
+
+    def test_they_print_the_same_with_every_space_spread(self):
+        self.check_store_programs(spreads=True)
+
+    def check_store_programs(self, spreads):
         programs = store_programs()
         self.assertGreater(len(programs), 50)
         with concurrent.futures.ThreadPoolExecutor(6) as pool:
-            runs = [pool.submit(self.outcomes, text) for _, text in programs]
+            runs = [pool.submit(self.outcomes, text, spreads)
+                    for _, text in programs]
         for (name, text), run in zip(programs, runs):
             with self.subTest(name):
                 local, shared = run.result()

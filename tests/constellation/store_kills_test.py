@@ -1,12 +1,14 @@
 #!/usr/bin/python3
 """Figure 2, as printed, is exact on a shared store of five members while one
-of them is killed every two seconds and restarted.
+of them is killed every two seconds and restarted. Its space is spread, and
+loses nothing when two disks are wiped afterwards.
 
 M31_TEST_RUNS=20 repeats the run. Every second run also computes on the
 members.
 """
 import collections
 import os
+import shutil
 import threading
 import unittest
 
@@ -96,8 +98,23 @@ class Figure2(store_group.GroupTest):
         self.assertIsNone(why)
         self.assertEqual(figure2.differences(expected, table), [])
         self.assertGreater(leaders, 0)
+        self.assertEqual(run.ask('len(fs.shards("word"))').stdout, b"8\n")
         print(f"run {number + 1}: all {len(table)} counts are exact after "
               f"{KILLS} kills, {leaders} of them of the leader", flush=True)
+
+    def assert_nothing_is_lost_with_two_disks(self, expected):
+        self.await_five_voters(behind="0")
+        wiped = self.members[1:3]
+        store_group.await_end([pid for each in wiped for pid in each.kill()])
+        for each in wiped:
+            shutil.rmtree(each.data)
+        read = self.start("--store", "shared", "--tsv", "-c",
+                          figure2.TABLE_CODE)
+        table = figure2.parse_table(read.communicate()[0])
+        self.assertEqual(figure2.differences(expected, table), [])
+        for each in wiped:
+            each.start_agent()
+        self.await_five_voters()
 
     def test_while_members_are_killed(self):
         first = self.members[0]
@@ -108,6 +125,7 @@ class Figure2(store_group.GroupTest):
         with self.logs_on_failure():
             for number in range(int(os.environ.get("M31_TEST_RUNS", 1))):
                 self.one_run(number, expected)
+            self.assert_nothing_is_lost_with_two_disks(expected)
             self.assert_sound_and_equal()
 
 

@@ -26,6 +26,8 @@ TIME_LIMIT_S = 600
 AGENTS = ["alpha", "beta", "gamma", "delta", "epsilon"]
 ON_AGENTS = ["--connect", "--place", "agents", "--trace=nodes"]
 STATUS_CODE = "fs.status() | map(s => (s.copies, s.state))"
+SHARDS_CODE = ('fs.shards("word")'
+               ' | flatMap(s => [(n, s.records ?? 0) for n in s.nodes])')
 # The mirror answers as slowly as a server on the web, so that there is time to kill an agent.
 MIRROR_DELAY_MS = 150
 ONE_LINER = 'files("shelf/*.txt") | words | lower | freq'
@@ -137,14 +139,20 @@ def show_copies(run):
     deadline_s = time.monotonic() + TIME_LIMIT_S
     while True:
         done = run.ask(STATUS_CODE)
-        if done.stdout.split() == [b"%d" % len(AGENTS), b"ok"]:
+        if done.stdout.split() == [b"3", b"ok"]:
             break
         if done.returncode != 0 or time.monotonic() > deadline_s:
             said = (done.stdout + done.stderr).decode("utf-8", "replace")
             raise SystemExit(f"{said}FAILED: the store lacks a copy.")
         time.sleep(0.1)
-    print(f"The agent is restarted. The store has {len(AGENTS)} copies, so "
-          "fs.status() reports the figure's `failures: 2` as ok.\n")
+    print("The agent is restarted. Each record has 3 copies, so "
+          "fs.status() reports the figure's `failures: 2` as ok.")
+    records = dict.fromkeys(AGENTS, 0)
+    for line in run.ask(SHARDS_CODE).stdout.decode().splitlines():
+        name, count = line.split()
+        records[name] += int(count)
+    shares = ", ".join(f"{name} {count:,}" for name, count in records.items())
+    print(f"The words are spread over the agents: {shares}.\n")
 
 
 def letter_counts(text, copies):

@@ -19,7 +19,13 @@ class Demo(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.assertEqual(done.stdout.count("\nCHECKED: "), 4)
         self.assertRegex(done.stdout, r"killed the agent \w+ with SIGKILL")
-        self.assertRegex(done.stdout, r"has 5 copies, .*`failures: 2` as ok")
+        self.assertRegex(done.stdout, r"has 3 copies, .*`failures: 2` as ok")
+        words = re.search(r"CHECKED: all (\S+) words", done.stdout)[1]
+        spread = re.search(r"spread over the agents: (.*)\.", done.stdout)[1]
+        records = [int(each.split()[1].replace(",", ""))
+                   for each in spread.split(", ")]
+        self.assertEqual(sum(records), 3 * int(words.replace(",", "")))
+        self.assertLess(max(records), sum(records) / 3)
         self.assertRegex(done.stdout, r"\w+ read \S+ MB itself")
         self.assertRegex(done.stdout, r"whole store:\n +[\d,]+  the\n")
         corpus_mb, disk_mib = re.search(
