@@ -20,9 +20,11 @@ _m31sh() {
     'store '*)
       case $prev in
         --store) return ;;
+        --spread) return ;;
+        --whole) return ;;
       esac
       ((cword == 2)) && names='check stats backup restore export upgrade'
-      flags='--store --replace --no-files --help' files=1 ;;
+      flags='--store --replace --no-files --spread --whole --help' files=1 ;;
     'test '*)
       flags='--help' files=1 ;;
     'top '*)

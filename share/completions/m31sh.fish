@@ -45,6 +45,8 @@ complete -c m31sh -n '__fish_seen_subcommand_from store' -a 'check stats backup 
 complete -c m31sh -n '__fish_seen_subcommand_from store' -l store -x
 complete -c m31sh -n '__fish_seen_subcommand_from store' -l replace
 complete -c m31sh -n '__fish_seen_subcommand_from store' -l no-files
+complete -c m31sh -n '__fish_seen_subcommand_from store' -l spread -x
+complete -c m31sh -n '__fish_seen_subcommand_from store' -l whole -x
 complete -c m31sh -n '__fish_seen_subcommand_from store' -l help
 complete -c m31sh -n __fish_is_first_arg -a test -d 'run the `test "name": ..` blocks and the examples in doc comments, of files or below folders'
 complete -c m31sh -n '__fish_seen_subcommand_from test' -l help
