@@ -139,7 +139,7 @@ if(TARGET m31_replica)
   if(M31_STATIC)
     set(planted_cc ${CMAKE_BINARY_DIR}/generated/replica_planted.cc)
     set(planted_in block_keeper.cc consensus.cc leader.cc disk/state.cc shards/held_shard.cc shards/shard_feeder.cc shards/shard_holder.cc
-                   ../placement/shard_plan.cc ../placement/shard_view.cc ../shards/bases.cc ../shards/ceilings.cc ../shards/shard_store.cc)
+                   ../placement/shard_plan.cc ../placement/shard_view.cc ../shards/bases.cc ../shards/ceilings.cc ../shards/evidence.cc ../shards/shard_store.cc)
     list(TRANSFORM planted_in PREPEND ${CMAKE_SOURCE_DIR}/runtime/shared_store/replica/)
     add_custom_command(OUTPUT ${planted_cc} DEPENDS replica/plant.py ${planted_in}
                        COMMAND ${python} -B ${CMAKE_CURRENT_SOURCE_DIR}/replica/plant.py ${planted_cc} ${planted_in})

@@ -9,7 +9,7 @@
 namespace m31::runtime::replication {
 namespace {
 
-using Health = CopyReport::Health;
+using CopyHealth = CopyReport::Health;
 using Concern = ShardConcern::Kind;
 
 enum class Standing : std::uint8_t {
@@ -73,9 +73,9 @@ class ShardPlanner {
     const KnownDisk* const disk = view_.disks.find(copy.holder.disk);
     if (view_.is_lost(copy) || (disk && (!disk->answers || !ShardDealer::may_hold(*disk)))) return Standing::given_up;
     const Sighting* const seen = view_.sighting_of(shard_, copy);
-    if (!seen || seen->report.health == Health::absent) return Standing::arriving;
-    return seen->report.health == Health::sound && view_.usable(shard_, row_, copy) ? Standing::sound
-                                                                                    : Standing::given_up;
+    if (!seen || seen->report.health == CopyHealth::absent) return Standing::arriving;
+    return seen->report.health == CopyHealth::sound && view_.usable(shard_, row_, copy) ? Standing::sound
+                                                                                        : Standing::given_up;
   }
 
   Standing judge_held(const ShardCopy& copy, std::uint64_t grace_ns, bool are_queues_long) {
@@ -86,11 +86,12 @@ class ShardPlanner {
       const KnownDisk* const silent = disk ? nullptr : view_.disks.find(copy.holder.disk);
       return !disk && (are_queues_long || (silent && silent->is_leaving)) ? Standing::overdue : Standing::unheard;
     }
-    if (seen->report.health == Health::absent) return Standing::missing;
-    if (!view_.usable(shard_, row_, copy) || seen->report.health == Health::damaged || is_outvoted(seen->report))
+    if (seen->report.health == CopyHealth::absent) return Standing::missing;
+    if (!view_.usable(shard_, row_, copy) || seen->report.health == CopyHealth::damaged || is_outvoted(seen->report))
       return Standing::damaged;
     const bool is_stuck = seen->stalled_ns >= (are_queues_long ? std::min(grace_ns, stalled_after_ns) : grace_ns);
-    return disk->is_leaving || is_stuck || seen->report.health == Health::full ? Standing::retiring : Standing::sound;
+    return disk->is_leaving || is_stuck || seen->report.health == CopyHealth::full ? Standing::retiring
+                                                                                   : Standing::sound;
   }
 
   bool is_outvoted(const CopyReport& own) {

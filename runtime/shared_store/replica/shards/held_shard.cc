@@ -16,7 +16,7 @@
 namespace m31::runtime::replication {
 namespace {
 
-using Health = CopyReport::Health;
+using CopyHealth = CopyReport::Health;
 
 // A commit costs two syncs, and rewrites each page that it touches, so rows are collected while nobody waits for them.
 // But a look-up has to read all rows that the copy lacks, so there are never many.
@@ -56,7 +56,7 @@ HeldShard::HeldShard(const Parts& parts, ShardFolder::Place place, bool is_suspe
       place_(place),
       former_path_(std::move(former_path)),
       jobs_(parts.host),
-      report_{place.shard, place.name, Health::opening},
+      report_{place.shard, place.name, CopyHealth::opening},
       used_ns_(parts.host.now_ns()) {
   if (is_suspect) stop({store::ErrorCode::damaged, "an earlier process may have crashed on its files"});
   advance();
@@ -119,7 +119,7 @@ void HeldShard::advance() {
   if (is_busy_ || now_ns < retries_ns_) return;
   const bool applies = is_apply_due(), tends = needs_tending_ && now_ns >= tends_ns_;
   if (!store_) {
-    if (applies || tends || !asked_.empty() || report_.health == Health::opening || is_worth_compacting()) open();
+    if (applies || tends || !asked_.empty() || report_.health == CopyHealth::opening || is_worth_compacting()) open();
   } else if (applies) {
     apply();
   } else if (tends) {
@@ -174,9 +174,9 @@ void HeldShard::answer(Asked asked) {
 
 // The other records of a damaged copy stay readable until it has been replaced.
 void HeldShard::end_answer(Ticket ticket, store::Result<std::string> answer) {
-  if (!answer && answer.error().code == store::ErrorCode::damaged && report_.health == Health::sound) {
+  if (!answer && answer.error().code == store::ErrorCode::damaged && report_.health == CopyHealth::sound) {
     parts_.host.log("a copy of a shard is damaged: " + answer.error().message);
-    report_.health = Health::damaged;
+    report_.health = CopyHealth::damaged;
   }
   answer ? parts_.tickets.answer_at_length(ticket, std::move(*answer)) : parts_.tickets.fail(ticket, answer.error());
   advance();
@@ -185,7 +185,7 @@ void HeldShard::end_answer(Ticket ticket, store::Result<std::string> answer) {
 void HeldShard::stop(const store::Error& why) {
   parts_.host.log(fmt::format("the copy in {} is given up: {}", parts_.folder.path_of(place_), why.message));
   failure_ = store::Error{store::ErrorCode::damaged, why.message};
-  report_.health = Health::stopped;
+  report_.health = CopyHealth::stopped;
   received_.clear();
   store_.reset();
 }
@@ -193,14 +193,14 @@ void HeldShard::stop(const store::Error& why) {
 void HeldShard::update(const store::Result<CopyReport>& now) {
   if (!now && !may_pass(now.error())) return stop(now.error());
   if (!now) {
-    if (report_.health == Health::sound) parts_.host.log("a copy of a shard has to wait: " + now.error().message);
-    if (report_.health == Health::sound) report_.health = Health::full;
+    if (report_.health == CopyHealth::sound) parts_.host.log("a copy of a shard has to wait: " + now.error().message);
+    if (report_.health == CopyHealth::sound) report_.health = CopyHealth::full;
     retries_ns_ = parts_.host.now_ns() + shard_retry_ns;
     return;
   }
   const CopyReport before = std::exchange(report_, *now);
   report_.name = before.name;
-  if (before.health == Health::damaged) report_.health = before.health;
+  if (before.health == CopyHealth::damaged) report_.health = before.health;
   for (; !received_.empty() && received_.front().stamp <= report_.synced.stamp; received_.pop_front())
     received_bytes_ -= received_.front().bytes.size();
   if (!received_.empty()) report_.received = before.received;
@@ -298,7 +298,7 @@ void HeldShard::tend_index() {
 // Queries wait for a compaction, so it is only done when the member needs the room.
 bool HeldShard::is_worth_compacting() const {
   const std::uint64_t live_bytes = report_.used_bytes - report_.reusable_bytes, now_ns = parts_.host.now_ns();
-  return report_.health == Health::sound && received_.empty() && room_.on_disk_bytes > 2 * live_bytes &&
+  return report_.health == CopyHealth::sound && received_.empty() && room_.on_disk_bytes > 2 * live_bytes &&
          now_ns >= std::max(compacts_ns_, applied_ns_ + compacts_when_idle_ns) &&
          report_.reusable_bytes >= std::max({worth_compacting_bytes, live_bytes / 4, room_.within_limit_bytes / 16});
 }
