@@ -2,7 +2,7 @@
 """The members of a shared store are upgraded one at a time, and programs keep
 working on all of them. M31_OTHER_SHELL names the m31sh of release 551ca8e,
 which has no blocks, that of eb6beea, which has no services, or that of
-15f4807, which cannot drop a space."""
+15f4807, which cannot drop or spread a space."""
 import os
 import subprocess
 import unittest
@@ -137,6 +137,29 @@ class Upgrade(agents.AgentTest):
                          *shared('fs.invoke({k: "runs"}).n')[1:]),
             str(self.runs))
         self.work_everywhere()
+
+    @needs_version("0.5.0")
+    def test_spread_spaces_wait_for_the_last_member(self):
+        first, _, last = self.upgrade_all_but_one()
+        declare = shared(
+            "fs.addSpace({key: {id: Int}, value: {serial: Int},\n"
+            "             opts: {partitions: 3, failures: 1, spread: True}})\n"
+            "for id in 0..3000: fs.put({id, serial: id})")
+        self.assertIn(f"upgrade {last.name}", first.complaint(*declare))
+        self.work_everywhere()
+
+        last.upgrade()
+        self.work_everywhere()
+        first.output(*declare)
+        self.work_everywhere()
+        old_shell = f"{RELEASED}/m31sh"
+        count = shared('fs.count("id")')[1:]
+        self.assertEqual(first.output(old_shell, *count), "3000")
+        self.assertIn("upgrade m31 on this machine", first.complaint(
+            old_shell, *store("backup", "old.mdb")[1:]))
+        self.assertIn("format 3", first.complaint(
+            old_shell, "--store", str(first.blocks.with_name("replica")),
+            *count[-2:]))
 
     @needs_version("0.4.0")
     def test_services_wait_for_the_last_member(self):
