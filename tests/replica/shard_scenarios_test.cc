@@ -1,5 +1,6 @@
 // What happens to a spread space in situations that random faults seldom produce.
 #include <catch2/catch.hpp>
+#include <deque>
 #include <filesystem>
 
 #include "tests/replica/accounts.h"
@@ -43,7 +44,7 @@ struct Ledger {
     await([&] { return watch.held_on(machine) == 0; }, second_ns);
   }
   void recover_at(Machine& machine) {
-    User founder(world);
+    User& founder = founders.emplace_back(world);
     founder.only = &machine;
     REQUIRE(founder.await(BeginGeneration{BeginGeneration::From::own_log,
                                           {world.random() | 1, {machine.replica->report().generation.id}}}));
@@ -53,6 +54,7 @@ struct Ledger {
   static constexpr std::int64_t accounts = 60;
   World world;
   User user;
+  std::deque<User> founders;  // They are kept, because the world's timers refer to them.
   CopyWatch watch;
 };
 
