@@ -20,7 +20,8 @@ struct Ledger {
   void deposit_all() {
     std::vector<store::Command> commands(accounts);
     for (std::int64_t account = 0; account < accounts; ++account) commands[account] = deposit(account, 1);
-    REQUIRE(verdict_in(user.await(batch_of(std::move(commands)))));
+    const auto verdict = verdict_in(user.await(batch_of(std::move(commands))));
+    REQUIRE(verdict);
   }
   std::optional<std::int64_t> sum() { return audited(user.await(audit_of(accounts))); }
   void await(const std::function<bool()>& holds, std::uint64_t patience_ns = 60 * second_ns) {
@@ -128,7 +129,7 @@ TEST_CASE("A request fails in time and names the holders if they are all silent,
   }
   SECTION("and the shard can be abandoned") {
     REQUIRE(decode_answer<std::uint64_t>(ledger.user.await(AbandonShards{"account"})).value() >= 1);
-    const std::int64_t left = ledger.sum().value();
+    const std::int64_t left = ledger.sum().value_or(0);
     CHECK((left > 0 && left < 2 * Ledger::accounts));
     ledger.deposit_all();
     CHECK(ledger.sum() == left + Ledger::accounts);
@@ -172,7 +173,7 @@ TEST_CASE("A recovery goes on with the most advanced copies, even if they are ah
   ledger.world.run_for(8 * second_ns);
 
   // The second deposit survives in the shards that the third member has.
-  const std::int64_t sum = ledger.sum().value();
+  const std::int64_t sum = ledger.sum().value_or(0);
   CHECK((sum > Ledger::accounts && sum <= 2 * Ledger::accounts));
   ledger.deposit_all();
   CHECK(ledger.sum() == sum + Ledger::accounts);

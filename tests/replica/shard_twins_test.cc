@@ -46,7 +46,7 @@ class Twins {
     return result_in<Query>(user_.await(read_of(std::move(query))));
   }
   template <class Observe>
-  void compare(Observe observe) {
+  void compare(Observe&& observe) {
     const std::string whole = observe(0), spread = observe(1);
     REQUIRE(std::regex_replace(spread, std::regex("twin1"), "twin0") == whole);
   }

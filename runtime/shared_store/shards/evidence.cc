@@ -59,7 +59,10 @@ Foresight::Forecast Foresight::add(const store::Batch& batch) {
   const SpreadSpace* space = nullptr;
   Growth* growth = nullptr;
   for (const store::Command& command : batch.commands) {
-    if (std::exchange(id, command.space) != command.space && (space = find_(id))) growth = &forecast.growth[id];
+    if (std::exchange(id, command.space) != command.space) {
+      space = find_(id);
+      if (space) growth = &forecast.growth[id];
+    }
     if (space) growth->add(*space->known, command);
   }
   // No branch has such a name, so the batch is refused without a look-up.

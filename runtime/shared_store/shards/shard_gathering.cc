@@ -49,7 +49,8 @@ void ShardGathering::add_author(store::Tables& tables, std::string_view key, std
 void ShardGathering::name_author(store::Tables& tables, Database database, std::string_view key,
                                  std::string_view stored) {
   const auto version = store::version_in_row(space_, database, key, stored);
-  const auto author = version ? unusual_.find(version->batch) : unusual_.end();
+  if (!version) return;
+  const auto author = unusual_.find(version->batch);
   if (author == unusual_.end()) return;
   const std::string row = store::author_key(version->batch, version->record_key);
   if (!tables.get(Database::authors, row))

@@ -137,7 +137,8 @@ store::Result<asks::LookUp::Answer> ShardStore::look_up(std::span<const WantedBa
     for (const WantedBase& each : wanted) {
       auto stored = read_base(tables, space, each);
       if (!stored) return std::unexpected(stored.error());
-      if ((bytes += stored->size()) > looked_up_bytes_max)
+      bytes += stored->size();
+      if (bytes > looked_up_bytes_max)
         return std::unexpected(store::in_space(space, store::ErrorCode::too_large,
                                                "one request depends on too many large records; use fewer at a time"));
       answer.stored.push_back(std::move(*stored));

@@ -32,8 +32,8 @@ std::optional<std::string> Readers::run(const Read& read, const store::Redundanc
   std::string answer = codec::encode(read.queries.size());
   const auto fits = [&] { return answer.size() < response_bytes_max - piece_bytes; };
   for (std::size_t i = 0; i < read.queries.size() && fits(); ++i) {
-    if (i < known.size() && known[i])
-      codec::write(*known[i], answer);
+    if (const auto* given = i < known.size() ? &known[i] : nullptr; given && given->has_value())
+      codec::write(**given, answer);
     else
       codec::write(run_query(read.queries[i], {*reader, files, *environment_, redundancy, disks}), answer);
   }

@@ -263,7 +263,8 @@ void HeldShard::apply() {
   std::vector<std::string> rows;
   for (std::size_t bytes = 0; const Received& row : received_) {
     rows.push_back(row.bytes);
-    if ((bytes += row.bytes.size()) >= applied_at_once_bytes) break;
+    bytes += row.bytes.size();
+    if (bytes >= applied_at_once_bytes) break;
   }
   is_urgent_ = rows.size() < received_.size();
   received_ns_ = applied_ns_ = used_ns_ = parts_.host.now_ns();

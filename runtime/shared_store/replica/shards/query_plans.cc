@@ -298,6 +298,7 @@ ReadPlan::Combine ReadPlan::plan_for(const queries::Changes& query) {
           now = store::last_stamp(tables)](Answers answers) {
     return merging<store::Versions>([&](std::vector<store::Versions> all) {
       std::vector<ShardChanges> parts;
+      parts.reserve(all.size());
       for (std::size_t i = 0; i < all.size(); ++i)
         parts.push_back({std::move(all[i]), stamps[i], answers[i].bytes.value_or("").size()});
       return Result<store::Versions>(merge_changes(*space, std::move(parts), now));

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "kernel/base/ensure.h"
 #include "kernel/data/codec.h"
 #include "runtime/shared_store/replica/disk/durable_files.h"
 #include "runtime/shared_store/shards/row_pages.h"
@@ -54,6 +55,7 @@ void ShardArrival::fetch_from(const ShardCopy& source) {
 }
 
 void ShardArrival::fetch(RowCursor from) {
+  ENSURE(source_.has_value());
   line_.ask(FetchRows{*source_, {view_, std::move(from)}}, [this](const store::Result<std::string>& answer) {
     auto page = decode_answer<RowPage>(answer);
     if (!page) return end(store::without_value(page));

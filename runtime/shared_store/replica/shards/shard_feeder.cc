@@ -182,11 +182,11 @@ void ShardFeeder::send_visit(const Holder& holder, std::vector<Feed> feeds) {
       return received.contains(report.shard) && report.received.stamp > received.at(report.shard);
     };
     links_.at(disk).has_failed = !reports || (!received.empty() && std::ranges::none_of(*reports, has_moved));
-    if (reports) take_reports(disk, std::move(*reports));
+    if (reports) take_reports(disk, *reports);
   });
 }
 
-void ShardFeeder::take_reports(store::DiskId disk, std::vector<CopyReport> reports) {
+void ShardFeeder::take_reports(store::DiskId disk, const std::vector<CopyReport>& reports) {
   std::map<ShardId, Sighting> before = std::exchange(sightings_[disk], {});
   for (const CopyReport& report : reports) {
     const Sighting& earlier = before[report.shard];

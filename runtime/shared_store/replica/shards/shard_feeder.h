@@ -66,7 +66,7 @@ class ShardFeeder {
   std::vector<CopyOrder> orders_for(store::DiskId disk) const;
   void begin_visit(const Holder& holder, Agenda agenda);
   void send_visit(const Holder& holder, std::vector<Feed> feeds);
-  void take_reports(store::DiskId disk, std::vector<CopyReport> reports);
+  void take_reports(store::DiskId disk, const std::vector<CopyReport>& reports);
 
   const RootAccess root_;
   Jobs jobs_;

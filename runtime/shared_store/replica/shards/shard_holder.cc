@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <ranges>
 
+#include "kernel/base/ensure.h"
 #include "kernel/data/codec.h"
 
 namespace m31::runtime::replication {
@@ -94,7 +95,9 @@ ShardArrival& ShardHolder::begin_arrival(const ShardFolder::Place& place) {
 // One that has failed stays for a while, so that the leader hears of it, and the next attempt waits.
 void ShardHolder::end_arrival(Key key) {
   const ShardArrival& arrival = *arrivals_.at(key);
-  if (!*arrival.result()) return host_.log("a copy of a shard has not arrived: " + arrival.result()->error().message);
+  const auto& result = arrival.result();
+  ENSURE(result.has_value());
+  if (!*result) return host_.log("a copy of a shard has not arrived: " + result->error().message);
   hold(arrival.place());
   arrivals_.erase(key);
 }
@@ -162,7 +165,8 @@ void ShardHolder::put_rows(Ticket ticket, PutRows put) {
   if (found == arrivals_.end() || put.number > found->second->pages())
     return tickets_.fail(ticket, {store::ErrorCode::stale, "it was restarted"});
   ShardArrival& arrival = *found->second;
-  if (arrival.result()) return tickets_.fail(ticket, arrival.result()->error());
+  if (const auto& result = arrival.result())
+    return *result ? tickets_.answer(ticket, Response::Status::done) : tickets_.fail(ticket, result->error());
   if (put.number < arrival.pages()) return tickets_.answer(ticket, Response::Status::done);
   if (arrival.is_writing()) return tickets_.answer(ticket, Response::Status::not_taken, "its disk is slow");
   arrival.write(std::move(put.page), [this, ticket](const store::Result<void>& written) {

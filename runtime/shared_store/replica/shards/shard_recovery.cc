@@ -62,7 +62,10 @@ std::optional<ShardUpdate> ShardRecovery::plan_shard(const ShardView& view, stor
   if (found.empty()) return row.trimmed.stamp == 0 ? std::optional(update) : std::nullopt;
   const auto& [best, furthest] = *std::ranges::max_element(found, {}, [](auto& each) { return each.second.stamp; });
   const bool fits = queue_continues(tables, shard, row, furthest);
-  if (!fits && !(update.adoption = measure(shard, best.holder, furthest))) return std::nullopt;
+  if (!fits) {
+    update.adoption = measure(shard, best.holder, furthest);
+    if (!update.adoption) return std::nullopt;
+  }
   for (const auto& [copy, position] : found)
     if (fits ? queue_continues(tables, shard, row, position) : position == furthest) update.copies->push_back(copy);
   return tables.failure() ? std::nullopt : std::optional(std::move(update));

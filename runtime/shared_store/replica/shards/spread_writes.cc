@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "kernel/base/ensure.h"
 #include "kernel/data/codec.h"
 #include "runtime/shared_store/protocol/deletions.h"
 #include "runtime/shared_store/replica/shards/query_plans.h"
@@ -134,6 +135,7 @@ void SpreadWrites::look_up(Waiting waiting) {
 }
 
 void SpreadWrites::try_first() {
+  ENSURE(tried_.has_value());
   tries_after_.reset();
   const auto plan = [this, changes = changes_in(tried_->backed.write)] {
     std::vector<ShardCall> calls;
@@ -149,7 +151,8 @@ void SpreadWrites::try_first() {
     for (const ShardAnswer& answer : answers) {
       auto trial = decode_answer<Trial>(answer.bytes);
       if (!trial) return fail(waiting, trial.error());
-      if ((bytes += answer.bytes->size()) > evidence_bytes_max)
+      bytes += answer.bytes->size();
+      if (bytes > evidence_bytes_max)
         return fail(waiting, {store::ErrorCode::too_large,
                               "the merge has too many conflicts to be listed; choose a side with `prefer`"});
       waiting.backed.evidence.trials.push_back(std::move(*trial));
