@@ -68,11 +68,11 @@ TEST_CASE("network file systems are refused by their number") {
 TEST_CASE("a store of a newer format is left alone") {
   TemporaryDirectory directory;
   opened(directory.path());
-  put_raw(directory.path(), store::lmdb::Database::meta, "f", store::number_bytes(3));
+  put_raw(directory.path(), store::lmdb::Database::meta, "f", store::number_bytes(4));
   auto refused = store::Store::open(directory.path());
   REQUIRE_FALSE(refused.has_value());
   CHECK(refused.error().code == ErrorCode::newer_format);
-  CHECK(refused.error().message.find("format 3") != std::string::npos);
+  CHECK(refused.error().message.find("format 4") != std::string::npos);
 }
 
 TEST_CASE("a damaged record is an error that names it, and the others stay readable") {
