@@ -137,6 +137,8 @@ class Spread(block_holders.HolderTest):
         for each in (a, b):
             each.start_agent()
         self.await_copies(e, "abcde", {7, 8})
+        # The copies can be complete before the wiped voters are replaced.
+        shared_store.await_replicas(e.status, 5)
         for each in (c, d):
             wipe(each)
         self.assertEqual(e.output(*shared(TOTALS)), ALL_ROWS)
