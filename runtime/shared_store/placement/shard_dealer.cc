@@ -79,12 +79,12 @@ const KnownDisk* ShardDealer::choose_better(ShardId shard, std::span<const Shard
   const KnownDisk* const other = choose_with(shard, copies, size_bytes, true);
   if (!other) return nullptr;
   const double share = loads_.at(other->holder.disk).share_with(shard.space, 1);
-  const auto is_worse = [&](const ShardCopy& copy) { return burden_of(shard, copy) > worthwhile_gain * share; };
+  const auto is_worse = [&](const ShardCopy& copy) { return load_of(shard, copy) > worthwhile_gain * share; };
   return std::ranges::any_of(copies, is_worse) ? other : nullptr;
 }
 
 // A share is at most 64 copies for a byte, so a disk that is short of room outweighs all others.
-double ShardDealer::burden_of(ShardId shard, const ShardCopy& copy) const {
+double ShardDealer::load_of(ShardId shard, const ShardCopy& copy) const {
   const Load& load = loads_.at(copy.holder.disk);
   return load.share_with(shard.space, 0) + (load.is_short() ? 2 * shards_of_space_max : 0);
 }

@@ -19,8 +19,8 @@ class ShardDealer {
   const KnownDisk* choose(ShardId shard, std::span<const ShardCopy> copies, std::uint64_t size_bytes) const;
   // Returns a disk that should take the place of one of these, or null.
   const KnownDisk* choose_better(ShardId shard, std::span<const ShardCopy> copies, std::uint64_t size_bytes) const;
-  // Of two copies, the one with the greater burden is dropped first.
-  double burden_of(ShardId shard, const ShardCopy& copy) const;
+  // Returns how loaded the disk that holds this copy is. A surplus copy is removed from the most loaded disk.
+  double load_of(ShardId shard, const ShardCopy& copy) const;
 
   void add(ShardId shard, store::DiskId disk, std::uint64_t size_bytes);
   void remove(ShardId shard, store::DiskId disk);

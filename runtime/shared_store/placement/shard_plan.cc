@@ -125,8 +125,8 @@ class ShardPlanner {
          {Standing::unheard, Standing::retiring, Standing::overdue, Standing::damaged, Standing::lost})
       drop_all(each);
     while (count(Standing::sound) > wanted_) {
-      const auto burden = [&](const ShardCopy& copy) { return copy.is_held ? dealer_.burden_of(shard_, copy) : -1; };
-      drop(std::ranges::max_element(copies_, {}, burden) - copies_.begin());
+      const auto load = [&](const ShardCopy& copy) { return copy.is_held ? dealer_.load_of(shard_, copy) : -1; };
+      drop(std::ranges::max_element(copies_, {}, load) - copies_.begin());
     }
   }
 
