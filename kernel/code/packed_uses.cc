@@ -16,10 +16,10 @@ bool accepts_packed(const core::Expr& user, const core::Expr& operand) {
   using enum core::Op;
   constexpr core::Op passing[] = {block, if_,          try_,    finally_, select,   return_,  set_local, set_global,
                                   call,  call_closure, closure, for_list, list_get, list_len, list_slice};
-  constexpr std::string_view natives[] = {"columns.split",   "count.list",    "explain.report", "flow.handOver",
-                                          "flow.nextPart",   "list.isPacked", "list.isDistant", "memo.find",
-                                          "reflect.outline", "reflect.page",  "reflect.size",   "rows.none",
-                                          "save.columns"};
+  constexpr std::string_view natives[] = {"columns.split", "count.list",       "explain.report", "flow.handOver",
+                                          "flow.nextPart", "join.packRecords", "list.isPacked",  "list.isDistant",
+                                          "memo.find",     "reflect.outline",  "reflect.page",   "reflect.size",
+                                          "rows.none",     "save.columns"};
   if (user.op == select) return std::ranges::count(user.arms, &operand, &core::SelectArm::body) > 0;
   if (user.op != native) return std::ranges::count(passing, user.op) > 0;
   if (user.text == "memo.keep") return &operand != user.kids.back();

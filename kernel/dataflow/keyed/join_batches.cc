@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <bit>
+#include <functional>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -10,6 +12,7 @@
 #include "kernel/vm/key_rules.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/ops.h"
+#include "kernel/vm/packed_list.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
 
@@ -20,25 +23,63 @@ using types::TypeKind;
 
 constexpr std::size_t packed_cell_work_bytes = 64;
 
+// These three are the forms in which the second table arrives. Their Slots are roots.
+struct ListsOfCells {
+  const Slot& table;
+
+  std::size_t width() const { return vm::entries_of(table).size(); }
+  Slot make_name(vm::Heap&, std::size_t column) const { return vm::entries_of(table)[column].key; }
+  Slot cell(std::size_t column, std::size_t row) const { return vm::list_at(vm::entries_of(table)[column].value, row); }
+  bool is_blank(std::size_t column, std::size_t row_count) const {
+    const Slot* const cells = vm::items_of(vm::entries_of(table)[column].value);
+    return std::all_of(cells, cells + row_count, [](Slot each) { return each == 0; });
+  }
+};
+
+struct RecordsOfCells {
+  const types::Type *item, *record;
+  const Slot& rows;
+  std::vector<Slot> united;  // This is the bitwise or of the cells of each column.
+
+  const Slot* cells_of(std::size_t row) const {
+    return &vm::field_slot(vm::held(item, vm::list_at(rows, row)).value, 0);
+  }
+  std::size_t width() const { return united.size(); }
+  Slot make_name(vm::Heap& heap, std::size_t column) const { return vm::make_string(heap, record->names[column]); }
+  Slot cell(std::size_t column, std::size_t row) const { return cells_of(row)[column]; }
+  bool is_blank(std::size_t column, std::size_t) const { return united[column] == 0; }
+};
+
+struct PackedColumns {
+  const vm::ColumnTable& table;
+
+  std::size_t width() const { return table.columns.size(); }
+  Slot make_name(vm::Heap& heap, std::size_t column) const {
+    return vm::make_string(heap, table.row_type->names[column]);
+  }
+  vm::FlatCell cell(std::size_t column, std::size_t row) const { return table.columns[column].at(row); }
+  bool is_blank(std::size_t column, std::size_t) const { return table.columns[column].is_blank(); }
+};
+
 // Packs rows into one batch for as long as their offsets fit.
+template <class Table>
 class BatchPacker {
  public:
-  BatchPacker(vm::Fibril& fibril, const types::Type* type, const Slot& keys, const Slot& table)
+  BatchPacker(vm::Fibril& fibril, const types::Type* type, const Slot& keys, const Table& table)
       : heap_(fibril.heap),
         keys_(keys),
         table_(table),
         batch_(heap_, vm::make_record(heap_, type, 0)),
-        examples_(vm::entries_of(table).size()) {
+        examples_(table.width()) {
     for (const auto field :
          {&JoinBatch::unpacked, &JoinBatch::names, &JoinBatch::stored_names, &JoinBatch::key_kinds}) {
       const Slot list = vm::make_list(heap_, true, 0);
       batch().*field = list;
     }
-    for (std::size_t i = 0; i < vm::entries_of(table_).size(); ++i) {
-      append(&JoinBatch::names, vm::entries_of(table_)[i].key);
-      const Slot* const cells = vm::items_of(vm::entries_of(table_)[i].value);
-      if (std::all_of(cells, cells + vm::list_count(keys_), [](Slot cell) { return cell == 0; })) continue;
-      append(&JoinBatch::stored_names, vm::entries_of(table_)[i].key);
+    for (std::size_t i = 0; i < table_.width(); ++i) {
+      append(&JoinBatch::names, table_.make_name(heap_, i));
+      if (table_.is_blank(i, vm::list_count(keys_))) continue;
+      append(&JoinBatch::stored_names, vm::list_at(batch().names, i));
       stored_.push_back(i);
     }
   }
@@ -58,14 +99,7 @@ class BatchPacker {
       add_words(key.words());
     else
       add_reference(vm::list_at(keys_, row));
-    std::array<Slot, packed_words_max> cell;
-    for (const std::size_t column : stored_) {
-      const Slot value = vm::list_at(vm::entries_of(table_)[column].value, row);
-      if (const std::size_t size = pack_cell(value, cell))
-        add_words({cell.data(), size});
-      else
-        add_unusual(value, examples_[column]);
-    }
+    for (const std::size_t column : stored_) add_cell(table_.cell(column, row), examples_[column]);
     words_[offset] = std::bit_cast<Slot>(
         RowHead{.size = words_.size() - offset - 1, .key_size = std::max<Slot>(key.words().size(), 1), .batch = 0});
     if (!is_gap && !(is_int && std::exchange(has_noted_int_, true))) note_key(vm::list_at(keys_, row));
@@ -85,6 +119,12 @@ class BatchPacker {
   }
 
  private:
+  // This is the last cell of a column that was not packed. Later dates and times refer to it.
+  struct Example {
+    std::size_t index = 0;
+    std::optional<vm::CellForm> moment;  // Cells of a packed list that have this form are known to be like it.
+  };
+
   JoinBatch& batch() const { return *batch_.as<JoinBatch>(); }
 
   void append(Slot JoinBatch::*field, Slot item) {
@@ -103,16 +143,23 @@ class BatchPacker {
     append(&JoinBatch::unpacked, value);
   }
 
-  // `example` is the index of the column's last cell that was not packed.
-  void add_unusual(Slot value, std::size_t& example) {
-    const std::size_t count = vm::list_count(batch().unpacked);
+  void add_cell(Slot value, Example& example) {
+    std::array<Slot, packed_words_max> words;
+    if (const std::size_t size = pack_cell(value, words)) return add_words({words.data(), size});
+    const std::size_t count = vm::list_count(batch().unpacked), index = example.index;
     if (const auto moment =
-            example < count ? pack_moment(value, vm::list_at(batch().unpacked, example), example) : std::nullopt) {
-      add_words(*moment);
-      return;
-    }
-    example = count;
+            index < count ? pack_moment(value, vm::list_at(batch().unpacked, index), index) : std::nullopt)
+      return add_words(*moment);
+    example = {count};
     add_reference(value);
+  }
+
+  void add_cell(const vm::FlatCell& cell, Example& example) {
+    std::array<Slot, packed_words_max> words;
+    if (const std::size_t size = pack_cell(cell, words)) return add_words({words.data(), size});
+    if (example.moment == cell.form) return add_words(pack_moment(cell, example.index));
+    add_cell(cell.make_any(heap_), example);
+    if (cell.form.kind >= vm::CellForm::Kind::date && !cell.form.has_note) example.moment = cell.form;
   }
 
   void note_key(Slot key) {
@@ -129,17 +176,18 @@ class BatchPacker {
   }
 
   vm::Heap& heap_;
-  const Slot &keys_, &table_;
+  const Slot& keys_;
+  const Table& table_;
   const vm::Root batch_;
-  std::vector<std::size_t> stored_, examples_;
+  std::vector<std::size_t> stored_;
+  std::vector<Example> examples_;
   std::vector<Slot> words_, row_words_, key_types_;
   bool has_noted_int_ = false;
 };
 
-}  // namespace
-
-void pack_batches(vm::Fibril& fibril, const types::Type* batch_type, Slot& batches, const Slot& keys, const Slot& table,
-                  bool keeps_gaps) {
+template <class Table>
+void append_batches(vm::Fibril& fibril, const types::Type* batch_type, Slot& batches, const Slot& keys,
+                    const Table& table, bool keeps_gaps) {
   batches = vm::own(fibril.heap, batches);
   for (std::size_t row = 0; row < vm::list_count(keys);) {
     BatchPacker packer(fibril, batch_type, keys, table);
@@ -148,6 +196,32 @@ void pack_batches(vm::Fibril& fibril, const types::Type* batch_type, Slot& batch
     vm::Root list(fibril.heap, batches);
     vm::list_append(fibril.heap, list, batch);
   }
+}
+
+}  // namespace
+
+void pack_batches(vm::Fibril& fibril, const types::Type* batch_type, Slot& batches, const Slot& keys, const Slot& table,
+                  bool keeps_gaps) {
+  append_batches(fibril, batch_type, batches, keys, ListsOfCells{table}, keeps_gaps);
+}
+
+bool pack_batches_of_rows(vm::Fibril& fibril, const types::Type* batch_type, Slot& batches, const Slot& keys,
+                          const types::Type* item, const Slot& rows, bool keeps_gaps) {
+  if (vm::list_count(rows) == 0 || vm::list_count(rows) != vm::list_count(keys)) return false;
+  if (vm::is_packed(rows)) {
+    if (vm::distant_rows_of(rows) || !vm::table_of(rows).has_names()) return false;
+    return append_batches(fibril, batch_type, batches, keys, PackedColumns{vm::table_of(rows)}, keeps_gaps), true;
+  }
+  const types::Type* const type = vm::held(item, vm::list_at(rows, 0)).type;
+  if (type->kind != TypeKind::record || type->args.empty() || !std::ranges::all_of(type->args, vm::is_boxed))
+    return false;
+  RecordsOfCells table{item, type, rows, std::vector<Slot>(type->args.size())};
+  for (std::size_t row = 0; row < vm::list_count(rows); ++row) {
+    vm::note_cancellable_work(table.width() * sizeof(Slot));
+    if (vm::held(item, vm::list_at(rows, row)).type != type) return false;
+    std::transform(table.united.begin(), table.united.end(), table.cells_of(row), table.united.begin(), std::bit_or());
+  }
+  return append_batches(fibril, batch_type, batches, keys, table, keeps_gaps), true;
 }
 
 Slot bytes_of_words(vm::Heap& heap, std::span<const Slot> words) {

@@ -40,6 +40,10 @@ struct JoinBatch : vm::Object {
 // for each row. All three are roots. Only a full join has to keep the rows whose keys have gaps. May collect.
 void pack_batches(vm::Fibril& fibril, const types::Type* batch_type, Slot& batches, const Slot& keys, const Slot& table,
                   bool keeps_gaps);
+// This is the same for a list of rows, whose items have the static type `item`. It returns false and appends nothing
+// unless the list is packed here, or its rows are records of Anys that have one type.
+bool pack_batches_of_rows(vm::Fibril& fibril, const types::Type* batch_type, Slot& batches, const Slot& keys,
+                          const types::Type* item, const Slot& rows, bool keeps_gaps);
 
 Slot bytes_of_words(vm::Heap& heap, std::span<const Slot> words);
 

@@ -421,6 +421,22 @@ JoinIndex::Cursor JoinIndex::latest(Slot table, Cursor key, Slot boxed_time) {
   return later == numbers.begin() ? no_row : static_cast<Cursor>(entry_at(later[-1]).row);
 }
 
+std::optional<std::array<std::int64_t, 2>> JoinIndex::bounds_of_keys() const {
+  std::array bounds{INT64_MAX, INT64_MIN};
+  const Slot rows = fields().rows;
+  for (Slot row = 0; row < word_count_of(rows); row += 1 + head_at(address_in(rows, row)).size) {
+    vm::note_cancellable_work(sizeof(vm::Box));
+    const Slot first = word_in(rows, row + 1);
+    const PackedTag tag = tag_in_first_word(first);
+    if ((tag != PackedTag::small_int && tag != PackedTag::integer) || format_in_first_word(first) > data::plain_cell)
+      return std::nullopt;
+    const auto key =
+        static_cast<std::int64_t>(tag == PackedTag::integer ? word_in(rows, row + 2) : number_in_first_word(first));
+    bounds = {std::min(bounds[0], key), std::max(bounds[1], key)};
+  }
+  return bounds[0] <= bounds[1] ? std::optional(bounds) : std::nullopt;
+}
+
 Slot JoinIndex::all_keys() {
   vm::Root keys(heap_, vm::make_list(heap_, true, 0));
   for (Slot row = 0; row < word_count_of(fields().rows); row += 1 + head_at(address_in(fields().rows, row)).size) {

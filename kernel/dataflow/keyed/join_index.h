@@ -46,6 +46,8 @@ class JoinIndex {
   // This is the same, but returns nothing if it would have to collect.
   static std::optional<Slot> cell_at_once(vm::Heap& heap, Slot table, Cursor cursor, std::size_t column);
   static Cursor row_at(Slot table, Cursor cursor);  // Returns a cursor of the same row that leads to no other.
+  // Returns the least and the greatest key, if there are any and all are plain Ints.
+  std::optional<std::array<std::int64_t, 2>> bounds_of_keys() const;
   // These return lists, and may collect.
   Slot cells_at(Cursor cursor);  // It has an Any for each column.
   Slot all_keys();

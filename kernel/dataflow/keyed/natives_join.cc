@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <bit>
-#include <ranges>
 #include <span>
 #include <utility>
 
@@ -60,6 +59,12 @@ const JoinState& state_of_join(const vm::NativeCall& call) {
 vm::NativeStatus pack_join_rows(vm::NativeCall& call) {
   pack_batches(call.fibril, call.types[0]->args[0], call.args[0], call.args[1], call.args[2], call.args[3] != 0);
   return done(call, 0);
+}
+
+// The same, but the third argument has the rows. Returns whether it has packed them.
+vm::NativeStatus pack_join_records(vm::NativeCall& call) {
+  return done(call, pack_batches_of_rows(call.fibril, call.types[0]->args[0], call.args[0], call.args[1],
+                                         call.types[2]->args[0], call.args[2], call.args[3] != 0));
 }
 
 // args: a table without rows and slots, the batches, whether NA and its like are missing. Returns the whole table.
@@ -157,16 +162,10 @@ vm::NativeStatus range_of_join_keys(vm::NativeCall& call) {
   constexpr std::uint64_t keys_max = 100'000;
   const JoinFacts& facts = *vm::as<JoinFacts>(vm::as<Join>(call.args[0])->facts);
   const bool may_have_range = !facts.keeps_misses && facts.count <= keys_max && !join_reads_ahead(call.args[0], 0);
-  const Slot list = may_have_range ? TableOfJoin(call)->all_keys() : 0;
-  const std::span<const Slot> keys(list ? vm::items_of(list) : nullptr, list ? vm::list_count(list) : 0);
-  const auto is_plain_int = [](Slot key) {
-    return vm::held(key).type->kind == types::TypeKind::int_ && vm::cell_format(key) <= data::plain_cell;
-  };
-  if (keys.empty() || !std::ranges::all_of(keys, is_plain_int)) return done(call, vm::make_list(call.heap, false, 0));
-  const auto number_of = [](Slot key) { return static_cast<std::int64_t>(vm::held(key).value); };
-  const auto [least, greatest] = std::ranges::minmax(keys | std::views::transform(number_of));
+  const auto bounds = may_have_range ? TableOfJoin(call)->bounds_of_keys() : std::nullopt;
   vm::Root range(call.heap, vm::make_list(call.heap, false, 2));
-  for (const std::int64_t bound : {least, greatest}) vm::list_append(call.heap, range, static_cast<Slot>(bound));
+  if (!bounds) return done(call, range.get());
+  for (const std::int64_t bound : *bounds) vm::list_append(call.heap, range, static_cast<Slot>(bound));
   return done(call, range.get());
 }
 Slot own_cursor(Slot join, Slot cursor) {
@@ -345,6 +344,7 @@ std::int64_t fast_cell_of_join(vm::Stepper& stepper, Slot& result, Slot join, Sl
 
 using vm::quick_entry;
 constexpr vm::NativeEntry join_entries[] = {{"join.pack", pack_join_rows, 0, 1},
+                                            {"join.packRecords", pack_join_records, 0, 1},
                                             {"join.build", build_join_table, 1},
                                             {"join.make", make_join, 0b1111},
                                             {"join.setTable", set_join_table, 0b110},

@@ -194,6 +194,28 @@ std::size_t pack_cell(Slot boxed, std::span<Slot> to) {
   return end ? static_cast<std::size_t>(end - to.data()) : 0;
 }
 
+std::size_t pack_cell(const vm::FlatCell& cell, std::span<Slot> to) {
+  using enum vm::CellForm::Kind;
+  const std::size_t size = cell.text.size();
+  if (cell.form.has_note || cell.form.kind > text || size / sizeof(Slot) + 4 > to.size()) return 0;
+  if (cell.form.kind == text) {
+    to[0] = first_word(PackedTag::string, size, cell.form.format);
+    to[1 + size / sizeof(Slot)] = 0;
+    std::ranges::copy(cell.text, reinterpret_cast<char*>(&to[1]));
+    return 1 + words_of_text(size);
+  }
+  const Slot* const end = put_cell({cell.form.type(), cell.word}, 0, to.data(), to.data() + to.size());
+  if (!end) return 0;
+  to[0] |= first_word(PackedTag::none, 0, cell.form.format);
+  return static_cast<std::size_t>(end - to.data());
+}
+
+std::array<Slot, 2> pack_moment(const vm::FlatCell& cell, std::size_t index) {
+  if (cell.form.kind == vm::CellForm::Kind::time) return {first_word(PackedTag::moment, index), cell.word};
+  const data::CivilDay day = data::CivilDay::of_number(static_cast<std::int64_t>(cell.word));
+  return {first_word(PackedTag::moment, index), static_cast<Slot>(day.year | day.month << 16 | day.day << 32)};
+}
+
 std::optional<std::array<Slot, 2>> pack_moment(Slot boxed, Slot example, std::size_t index) {
   const vm::Held x = vm::held(boxed), other = vm::held(example);
   if (x.type != other.type || !data::is_moment(x.type) || vm::cell_format(boxed) != vm::cell_format(example) ||

@@ -11,6 +11,7 @@
 #include <span>
 
 #include "kernel/data/cell_format.h"
+#include "kernel/vm/flat_cell.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/short_text.h"
 
@@ -70,11 +71,14 @@ inline bool is_packed_string(std::span<const Slot> words, vm::ShortText text, da
 
 // Writes an Any, and returns the number of words, or 0 if it is not a scalar or a string, or is too long.
 std::size_t pack_cell(Slot boxed, std::span<Slot> to);
+// This writes the same words for a cell of a packed list, but it also returns 0 for one that has a note.
+std::size_t pack_cell(const vm::FlatCell& cell, std::span<Slot> to);
 // Returns the one word that stands for the Any at this index in a list of those that could not be packed.
 Slot pack_reference(std::size_t index);
 // A date or a time is packed as two words, which refer to one in that list that has the same type, format and zone.
 // Returns nothing unless `example` is such a one.
 std::optional<std::array<Slot, 2>> pack_moment(Slot boxed, Slot example, std::size_t index);
+std::array<Slot, 2> pack_moment(const vm::FlatCell& cell, std::size_t index);  // REQUIRES: there is such an example.
 bool is_reference(Slot word);
 std::size_t packed_cell_size(const Slot* words);  // It counts words.
 

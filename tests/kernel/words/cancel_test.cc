@@ -184,6 +184,7 @@ const std::map<std::string_view, std::string_view> long_words = {
      "a, b = _noGroupSums([0]), _noGroupSums([0])\n_ = _addToGroup(b, 100000, 1)\n"
      "_mergeGroupSums(a, b, list(0..=100000))"},
     {"join.pack", "spread([{k: 1}]) | joinBy([{k: i} for i in 0..50000], .k) | count"},
+    {"join.packRecords", "spread([{k: 1}]) | joinBy([{k: i} for i in 0..50000] | typed, .k) | count"},
     {"join.build", "spread([{k: 1}]) | joinBy([{k: i} for i in 0..50000], .k) | count"},
     {"join.keys", "len(_keysOfTable(_startJoin([{k: i} for i in 0..50000], .k, .k, False, None, None, False).table))"},
     {"join.cursors",
