@@ -22,7 +22,7 @@ inline constexpr PackedRole packed_roles[] = {
     {"sumBy", "_packedSumBy"}, {"mean", "_packedMean"}, {"meanBy", "_packedMeanBy"}, {"min", "_packedMin"},
     {"max", "_packedMax"}, {"minBy", "_packedMinBy"}, {"maxBy", "_packedMaxBy"}, {"any", "_packedAny"},
     {"all", "_packedAll"}, {"find", "_packedFind"}, {"toSet", "_packedToSet"}, {"correlation", "_packedCorrelation"},
-    {"keepColumns", "", true}, {"sample", "", true}, {"shuffle", "", true},
+    {"columnsBy", "_packedColumnsBy", true}, {"keepColumns", "", true}, {"sample", "", true}, {"shuffle", "", true},
     {"list", "", true}, {"typed", "", true}, {"dropColumns", "", true}, {"renameColumns", "", true},
     {"fillMissing", "", true}, {"take", "", true}, {"drop", "", true}, {"last", "", true}, {"reverse", "", true},
     {"describe", "_packedDescribe"}, {"median"}, {"quantile"}, {"stdev"}, {"variance"}, {"first"}, {"isEmpty"}, {"sql"},
