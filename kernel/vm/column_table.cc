@@ -36,6 +36,7 @@ class ItemMaker {
 
   // The rows of a sorted table lie all over its memory, so the loads of several rows should overlap.
   void prepare(std::size_t first, std::size_t count) {
+    first_ = first;
     values_.resize(table_.columns.size());
     for (const std::uint32_t field : filled_) {
       const TableColumn& column = table_.columns[field];
@@ -46,7 +47,7 @@ class ItemMaker {
   }
 
   Slot make(std::size_t prepared) {
-    const types::Type* const type = table_.row_type;
+    const types::Type* const type = table_.type_of_row(first_ + prepared);
     if (!type) return filled_.empty() ? 0 : field_of(0, prepared);
     const Root record(heap_, has_only_anys_ ? make_row_record(heap_, type) : make_record(heap_, type, 0));
     for (const std::uint32_t field : filled_) {
@@ -74,17 +75,19 @@ class ItemMaker {
   std::vector<std::size_t> first_boxes_;  // Each column has its place in `boxes_`, or else SIZE_MAX.
   std::vector<std::array<std::uint32_t, prepared_max>> values_;
   std::vector<std::uint32_t> filled_;  // The other fields stay None.
-  bool has_only_anys_ = true;
+  std::size_t first_ = 0;              // This is the first of the prepared rows.
+  bool has_only_anys_ = !table_.has_variants();
 };
 
 template <class Fields>
 Slot make_row_with(Heap& heap, const ColumnTable& table, std::size_t row, Fields fields) {
-  const Root record(heap, make_record(heap, table.row_type, 0));
+  const types::Type* const type = table.type_of_row(row);
+  const Root record(heap, make_record(heap, type, 0));
   for (const std::uint32_t field : fields) {
     const Slot cell = make_table_field(heap, table, field, table.columns[field].value_number(row));
     field_slot(record.get(), field) = cell;
   }
-  return table.is_boxed ? make_box(heap, table.row_type->id, record.get(), true) : record.get();
+  return table.is_boxed ? make_box(heap, type->id, record.get(), true) : record.get();
 }
 
 }  // namespace
@@ -100,17 +103,18 @@ void TableColumn::write_value_numbers(std::size_t first_row, std::span<std::uint
 
 ColumnTable ColumnTable::slice(std::size_t first, std::size_t count) const {
   ENSURE(first + count <= row_count, first, count);
-  ColumnTable part{row_type, is_boxed, count, columns};
+  ColumnTable part{row_type, is_boxed, count, columns, variants};
   for (TableColumn& column : part.columns) column.first += first;
+  part.variants.numbers.first += first;
   return part;
 }
 
 ColumnTable ColumnTable::select(RowNumbers rows) const {
-  ColumnTable part{row_type, is_boxed, rows.size(), columns};
+  ColumnTable part{row_type, is_boxed, rows.size(), columns, variants};
   const auto selected = std::make_shared<const RowNumbers>(std::move(rows));
   std::map<std::pair<const RowNumbers*, std::size_t>, std::shared_ptr<const RowNumbers>> composed{
       {{nullptr, 0}, selected}};
-  for (TableColumn& column : part.columns) {
+  const auto compose = [&](TableColumn& column) {
     std::shared_ptr<const RowNumbers>& known = composed[{column.rows.get(), column.first}];
     if (!known) {
       RowNumbers stored(selected->size());
@@ -123,7 +127,9 @@ ColumnTable ColumnTable::select(RowNumbers rows) const {
     }
     column.rows = known;
     column.first = 0;
-  }
+  };
+  std::ranges::for_each(part.columns, compose);
+  if (has_variants()) compose(part.variants.numbers);
   return part;
 }
 

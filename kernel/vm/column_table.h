@@ -67,12 +67,25 @@ struct TableColumn {
   bool repeats_in(std::size_t row_count) const { return 2 * values->size() <= row_count; }
 };
 
+// The rows of a table may have several record types, which only differ in whether a field has the type None or Any.
+// That happens when two tables are added, and each fills the columns of the other with None. Any is then the type in
+// `row_type`, and only code that makes whole rows has to know of the difference.
+struct RowVariants {
+  std::vector<const types::Type*> types;  // It is empty if all rows have one type.
+  TableColumn numbers;                    // This has no values. The code of each row is its index into `types`.
+};
+
 struct ColumnTable {
   const types::Type* row_type = nullptr;  // This is a record or a tuple. If it is null, each item is a single cell.
   bool is_boxed = true;                   // The items are Anys.
   std::size_t row_count = 0;
   std::vector<TableColumn> columns;
+  RowVariants variants;
 
+  bool has_variants() const { return !variants.types.empty(); }
+  const types::Type* type_of_row(std::size_t row) const {
+    return has_variants() ? variants.types[variants.numbers.value_number(row)] : row_type;
+  }
   ColumnTable slice(std::size_t first, std::size_t count) const;
   ColumnTable select(RowNumbers rows) const;
   ColumnTable only_column(std::size_t field) const { return {nullptr, true, row_count, {columns[field]}}; }

@@ -33,11 +33,13 @@ using PartSizes = std::map<std::shared_ptr<const void>, std::size_t>;
 
 PartSizes parts_of(const ColumnTable& table) {
   PartSizes parts;
-  for (const TableColumn& column : table.columns) {
-    parts.emplace(column.values, column.values->bytes());
+  const auto add = [&](const TableColumn& column) {
+    if (column.values) parts.emplace(column.values, column.values->bytes());
     if (column.codes) parts.emplace(column.codes, column.codes->bytes());
     if (column.rows) parts.emplace(column.rows, column.rows->bytes());
-  }
+  };
+  std::ranges::for_each(table.columns, add);
+  add(table.variants.numbers);
   return parts;
 }
 

@@ -121,6 +121,13 @@ class StaysPacked(Session):
                               " | map(r => {r.v, one: 1}) | list"))):
             self.assertIn(": on columns", plan)
 
+    def test_tables_that_fill_each_others_columns_stay_packed(self):
+        _, plan = self.ask(
+            kept_cases.FUNCTIONS.split("\n", 1)[1] + "\nu = mixed(t, t)",
+            "print(explain(u | sortBy(.n) | sumBy(.n, .b), run: True))")
+        self.assertIn(": on columns", plan)
+        self.assertNotIn("unpack", plan)
+
     def test_answers_equal_those_of_python(self):
         sums = collections.Counter()
         for _, key, value, n in self.rows:

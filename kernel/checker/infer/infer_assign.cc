@@ -7,6 +7,7 @@
 #include "kernel/checker/infer/int_division.h"
 #include "kernel/checker/infer/iterables.h"
 #include "kernel/checker/infer/loop_globals.h"
+#include "kernel/checker/infer/packed_calls.h"
 #include "kernel/checker/infer/part_conversions.h"
 #include "kernel/checker/infer/pattern_advice.h"
 #include "kernel/checker/infer/widening.h"
@@ -330,6 +331,7 @@ Expr* Inference::as_declared(Expr* value, const Type* declared, Span span) {
   if (!inside || converts(value, declared)) return coerce(value, declared, span);
   if (Expr* converted = holds_template(from) ? convert_by_parts(*this, value, declared, span) : nullptr)
     return converted;
+  if (Expr* table = table_as_anys(*this, value, declared, span)) return table;
   return make(Op::cast, declared, span, {coerce(value, basic(TypeKind::any), span)});
 }
 

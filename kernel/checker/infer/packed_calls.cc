@@ -22,6 +22,15 @@ bool is_repeatable(Inference& in, const Expr& expr) {
   return std::ranges::all_of(expr.kids, [&](const Expr* kid) { return is_repeatable(in, *kid); });
 }
 
+bool is_flat_record(const Type* type) {
+  const auto is_cell = [](const Type* field) {
+    using enum TypeKind;
+    return std::ranges::count(std::array{any, none, boolean, int_, float_, string}, field->kind) > 0 ||
+           data::is_moment(field);
+  };
+  return type->kind == TypeKind::record && is_packable(list_of(type)) && std::ranges::all_of(type->args, is_cell);
+}
+
 }  // namespace
 
 bool expects_packed(Inference& in, const Expr& list) {
@@ -80,14 +89,15 @@ Expr* packing_call(Inference& in, const FnDef& def, const std::vector<Expr*>& va
   if (def.name != "list" || values.size() != 1 || !def.context.module->is_library || in.context.module->is_library)
     return nullptr;
   const Type* const stream = in.vars.zonk(values[0]->type);
-  if (stream->kind != TypeKind::stream || stream->args[0]->kind != TypeKind::record) return nullptr;
-  const auto is_cell = [](const Type* field) {
-    using enum TypeKind;
-    return std::ranges::count(std::array{any, none, boolean, int_, float_, string}, field->kind) > 0 ||
-           data::is_moment(field);
-  };
-  const bool is_flat = is_packable(list_of(stream->args[0])) && std::ranges::all_of(stream->args[0]->args, is_cell);
+  const bool is_flat = stream->kind == TypeKind::stream && is_flat_record(stream->args[0]);
   return is_flat ? in.call_word("_listOfRecords", values, span) : nullptr;
+}
+
+Expr* table_as_anys(Inference& in, Expr* value, const Type* declared, syntax::Span span) {
+  const Type* const from = in.vars.zonk(value->type);
+  if (declared != list_of(basic(TypeKind::any)) || from->kind != TypeKind::list || !is_flat_record(from->args[0]))
+    return nullptr;
+  return in.native("kept.boxRows", declared, span, {value});
 }
 
 }  // namespace m31::types

@@ -19,4 +19,8 @@ void add_packed_form(Inference& in, Expr& call);
 // It returns null for any other call.
 Expr* packing_call(Inference& in, const FnDef& def, const std::vector<Expr*>& values, syntax::Span span);
 
+// For a list of flat records that is declared as a List[Any], this returns a conversion that keeps it packed. It
+// returns null for any other value.
+Expr* table_as_anys(Inference& in, Expr* value, const Type* declared, syntax::Span span);
+
 }  // namespace m31::types

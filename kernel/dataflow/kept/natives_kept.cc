@@ -6,8 +6,10 @@
 #include "kernel/dataflow/kept/local_table.h"
 #include "kernel/dataflow/kept/persisted_table.h"
 #include "kernel/dataflow/kept/table_packer.h"
+#include "kernel/dataflow/kept/table_sum.h"
 #include "kernel/dataflow/kept/typed_column.h"
 #include "kernel/formats/segments/table_scan.h"
+#include "kernel/vm/direct_cast.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/packed_list.h"
 #include "kernel/vm/work.h"
@@ -225,15 +227,28 @@ NativeStatus join_tables(NativeCall& call) {
 // args: a list (var), and another one. This is `list.extend` for lists that may both be packed.
 NativeStatus extend_table(NativeCall& call) {
   if (vm::is_packed(call.args[0]) && vm::is_packed(call.args[1]) && may_pack(call)) {
-    if (TablePacker both(call.types[0]->args[0], false);
-        both.add(vm::rows_of(call.args[0])) && both.add(vm::rows_of(call.args[1]))) {
-      call.args[0] = vm::list_of_table(call.heap, std::move(both).finish(), {call.args, call.args + 1});
+    if (auto both = sum_of_tables(call.types[0]->args[0], vm::rows_of(call.args[0]), vm::rows_of(call.args[1]))) {
+      call.args[0] = vm::list_of_table(call.heap, std::move(*both), {call.args, call.args + 1});
       return done(call, 0);
     }
   }
   for (const int i : {0, 1}) call.args[i] = vm::unpacked(call.fibril, call.args[i]);
   static const vm::NativeFunction extend_list = vm::find_native("list.extend");
   return extend_list(call);
+}
+
+// Converts a list of records to a List[Any].
+NativeStatus box_rows(NativeCall& call) {
+  if (vm::is_packed(call.args[0]) && !vm::distant_rows_of(call.args[0])) {
+    ColumnTable table = vm::table_of(call.args[0]);
+    table.is_boxed = true;
+    return derived_from_first(call, std::move(table));
+  }
+  Slot boxed = 0;
+  const bool fits =
+      vm::cast_directly(call.heap, {call.types[0], vm::unpacked(call.fibril, call.args[0])}, call.result_type, boxed);
+  ENSURE(fits);
+  return done(call, boxed);
 }
 
 NativeStatus box_as_it_is(NativeCall& call) {
@@ -253,6 +268,7 @@ constexpr vm::NativeEntry kept_entries[] = {{"kept.scan", scan_table},
                                             {"kept.typed", with_local_table<type_table>},
                                             {"kept.join", with_local_table<join_tables>},
                                             {"kept.extend", extend_table, 0, 1},
+                                            {"kept.boxRows", box_rows},
                                             {"kept.box", box_as_it_is}};
 
 }  // namespace

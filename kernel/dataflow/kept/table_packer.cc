@@ -72,7 +72,7 @@ bool TablePacker::add(vm::Slot item) {
 }
 
 bool TablePacker::add(const vm::ColumnTable& table) {
-  if (!expect_type(table.row_type)) return false;
+  if (table.has_variants() || !expect_type(table.row_type)) return false;
   for (std::size_t field = 0; field < table.columns.size(); ++field)
     column(field).append(table.columns[field], table.row_count);
   end_rows(table.row_count);

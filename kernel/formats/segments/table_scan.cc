@@ -145,11 +145,13 @@ SharedState TableScan::decode_state(std::string_view bytes) {
   return is_valid && state->key_kinds.size() == width ? state : nullptr;
 }
 
-bool TableScan::has_blocks() const { return state_->borders.empty() && !state_->gives_names; }
+// A typed loop takes all rows to have one type.
+bool TableScan::has_blocks() const { return has_single_rows() && !table_.has_variants(); }
+bool TableScan::has_single_rows() const { return state_->borders.empty() && !state_->gives_names; }
 SharedState TableScan::state() const { return state_; }
 
 ReadCounts TableScan::counts() const {
-  return {.kinds_have_changed = has_blocks() && std::ranges::any_of(state_->used_fields, [&](std::uint32_t field) {
+  return {.kinds_have_changed = has_single_rows() && std::ranges::any_of(state_->used_fields, [&](std::uint32_t field) {
                                   return state_->key_kinds[field] == loosely_equal_keys;
                                 })};
 }
@@ -160,7 +162,8 @@ void TableScan::read_only(std::vector<std::string> names) {
     const types::Type& row = *table_.row_type;
     return row.args[field]->kind == types::TypeKind::any && !data::may_be_used(row.names[field], names);
   });
-  if (!has_blocks()) table_ = state_->table = table_.sparse(state_->used_fields);
+  table_.variants = state_->table.variants = {};  // Nobody sees a whole row.
+  if (!has_single_rows()) table_ = state_->table = table_.sparse(state_->used_fields);
   if (!state_->has_segments()) return;
   // Only a column says how many rows its segment has.
   if (state_->used_fields.empty()) state_->used_fields = {0}, state_->key_kinds[0] = 0;

@@ -57,7 +57,8 @@ class TableScan final : public RowStream, public ColumnBlock {
  private:
   struct State;
   TableScan(ChunkReader reader, std::shared_ptr<State> state);
-  void read_all() override {}  // No program gets this stream, so it is never lent.
+  bool has_single_rows() const;  // Its items are not groups or names.
+  void read_all() override {}    // No program gets this stream, so it is never lent.
   bool take_chunk(std::string_view chunk);
   NativeStatus take_rows(NativeCall& call, std::size_t count_max);
 
