@@ -61,7 +61,10 @@ ParquetWriter::ParquetWriter(const SaveContext& context, ShDriver& programs, std
   context.io.fibrils().start(
       [weak = std::weak_ptr(program_), output = program_->hold->program().take_pipe(false),
        wake = context.waker()](NativeFibril& self) { Program::listen(self, weak, output, wake); });
-  receive_until([&] { return is_ready_; });
+}
+
+void ParquetWriter::check_start() {
+  if (!is_ready_) receive_until([] { return true; });
 }
 
 void ParquetWriter::fail_with_verdict() {
@@ -113,6 +116,7 @@ void ParquetWriter::send(std::string frame) {
 }
 
 void ParquetWriter::begin(const data::BatchTable& table, DraftFile& to) {
+  receive_until([&] { return is_ready_; });
   draft_ = &to;
   std::string head;
   data::append_with_size(codec::encode(table), head);

@@ -13,8 +13,9 @@ namespace m31::runtime {
 
 class ParquetWriter {
  public:
-  // Starts the program, and fails if DuckDB is missing. Messages name `path`.
+  // Starts the program, which loads DuckDB while the rows are being made. Messages name `path`.
   ParquetWriter(const SaveContext& context, ShDriver& programs, std::string path);
+  void check_start();  // Fails if the program has already reported that DuckDB is missing. It does not wait.
 
   void begin(const data::BatchTable& table, DraftFile& to);  // `to` has to live until `end`.
   void add(std::string_view batches);                        // They may be cut anywhere.

@@ -73,6 +73,7 @@ void PartWriter::add(words::SavedPart part) {
   const std::vector<words::SavedPart::Section> sections = std::exchange(part.sections, {});
   last_ = std::move(part);
   if (!draft_) begin();
+  if (parquet_) parquet_->check_start();
   for (const auto& [keys, text] : sections) is_spooled_ ? spool(keys, text) : write_rows(*draft_, last_.format, text);
 }
 
