@@ -15,7 +15,6 @@
 namespace m31::vm {
 namespace {
 
-
 bool all_ascii(std::string_view text) {
   const char* at = text.data();
   std::size_t left = text.size();
@@ -25,8 +24,10 @@ bool all_ascii(std::string_view text) {
     std::memcpy(&word, at, 8);
     seen |= word;
   }
-  if (text.size() >= 8) seen |= words::load64(at + left - 8);
-  else for (; left; --left, ++at) seen |= static_cast<unsigned char>(*at);
+  if (text.size() >= 8)
+    seen |= words::load64(at + left - 8);
+  else
+    for (; left; --left, ++at) seen |= static_cast<unsigned char>(*at);
   return (seen & 0x8080808080808080u) == 0;
 }
 
@@ -55,9 +56,9 @@ Object* allocate_large(Heap& heap, std::size_t bytes, bool zeroed) {
   large->next = heap.large;
   large->bytes = bytes;
   large->marked = false;
-  large->object()->header = 0;         // Its maker may be cancelled, and garbage must not look frozen.
+  large->object()->header = 0;  // Its maker may be cancelled, and garbage must not look frozen.
   heap.large = large;
-  note_work(bytes);                    // whoever asked for it will fill it
+  note_work(bytes);  // whoever asked for it will fill it
   heap.outside_bytes += bytes;
   return large->object();
 }
@@ -85,7 +86,8 @@ Slot new_ext(Heap& heap, data::Buffer* buffer, std::string_view view, std::uint6
 
 }  // namespace
 
-Slot make_outside_string(Heap& heap, data::Buffer* buffer, std::string_view view, std::uint64_t flags, std::size_t new_bytes) {
+Slot make_outside_string(Heap& heap, data::Buffer* buffer, std::string_view view, std::uint64_t flags,
+                         std::size_t new_bytes) {
   Adopted<data::Buffer> adopted(buffer);
   auto* ext = static_cast<StrExt*>(allocate(heap, sizeof(StrExt)));
   ext->header = header_of(ObjectKind::str_ext, flags);
@@ -113,8 +115,9 @@ Object* allocate_slow(Heap& heap, std::size_t bytes, bool zeroed) {
   if (bytes > large_bytes) return allocate_large(heap, bytes, zeroed);
   if (bytes > static_cast<std::size_t>(heap.limit - heap.bump)) {
     make_room(heap, bytes);
-    if (fibril_of(heap).over_memory) [[unlikely]] cancellation_point();
-    cancellable_work(static_cast<std::size_t>(heap.limit - heap.bump));    // that will be filled now
+    if (fibril_of(heap).over_memory) [[unlikely]]
+      cancellation_point();
+    cancellable_work(static_cast<std::size_t>(heap.limit - heap.bump));  // that will be filled now
   }
   char* at = heap.bump;
   heap.bump = at + bytes;
@@ -132,7 +135,7 @@ void note_outside(Heap& heap, External* external, std::size_t bytes) {
 Slot make_string(Heap& heap, std::string_view copied, bool bytes) {
   if (ShortText::fits(copied.size())) return ShortText::of(copied).make(heap, bytes ? flag_is_bytes : 0);
   std::uint64_t flags = text_flags(copied, bytes);
-  if (copied.size() <= outside_min_bytes) {   // the view must not point into this heap: it may move
+  if (copied.size() <= outside_min_bytes) {  // the view must not point into this heap: it may move
     return new_str(heap, copied, flags);
   }
   data::Buffer* buffer = data::Buffer::copy(copied);
@@ -152,10 +155,12 @@ Slot slice_string(Heap& heap, Slot string, std::size_t from, std::size_t length)
   std::string_view view = text_of(string).substr(from, length);
   const Object* o = object(string);
   if (ShortText::fits(view.size()))
-    return (from + ShortText::bytes_max <= text_of(string).size() ? ShortText::at(view.data(), view.size()) : ShortText::of(view)).make(heap, o->header & flag_is_bytes);
-  std::uint64_t flags = (o->header & flag_is_bytes) |
-                        (o->header & flag_ascii || all_ascii(view) ? flag_ascii : 0);
-  if (o->kind() == ObjectKind::str_ext && view.size() > outside_min_bytes) return view_string(heap, string, from, length, flags);
+    return (from + ShortText::bytes_max <= text_of(string).size() ? ShortText::at(view.data(), view.size())
+                                                                  : ShortText::of(view))
+        .make(heap, o->header & flag_is_bytes);
+  std::uint64_t flags = (o->header & flag_is_bytes) | (o->header & flag_ascii || all_ascii(view) ? flag_ascii : 0);
+  if (o->kind() == ObjectKind::str_ext && view.size() > outside_min_bytes)
+    return view_string(heap, string, from, length, flags);
   if (view.size() > outside_min_bytes) {
     data::Buffer* buffer = data::Buffer::copy(view);
     return new_ext(heap, buffer, std::string_view(buffer->bytes, view.size()), flags);
@@ -164,7 +169,7 @@ Slot slice_string(Heap& heap, Slot string, std::size_t from, std::size_t length)
   std::size_t bytes = sizeof(Str) + round8(view.size());
   auto* str = static_cast<Str*>(allocate(heap, bytes));
   str->header = header_of(ObjectKind::str, flags, 0, view.size());
-  view = text_of(keep.get()).substr(from, length);   // it may have moved
+  view = text_of(keep.get()).substr(from, length);  // it may have moved
   if (!view.empty()) std::memcpy(str->bytes, view.data(), view.size());
   return slot_of(str);
 }
@@ -173,7 +178,13 @@ Slot make_fixed(Heap& heap, std::uint32_t slot_count, std::uint32_t pointer_map)
   ENSURE(slot_count <= 32, slot_count);
   auto* fixed = static_cast<Fixed*>(allocate(heap, sizeof(Fixed) + 8 * std::size_t{slot_count}));
   fixed->header = header_of(ObjectKind::fixed, 0, slot_count, pointer_map);
-  std::memset(fixed->slots, 0, 8 * std::size_t{slot_count});
+  // Most records are so small that two stores, which may overlap, are quicker than a call.
+  if (slot_count >= 2 && slot_count <= 4) {
+    std::memset(fixed->slots, 0, 16);
+    std::memset(fixed->slots + slot_count - 2, 0, 16);
+  } else {
+    std::memset(fixed->slots, 0, 8 * std::size_t{slot_count});
+  }
   return slot_of(fixed);
 }
 
@@ -208,7 +219,8 @@ Slot make_array(Heap& heap, bool ref_items, std::size_t capacity) {
   std::size_t bytes = sizeof(Array) + 8 * capacity;
   const bool is_large = bytes > large_bytes;
   auto* array = static_cast<Array*>(is_large ? allocate_slow(heap, bytes, true) : allocate(heap, bytes));
-  array->header = header_of(ObjectKind::array, (ref_items ? flag_ref_items : 0) | (is_large ? flag_large : 0), 0, capacity);
+  array->header =
+      header_of(ObjectKind::array, (ref_items ? flag_ref_items : 0) | (is_large ? flag_large : 0), 0, capacity);
   if (!is_large) std::memset(array->slots, 0, 8 * capacity);
   return slot_of(array);
 }
@@ -233,7 +245,7 @@ Slot make_list(Heap& heap, bool ref_items, std::size_t capacity) {
 Slot make_larger_array(Heap& heap, bool ref_items, std::size_t capacity) {
   try {
     return make_array(heap, ref_items, std::max<std::size_t>(4, 2 * capacity));
-  } catch (const std::bad_alloc&) {    // perhaps not all of it is needed
+  } catch (const std::bad_alloc&) {  // perhaps not all of it is needed
     return make_array(heap, ref_items, capacity + capacity / 8 + 4);
   }
 }
@@ -247,7 +259,8 @@ void list_append(Heap& heap, Root& list, Slot item) {
     l = list.as<List>();
     if (l->count) std::memcpy(as<Array>(grown)->slots, l->slots(), 8 * l->count);
     // The next collection may be far off, and only views of the list can have its array, which is marked then.
-    if (l->count > large_bytes && !object(l->items)->shared() && object(l->items)->header & flag_large) discard_pages(l->slots(), 8 * l->count);
+    if (l->count > large_bytes && !object(l->items)->shared() && object(l->items)->header & flag_large)
+      discard_pages(l->slots(), 8 * l->count);
     l->items = grown;
     l->set_first(0);
     if (refs) item = keep.get();
@@ -255,7 +268,8 @@ void list_append(Heap& heap, Root& list, Slot item) {
   l->slots()[l->count++] = item;
 }
 
-// What a view leaves out stays alive with it, and travels with it in messages: so it is a quarter of the array at most, and no end of a channel.
+// What a view leaves out stays alive with it, and travels with it in messages: so it is a quarter of the array at most,
+// and no end of a channel.
 Slot view_list(Heap& heap, const types::Type* type, Slot list, std::size_t from, std::size_t count) {
   constexpr std::size_t viewed_min = 32;
   if (count < viewed_min) return 0;
@@ -310,7 +324,8 @@ Slot make_closure(Heap& heap, const code::FnCode* code, std::uint32_t capture_co
 }
 
 void share_items(Slot container) {
-  if (object(container)->kind() == ObjectKind::list && as<List>(container)->items) container = as<List>(container)->items;
+  if (object(container)->kind() == ObjectKind::list && as<List>(container)->items)
+    container = as<List>(container)->items;
   visit_slots(object(container), [](Slot& slot) {
     if (!slot) return;
     ObjectKind kind = object(slot)->kind();

@@ -89,6 +89,14 @@ Slot KeyTable::key_at(std::size_t entry) {
   return unpacked;
 }
 
+Slot KeyTable::second_at(std::size_t entry) {
+  const CopiedWords pair(key_words_of(entry_at(entry)));
+  if (pair.words().empty()) return vm::field_slot(key_at(entry), 1);
+  ValueUnpacker unpacker(heap_, pair.words().data());
+  unpacker.skip_cell();
+  return unpacker.next(key_type_->args[1]);
+}
+
 template <class MakeKey>
 [[gnu::always_inline]] inline std::optional<std::size_t> KeyTable::find(std::uint64_t hash, std::span<const Slot> words,
                                                                         MakeKey make_key) {

@@ -53,7 +53,9 @@ class KeyTable {
   std::size_t next_entry() const { return vm::list_count(fields().entries); }  // The next new key gets this one.
   std::span<const Slot> words_at(std::size_t entry) const;                     // It is empty if the key is not packed.
   std::uint64_t hash_at(std::size_t entry) const { return entry_at(entry)[0]; }
-  Slot key_at(std::size_t entry);  // May collect.
+  // These may collect. The second REQUIRES that the keys are pairs of an Int and a value, and returns that value.
+  Slot key_at(std::size_t entry);
+  Slot second_at(std::size_t entry);
 
  private:
   // These are the fields of the record in share/m31/rows.m31.

@@ -142,7 +142,7 @@ vm::NativeStatus list_distinct(vm::NativeCall& call) {
   vm::Root values(call.heap, vm::make_list(call.heap, is_ref, entries.size()));
   for (; !entries.empty(); entries.pop_back()) {
     vm::note_cancellable_work(distinct_value_work_bytes);
-    const Slot value = vm::field_slot(pairs->key_at(entries.back()), 1);
+    const Slot value = pairs->second_at(entries.back());
     if (is_ref) vm::share(value);
     vm::list_append(call.heap, values, value);
   }

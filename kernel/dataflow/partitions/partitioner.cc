@@ -65,7 +65,8 @@ bool Partitioner::is_memory_short(const vm::Fibril& fibril, std::uint64_t weight
 bool Partitioner::is_full(vm::Fibril& fibril, FlowRun* flow, const TableLimits::Size& size, bool is_reluctant) {
   if (is_savable() && !is_memory_short(fibril, size.weight(), true)) return false;
   const bool is_large = limits_.is_too_large(size) || (is_in_mapper() && TableLimits::fails_trial_in_split(size)) ||
-                        (flow && TableLimits::will_outgrow(size, flow->projected(size.values)));
+                        (flow && (TableLimits::will_outgrow(size, flow->projected(size.values)) ||
+                                  TableLimits::keys_will_outgrow(size, flow->projected(size.rows))));
   const bool is_due = is_savable() || size.weight() >= sizes_.keys_max ||
                       (limits_.keeps_tables_small(size.rows)
                            ? is_large

@@ -36,6 +36,10 @@ class TableLimits {
   static bool will_outgrow(const Size& size, std::uint64_t final_values) {
     return size.values >= std::max(size.entries, small_weight) && final_values >= large_weight;
   }
+  // So do keys that have hardly repeated so far.
+  static bool keys_will_outgrow(const Size& size, std::uint64_t final_rows) {
+    return final_rows >= 2 * large_weight && fails_trial_in_split(size);
+  }
   static bool fails_trial_in_split(const Size& size) { return hardly_repeats(size, 4 * small_weight); }
   void was_emptied(const Size& size) {
     if (keeps_tables_small(size.rows)) return;
