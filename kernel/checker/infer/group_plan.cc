@@ -21,6 +21,7 @@ Aggregate code_of(const GroupPlan::Step& step) {
 }
 
 // A line that begins with {p} is a comment in a plan that never uses partitions, which saves a one-liner milliseconds.
+// One with {k} is a comment if the states grow with the rows, since longer splits then save nothing.
 constexpr std::string_view end_pattern = R"(fn {name}[T](xs: Stream[T], key{parameters}, mayPartition):
   like0: List[T] = []
   keys, hasFailed, watch, form = _keyTable([key(x) for x in like0]), False, {watch}, {form}
@@ -37,6 +38,7 @@ constexpr std::string_view end_pattern = R"(fn {name}[T](xs: Stream[T], key{para
     places, more = _numbersOf(keys, part.keys), part.states
     if more.hasFailed or not _canFollow(_thisFlow(), keys, part){refusals}: _refusePart()
     else:
+      {k}if not keys.isPartial: _noteKeys(_thisFlow(), part.keys.count, keys.count)
       _adoptKeys(keys, part.keys, places)
       {p}_follow(watch, part); rowCount += part.counts[0]; valueCount += part.counts[1]
 {merges}  {{watch, table: {table}, form, valueAt: (states, at) => {value}}}
@@ -156,6 +158,7 @@ std::string GroupPlan::end_named(std::string_view name, std::string_view absorbe
   const bool stays = absorber.empty();
   return fmt::format(
       end_pattern, fmt::arg("name", name), fmt::arg("p", stays ? "# " : ""),
+      fmt::arg("k", groups_worth_making() > 0 ? "# " : ""),
       fmt::arg("watch", stays ? "None" : fmt::format("_watch(\"{}\", mayPartition)", written)),
       fmt::arg("form", stays ? "None" : form), fmt::arg("value", value), fmt::arg("parameters", parameters),
       fmt::arg("starts", starts), fmt::arg("adds", statements_below(0, "    ")), fmt::arg("table", table),

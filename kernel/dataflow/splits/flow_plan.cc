@@ -96,6 +96,7 @@ void FlowPlan::committed(const Work& work) {
     ++commits_;
     return;
   }
+  note_repeated_keys(work);
   if (awaits_longer_splits(work)) return;
   // One such result is proof enough, since the splits in the window would cost seconds.
   is_merging_too_slow_ = work.result_bytes > 0 && work.merge_ns > std::max(alone_ns, work.read_ns * 3 / 4);
@@ -124,9 +125,21 @@ bool FlowPlan::saves_traffic() const {
   return (is_held_ || stays_on_agents_) && answer_bytes_ < answered_bytes_ + negligible_answer_bytes;
 }
 
+// Entering a key and merging it again is wasted work if earlier splits had it too, and a longer split has hardly more
+// of those. New keys are taken to arrive no faster than they have so far.
+void FlowPlan::note_repeated_keys(const Work& work) {
+  if (work.keys == 0 || !wants_splits()) return;
+  const double new_keys = static_cast<double>(work.earlier_keys) * static_cast<double>(work.bytes) /
+                          static_cast<double>(bytes_ - work.bytes + 1);
+  const double repeated_share = 1 - new_keys / static_cast<double>(work.keys);
+  const double wasted_ns = 2 * repeated_share * static_cast<double>(work.copy_ns + work.merge_ns);
+  keyed_split_ns_ = std::clamp(handovers_per_split * wasted_ns, keyed_split_ns_, agent_split_ns_max);
+}
+
 // A large result of a short split says little, since that of a long split may be no larger. If both sides spend more
 // time on it than on reading, though, its keys are nearly all different.
 bool FlowPlan::awaits_longer_splits(const Work& work) const {
+  if (on_agents_ == 0) return keyed_split_ns_ > usual_split_ns && !fixed_size() && 2 * work.bytes < split_bytes();
   const bool is_hopeless = work.copy_ns > work.read_ns / 2 && work.merge_ns > work.read_ns * 3 / 2;
   return !gives_items_ && work.result_bytes > 0 && !is_hopeless &&
          3 * static_cast<double>(work.read_ns) < std::min(handovers_per_split * handover_ns_, agent_split_ns_max);
@@ -186,7 +199,7 @@ void FlowPlan::go_alone(unsigned times) {
   commits_ = failures_ = 0;
   split_ns_ = first_split_ns;
   split_work_ = {};
-  handover_ns_ = 0;
+  handover_ns_ = keyed_split_ns_ = 0;
   own_bytes_ = own_ns_ = waited_ns_ = 0;
 }
 
@@ -286,7 +299,10 @@ std::uint64_t FlowPlan::allowed_ns(Input split) const {
 // With agents, splits start short, so that a trial costs little. They get shorter again towards the end, so that even
 // one that has to be tried again does not hold it up.
 double FlowPlan::wanted_split_ns(Input left) const {
-  if (on_agents_ == 0) return split_ns_;
+  if (on_agents_ == 0) {
+    const double share_ns = left.bytes > 0 ? static_cast<double>(expected_ns(left)) / (2 * threads_) : keyed_split_ns_;
+    return std::max(split_ns_, std::min(keyed_split_ns_, share_ns));
+  }
   if (mappers_max_ < 2 * splits_per_mapper_with_agents * mappers_) return usual_split_ns;  // Little may be under way.
   const auto left_ns = static_cast<double>(left.bytes > 0 ? expected_ns(left) : work_ns_);
   const auto mappers = static_cast<double>(mappers_);
@@ -306,7 +322,8 @@ std::size_t FlowPlan::split_bytes() const {
     return std::max<std::size_t>(
         packed_rows_bytes_ / (threads_ * (1 + packed_rows_ / threads_ / packed_split_rows_max)), 1);
   // Nobody knows when a pipe will end, so its splits stay short.
-  const double split_ns = std::min(wanted_split_ns({}), 2 * usual_split_ns);
+  const double split_ns =
+      std::min(wanted_split_ns({}), is_long_table_ && on_agents_ == 0 ? agent_split_ns_max : 2 * usual_split_ns);
   const double wanted = ns_per_byte_ > 0 ? split_ns / ns_per_byte_ : static_cast<double>(most);
   return static_cast<std::size_t>(std::clamp<double>(wanted, split_bytes_min, static_cast<double>(most)));
 }

@@ -107,6 +107,7 @@ class FlowPlan {
   std::uint64_t range_bytes_by_time(Input left) const;
   double held_range_bytes(Input left) const;
   bool saves_traffic() const;
+  void note_repeated_keys(const Work& work);
   bool awaits_longer_splits(const Work& work) const;
   bool is_cheaper_with_splits() const;
   bool are_parts_too_large() const;
@@ -123,6 +124,7 @@ class FlowPlan {
   std::size_t pause_bytes_ = 0;
   std::size_t mappers_max_ = SIZE_MAX, text_bytes_max_ = SIZE_MAX;
   double ns_per_byte_ = 0, ns_per_packed_byte_ = 0, split_ns_ = first_split_ns;
+  double keyed_split_ns_ = 0;  // A split has to take this long for its table of keys to cost little.
   // These are the totals of owner_unpacked.
   std::uint64_t packed_bytes_ = 0, unpacked_bytes_ = 0;
   std::size_t mappers_ = 0, on_agents_ = 0;    // The first number includes the second.

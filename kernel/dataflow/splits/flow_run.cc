@@ -257,6 +257,12 @@ NativeStatus FlowRun::take_part(NativeCall& call) {
   return done(call, part);
 }
 
+void FlowRun::note_keys(std::uint64_t keys, std::uint64_t earlier_keys) {
+  if (!taken_) return;
+  taken_->outcome.work.keys = keys;
+  taken_->outcome.work.earlier_keys = earlier_keys;
+}
+
 void FlowRun::commit(vm::Fibril& fibril) {
   const std::shared_ptr<Attempt> attempt = std::move(taken_);
   Outcome& outcome = attempt->outcome;

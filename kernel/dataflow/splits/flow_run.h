@@ -36,6 +36,7 @@ class FlowRun final : public NativeObject {
   void note_item() {
     if (rows_) ++rows_->mapped_taken;
   }
+  void note_keys(std::uint64_t keys, std::uint64_t earlier_keys);  // See SplitWork.
   void refuse_part() { is_refused_ = true; }
   bool goes_on();  // Returns false at the end of the input.
   bool stands_at_cut() const { return queue_->cut() != CutSource::Cut::none; }

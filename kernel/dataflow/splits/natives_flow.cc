@@ -139,22 +139,22 @@ NativeStatus flow_itself(NativeCall& call) {
 // args: what `flow.itself` has returned. The files of another node cannot be read again.
 NativeStatus flow_may_refuse(NativeCall& call) { return done(call, run_of(call) != nullptr); }
 
-constexpr vm::NativeEntry flow_entries[] = {{"flow.itself", flow_itself, 1},
-                                            {"flow.mayRefuse", flow_may_refuse},
-                                            {"flow.begin", flow_begin, 1},
-                                            {"flow.segment", flow_segment, 1},
-                                            {"flow.handsOver", flow_hands_over},
-                                            {"flow.handOver", flow_hand_over},
-                                            {"flow.nextPart", flow_next_part},
-                                            {"flow.takePart", flow_take_part},
-                                            {"flow.refuse", flow_refuse},
-                                            {"flow.goesOn", flow_goes_on},
-                                            {"flow.end", flow_end},
-                                            {"flow.ownerOnly", flow_owner_only, 1},
-                                            {"flow.parts", flow_parts},
-                                            {"flow.isInMapper", flow_is_in_mapper},
-                                            {"flow.collectsItem", flow_collects_item},
-                                            {"flow.takesItem", flow_takes_item}};
+// args: the same, the number of keys in the part, and in the table into which it is about to be merged.
+NativeStatus flow_note_keys(NativeCall& call) {
+  if (FlowRun* const run = run_of(call)) run->note_keys(call.args[1], call.args[2]);
+  return done(call, 0);
+}
+
+constexpr vm::NativeEntry flow_entries[] = {
+    {"flow.itself", flow_itself, 1},        {"flow.mayRefuse", flow_may_refuse},
+    {"flow.noteKeys", flow_note_keys},      {"flow.begin", flow_begin, 1},
+    {"flow.segment", flow_segment, 1},      {"flow.handsOver", flow_hands_over},
+    {"flow.handOver", flow_hand_over},      {"flow.nextPart", flow_next_part},
+    {"flow.takePart", flow_take_part},      {"flow.refuse", flow_refuse},
+    {"flow.goesOn", flow_goes_on},          {"flow.end", flow_end},
+    {"flow.ownerOnly", flow_owner_only, 1}, {"flow.parts", flow_parts},
+    {"flow.isInMapper", flow_is_in_mapper}, {"flow.collectsItem", flow_collects_item},
+    {"flow.takesItem", flow_takes_item}};
 
 }  // namespace
 }  // namespace m31::words

@@ -20,6 +20,8 @@ struct SplitWork {
   // two are about the batches alone.
   std::uint64_t decoded_bytes = 0, busy_ns = 0;
   std::uint64_t parcel_bytes = 0;  // The mapper has left so much in a depot.
+  // If the result is a table of keys, it has so many, and the owner's table had so many before it was merged.
+  std::uint64_t keys = 0, earlier_keys = 0;
   auto fields() { return std::tie(bytes, read_ns, copy_ns, is_typed, decoded_bytes, busy_ns); }
 };
 

@@ -124,6 +124,7 @@ inline const std::set<std::string_view> short_words = {
     "partition.agree",
     "flow.itself",
     "flow.mayRefuse",
+    "flow.noteKeys",
     "sums.total",
     "sums.column",
     "sums.continueFlat",

@@ -38,6 +38,20 @@ TEST_CASE("splits grow to twenty milliseconds, but all that wait stay within 24 
   CHECK(many.split_bytes() * many.window() == 24 * megabyte);
 }
 
+TEST_CASE("splits get longer if their tables keep having the same keys, but not if each has new ones") {
+  FlowPlan same = plan_after_a_megabyte(2, false), fresh = plan_after_a_megabyte(2, false);
+  for (std::uint64_t i = 1; i < 30; ++i) {
+    FlowPlan::Work work{.bytes = megabyte, .read_ns = 10 * ms, .merge_ns = 2 * ms, .keys = 1000, .earlier_keys = 1000};
+    same.committed(work);
+    work.earlier_keys *= i;
+    fresh.committed(work);
+  }
+  CHECK(same.range_bytes({1000 * megabyte}) > 7 * megabyte);
+  CHECK(fresh.range_bytes({1000 * megabyte}) == Approx(2 * megabyte).margin(1));
+  // Each core still gets a share of the rest.
+  CHECK(same.range_bytes({12 * megabyte}) == Approx(3 * megabyte).margin(1));
+}
+
 TEST_CASE("the owner goes alone when handing over items does not pay, and tries again after twice as much input") {
   FlowPlan cheap = plan_after_a_megabyte(2, true), dear = plan_after_a_megabyte(2, true);
   commit_splits(cheap, 100, 4 * ms);
