@@ -7,6 +7,7 @@
 #include <csignal>
 
 #include "runtime/base/concurrency/event_count.h"
+#include "runtime/base/io/descriptor_limit.h"
 #include "runtime/base/machine/machine_reader.h"
 #include "runtime/base/processes/blocked_signals.h"
 #include "runtime/cluster/constellation/key_files.h"
@@ -44,6 +45,7 @@ Agent::~Agent() {
 
 std::expected<void, std::string> Agent::run() {
   watch_signals();
+  make_room_for_descriptors();
   std::string address = "local";
   if (options_.listen) {
     listens_at_ = *options_.listen;
@@ -140,6 +142,13 @@ void Agent::keep_local_socket() {
   local = std::move(*again);
   network_.fds().accept_from(local.socket);
   log_("agent", "the local socket was removed, so the agent created a new one");
+}
+
+// libzmq accepts a connection before this thread learns of it, and all members may connect at once.
+void Agent::make_room_for_descriptors() const {
+  constexpr std::size_t descriptors_per_client = 8;
+  raise_descriptor_limit(descriptors_per_client * clients_.size() +
+                         std::min(members_.list().all().size(), members_max));
 }
 
 void Agent::tick() {

@@ -60,6 +60,7 @@ class Agent {
   using Served = runtime::Tunnels::Served;
   struct Client {
     Identity identity;
+    runtime::Announcer announcer;
     std::weak_ptr<runtime::Tunnels> tunnels;
     bool is_member = false, is_member_agent = false;
     std::list<runtime::ChildProcess> confined_mappers;
@@ -74,6 +75,7 @@ class Agent {
   runtime::Address public_address() const;
   void tick();
   void keep_local_socket();
+  void make_room_for_descriptors() const;
 
   // ---- services.cc
   std::shared_ptr<runtime::Multiplexer> accept(std::string_view peer, const runtime::Link& link,

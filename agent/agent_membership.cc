@@ -1,6 +1,5 @@
 // The agent as a member: it keeps its own line right, tells its clients of each change, invites and lets join.
 #include "agent/agent.h"
-#include "kernel/data/codec.h"
 #include "runtime/cluster/wire/host_names.h"
 
 namespace m31::agent {
@@ -15,17 +14,19 @@ void Agent::announce(Client& to) {
   // An agent of `m31d --local` does not represent its machine, so a launched agent there is no duplicate of it.
   const std::string machine = options_.is_local ? "" : machine_identity();
   if (const auto tunnels = to.tunnels.lock())
-    tunnels->notify(codec::encode(Announcement{is_told, options_.labels, is_told ? members_.list().text() : "",
-                                               gives_login, instance_, machine}));
+    for (const std::string& notice : to.announcer.say({is_told, options_.labels, "", gives_login, instance_, machine},
+                                                      is_told ? members_.shared_list() : nullptr))
+      tunnels->notify(notice);
 }
 
 bool Agent::on_announcement(Client& from, std::string_view bytes) {
-  const auto said = codec::decode<Announcement>(bytes);
-  const auto told = said ? Membership::parse(said->members) : std::nullopt;
-  if (!said || !told) return false;
+  const auto said = from.announcer.hear(bytes, members_.shared_list());
+  if (!said) return false;
+  if (from.announcer.owes_answer()) announce(from);
   if (from.identity.relay) return true;  // the relay could say anything in its name, and tells what is new itself
   from.is_member_agent = said->is_member_agent;
-  if (const auto merged = members_.merge(*told, from.identity.key); !merged) log_("members", merged.error());
+  if (const auto merged = members_.merge(*from.announcer.told(), from.identity.key); !merged)
+    log_("members", merged.error());
   loop_.defer([this] { follow_members(); });
   return true;
 }

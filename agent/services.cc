@@ -65,7 +65,8 @@ bool needs_same_build(Service service) {
 }  // namespace
 
 std::shared_ptr<Multiplexer> Agent::accept(std::string_view peer, const Link& link, Multiplexer::Send send) {
-  Client& client = clients_.emplace_back(Identity(peer, own_key_));
+  Client& client = clients_.emplace_back(Identity(peer, own_key_), Announcer::for_listener(link.other_build().empty()));
+  make_room_for_descriptors();
   const auto serve_client = [this, &client, &link](Service service, const std::string& argument) -> Served {
     if (!link.other_build().empty() && needs_same_build(service))
       return std::unexpected("logins and flows need the same build, but " +

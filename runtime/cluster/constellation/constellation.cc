@@ -210,8 +210,8 @@ std::vector<AgentInfo> Constellation::agents() {
   for (const WorkerId worker : directory_.matching({})) {
     const Directory::Entry& entry = directory_.entry(worker);
     all.push_back({coordinator_.status(worker), dispatcher->load(worker), dispatcher->turns_run(worker), entry.labels,
-                   entry.member, entry.told, directory_.is_this_machine(worker), directory_.is_draining(worker),
-                   entry.is_requested, coordinator_.watch(worker).figures()});
+                   entry.member, entry.announcer.told(), directory_.is_this_machine(worker),
+                   directory_.is_draining(worker), entry.is_requested, coordinator_.watch(worker).figures()});
   }
   return all;
 }

@@ -102,6 +102,7 @@ void Coordinator::dial(Peer& peer) {
   peer.connection = transport_.dial(peer.status.address);
   peer.since_ns = options_.now_ns();
   connections_[peer.connection] = peer.id;
+  has_changed_ = true;
 }
 
 void Coordinator::tick() {
@@ -214,7 +215,7 @@ void Coordinator::came(ConnectionId id, std::string_view frame) {
     if (received.error().kind == LinkEnd::Kind::replaced) peer.backoff_ns = 0;
     return disconnect(peer, received.error().why, true);
   }
-  if (peer.offer && peer.link.silence_ns(options_.now_ns()) < silent_after_ns)
+  if (peer.offer && !peer.is_held_back && peer.link.silence_ns(options_.now_ns()) < silent_after_ns)
     set_state(peer, WorkerStatus::State::ready);
   flush(peer);
 }
@@ -275,6 +276,7 @@ void Coordinator::set_state(Peer& peer, WorkerStatus::State state) {
   if (state == WorkerStatus::State::ready) peer.backoff_ns = 0;
   peer.tried.clear();
   const bool has_changed = std::exchange(peer.status.state, state) != state;
+  has_changed_ |= has_changed;
   if (has_changed && state == WorkerStatus::State::connecting) peer.status.why.clear();
   offer_slots(peer);
   if (has_changed) options_.log("nodes", peer.status.title() + " is " + peer.status.text());
@@ -298,6 +300,7 @@ void Coordinator::end_link(Peer& peer) {
   dispatcher_.forget_code(peer.id);
   peer.link = make_link();
   peer.offer.reset();
+  peer.is_held_back = false;
   peer.watch.link_ended();
   peer.status.other_build.clear();
 }

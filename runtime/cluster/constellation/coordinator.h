@@ -44,6 +44,8 @@ class Coordinator final : public Transport::Events {
     return peers_[worker].routes.empty() ? Address{} : peers_[worker].routes[0];
   }
   bool has_link(WorkerId worker) const { return peers_[worker].offer.has_value(); }
+  // While this is set, a worker that has connected does not become ready. It ends with the link.
+  void hold_back(WorkerId worker, bool is_held_back) { peers_[worker].is_held_back = is_held_back; }
   // The worker is not dialled again. Its heir may have its name.
   void drop(WorkerId worker, WorkerId heir);
   const std::string& own_name(WorkerId worker) const { return peers_[worker].link.peer_name(); }
@@ -59,6 +61,7 @@ class Coordinator final : public Transport::Events {
   const AgentWatch& watch(WorkerId worker) const { return peers_[worker].watch; }
   void probe_bandwidth(WorkerId worker);  // It does nothing unless the worker is ready.
   std::uint64_t sent_bytes() const { return sent_bytes_; }
+  bool take_change() { return std::exchange(has_changed_, false); }  // This is about the states and the routes in use.
 
   void opened(ConnectionId id, std::string_view peer) override;
   void waits(ConnectionId id, std::string_view why) override;
@@ -82,7 +85,7 @@ class Coordinator final : public Transport::Events {
     std::shared_ptr<Multiplexer> multiplexer;
     std::vector<Address> routes, tried;  // tried: since it was last ready or unreachable
     ConnectionId connection = 0;
-    bool is_opened = false;
+    bool is_opened = false, is_held_back = false;
     std::uint64_t since_ns = 0;  // it was dialled, then opened
     std::uint64_t dial_at_ns = 0, backoff_ns = 0;
     unsigned resubmissions = 0;
@@ -117,7 +120,7 @@ class Coordinator final : public Transport::Events {
   Dispatcher dispatcher_;
   std::deque<Peer> peers_;
   NodeNames names_;
-  bool has_started_ = false;
+  bool has_started_ = false, has_changed_ = false;
   std::map<ConnectionId, WorkerId> connections_;
   std::uint64_t sent_bytes_ = 0;
 };

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "kernel/data/codec.h"
+#include "runtime/base/io/descriptor_limit.h"
 #include "runtime/base/io/local_sockets.h"
 #include "runtime/cluster/constellation/key_files.h"
 
@@ -10,7 +10,7 @@ namespace m31::runtime {
 
 namespace {
 constexpr std::uint64_t discover_every_ticks = 4;
-constexpr std::size_t routes_max = 5;
+constexpr std::size_t routes_max = 5, descriptors_per_agent = 8;
 
 bool answers(const WorkerStatus& status) {
   return status.state == WorkerStatus::State::ready || status.state == WorkerStatus::State::silent;
@@ -25,6 +25,7 @@ Directory::Directory(EventLoop& loop, Network& network, Coordinator& coordinator
 }
 
 void Directory::add_named(const Address& address) {
+  is_outdated_ = true;
   const Member* member = members_.self() ? members_.list().named(address.host) : nullptr;
   if (address == Address{}) {
     discovers_ = true;
@@ -51,6 +52,7 @@ std::optional<WorkerId> Directory::add(const Address& address, Entry::Origin ori
   if (const auto known = std::ranges::find(entries_, address, &Entry::address); known != entries_.end())
     return known - entries_.begin();
   if (address.kind == Address::Kind::curve && !enable_curve()) return std::nullopt;
+  raise_descriptor_limit(descriptors_per_agent * (entries_.size() + 1));
   const WorkerId worker = coordinator_.add_worker(address);
   Entry& entry = entries_.emplace_back(origin, address);
   entry.is_requested = origin != Entry::Origin::member;
@@ -67,6 +69,7 @@ std::optional<WorkerId> Directory::add(const Address& address, Entry::Origin ori
 }
 
 WorkerId Directory::add_member(const Member& member) {
+  if (const auto known = by_member_.find(member.key); known != by_member_.end()) return known->second;
   auto found = std::ranges::find(entries_, std::optional(member.key), &Entry::member);
   if (found == entries_.end())
     found = std::ranges::find(entries_, member.key, [](const Entry& each) { return each.address.key; });
@@ -76,28 +79,30 @@ WorkerId Directory::add_member(const Member& member) {
   const WorkerId worker =
       found != entries_.end() ? found - entries_.begin() : add(address, Entry::Origin::member).value_or(0);
   entries_[worker].member = member.key;
-  return worker;
+  return by_member_[member.key] = worker;
 }
 
 bool Directory::on_announcement(WorkerId worker, std::string_view bytes) {
-  auto said = codec::decode<Announcement>(bytes);
-  auto told = said ? Membership::parse(said->members) : std::nullopt;
-  if (!said || !told || !std::ranges::all_of(said->labels, is_agent_name)) return false;
   Entry& entry = entries_[worker];
+  auto said = entry.announcer.hear(bytes, members_.shared_list());
+  if (!said || !std::ranges::all_of(said->labels, is_agent_name)) return false;
+  coordinator_.hold_back(worker, false);
   entry.labels = std::move(said->labels);
   if (entry.is_untrusted) said->instance = 0;  // Otherwise it could displace another agent as a duplicate.
   entry.gives_login = said->gives_login && !entry.is_untrusted;
   entry.machine = std::move(said->machine);
   if (std::exchange(entry.instance, said->instance) != said->instance)
     loop_.defer([this, worker] { drop_duplicate_of(worker); });
-  if (!told->all().empty()) entry.told = std::make_shared<Membership>(std::move(*told));
   const Key& key = entry.address.kind == Address::Kind::local ? members_.own_key() : entry.address.key;
   if (!said->is_member_agent || options_.keys || !members_.peer(key)) return true;
-  entry.member = key;
-  follows_members_ = is_outdated_ = true;
+  is_outdated_ |= std::exchange(entry.member, key) != key;
+  is_outdated_ |= !std::exchange(follows_members_, true);
   if (coordinator_.status(worker).address.kind != Address::Kind::relay)  // which could say anything in its name
-    if (const auto merged = members_.merge(*entry.told, key); !merged) options_.log("members", merged.error());
-  announce(entry);
+    if (const auto merged = members_.merge(*entry.announcer.told(), key); !merged)
+      options_.log("members", merged.error());
+  if (entry.announcer.owes_answer()) announce(worker);
+  // A program must not start before it knows of all members that this one knows.
+  coordinator_.hold_back(worker, entry.announcer.awaits_list());
   return true;
 }
 
@@ -119,30 +124,39 @@ void Directory::drop_duplicate_of(WorkerId worker) {
       return std::tuple(!entries_[each].gives_login, !entries_[each].member, each);
     };
     const WorkerId dropped = rank(worker) < rank(other) ? other : worker;
-    entries_[dropped].is_duplicate = true;
+    entries_[dropped].is_duplicate = is_outdated_ = true;
     coordinator_.drop(dropped, dropped == worker ? other : worker);
   }
 }
 
-void Directory::announce(Entry& to) {
-  to.tunnels->notify(codec::encode(Announcement{.is_member_agent = options_.serve != nullptr,
-                                                .members = *to.told == members_.list() ? "" : members_.list().text()}));
+void Directory::announce(WorkerId to) {
+  Entry& entry = entries_[to];
+  for (const std::string& notice :
+       entry.announcer.say({.is_member_agent = options_.serve != nullptr}, members_.shared_list()))
+    entry.tunnels->notify(notice);
 }
 
 void Directory::tick() {
   if (discovers_ && (ticks_++ % discover_every_ticks == 0 || coordinator_.dispatcher().slots() == 0))
     for (std::string& name : local_agent_names()) add({.host = std::move(name)}, Entry::Origin::discovered);
-  is_outdated_ = true;
+  members_.read();
   settle();
 }
 
 void Directory::settle() {
-  if (!std::exchange(is_outdated_, false)) return;
-  if (members_.take_change())
-    for (WorkerId worker = 0; worker < entries_.size(); ++worker)
-      if (entries_[worker].member && coordinator_.has_link(worker)) announce(entries_[worker]);
-  if (follows_members_ && enable_curve()) follow_members();
-  for (Entry& entry : entries_) note_trust(entry);
+  if (members_.has_changed() && members_.take_change()) {
+    for (WorkerId worker = 0; worker < entries_.size(); ++worker) {
+      note_trust(entries_[worker]);
+      if (entries_[worker].member && coordinator_.has_link(worker)) announce(worker);
+    }
+    is_outdated_ = true;
+  }
+  if (!follows_members_ || !enable_curve()) return;
+  const bool is_outdated = std::exchange(is_outdated_, false);
+  if (is_outdated) follow_members();
+  if (!coordinator_.take_change() && !is_outdated) return;
+  const std::vector<WorkerId> before = std::exchange(relays_, best_relays());
+  if (is_outdated || relays_ != before) update_routes();
 }
 
 // This goes by the key that was dialled, and not by what the agent says about itself.
@@ -154,6 +168,25 @@ void Directory::note_trust(Entry& entry) const {
 void Directory::follow_members() {
   for (const auto& [key, member] : members_.list().all())
     if (members_.self() && member.works() && !(options_.serve && key == members_.own_key())) add_member(member);
+}
+
+// Relays that may log in come first, for a login needs that of its relay, too. No member is its own relay, so there is
+// one to spare.
+std::vector<WorkerId> Directory::best_relays() const {
+  std::vector<WorkerId> relays;
+  for (const Roles login : {login_role, Roles{0}})
+    for (WorkerId via = 0; !options_.serve && via < entries_.size() && relays.size() <= routes_max; ++via) {
+      const Member* relay = members_.peer(entries_[via].member.value_or(Key{}));
+      const WorkerStatus& status = coordinator_.status(via);
+      if (relay && !relay->is_untrusted() && !entries_[via].is_duplicate && !relay->address.empty() &&
+          (relay->roles & login_role) == login && status.address.kind != Address::Kind::relay &&
+          status.state != WorkerStatus::State::unreachable)
+        relays.push_back(via);
+    }
+  return relays;
+}
+
+void Directory::update_routes() {
   for (WorkerId worker = 0; worker < entries_.size(); ++worker) {
     const Entry& entry = entries_[worker];
     if (!entry.member || is_this_machine(worker) || entry.is_duplicate) continue;
@@ -170,16 +203,10 @@ std::vector<Address> Directory::routes_to(const Entry& entry, const Member& memb
     address->key = member.key;
     routes.push_back(*address);
   }
-  // Relays that may log in come first, for a login needs that of its relay, too.
-  for (const Roles login : {login_role, Roles{0}})
-    for (WorkerId via = 0; !options_.serve && via < entries_.size() && routes.size() < routes_max; ++via) {
-      const Member* relay = members_.peer(entries_[via].member.value_or(Key{}));
-      const WorkerStatus& status = coordinator_.status(via);
-      if (relay && relay != &member && !relay->is_untrusted() && !entries_[via].is_duplicate &&
-          !relay->address.empty() && (relay->roles & login_role) == login &&
-          status.address.kind != Address::Kind::relay && status.state != WorkerStatus::State::unreachable)
-        routes.push_back({.kind = Address::Kind::relay, .host = relay->name, .key = member.key, .via = via});
-    }
+  for (const WorkerId via : relays_)
+    if (const Member* relay = members_.peer(entries_[via].member.value_or(Key{}));
+        relay != &member && routes.size() < routes_max)
+      routes.push_back({.kind = Address::Kind::relay, .host = relay->name, .key = member.key, .via = via});
   return routes;
 }
 

@@ -7,6 +7,7 @@
 
 #include <deque>
 
+#include "runtime/cluster/constellation/announcer.h"
 #include "runtime/cluster/constellation/coordinator.h"
 #include "runtime/cluster/constellation/member_file.h"
 #include "runtime/cluster/wire/network.h"
@@ -30,7 +31,7 @@ class Directory {
     Address address;
     std::optional<Key> member;
     std::vector<std::string> labels;
-    std::shared_ptr<const Membership> told = std::make_shared<Membership>();  // by it, last
+    Announcer announcer = Announcer::for_dialler();
     std::shared_ptr<Tunnels> tunnels;
     bool is_requested = false;  // by one of the addresses, not only as another member
     bool gives_login = false;
@@ -62,8 +63,10 @@ class Directory {
   bool enable_curve();
   bool on_announcement(WorkerId worker, std::string_view bytes);
   void drop_duplicate_of(WorkerId worker);
-  void announce(Entry& to);
+  void announce(WorkerId to);
   void follow_members();
+  std::vector<WorkerId> best_relays() const;
+  void update_routes();
   void note_trust(Entry& entry) const;
   std::vector<Address> routes_to(const Entry& entry, const Member& member) const;
 
@@ -73,8 +76,11 @@ class Directory {
   const DirectoryOptions options_;
   MemberFile members_;
   std::deque<Entry> entries_;  // by WorkerId
+  std::map<Key, WorkerId> by_member_;
+  std::vector<WorkerId> relays_;
   std::vector<std::string> setup_errors_;
-  bool discovers_ = false, follows_members_ = false, is_outdated_ = true;
+  bool discovers_ = false, follows_members_ = false;
+  bool is_outdated_ = true;  // An entry has changed since the routes were made.
   std::uint64_t ticks_ = 0;
 };
 

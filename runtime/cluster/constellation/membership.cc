@@ -1,8 +1,10 @@
 #include "runtime/cluster/constellation/membership.h"
 
 #include <fmt/format.h>
+#include <sodium/crypto_hash_sha256.h>
 
 #include <algorithm>
+#include <ranges>
 #include <sstream>
 
 namespace m31::runtime {
@@ -25,6 +27,15 @@ std::vector<std::string> items_of(const std::string& list) {
 auto precedence_of(const Member& member) {
   return std::tuple(member.generation, std::max(member.state, Member::State::draining), member.stamp, member.state,
                     member.name, member.address, member.has_agent, member.labels);
+}
+
+// A member chooses its own labels, so with a weaker hash it could make a list with a removal look like one without.
+Membership::Digest digest_of(const Member& member) {
+  const std::string line = member.line();
+  std::array<std::uint64_t, crypto_hash_sha256_BYTES / sizeof(std::uint64_t)> hash{};
+  crypto_hash_sha256(reinterpret_cast<unsigned char*>(hash.data()), reinterpret_cast<const unsigned char*>(line.data()),
+                     line.size());
+  return {hash[0], hash[1]};
 }
 
 }  // namespace
@@ -70,9 +81,9 @@ std::optional<Membership> Membership::parse(std::string_view text) {
   Membership list;
   std::istringstream lines{std::string(text)};
   for (std::string line; std::getline(lines >> std::ws, line);) {
-    const auto member = Member::parse(line);
-    if (!member || list.members_.size() == members_max) return std::nullopt;
-    list.members_[member->key] = *member;
+    auto member = Member::parse(line);
+    if (!member || !list.has_room_for(member->key)) return std::nullopt;
+    list.put(std::move(*member));
   }
   return list;
 }
@@ -81,6 +92,32 @@ std::string Membership::text() const {
   std::string text;
   for (const auto& [key, member] : members_) text += member.line();
   return text;
+}
+
+std::string Membership::changes_since(const Membership& earlier) const {
+  std::string text;
+  if (*this == earlier) return text;
+  for (auto before = earlier.members_.begin(); const auto& [key, member] : members_) {
+    while (before != earlier.members_.end() && before->first < key) ++before;
+    if (before == earlier.members_.end() || before->second != member) text += member.line();
+  }
+  return text;
+}
+
+bool Membership::overwrite(Membership lines) {
+  for (auto& [key, member] : lines.members_) {
+    if (!has_room_for(key)) return false;
+    put(std::move(member));
+  }
+  return true;
+}
+
+void Membership::put(Member member) {
+  const auto [place, is_new] = members_.try_emplace(member.key);
+  const Digest removed = is_new ? Digest() : digest_of(place->second), added = digest_of(member);
+  digest_.low += added.low - removed.low;
+  digest_.high += added.high - removed.high;
+  place->second = std::move(member);
 }
 
 const Member* Membership::find(const Key& key) const {
@@ -100,42 +137,49 @@ bool Membership::is_removed(const Key& key) const {
 }
 
 std::expected<void, std::string> Membership::join(Member member) {
-  if (find(member.key)) {  // whoever says this key has not shown that it is theirs
-    members_[member.key].roles |= member.roles;
+  if (const Member* const known = find(member.key)) {  // whoever says this key has not shown that it is theirs
+    Member granted = *known;
+    granted.roles |= member.roles;
+    put(std::move(granted));
     return {};
   }
   if (named(member.name) || member.name == "here" || member.name == "local")
     return std::unexpected("the name " + member.name + " is taken: choose another with `--name NAME`");
-  if (members_.size() == members_max && !members_.contains(member.key))
-    return std::unexpected(
-        fmt::format("the constellation has reached its limit of {} members, including removed ones", members_max));
-  Member& kept = members_[member.key];
+  const auto gone = static_cast<std::size_t>(std::ranges::count_if(members_ | std::views::values, &Member::is_gone));
+  if (members_.size() - gone >= members_max)
+    return std::unexpected(fmt::format(
+        "the constellation has reached its limit of {} members: make room with `m31d remove NAME`", members_max));
+  if (!has_room_for(member.key))
+    return std::unexpected(fmt::format(
+        "the constellation has reached its limit of {} keys, including those of former members: start a new one",
+        member_lines_max));
   member.state = Member::State::active;
-  member.generation = kept.generation + 1;
+  member.generation = (members_.contains(member.key) ? members_.at(member.key).generation : 0) + 1;
   member.stamp = 0;
-  kept = std::move(member);
+  put(std::move(member));
   return {};
 }
 
 void Membership::change(Member member) {
-  Member& kept = members_.at(member.key);
+  const Member& kept = members_.at(member.key);
   if (member == kept) return;
   member.stamp = kept.stamp + 1;
-  kept = std::move(member);
+  put(std::move(member));
 }
 
 void Membership::merge(const Membership& told, const Key& teller) {
   if (!find(teller)) return;
   const Roles granted = find(teller)->roles | (find(teller)->roles & work_role ? untrusted_role : 0);
-  const bool speaks_for_all = (granted & run_role) && (granted & work_role);
+  const bool speaks_for_all = find(teller)->speaks_for_all();
+  const Member unknown;
   for (const auto& [key, member] : told.members_) {
-    if (key == teller ? member.generation != members_[key].generation : !speaks_for_all) continue;
-    if (member.generation == 0 || (members_.size() == members_max && !members_.contains(key))) continue;
-    Member& kept = members_[key];
-    if (member.generation < kept.generation) continue;
-    const Roles roles = (member.generation == kept.generation ? kept.roles : 0) | (member.roles & granted);
-    if (precedence_of(member) > precedence_of(kept)) kept = member;
-    kept.roles = roles;
+    const auto found = members_.find(key);
+    const Member& kept = found == members_.end() ? unknown : found->second;
+    if (key == teller ? member.generation != kept.generation : !speaks_for_all) continue;
+    if (member.generation == 0 || member.generation < kept.generation || member == kept || !has_room_for(key)) continue;
+    Member merged = precedence_of(member) > precedence_of(kept) ? member : kept;
+    merged.roles = (member.generation == kept.generation ? kept.roles : 0) | (member.roles & granted);
+    put(std::move(merged));
   }
 }
 

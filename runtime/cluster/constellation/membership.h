@@ -10,6 +10,7 @@
 #pragma once
 
 #include <map>
+#include <tuple>
 
 #include "runtime/base/addresses/address.h"
 
@@ -22,7 +23,9 @@ inline constexpr Roles run_role = 1, work_role = 2, login_role = 4, all_roles = 
 inline constexpr Roles untrusted_role = 8;
 std::string roles_text(Roles roles);
 
-inline constexpr std::size_t members_max = 1000, labels_max = 16;  // those that are gone count
+inline constexpr std::size_t members_max = 1000, labels_max = 16;
+// The lines of members that are gone stay in the list, so that their keys stay refused.
+inline constexpr std::size_t member_lines_max = 10'000;
 
 struct Member {
   enum class State : std::uint8_t { active, draining, left, removed };
@@ -39,6 +42,7 @@ struct Member {
   bool is_gone() const { return state >= State::left; }
   bool works() const { return !is_gone() && has_agent && (roles & (work_role | untrusted_role)); }
   bool is_untrusted() const { return (roles & (work_role | untrusted_role)) == untrusted_role; }
+  bool speaks_for_all() const { return (roles & run_role) && (roles & work_role); }
   bool keeps_store() const {
     return works() && !is_untrusted() && (roles & run_role);
   }  // It may have a replica of the shared store.
@@ -50,8 +54,18 @@ struct Member {
 
 class Membership {
  public:
+  // This is the sum of a cryptographic hash of each line.
+  struct Digest {
+    std::uint64_t low = 0, high = 0;
+    bool operator==(const Digest&) const = default;
+    auto fields() { return std::tie(low, high); }
+  };
+
   static std::optional<Membership> parse(std::string_view text);
   std::string text() const;
+  const Digest& digest() const { return digest_; }
+  std::string changes_since(const Membership& earlier) const;  // Returns the lines that are new or different.
+  bool overwrite(Membership lines);                            // Returns false if there would be too many lines.
 
   const std::map<Key, Member>& all() const { return members_; }
   const Member* find(const Key& key) const;          // unless it is gone
@@ -63,10 +77,14 @@ class Membership {
   // Nobody hands on a role that it lacks, and a member that may only run or only work speaks for itself alone.
   void merge(const Membership& told, const Key& teller);
 
-  bool operator==(const Membership&) const = default;
+  bool operator==(const Membership& other) const { return digest_ == other.digest_; }
 
  private:
+  bool has_room_for(const Key& key) const { return members_.size() < member_lines_max || members_.contains(key); }
+  void put(Member member);
+
   std::map<Key, Member> members_;
+  Digest digest_;
 };
 
 }  // namespace m31::runtime

@@ -77,6 +77,8 @@ void Worker::came(ConnectionId id, std::string_view frame) {
     flush(*known);
   } else {
     options_.log("link", (*client)->text() + " is connected");
+    if (options_.make_multiplexer && !(*client)->multiplexer)
+      (*client)->multiplexer = options_.make_multiplexer((*client)->key, (*client)->link, sender_to(**client));
     report(**client);
     share_slots();
   }
@@ -98,13 +100,9 @@ std::expected<Worker::Client*, std::string> Worker::greet(ConnectionId id, std::
       return std::unexpected("the agent already serves " + std::to_string(clients_max) + " shells with this key");
     Link link(random_() | 1, options_.name, options_.limits, /*accepts_other_builds=*/true);
     client = clients_.insert(client, {connection.key, *incarnation, std::move(link)});
-    const auto send = [this, client](std::string_view message) {
-      client->link.send(message);
-      flush(*client);
-    };
     client->roles = *roles;
-    client->executor = options_.make_executor([send](TurnResult result) { send(encode(std::move(result))); });
-    if (options_.make_multiplexer) client->multiplexer = options_.make_multiplexer(client->key, client->link, send);
+    client->executor =
+        options_.make_executor([send = sender_to(*client)](TurnResult result) { send(encode(std::move(result))); });
   }
   close(std::exchange(client->connection, id));
   client->link.opened(options_.now_ns());
@@ -133,6 +131,13 @@ std::expected<void, LinkEnd> Worker::receive(Client& client, std::string_view fr
     client.executor->handle(std::move(*message));
   }
   return {};
+}
+
+Multiplexer::Send Worker::sender_to(Client& client) {
+  return [this, &client](std::string_view message) {
+    client.link.send(message);
+    flush(client);
+  };
 }
 
 // The echo leaves first, so that the time to read the facts is not part of the round trip.

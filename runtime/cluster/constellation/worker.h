@@ -26,7 +26,7 @@ struct WorkerOptions : EndpointOptions {
   std::function<std::unique_ptr<Executor>(Executor::Done)> make_executor;
   // Of a peer, as the transport names it. Nothing: it is refused.
   std::function<std::optional<Roles>(std::string_view peer)> roles_of = [](std::string_view) { return run_role; };
-  // The link gets its hello after this call, and before the first message for the multiplexer. It outlives that.
+  // It is called when the link has got its first hello. The link outlives the multiplexer.
   std::function<std::shared_ptr<Multiplexer>(std::string_view peer, const Link&, Multiplexer::Send)> make_multiplexer;
   std::uint32_t forget_after_s = usual_forget_after_s;  // How long a coordinator may be silent.
   std::function<MachineFacts()> read_facts;             // Without it, the worker sends no reports.
@@ -73,6 +73,7 @@ class Worker final : public Transport::Events {
 
   std::expected<Client*, std::string> greet(ConnectionId id, std::string_view hello);
   std::expected<void, LinkEnd> receive(Client& client, std::string_view frame);
+  Multiplexer::Send sender_to(Client& client);
   void answer(Client& client, const AskReport& question);
   void report(Client& client);
   void share_slots();
