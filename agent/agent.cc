@@ -23,7 +23,9 @@ namespace {
 
 constexpr std::size_t process_bytes_min = std::size_t{128} << 20, unaccounted_bytes_max = std::size_t{128} << 20;
 
-constexpr std::uint64_t address_check_ticks = 20, session_check_ticks = 10;
+constexpr std::uint64_t between_address_checks_ns = 1'000'000'000, between_session_checks_ns = heartbeat_ns - tick_ns;
+// The processes of a client end some time after it, and a replica that has crashed is started again.
+constexpr std::uint64_t busy_after_work_ns = 3'000'000'000;
 
 std::size_t allocated_bytes() {
   const struct mallinfo2 heap = ::mallinfo2();
@@ -35,7 +37,7 @@ std::size_t allocated_bytes() {
 Agent::Agent(AgentOptions options)
     : options_(std::move(options)),
       log_(options_.name),
-      logged_members_(members_.list()),
+      logged_members_(members_.shared_list()),
       network_(loop_, worker_),
       worker_(network_, worker_options()) {}
 
@@ -62,13 +64,20 @@ std::expected<void, std::string> Agent::run() {
     network_.fds().adopt(Fd(STDIN_FILENO), Fd(STDOUT_FILENO));
   }
   tick();
-  loop_.run_until([this] { return is_stopping_ || (!options_.local && network_.fds().empty()); });
+  loop_.run_until([this] {
+    settle();
+    return is_stopping_ || (!options_.local && network_.fds().empty());
+  });
   // A leader hands over through this agent's tunnels.
   loop_.unwatch(signals_.get());
   tend_store();
   const SteadyTime deadline = deadline_after(std::chrono::seconds(2));
   if (store_.is_running())
-    loop_.run_until([&] { return !store_.is_running() || std::chrono::steady_clock::now() >= deadline; });
+    loop_.run_until([&] {
+      settle();
+      return !store_.is_running() || std::chrono::steady_clock::now() >= deadline;
+    });
+  neighbours_.say_bye();
   worker_.say_bye();
   return {};
 }
@@ -147,29 +156,68 @@ void Agent::keep_local_socket() {
 // libzmq accepts a connection before this thread learns of it, and all members may connect at once.
 void Agent::make_room_for_descriptors() const {
   constexpr std::size_t descriptors_per_client = 8;
-  raise_descriptor_limit(descriptors_per_client * clients_.size() +
+  raise_descriptor_limit(descriptors_per_client * (clients_.size() + neighbours_.dialled_count()) +
                          std::min(members_.list().all().size(), members_max));
 }
 
 void Agent::tick() {
   follow_members();
   if (options_.local) keep_local_socket();
-  if (++ticks_ % address_check_ticks == 0 && is_member()) correct_address();
+  const auto is_due = [now_ns = monotonic_ns()](std::uint64_t& due_ns, std::uint64_t pause_ns) {
+    if (now_ns < due_ns) return false;
+    due_ns = now_ns + pause_ns;
+    return true;
+  };
+  if (is_due(address_check_ns_, between_address_checks_ns) && is_member()) correct_address();
   if (access_.take_change()) {
-    for (Client& client : clients_) announce(client);
+    neighbours_.gossip().announce_to_all();
     worker_.check_roles();
   }
   worker_.tick();
+  neighbours_.tick();
+  make_room_for_descriptors();
   logins_.reap(std::ref(log_));
-  if (ticks_ % session_check_ticks == 1 && options_.local) logins_.restart_sessions(login_options(), std::ref(log_));
+  if (is_due(session_check_ns_, between_session_checks_ns) && options_.local)
+    logins_.restart_sessions(login_options(), std::ref(log_));
   reap_flows();
   tend_store();
   // No option of libzmq bounds a message of many parts, and it says nothing of one before its last.
-  if (network_.curve() && allocated_bytes() > unaccounted_bytes_max + 4 * worker_.held_bytes()) {
+  if (network_.curve() &&
+      allocated_bytes() > unaccounted_bytes_max + 4 * (worker_.held_bytes() + neighbours_.held_bytes())) {
     log_("wire", "rejected an incomplete message that used too much memory: all shells must reconnect");
     network_.curve()->restart_listener(listens_at_);
   }
-  loop_.add_timer(std::chrono::steady_clock::now() + std::chrono::nanoseconds(tick_ns), [this] { tick(); });
+  tick_at_ns_ = UINT64_MAX;
+  plan_tick();
+}
+
+void Agent::settle() {
+  if (options_.listen && members_.has_changed()) follow_members();
+  neighbours_.settle();
+  plan_tick();
+}
+
+// The links of other agents need nothing but heartbeats, unless they carry tunnels.
+bool Agent::has_work() const {
+  return is_stopping_ || std::ranges::any_of(clients_, [](const Client& client) {
+           const std::shared_ptr<Tunnels> tunnels = client.tunnels.lock();
+           return tunnels && (!tunnels->empty() || !client.contact->is_member_agent);
+         });
+}
+
+// An idle agent sleeps until its next deadline, which is at the latest the next heartbeat.
+void Agent::plan_tick() {
+  const std::uint64_t now_ns = monotonic_ns();
+  if (tick_at_ns_ <= now_ns + tick_ns) return;
+  if (has_work()) busy_until_ns_ = now_ns + busy_after_work_ns;
+  const std::uint64_t due_ns =
+      std::min(neighbours_.next_tick_ns(), now_ns < busy_until_ns_ ? now_ns + tick_ns : UINT64_MAX);
+  if (due_ns >= tick_at_ns_) return;
+  tick_at_ns_ = due_ns;
+  loop_.cancel_timer(timer_);
+  timer_ =
+      loop_.add_timer(std::chrono::steady_clock::now() + std::chrono::nanoseconds(due_ns - std::min(due_ns, now_ns)),
+                      [this] { tick(); });
 }
 
 }  // namespace m31::agent

@@ -1,5 +1,5 @@
 // Agent: a Worker on its transports, the services that tunnels lead to (services.cc, flow_services.cc), its part as a
-// member (agent_membership.cc), and its part in the shared store (store_service.cc). One thread, and that of `peers_`.
+// member (agent_membership.cc), and its part in the shared store (store_service.cc). It has one thread.
 #pragma once
 
 #include <list>
@@ -11,6 +11,7 @@
 #include "runtime/base/concurrency/random.h"
 #include "runtime/base/io/local_sockets.h"
 #include "runtime/cluster/constellation/constellation.h"
+#include "runtime/cluster/constellation/neighbours.h"
 #include "runtime/cluster/constellation/worker.h"
 #include "runtime/cluster/offload/turn_process.h"
 #include "runtime/execution/mappers/map_request.h"
@@ -60,9 +61,8 @@ class Agent {
   using Served = runtime::Tunnels::Served;
   struct Client {
     Identity identity;
-    runtime::Announcer announcer;
     std::weak_ptr<runtime::Tunnels> tunnels;
-    bool is_member = false, is_member_agent = false;
+    runtime::Gossip::Contact* contact = nullptr;  // It is valid as long as the tunnels are.
     std::list<runtime::ChildProcess> confined_mappers;
     ClientDepots depots;
   };
@@ -74,6 +74,9 @@ class Agent {
   std::expected<void, std::string> listen();
   runtime::Address public_address() const;
   void tick();
+  void settle();
+  bool has_work() const;
+  void plan_tick();
   void keep_local_socket();
   void make_room_for_descriptors() const;
 
@@ -81,9 +84,9 @@ class Agent {
   std::shared_ptr<runtime::Multiplexer> accept(std::string_view peer, const runtime::Link& link,
                                                runtime::Multiplexer::Send send);
   Served serve(const Identity& peer, runtime::Service service, const std::string& argument);
-  runtime::Fd open_at_member(const runtime::Member& member, runtime::Service service, const std::string& argument);
+  Served serve_neighbour(const runtime::Key& peer, runtime::Service service, const std::string& argument);
   Served relay(const Identity& peer, const std::string& to);
-  Served accept_relayed(const runtime::Key& relay, const std::string& from);  // any thread
+  Served accept_relayed(const runtime::Key& relay, const std::string& from);
   Served log_in(const Identity& peer, runtime::Service service, const std::string& argument,
                 const runtime::MapRequest& map = {}, std::span<const runtime::Fd> inlets = {});
   Served serve_questions(const Identity& peer, const std::string& argument);
@@ -93,13 +96,13 @@ class Agent {
   Served serve_flow(Client& client, runtime::Service service, const std::string& argument);
   Served start_mapper(Client& client, const runtime::MapRequest& request, std::span<const runtime::Fd> inlets);
   Served start_depot(Client& client, const std::string& argument);
-  Served admit_to_depot(const runtime::Key& peer, const std::string& token);  // Any thread may call it.
+  Served admit_to_depot(const runtime::Key& peer, const std::string& token);
   void reap_flows();
 
   // ---- agent_membership.cc
   bool is_member() const { return options_.member_lock.is_open() && members_.self(); }
-  void announce(Client& to);
-  bool on_announcement(Client& from, std::string_view bytes);
+  runtime::NeighbourOptions neighbour_options();
+  runtime::Announcement announcement_for(const Identity& peer) const;
   void follow_members();
   std::expected<void, std::string> describe_self();
   std::expected<void, std::string> found_constellation();
@@ -123,13 +126,14 @@ class Agent {
   runtime::Address listens_at_;
   std::string member_address_;
   runtime::MemberFile members_;
-  runtime::Membership logged_members_;
+  runtime::SharedList logged_members_;
   Access access_{members_, own_key_};
   runtime::EventLoop loop_;
   runtime::Network network_;
   std::list<Client> clients_;
   runtime::Worker worker_;
-  std::unique_ptr<runtime::Constellation> peers_;  // the members that it dials
+  runtime::Neighbours neighbours_{loop_, outgoing_, members_, neighbour_options()};
+  runtime::Network outgoing_{loop_, neighbours_.events()};
   runtime::LoginProcesses logins_;
   ReplicaProcess store_{loop_, std::ref(log_)};
   std::unique_ptr<runtime::replication::Routes> store_routes_;
@@ -139,7 +143,8 @@ class Agent {
   runtime::Fd signals_;
   bool is_stopping_ = false;
   const std::uint64_t instance_ = runtime::random_word() | 1;
-  std::uint64_t ticks_ = 0;
+  runtime::EventLoop::TimerId timer_;
+  std::uint64_t tick_at_ns_ = 0, busy_until_ns_ = 0, address_check_ns_ = 0, session_check_ns_ = 0;
 };
 
 }  // namespace m31::agent

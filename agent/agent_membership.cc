@@ -1,34 +1,25 @@
 // The agent as a member: it keeps its own line right, tells its clients of each change, invites and lets join.
 #include "agent/agent.h"
+#include "runtime/base/concurrency/event_count.h"
+#include "runtime/cluster/constellation/key_files.h"
 #include "runtime/cluster/wire/host_names.h"
 
 namespace m31::agent {
 
 using namespace runtime;
 
-// One that has just been removed is still told, so that it knows.
-void Agent::announce(Client& to) {
-  const bool is_peer = is_member() && members_.peer(to.identity.key);
-  const bool is_told = std::exchange(to.is_member, is_peer) || is_peer;
-  const bool gives_login = access_.roles_of(to.identity).value_or(0) & login_role;
-  // An agent of `m31d --local` does not represent its machine, so a launched agent there is no duplicate of it.
-  const std::string machine = options_.is_local ? "" : machine_identity();
-  if (const auto tunnels = to.tunnels.lock())
-    for (const std::string& notice : to.announcer.say({is_told, options_.labels, "", gives_login, instance_, machine},
-                                                      is_told ? members_.shared_list() : nullptr))
-      tunnels->notify(notice);
+NeighbourOptions Agent::neighbour_options() {
+  return {{.name = machine_name(), .now_ns = monotonic_ns, .seed = random_word(), .log = std::ref(log_)},
+          std::bind_front(&Agent::serve_neighbour, this),
+          [this](const Multiplexer& tunnels) { return worker_.is_connected(tunnels); }};
 }
 
-bool Agent::on_announcement(Client& from, std::string_view bytes) {
-  const auto said = from.announcer.hear(bytes, members_.shared_list());
-  if (!said) return false;
-  if (from.announcer.owes_answer()) announce(from);
-  if (from.identity.relay) return true;  // the relay could say anything in its name, and tells what is new itself
-  from.is_member_agent = said->is_member_agent;
-  if (const auto merged = members_.merge(*from.announcer.told(), from.identity.key); !merged)
-    log_("members", merged.error());
-  loop_.defer([this] { follow_members(); });
-  return true;
+Announcement Agent::announcement_for(const Identity& peer) const {
+  // An agent of `m31d --local` does not represent its machine, so a launched agent there is no duplicate of it.
+  return {.labels = options_.labels,
+          .gives_login = (access_.roles_of(peer).value_or(0) & login_role) != 0,
+          .instance = instance_,
+          .machine = options_.is_local ? "" : machine_identity()};
 }
 
 void Agent::follow_members() {
@@ -36,21 +27,19 @@ void Agent::follow_members() {
   if (!options_.listen || !members_.take_change()) return;
   if (is_member())
     if (const auto described = describe_self(); !described) log_("members", described.error());
+  if (members_.has_changed()) return follow_members();
   for (const auto& [key, member] : members_.list().all())
-    if (const auto& logged = logged_members_.all(); !logged.contains(key) || logged.at(key).state != member.state)
+    if (const auto& logged = logged_members_->all(); !logged.contains(key) || logged.at(key).state != member.state)
       log_("members", member.name + " (key " + key_text(key).substr(0, 12) + "): " + std::string(member.state_text()));
-  logged_members_ = members_.list();
-  for (Client& client : clients_) announce(client);
+  logged_members_ = members_.shared_list();
+  if (is_member() && !outgoing_.curve()) {
+    const auto keys = load_own_keys();
+    if (const auto enabled = keys ? outgoing_.enable_curve(*keys) : std::unexpected(keys.error()); !enabled)
+      log_("members", enabled.error());
+  }
+  neighbours_.follow_list(is_member() && outgoing_.curve());
   worker_.set_draining(is_member() && members_.self()->state == Member::State::draining);
   worker_.check_roles();
-  if (!is_member() || peers_) return;
-  const auto serve = [this](const Key& by, Service service, const std::string& argument) {
-    if (service == Service::parcels) return admit_to_depot(by, argument);
-    return service == Service::relayed ? accept_relayed(by, argument)
-                                       : std::unexpected("this request needs a direct connection to the agent");
-  };
-  peers_ = std::make_unique<Constellation>(
-      DirectoryOptions{.serve = serve, .log = std::ref(log_), .accepts_other_builds = true});
 }
 
 // Begins a constellation where there is none.
@@ -127,7 +116,6 @@ Agent::Served Agent::join(const Identity& peer, const std::string& line) {
   if (!joined) return std::unexpected(joined.error());
   access_.use_invitation(peer);
   if (!written) return std::unexpected(written.error());
-  loop_.defer([this] { follow_members(); });
   return members_.list().text();
 }
 

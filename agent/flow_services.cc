@@ -11,6 +11,7 @@ using namespace runtime;
 
 // Each persisted table has a depot for as long as it lives.
 constexpr std::size_t depots_max = 32, inlets_max = 1 + vm::distant_tables_max;
+constexpr std::uint64_t peer_patience_ns = std::chrono::nanoseconds(depot::longest_silence_of_peer).count();
 
 Agent::Served Agent::serve_flow(Client& client, Service service, const std::string& argument) {
   if (!(access_.roles_of(client.identity).value_or(0) & run_role))
@@ -58,7 +59,8 @@ Agent::Served Agent::start_depot(Client& client, const std::string& argument) {
                            rights};
   const auto dial = [this](const std::string& key, const std::string& token) {
     const Member* const member = is_member() ? members_.peer(parse_key(key).value_or(Key{})) : nullptr;
-    return member && !member->is_untrusted() ? open_at_member(*member, Service::parcels, token) : Fd();
+    return member && !member->is_untrusted() ? neighbours_.open(member->key, Service::parcels, token, peer_patience_ns)
+                                             : Fd();
   };
   auto socket = client.depots.start(loop_, std::move(*opening), means, dial);
   if (!socket) return std::unexpected("cannot start a process: " + system_message(socket.error()));

@@ -65,8 +65,7 @@ bool needs_same_build(Service service) {
 }  // namespace
 
 std::shared_ptr<Multiplexer> Agent::accept(std::string_view peer, const Link& link, Multiplexer::Send send) {
-  Client& client = clients_.emplace_back(Identity(peer, own_key_), Announcer::for_listener(link.other_build().empty()));
-  make_room_for_descriptors();
+  Client& client = clients_.emplace_back(Identity(peer, own_key_));
   const auto serve_client = [this, &client, &link](Service service, const std::string& argument) -> Served {
     if (!link.other_build().empty() && needs_same_build(service))
       return std::unexpected("logins and flows need the same build, but " +
@@ -74,11 +73,15 @@ std::shared_ptr<Multiplexer> Agent::accept(std::string_view peer, const Link& li
     return service == Service::map || service == Service::depot ? serve_flow(client, service, argument)
                                                                 : serve(client.identity, service, argument);
   };
-  Tunnels::Handlers handlers{serve_client,
-                             [this, &client](std::string_view notice) { return on_announcement(client, notice); }};
+  Tunnels::Handlers handlers{serve_client, [this, &client](std::string_view notice) {
+                               return neighbours_.gossip().hear(*client.contact, notice);
+                             }};
   const auto tunnels = std::make_shared<Tunnels>(loop_, false, std::move(send), std::move(handlers));
   client.tunnels = tunnels;
-  announce(client);
+  client.contact = &neighbours_.gossip().add({client.identity.key, Announcer::for_listener(link.other_build().empty()),
+                                              [this, &client] { return announcement_for(client.identity); },
+                                              client.identity.relay.has_value(), tunnels});
+  neighbours_.gossip().announce(*client.contact);
   return tunnels;
 }
 
@@ -132,19 +135,20 @@ Agent::Served Agent::serve(const Identity& peer, Service service, const std::str
   return std::unexpected(options_.name + " does not allow this request from this key");
 }
 
-// Over the link that the other has dialled, or else over the one to it.
-Fd Agent::open_at_member(const Member& member, Service service, const std::string& argument) {
-  std::shared_ptr<Tunnels> latest;
-  for (const Client& client : clients_)
-    if (client.is_member_agent && client.identity.key == member.key) latest = client.tunnels.lock();
-  if (latest && worker_.is_connected(*latest)) return latest->open(service, argument).socket;
-  return peers_ ? peers_->open(member.name, service, argument).socket : Fd();
+// These requests come over the links that this agent has dialled.
+Agent::Served Agent::serve_neighbour(const Key& peer, Service service, const std::string& argument) {
+  if (service == Service::parcels) return admit_to_depot(peer, argument);
+  if (service == Service::relayed) return accept_relayed(peer, argument);
+  return std::unexpected("this request needs a direct connection to the agent");
 }
 
 Agent::Served Agent::relay(const Identity& peer, const std::string& to) {
   const Member* member = members_.list().named(to);
   if (!member) return std::unexpected("it is not a member of the constellation");
-  if (Fd socket = open_at_member(*member, Service::relayed, key_text(peer.key)); socket.is_open()) return socket;
+  // The shell tries up to four relays in turn, and `m31d status` waits for them all.
+  constexpr std::uint64_t patience_ns = 1'500'000'000;
+  if (Fd socket = neighbours_.open(member->key, Service::relayed, key_text(peer.key), patience_ns); socket.is_open())
+    return socket;
   return std::unexpected("its agent is not connected to " + options_.name + ": run `m31d status` on that machine");
 }
 

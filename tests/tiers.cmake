@@ -49,7 +49,7 @@ set(serial lint/lint architecture/headers "constellation/(exchange_scale|same_ou
 # These start first, so that no core is idle while the last of them runs.
 set(slow "[^ ]*_long$" lang/programs runtime/drivers/parse "cli/(bombs|streams|world)_test_full" "demo/(demo|kill)" store/golden_homes constellation/sliced_output tty/editor jupyter/)
 # These mostly wait, so that more of them can run at a time.
-set(waiting "constellation/(network|sessions|routes|slurm|launchers|spread_spaces|store_faults|store_repairs|stored_blocks|backups|maintenance|operator|services|shared_services|durable_(servers|jobs|moves|names|kills|streams))"
+set(waiting "constellation/(network|sessions|routes|many_members|slurm|launchers|spread_spaces|store_faults|store_repairs|stored_blocks|backups|maintenance|operator|services|shared_services|durable_(servers|jobs|moves|names|kills|streams))"
     "cli/(program_signals|sh_limits|streams)" flows/object "jupyter/(sequences|widgets|xeus)" "observe/(exports|top)" serve/limits
     "store/golden_(homes|replicas|retyped|services|shared_services)" "tty/(editor|prompt|resize|transcripts)")
 

@@ -31,6 +31,14 @@ class Simulator(unittest.TestCase):
                 efficiency = float(re.search(r"efficiency (\S+);", line)[1])
                 self.assertGreaterEqual(efficiency, 0.8, line)
 
+    def test_members_agree_through_joins_deaths_and_partitions(self):
+        runs = [(12 + 7 * seed, seed) for seed in range(12 // shell.SLOW + 1)]
+        if shell.RELEASE and not shell.SHORT:
+            runs.append((1000, 0))
+        for nodes, seed in runs:
+            done = simulate("--members", str(nodes), str(seed))
+            self.assertEqual(done.returncode, 0, done.stdout)
+
     def repeated_work(self, *setting):
         done = simulate("--exchange", *map(str, setting))
         self.assertEqual(done.returncode, 0, setting)

@@ -1,5 +1,7 @@
 #include "tests/sim/world.h"
 
+#include <algorithm>
+
 #include "kernel/data/varint.h"
 #include "runtime/cluster/constellation/endpoint.h"
 
@@ -26,7 +28,7 @@ struct Seen {
 void Machine::start(Events& events, Action tick) {
   events_ = &events;
   tick_ = std::move(tick);
-  after(world_.below(runtime::tick_ns), [this] { keep_ticking(); });
+  if (tick_) after(world_.below(runtime::tick_ns), [this] { keep_ticking(); });
 }
 
 void Machine::keep_ticking() {
@@ -105,6 +107,11 @@ void World::step() {
   event.mapped()();
 }
 
+void World::partition(std::vector<bool> sides, std::uint64_t for_ns) {
+  sides_ = std::move(sides);
+  partition_ends_ns_ = now_ns_ + for_ns;
+}
+
 void World::break_some_connection() {
   if (ends_.empty()) return;
   const ConnectionId chosen = std::next(ends_.begin(), static_cast<std::ptrdiff_t>(below(ends_.size())))->first;
@@ -117,6 +124,8 @@ void World::break_some_connection() {
 }
 
 std::uint64_t World::way_ns(End& from) {
+  if (now_ns_ < partition_ends_ns_ && sides_[from.own->index_] != sides_[from.other->index_])
+    from.last_arrival_ns = std::max(from.last_arrival_ns, partition_ends_ns_);
   from.last_arrival_ns = std::max(
       {from.last_arrival_ns, now_ns_ + 1 + below(delay_ns_max), cut_until_ns_[{from.own->index_, from.other->index_}]});
   return from.last_arrival_ns - now_ns_;
@@ -124,8 +133,7 @@ std::uint64_t World::way_ns(End& from) {
 
 void World::check_sent(End& from, std::string_view frame) const {
   const Seen sent(frame);
-  if (sent.kind == Seen::bye && !sent.text.contains("silent") && !sent.text.contains("was restarted") &&
-      !sent.text.contains("complete hello"))
+  if (sent.kind == Seen::bye && std::ranges::none_of(fair_byes, [&](auto part) { return sent.text.contains(part); }))
     throw Violation("one side took the other for broken: " + std::string(sent.text));
   if (sent.kind != Seen::data) return;
   std::size_t unseen_bytes = 0;

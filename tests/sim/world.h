@@ -33,7 +33,7 @@ class Machine final : public runtime::Transport {
  public:
   Machine(World& world, std::size_t index) : world_(world), index_(index) {}
 
-  void start(Events& events, Action tick);
+  void start(Events& events, Action tick);  // The tick may be null.
   void kill();
   void pause(std::uint64_t for_ns);
   void after(std::uint64_t ns, Action action);  // later if it is paused then; never if it was killed
@@ -68,10 +68,13 @@ class World {
   void step();
 
   void cut(std::size_t from, std::size_t to, std::uint64_t for_ns) { cut_until_ns_[{from, to}] = now_ns_ + for_ns; }
+  void partition(std::vector<bool> sides, std::uint64_t for_ns);  // Each machine has its side.
   void break_some_connection();
 
   std::uint64_t delay_ns_max = ms;
-  std::uint64_t frames = 0, bytes = 0;  // that were sent
+  std::vector<std::string_view> fair_byes = {"silent", "was restarted",
+                                             "complete hello"};  // They are parts of reasons.
+  std::uint64_t frames = 0, bytes = 0;                           // that were sent
 
  private:
   friend class Machine;
@@ -92,6 +95,8 @@ class World {
   std::map<ConnectionId, End> ends_;
   ConnectionId last_id_ = 0;
   std::map<std::pair<std::size_t, std::size_t>, std::uint64_t> cut_until_ns_;
+  std::vector<bool> sides_;
+  std::uint64_t partition_ends_ns_ = 0;
 };
 
 }  // namespace m31::sim

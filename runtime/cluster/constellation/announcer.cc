@@ -29,14 +29,22 @@ struct Announcer::News {
 struct Announcer::Notice {
   Announcement said;
   News news;
-  auto fields() { return std::tie(said, news); }
+  std::optional<Summons> summons;
+  auto fields() { return std::tie(said, news, summons); }
 };
 
-std::vector<std::string> Announcer::say(Announcement about_self, const SharedList& own) {
+std::uint64_t Summons::mark_of(const Key& key) {
+  std::uint64_t mark = 0;
+  for (const std::uint8_t byte : key | std::views::take(sizeof mark)) mark = mark << 8 | byte;
+  return mark;
+}
+
+std::vector<std::string> Announcer::say(Announcement about_self, const SharedList& own,
+                                        std::optional<Summons> summons) {
   owes_answer_ = false;
   if (own && *told_ == *own) told_ = own;
   if (!sends_changes_) return say_whole(std::move(about_self), own);
-  Notice notice{std::move(about_self), {}};
+  Notice notice{std::move(about_self), {}, std::move(summons)};
   News& news = notice.news;
   const bool is_asked = std::exchange(is_asked_, false);
   if (own) {
@@ -70,7 +78,12 @@ std::optional<Announcement> Announcer::hear(std::string_view bytes, const Shared
   std::optional<Membership> lines = said ? Membership::parse(said->members) : std::nullopt;
   if (!lines) return std::nullopt;
   sends_changes_ = notice.has_value() && (has_dialled_ || sends_changes_);
-  if (notice && sends_changes_) return take(notice->news, std::move(*lines), own) ? said : std::nullopt;
+  if (notice && sends_changes_) {
+    heard_summons_ = std::move(notice->summons);
+    if (heard_summons_ && (heard_summons_->members.size() > member_lines_max || !parse_key(heard_summons_->by)))
+      return std::nullopt;
+    return take(notice->news, std::move(*lines), own) ? said : std::nullopt;
+  }
   if (!lines->all().empty()) told_ = *lines == *own ? own : std::make_shared<const Membership>(std::move(*lines));
   owes_answer_ = has_dialled_;
   is_asked_ = false;

@@ -22,16 +22,27 @@ struct Announcement {
   auto fields() { return std::tie(is_member_agent, labels, members, gives_login, instance, machine); }
 };
 
+// An agent asks members that it cannot dial to dial it. Only ends of the same build pass this on.
+struct Summons {
+  std::uint64_t number = 0;            // This random number keeps it from going round for ever.
+  std::string by;                      // This is a key.
+  std::vector<std::uint64_t> members;  // Each is the mark of a key.
+  static std::uint64_t mark_of(const Key& key);
+  auto fields() { return std::tie(number, by, members); }
+};
+
 class Announcer {
  public:
   static Announcer for_dialler() { return {true, false}; }
   static Announcer for_listener(bool is_same_build) { return {false, is_same_build}; }
 
   // Returns the notices to send. `own` is null if the other side may not know the list.
-  std::vector<std::string> say(Announcement about_self, const SharedList& own);
+  std::vector<std::string> say(Announcement about_self, const SharedList& own, std::optional<Summons> summons = {});
   // Returns nothing if the notice is malformed.
   std::optional<Announcement> hear(std::string_view notice, const SharedList& own);
+  std::optional<Summons> take_summons() { return std::exchange(heard_summons_, {}); }
 
+  bool sends_changes() const { return sends_changes_; }
   bool owes_answer() const { return owes_answer_ || is_asked_ || gap_ == Gap::noticed; }
   bool awaits_list() const { return gap_ == Gap::reported; }
   const SharedList& told() const { return told_; }  // This is the other side's list, or a part of it after a gap.
@@ -48,6 +59,7 @@ class Announcer {
   bool has_dialled_, sends_changes_;
   bool owes_answer_ = false, is_asked_ = false;
   Gap gap_ = Gap::none;
+  std::optional<Summons> heard_summons_;
   SharedList sent_, told_ = std::make_shared<const Membership>();
 };
 

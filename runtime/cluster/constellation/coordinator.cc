@@ -82,6 +82,19 @@ void Coordinator::set_routes(WorkerId worker, std::vector<Address> routes) {
              true);
 }
 
+void Coordinator::hang_up(WorkerId worker) {
+  Peer& peer = peers_[worker];
+  if (peer.is_opened) transport_.send(peer.connection, Link::bye("it is not used any more"));
+  peer.routes.clear();
+  peer.tried.clear();
+  close_connection(peer);
+  if (peer.multiplexer) peer.multiplexer->abort("it is not used any more");
+  dispatcher_.give_up_turns(worker);
+  end_link(peer);
+  if (peer.status.state != WorkerStatus::State::unreachable) peer.status.state = WorkerStatus::State::connecting;
+  offer_slots(peer);
+}
+
 Multiplexer::Send Coordinator::sender_to(WorkerId worker) {
   return [this, &peer = peers_[worker]](std::string_view message) {
     peer.link.send(message);
@@ -119,6 +132,17 @@ void Coordinator::tick() {
     ask_for_report(peer, now_ns);
     flush(peer);
   }
+}
+
+std::uint64_t Coordinator::next_tick_ns() const {
+  const std::uint64_t now_ns = options_.now_ns();
+  std::uint64_t due_ns = next_heartbeat_ns(now_ns);
+  for (const Peer& peer : peers_) {
+    if (peer.status.state == WorkerStatus::State::ready)
+      due_ns = std::min(due_ns, now_ns + silent_after_ns - std::min(peer.link.silence_ns(now_ns), silent_after_ns));
+    if (!peer.connection && !peer.routes.empty()) due_ns = std::min(due_ns, peer.dial_at_ns);
+  }
+  return std::max(due_ns, now_ns + 1);
 }
 
 // Only a shell asks. It is also the only coordinator that is sure to have the same build as the worker.

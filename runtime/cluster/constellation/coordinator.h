@@ -44,6 +44,9 @@ class Coordinator final : public Transport::Events {
     return peers_[worker].routes.empty() ? Address{} : peers_[worker].routes[0];
   }
   bool has_link(WorkerId worker) const { return peers_[worker].offer.has_value(); }
+  bool may_be_linked(WorkerId worker) const { return peers_[worker].connection != 0; }  // It is dialled, or answers.
+  std::size_t held_bytes(WorkerId worker) const { return peers_[worker].link.held_bytes(); }
+  void hang_up(WorkerId worker);  // It is not dialled until it gets routes again.
   // While this is set, a worker that has connected does not become ready. It ends with the link.
   void hold_back(WorkerId worker, bool is_held_back) { peers_[worker].is_held_back = is_held_back; }
   // The worker is not dialled again. Its heir may have its name.
@@ -52,6 +55,7 @@ class Coordinator final : public Transport::Events {
   // Until now, the first to claim a name has it. This gives it to the first that was added, so that runs are alike.
   void settle_names();
   void tick();
+  std::uint64_t next_tick_ns() const;  // Without events, no tick is needed before this time.
   void say_bye();
 
   Dispatcher& dispatcher() { return dispatcher_; }

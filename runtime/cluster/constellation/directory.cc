@@ -20,7 +20,6 @@ bool answers(const WorkerStatus& status) {
 Directory::Directory(EventLoop& loop, Network& network, Coordinator& coordinator, DirectoryOptions options)
     : loop_(loop), network_(network), coordinator_(coordinator), options_(std::move(options)) {
   network_.fds().open_relay = [this](const Address& to) { return open(to.via, Service::relay, key_text(to.key)); };
-  follows_members_ = options_.serve != nullptr;
   for (const Address& address : options_.addresses) add_named(address);
 }
 
@@ -59,10 +58,7 @@ std::optional<WorkerId> Directory::add(const Address& address, Entry::Origin ori
   note_trust(entry);
   Tunnels::Handlers handlers;
   handlers.noticed = [this, worker](std::string_view bytes) { return on_announcement(worker, bytes); };
-  handlers.serve = [this, &entry](Service service, const std::string& argument) -> Tunnels::Served {
-    if (!options_.serve || !entry.member) return std::unexpected("this node is not an agent");
-    return options_.serve(*entry.member, service, argument);
-  };
+  handlers.serve = [](Service, const std::string&) { return std::unexpected("this node is not an agent"); };
   entry.tunnels = std::make_shared<Tunnels>(loop_, true, coordinator_.sender_to(worker), std::move(handlers));
   coordinator_.set_multiplexer(worker, entry.tunnels);
   return worker;
@@ -131,9 +127,7 @@ void Directory::drop_duplicate_of(WorkerId worker) {
 
 void Directory::announce(WorkerId to) {
   Entry& entry = entries_[to];
-  for (const std::string& notice :
-       entry.announcer.say({.is_member_agent = options_.serve != nullptr}, members_.shared_list()))
-    entry.tunnels->notify(notice);
+  for (const std::string& notice : entry.announcer.say({}, members_.shared_list())) entry.tunnels->notify(notice);
 }
 
 void Directory::tick() {
@@ -167,15 +161,15 @@ void Directory::note_trust(Entry& entry) const {
 
 void Directory::follow_members() {
   for (const auto& [key, member] : members_.list().all())
-    if (members_.self() && member.works() && !(options_.serve && key == members_.own_key())) add_member(member);
+    if (members_.self() && member.works()) add_member(member);
 }
 
 // Relays that may log in come first, for a login needs that of its relay, too. No member is its own relay, so there is
-// one to spare.
+// one to spare. Members without a port rely on this order (rings.cc).
 std::vector<WorkerId> Directory::best_relays() const {
   std::vector<WorkerId> relays;
   for (const Roles login : {login_role, Roles{0}})
-    for (WorkerId via = 0; !options_.serve && via < entries_.size() && relays.size() <= routes_max; ++via) {
+    for (WorkerId via = 0; via < entries_.size() && relays.size() <= routes_max; ++via) {
       const Member* relay = members_.peer(entries_[via].member.value_or(Key{}));
       const WorkerStatus& status = coordinator_.status(via);
       if (relay && !relay->is_untrusted() && !entries_[via].is_duplicate && !relay->address.empty() &&
@@ -190,7 +184,7 @@ void Directory::update_routes() {
   for (WorkerId worker = 0; worker < entries_.size(); ++worker) {
     const Entry& entry = entries_[worker];
     if (!entry.member || is_this_machine(worker) || entry.is_duplicate) continue;
-    const Member* member = options_.serve ? members_.peer(*entry.member) : members_.list().find(*entry.member);
+    const Member* member = members_.list().find(*entry.member);
     coordinator_.set_routes(worker, member && member->works() ? routes_to(entry, *member) : std::vector<Address>());
   }
 }

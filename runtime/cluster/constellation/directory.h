@@ -17,8 +17,6 @@ namespace m31::runtime {
 struct DirectoryOptions {
   std::vector<Address> addresses;
   std::optional<KeyPair> keys;  // in place of this machine's: those of an invitation
-  // Only of the agent of a member, which dials those with an address: what they ask of it.
-  std::function<Tunnels::Served(const Key& by, Service, const std::string& argument)> serve;
   Log log = [](std::string_view, const std::string&) {};
   // If this is set, agents of any build with the same wire version are used. They serve no turns, mappers or logins.
   bool accepts_other_builds = false;

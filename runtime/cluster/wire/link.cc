@@ -144,7 +144,8 @@ std::optional<std::string> Link::next_frame(std::uint64_t now_ns) {
     const Part& part = unseen_[in_flight_];
     frame.body = Data{first_unseen_ + in_flight_++, part.is_last, received_, part.bytes};
     in_flight_bytes_ += part.bytes.size();
-  } else if (is_greeted_ && (now_ns >= said_ns_ + heartbeat_ns || unacknowledged_bytes_ >= limits_.window_bytes / 4)) {
+  } else if (is_greeted_ &&
+             (now_ns >= next_heartbeat_ns(said_ns_) || unacknowledged_bytes_ >= limits_.window_bytes / 4)) {
     frame.body = Seen{received_};
   } else {
     return std::nullopt;

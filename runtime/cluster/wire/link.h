@@ -27,6 +27,10 @@
 namespace m31::runtime {
 
 inline constexpr std::uint64_t heartbeat_ns = 500'000'000;
+// All links of a process beat at the same moments, so that it can sleep between them.
+constexpr std::uint64_t next_heartbeat_ns(std::uint64_t now_ns) {
+  return now_ns - now_ns % heartbeat_ns + heartbeat_ns;
+}
 // Raise this with every incompatible change to what different builds exchange: the frames above, OfferSlots, the
 // messages of Tunnels, announcements, and the services that do not need the same build (agent/services.cc).
 inline constexpr unsigned wire_version = 1;

@@ -59,11 +59,16 @@ TunnelClosing closing_or(const std::shared_future<TunnelClosing>& closing, const
 TunnelEnd Tunnels::open(Service service, std::string_view argument) {
   SocketPair sockets = make_socket_pair();
   if (!sockets.ours.is_open()) return TunnelEnd::refused(system_message(errno));
+  std::shared_future<TunnelClosing> closing = open(service, argument, std::move(sockets.ours));
+  return {std::move(sockets.theirs), std::move(closing), last_id_};
+}
+
+std::shared_future<TunnelClosing> Tunnels::open(Service service, std::string_view argument, Fd socket) {
   Tunnel& tunnel = tunnels_[last_id_ += 2];
-  tunnel.socket = std::move(sockets.ours);
+  tunnel.socket = std::move(socket);
   say({Open{last_id_, std::to_underlying(service), argument}});
   update(last_id_, tunnel);
-  return {std::move(sockets.theirs), tunnel.closing.get_future(), last_id_};
+  return tunnel.closing.get_future();
 }
 
 // The bytes must not overtake those that wait in the socket.

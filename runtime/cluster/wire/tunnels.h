@@ -72,6 +72,8 @@ class Tunnels final : public Multiplexer {
   ~Tunnels() override { abort("the connection was closed"); }
 
   TunnelEnd open(Service service, std::string_view argument);
+  // This tunnel carries the bytes of a socket that exists already.
+  std::shared_future<TunnelClosing> open(Service service, std::string_view argument, Fd socket);
   bool send_now(std::uint64_t id, std::string_view bytes);
   void notify(std::string_view notice);  // a message that belongs to no tunnel
 

@@ -17,7 +17,7 @@ namespace m31::runtime::depot {
 using namespace words::depot;
 
 inline constexpr std::size_t message_bytes_max = std::size_t{640} << 20;
-inline constexpr std::chrono::milliseconds heartbeat{250};
+inline constexpr std::chrono::milliseconds heartbeat{250}, longest_silence_of_peer{4'000};
 
 // ---- starting it
 inline constexpr const char* process_flag = "--depot";  // PROGRAM --depot CORES MEMORY DISK REACH RIGHTS

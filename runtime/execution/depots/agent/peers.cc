@@ -9,7 +9,6 @@
 namespace m31::runtime::depot {
 namespace {
 
-constexpr std::chrono::milliseconds longest_silence_of_peer{4'000};
 // Behind a firewall that drops packets, each peer would cost that time.
 constexpr unsigned first_failures_max = 2;
 constexpr std::size_t question_bytes_max = std::size_t{1} << 20;
