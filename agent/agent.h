@@ -34,7 +34,7 @@ struct AgentOptions {
   bool is_local = false;            // It was started by --local.
   std::string data_directory;       // of its replica of the shared store
   std::uint64_t disk_bytes_max = UINT64_MAX;
-  bool is_dedicated = false;
+  bool is_dedicated = false, opens_exchange_port = true;
   std::uint64_t scratch_bytes_max = 0;  // See depot::Means.
 };
 
@@ -95,6 +95,7 @@ class Agent {
   // ---- flow_services.cc
   Served serve_flow(Client& client, runtime::Service service, const std::string& argument);
   Served start_mapper(Client& client, const runtime::MapRequest& request, std::span<const runtime::Fd> inlets);
+  bool needs_exchange_port() const;
   Served start_depot(Client& client, const std::string& argument);
   Served admit_to_depot(const runtime::Key& peer, const std::string& token);
   void reap_flows();

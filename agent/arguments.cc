@@ -71,6 +71,13 @@ void add_options(CLI::App& app, Arguments& arguments) {
   app.add_flag_callback(
          "--no-dedicated", [&] { arguments.is_dedicated = false; }, "take any fibril again")
       ->excludes(dedicated);
+  CLI::Option* const no_exchange_port = app.add_flag_callback(
+      "--no-exchange-port", [&] { arguments.opens_exchange_port = false; },
+      "without --listen, open no port during a large grouping, sort or join, and let the shell relay; the setting is "
+      "saved");
+  app.add_flag_callback(
+         "--exchange-port", [&] { arguments.opens_exchange_port = true; }, "allow such a port again")
+      ->excludes(no_exchange_port);
   app.add_option("--cores", arguments.cores, "number of cores to offer (default and 0: all); the setting is saved")
       ->type_name("N")
       ->check(CLI::Range(0U, 4096U).description(""));

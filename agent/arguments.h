@@ -17,7 +17,7 @@ struct Arguments {
   std::optional<std::uint64_t> disk_bytes, scratch_bytes;
   std::string name, listen, advertise, invitation, only;
   std::optional<std::vector<std::string>> labels;
-  std::optional<bool> is_dedicated;
+  std::optional<bool> is_dedicated, opens_exchange_port;
   unsigned local = 0;
   std::optional<unsigned> cores;
   std::uint32_t seconds = 600;

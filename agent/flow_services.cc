@@ -1,4 +1,6 @@
 // The services for flows (services.cc): the processes of mappers, and the depots of exchanges.
+#include <ranges>
+
 #include "agent/agent.h"
 #include "kernel/data/codec.h"
 #include "runtime/drivers/decoder_environment.h"
@@ -47,13 +49,24 @@ Agent::Served Agent::start_mapper(Client& client, const MapRequest& request, std
   return std::move(*socket);
 }
 
-// Only a launched agent opens a port, since whoever has launched it could do that anyway.
+// Two members without a port have no link between them.
+bool Agent::needs_exchange_port() const {
+  const auto lacks_port = [](const Member& member) {
+    return member.works() && !member.is_untrusted() && member.address.empty();
+  };
+  return options_.opens_exchange_port && is_member() && lacks_port(*members_.self()) &&
+         std::ranges::count_if(members_.list().all() | std::views::values, lacks_port) > 1;
+}
+
+// A launched agent opens a port, since whoever has launched it could do that anyway. A port dials the addresses that
+// the shell names, so a member opens none for a shell that only has the role `run`.
 Agent::Served Agent::start_depot(Client& client, const std::string& argument) {
   std::optional<depot::Opening> opening = codec::decode<depot::Opening>(argument);
   if (!opening) return std::unexpected("the request is malformed");
   if (client.depots.count() >= depots_max) return std::unexpected("this shell has too many exchanges on the agent");
-  const std::uint64_t rights = (access_.roles_of(client.identity).value_or(0) & login_role ? depot::may_log_in : 0) |
-                               (caller_of(client.identity).guests.empty() ? depot::may_use_store : 0);
+  std::uint64_t rights = (access_.roles_of(client.identity).value_or(0) & login_role ? depot::may_log_in : 0) |
+                         (caller_of(client.identity).guests.empty() ? depot::may_use_store : 0);
+  if (rights != 0 && needs_exchange_port()) rights |= depot::may_open_port;
   const depot::Means means{options_.cores, options_.memory_bytes_max, options_.scratch_bytes_max,
                            is_member() ? key_text(own_key_) : std::string(options_.local ? "" : depot::by_port),
                            rights};
@@ -71,10 +84,8 @@ Agent::Served Agent::start_depot(Client& client, const std::string& argument) {
 Agent::Served Agent::admit_to_depot(const Key& peer, const std::string& token) {
   SocketPair sockets = make_socket_pair();
   if (!sockets.ours.is_open()) return std::unexpected("the agent has too many open files");
-  loop_.post([this, peer, token, socket = std::move(sockets.ours)] {
-    if (const Member* const member = members_.peer(peer); member && !member->is_untrusted())
-      for (const Client& client : clients_) client.depots.admit(token, socket);
-  });
+  if (const Member* const member = members_.peer(peer); member && !member->is_untrusted())
+    for (const Client& client : clients_) client.depots.admit(token, sockets.ours);
   return std::move(sockets.theirs);
 }
 

@@ -46,6 +46,7 @@ AgentOptions share_of_machine(const Arguments& arguments, unsigned count) {
           .labels = arguments.labels.value_or(std::vector<std::string>()),
           .advertise = arguments.advertise,
           .is_dedicated = arguments.is_dedicated.value_or(false),
+          .opens_exchange_port = arguments.opens_exchange_port.value_or(true),
           .scratch_bytes_max = arguments.scratch_bytes.value_or(0)};
 }
 
@@ -96,10 +97,15 @@ void recall_limits(Arguments& arguments) {
     const Done kept = write_state_file("limits", now);
 }
 
-Done recall_dedication(Arguments& arguments) {
-  if (arguments.is_dedicated) return write_state_file("dedicated", *arguments.is_dedicated ? "yes\n" : "no\n");
-  arguments.is_dedicated = read_state_file("dedicated") == "yes\n";
+Done recall_switch(std::string_view file, std::optional<bool>& is_on) {
+  if (is_on) return write_state_file(file, *is_on ? "yes\n" : "no\n");
+  if (const std::string saved = read_state_file(file); !saved.empty()) is_on = saved == "yes\n";
   return {};
+}
+
+Done recall_switches(Arguments& arguments) {
+  const Done kept = recall_switch("dedicated", arguments.is_dedicated);
+  return kept ? recall_switch("exchange-port", arguments.opens_exchange_port) : kept;
 }
 
 // A member keeps its directory when it is renamed. The state file `data` has the limit, a space, and the path.
@@ -142,7 +148,7 @@ int serve(Arguments arguments) {
   }
   if (member_lock.is_open()) recall_settings(arguments);
   if (member_lock.is_open()) recall_limits(arguments);
-  if (member_lock.is_open() && status_of(recall_dedication(arguments)) != 0) return 1;
+  if (member_lock.is_open() && status_of(recall_switches(arguments)) != 0) return 1;
   std::vector<AgentOptions> all(std::max(1U, arguments.local));
   for (AgentOptions& options : all) {
     options = share_of_machine(arguments, all.size());

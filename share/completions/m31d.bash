@@ -59,7 +59,7 @@ _m31d() {
         --forget-after) return ;;
       esac
       ((cword == 1)) && names='status invite join drain leave remove log key admit store'
-      flags='-h --help -V --version --listen --advertise --join --allow-login --local --stdio --name --label --dedicated --no-dedicated --cores --memory --data --disk --scratch --forget-after' files=0 ;;
+      flags='-h --help -V --version --listen --advertise --join --allow-login --local --stdio --name --label --dedicated --no-dedicated --no-exchange-port --exchange-port --cores --memory --data --disk --scratch --forget-after' files=0 ;;
   esac
   [[ $split == true ]] && return
   [[ $cur == -* ]] && names=$flags files=0

@@ -130,6 +130,40 @@ class Exchanges(MembersTest):
         found = self.check_groups(laptop, "ssh:a,ssh:b")
         self.assertEqual((found.agents, found.direct), (2, 0))
 
+    def start_members_without_ports(self):
+        a = machines.Machine(self, "a").start_agent()
+        return a, *(machines.Machine(self, name).join(a) for name in "bcd")
+
+    def test_members_without_ports_open_one_for_an_exchange(self):
+        a, b, c, d = self.start_members_without_ports()
+        laptop = machines.Machine(self, "laptop").join_as_shell(a)
+        found = self.check_groups(laptop, "a", lambda: ports_of_depots(b))
+        self.assert_direct(found)
+        agents.eventually(lambda: not ports_of_depots(b))
+        self.check_groups(laptop, "a", code=exchanges.SLOW_JOIN)
+        b.cut(c), b.cut(d), c.cut(d)
+        relayed = self.check_groups(laptop, "a")
+        self.assertEqual(relayed.agents, 4)
+        self.assertGreater(relayed.direct, 0)
+        self.assertGreater(relayed.relayed, found.relayed)
+
+    def assert_no_port_opens(self, laptop, member):
+        pid, ports = member.agent.process.pid, []
+        found = self.check_groups(
+            laptop, "a", lambda: reducers_of(pid),
+            lambda: ports.extend(ports_of_depots(member)))
+        self.assertEqual((found.agents, ports), (4, []))
+
+    def test_no_port_opens_against_the_owner_or_for_a_guest(self):
+        a, b, c, _ = self.start_members_without_ports()
+        laptop = machines.Machine(self, "laptop").join_as_shell(a)
+        for options in ["--no-exchange-port"], []:
+            b.agent.kill()
+            b.start_agent(*options).agent.await_log("nodes: a is ready")
+        self.assert_no_port_opens(laptop, b)
+        guest = machines.Machine(self, "guest")
+        self.assert_no_port_opens(guest.join_as_shell(a, "--only", "run"), c)
+
     def test_a_port_admits_only_the_key_of_its_exchange(self):
         machine, keys = machines.Machine(self, "a"), zmq.curve_keypair()
         ours, theirs = map(self.enterContext, socket.socketpair())

@@ -39,6 +39,8 @@ struct InletRequest {
 
 // A depot writes part files only where the shell could write them through that machine anyway.
 inline constexpr std::uint64_t may_log_in = 1, may_use_store = 2;
+// The depot of a member opens a port as well. Its route is then the key, a space, and the address of the port.
+inline constexpr std::uint64_t may_open_port = 4;
 
 struct Means {
   unsigned cores = 1;

@@ -11,6 +11,8 @@ namespace {
 
 // Behind a firewall that drops packets, each peer would cost that time.
 constexpr unsigned first_failures_max = 2;
+// A member without a port is often behind NAT, and then all of this time is lost.
+constexpr std::chrono::milliseconds patience_with_port_of_member{1'500};
 constexpr std::size_t question_bytes_max = std::size_t{1} << 20;
 
 // Returns an empty string if there is no answer.
@@ -23,7 +25,7 @@ std::string answer_on(const Fd& socket, std::string_view question) {
   return "";
 }
 
-Fd tunnel_to_member(const std::string& key) {
+Fd tunnel_to_member(std::string_view key) {
   SocketPair reply = make_socket_pair(SOCK_SEQPACKET);
   if (!reply.ours.is_open() || !send_packet(agent_fd, key, std::exchange(reply.theirs, {}))) return {};
   await_descriptor(reply.ours.get(), POLLIN, longest_silence_of_peer);
@@ -32,9 +34,9 @@ Fd tunnel_to_member(const std::string& key) {
 
 }  // namespace
 
-Peers::Peers(const Setup& setup, std::string reach, ShellLink& shell, Holdings& holdings)
-    : id_(setup.id), reach_(std::move(reach)), shell_(shell), holdings_(holdings) {
-  if (reach_ != by_port) return;
+Peers::Peers(const Setup& setup, const Means& means, ShellLink& shell, Holdings& holdings)
+    : id_(setup.id), member_key_(means.reach == by_port ? "" : means.reach), shell_(shell), holdings_(holdings) {
+  if (means.reach != by_port && !(means.rights & may_open_port)) return;
   std::promise<Port*> opened;
   port_ = opened.get_future();
   shell_.start_thread([this, secret = parse_key(setup.secret), opened = std::move(opened)]() mutable {
@@ -44,7 +46,9 @@ Peers::Peers(const Setup& setup, std::string reach, ShellLink& shell, Holdings& 
   });
 }
 
-std::string Peers::route() const { return !port_.valid() ? reach_ : port_.get() ? port_.get()->address() : ""; }
+std::string Peers::route() const {
+  return member_key_ + (port_.valid() && port_.get() ? " " + port_.get()->address() : "");
+}
 
 void Peers::serve(Fd socket) {
   shell_.start_thread([this, socket = std::move(socket)] {
@@ -54,11 +58,20 @@ void Peers::serve(Fd socket) {
   });
 }
 
-// The role `run` grants no network, so a member only reaches other members, and that through its agent.
-Fd Peers::dial(const std::string& route) const {
-  if (!has_reached_any_ && failures_ >= first_failures_max) return {};
-  if (port_.valid()) return port_.get() ? port_.get()->dial(route) : Fd();
-  return !reach_.empty() && parse_key(route) ? tunnel_to_member(route) : Fd();
+bool Peers::Way::is_hopeless() const { return !has_reached_any && failures >= first_failures_max; }
+
+// The role `run` grants no network, so a depot without a port only reaches members, and that through its agent.
+void Peers::dial(Line& line, std::string_view route) {
+  const std::string_view key = route.substr(0, route.find(' '));
+  const bool uses_port = key.size() < route.size() && port_.valid() && port_.get();
+  line.way = uses_port ? &by_port_ : &by_tunnel_;
+  if (line.way->is_hopeless()) return;
+  if (uses_port)
+    line.socket =
+        port_.get()->dial(route.substr(key.size() + 1),
+                          key.empty() && member_key_.empty() ? longest_silence_of_peer : patience_with_port_of_member);
+  else if (!member_key_.empty() && parse_key(key))
+    line.socket = tunnel_to_member(key);
 }
 
 std::string Peers::ask_directly(const Source& source, std::string_view question) {
@@ -66,14 +79,14 @@ std::string Peers::ask_directly(const Source& source, std::string_view question)
   Line& line = lines_[source.depot];
   finding.unlock();
   const std::lock_guard asking(line.mutex);
-  if (!std::exchange(line.was_dialled, true)) line.socket = dial(source.route);
+  if (!line.way) dial(line, source.route);
   if (!line.socket.is_open()) return "";
   std::string answer = answer_on(line.socket, question);
   if (answer.empty()) {
     line.socket.reset();
-    ++failures_;
+    ++line.way->failures;
   } else {
-    has_reached_any_ = true;
+    line.way->has_reached_any = true;
   }
   return answer;
 }

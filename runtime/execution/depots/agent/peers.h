@@ -15,7 +15,7 @@ namespace m31::runtime::depot {
 
 class Peers {
  public:
-  Peers(const Setup& setup, std::string reach, ShellLink& shell, Holdings& holdings);
+  Peers(const Setup& setup, const Means& means, ShellLink& shell, Holdings& holdings);
 
   std::string route() const;  // The others reach this depot by it. It may wait for the resolver.
   void serve(Fd socket);      // It answers in a new thread.
@@ -24,21 +24,25 @@ class Peers {
   std::string ask(const Source& source, const Question& asked, Gathered& moved);  // This is the same in bytes.
 
  private:
+  struct Way {  // Ports and tunnels fail for different reasons.
+    std::atomic<bool> has_reached_any{false};
+    std::atomic<unsigned> failures{0};
+    bool is_hopeless() const;
+  };
   struct Line {
     std::mutex mutex;
-    bool was_dialled = false;
+    Way* way = nullptr;  // It is null until the line is dialled.
     Fd socket;
   };
-  Fd dial(const std::string& route) const;
+  void dial(Line& line, std::string_view route);
   std::string ask_directly(const Source& source, std::string_view question);
 
   const vm::DepotId id_;
-  const std::string reach_;
+  const std::string member_key_;  // It is empty unless the agent is a member.
   ShellLink& shell_;
   Holdings& holdings_;
-  std::shared_future<Port*> port_;  // It is only valid if the depot is reached by a port, and may be null even then.
-  std::atomic<bool> has_reached_any_{false};
-  std::atomic<unsigned> failures_{0};
+  std::shared_future<Port*> port_;  // It is only valid if the depot may open a port, and may be null even then.
+  Way by_port_, by_tunnel_;
   std::mutex mutex_;
   std::map<vm::DepotId, Line> lines_;
 };

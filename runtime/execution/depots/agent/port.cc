@@ -20,18 +20,24 @@ std::unique_ptr<Port> Port::open(const KeyPair& keys, std::function<void(Fd)> ac
   return port;
 }
 
-Fd Port::dial(std::string_view address) {
+Fd Port::dial(std::string_view address, std::chrono::milliseconds patience) {
   std::optional<Address> to = address.contains(':') ? parse_host_and_port(address) : std::nullopt;
   SocketPair sockets = make_socket_pair();
   if (!to || !sockets.ours.is_open()) return {};
   to->key = key_;
-  loop_.post([this, to = std::move(*to), socket = std::move(sockets.ours)]() mutable {
-    sockets_[transport_.dial(to)] = std::move(socket);
+  loop_.post([this, patience, to = std::move(*to), socket = std::move(sockets.ours)]() mutable {
+    const ConnectionId id = transport_.dial(to);
+    sockets_[id] = std::move(socket);
+    unanswered_.insert(id);
+    loop_.add_timer(std::chrono::steady_clock::now() + patience, [this, id] {
+      if (unanswered_.erase(id) > 0 && sockets_.contains(id)) closed(id, {});
+    });
   });
   return std::move(sockets.theirs);
 }
 
 void Port::opened(ConnectionId id, std::string_view) {
+  unanswered_.erase(id);
   if (!sockets_.contains(id)) {
     SocketPair sockets = make_socket_pair();
     if (!sockets.ours.is_open()) return transport_.close(id);

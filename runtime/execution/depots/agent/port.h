@@ -1,4 +1,4 @@
-// Port: how the depots of launched agents reach each other. It listens with CURVE for as long as its process lives. All
+// Port: how depots reach each other if their agents cannot. It listens with CURVE for as long as its process lives. All
 // ports of an exchange have one key, which the shell has made for it, and admit no other. Each connection appears as a
 // local socket, as a tunnel does.
 #pragma once
@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 
 #include "runtime/base/io/fd.h"
 #include "runtime/cluster/wire/zmq_transport.h"
@@ -22,7 +23,7 @@ class Port final : private Transport::Events {
 
   // These may be called on any thread.
   const std::string& address() const { return address_; }
-  Fd dial(std::string_view address);
+  Fd dial(std::string_view address, std::chrono::milliseconds patience);  // The socket ends if nobody answers by then.
 
  private:
   Port(ZmqContext context, const KeyPair& keys, std::function<void(Fd)> accepted)
@@ -40,6 +41,7 @@ class Port final : private Transport::Events {
   ConnectionId last_id_ = 0;
   ZmqTransport transport_;
   std::map<ConnectionId, Fd> sockets_;
+  std::set<ConnectionId> unanswered_;
   std::string address_;
 };
 

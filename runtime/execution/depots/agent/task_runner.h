@@ -14,7 +14,7 @@ struct Depot {
   const Setup setup;
   ShellLink& shell;
   Holdings holdings{setup.id, means};
-  Peers peers{setup, means.reach, shell, holdings};
+  Peers peers{setup, means, shell, holdings};
   TaskQueue tasks;
 };
 
