@@ -1,7 +1,7 @@
 #include "shell/options.h"
 
-#include <CLI/CLI.hpp>
 #include <unistd.h>
+#include <CLI/CLI.hpp>
 
 #include "runtime/cluster/wire/address_list.h"
 #include "shell/tools/tools.h"
@@ -36,7 +36,8 @@ std::vector<std::string> split_list(const std::string& text) {
 // A misspelt `shared` must not create an empty store.
 std::string fault_of_store(const std::string& text) {
   if (text == "local" || text == "shared" || text.contains('/') || ::access(text.c_str(), F_OK) == 0) return {};
-  return "takes local, shared or a directory" + (text.empty() ? "" : "; to create a store in a new one, write ./" + text);
+  return "takes local, shared or a directory" +
+         (text.empty() ? "" : "; to create a store in a new one, write ./" + text);
 }
 
 // Spelt as nobody would, so that it can be told from what a person wrote.
@@ -51,7 +52,8 @@ std::vector<const char*> with_default_values(int argc, const char* const* argv) 
     const std::string_view word = argv[i];
     if (word != "--connect" && word != "--connect=" && word != "--attach") continue;
     const std::string_view next = i + 1 < argc ? argv[i + 1] : "-";
-    if (next.starts_with('-') || (!next.contains(':') && !next.starts_with('@') && !next.contains(",@") && (next.ends_with(".m31") || next.contains('/'))))
+    if (next.starts_with('-') || (!next.contains(':') && !next.starts_with('@') && !next.contains(",@") &&
+                                  (next.ends_with(".m31") || next.contains('/'))))
       words[i] = word == "--connect" ? connect_locally : word == "--connect=" ? connect_nowhere : attach_unnamed;
   }
   return words;
@@ -62,7 +64,8 @@ std::vector<const char*> with_default_values(int argc, const char* const* argv) 
 std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
   Options options;
   CLI::App app{description, "m31sh"};
-  app.footer([] { return std::string(examples) + tool_list(); });   // Only --help needs it, and every start would pay for it.
+  app.footer(
+      [] { return std::string(examples) + tool_list(); });  // Only --help needs it, and every start would pay for it.
   app.set_version_flag("-V,--version", "m31sh " M31_VERSION);
   bool tsv = false, csv = false, json = false, m31 = false;
   std::string trace;
@@ -76,27 +79,55 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
   app.add_option("--dump", options.dump, "print the output of a compiler stage instead of running the program")
       ->type_name("STAGE")
       ->check(CLI::IsMember({"tokens", "ast", "types", "bytecode", "asm"}));
-  app.add_option("--trace", trace, "log events to standard error; LIST is any of store,fibril,turns,nodes")->type_name("LIST");
+  app.add_option("--trace", trace, "log events to standard error; LIST is any of store,fibril,turns,nodes")
+      ->type_name("LIST");
   app.add_option("--processors", options.processors, "number of worker threads (default: one per core)")
-      ->type_name("N")->check(CLI::Range(1U, 256U).description(""));
-  app.add_option("--fibrils", options.fibrils_max, "maximum number of fibrils that can exist at once (default: by free memory)")
-      ->type_name("N")->check(CLI::PositiveNumber.description(""));
-  app.add_option("--memory", options.memory_bytes_max, "memory limit, such as 4GB (default: the memory available on the machine)")
-      ->type_name("SIZE")->transform(CLI::AsSizeValue(false).description(""))->check(CLI::PositiveNumber.description(""));
-  auto* connect = app.add_option("--connect", options.connect, "also run work on agents: a comma-separated list of ssh:HOST, slurm:N, @FILE, MEMBER or exec:NAME=COMMAND (without a list: the agents on this machine)")
-      ->type_name("[AGENTS]")->join('\n');
-  app.add_option("--slurm-args", options.slurm_options, "extra srun options for each agent started by slurm:N, such as '-p gpu -c 8'")->type_name("OPTIONS")->join(' ');
-  app.add_option("--store", options.store, "the store that `fs` uses: local (this machine's; the default), shared (the constellation's), or a directory")
-      ->type_name("STORE")->check(CLI::Validator(fault_of_store, ""));
-  app.add_option("--consistency", options.consistency, "how the shared store is read: linearizable (the default), or local (any replica answers, perhaps with old data)")
-      ->type_name("RULE")->check(CLI::IsMember({"linearizable", "local"}).description(""));
-  app.add_option("--spans", options.spans, "record where the time goes, and write it to a file at the end: FILE.json for Perfetto, or FILE.jsonl as OTLP")
+      ->type_name("N")
+      ->check(CLI::Range(1U, 1024U).description(""));
+  app.add_option("--fibrils", options.fibrils_max,
+                 "maximum number of fibrils that can exist at once (default: by free memory)")
+      ->type_name("N")
+      ->check(CLI::PositiveNumber.description(""));
+  app.add_option("--memory", options.memory_bytes_max,
+                 "memory limit, such as 4GB (default: the memory available on the machine)")
+      ->type_name("SIZE")
+      ->transform(CLI::AsSizeValue(false).description(""))
+      ->check(CLI::PositiveNumber.description(""));
+  auto* connect = app.add_option("--connect", options.connect,
+                                 "also run work on agents: a comma-separated list of ssh:HOST, slurm:N, @FILE, MEMBER "
+                                 "or exec:NAME=COMMAND (without a list: the agents on this machine)")
+                      ->type_name("[AGENTS]")
+                      ->join('\n');
+  app.add_option("--slurm-args", options.slurm_options,
+                 "extra srun options for each agent started by slurm:N, such as '-p gpu -c 8'")
+      ->type_name("OPTIONS")
+      ->join(' ');
+  app.add_option(
+         "--store", options.store,
+         "the store that `fs` uses: local (this machine's; the default), shared (the constellation's), or a directory")
+      ->type_name("STORE")
+      ->check(CLI::Validator(fault_of_store, ""));
+  app.add_option("--consistency", options.consistency,
+                 "how the shared store is read: linearizable (the default), or local (any replica answers, perhaps "
+                 "with old data)")
+      ->type_name("RULE")
+      ->check(CLI::IsMember({"linearizable", "local"}).description(""));
+  app.add_option(
+         "--spans", options.spans,
+         "record where the time goes, and write it to a file at the end: FILE.json for Perfetto, or FILE.jsonl as OTLP")
       ->type_name("FILE");
-  app.add_flag("--dry-tasks", options.has_dry_tasks, "a dry run of `sh.task`: list what is out of date and why, and run no task; the rest of the program still runs");
-  app.add_option("--attach", options.attach, "run in a session on the first agent; a named session keeps running after this shell exits")
+  app.add_flag(
+      "--dry-tasks", options.has_dry_tasks,
+      "a dry run of `sh.task`: list what is out of date and why, and run no task; the rest of the program still runs");
+  app.add_option("--attach", options.attach,
+                 "run in a session on the first agent; a named session keeps running after this shell exits")
       ->type_name("[NAME]");
-  app.add_flag("--durable", options.is_durable, "save a new named session in its store, so that it survives a crash, a reboot, or with --store shared the loss of its machine");
-  app.add_option("--place", options.place, "what to run on agents: auto (work that benefits; the default), agents (all spawned fibrils), away (the main program too)")
+  app.add_flag("--durable", options.is_durable,
+               "save a new named session in its store, so that it survives a crash, a reboot, or with --store shared "
+               "the loss of its machine");
+  app.add_option("--place", options.place,
+                 "what to run on agents: auto (work that benefits; the default), agents (all spawned fibrils), away "
+                 "(the main program too)")
       ->type_name("RULE:{auto,agents,away}");
   app.add_option("--python", options.python_socket)->group("");
   app.add_flag("--python-tables", options.has_python_tables)->group("");
@@ -112,7 +143,7 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
     return std::unexpected(Usage{std::string("m31sh: ") + error.what() + "\ntry: m31sh --help\n", 2});
   }
   std::vector<std::string> rest = app.remaining();
-  std::ranges::replace(rest, std::string(connect_locally), std::string("--connect"));   // the script's own
+  std::ranges::replace(rest, std::string(connect_locally), std::string("--connect"));  // the script's own
   std::ranges::replace(rest, std::string(attach_unnamed), std::string("--attach"));
   std::ranges::replace(rest, std::string(connect_nowhere), std::string("--connect="));
   if (connect->count() > 0 && runtime::is_blank_list(options.connect)) {
@@ -129,9 +160,11 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
   if (options.is_durable && options.attach.value_or("").empty())
     return std::unexpected(Usage{"m31sh: --durable needs a session with a name: add `--attach NAME`\n", 2});
   if (options.attach && !options.spans.empty())
-    return std::unexpected(Usage{"m31sh: --spans cannot be combined with --attach: call `sys.spans(() => ..)` in the session instead\n", 2});
+    return std::unexpected(Usage{
+        "m31sh: --spans cannot be combined with --attach: call `sys.spans(() => ..)` in the session instead\n", 2});
   if (options.attach && options.has_dry_tasks)
-    return std::unexpected(Usage{"m31sh: --dry-tasks cannot be combined with --attach: run it on the session's machine instead\n", 2});
+    return std::unexpected(
+        Usage{"m31sh: --dry-tasks cannot be combined with --attach: run it on the session's machine instead\n", 2});
   if (tsv + csv + json + m31 > 1)
     return std::unexpected(Usage{"m31sh: --tsv, --csv, --json and --m31 cannot be combined: choose one\n", 2});
   if (tsv) options.form = Form::tsv;

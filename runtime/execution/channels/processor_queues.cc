@@ -1,5 +1,7 @@
 #include "runtime/execution/channels/processor_queues.h"
 
+#include <algorithm>
+
 #include "kernel/base/ensure.h"
 
 namespace m31::runtime {
@@ -11,7 +13,9 @@ ProcessorQueues::~ProcessorQueues() {
 ProcessorQueues::Queue& ProcessorQueues::queue_from(std::uint16_t sender) {
   Queue* queue = inbound_[sender].load(std::memory_order_acquire);
   if (queue) return *queue;
-  queue = new Queue;  // only `sender` makes this one
+  // The number of queues grows with the square of that of processors, so those of many processors are short.
+  constexpr std::size_t few_processors = 32, short_capacity = 32;
+  queue = new Queue(std::max(sender, index_) < few_processors ? capacity : short_capacity);  // Only `sender` makes it.
   inbound_[sender].store(queue, std::memory_order_release);
   return *queue;
 }
@@ -20,8 +24,11 @@ void ProcessorQueues::send(ProcessorQueues& to, ProcessorMessage message) {
   ENSURE(&to != this, index_);
   message.from = index_;
   if (is_work(message.kind)) ++sent_;
-  auto& overflow = overflow_[to.index_];
-  if ((overflow && !overflow->messages.empty()) || !to.queue_from(index_).push(message)) {
+  const bool must_wait =
+      to.index_ < overflow_.size() && overflow_[to.index_] && !overflow_[to.index_]->messages.empty();
+  if (must_wait || !to.queue_from(index_).push(message)) {
+    if (to.index_ >= overflow_.size()) overflow_.resize(to.index_ + 1);
+    auto& overflow = overflow_[to.index_];
     if (!overflow) overflow = std::make_unique<Overflow>();
     overflow->to = &to;
     overflow->messages.push_back(message);

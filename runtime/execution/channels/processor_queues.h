@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <vector>
 
 #include "runtime/base/concurrency/event_count.h"
 #include "runtime/base/concurrency/spsc_queue.h"
@@ -18,11 +19,12 @@
 
 namespace m31::runtime {
 
-inline constexpr std::size_t processors_max = 64;
+inline constexpr std::size_t cores_max = 1024;                 // A cpu_set_t has no more.
+inline constexpr std::size_t processors_max = cores_max + 31;  // The others are for sessions and long-running workers.
 
 class ProcessorQueues {
  public:
-  static constexpr std::size_t capacity = 1024;  // of each queue
+  static constexpr std::size_t capacity = 1024;  // Each queue between the first few processors has it.
 
   // `wakeup`: woken for each message that is sent here.
   ProcessorQueues(std::uint16_t index, EventCount& wakeup) : index_(index), wakeup_(wakeup) {}
@@ -62,18 +64,18 @@ class ProcessorQueues {
   std::uint64_t received() const { return received_; }
 
  private:
-  using Queue = SpscQueue<ProcessorMessage, capacity>;
+  using Queue = SpscQueue<ProcessorMessage>;
   struct Overflow {
     ProcessorQueues* to = nullptr;
     std::deque<ProcessorMessage> messages;
   };
   Queue& queue_from(std::uint16_t sender);  // on the sender's thread
 
-  // Senders read these three; the overflow lists keep the counters off their cache lines.
+  // Senders read these three; the unused end of the array keeps the counters off their cache lines.
   const std::uint16_t index_;
   EventCount& wakeup_;
   std::array<std::atomic<Queue*>, processors_max> inbound_{};  // made by the sender, owned here
-  std::array<std::unique_ptr<Overflow>, processors_max> overflow_;
+  std::vector<std::unique_ptr<Overflow>> overflow_;            // It grows when a queue is full.
   std::uint64_t sent_ = 0, received_ = 0;
   std::uint16_t next_inbound_ = 0;
   bool has_overflow_ = false;

@@ -44,7 +44,7 @@ unsigned Scheduler::cores() const {
     CPU_ZERO(&set);
     cores = sched_getaffinity(0, sizeof set, &set) == 0 ? static_cast<unsigned>(CPU_COUNT(&set)) : 1;
   }
-  return std::min<unsigned>(cores, processors_max / 2 + 1);
+  return std::min<unsigned>(cores, cores_max);
 }
 
 Processor* Scheduler::add_processor(WorkerKind worker_kind) {
@@ -128,10 +128,10 @@ Processor* Scheduler::worker(WorkerKind worker_kind) {
 }
 
 Processor* Scheduler::start_worker(WorkerKind worker_kind) {
+  constexpr unsigned long_running_workers_max = 16;
   auto& all = workers_by_kind_[worker_kind == WorkerKind::long_running];
-  if (all.size() >= (worker_kind == WorkerKind::long_running
-                         ? std::min<std::size_t>(workers_max() + 1, processors_max / 4)
-                         : workers_max()))
+  if (all.size() >=
+      (worker_kind == WorkerKind::long_running ? std::min(workers_max() + 1, long_running_workers_max) : workers_max()))
     return nullptr;
   Processor* worker = add_processor(worker_kind);
   if (!worker) return nullptr;

@@ -13,7 +13,7 @@
 using namespace m31::runtime;
 
 TEST_CASE("a ring is full at its capacity and gives back in order", "[ring]") {
-  SpscQueue<int, 4> ring;
+  SpscQueue<int> ring(4);
   for (int i = 0; i < 4; ++i) CHECK(ring.push(i));
   CHECK_FALSE(ring.push(4));
   int item = -1;
@@ -27,15 +27,21 @@ TEST_CASE("a ring is full at its capacity and gives back in order", "[ring]") {
 
 TEST_CASE("a ring carries a million items between two threads, all in order", "[ring]") {
   constexpr std::uint64_t count = 1'000'000;
-  SpscQueue<std::uint64_t, 256> ring;
+  SpscQueue<std::uint64_t> ring(256);
   std::thread producer([&] {
     for (std::uint64_t i = 0; i < count;)
-      if (ring.push(i)) ++i; else std::this_thread::yield();
+      if (ring.push(i))
+        ++i;
+      else
+        std::this_thread::yield();
   });
   std::uint64_t expected = 0, item = 0;
   bool in_order = true;
   while (expected < count)
-    if (ring.pop(item)) in_order &= item == expected++; else std::this_thread::yield();
+    if (ring.pop(item))
+      in_order &= item == expected++;
+    else
+      std::this_thread::yield();
   producer.join();
   CHECK(in_order);
 }
