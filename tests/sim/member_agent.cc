@@ -1,5 +1,7 @@
 #include "tests/sim/member_agent.h"
 
+#include <algorithm>
+
 namespace m31::sim {
 
 using namespace runtime;
