@@ -4,10 +4,12 @@
 #include <bit>
 #include <cstring>
 #include <new>
+#include <span>
 #include <utility>
 
 #include "kernel/base/memory.h"
 #include "kernel/base/utf8.h"
+#include "kernel/data/varint.h"
 
 namespace m31::words {
 namespace {
@@ -279,6 +281,10 @@ void FreqTable::grow_step(size_t count) {
   if (!growing()) return;
   const size_t end = slots() - moved_ < count ? slots() : moved_ + count;
   const size_t mask = (size_t{1} << new_log2_) - 1;
+  // make_slots has not touched the pages of a large table, so those that this step fills are written first.
+  constexpr size_t page_slots = 4096 / sizeof(Slot);
+  for (size_t i = moved_ << (new_log2_ - log2_); slots_ && i < end << (new_log2_ - log2_); i += page_slots)
+    __atomic_fetch_or(&new_slots_[i].meta, 0, __ATOMIC_RELAXED);
   for (; moved_ < end; ++moved_) {
     const Slot& slot = slots_[moved_];
     if (slot.meta == 0) continue;
@@ -309,6 +315,11 @@ void FreqTable::clear_counts() {
   for (size_t i = 0; i < slots(); ++i) slots_[i].count = 0;
 }
 
+inline bool FreqTable::try_add_slot(const Slot& slot) {
+  const Key key{slot.low, slot.high, hash_of(slot), slot.meta};
+  return size_of(slot) <= inline_max ? try_add_short(key, slot.count) : try_add_long(key, word_of(slot), slot.count, nullptr);
+}
+
 size_t FreqTable::try_merge(const FreqTable& other, size_t from, size_t count) {
   // Entries come in the order of their hashes: into a smaller table they would all go to its beginning, one after the other in one
   // cluster, in quadratic time.
@@ -327,18 +338,72 @@ size_t FreqTable::try_merge(const FreqTable& other, size_t from, size_t count) {
       picked[picked_count] = &other.slots_[from];
       picked_count += other.slots_[from].count != 0;
     }
-    for (size_t i = 0; i < picked_count; ++i) {
-      const Slot& slot = *picked[i];
-      const Key key{slot.low, slot.high, hash_of(slot), slot.meta};
-      if (!(size_of(slot) <= inline_max ? try_add_short(key, slot.count) : try_add_long(key, word_of(slot), slot.count, nullptr)))
-        return static_cast<size_t>(&slot - other.slots_);
-    }
+    for (size_t i = 0; i < picked_count; ++i)
+      if (!try_add_slot(*picked[i])) return static_cast<size_t>(picked[i] - other.slots_);
   }
   return from;
 }
 
 void FreqTable::merge(const FreqTable& other) {
   for (size_t next = 0; (next = try_merge(other, next, other.slots())) < other.slots();) finish_growing();
+}
+
+std::string FreqTable::take_counts() {
+  finish_growing();
+  std::string bytes;
+  constexpr size_t group = 128;
+  for (size_t from = 0; from < slots(); from += group) {
+    Slot* picked[group];
+    size_t picked_count = 0;
+    for (size_t i = from; i < from + group; ++i) {
+      picked[picked_count] = &slots_[i];
+      picked_count += slots_[i].count != 0;
+    }
+    char written[group * (1 + inline_max + data::varint_bytes_max)];
+    char* to = written;
+    for (Slot* const slot : std::span(picked, picked_count)) {
+      if (size_of(*slot) <= inline_max) {
+        *to++ = static_cast<char>(size_of(*slot));
+        std::memcpy(to, slot, inline_max);
+        to += size_of(*slot);
+      } else {
+        data::write_sized(word_of(*slot), bytes.append(written, std::exchange(to, written)));
+      }
+      to = data::write_varint(static_cast<uint64_t>(std::exchange(slot->count, 0)), to);
+    }
+    bytes.append(written, to);
+  }
+  return bytes;
+}
+
+// The place in a table follows from the upper bits of a hash, so the share follows from lower ones.
+auto FreqTable::divide_counts(std::string_view bytes) -> std::array<std::vector<Slot>, share_count> {
+  constexpr size_t usual_entry_bytes = 8;
+  std::array<std::vector<Slot>, share_count> shares;
+  for (std::vector<Slot>& share : shares) share.reserve(bytes.size() / usual_entry_bytes / share_count);
+  std::string_view word;
+  for (uint64_t count = 0; data::read_sized(bytes, word) && data::read_varint(bytes, count);) {
+    Slot slot{reinterpret_cast<uint64_t>(word.data()), 0, static_cast<int64_t>(count), 0};
+    if (word.size() <= inline_max) {
+      slot.low = load64(word.data()) & load64(prefix_mask(word.size()));
+      slot.high = load64(word.data() + 8) & load64(prefix_mask(word.size()) + 8);
+      slot.meta = meta_of(hash_short(slot.low, slot.high), word.size());
+    } else {
+      slot.high = hash_long(word);
+      slot.meta = meta_of(slot.high, word.size());
+    }
+    shares[(slot.meta >> 8) % share_count].push_back(slot);
+  }
+  return shares;
+}
+
+void FreqTable::add_share(const std::vector<Slot>& share) {
+  constexpr size_t ahead = 8;
+  reserve(share.size());  // The entries come in the order of their hashes, as in try_merge.
+  for (size_t i = 0; i < share.size(); ++i) {
+    if (i + ahead < share.size()) __builtin_prefetch(&slots_[hash_of(share[i + ahead]) >> shift_], 1);
+    while (!try_add_slot(share[i])) finish_growing();
+  }
 }
 
 }  // namespace m31::words

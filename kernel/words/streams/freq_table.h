@@ -9,8 +9,10 @@
 // Owned by one fibril at a time; not thread-safe. Views of words last until the next change of the table.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -53,6 +55,19 @@ class FreqTable {
   // Stops early, with growing() true, when this table is full.
   size_t try_merge(const FreqTable& other, size_t from, size_t slots);
 
+  // Returns the bytes of counted_texts.h. It leaves out the words with a count of 0, and clears all counts.
+  std::string take_counts();
+  // Returns the entries in such bytes, divided by their hashes. They refer to the bytes.
+  // REQUIRES: the bytes are well formed, and `padding` more after them are readable.
+  struct Slot {
+    uint64_t low, high;  // as in Key, but a long word has the address of its bytes in `low`
+    int64_t count;
+    uint64_t meta;  // size << 24 | some bits of the hash | 1; 0 means empty
+  };
+  static constexpr size_t padding = 16, share_count = 16;
+  static std::array<std::vector<Slot>, share_count> divide_counts(std::string_view bytes);
+  void add_share(const std::vector<Slot>& share);
+
   // Gives away the storage of a very long word (for std::free), which the table goes on to refer to; null for all others. For who makes
   // something else of a finished table and must not hold a gigabyte twice.
   char* give_away(std::string_view word);
@@ -80,11 +95,6 @@ class FreqTable {
     uint64_t hash;
     uint64_t meta;
   };
-  struct Slot {
-    uint64_t low, high;  // as in Key, but a long word has the address of its bytes in `low`
-    int64_t count;
-    uint64_t meta;  // size << 24 | some bits of the hash | 1; 0 means empty
-  };
 
   static Slot* make_slots(size_t count);
   static void free_slots(Slot* slots);
@@ -101,6 +111,7 @@ class FreqTable {
   Slot* find_short(const Key& key) const;
   bool try_add_short(const Key& key, int64_t n);
   bool try_add_long(const Key& key, std::string_view word, int64_t n, GrowingBytes* owner);
+  bool try_add_slot(const Slot& slot);
   bool full() const { return size_ >= limit_; }
   void begin_growing(unsigned log2_min = 0);
   void finish_growing();

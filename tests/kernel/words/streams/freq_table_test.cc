@@ -31,6 +31,30 @@ Counts counts_of(const FreqTable& table) {
 
 }  // namespace
 
+TEST_CASE("counts that are taken from a table and added in shares are those of a map") {
+  std::mt19937_64 random(m31::tests::seed());
+  FreqTable reused, total;
+  std::array<FreqTable, FreqTable::share_count> tables;
+  Counts expected;
+  for (const int word_count : {0, 1, 20000, 300, 20000}) {
+    for (int i = 0; i < word_count; ++i) {
+      const std::string word = random_word(random);
+      const int64_t count = int64_t{1} << random() % 40;
+      reused.add(word, count);
+      expected[word] += count;
+    }
+    const std::string padded = reused.take_counts() + std::string(FreqTable::padding, 'x');
+    const auto shares = FreqTable::divide_counts({padded.data(), padded.size() - FreqTable::padding});
+    for (size_t i = 0; i < shares.size(); ++i) tables[i].add_share(shares[i]);
+  }
+  for (const FreqTable& table : tables) {
+    CHECK(table.size() > expected.size() / tables.size() / 2);
+    total.merge(table);
+  }
+  CHECK(counts_of(total) == expected);
+  CHECK(reused.take_counts().empty());
+}
+
 TEST_CASE("a table counts what a map counts: empty words, NUL bytes, 15, 16 and 17 bytes, huge ones") {
   const uint64_t seed = m31::tests::seed();
   std::mt19937_64 random(seed);
