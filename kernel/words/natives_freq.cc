@@ -5,6 +5,7 @@
 #include "kernel/vm/map_ops.h"
 #include "kernel/dataflow/splits/mapper.h"
 #include "kernel/dataflow/splits/counted_texts.h"
+#include "kernel/dataflow/sums/count_merger.h"
 #include "kernel/words/slot_order.h"
 #include "kernel/words/streams/native_state.h"
 #include "kernel/words/streams/ranking.h"
@@ -13,27 +14,35 @@
 namespace m31::words {
 namespace {
 
+// A part with fewer words is merged too quickly to be worth encoding or passing to another thread.
+constexpr std::size_t many_words = 4096;
+
 // Counts texts in a table, puts the table in order, makes a map of it.
 class FreqJob final : public NativeObject {
  public:
   FreqJob() : ranking_(table_, Ranking::Order::by_word) {}
+  ~FreqJob() override {
+    if (merger_) merger_->abandon();
+  }
 
   // Each of these is called until it is done. The first argument of the call is the stream or list.
   NativeStatus add(NativeCall& call);
   NativeStatus merge(NativeCall& call, FreqJob& other);
+  NativeStatus gather(NativeCall& call);  // It takes in what other threads have merged.
   NativeStatus make_map(NativeCall& call);
   NativeStatus run(NativeCall& call);    // add, and then make_map
 
   FreqTable& table() { return table_; }
-  // It stands for the table of another process, and can only be merged. Returns false if the bytes are malformed.
+  std::size_t size() const { return table_.size() + received_count_; }
+  // It stands for the table of a mapper, and can only be merged. Returns false if the bytes are malformed.
   bool receive(std::string_view bytes);
 
   // Once the owner has merged a mapper's table, the mapper counts in it again, and finds most words there already.
   enum class Use : std::uint8_t { counting, spare, retired };
   std::atomic<Use> use{Use::counting};
-  void release();
+  void release(bool is_cleared = false);
   void reuse() {
-    table_.clear_counts();
+    if (!is_cleared_) table_.clear_counts();
     use = Use::counting;
   }
 
@@ -41,13 +50,18 @@ class FreqJob final : public NativeObject {
   NativeStatus count_list(NativeCall& call, Slot list);
   NativeStatus count_stream(NativeCall& call, Slot stream);
   NativeStatus merge_received(NativeCall& call, FreqJob& other);
+  bool passes_on(NativeCall& call, FreqJob& other);
+  bool merges_table(NativeCall& call, const FreqTable& other);
   NativeStatus within_memory(NativeCall& call, NativeStatus status);
 
   FreqTable table_;
   std::string received_;
   std::size_t received_count_ = 0;
+  std::size_t merged_count_ = 0;         // The parts that it has merged itself had so many words together.
+  std::shared_ptr<CountMerger> merger_;
+  std::size_t gathered_ = 0;             // It has taken in so many tables of the merger.
   std::unique_ptr<StreamPass> pass_;     // of the stream that is being added
-  bool counted_ = false;
+  bool counted_ = false, is_cleared_ = false;
   std::size_t next_ = 0;                 // item of the list, slot of the other table, or item of the ranking
   Ranking ranking_;
 };
@@ -108,7 +122,7 @@ NativeStatus FreqJob::count_stream(NativeCall& call, Slot handle) {
 }
 
 NativeStatus FreqJob::within_memory(NativeCall& call, NativeStatus status) {
-  if (table_.bytes() > vm::room_bytes(call.heap)) {
+  if (table_.bytes() + (merger_ ? merger_->bytes() : 0) > vm::room_bytes(call.heap)) {
     vm::kill(call.fibril, ErrorKind::limit_exceeded, "the memory limit was reached while counting " + std::to_string(table_.size()) + " distinct strings");
     return NativeStatus::again;
   }
@@ -124,6 +138,7 @@ NativeStatus FreqJob::add(NativeCall& call) {
 }
 
 bool FreqJob::receive(std::string_view bytes) {
+  received_.reserve(bytes.size() + FreqTable::padding);
   received_ = bytes;
   std::uint64_t count = 0;
   for (std::string_view text; !bytes.empty(); ++received_count_)
@@ -147,18 +162,50 @@ NativeStatus FreqJob::merge_received(NativeCall& call, FreqJob& other) {
   return within_memory(call, NativeStatus::done);
 }
 
-NativeStatus FreqJob::merge(NativeCall& call, FreqJob& other) {
-  if (!other.received_.empty()) return merge_received(call, other);
-  while (next_ < other.table_.slots()) {
-    if (table_.growing()) table_.grow_step(quantum_items);
-    else next_ = table_.try_merge(other.table_, next_, quantum_items);
-    if (spent(call, 4 * quantum_items)) return within_memory(call, NativeStatus::again);
+// This only saves work if the parts keep having the same words, since each word is merged here in the end.
+bool FreqJob::passes_on(NativeCall& call, FreqJob& other) {
+  if (other.received_count_ < many_words || merged_count_ < 2 * table_.size() || !call.fibril.host) return false;
+  if (!merger_) {
+    std::shared_ptr<vm::Scratch> scratch = call.fibril.host->scratch(call.fibril);
+    // The words may be in both tables until the end.
+    if (!scratch || scratch->thread_count() == 1 || scratch->is_needed_for(4 * table_.bytes())) return false;
+    merger_ = std::make_shared<CountMerger>(std::move(scratch));
   }
+  return merger_->offer(other.received_);
+}
+
+// Returns false if it has to be called again.
+bool FreqJob::merges_table(NativeCall& call, const FreqTable& other) {
+  while (next_ < other.slots()) {
+    if (table_.growing()) table_.grow_step(quantum_items);
+    else next_ = table_.try_merge(other, next_, quantum_items);
+    if (spent(call, 4 * quantum_items)) return false;
+  }
+  return true;
+}
+
+NativeStatus FreqJob::merge(NativeCall& call, FreqJob& other) {
+  if (next_ == 0 && passes_on(call, other)) return within_memory(call, NativeStatus::done);
+  merged_count_ += next_ == 0 ? other.size() : 0;
+  if (!other.received_.empty()) return merge_received(call, other);
+  if (!merges_table(call, other.table_)) return within_memory(call, NativeStatus::again);
   other.release();
   return within_memory(call, NativeStatus::done);
 }
 
-void FreqJob::release() {
+NativeStatus FreqJob::gather(NativeCall& call) {
+  if (!merger_) return NativeStatus::done;
+  if (const NativeStatus status = merger_->await_jobs(call); status != NativeStatus::done) return status;
+  for (; gathered_ < CountMerger::table_count; next_ = 0) {
+    if (!merges_table(call, merger_->table(gathered_))) return within_memory(call, NativeStatus::again);
+    merger_->free_table(gathered_++);
+  }
+  merger_.reset();
+  return within_memory(call, NativeStatus::done);
+}
+
+void FreqJob::release(bool is_cleared) {
+  is_cleared_ = is_cleared;
   constexpr std::size_t spare_bytes_max = std::size_t{8} << 20;
   const bool is_spare = table_.bytes() <= spare_bytes_max;
   if (!is_spare) table_ = {};            // No heap counts its memory, so a collection might come late.
@@ -219,9 +266,13 @@ NativeStatus freq_merge(NativeCall& call) {
 }
 
 // args: the table.
+NativeStatus freq_size(NativeCall& call) { return done(call, job_in(call.args[0]).size()); }
+
+// args: the table.
 NativeStatus freq_finish(NativeCall& call) {
   if (!resumed(call)) suspend_with(call, slot_count, slot_count);
   job_in(first_argument(call)).use = FreqJob::Use::retired;
+  if (const NativeStatus status = job_in(first_argument(call)).gather(call); status != NativeStatus::done) return status;
   return job_in(first_argument(call)).make_map(call);
 }
 
@@ -261,19 +312,15 @@ NativeStatus freq_list(NativeCall& call) {
 }
 
 constexpr vm::NativeEntry freq_entries[] = {{"freq.list", freq_list}, {"freq.stream", freq_texts}, {"freq.start", freq_start},
-                                            {"freq.add", freq_add},   {"freq.merge", freq_merge},  {"freq.finish", freq_finish}};
+                                            {"freq.add", freq_add},   {"freq.merge", freq_merge},  {"freq.finish", freq_finish},
+                                            {"freq.size", freq_size}};
 
 }  // namespace
 
 std::string encode_counts(Slot table) {
   FreqJob& job = job_in(table);
-  std::string bytes;
-  job.table().for_each([&](const FreqTable::Entry& entry) {
-    if (entry.count == 0) return;
-    data::write_sized(entry.word, bytes);
-    data::write_varint(static_cast<std::uint64_t>(entry.count), bytes);
-  });
-  job.release();
+  std::string bytes = job.table().take_counts();
+  job.release(true);
   return bytes;
 }
 
@@ -283,6 +330,18 @@ Slot decode_counts(vm::Heap& heap, std::string_view bytes) {
   vm::Root list(heap, vm::make_list(heap, true, 1));
   vm::list_append(heap, list, vm::make_handle(heap, made.release()));
   return list.get();
+}
+
+Slot compact_counts(vm::Heap& heap, Slot table) {
+  const FreqTable& counts = job_in(table).table();
+  if (counts.size() < many_words) return table;
+  // The slots are in the order of the hashes, so the first ones are a fair sample.
+  std::int64_t words = 0, occurrences = 0;
+  for (std::size_t slot = 0; slot < many_words; ++slot) {
+    words += counts.entry(slot).count != 0;
+    occurrences += counts.entry(slot).count;
+  }
+  return occurrences < 2 * words ? table : decode_counts(heap, encode_counts(table));
 }
 
 }  // namespace m31::words

@@ -1,7 +1,9 @@
 """Flows that are split: what runs where, and how they end."""
+import collections
 import gzip
 import json
 import os
+import random
 import subprocess
 import sys
 import unittest
@@ -194,6 +196,39 @@ class Splits(shell.ShellTest):
                  [[row["user"], row["tags"]] for row in rows])]:
             done = self.flow(f'files("e.json") | json {stages} | toJson')
             self.assertEqual(json.loads(self.assert_ok(done).text), expected)
+
+    def write_books(self):
+        """Returns their words. One book is empty, and one is compressed."""
+        draw, books = random.Random(1), []
+        words = [f"w{n}" * (1 + n % 7) for n in range(9000)]
+        for number in range(48 // min(shell.SLOW, 4)):
+            books.append(draw.choices(words + [f"only{number}"], k=60_000))
+            text = "\n".join(" ".join(books[-1][at:at + 10])
+                             for at in range(0, 60_000, 10))
+            self.write(f"book{number:02}.txt", text)
+        self.write("book07a.txt", "")
+        with gzip.open(self.path("book09a.txt.gz"), "wt") as packed:
+            packed.write("packed\n")
+        return [word for book in books for word in book] + ["packed"]
+
+    def test_many_threads_count_words_as_python_does(self):
+        expected = sorted(collections.Counter(self.write_books()).items())
+        for sizes in {}, {"M31_SPLIT_BYTES": "600000"}:
+            for end in "freq", "map(w => [w]) | countBy(w => w[0])":
+                done = self.flow(f'files("book*") | split | {end} | toJson',
+                                 64, **sizes)
+                found = json.loads(self.assert_ok(done).text)
+                self.assertTrue(list(found.items()) == expected, (sizes, end))
+
+    def test_an_error_in_one_of_many_small_files_has_its_line(self):
+        for number in range(200 // shell.SLOW):
+            self.write(f"t{number:03}.csv", "k,v\n" + "".join(
+                f"key{n * 7 % 9000},{n}\n" for n in range(9000)))
+        self.write(f"t{number - 2:03}.csv", "v,k\n1,a\n0,b\nx,c\n")
+        code = 'files("t*.csv") | csv | countBy(r => [r.k, r.v * 0 + 1]) | max'
+        one, many = self.flow(code, 1), self.flow(code, 64)
+        self.assertIn(b"line 4", one.err)
+        self.assertEqual((many.status, many.err), (one.status, one.err))
 
 
 if __name__ == "__main__":

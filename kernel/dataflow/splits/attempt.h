@@ -40,6 +40,7 @@ struct FlowJob {
   DepositParcel deposit;                  // It is only set on an agent.
   std::vector<SentTable> tables;
   LookUp look_up;
+  bool compacts_counts = false;  // Its mappers are too many for the owner to merge all of their tables.
   bool is_local = false;         // It uses no agents, which would only send back all that they have read.
   bool may_pack = false;         // Its owner may pack tables, and is in this process.
   bool stays_on_agents = false;  // Its result is a persisted table.

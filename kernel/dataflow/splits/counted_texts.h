@@ -15,5 +15,7 @@ inline bool is_count_table(const types::Type* type) {
 }
 std::string encode_counts(vm::Slot table);                       // The table is not used afterwards.
 vm::Slot decode_counts(vm::Heap& heap, std::string_view bytes);  // Returns 0 if the bytes are malformed.
+// If its words have come many times, the table is replaced by its bytes, so that the mapper can go on counting in it.
+vm::Slot compact_counts(vm::Heap& heap, vm::Slot table);
 
 }  // namespace m31::words

@@ -32,8 +32,14 @@ void FileRanges::assign(std::size_t first, std::size_t end, std::uint64_t offset
   next_ = end_ = first;
   offset_ = offset;
   is_offset_exact_ = true;
+  keeps_texts_whole_ = false;
   bytes_of_texts_ = 0;
   extend_to(end);
+}
+
+void FileRanges::extend_to_all() {
+  keeps_texts_whole_ = false;
+  extend_to(inputs_.count());
 }
 
 void FileRanges::extend_to(std::size_t end) {
@@ -80,7 +86,7 @@ FileRange FileRanges::take(std::uint64_t bytes) {
   range.earlier_from = std::exchange(last_from_, offset_);
   range.bytes =
       next_border(offset_ + (offset_ == 0 && !range.has_rows ? std::max(bytes, first_bytes_min_) : bytes)) - offset_;
-  const bool is_divisible = offset_ > 0 || (!range.is_packed && inputs_.can_seek(next_));
+  const bool is_divisible = offset_ > 0 || (!range.is_packed && !keeps_texts_whole_ && inputs_.can_seek(next_));
   const std::uint64_t run_end = end_of_run();
   const bool ends_in_run = offset_ + range.bytes + range.bytes / 2 < run_end;
   if (is_divisible && (ends_in_run || run_end < inputs_.bytes_of(next_))) {

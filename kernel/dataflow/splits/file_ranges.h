@@ -49,7 +49,8 @@ class FileRanges {
   void keep_groups_whole(std::uint64_t group_bytes) { group_bytes_ = group_bytes; }
   // From now on it has the texts [first, end), of which the first is only wanted from `offset` on.
   void assign(std::size_t first, std::size_t end, std::uint64_t offset);
-  void extend_to_all() { extend_to(inputs_.count()); }
+  void keep_texts_whole() { keeps_texts_whole_ = true; }  // It holds until the texts are assigned or extended.
+  void extend_to_all();
   // The reader has come to this offset, and no range is waiting. 0 means that it has finished the text.
   void go_on_from(std::size_t text, std::uint64_t offset);
   FileRange take(std::uint64_t bytes);  // REQUIRES: it is not empty.
@@ -73,7 +74,7 @@ class FileRanges {
   std::uint64_t offset_ = 0, bytes_of_texts_ = 0, block_bytes_ = 0;
   std::optional<std::uint64_t> group_bytes_;
   std::uint64_t last_from_ = 0;
-  bool is_offset_exact_ = false;
+  bool is_offset_exact_ = false, keeps_texts_whole_ = false;
 };
 
 }  // namespace m31::words

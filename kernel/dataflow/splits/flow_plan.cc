@@ -11,7 +11,7 @@ constexpr double usual_split_ns = 20e6, agent_split_ns_min = 10e6, agent_split_n
 constexpr std::size_t splits_per_thread = 3, splits_per_mapper_with_agents = 6;
 // Sending a byte costs the shell this much processor time. A mapper's process takes this long to start.
 constexpr double sending_ns_per_byte = 4, mapper_start_ns = 25e6;
-constexpr double usual_packing_ratio = 5;
+constexpr double usual_packing_ratio = 5, crowding_max = 64;
 constexpr double handovers_per_split = 20;  // A split should take so many times as long as taking over its result.
 constexpr std::uint64_t range_bytes_max = std::uint64_t{256} << 20;
 // One thread reads all the text. A flow that gets its text and is done with it at this rate cannot gain.
@@ -19,7 +19,8 @@ constexpr double reading_ns_per_byte = 0.4;
 constexpr std::size_t split_bytes_min = 64, split_bytes_max = std::size_t{4} << 20;
 // The items of so much text still fit in the cache of a core.
 constexpr std::size_t held_items_text_bytes = std::size_t{128} << 10;
-constexpr std::size_t window_bytes_max = std::size_t{24} << 20;
+constexpr std::size_t usual_window_bytes = std::size_t{24} << 20, window_bytes_per_thread = std::size_t{768} << 10;
+constexpr std::size_t first_window = 12;
 constexpr std::size_t first_portion_bytes = 4096, plenty_bytes = std::size_t{256} << 10;
 constexpr unsigned commits_before_judging = 6, failures_max = 4;
 // Fixed splits double in size after so many, so that tests with large inputs still end.
@@ -66,7 +67,24 @@ void FlowPlan::owner_unpacked(std::uint64_t packed_bytes, std::uint64_t bytes) {
   unpacked_bytes_ += bytes;
 }
 
-void FlowPlan::committed(const Work& work) {
+// Splits of a fixed duration would shrink on a busy machine, and their results would seem to cost more than they gain.
+// With a decoder or a program, the mapper's own time says nothing.
+FlowPlan::Work FlowPlan::without_stalls(Work work) {
+  if (row_ranges_ || runs_programs()) return work;
+  const auto passed_ns = static_cast<double>(work.read_ns + work.copy_ns + 1);
+  const double busy_share = std::max(1 - static_cast<double>(work.stalled_ns) / passed_ns, 1 / crowding_max);
+  crowding_ = moving_mean(crowding_, 1 / busy_share);
+  const auto shorten = [&](std::uint64_t& ns) {
+    ns = static_cast<std::uint64_t>(static_cast<double>(ns) * busy_share);
+  };
+  shorten(work.read_ns);
+  shorten(work.copy_ns);
+  if (on_agents_ > 0) shorten(work.elapsed_ns);
+  return work;
+}
+
+void FlowPlan::committed(const Work& measured) {
+  const Work work = without_stalls(measured);
   const auto read_ns = static_cast<double>(work.read_ns);
   if (row_ranges_) row_ranges_->committed(work);
   bytes_ += work.bytes;
@@ -132,6 +150,7 @@ void FlowPlan::note_repeated_keys(const Work& work) {
   const double new_keys = static_cast<double>(work.earlier_keys) * static_cast<double>(work.bytes) /
                           static_cast<double>(bytes_ - work.bytes + 1);
   const double repeated_share = 1 - new_keys / static_cast<double>(work.keys);
+  if (repeated_share < 0.5) return;  // A table that grows with its split only gets slower.
   const double wasted_ns = 2 * repeated_share * static_cast<double>(work.copy_ns + work.merge_ns);
   keyed_split_ns_ = std::clamp(handovers_per_split * wasted_ns, keyed_split_ns_, agent_split_ns_max);
 }
@@ -232,6 +251,11 @@ bool FlowPlan::gains_from_own_copies() const {
   return !holds_items_ && text_bytes_max_ == SIZE_MAX && sizes_.cost_factor * ns_per_byte_ < ns_per_byte_max;
 }
 
+bool FlowPlan::wants_long_ranges() const {
+  return !holds_items_ && text_bytes_max_ == SIZE_MAX && !fixed_size() &&
+         keyed_split_ns_ > 2 * ns_per_byte_ * static_cast<double>(split_bytes());
+}
+
 // All copies together stay below a tenth of the work so far, in case the input ends soon after. Over a long
 // table, a typed loop soon wins back as much as that whole work.
 bool FlowPlan::affords_mapper(std::uint64_t ns) const {
@@ -267,7 +291,9 @@ FlowPlan::Patience FlowPlan::patience() const {
 std::size_t FlowPlan::window() const {
   const std::size_t most = splits_per_thread * std::min(mappers_max_, SIZE_MAX / splits_per_thread);
   const std::size_t least = std::min(splits_per_thread * threads_, most);
-  if (on_agents_ == 0) return least;
+  // The first splits are short, so many cores would get hundreds of them before it is known what their results cost.
+  const bool has_trial = !row_ranges_ && !runs_programs() && packed_rows_ == 0;
+  if (on_agents_ == 0) return has_trial ? std::min(least, first_window + splits_per_thread * commits_) : least;
   const auto fitting = static_cast<std::size_t>(static_cast<double>(waiting_bytes_max_) / (result_bytes_ + 1));
   // The first splits are cut before anything is known about their results.
   // A holder can only take some of the splits, so it needs more of them to choose from.
@@ -293,7 +319,7 @@ std::uint64_t FlowPlan::allowed_ns(Input split) const {
   if (is_unmeasured_program()) return unmeasured_program_ns;
   // A range may have to open its file, and the statistics may have ruled out all earlier groups.
   if (row_ranges_) return opening_parquet_ns + std::max(expected_ns(split), split.bytes * slow_decoding_ns_per_byte);
-  return std::max(expected_ns(split), runs_programs() ? program_ns_min : 0);
+  return std::max(crowded(expected_ns(split)), runs_programs() ? program_ns_min : 0);
 }
 
 // With agents, splits start short, so that a trial costs little. They get shorter again towards the end, so that even
@@ -314,9 +340,10 @@ double FlowPlan::wanted_split_ns(Input left) const {
 }
 
 std::size_t FlowPlan::split_bytes() const {
+  const std::size_t window_bytes = std::max(usual_window_bytes, window_bytes_per_thread * threads_);
   const std::size_t most =
       std::min({holds_items_ && on_agents_ == 0 ? held_items_text_bytes : split_bytes_max,
-                text_bytes_max_ / splits_per_thread, (on_agents_ > 0 ? 4 : 1) * window_bytes_max / window()});
+                text_bytes_max_ / splits_per_thread, (on_agents_ > 0 ? 4 : 1) * window_bytes / window()});
   if (const auto fixed = fixed_size()) return std::min(*fixed, most);
   if (packed_rows_ > 0)
     return std::max<std::size_t>(
@@ -336,7 +363,7 @@ double FlowPlan::held_range_bytes(Input left) const {
                            : std::max(held_range_bytes_min, held_bytes_per_result_byte * result_bytes_);
   const double share = static_cast<double>(left.bytes) / static_cast<double>(mappers_);
   return std::min(std::max(least, share / 2),
-                  held_split_ns_max / std::max(ns_per_byte(left.is_packed), disk_ns_per_byte));
+                  held_split_ns_max / std::max(crowding_ * ns_per_byte(left.is_packed), disk_ns_per_byte));
 }
 
 void FlowPlan::parcels_stay_on_agents() {
@@ -378,7 +405,7 @@ std::size_t FlowPlan::mappers_worth_starting(Input left, std::size_t job_bytes) 
   const double cost_ns = sizes_.cost_factor * (mapper_start_ns + sending_ns_per_byte * static_cast<double>(job_bytes));
   if (cost_ns == 0) return SIZE_MAX;
   if (runs_programs()) return program_blocks_;
-  return static_cast<std::size_t>(static_cast<double>(std::max(expected_ns(left), work_ns_)) / (4 * cost_ns));
+  return static_cast<std::size_t>(static_cast<double>(crowded(std::max(expected_ns(left), work_ns_))) / (4 * cost_ns));
 }
 
 bool FlowPlan::is_worth_sending(bool is_packed) const {

@@ -28,7 +28,7 @@ class FlowPlan {
   void owner_waited(std::uint64_t ns) { waited_ns_ += ns; }  // It had no input.
   // The owner has unpacked a whole file of `packed_bytes` to `bytes` of text.
   void owner_unpacked(std::uint64_t packed_bytes, std::uint64_t bytes);
-  void committed(const Work& work);
+  void committed(const Work& measured);
   void guess_failed();
   void cut_was_in_vain();             // Nothing could be split off there.
   void go_alone(unsigned times = 1);  // The owner reads so many times the input so far by itself.
@@ -71,6 +71,8 @@ class FlowPlan {
   bool is_worth_splitting(std::size_t bytes) const;
   // Returns whether mappers should read a cached file by themselves (kernel/words/streams/cached_files.h).
   bool gains_from_own_copies() const;
+  // Returns whether splits should be longer than the text that the owner may hold for them.
+  bool wants_long_ranges() const;
   // Returns whether a mapper may be made now, if its copy of the program's values takes about so long.
   bool affords_mapper(std::uint64_t ns) const;
   // The owner takes its text in portions, so that a slow function is noticed in a small input.
@@ -107,6 +109,10 @@ class FlowPlan {
   std::uint64_t range_bytes_by_time(Input left) const;
   double held_range_bytes(Input left) const;
   bool saves_traffic() const;
+  Work without_stalls(Work work);
+  std::uint64_t crowded(std::uint64_t ns) const {
+    return static_cast<std::uint64_t>(static_cast<double>(ns) * crowding_);
+  }
   void note_repeated_keys(const Work& work);
   bool awaits_longer_splits(const Work& work) const;
   bool is_cheaper_with_splits() const;
@@ -124,6 +130,7 @@ class FlowPlan {
   std::size_t pause_bytes_ = 0;
   std::size_t mappers_max_ = SIZE_MAX, text_bytes_max_ = SIZE_MAX;
   double ns_per_byte_ = 0, ns_per_packed_byte_ = 0, split_ns_ = first_split_ns;
+  double crowding_ = 1;        // Mappers take so many times their processor time. The plan goes by the latter.
   double keyed_split_ns_ = 0;  // A split has to take this long for its table of keys to cost little.
   // These are the totals of owner_unpacked.
   std::uint64_t packed_bytes_ = 0, unpacked_bytes_ = 0;

@@ -13,6 +13,8 @@
 namespace m31::words {
 namespace {
 
+constexpr unsigned few_threads_max = 8;
+
 // After the source, each stream among the arguments counts the items of a stage (stream_parts.h).
 void add_item_counts(std::span<const std::uint64_t> counts, const core::FnInstance& function,
                      std::span<const Slot> arguments) {
@@ -50,6 +52,7 @@ FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items, code::M
     run->insist_on_agents(fibril, rows ? rows->texts().source() : *lines->source());
   gives_items &= !is_packed && !run->stays_on_agents();
   run->job_.may_pack = fibril.host->may_pack(fibril);
+  run->job_.compacts_counts = threads->count() > few_threads_max;
   run->job_.is_local = is_local || is_packed;
   FlowPlan plan(threads->count(), gives_items, threads->sizes());
   if (may_be_typed) plan.rows_may_be_typed(vm::files_behind(rows->texts().source()).size_bytes());
@@ -253,7 +256,7 @@ NativeStatus FlowRun::take_part(NativeCall& call) {
   if (!is_valid) return call.raise(ErrorKind::io_error, "an agent returned a partial result of the wrong type");
   if (rows_) rows_->mapped_places = std::move(outcome.places);
   // What the program does with items is not the price of splitting.
-  if (job_.gives_items) outcome.work.merge_ns = ns_since(taken_at_);
+  if (job_.gives_items) outcome.work.merge_ns = merge_ns();
   return done(call, part);
 }
 
@@ -270,7 +273,7 @@ void FlowRun::commit(vm::Fibril& fibril) {
   if (attempt->split.range.is_packed) outcome.work.packed_bytes = attempt->split.range.bytes;
   if (attempt->split.range.has_rows)
     outcome.work.decoded_bytes = std::exchange(outcome.work.bytes, attempt->split.range.bytes);
-  if (!job_.gives_items) outcome.work.merge_ns = ns_since(taken_at_);
+  if (!job_.gives_items) outcome.work.merge_ns = merge_ns();
   // The owner would wait for the disk without mappers too, and the last tables among the parts say nothing about
   // records.
   if (wants_records_) outcome.work.merge_ns = outcome.work.copy_ns = 0;
@@ -369,7 +372,7 @@ bool FlowRun::take_attempt() {
   attempts_.pop_front();
   Outcome& outcome = attempt->outcome;
   if (!outcome.has_succeeded || !queue_->begins_here(outcome.ends)) return false;
-  taken_at_ = std::chrono::steady_clock::now();
+  since_taken_.emplace();
   if (carry_) {
     taken_carry_ = Carry::decode(*job_.code, outcome.carry);
     if (!taken_carry_ || outcome.carry != *attempt->carry_after) return false;

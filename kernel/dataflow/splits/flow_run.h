@@ -17,6 +17,7 @@
 #include <memory>
 #include <span>
 
+#include "kernel/base/thread_watch.h"
 #include "kernel/code/flows/mapper_places.h"
 #include "kernel/dataflow/splits/recruiter.h"
 
@@ -82,6 +83,7 @@ class FlowRun final : public NativeObject {
   vm::ChunkSource* text_of_segment();
   bool is_within_budget();
   NativeStatus follow_tables(NativeCall& call);
+  std::uint64_t merge_ns() const { return since_taken_ ? since_taken_->read().busy_ns : 0; }
   void commit(vm::Fibril& fibril);
   void note_state(SharedState state);
   void start_attempts();
@@ -110,7 +112,8 @@ class FlowRun final : public NativeObject {
   std::uint64_t next_attempt_ = 0;  // This is the number of the first split that was not considered yet.
   std::shared_ptr<Attempt> taken_;  // Its part is being merged.
   OwnedFibril decoded_part_;        // This holds that part if it has come from an agent.
-  std::chrono::steady_clock::time_point taken_at_, at_cut_since_;
+  std::optional<ThreadWatch> since_taken_;
+  std::chrono::steady_clock::time_point at_cut_since_;
   std::function<void(const Attempt&, const Receipt&)> take_receipt_;
   std::function<bool(FlowRun&, vm::Fibril&)> begin_exchange_;
   bool is_at_cut_ = false;

@@ -4,6 +4,8 @@
 #include <chrono>
 #include <utility>
 
+#include "kernel/base/thread_watch.h"
+#include "kernel/dataflow/splits/counted_texts.h"
 #include "kernel/dataflow/splits/split_codec.h"
 #include "kernel/vm/environment.h"
 #include "kernel/vm/layout.h"
@@ -153,20 +155,23 @@ void Mapper::end_program() {
 }
 
 Mapper::Progress Mapper::run() {
-  const auto began = std::chrono::steady_clock::now();
+  const ThreadWatch watch;
   if (job_.budget) metered_ns_ = job_.budget->thread_time_ns();
   const bool is_carry_new = !relay_.received.empty() && !relay_.before;
   if (is_carry_new) {
     relay_.before = Carry::decode(*job_.code, relay_.received);
-    outcome_.work.copy_ns += ns_since(began);
+    outcome_.work.copy_ns += watch.read().passed_ns;
   }
   vm::retry(*fibril_);
   const vm::RunStatus status = is_to_end(*fibril_) || (is_carry_new && !relay_.before)
                                    ? vm::RunStatus::trapped
                                    : vm::run(*fibril_, *this, mapper_slice_fuel);
-  outcome_.work.read_ns += ns_since(began);
+  const auto [passed_ns, busy_ns] = watch.read();
+  outcome_.work.read_ns += passed_ns;
+  outcome_.work.stalled_ns += passed_ns - busy_ns;
   if (is_within_budget() && status == vm::RunStatus::yielded &&
-      (is_patient_ || !attempt_->patience.is_over(source_->bytes_taken(), outcome_.work.read_ns)))
+      (is_patient_ ||
+       !attempt_->patience.is_over(source_->bytes_taken(), outcome_.work.read_ns - outcome_.work.stalled_ns)))
     return Progress::going;
   if (outcome_.is_paused) return Progress::finished;
   if (status == vm::RunStatus::blocked && !outcome_.has_succeeded && !has_just_given_up()) return Progress::waiting;
@@ -264,7 +269,8 @@ NativeStatus Mapper::hand_over(NativeCall& call, const types::Type* type, Slot p
   else if (job_.is_on_agent)
     outcome_.encoded_part = encode_part(job_, type, part);
   else
-    outcome_.part.reset(vm::detach(call.heap, part, true));
+    outcome_.part.reset(vm::detach(
+        call.heap, job_.compacts_counts && is_count_table(type) ? compact_counts(call.heap, part) : part, true));
   outcome_.work.copy_ns += ns_since(began);
   outcome_.has_succeeded = true;
   outcome_.work.is_typed = typed_.is_on();

@@ -13,6 +13,7 @@ namespace {
 constexpr std::size_t start_of_text_bytes = std::size_t{128} << 10;
 // Beyond a split's size, so much text is searched for the beginning of a record.
 constexpr std::size_t searched_bytes_max = std::size_t{2} << 20;
+constexpr std::uint64_t small_file_bytes_max = std::uint64_t{8} << 20;
 constexpr int looks_before_cut_max = 8;
 
 }  // namespace
@@ -145,8 +146,10 @@ void SplitQueue::cut_into_blocks(std::uint64_t block_bytes) {
 }
 
 FlowPlan::Input SplitQueue::input_left() const {
-  if (!source_) return {ranges_.bytes_left(), ranges_.is_next_packed()};
   const std::uint64_t size = origin().size_bytes();
+  // The ranges of a file that is held open end with it, but the flow does not.
+  const std::uint64_t later_bytes = open_file_ && !prefers_ranges_ ? size - std::min(size, begun_file_bytes_) : 0;
+  if (!source_) return {ranges_.bytes_left() + later_bytes, ranges_.is_next_packed()};
   // The plan counts unpacked bytes, which soon exceed the size of all packed files.
   const std::uint64_t read = begun_texts_ > 0 ? std::min(plan_.bytes_read(), begun_file_bytes_) : plan_.bytes_read();
   return {size - std::min(size, read), seems_packed(texts(), text_)};
@@ -213,7 +216,7 @@ Piece SplitQueue::take_portion(vm::Fibril& fibril) {
 auto SplitQueue::feed(vm::Fibril& fibril, const SharedState& state, std::int64_t& fuel) -> Fed {
   guide_ = state;
   if (splits_.size() >= plan_.window()) return Fed::full;
-  if (!source_ || begin_packed_files() || begin_ranges()) {
+  if (!source_ || begin_whole_files() || begin_ranges()) {
     cut_off_range(plan_.range_bytes(input_left()));
     return Fed::some;
   }
@@ -266,13 +269,21 @@ void SplitQueue::cut_off(std::size_t bytes) {
   splits_.push_back({std::move(split), nullptr});
 }
 
-// If the source stands in a packed file and more follow, the rest of this one becomes a split for the owner.
-bool SplitQueue::begin_packed_files() {
-  if (has_source_ended_ || has_source_failed_ || !seems_packed(texts(), text_) || !seems_packed(texts(), text_ + 1))
-    return false;
+// A packed file cannot be divided. A small one is not, so that it is opened once, as in a sequential run.
+bool SplitQueue::is_read_whole(std::size_t text) const {
+  if (seems_packed(texts(), text)) return true;
+  if (text >= texts().count() || prefers_ranges_ || has_batches_ || !plan_.wants_long_ranges()) return false;
+  const auto* const files = dynamic_cast<const CachedFiles*>(&origin().host_source());
+  return files && files->is_local_file(text) && texts().bytes_of(text) <= small_file_bytes_max;
+}
+
+// If the source stands in such a file and more follow, the rest of this one becomes a split for the owner.
+bool SplitQueue::begin_whole_files() {
+  if (has_source_ended_ || has_source_failed_ || !is_read_whole(text_) || !is_read_whole(text_ + 1)) return false;
   std::size_t end = text_ + 1;
-  while (seems_packed(texts(), end)) ++end;
+  while (is_read_whole(end)) ++end;
   ranges_.assign(text_ + 1, prefers_ranges_ ? texts().count() : end, 0);
+  if (!prefers_ranges_) ranges_.keep_texts_whole();
   Split rest{{uncut_.begin(), uncut_.end()}, {.first = text_, .end = text_ + 1}};
   uncut_.clear();
   uncut_bytes_ = 0;

@@ -77,7 +77,8 @@ class SplitQueue final : public PieceSource {
   bool is_good_place_to_cut(vm::Fibril& fibril);
   std::optional<std::size_t> find_cut() const;
   void cut_off(std::size_t bytes);
-  bool begin_packed_files();
+  bool is_read_whole(std::size_t text) const;
+  bool begin_whole_files();
   bool holds_file_open();
   bool begin_ranges();
   void cut_off_range(std::uint64_t bytes);

@@ -12,6 +12,7 @@ class CachedFiles {
   // Returns null unless that text is being read, and is large and cached. While the result lives, its ranges are read
   // from the open file, even if that has been replaced or removed.
   virtual std::shared_ptr<const void> hold_open(std::size_t text) const = 0;
+  virtual bool is_local_file(std::size_t text) const = 0;  // It is a regular file of this machine.
 
  protected:
   ~CachedFiles() = default;

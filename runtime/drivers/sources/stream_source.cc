@@ -89,6 +89,7 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
     const std::shared_ptr<const Fd> file = files_ ? files_->shared(text) : nullptr;
     return file && seems_cached(*file, files_->stamps()[text].size_bytes) ? file : nullptr;
   }
+  bool is_local_file(std::size_t text) const override { return can_seek(text); }
   bool can_seek(std::size_t text) const override { return files_ && files_->can_seek(text); }
   std::uint64_t pinned_identity(std::size_t text) const override { return files_ ? files_->pinned_identity(text) : 0; }
   std::optional<TextAddress> address_of(std::size_t text, bool) const override {
@@ -304,6 +305,7 @@ class StreamSource final : public FlowSource, public words::CachedFiles, public 
   std::uint64_t bytes_of(std::size_t text) const override { return flow_->sizes[text]; }
   bool can_seek(std::size_t text) const override { return text < count() && producer_->can_seek(text); }
   std::shared_ptr<const void> hold_open(std::size_t text) const override { return producer_->hold_open(text); }
+  bool is_local_file(std::size_t text) const override { return producer_->is_local_file(text); }
   ChunkSource* open(const vm::TextRange& range, const std::function<void()>& wake) const override {
     auto* const part = new StreamSource(producer_->reopen(range), flow_, wake ? [wake](vm::Fibril&) { return wake; } : make_wake_);
     part->range_ = range;

@@ -97,6 +97,7 @@ class ChunkProducer {
   virtual void start() = 0;                // lets reading go on if there is room. Consumer's thread
   virtual void read_at_once() {}           // The consumer is about to ask for a chunk.
   virtual std::shared_ptr<const void> hold_open(std::size_t) const { return nullptr; }   // See words::CachedFiles.
+  virtual bool is_local_file(std::size_t) const { return false; }                        // See words::CachedFiles.
   virtual std::uint64_t pinned_identity(std::size_t) const { return 0; }                 // See FileList.
   virtual void abandon() { intake.close(); }
   virtual bool is_all_there() const { return true; }   // See vm::ChunkSource.

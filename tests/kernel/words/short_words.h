@@ -172,6 +172,7 @@ inline const std::set<std::string_view> short_words = {
     "flow.takesItem",
     "flow.segment",
     "flow.takePart",
+    "freq.size",
     "freq.start",
     "share.isReduced",
     "share.make",

@@ -175,6 +175,37 @@ TEST_CASE("large results of short splits lead to longer splits first") {
   CHECK(there.range_bytes({1000 * megabyte}) == Approx(25 * megabyte).margin(1));
 }
 
+TEST_CASE("a busy machine neither shortens splits nor gives up its agents, but allows them more time") {
+  const auto plan_with = [](std::uint64_t crowding) {
+    FlowPlan plan = plan_after_a_megabyte(2, false);
+    plan.set_mappers(0, 16);
+    for (int i = 0; i < 100; ++i)
+      plan.committed({.bytes = 2 * megabyte,
+                      .result_bytes = 1000,
+                      .read_ns = crowding * 20 * ms,
+                      .copy_ns = crowding * 3 * ms,
+                      .merge_ns = ms,
+                      .elapsed_ns = crowding * 4 * ms,
+                      .stalled_ns = (crowding - 1) * 23 * ms});
+    return plan;
+  };
+  const FlowPlan idle = plan_with(1), busy = plan_with(8);
+  CHECK(busy.wants_splits());
+  CHECK(busy.range_bytes({1000 * megabyte}) == Approx(idle.range_bytes({1000 * megabyte})).epsilon(0.01));
+  CHECK(busy.allowed_ns({megabyte}) == Approx(8 * idle.allowed_ns({megabyte})).epsilon(0.01));
+}
+
+TEST_CASE("many cores get few splits until the first results are known, and then no shorter ones than 32 cores") {
+  FlowPlan plan = plan_after_a_megabyte(256, false);
+  CHECK(plan.window() == 12);
+  commit_splits(plan, 300, 0);
+  CHECK(plan.window() == 3 * 256);
+  CHECK(plan.split_bytes() == megabyte / 4);
+  CHECK_FALSE(plan.wants_long_ranges());
+  plan.committed({.bytes = megabyte, .read_ns = 10 * ms, .merge_ns = 2 * ms, .keys = 1000, .earlier_keys = 1000});
+  CHECK(plan.wants_long_ranges());
+}
+
 TEST_CASE("after many agents, the owner goes alone for as long as the flow has run, not for as many bytes") {
   FlowPlan plan = plan_after_a_megabyte(2, false);
   plan.set_mappers(0, 100);
