@@ -4,9 +4,9 @@
     bench.py --build DIR [--rounds N] [start] [words] [fibrils] [calls] [interpreter] [compile] [oneliners]
              [sandbox] [notebook] [bombs] [scaling] [constellation] [compiled] [prompt] [tables] [flows] [strings] [store] [versions]
              [interrupts] [pauses] [instructions] [machines] [workflows] [replicas] [spread] [serve] [observe] [summaries] [suite] [steering] [durable] [secrets] [join] [blocks] [saving] [exchange] [python] [services]
-             [session]
+             [session] [scale]
 
-Without names, all but `join`, `blocks`, `saving` and `exchange` run; those write several gigabytes.
+Without names, all but `join`, `blocks`, `saving`, `exchange` and `scale` run; those write several gigabytes.
 
 Results are compared before times are: a peer that answers differently ends the benchmark with an error. Times alone mean
 little on a shared machine, so every line says how many times the reference's median it took.
@@ -43,6 +43,7 @@ import prompt  # noqa: E402
 import replicas  # noqa: E402
 import spread_spaces  # noqa: E402
 import saving  # noqa: E402
+import scale  # noqa: E402
 import scaling  # noqa: E402
 import secret_costs  # noqa: E402
 import serve  # noqa: E402
@@ -325,6 +326,7 @@ def main():
              "sandbox": lambda: instructions.measure(bench),
              "notebook": lambda: notebooks.compare(bench),
              "scaling": lambda: scaling.measure(bench),
+             "scale": lambda: scale.measure(bench),
              "constellation": lambda: constellation.measure(bench),
              "steering": lambda: steering.measure(bench),
              "durable": lambda: durable_sessions.measure(bench),
@@ -361,7 +363,7 @@ def main():
     if unknown:
         parser.error(f"no such measurement: {', '.join(sorted(unknown))} (there are: {', '.join(parts)})")
     try:
-        for name in options.names or [each for each in parts if each not in ("join", "blocks", "saving", "exchange")]:
+        for name in options.names or [each for each in parts if each not in ("join", "blocks", "saving", "exchange", "scale")]:
             parts[name]()
             print()
     finally:
