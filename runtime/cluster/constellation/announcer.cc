@@ -65,7 +65,8 @@ std::vector<std::string> Announcer::say_whole(Announcement about_self, const Sha
   std::vector<std::string> notices;
   for (std::size_t count = 0; const Member& member : own->all() | std::views::values) {
     about_self.members += member.line();
-    if (++count % lines_for_other_builds_max != 0 && count != own->all().size()) continue;
+    ++count;
+    if (count % lines_for_other_builds_max != 0 && count != own->all().size()) continue;
     notices.push_back(codec::encode(about_self));
     about_self.members.clear();
   }

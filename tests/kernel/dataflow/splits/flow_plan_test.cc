@@ -199,7 +199,7 @@ TEST_CASE("many cores get few splits until the first results are known, and then
   FlowPlan plan = plan_after_a_megabyte(256, false);
   CHECK(plan.window() == 12);
   commit_splits(plan, 300, 0);
-  CHECK(plan.window() == 3 * 256);
+  CHECK(plan.window() == 768);
   CHECK(plan.split_bytes() == megabyte / 4);
   CHECK_FALSE(plan.wants_long_ranges());
   plan.committed({.bytes = megabyte, .read_ns = 10 * ms, .merge_ns = 2 * ms, .keys = 1000, .earlier_keys = 1000});

@@ -57,10 +57,11 @@ struct AnnouncingPair {
   explicit AnnouncingPair(std::size_t count, bool is_same_build = true)
       : listener{KnownMembers(numbered_key(0)), Announcer::for_listener(is_same_build)},
         dialler{KnownMembers(numbered_key(1)), Announcer::for_dialler()} {
+    const auto fill = [&](Membership& list) {
+      for (std::size_t i = 0; i < count; ++i) add_numbered(list, i);
+    };
     for (AnnouncingEnd* const end : {&listener, &dialler}) {
-      REQUIRE(end->members.update([&](Membership& list) {
-        for (std::size_t i = 0; i < count; ++i) add_numbered(list, i);
-      }));
+      REQUIRE(end->members.update(fill));
       end->members.take_change();
     }
   }
