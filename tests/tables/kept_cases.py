@@ -151,7 +151,7 @@ t | joinBy(u | filter(r => r.n == 1), .k)
 both = t + u; both = both + t; both[0] = None; (both, t)
 t | joinBy(files("u.csv") | csv, .k)
 files("u.csv") | csv | joinBy(t, .k) | list
-files("u.csv") | csv | joinBy(t, .n, how: "full") | map(r => (r.id, r.v2))
+files("u.csv") | csv | joinBy(t, .n, how: "full") | map(.v2) | list
 files("u.csv") | csv | joinBy(t, r => (r.n, r.k), how: "semi") | list
 files("u.csv") | csv | joinBy(t, .n, asOf: .id) | list
 t | groupBy(.k) | values | flatMap(g => g.take(0))
@@ -161,14 +161,14 @@ mixed(t, u)
 own: List[Any] = t | map(r => {r.k, one: 1, none: None}); (own, own + t)
 own: List[Any] = t | map(r => {r.k, r.n}) | take(0); (own, describe(own))
 both = mixed(t, u); (both + both + t, reverse(both)[3..], both | sortBy(.n))
-both = mixed(t, u); both | sortBy(.n) | map(r => (own = r; own.a = 1; own))
-both = mixed(t, u); [orNone((own = r; own.b = 1; own)) for r in both + both]
+both = mixed(t, u); both | sortBy(.n) | map(marked)
+both = mixed(t, u); [orNone(marked(r)) for r in both + both]
 both = mixed(t, u); both | reverse | filter(r => r.n > 0) | map(r => r + 1)
 both = mixed(t, u); both | filter(r => r.a == None) | sumBy(.n, .b)
 both = mixed(t, u); both | columnsBy(.n, c => {...c, b: fill(c.b)})
 both = mixed(t, u); both | groupBy(.n) | values | flatMap(g => g.last(2))
 both = mixed(t, u); (uniq(both), describe(both), typed(both), toJson(both))
-both = mixed(t, u); both | joinBy(both | drop(85), .n) | dropColumns(["n"])
+both = mixed(t, u); both | joinBy(last(both, 11), .n) | dropColumns(["n"])
 both = mixed(t, u); host.save(both, "o.csv"); host.read("o.csv")
 both = mixed(t, u); both | sql("select count(a), count(b) from rows")
 t | sumBy(.k.floor("month"), .n)
@@ -222,10 +222,11 @@ f = r => r.n + 1; t | map(r => f(r))""".splitlines()
 
 FUNCTIONS = """\
 fn changed(rows): (own = rows; own[0].n += 1; own[2] = own[1]; own)
-fn mixed(left, right) -> List[Any]:
-  first: List[Any] = left | spread | map(r => {r.n, a: r.k, b: None}) | list
-  second: List[Any] = right | spread | map(r => {r.n, a: None, b: r.v}) | list
-  first + second
+fn mixed(left, right) -> List[Any]: (\
+first: List[Any] = left | spread | map(r => {r.n, a: r.k, b: None}) | list; \
+second: List[Any] = right | spread | map(r => {r.n, a: None, b: r.v}) | list; \
+first + second)
+fn marked(row): (own = row; own.a = 1; own)
 fn replace(var rows: List[Any], other): rows = other
 fn summary(rows, least): rows | filter(r => r.n >= least) | summarizeBy(\
 .k, g => {n: g.count(r => r.n > least)})
