@@ -173,10 +173,15 @@ Result<Outcome> LmdbStore::change(Change change) {
 std::vector<Result<BatchResult>> LmdbStore::apply_some(std::span<const Batch> batches) {
   Result<void> done = reading<void>([](Tables&) { return Result<void>(); });
   const std::vector<Verdict>& refusals = machine_.prepare_writes(batches);
-  for (const Batch& batch : batches)
-    if (done && is_named(batch.token) && !environment_->is_read_only())
-      if (int code = environment_->process_locks().hold_session(batch.token.incarnation_high, batch.token.incarnation_low))
+  const auto hold_session = [&](const Token& token) {
+    if (done && is_named(token) && !environment_->is_read_only())
+      if (int code = environment_->process_locks().hold_session(token.incarnation_high, token.incarnation_low))
         done = std::unexpected(lmdb::error_of(code, "cannot write to", environment_->directory()));
+  };
+  for (const Batch& batch : batches) {
+    hold_session(batch.token);
+    std::ranges::for_each(batch.other_tokens, hold_session);
+  }
   if (done && !std::ranges::all_of(refusals, &Verdict::has_value)) {
     state_read_ = 0;
     auto outcomes = machine_.commit(*environment_, {wall_clock_ns(), with_authors(Writes{batches})});

@@ -111,6 +111,7 @@ struct Command {                               // on one record; missing records
   bool only_checks = false;                    // It changes nothing, and does not create the record.
   bool forgets_labels = false;                 // It stands for a delete and a later write.
   std::uint8_t author = no_author;             // its place in Batch::authors
+  std::uint16_t writes = 1;                    // It is the sum of the increments of so many flushes, and the version grows by that.
   std::optional<std::uint64_t> if_version;     // refused with conflict otherwise; 0 = must not exist
   std::optional<std::uint64_t> if_stamp;       // refused as outdated otherwise; 0 = must not exist
 };
@@ -130,6 +131,9 @@ struct Batch {
   bool wants_last = false;                     // BatchResult::last is asked for
   std::string branch;                          // empty: the trunk
   std::vector<Author> authors{};               // They are only kept for spaces with versioning.
+  // A local store also takes the sum of several flushes as one batch. It refuses that if it knows one of their tokens,
+  // or if it would have to record each flush of a record, for its history or for a watcher.
+  std::vector<Token> other_tokens{};
 };
 
 // What a read sees: a branch, the trunk as it was at a stamp, or by default the trunk as it is.

@@ -141,6 +141,8 @@ std::optional<Error> Applier::run(const Prepared& prepared, std::span<const std:
         const Step& taken = step(i);
         has_more = ++i < order.size() && prepared.key_of(step(i)) == group.key;
         if (!active[taken.batch]) continue;
+        if (group.is_recorded() && taken.command->writes > 1)
+          return in_space(group.space, ErrorCode::conflict, "its changes are recorded, so flushes cannot be added up");
         if (auto refused = take(taken, prepared.body_of(taken))) return refused;
         if (has_labels && taken.forgets_labels) remove_labels(tables_, group.key);
         if (has_more && step(i).batch == taken.batch) continue;
@@ -194,7 +196,14 @@ std::int64_t& Applier::new_records_of(const Space& space) {
 }
 
 Result<bool> Applier::admit(const Batch& batch) {
-  const Token& token = batch.token;
+  Result<bool> is_new = admit(batch.token);
+  for (const Token& token : batch.other_tokens)
+    if (is_new && *is_new) is_new = admit(token);
+  if (!is_new || *is_new || batch.other_tokens.empty()) return is_new;
+  return std::unexpected(Error{ErrorCode::conflict, "one of the flushes of a sum was applied before"});
+}
+
+Result<bool> Applier::admit(const Token& token) {
   if (!is_named(token)) return true;
   auto refuse = [&](ErrorCode code, std::string what) {
     return std::unexpected(Error{code, "flush " + std::to_string(token.sequence) + " of fibril " + std::to_string(token.fibril) + ": " + std::move(what)});

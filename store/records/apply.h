@@ -44,6 +44,7 @@ class Applier {
 
  private:
   struct Group;
+  Result<bool> admit(const Token& token);
   std::optional<Error> load(Group& group, SortedCursor& records, const data::Datum& key);
   std::optional<Error> take(const Step& step, std::string_view body);
   std::optional<Error> end_batch(const Group& group, std::uint32_t batch, const Command& last_write);

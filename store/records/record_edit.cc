@@ -59,7 +59,7 @@ std::optional<Error> RecordEdit::apply(const Command& command, std::string_view 
   }
   body_ = body;
   exists_ = has_key_ = true;
-  ++version_;
+  version_ += command.writes;
   stamp_ = stamp;
   return std::nullopt;
 }

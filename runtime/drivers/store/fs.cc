@@ -10,6 +10,8 @@
 #include "runtime/drivers/store/fs_reply.h"
 #include "runtime/drivers/store/fs_schema.h"
 #include "runtime/drivers/store/fs_transaction.h"
+#include "runtime/drivers/store/increment_sums.h"
+#include "runtime/drivers/store/increments.h"
 #include "runtime/drivers/store/store_write.h"
 #include "store/entry.h"
 
@@ -17,6 +19,8 @@ namespace m31::runtime {
 namespace {
 
 constexpr std::size_t commands_of_a_turn_max = 500'000;
+constexpr std::size_t increments_per_command = 4;        // for that limit
+constexpr std::chrono::seconds pause_after_refused_sum{10};   // Its cause is mostly a watcher, which stays.
 constexpr std::chrono::minutes forgetting_interval{1};
 constexpr std::chrono::milliseconds idle_time{200};   // after which indexes are caught up: a request may have to wait for a slice
 
@@ -29,7 +33,7 @@ struct FsDriver::Request : StoreWrite {
   bool writes() const { return !task && (kind == Kind::flush || (!call.transaction && is_write(call.operation))); }
 };
 
-FsDriver::FsDriver(std::shared_ptr<StoreSource> source, bool traces) : source_(std::move(source)), traces_(traces) {}
+FsDriver::FsDriver(std::shared_ptr<StoreSource> source, bool traces, unsigned cores) : source_(std::move(source)), traces_(traces), cores_(cores) {}
 
 FsDriver::~FsDriver() {
   {
@@ -55,6 +59,12 @@ void FsDriver::call(Call call, Answer answer) {
   request.call = std::move(call);
   request.answer = std::move(answer);
   push(std::move(request));
+}
+
+bool FsDriver::adds_up(std::span<const Flush::Names> incremented_spaces) {
+  if (incremented_spaces.empty()) return false;
+  const std::lock_guard lock(mutex_);
+  return recent_spaces_ && std::chrono::steady_clock::now() >= adds_up_from_ && can_be_summed(*recent_spaces_, incremented_spaces);
 }
 
 void FsDriver::flush(store::Token token, Flush flush, bool wants_last, const types::Type* result_type, Answer answer) {
@@ -169,6 +179,8 @@ bool FsDriver::open() {
   }
   store_ = std::move(*opened);
   trace("opened " + source_->name());
+  const std::lock_guard lock(mutex_);
+  if (!store_->is_remote()) adds_up_from_ = {};
   return true;
 }
 
@@ -214,6 +226,7 @@ void FsDriver::serve() {
       const bool commits = request.kind == Request::Kind::commit && request.call.transaction->is_written_by(request.call);
       if (!request.writes() && !commits) continue;
       commands += request.flush.commands.size() + 1;
+      if (request.flush.increments) commands += request.flush.increments->entry_count() / increments_per_command;
       writes.push_back(std::move(request));
       request.answer = nullptr;
       if (commands < commands_of_a_turn_max) continue;
@@ -284,7 +297,7 @@ void FsDriver::answer_read(Request& request) {
   request.answer(std::move(reply));
 }
 
-void FsDriver::write(std::vector<Request>& writes) {
+void FsDriver::write(std::vector<Request>& writes, bool may_sum) {
   auto fail_all = [&](const Failure& failure) {
     for (Request& request : writes) request.answer(std::unexpected(failure));
   };
@@ -295,26 +308,61 @@ void FsDriver::write(std::vector<Request>& writes) {
   if (!spaces) return fail_all(failure_of(spaces.error()));
 
   std::vector<store::Batch> batches;
-  std::vector<Request*> askers;
-  std::size_t commands = 0;
+  std::vector<Request> summed = may_sum ? take_summed(*spaces, writes, batches) : std::vector<Request>();
+  std::vector<Request*> askers(batches.size(), nullptr);
   for (Request& request : writes) {
     auto batch = take_batch(*spaces, request);
     if (!batch) {
       request.answer(std::unexpected(batch.error()));
       continue;
     }
-    commands += batch->commands.size();
     askers.push_back(&request);
     batches.push_back(std::move(*batch));
   }
   auto results = store_->apply(batches);
-  trace("wrote " + std::to_string(commands) + " records of " + std::to_string(batches.size()) + " flushes");
-  for (std::size_t i = 0; i < results.size(); ++i)
+  const std::size_t first = summed.empty() ? 0 : 1;
+  const bool is_sum_refused = !summed.empty() && !results[0];
+  std::size_t commands = 0;
+  for (std::size_t i = is_sum_refused; i < batches.size(); ++i) commands += batches[i].commands.size();
+  trace("wrote " + std::to_string(commands) + " records of " + std::to_string(batches.size() - first + (is_sum_refused ? 0 : summed.size())) + " flushes");
+  for (std::size_t i = first; i < results.size(); ++i)
     if (results[i]) trace_flush(*spaces, batches[i]);
   after_write();
-  for (std::size_t i = 0; i < results.size(); ++i)
+  if (!is_sum_refused) answer_summed(*spaces, summed);
+  for (std::size_t i = first; i < results.size(); ++i)
     askers[i]->answer(reply_to_write(*store_, *spaces, receipt_of(*askers[i], batches[i]), askers[i]->call, std::move(results[i])));
   publish(std::move(spaces));
+  if (!is_sum_refused) return;
+  // Each of them gets its own verdict.
+  batches.clear();
+  {
+    const std::lock_guard lock(mutex_);
+    adds_up_from_ = std::chrono::steady_clock::now() + pause_after_refused_sum;
+  }
+  write(summed, false);
+}
+
+// Moves the flushes that can be added up out of `writes`, and appends their sum to `batches`.
+std::vector<FsDriver::Request> FsDriver::take_summed(const std::vector<store::Space>& spaces, std::vector<Request>& writes, std::vector<store::Batch>& batches) {
+  std::vector<const StoreWrite*> chosen;
+  for (const Request& request : writes)
+    if (request.flush.increments && request.flush.branch.empty() && chosen.size() < summed_flushes_max && can_be_summed(spaces, request.flush.spaces))
+      chosen.push_back(&request);
+  auto sum = chosen.empty() || store_->is_remote() ? std::nullopt : sum_of_increments(spaces, chosen, cores_);
+  if (!sum) return {};
+  batches.push_back(std::move(*sum));
+  std::vector<Request> summed, others;
+  for (Request& request : writes) (summed.size() < chosen.size() && chosen[summed.size()] == &request ? summed : others).push_back(std::move(request));
+  writes = std::move(others);
+  return summed;
+}
+
+void FsDriver::answer_summed(const std::vector<store::Space>& spaces, std::vector<Request>& summed) {
+  for (Request& request : summed) {
+    if (traces_)
+      if (const auto batch = take_batch(spaces, request)) trace_flush(spaces, *batch);
+    request.answer(data::Datum());
+  }
 }
 
 void FsDriver::after_write() {

@@ -27,13 +27,15 @@ namespace m31::runtime {
 
 class FsDriver final : public Driver {
  public:
-  FsDriver(std::shared_ptr<StoreSource> source, bool traces);
+  FsDriver(std::shared_ptr<StoreSource> source, bool traces, unsigned cores = 1);
   ~FsDriver() override;                         // what was handed in to be flushed is still written
 
   std::string_view name() const override { return "fs"; }
   void call(Call call, Answer answer) override;
   void cancel(std::uint64_t fibril) override;   // its queued reads; writes are done
 
+  // Returns whether a flush of these spaces should be given as Increments, which are added up with those of others.
+  bool adds_up(std::span<const Flush::Names> incremented_spaces);
   // Writes what a fibril buffered, once for each token. The token's hash is set from the flush. With `wants_last` the
   // reply is the last command's record as `result_type` has it, else None.
   void flush(store::Token token, Flush flush, bool wants_last, const types::Type* result_type, Answer answer);
@@ -54,7 +56,9 @@ class FsDriver final : public Driver {
   void push_task(std::function<void(FsDriver&)> task);
   void serve();
   bool open();
-  void write(std::vector<Request>& writes);
+  void write(std::vector<Request>& writes, bool may_sum = true);
+  std::vector<Request> take_summed(const std::vector<store::Space>& spaces, std::vector<Request>& writes, std::vector<store::Batch>& batches);
+  void answer_summed(const std::vector<store::Space>& spaces, std::vector<Request>& summed);
   void after_write();
   void publish(store::Result<std::vector<store::Space>> spaces);
   void wait_for_work(std::unique_lock<std::mutex>& lock);
@@ -67,12 +71,14 @@ class FsDriver final : public Driver {
 
   const std::shared_ptr<StoreSource> source_;
   const bool traces_;
+  const unsigned cores_;
 
   std::mutex mutex_;                            // guards what follows
   std::condition_variable wake_;
   std::deque<Request> queue_;
   std::thread thread_;
   std::shared_ptr<const std::vector<store::Space>> recent_spaces_;
+  std::chrono::steady_clock::time_point adds_up_from_ = std::chrono::steady_clock::time_point::max();
   bool stopping_ = false;
   bool has_commit_ = false;                     // by any process, while there are watchers
   bool has_watchers_ = false;                   // has had

@@ -6,9 +6,19 @@
 #include "runtime/drivers/store/fs_call.h"
 #include "runtime/drivers/store/fs_reply.h"
 #include "runtime/drivers/store/fs_transaction.h"
+#include "runtime/drivers/store/increments.h"
 #include "store/entry.h"
 
 namespace m31::runtime {
+namespace {
+
+Flush unpacked(const Increments& increments) {
+  WriteBuffer buffer;
+  for (std::size_t part = 0; part < Increments::part_count; ++part) buffer.add_part(increments, part);
+  return buffer.take();
+}
+
+}  // namespace
 
 store::Result<std::vector<store::Space>> spaces_for(store::Store& store, std::span<const StoreWrite* const> writes) {
   auto cached = store.cached_spaces();
@@ -29,6 +39,7 @@ std::expected<store::Batch, Failure> take_batch(const std::vector<store::Space>&
     batch.authors = write.call.transaction->authors();
   } else if (write.kind == StoreWrite::Kind::flush) {
     if (!write.flush.refusal.empty()) return std::unexpected(Failure{ErrorKind::store_error, write.flush.refusal});
+    if (write.flush.increments) write.flush = unpacked(*write.flush.increments);
     batch.authors = std::move(write.flush.authors);
     auto translated = commands_of(spaces, std::move(write.flush));
     if (!translated) return std::unexpected(translated.error());

@@ -1,14 +1,13 @@
 #include "runtime/drivers/store/write_buffer.h"
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
-
 #include <cstring>
 #include <utility>
 
 #include "kernel/base/ensure.h"
 #include "kernel/vm/fibril.h"
 #include "runtime/drivers/store/authors.h"
+#include "runtime/drivers/store/flush_hash.h"
+#include "runtime/drivers/store/increments.h"
 
 namespace m31::runtime {
 namespace {
@@ -38,6 +37,9 @@ WriteBuffer& WriteBuffer::operator=(WriteBuffer&& other) noexcept {
   std::swap(chunks_, other.chunks_);
   std::swap(chunk_used_, other.chunk_used_);
   std::swap(bytes_, other.bytes_);
+  std::swap(only_adds_, other.only_adds_);
+  std::swap(adopted_, other.adopted_);
+  std::swap(adopted_entries_, other.adopted_entries_);
   return *this;
 }
 
@@ -50,6 +52,7 @@ void WriteBuffer::release_chunks() {
 std::uint32_t WriteBuffer::space(std::string_view name, const types::Type* key_type) {
   auto is_it = [&](const Flush::Names& each) { return each.key_type == key_type && each.name == name; };
   if (last_space_ < spaces_.size() && is_it(spaces_[last_space_])) return last_space_;
+  unpack_adopted();
   for (last_space_ = 0; last_space_ < spaces_.size(); ++last_space_)
     if (is_it(spaces_[last_space_])) return last_space_;
   spaces_.push_back({std::string(name), key_type, {}, {}});
@@ -97,7 +100,7 @@ std::uint8_t WriteBuffer::author_of_new_entry() {
 
 WriteBuffer::Entry& WriteBuffer::entry_of(std::uint32_t space, std::string_view key) {
   if (entries_.size() * 2 >= slots_.size()) enlarge();
-  std::uint64_t hash = XXH3_64bits_withSeed(key.data(), key.size(), space);
+  std::uint64_t hash = hash_of_key(space, key);
   auto tag = static_cast<std::uint32_t>(hash >> 32);
   std::size_t mask = slots_.size() - 1, at = hash & mask;
   for (; slots_[at].entry; at = (at + 1) & mask) {
@@ -119,11 +122,12 @@ WriteBuffer::Entry& WriteBuffer::entry_of(std::uint32_t space, std::string_view 
   return entry;
 }
 
-bool WriteBuffer::has_record(std::string_view space_name, std::string_view key) const {
+bool WriteBuffer::has_record(std::string_view space_name, std::string_view key) {
+  unpack_adopted();
   const std::size_t mask = slots_.size() - 1;
   for (std::uint32_t space = 0; space < spaces_.size() && !empty(); ++space) {
     if (spaces_[space].name != space_name) continue;
-    for (std::size_t at = XXH3_64bits_withSeed(key.data(), key.size(), space) & mask; slots_[at].entry; at = (at + 1) & mask)
+    for (std::size_t at = hash_of_key(space, key) & mask; slots_[at].entry; at = (at + 1) & mask)
       if (const Entry& entry = entries_[slots_[at].entry - 1]; entry.space == space && entry.key() == key) return true;
   }
   return false;
@@ -148,7 +152,11 @@ WriteBuffer::Change& WriteBuffer::append_change(Change& after, std::uint32_t att
 }
 
 void WriteBuffer::add(std::uint32_t space, std::string_view key, std::uint32_t attribute, std::int64_t by) {
-  Change& change = change_of(entry_of(space, key), attribute);
+  add(entry_of(space, key), attribute, by);
+}
+
+void WriteBuffer::add(Entry& entry, std::uint32_t attribute, std::int64_t by) {
+  Change& change = change_of(entry, attribute);
   // What cannot be merged, a sum that overflows among it, stays two changes: the store says what is wrong.
   bool is_add = change.value == none;
   if (is_add || values_[change.value].kind == data::DatumKind::integer) {
@@ -170,6 +178,7 @@ void WriteBuffer::add(std::uint32_t space, std::string_view key, std::uint32_t a
 void WriteBuffer::assign(std::uint32_t space, std::string_view key, std::uint32_t attribute, data::Datum value) {
   bytes_ += sizeof value + value.text.view().size() + value.items.size() * sizeof(data::Datum);
   Change& change = change_of(entry_of(space, key), attribute);
+  only_adds_ = false;
   change.sum = 0;
   if (change.value == none) {
     change.value = static_cast<std::uint32_t>(values_.size());
@@ -183,6 +192,7 @@ void WriteBuffer::touch(std::uint32_t space, std::string_view key) { entry_of(sp
 
 void WriteBuffer::replace(std::uint32_t space, std::string_view key) {
   Entry& entry = entry_of(space, key);
+  only_adds_ = false;
   entry.replaces = true;
   entry.first = Change();
 }
@@ -193,25 +203,32 @@ void WriteBuffer::remove(std::uint32_t space, std::string_view key) {
   entry.deletes = entry.was_deleted = true;
 }
 
+void WriteBuffer::unpack_adopted() {
+  if (!adopted_) return;
+  WriteBuffer unpacked(limits_);
+  for (std::size_t part = 0; part < Increments::part_count; ++part) unpacked.add_part(*adopted_, part);
+  *this = std::move(unpacked);   // That keeps `call_`, which may be about to make a change.
+}
+
+std::span<const Flush::Names> WriteBuffer::incremented_spaces() const {
+  if (adopted_) return adopted_->head().spaces;
+  return only_adds_ && entries_.size() >= Increments::entries_min ? spaces_ : std::span<const Flush::Names>();
+}
+
+Flush WriteBuffer::take_increments() {
+  auto increments = adopted_ ? adopted_ : Increments::read(encode(), {});
+  ENSURE(increments != nullptr);
+  clear();
+  return {.spaces = increments->head().spaces, .increments = increments, .hash = increments->hash()};
+}
+
 Flush WriteBuffer::take() {
+  unpack_adopted();
   Flush flush;
   flush.spaces = std::move(spaces_);
-  flush.authors = std::exchange(authors_, {});
-  call_sites_.clear();
-  call_ = nullptr;
-  author_ = store::no_author;
+  flush.authors = std::move(authors_);
   flush.commands.reserve(entries_.size());
-  XXH3_state_t state;
-  XXH3_64bits_reset(&state);
-  auto hash_number = [&](std::uint64_t number) { XXH3_64bits_update(&state, &number, sizeof number); };
-  auto hash_text = [&](std::string_view text) {
-    hash_number(text.size());
-    XXH3_64bits_update(&state, text.data(), text.size());
-  };
-  for (const Flush::Names& names : flush.spaces) {
-    hash_text(names.name);
-    for (const std::string& attribute : names.attributes) hash_text(attribute);
-  }
+  FlushHash hash(flush.spaces);
   std::string bytes;
   for (Entry& entry : entries_) {
     const Flush::Names& names = flush.spaces[entry.space];
@@ -231,26 +248,33 @@ Flush WriteBuffer::take() {
       ENSURE(key.has_value());
       command.key = std::move(*key);
     }
-    hash_number(entry.space * 4 + entry.replaces + entry.deletes);
-    hash_text(entry.key());
+    hash.begin_record(entry.hash, entry.replaces + entry.deletes);
     for (const Change* change = &entry.first; change->attribute != none; change = &changes_[change->next]) {
       bool is_add = change->value == none;
-      hash_number(change->attribute * 2 + (is_add ? 1 : 0));
       if (is_add) {
-        hash_number(static_cast<std::uint64_t>(change->sum));
+        hash.add(change->attribute, change->sum);
         command.changes.push_back({change->attribute, store::Operation::add, data::Datum::of_int(change->sum)});
       } else {
         data::Datum& value = values_[change->value];
         bytes.clear();
         data::encode(names.attribute_types[change->attribute], value, bytes);
-        hash_text(bytes);
+        hash.assign(change->attribute, bytes);
         command.changes.push_back({change->attribute, store::Operation::assign, std::move(value)});
       }
       if (change->next == none) break;
     }
     flush.commands.push_back(std::move(command));
   }
-  flush.hash = XXH3_64bits_digest(&state);
+  flush.hash = hash.value();
+  clear();
+  return flush;
+}
+
+void WriteBuffer::clear() {
+  authors_.clear();
+  call_sites_.clear();
+  call_ = nullptr;
+  author_ = store::no_author;
   spaces_.clear();
   last_space_ = 0;
   entries_.clear();
@@ -259,7 +283,9 @@ Flush WriteBuffer::take() {
   release_chunks();
   bytes_ = 0;
   slots_.assign(slots_.size(), Slot());
-  return flush;
+  only_adds_ = true;
+  adopted_.reset();
+  adopted_entries_ = 0;
 }
 
 void buffer_write(WriteBuffer& writes, const vm::HostCall& call, std::string_view operation) {

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,6 +19,7 @@
 
 namespace m31::runtime {
 
+class Increments;
 class MadeUpValues;
 
 // What leaves the buffer. Command::space is an index in `spaces`, AttributeChange::attribute one in its `attributes`.
@@ -30,7 +32,8 @@ struct Flush {
   };
   std::vector<Names> spaces;
   std::vector<store::Command> commands;                // in the order in which keys were first changed
-  std::uint64_t hash = 0;                              // of all the above
+  std::shared_ptr<const Increments> increments;        // They may take the place of the commands and the authors.
+  std::uint64_t hash = 0;                              // of all the above, in any order of the records
   std::vector<store::Author> authors;                  // A run on another node has other authors, so the hash leaves them out.
   std::string branch;                                  // The host fills in this and what follows.
   std::shared_ptr<MadeUpValues> made_up;
@@ -65,19 +68,26 @@ class WriteBuffer {
   void replace(std::uint32_t space, std::string_view key);    // put: all attributes to zero; assignments follow
   void remove(std::uint32_t space, std::string_view key);
 
-  bool has_record(std::string_view space_name, std::string_view key) const;
-  bool empty() const { return entries_.empty(); }
-  bool is_full() const { return entries_.size() >= limits_.entries_max || bytes_ >= limits_.bytes_max; }
-  std::size_t entry_count() const { return entries_.size(); }
+  bool has_record(std::string_view space_name, std::string_view key);
+  bool empty() const { return entry_count() == 0; }
+  bool is_full() const { return entry_count() >= limits_.entries_max || bytes_ >= limits_.bytes_max; }
+  std::size_t entry_count() const { return entries_.size() + adopted_entries_; }
   std::size_t bytes() const { return bytes_; }
   // Everything, leaving the buffer empty.
   Flush take();
+  // Returns the spaces that it changes if it is large and only adds, and otherwise nothing.
+  std::span<const Flush::Names> incremented_spaces() const;
+  // Does the same as `take`, but makes no commands. REQUIRES: there are incremented spaces.
+  Flush take_increments();
 
   // For the writes of a turn that ran in another process (write_buffer_codec.cc).
   std::string encode() const;
   // Makes the changes of an encoded buffer after its own. False: they are malformed, and some may have been made.
   // `node` is where they were made, or empty if their authors already say that.
+  // An empty buffer keeps Increments as they are, until it is changed.
   bool merge(std::string_view encoded, std::string_view node = {});
+  // Makes the changes of one part. Unless `writes` is null, it counts how many calls have changed each record.
+  void add_part(const Increments& increments, std::size_t part, std::vector<std::uint16_t>* writes = nullptr);
 
  private:
   static constexpr std::uint32_t none = UINT32_MAX;
@@ -106,6 +116,7 @@ class WriteBuffer {
   };
 
   Entry& entry_of(std::uint32_t space, std::string_view key);
+  void add(Entry& entry, std::uint32_t attribute, std::int64_t by);
   std::uint8_t author_of_new_entry();
   // The latest change of `attribute`, or a new one.
   Change& change_of(Entry& entry, std::uint32_t attribute);
@@ -113,6 +124,9 @@ class WriteBuffer {
   const char* keep(std::string_view key);
   void enlarge();
   void release_chunks();
+  void clear();
+  void unpack_adopted();
+  void encode_entry(const Entry& entry, std::string& bytes) const;
 
   Limits limits_;
   std::vector<Flush::Names> spaces_;
@@ -128,6 +142,9 @@ class WriteBuffer {
   std::vector<data::Buffer*> chunks_;  // of key bytes
   std::size_t chunk_used_ = 0;
   std::size_t bytes_ = 0;
+  bool only_adds_ = true;
+  std::shared_ptr<const Increments> adopted_;   // Then there are no spaces and no entries.
+  std::size_t adopted_entries_ = 0;
 };
 
 // fs.invoke, fs.put and fs.delete.

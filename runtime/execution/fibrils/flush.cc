@@ -21,8 +21,9 @@ namespace {
 
 FsDriver& fs_driver(const FibrilRecord& fibril) { return static_cast<FsDriver&>(*node_of(fibril).driver("fs")); }
 
-Flush take_writes(FibrilRecord& fibril) {
-  Flush flush = fibril.extra().writes->take();
+Flush take_writes(FibrilRecord& fibril, bool may_be_summed) {
+  WriteBuffer& writes = *fibril.extra().writes;
+  Flush flush = may_be_summed && fs_driver(fibril).adds_up(writes.incremented_spaces()) ? writes.take_increments() : writes.take();
   flush.branch = view_in(fibril.sandbox).branch;
   flush.made_up = fibril.part->session->made_up;
   flush.refusal = refusal_to_write(fibril);
@@ -42,9 +43,10 @@ void send_writes(const std::shared_ptr<PendingCall>& pending, const types::Type*
   if (Journal* const journal = pending->processor->journal()) {
     if (!result_type && journal->postpones_flush(pending)) return;
     const Call call{.result_type = result_type, .fibril = fibril.id, .made_up = fibril.part->session->made_up};
-    return journal->hold(pending, {StoreWrite::Kind::flush, call, {}, take_writes(fibril), result_type != nullptr});
+    return journal->hold(pending, {StoreWrite::Kind::flush, call, {}, take_writes(fibril, false), result_type != nullptr});
   }
-  fs_driver(fibril).flush(next_token(fibril), take_writes(fibril), result_type != nullptr, result_type, [pending](Reply reply) {
+  // The root of a cell mostly writes alone, and a sum of one flush gains nothing.
+  fs_driver(fibril).flush(next_token(fibril), take_writes(fibril, !fibril.is_root && !result_type), result_type != nullptr, result_type, [pending](Reply reply) {
     pending->processor->deliver([pending, reply = std::move(reply)] { pending->processor->on_verdict(*pending, reply); });
   });
 }

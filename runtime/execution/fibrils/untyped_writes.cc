@@ -47,7 +47,7 @@ std::optional<CheckedWrite> check_untyped_write(const vm::HostCall& call, std::s
   else
     data::encode(space.key.type, command->key, key);
   // The buffer merges the writes of one key, but each row must have its own version in a history.
-  const WriteBuffer* const writes = fibril.extra().writes.get();
+  WriteBuffer* const writes = fibril.extra().writes.get();
   if (writes && (writes->is_full() || (space.options.versioning && writes->has_record(space.name, key))))
     return std::nullopt;
   return CheckedWrite{{spaces, &space}, std::move(*command), std::move(key)};

@@ -18,7 +18,7 @@ std::unique_ptr<Driver> make_driver(std::string_view name, Node& node) {
   if (name == "http") return make_http_driver(node.io(), node.options(), node.parsers());
   if (name == "objects") return std::make_unique<ObjectDriver>(node.io(), node.options(), node.parsers());
   if (name == "jam") return make_jam_driver(node.io(), node.parsers());
-  if (name == "fs") return std::make_unique<FsDriver>(node.store_source(), node.traces("store"));
+  if (name == "fs") return std::make_unique<FsDriver>(node.store_source(), node.traces("store"), node.scheduler().cores());
   if (name == "stored") return std::make_unique<StoredDriver>(node.io(), node.store_source());
   if (name == "service") {
     auto routes = std::make_unique<replication::Routes>(node.first_agent(), node.constellation());

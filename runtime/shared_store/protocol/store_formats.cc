@@ -1,5 +1,6 @@
 #include "runtime/shared_store/protocol/store_formats.h"
 
+#include "kernel/base/ensure.h"
 #include "kernel/data/shape.h"
 #include "runtime/cluster/wire/value_codec.h"
 #include "store/records/record.h"
@@ -88,8 +89,8 @@ bool Format<store::GivenOptions>::read(std::string_view& bytes, store::GivenOpti
 }
 
 void Format<store::Command>::write(const store::Command& command, std::string& to) {
-  const auto& [space, key, changes, replace, deletes, only_checks, forgets_labels, author, if_version, if_stamp] =
-      command;
+  const auto& [space, key, changes, replace, deletes, only_checks, forgets_labels, author, writes, if_version,
+               if_stamp] = command;
   unsigned flags = 0;
   for (const bool flag : {if_stamp.has_value(), if_version.has_value(), forgets_labels, only_checks, deletes, replace})
     flags = flags << 1 | flag;
@@ -102,7 +103,8 @@ void Format<store::Command>::write(const store::Command& command, std::string& t
 }
 
 bool Format<store::Command>::read(std::string_view& bytes, store::Command& command) {
-  auto& [space, key, changes, replace, deletes, only_checks, forgets_labels, author, if_version, if_stamp] = command;
+  auto& [space, key, changes, replace, deletes, only_checks, forgets_labels, author, writes, if_version, if_stamp] =
+      command;
   unsigned flags = 0;
   if (!codec::read(bytes, flags) || !codec::read(bytes, space) || !codec::read(bytes, key) ||
       !codec::read(bytes, changes))
@@ -115,7 +117,8 @@ bool Format<store::Command>::read(std::string_view& bytes, store::Command& comma
 }
 
 void Format<store::Batch>::write(const store::Batch& batch, std::string& to) {
-  const auto& [token, commands, wants_last, branch, authors] = batch;
+  const auto& [token, commands, wants_last, branch, authors, other_tokens] = batch;
+  ENSURE(other_tokens.empty());  // Only a local store is given sums of flushes.
   codec::write(token, to);
   codec::write(commands, to);
   codec::write(wants_last, to);

@@ -218,6 +218,53 @@ TEST_CASE("many fibrils flush at once, in few transactions, and nothing is lost"
   CHECK(verified->tokens == fibrils * rounds + 1);
 }
 
+TEST_CASE("flushes that are added up still have their own verdicts and versions") {
+  tests::TemporaryDirectory directory;
+  FsDriver fs(local_store_source(directory.path()), false, 4);
+  REQUIRE(ask_fs(fs, "fs.addSpace", {declaration("word")}).has_value());
+  const auto book = [](std::int64_t of_first_word) {
+    WriteBuffer buffer;
+    const std::uint32_t words = buffer.space("word", string_type()), freq = buffer.attribute(words, "freq", int_type());
+    for (int i = 0; i < 5000; ++i) buffer.add(words, "w" + std::to_string(i), freq, i == 0 ? of_first_word : 1);
+    return buffer.take_increments();
+  };
+  REQUIRE(flush(fs, {1, 2, 0}, book(1)).has_value());
+
+  // The store's thread waits in an answer until all flushes are queued, so that it takes them together.
+  std::promise<void> has_stopped, are_queued;
+  fs.call({.operation = "fs.spaces"}, [&](const Reply&) {
+    has_stopped.set_value();
+    are_queued.get_future().wait();
+  });
+  has_stopped.get_future().wait();
+  std::vector<std::promise<Reply>> verdicts(21);
+  const auto queue = [&](std::size_t verdict, std::uint64_t fibril, std::int64_t of_first_word) {
+    fs.flush({1, 2, fibril}, book(of_first_word), false, nullptr, [&verdicts, verdict](Reply reply) { verdicts[verdict].set_value(std::move(reply)); });
+  };
+  for (std::size_t i = 0; i < 20; ++i) queue(i, i + 1, 1);
+  std::string last_verdict = "None";
+  int books = 21;
+  SECTION("all are new") {
+    queue(20, 21, 1);
+    books = 22;
+  }
+  SECTION("one was applied before") { queue(20, 0, 1); }
+  SECTION("one is there twice") { queue(20, 7, 1); }
+  SECTION("one overflows") {
+    queue(20, 21, INT64_MAX);
+    last_verdict = "StoreError: space word: \"w0\": freq would overflow";
+  }
+  are_queued.set_value();
+  for (std::size_t i = 0; i < 20; ++i) CHECK(verdicts[i].get_future().get().has_value());
+  CHECK(shown(types::basic(types::TypeKind::none), verdicts[20].get_future().get()) == last_verdict);
+  const types::Type* optional = types::optional_of(word_record());
+  CHECK(shown(optional, ask_fs(fs, "fs.get", {text("word"), text("w4999")}, optional)) == "{word: \"w4999\", freq: " + std::to_string(books) + "}");
+  CHECK(shown(int_type(), ask_fs(fs, "fs.version", {text("word"), text("w4999")}, int_type())) == std::to_string(books));
+  CHECK(store::verify(directory.path())->tokens == static_cast<std::uint64_t>(books));
+  REQUIRE(flush(fs, {1, 2, 5}, book(1)).has_value());
+  CHECK(shown(int_type(), ask_fs(fs, "fs.version", {text("word"), text("w4999")}, int_type())) == std::to_string(books));
+}
+
 TEST_CASE("a store that cannot be opened is said at each call") {
   FsDriver fs(local_store_source("/proc/nowhere/store"), false);
   for (int i = 0; i < 2; ++i) {
