@@ -6,6 +6,7 @@
 
 #include <csignal>
 
+#include "agent/call_process.h"
 #include "runtime/base/concurrency/event_count.h"
 #include "runtime/base/io/descriptor_limit.h"
 #include "runtime/base/machine/machine_reader.h"
@@ -86,14 +87,22 @@ std::size_t Agent::bytes_per_slot() const {
   return std::max(options_.memory_bytes_max / slot_count(), process_bytes_min);
 }
 
+// The worker forgets a coordinator that loses a role, and its call process with it.
+unsigned Agent::call_rights(const Identity& peer) const {
+  const Roles roles = access_.roles_of(peer).value_or(0);
+  return (roles & login_role ? may_fetch : 0) | (caller_of(peer).guests.empty() ? may_read_store : 0);
+}
+
 WorkerOptions Agent::worker_options() {
   // Its own image, even after an upgrade has replaced the file.
-  ExecutorOptions executor{"/proc/self/exe", slot_count(), bytes_per_slot(), std::ref(log_)};
+  const ExecutorOptions executor{"/proc/self/exe", slot_count(), bytes_per_slot(), std::ref(log_)};
   return {{.name = options_.name, .now_ns = monotonic_ns, .seed = random_word(), .log = std::ref(log_)},
           options_.cores,
           options_.memory_bytes_max,
-          [this, executor](Executor::Done done) {
-            return std::make_unique<ProcessExecutor>(loop_, executor, std::move(done));
+          [this, executor](std::string_view peer, Executor::Done done) {
+            ExecutorOptions options = executor;
+            options.call_command = call_command(options_.name, options_.cores, call_rights(Identity(peer, own_key_)));
+            return std::make_unique<ProcessExecutor>(loop_, std::move(options), std::move(done));
           },
           [this](std::string_view peer) { return access_.roles_of(Identity(peer, own_key_)); },
           [this](std::string_view peer, const Link& link, Multiplexer::Send send) {

@@ -117,6 +117,7 @@ class Agent {
   runtime::replication::Caller caller_of(const Identity& peer) const;
   Served serve_store(const Identity& peer, const std::string& argument);
   Served serve_replica(const Identity& peer, const std::string& argument);
+  unsigned call_rights(const Identity& peer) const;
   std::expected<runtime::Fd, std::string> lend_blocks(const Identity& peer);
   Served admit_to_store(const runtime::replication::Visitor& visitor);
   Served pass_on_store(const std::string& argument);

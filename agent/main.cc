@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "agent/arguments.h"
+#include "agent/call_process.h"
 #include "agent/commands.h"
 #include "agent/resources.h"
 #include "agent/store_commands.h"
@@ -197,6 +198,7 @@ int run(const Arguments& arguments) {
 int main(int argc, char** argv) {
   if (argc == 4 && std::string_view(argv[1]) == turn_process_flag)
     turn_process_main(std::atoi(argv[2]), std::strtoull(argv[3], nullptr, 10));
+  if (argc == 5 && std::string_view(argv[1]) == call_process_flag) call_process_main(argv + 2);
   if (argc == 6 && std::string_view(argv[1]) == confined_mapper_flag)
     confined_mapper_main(std::atoi(argv[2]), std::strtoull(argv[3], nullptr, 10), argv[4][0] == '1', argv[5][0] == '1');
   if (argc == 7 && std::string_view(argv[1]) == depot::process_flag) depot::process_main(argv + 2);

@@ -110,6 +110,7 @@ int serve(const std::string& connection_file, const jupyter::Agents& agents) {
 
   runtime::NodeOptions node_options;
   if (const auto chosen = runtime::choose_agents(agents.connect, {}, node_options, agents.slurm_options); !chosen) return wrong(chosen.error());
+  if (const auto chosen = runtime::choose_fetcher({}, node_options); !chosen) return wrong(chosen.error());
   runtime::choose_store(agents.store, node_options);
   node_options.is_durable = agents.is_durable;
   node_options.tell = [&](const std::string& line) { kernel.tell(line); };

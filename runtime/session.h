@@ -55,6 +55,7 @@ struct NodeOptions {
   std::string store_agent;            // Without `connect`, the shared store is that of the agent with this address.
   bool reads_stale = false;           // Any replica of the shared store may answer a read.
   bool is_durable = false;            // Its session takes checkpoints (docs/durable.md), and therefore has one processor.
+  bool fetches_on_agents = false;     // A turn's own node makes its GET requests.
 };
 
 // For a program that starts a thread before its first session, before that thread: it spares the session a wait of some 15 ms.
@@ -66,6 +67,8 @@ std::shared_ptr<Node> make_node(NodeOptions options);
 // Sets `connect` and `place` from what a person wrote; where that is empty, from $M31_CONSTELLATION and $M31_PLACE. Else says what is wrong.
 std::expected<void, std::string> choose_agents(std::string connect, std::string place, NodeOptions& options,
                                                std::string_view slurm_options = {});
+// Sets `fetches_on_agents` likewise; where the word is empty, from $M31_FETCH.
+std::expected<void, std::string> choose_fetcher(std::string fetcher, NodeOptions& options);
 // Sets the store from what a person wrote, which is local, shared or a path. Where that is empty, $M31_STORE is used.
 void choose_store(std::string store, NodeOptions& options);
 struct Connected {

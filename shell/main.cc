@@ -158,6 +158,10 @@ int run(Options options) {
     std::fprintf(stderr, "m31sh: %s\n", chosen.error().c_str());
     return 2;
   }
+  if (const auto chosen = m31::runtime::choose_fetcher(options.fetch, node_options); !chosen) {
+    std::fprintf(stderr, "m31sh: %s\n", chosen.error().c_str());
+    return 2;
+  }
   m31::runtime::choose_store(options.store, node_options);
   node_options.is_durable = options.is_durable;
   node_options.reads_stale = options.consistency == "local";

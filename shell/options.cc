@@ -129,6 +129,9 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
                  "what to run on agents: auto (work that benefits; the default), agents (all spawned fibrils), away "
                  "(the main program too)")
       ->type_name("RULE:{auto,agents,away}");
+  app.add_option("--fetch", options.fetch,
+                 "who makes the GET requests of a fibril on an agent: shell (the default), or agents (its own node)")
+      ->type_name("WHO:{shell,agents}");
   app.add_option("--python", options.python_socket)->group("");
   app.add_flag("--python-tables", options.has_python_tables)->group("");
   // Everything from the first word that is no option on belongs to the script.

@@ -23,7 +23,7 @@ struct Options {
   unsigned processors = 0;
   std::size_t fibrils_max = 0;                  // 0: the default
   std::size_t memory_bytes_max = 0;             // likewise
-  std::string connect, place, slurm_options;    // as they were written
+  std::string connect, place, fetch, slurm_options;   // as they were written
   std::string store, consistency;
   std::string spans;                            // This is the file of --spans, or empty.
   std::optional<std::string> attach;            // the name of a session at an agent; empty: it ends with the shell

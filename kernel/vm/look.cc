@@ -214,6 +214,11 @@ std::vector<Frame> look_at_frames(const Fibril& fibril, std::size_t frames_max, 
   return frames;
 }
 
+std::string_view next_operation_of(const Fibril& fibril) {
+  const bool is_next = fibril.state == State::runnable && static_cast<code::Op>(fibril.pc->op) == code::Op::host;
+  return is_next ? std::string_view(fibril.code->call_sites[fibril.pc->b].name) : std::string_view();
+}
+
 std::string_view operation_of(const Fibril& fibril) {
   if (fibril.state != State::blocked || !fibril.code) return {};
   switch (static_cast<code::Op>(fibril.pc->op)) {

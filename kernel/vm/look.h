@@ -33,6 +33,8 @@ struct Frame {
 std::vector<Frame> look_at_frames(const Fibril& fibril, std::size_t frames_max, std::size_t value_bytes_max);
 // Of a blocked fibril, the name of its host call ("chan.recv", "http.req"); else empty.
 std::string_view operation_of(const Fibril& fibril);
+// Returns the name of the operation that a runnable fibril calls with its next instruction, if it does.
+std::string_view next_operation_of(const Fibril& fibril);
 // Calls `visit` with the code and the position of each frame, innermost first, until it returns true. It allocates nothing.
 void find_frame(const Fibril& fibril, bool (*visit)(void* context, const code::FnCode& code, std::uint32_t pc), void* context);
 // How far the innermost frame lies from the first: of two frames of a fibril, the one that was called by the other has more.

@@ -46,9 +46,10 @@ _m31sh() {
         --consistency) return ;;
         --spans) _filedir; return ;;
         --place) mapfile -t COMPREPLY < <(compgen -W 'auto agents away' -- "$cur"); return ;;
+        --fetch) mapfile -t COMPREPLY < <(compgen -W 'shell agents' -- "$cur"); return ;;
       esac
       ((cword == 1)) && names='check doc fmt lsp sessions store test top'
-      flags='-h --help -V --version -c -e --code -i --interactive --no-config --tsv --csv --json --m31 --dump --trace --processors --fibrils --memory --connect --slurm-args --store --consistency --spans --dry-tasks --attach --durable --place' files=1 ;;
+      flags='-h --help -V --version -c -e --code -i --interactive --no-config --tsv --csv --json --m31 --dump --trace --processors --fibrils --memory --connect --slurm-args --store --consistency --spans --dry-tasks --attach --durable --place --fetch' files=1 ;;
   esac
   [[ $split == true ]] && return
   [[ $cur == -* ]] && names=$flags files=0

@@ -22,6 +22,7 @@ complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions
 complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l attach -d 'run in a session on the first agent; a named session keeps running after this shell exits'
 complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l durable -d 'save a new named session in its store, so that it survives a crash, a reboot, or with --store shared the loss of its machine'
 complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l place -x -a 'auto agents away' -d 'what to run on agents: auto (work that benefits; the default), agents (all spawned fibrils), away (the main program too)'
+complete -c m31sh -n 'not __fish_seen_subcommand_from check doc fmt lsp sessions store test top' -l fetch -x -a 'shell agents' -d 'who makes the GET requests of a fibril on an agent: shell (the default), or agents (its own node)'
 complete -c m31sh -n __fish_is_first_arg -a check -d 'report errors and warnings in programs without running them'
 complete -c m31sh -n '__fish_seen_subcommand_from check' -l json
 complete -c m31sh -n '__fish_seen_subcommand_from check' -l help

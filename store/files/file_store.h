@@ -2,6 +2,7 @@
 // machine, and a shared store has an implementation of its own. Every function blocks, and may be called on any thread.
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -86,6 +87,16 @@ class FileReader {
   explicit FileReader(FileStore& files) : files_(&files), lock_(files.spare_replaced_files()) {}
   Result<std::size_t> read(const FileRecord& file, std::uint64_t at, std::span<char> to) {
     return files_->read(file, at, to);
+  }
+  // REQUIRES: `to` has the size of the file.
+  Result<void> read_all(const FileRecord& file, std::span<char> to) {
+    constexpr std::size_t step_bytes = 32 * chunk_bytes_max;
+    for (std::size_t at = 0; at < to.size();) {
+      const Result<std::size_t> got = read(file, at, to.subspan(at, std::min(step_bytes, to.size() - at)));
+      if (!got) return std::unexpected(got.error());
+      at += *got;
+    }
+    return {};
   }
 
  private:

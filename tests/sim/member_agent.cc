@@ -54,7 +54,8 @@ WorkerOptions MemberAgent::worker_options() {
     gossip.announce(contact);
     return tunnels;
   };
-  return {endpoint(), 1,     SIZE_MAX, [](const Executor::Done&) { return std::make_unique<IdleExecutor>(); },
+  return {endpoint(), 1,
+          SIZE_MAX,   [](std::string_view, const Executor::Done&) { return std::make_unique<IdleExecutor>(); },
           roles_of,   accept};
 }
 

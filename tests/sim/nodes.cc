@@ -66,10 +66,10 @@ class CountingExecutor final : public Executor {
 }  // namespace
 
 Agent::Agent(World& world, Machine& machine, const EndpointOptions& options, const Workload& workload)
-    : worker_(machine, {options, workload.cores, SIZE_MAX, [&world, &machine, workload](Executor::Done done) {
-                          return std::make_unique<CountingExecutor>(world, machine, workload.turn_ns_max,
-                                                                    std::move(done));
-                        }}) {
+    : worker_(machine,
+              {options, workload.cores, SIZE_MAX, [&world, &machine, workload](std::string_view, Executor::Done done) {
+                 return std::make_unique<CountingExecutor>(world, machine, workload.turn_ns_max, std::move(done));
+               }}) {
   machine.start(worker_, [this] { worker_.tick(); });
 }
 

@@ -320,15 +320,22 @@ std::expected<void, std::string> Constellation::probe(std::string_view node, Pro
   return {};
 }
 
+bool Constellation::shares_machine(WorkerId worker) const {
+  return coordinator_.status(worker).address.kind == Address::Kind::local || directory_.is_this_machine(worker);
+}
+
+bool Constellation::is_on_this_machine(WorkerId worker) {
+  const std::lock_guard lock(mutex_);
+  return shares_machine(worker);
+}
+
 auto Constellation::working(const std::shared_ptr<Slice>& slice) -> std::vector<Working> {
   const std::lock_guard lock(mutex_);
   std::vector<Working> found;
   for (const WorkerId worker : choose_nodes(node_views(), {.slice = slice}).among) {
     const WorkerStatus& status = coordinator_.status(worker);
     found.push_back({worker, status.name, coordinator_.dispatcher().load(worker).cores,
-                     directory_.entry(worker).gives_login,
-                     status.address.kind == Address::Kind::local || directory_.is_this_machine(worker),
-                     directory_.entry(worker).labels});
+                     directory_.entry(worker).gives_login, shares_machine(worker), directory_.entry(worker).labels});
   }
   return found;
 }

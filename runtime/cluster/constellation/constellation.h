@@ -94,6 +94,7 @@ class Constellation {
 
   NodeChoice choose(const Steering& steering);
   bool is_untrusted(WorkerId worker);
+  bool is_on_this_machine(WorkerId worker);
   std::vector<std::string> names_in(Slice& slice);
   // These two are as the SlotQueue's.
   void reserve_later(const Steering& steering, SlotRequest request);
@@ -110,6 +111,7 @@ class Constellation {
 
   std::expected<WorkerId, std::string> find(std::string_view node);
   NodeViews node_views();
+  bool shares_machine(WorkerId worker) const;
   std::optional<NodeChoice> choose_quickly(const Steering& steering) const;
   void note_special_agents();
   bool is_any(WorkerStatus::State state, bool counts_members) const;

@@ -101,8 +101,8 @@ std::expected<Worker::Client*, std::string> Worker::greet(ConnectionId id, std::
     Link link(random_() | 1, options_.name, options_.limits, /*accepts_other_builds=*/true);
     client = clients_.insert(client, {connection.key, *incarnation, std::move(link)});
     client->roles = *roles;
-    client->executor =
-        options_.make_executor([send = sender_to(*client)](TurnResult result) { send(encode(std::move(result))); });
+    client->executor = options_.make_executor(
+        connection.key, [send = sender_to(*client)](TurnResult result) { send(encode(std::move(result))); });
   }
   close(std::exchange(client->connection, id));
   client->link.opened(options_.now_ns());

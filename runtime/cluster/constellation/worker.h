@@ -23,7 +23,7 @@ inline constexpr std::uint32_t usual_forget_after_s = 30;
 struct WorkerOptions : EndpointOptions {
   unsigned cores = 1;
   std::size_t held_bytes_max = SIZE_MAX;  // of all messages and code
-  std::function<std::unique_ptr<Executor>(Executor::Done)> make_executor;
+  std::function<std::unique_ptr<Executor>(std::string_view peer, Executor::Done)> make_executor;
   // Of a peer, as the transport names it. Nothing: it is refused.
   std::function<std::optional<Roles>(std::string_view peer)> roles_of = [](std::string_view) { return run_role; };
   // It is called when the link has got its first hello. The link outlives the multiplexer.

@@ -48,6 +48,13 @@ struct RemoteHandle {  // all that a program can tell of a handle without a host
 // Which host calls the worker does itself; each includes those before it. Any other call ends the turn.
 enum class WorkerCalls : std::uint8_t { none, clock_and_random, writes, empty_flush, last = empty_flush };
 
+// Which calls of drivers the turn's own node may make (turn_call.h).
+struct NodeCalls {
+  bool parses = false, reads_store = false, reads_stale = false, fetches = false;
+  bool is_beside_shell = false;  // Then a loopback address means the same on both.
+  auto fields() { return std::tie(parses, reads_store, reads_stale, fetches, is_beside_shell); }
+};
+
 struct TurnOrder {
   TurnId id = 0;
   SessionId session = 0;
@@ -60,9 +67,10 @@ struct TurnOrder {
   bool may_grow = false;                   // beyond what can come back, in the hope that it shrinks again
   std::uint64_t now_ns = 0, ticks_ns = 0;  // the coordinator's clocks
   bool is_profiled = false;
+  NodeCalls node_calls{};
   auto fields() {
     return std::tie(id, session, state, handles, has_parent, calls, checkpoint_ns, time_ns_max, memory_bytes_max,
-                    stack_bytes_max, may_grow, now_ns, ticks_ns, is_profiled);
+                    stack_bytes_max, may_grow, now_ns, ticks_ns, is_profiled, node_calls);
   }
 };
 
@@ -133,9 +141,10 @@ struct TurnResult {
   std::uint64_t last_ticks_ns = 0;            // the latest time that it read
   std::vector<TraceEvent> trace_events;
   std::vector<ProfileRow> profile;
+  bool may_call_again = false;  // It has only stopped at its call for a checkpoint, and a further turn can make that.
   auto fields() {
     return std::tie(id, end, state, handles, writes, first_write_line, warnings, busy_ns, elapsed_ns, last_ticks_ns,
-                    trace_events, profile);
+                    trace_events, profile, may_call_again);
   }
 };
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "runtime/cluster/offload/turn_call.h"
+
 namespace m31::runtime {
 
 namespace {
@@ -21,7 +23,7 @@ std::size_t ProcessExecutor::turns() const {
 }
 
 std::size_t ProcessExecutor::held_bytes() const {
-  std::size_t bytes = bundle_bytes_;
+  std::size_t bytes = bundle_bytes_ + calls_.held_bytes();
   for (const TurnOrder& order : waiting_) bytes += order.state.size();
   for (const Process& process : processes_)
     if (const FrameStream* frames = process.child.frames()) bytes += frames->held_bytes();
@@ -52,8 +54,10 @@ void ProcessExecutor::on(TurnOrder& order) {
 }
 
 void ProcessExecutor::on(RecallTurn& recall) {
-  if (Process* process = running(recall.id); process && !std::exchange(process->is_recalled, true))
-    process->child.frames()->send(encode(recall));
+  Process* process = running(recall.id);
+  if (!process || std::exchange(process->is_recalled, true)) return;
+  process->child.frames()->send(encode(recall));
+  calls_.cancel(process->call);
 }
 
 void ProcessExecutor::on(WithdrawTurn& withdrawal) {
@@ -62,6 +66,7 @@ void ProcessExecutor::on(WithdrawTurn& withdrawal) {
   if (!process) return;
   process->is_withdrawn = true;
   process->child.frames()->send(encode(withdrawal));
+  calls_.cancel(process->call);
   process->child.abandon_after(withdrawal_grace);
 }
 
@@ -111,7 +116,17 @@ void ProcessExecutor::start_turns() {
   }
 }
 
+// A process has one call at a time, so one that has been taken over cannot pile them up.
+void ProcessExecutor::on_call(Process& process, std::string_view call) {
+  calls_.cancel(process.call);
+  const bool is_wanted = process.is_busy && !process.is_recalled && !process.is_withdrawn;
+  process.call = calls_.ask(is_wanted ? call : "", [&process](std::string_view answer) {
+    if (FrameStream* frames = process.child.frames()) frames->send(turn_answer_tag + std::string(answer));
+  });
+}
+
 void ProcessExecutor::on_frame(Process& process, std::string_view frame) {
+  if (frame.starts_with(turn_call_tag)) return on_call(process, frame.substr(1));
   auto result = decode_result(frame);
   if (!result || !process.is_busy || result->id != process.turn) return process.child.abandon();
   if (result->end == TurnEnd::unreadable || result->end == TurnEnd::too_large)
@@ -124,6 +139,7 @@ void ProcessExecutor::on_frame(Process& process, std::string_view frame) {
 }
 
 void ProcessExecutor::remove(Process& process, int wait_status) {
+  calls_.cancel(process.call);
   if (!process.is_withdrawn) {
     options_.log("turn", "a process " + ending_text(wait_status));
     if (process.is_busy) done_({process.turn, TurnEnd::crashed});

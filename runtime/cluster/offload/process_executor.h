@@ -6,6 +6,7 @@
 #include <list>
 #include <map>
 
+#include "runtime/cluster/offload/call_relay.h"
 #include "runtime/cluster/offload/executor.h"
 #include "runtime/cluster/offload/turn_process.h"
 #include "runtime/cluster/wire/transport.h"
@@ -17,12 +18,13 @@ struct ExecutorOptions {
   std::size_t processes_max = 1;
   std::size_t process_bytes_max = 0;
   Log log;
+  HelperCommand call_command;  // of the process that makes the calls of turns
 };
 
 class ProcessExecutor final : public Executor {
  public:
   ProcessExecutor(EventLoop& loop, ExecutorOptions options, Done done)
-      : loop_(loop), options_(std::move(options)), done_(std::move(done)) {}
+      : loop_(loop), options_(std::move(options)), done_(std::move(done)), calls_(loop, options_.call_command) {}
   ~ProcessExecutor() override;
 
   void handle(ToWorker message) override;
@@ -35,6 +37,7 @@ class ProcessExecutor final : public Executor {
     std::map<SessionId, std::size_t> bundles;  // how many it was sent
     bool is_busy = false, is_withdrawn = false, is_recalled = false;
     TurnId turn = 0;
+    std::uint64_t call = 0;  // its latest
   };
 
   void on(AddCode& added);
@@ -48,11 +51,13 @@ class ProcessExecutor final : public Executor {
   void send_bundles(Process& process);
   void start_turns();
   void on_frame(Process& process, std::string_view frame);
+  void on_call(Process& process, std::string_view call);
   void remove(Process& process, int wait_status);
 
   EventLoop& loop_;
   const ExecutorOptions options_;
   const Done done_;
+  CallRelay calls_;
   std::map<SessionId, std::vector<std::string>> bundles_;  // as messages
   std::size_t bundle_bytes_ = 0;
   std::deque<TurnOrder> waiting_;  // for a process whose turn was withdrawn

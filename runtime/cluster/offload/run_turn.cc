@@ -5,7 +5,6 @@
 #include "kernel/base/memory.h"
 #include "runtime/base/concurrency/event_count.h"
 #include "runtime/cluster/offload/placement.h"
-#include "runtime/cluster/offload/turn_host.h"
 #include "runtime/cluster/offload/turn_state.h"
 
 namespace m31::runtime {
@@ -19,8 +18,12 @@ constexpr std::string_view over_limit = "over the limit";
 
 class RunningTurn {
  public:
-  RunningTurn(const TurnOrder& order, const std::function<TurnRequest()>& poll)
-      : order_(order), poll_(poll), host_(order, [this] { return is_stopped(); }) {}
+  RunningTurn(const TurnOrder& order, const std::function<TurnRequest()>& poll, const TurnHost::AskNode& ask_node)
+      : order_(order),
+        poll_(poll),
+        host_(
+            order, [this] { return is_stopped(); },
+            [this, &ask_node](const TurnCall& call) { return ask(ask_node, call); }) {}
   ~RunningTurn() {
     if (fibril_) vm::destroy(fibril_);
   }
@@ -34,7 +37,8 @@ class RunningTurn {
     began_busy_ns_ = time_of(CLOCK_THREAD_CPUTIME_ID);
     began_ns_ = polled_ns_ = monotonic_ns();
     for (checkpoint_ns_ = order_.checkpoint_ns;;) {
-      const bool may_go_on = run_slice() == vm::RunStatus::yielded && order_.checkpoint_ns > 0;
+      if (std::exchange(ends_before_call_, false)) vm::retry(*fibril_);
+      const bool may_go_on = (run_slice() == vm::RunStatus::yielded || ends_before_call_) && order_.checkpoint_ns > 0;
       const bool is_over = is_stopped() || lacked_memory() || (may_go_on && has_outgrown());
       result.elapsed_ns = monotonic_ns() - began_ns_;
       if (!is_over && may_go_on && !is_checkpoint(result.elapsed_ns)) continue;
@@ -83,6 +87,12 @@ class RunningTurn {
     return stop_.has_value();
   }
 
+  // A loop of slow calls uses little fuel, so its slice would outlast the checkpoint. The turn then ends before a call.
+  std::string ask(const TurnHost::AskNode& ask_node, const TurnCall& call) {
+    ends_before_call_ = std::exchange(has_called_, true) && is_checkpoint(monotonic_ns() - began_ns_);
+    return ends_before_call_ ? std::string() : ask_node(call);
+  }
+
   bool is_checkpoint(std::uint64_t elapsed_ns) const {
     return elapsed_ns >= checkpoint_ns_ &&
            (is_recalled_ || elapsed_ns >= time_worth_checkpoint_ns(estimate_transfer_ns(vm::used_bytes(*fibril_))));
@@ -93,6 +103,7 @@ class RunningTurn {
     auto state = vm::serialise_to_migrate(*fibril_, held, state_bytes_max);
     if (!state) return end_of(state.error());
     result.state = std::move(*state);
+    result.may_call_again = ends_before_call_;
     host_.put_effects(held, result);
     if (order_.is_profiled) result.profile = profile_.rows();
     return TurnEnd::ran;
@@ -106,15 +117,16 @@ class RunningTurn {
   vm::Fibril* fibril_ = nullptr;
   std::uint64_t began_ns_ = 0, began_busy_ns_ = 0, polled_ns_ = 0, checkpoint_ns_ = 0;
   std::int64_t fuel_ = turn_slice_fuel;
-  bool is_recalled_ = false;
+  bool is_recalled_ = false, has_called_ = false, ends_before_call_ = false;
   std::optional<TurnEnd> stop_;
 };
 
 }  // namespace
 
-TurnResult run_turn(const TurnOrder& order, shipping::ReceivedCode& code, const std::function<TurnRequest()>& poll) {
+TurnResult run_turn(const TurnOrder& order, shipping::ReceivedCode& code, const std::function<TurnRequest()>& poll,
+                    const TurnHost::AskNode& ask_node) {
   TurnResult result{order.id};
-  result.end = RunningTurn(order, poll).run(code, result);
+  result.end = RunningTurn(order, poll, ask_node).run(code, result);
   return result;
 }
 

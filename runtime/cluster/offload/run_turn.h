@@ -5,13 +5,14 @@
 #include <functional>
 
 #include "kernel/shipping/received_code.h"
-#include "runtime/cluster/offload/messages.h"
+#include "runtime/cluster/offload/turn_host.h"
 
 namespace m31::runtime {
 
 enum class TurnRequest : std::uint8_t { none, recall, withdraw };
 
 // `poll` is asked about every millisecond for what the coordinator has said since.
-TurnResult run_turn(const TurnOrder& order, shipping::ReceivedCode& code, const std::function<TurnRequest()>& poll);
+TurnResult run_turn(const TurnOrder& order, shipping::ReceivedCode& code, const std::function<TurnRequest()>& poll,
+                    const TurnHost::AskNode& ask_node);
 
 }  // namespace m31::runtime

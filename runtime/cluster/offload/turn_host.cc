@@ -5,6 +5,8 @@
 #include "kernel/vm/fibril.h"
 #include "runtime/base/concurrency/event_count.h"
 #include "runtime/base/concurrency/random.h"
+#include "runtime/cluster/wire/value_codec.h"
+#include "runtime/drivers/reply_warning.h"
 
 namespace m31::runtime {
 
@@ -13,8 +15,12 @@ constexpr std::size_t turn_warnings_max = 100;  // more than a cell shows
 constexpr std::size_t traced_bytes_max = std::size_t{1} << 20;
 }  // namespace
 
-TurnHost::TurnHost(const TurnOrder& order, std::function<bool()> is_to_end)
-    : order_(order), is_to_end_(std::move(is_to_end)), began_ns_(monotonic_ns()), proxies_(order.handles.size()) {
+TurnHost::TurnHost(const TurnOrder& order, std::function<bool()> is_to_end, AskNode ask_node)
+    : order_(order),
+      is_to_end_(std::move(is_to_end)),
+      ask_node_(std::move(ask_node)),
+      began_ns_(monotonic_ns()),
+      proxies_(order.handles.size()) {
   for (std::size_t i = 0; i < proxies_.size(); ++i) {
     proxies_[i].handle = order.handles[i];
     handles_.push_back(&proxies_[i]);
@@ -78,7 +84,16 @@ std::optional<vm::Slot> TurnHost::answer(vm::HostCall& call, std::string_view na
   if (name == "random.float") return vm::slot_of_float(random_fraction());
   if (name == "random.int" && static_cast<std::int64_t>(call.args[0]) < static_cast<std::int64_t>(call.args[1]))
     return call.args[0] + random_below(call.args[1] - call.args[0]);
-  return std::nullopt;
+  return ask_node(call, name);
+}
+
+std::optional<vm::Slot> TurnHost::ask_node(vm::HostCall& call, std::string_view name) {
+  // Buffered writes are flushed before each call of a driver, and only the coordinator can do that.
+  const auto question = writes_.empty() ? turn_call_of(call, name, order_.node_calls) : std::nullopt;
+  Reply reply = data::Datum();
+  if (!question || !ValueReader(ask_node_(*question)).read(*reply)) return std::nullopt;
+  if (const std::string warning = take_warning(reply); !warning.empty()) warn(call.fibril, warning);
+  return vm::build(vm::heap_of(call.fibril), call.result_type, *reply);
 }
 
 void TurnHost::warn(const vm::Fibril&, std::string_view message) {

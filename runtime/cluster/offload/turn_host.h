@@ -1,19 +1,21 @@
-// TurnHost: the world of a fibril at a worker. It has no authority: what it answers comes from the order, and what it
-// is told goes into the result. At any other call the turn ends, and the coordinator makes the call.
+// TurnHost: the world of a fibril at a worker. It has no authority: what it answers comes from the order or from its
+// agent (turn_call.h), and what it is told goes into the result. At any other call the turn ends, and the coordinator
+// makes the call.
 #pragma once
 
 #include <functional>
 #include <vector>
 
 #include "kernel/vm/host.h"
-#include "runtime/cluster/offload/messages.h"
+#include "runtime/cluster/offload/turn_call.h"
 #include "runtime/drivers/store/write_buffer.h"
 
 namespace m31::runtime {
 
 class TurnHost final : public vm::Host {
  public:
-  TurnHost(const TurnOrder& order, std::function<bool()> is_to_end);  // the order outlives it
+  using AskNode = std::function<std::string(const TurnCall&)>;                          // It waits for the answer.
+  TurnHost(const TurnOrder& order, std::function<bool()> is_to_end, AskNode ask_node);  // the order outlives it
 
   const std::vector<vm::HostObject*>& handles() const { return handles_; }  // for those of the order
   void put_effects(const std::vector<vm::HostObject*>& held, TurnResult& result);
@@ -42,10 +44,12 @@ class TurnHost final : public vm::Host {
     vm::NativeStatus next(vm::NativeCall&) override { return vm::NativeStatus::blocked; }
   };
   std::optional<vm::Slot> answer(vm::HostCall& call, std::string_view name);
+  std::optional<vm::Slot> ask_node(vm::HostCall& call, std::string_view name);
   std::optional<vm::Slot> buffer_trace_event(const vm::HostCall& call, std::string_view name);
 
   const TurnOrder& order_;
   const std::function<bool()> is_to_end_;
+  const AskNode ask_node_;
   const std::uint64_t began_ns_;
   std::uint64_t last_ticks_ns_ = 0;
   std::vector<Proxy> proxies_;

@@ -2,7 +2,8 @@
 // restores it, so this one has nothing to take: no environment, no file, no socket but the one to its agent, and no
 // system call but those that move bytes and memory.
 //
-// It reads ToWorker messages in frames (frame_stream.h) and answers each order with a TurnResult.
+// It reads ToWorker messages in frames (frame_stream.h) and answers each order with a TurnResult. In between, it may
+// ask the agent to make a call (turn_call.h).
 #pragma once
 
 #include <string>

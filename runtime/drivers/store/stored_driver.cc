@@ -267,12 +267,7 @@ Reply StoredDriver::read(const std::string& path) {
                                                   " GiB; use `fs.files(..)` to stream it", EFBIG});
   data::Buffer* buffer = data::Buffer::make(file.size_bytes);
   data::Text text(buffer, std::string_view(buffer->bytes, file.size_bytes));
-  for (std::uint64_t at = 0; at < file.size_bytes;) {
-    constexpr std::uint64_t step_bytes = 32 * store::chunk_bytes_max;
-    auto got = reader.read(file, at, {buffer->bytes + at, std::min(step_bytes, file.size_bytes - at)});
-    if (!got) return std::unexpected(failure_of(got.error()));
-    at += *got;
-  }
+  if (auto done = reader.read_all(file, {buffer->bytes, file.size_bytes}); !done) return std::unexpected(failure_of(done.error()));
   return Datum::of_text(std::move(text));
 }
 

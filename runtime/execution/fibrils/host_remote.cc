@@ -106,23 +106,9 @@ class RemoteCallHandle final : public ProgramHandle {
   std::optional<RemoteCalls::Batch> end_;  // the answer from now on
 };
 
-// The shell's shared store is that of its first agent. Another agent has the same one if both are members, or if both
-// were started by `m31d --local`.
 CallStore store_at(Node& node, const std::string& name) {
-  if (!node.options().uses_shared_store) return CallStore::none;
-  const std::vector<AgentInfo> all = node.constellation()->agents();
-  const auto first = std::ranges::find_if(all, &AgentInfo::is_requested);
-  const auto there = std::ranges::find(all, name, [](const AgentInfo& each) { return each.status.name; });
-  if (first == all.end() || there == all.end()) return CallStore::none;
-  const auto is_local = [](const AgentInfo& each) {
-    return !each.member && each.status.address.kind == Address::Kind::local;
-  };
-  // Unless `--connect` has named an agent, a member uses the store of its constellation.
-  const bool is_same =
-      node.first_agent().value_or(Address()) == Address()
-          ? (MemberFile().self() ? there->member.has_value() : is_local(*there))
-          : first == there || (first->member && there->member) || (is_local(*first) && is_local(*there));
-  return !is_same ? CallStore::none : node.options().reads_stale ? CallStore::shared_and_stale : CallStore::shared;
+  if (!node.shares_store_with(name)) return CallStore::none;
+  return node.options().reads_stale ? CallStore::shared_and_stale : CallStore::shared;
 }
 
 vm::HostStatus start_remote_call(vm::HostCall& call, CallKind kind) {

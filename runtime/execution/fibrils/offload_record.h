@@ -23,7 +23,7 @@ struct OffloadRecord {
   std::size_t sent_bytes = 0;
   std::optional<TurnResult> result;  // taken when the fibril runs next
   std::vector<std::function<void()>> on_return;
-  bool is_killed_on_return = false, has_left_streams = false;
+  bool is_killed_on_return = false, has_left_streams = false, has_returned_for_call = false;
 
   // ---- for placement
   Steering wishes;                         // It has the anchor and the wishes, and no slice or plan.

@@ -80,6 +80,14 @@ std::expected<void, std::string> choose_agents(std::string connect, std::string 
   return {};
 }
 
+std::expected<void, std::string> choose_fetcher(std::string fetcher, NodeOptions& options) {
+  if (const char* set = std::getenv("M31_FETCH"); set && fetcher.empty()) fetcher = set;
+  options.fetches_on_agents = fetcher == "agents";
+  if (options.fetches_on_agents || fetcher.empty() || fetcher == "shell") return {};
+  return std::unexpected("`" + printable(fetcher) +
+                         "` is not a valid value of --fetch or M31_FETCH: write shell or agents");
+}
+
 void choose_store(std::string store, NodeOptions& options) {
   if (const char* set = std::getenv("M31_STORE"); set && store.empty()) store = set;
   options.uses_shared_store = store == "shared";
@@ -184,6 +192,23 @@ std::shared_ptr<StoreSource> Node::store_source() {
   if (!options_.uses_shared_store) return store_source_ = local_store_source(options_.store_directory);
   return store_source_ = replication::shared_store_source(
              std::make_unique<replication::Routes>(first_agent(), constellation_.get()), options_.reads_stale);
+}
+
+// The shell's shared store is that of its first agent. Another agent has the same one if both are members, or if both
+// were started by `m31d --local`.
+bool Node::shares_store_with(const std::string& agent) {
+  if (!options_.uses_shared_store) return false;
+  const std::vector<AgentInfo> all = constellation()->agents();
+  const auto first = std::ranges::find_if(all, &AgentInfo::is_requested);
+  const auto there = std::ranges::find(all, agent, [](const AgentInfo& each) { return each.status.name; });
+  if (first == all.end() || there == all.end()) return false;
+  const auto is_local = [](const AgentInfo& each) {
+    return !each.member && each.status.address.kind == Address::Kind::local;
+  };
+  // Unless `--connect` has named an agent, a member uses the store of its constellation.
+  if (first_agent().value_or(Address()) == Address())
+    return MemberFile().self() ? there->member.has_value() : is_local(*there);
+  return first == there || (first->member && there->member) || (is_local(*first) && is_local(*there));
 }
 
 std::optional<Address> Node::first_agent() const {

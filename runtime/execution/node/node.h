@@ -43,8 +43,9 @@ class Node {
   MapperThreads& mapper_threads() { return mapper_threads_; }
   Driver* driver(std::string_view name);   // made at first use, and anew once it has failed; null when there is none
   std::shared_ptr<ParseClient> parsers();  // for driver_table.cc, under the driver's lock
-  std::shared_ptr<StoreSource> store_source();  // likewise, or before the node has a session
-  std::optional<Address> first_agent() const;   // The shared store is that of this agent, if there is one.
+  std::shared_ptr<StoreSource> store_source();       // likewise, or before the node has a session
+  std::optional<Address> first_agent() const;        // The shared store is that of this agent, if there is one.
+  bool shares_store_with(const std::string& agent);  // It is false for a local store. REQUIRES: there are agents.
   Driver* driver_if_made(std::string_view name);
   void cancel_calls(std::uint64_t fibril);  // of all drivers that were made
 

@@ -8,10 +8,12 @@
 #include "kernel/vm/loop_streams.h"
 #include "kernel/vm/verify.h"
 #include "runtime/cluster/constellation/constellation.h"
+#include "runtime/cluster/offload/turn_call.h"
 #include "runtime/cluster/offload/turn_state.h"
 #include "runtime/drivers/store/write_buffer.h"
 #include "runtime/execution/fibrils/fibril_spans.h"
 #include "runtime/execution/inspect/tracing.h"
+#include "runtime/execution/node/node.h"
 #include "runtime/execution/scheduler/processor.h"
 #include "runtime/execution/scheduler/sandbox_accounting.h"
 #include "runtime/execution/scheduler/scheduler.h"
@@ -106,7 +108,8 @@ std::int64_t Offloader::before_slice(FibrilRecord& fibril) {
       offload_of(fibril).stays_for_ns = 0;
     }
   if ((place_ == Place::away || !fibril.is_root) && !is_to_stop(fibril)) {
-    if (vm::calls_host_next(*fibril.vm) || (fibril.extra_ && fibril.extra_->pending_message)) {
+    if ((vm::calls_host_next(*fibril.vm) && !may_call_there(fibril)) ||
+        (fibril.extra_ && fibril.extra_->pending_message)) {
       if (fibril.extra_) Migration::finish(fibril);  // The call may wait for a long time.
       return (place_ == Place::away || is_anchored_away(fibril)) && !is_logged(fibril) ? 1 : slice_fuel;
     }
@@ -273,14 +276,39 @@ bool Offloader::leave(FibrilRecord& fibril, const Reservation& slot) {
   return true;
 }
 
-TurnOrder Offloader::order_for(const FibrilRecord& fibril, const Reservation& slot) const {
+// A call that an agent has not made is made here. Asking clears that, because the fibril then stays for the call.
+bool Offloader::may_call_there(FibrilRecord& fibril) {
+  OffloadRecord* const record = offload_if_any(fibril);
+  if (record && std::exchange(record->has_returned_for_call, false)) return false;
+  const std::string_view operation = vm::next_operation_of(*fibril.vm);
+  return !operation.empty() && kind_of_turn_call(operation, node_calls(fibril, std::nullopt)).has_value();
+}
+
+// Without a worker, it returns the calls that some agent may be able to make.
+NodeCalls Offloader::node_calls(const FibrilRecord& fibril, std::optional<WorkerId> worker) {
+  // A sandbox has to be asked at each call, a transaction refuses them, and writes are flushed first.
+  if (fibril.sandbox || is_transacting(fibril) || has_writes(fibril)) return {};
+  Node& node = *fibril.part->session->node;
+  const NodeOptions& options = node.options();
+  NodeCalls calls{true, options.uses_shared_store, options.reads_stale, options.fetches_on_agents};
+  if (!worker || !(calls.reads_store || calls.fetches)) return calls;
+  const auto [known, is_new] = node_calls_.try_emplace(*worker, calls);
+  if (is_new) {
+    known->second.reads_store = node.shares_store_with(constellation_.name_of(*worker));
+    known->second.is_beside_shell = constellation_.is_on_this_machine(*worker);
+  }
+  return known->second;
+}
+
+TurnOrder Offloader::order_for(const FibrilRecord& fibril, const Reservation& slot) {
   const SessionState& session = *fibril.part->session;
   TurnOrder order{.id = slot.turn,
                   .session = session.id(),
                   .has_parent = fibril.in && fibril.out,
                   .checkpoint_ns = slot.checkpoint_ns,
                   .may_grow = place_ != Place::automatic || offload_if_any(fibril)->wishes.has_wishes(),
-                  .is_profiled = fibril.extra_->profile != nullptr};
+                  .is_profiled = fibril.extra_->profile != nullptr,
+                  .node_calls = node_calls(fibril, slot.worker)};
   const Sandbox* sandbox = fibril.sandbox;
   if (!sandbox) {  // which would have to be asked at each call
     order.calls = is_transacting(fibril)             ? WorkerCalls::clock_and_random
@@ -353,6 +381,7 @@ void Offloader::take_result(FibrilRecord& fibril, const TurnResult& result, cons
   for (const auto& then : std::exchange(record.on_return, {})) then();
   if (status == vm::RunStatus::done || status == vm::RunStatus::trapped)
     return processor_.finish(fibril, status == vm::RunStatus::trapped);
+  record.has_returned_for_call = status == vm::RunStatus::blocked && !result.may_call_again;
   if (status == vm::RunStatus::blocked) vm::retry(*fibril.vm);
   if (const auto& trouble = fibril.part->session->trouble; std::exchange(record.is_killed_on_return, false) && trouble)
     vm::kill(*fibril.vm, trouble->kind, trouble->message);
@@ -438,7 +467,7 @@ void Offloader::learn_costs(FibrilRecord& fibril, const TurnResult& result, cons
   if (bytes >= measured_state_bytes_min)
     record.transfer_factor = static_cast<double>(journey_ns - std::min(journey_ns, slot.round_trip_ns)) /
                              static_cast<double>(estimate_transfer_ns(bytes));
-  if (vm::status_of(*fibril.vm) != vm::RunStatus::blocked) return;
+  if (vm::status_of(*fibril.vm) != vm::RunStatus::blocked || result.may_call_again) return;
   // One that often calls the host without waiting there, to print, say, comes back too soon each time.
   record.busy_at_wait_ns = fibril.busy_ns;
   record.stays_for_ns = place_ == Place::automatic && !record.wishes.has_wishes() &&

@@ -60,7 +60,9 @@ class Offloader {
   void wait_for_slot(FibrilRecord& fibril, const TurnCost& cost, const Steering& steering, NodeChoice::Rule rule);
   bool may_use(FibrilRecord& fibril, WorkerId worker);
   bool leave(FibrilRecord& fibril, const Reservation& slot);
-  TurnOrder order_for(const FibrilRecord& fibril, const Reservation& slot) const;
+  bool may_call_there(FibrilRecord& fibril);
+  NodeCalls node_calls(const FibrilRecord& fibril, std::optional<WorkerId> worker);
+  TurnOrder order_for(const FibrilRecord& fibril, const Reservation& slot);
   void on_result(const std::shared_ptr<PendingCall>& call, TurnResult result);
   void take_result(FibrilRecord& fibril, const TurnResult& result, const Reservation& slot);
   void report_turn(FibrilRecord& fibril, const AwayTurn& turn, const TurnResult& result, TurnEnd end);
@@ -76,6 +78,7 @@ class Offloader {
   Polling polling_{turn_polling_ns_max};
   // How long the last first turn of a function computed. Pointers are compared, never followed.
   std::unordered_map<const core::FnInstance*, std::uint64_t> first_turn_ns_;
+  std::unordered_map<WorkerId, NodeCalls> node_calls_;  // What an agent is to the shell does not change.
 };
 
 }  // namespace m31::runtime

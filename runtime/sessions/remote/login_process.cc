@@ -47,7 +47,8 @@ NodeOptions node_options_of(const LoginStart& start, const SessionRequest& reque
                    .name = agent_name,
                    .uses_shared_store = request.uses_shared_store,
                    .reads_stale = request.reads_stale,
-                   .is_durable = request.is_durable};
+                   .is_durable = request.is_durable,
+                   .fetches_on_agents = request.fetches_on_agents};
   if (start.is_session && is_member)
     node.connect = "local:" + agent_name + (node.connect.empty() ? "" : "\n") + node.connect;
   if (!start.is_session && request.uses_shared_store && std::ranges::count(local_agent_names(), agent_name) > 0)

@@ -391,7 +391,8 @@ SessionRequest request_for(const std::string& name, const NodeOptions& node, std
           .store_directory = node.store_directory,
           .uses_shared_store = node.uses_shared_store,
           .reads_stale = node.reads_stale,
-          .is_durable = node.is_durable};
+          .is_durable = node.is_durable,
+          .fetches_on_agents = node.fetches_on_agents};
 }
 
 }  // namespace

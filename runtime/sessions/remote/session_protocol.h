@@ -40,11 +40,11 @@ struct SessionRequest {
   std::size_t fibrils_max = 0, memory_bytes_max = 0;
   std::vector<std::string> trace;
   std::string store_directory;
-  bool uses_shared_store = false, reads_stale = false, is_durable = false;
+  bool uses_shared_store = false, reads_stale = false, is_durable = false, fetches_on_agents = false;
   auto fields() {
     return std::tie(name, must_exist, is_interactive, hears_between_cells, has_terminal, terminal_type, connect, place,
                     processors, fibrils_max, memory_bytes_max, trace, store_directory, uses_shared_store, reads_stale,
-                    is_durable);
+                    is_durable, fetches_on_agents);
   }
 };
 

@@ -14,7 +14,8 @@ SessionTicket SessionTicket::for_new(const SessionRequest& request) {
   // The agent that restarts the session may have another environment and working directory.
   std::error_code ignored;
   const std::string directory = request.store_directory.empty() ? default_store_directory() : request.store_directory;
-  return {.name = request.name,
+  return {.version = request.fetches_on_agents ? fetching_version : first_version,
+          .name = request.name,
           .secret = SessionKey::new_secret(),
           .build = std::string(build_id()),
           .uses_shared_store = request.uses_shared_store,
@@ -30,8 +31,8 @@ SessionTicket SessionTicket::for_new(const SessionRequest& request) {
 
 std::optional<SessionTicket> SessionTicket::decode(std::string_view bytes) {
   auto ticket = codec::decode<SessionTicket>(bytes);
-  const bool is_sound = ticket && ticket->version == present_version && is_agent_name(ticket->name) &&
-                        ticket->secret.size() == SessionKey::secret_bytes;
+  const bool is_sound = ticket && (ticket->version == first_version || ticket->fetches_on_agents()) &&
+                        is_agent_name(ticket->name) && ticket->secret.size() == SessionKey::secret_bytes;
   return is_sound ? ticket : std::nullopt;
 }
 
@@ -49,7 +50,8 @@ SessionRequest SessionTicket::request() const {
           .store_directory = store_directory,
           .uses_shared_store = uses_shared_store,
           .reads_stale = reads_stale,
-          .is_durable = true};
+          .is_durable = true,
+          .fetches_on_agents = fetches_on_agents()};
 }
 
 }  // namespace m31::runtime
