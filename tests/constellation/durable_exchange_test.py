@@ -13,13 +13,19 @@ import moving
 import shared_store
 import shell
 
-JOB = (exchanges.SLOW_JOIN.replace('files("', 'fs.files("/')
+# A write waits for a checkpoint, so every restart finds one that has the
+# running cell. Otherwise the shell might just send the cell again.
+JOB = ('fs.write("/NAME.begun", "")\n'
+       + exchanges.SLOW_JOIN.replace('files("', 'fs.files("/')
        + ' | sortBy(row => row[0]) | fs.save("/NAME.csv", parts: True)')
 
 
 @shared_store.needs_release
 class Exchanges(moving.MovingTest):
     settings = {"M31_TABLE_KEYS": "50", "M31_SPLIT_BYTES": str(exchanges.ROWS)}
+    # Other members keep the depots of a killed session for this long. The
+    # default is as long as `eventually` waits.
+    options = ("--forget-after", "5")
 
     def saved(self, name):
         return self.stored(f'fs.files("/{name}.csv") | lines')
@@ -36,7 +42,7 @@ class Exchanges(moving.MovingTest):
         harm()
         complaints = run.communicate(timeout=120 * shell.PATIENCE)[1]
         self.assertEqual(run.returncode, 0, complaints)
-        self.assertIn("from its checkpoint", complaints)
+        self.assertRegex(complaints, "from its checkpoint of .*; output since")
         self.assertTrue(self.saved(name) == self.saved("plain"))
 
     def test_the_result_is_that_of_a_plain_session(self):

@@ -13,6 +13,7 @@ DURABLE = ("--attach", "work", "--durable", "--store", "shared")
 
 class MovingTest(agents.AgentTest):
     settings = {}  # These are environment variables of all members.
+    options = ()  # These are further options of their agents.
 
     def setUp(self):
         super().setUp()
@@ -21,9 +22,10 @@ class MovingTest(agents.AgentTest):
         for member in self.members:
             member.prefix += map("=".join, self.settings.items())
         self.first, *others = self.members
-        self.first.start_agent("--listen", "0.0.0.0")
+        self.first.start_agent("--listen", "0.0.0.0", *self.options)
         for each in others:
-            each.join(self.first, "--listen", "0.0.0.0", "--allow-login")
+            each.join(self.first, "--listen", "0.0.0.0", "--allow-login",
+                      *self.options)
         self.first.output("m31d", "store", "init")
         self.laptop = machines.Machine(self, "laptop").join_as_shell(
             self.first, "--login")
