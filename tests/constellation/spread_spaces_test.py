@@ -84,6 +84,16 @@ class Spread(block_holders.HolderTest):
         poll(lambda: asker.output(*shared('fs.shards("k") | sumBy(.behind)')),
              "0".__eq__, "the copies have caught up")
 
+    def await_five_voters(self, asker):
+        """The status lists the voters as the leader knows them. A follower
+        that is behind may still need a quorum of the former voters."""
+        def lags(table):
+            return [row[3] for row in map(str.split, table.splitlines())
+                    if row[1:2] in (["leader"], ["voter"])]
+        shared_store.await_replicas(asker.status, 5)
+        poll(asker.status, lambda table: lags(table) == ["0"] * 5,
+             "no voter is behind")
+
     def fill(self, writer, options):
         """Writes until the store stays full. Returns how many records fit."""
         counts = []
@@ -127,7 +137,7 @@ class Spread(block_holders.HolderTest):
     def test_two_wiped_disks_lose_nothing(self):
         a, b, c, d, e = self.start_members("abcde")
         a.output(*shared(ROWS % 2))
-        shared_store.await_replicas(a.status, 5)
+        self.await_five_voters(a)
         self.await_trim(a)
         for each in (a, b):
             wipe(each)
@@ -138,7 +148,7 @@ class Spread(block_holders.HolderTest):
             each.start_agent()
         self.await_copies(e, "abcde", {7, 8})
         # The copies can be complete before the wiped voters are replaced.
-        shared_store.await_replicas(e.status, 5)
+        self.await_five_voters(e)
         for each in (c, d):
             wipe(each)
         self.assertEqual(e.output(*shared(TOTALS)), ALL_ROWS)
