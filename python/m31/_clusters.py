@@ -20,6 +20,7 @@ from ._relay import Relay, Remote, Start
 AGENT_SOURCE = (Path(__file__).parent / "_agent.py").read_text()
 RAY_PATIENCE_S = 20
 DASK_PRIORITY = 1 << 30
+DASK_CHECK_EVERY_S = 1
 
 
 def limits(cores: int, memory_bytes: float | None) -> dict[str, str]:
@@ -158,9 +159,25 @@ class DaskWorkers:
 
     def _call(self, worker: str, name: str, method: str, *words: Any) -> Any:
         return self._client.sync(
-            self._client.scheduler.broadcast, workers=[worker],
-            msg={"op": name, "method": method, "arguments": words},
-            callback_timeout=5 if method == "release" else None)[worker]
+            self._send, worker,
+            {"op": name, "method": method, "arguments": words},
+            callback_timeout=5 if method == "release" else None)
+
+    async def _send(self, worker: str, message: dict[str, Any]) -> Any:
+        """Gives up once the worker has left the cluster. The scheduler would
+        keep trying to connect to it, by default for 30 seconds."""
+        scheduler = self._client.scheduler
+        reply = asyncio.ensure_future(
+            scheduler.broadcast(workers=[worker], msg=message))
+        try:
+            while True:
+                await asyncio.wait([reply], timeout=DASK_CHECK_EVERY_S)
+                if reply.done():
+                    return reply.result()[worker]
+                if not await scheduler.ncores(workers=[worker]):
+                    raise ConnectionError(f"Dask has lost the worker {worker}")
+        finally:
+            reply.cancel()
 
     def _release(self, worker: str, name: str) -> None:
         with suppress(Exception):  # The worker or the client may be gone.

@@ -101,7 +101,11 @@ class Clusters(python_case.PythonTest):
             m31.connect(ray=True, gpus=3)
 
     def test_dask(self):
+        import dask
         import distributed
+        # Nothing may wait until Dask gives up on a dead worker.
+        self.enterContext(
+            dask.config.set({"distributed.comm.timeouts.connect": "1h"}))
         # Its default looks up the route to a public address.
         distributed.utils._get_ip = lambda *_, **__: "127.0.0.1"
         client = self.enterContext(distributed.Client(
