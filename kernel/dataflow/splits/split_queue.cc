@@ -277,7 +277,7 @@ bool SplitQueue::is_read_whole(std::size_t text) const {
   return files && files->is_local_file(text) && texts().bytes_of(text) <= small_file_bytes_max;
 }
 
-// If the source stands in such a file and more follow, the rest of this one becomes a split for the owner.
+// If the source is reading a file that mappers read whole, and another one follows, its rest becomes the owner's split.
 bool SplitQueue::begin_whole_files() {
   if (has_source_ended_ || has_source_failed_ || !is_read_whole(text_) || !is_read_whole(text_ + 1)) return false;
   std::size_t end = text_ + 1;

@@ -1,6 +1,6 @@
 // Rings: which members an agent stays connected to. It is pure.
 //
-// The members with a port stand in three rings, each ordered by another part of their keys. An agent dials its next
+// The members with a port form three rings, each ordered by another part of their keys. An agent dials its next
 // member in each ring, and goes on to the following ones until one answers. So a member has about three watchers, the
 // members that can reach each other stay connected, and a change reaches 1,000 of them in about six steps. Two rings
 // have only the members that speak for all, because no other member passes changes on.
@@ -23,8 +23,8 @@ class Rings {
   Rings() = default;
   Rings(const Membership& list, const Key& own);
 
-  // Of the lost members that were passed, a few are included, and each `round` has others. With `needs_login`, a fourth
-  // ring leads to a member that can confirm the role login.
+  // The result also has a few of the lost members that it skips, and other ones in each `round`. With `needs_login`, a
+  // fourth ring leads to a member that can confirm the role login.
   std::set<Key> choose(const ReachOf& reach_of, std::uint64_t round, bool needs_login) const;
   bool is_always_dialled_by(const Member& other) const {
     return is_relay_ && (has_few_ports_ || other.address.empty());
