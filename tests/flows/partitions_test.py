@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Groups and joins print the same from partitions as from one table.
 M31_TEST_ROUNDS sets the number of generated cases."""
+import collections
 import os
 import sys
 import tempfile
@@ -46,6 +47,21 @@ class Keys(shell.ShellTest):
         self.assertEqual(whole[0], 0, whole[2])
         self.assertEqual(run(self.folder, code, 2, **way), whole)
         return whole
+
+    def test_counts_in_a_variable_use_partitions_and_keep_their_order(self):
+        keys = [f"u{i * i % 701}" for i in range(3000)]
+        self.write("t.csv", "k\n" + "\n".join(keys))
+        counts = sorted(collections.Counter(keys).items())
+        count = 'm = files("t.csv") | csv | countBy(.k)'
+        show = "for k, n in m: print(k, n)"
+        for code in (f"{count}\n{show}",
+                     f"fn f():\n  {count}\n  {show}\nf()"):
+            whole = self.check(code, M31_TABLE_KEYS="20",
+                               M31_SPLIT_BYTES="300")
+            self.assertEqual(whole[1].split(), [
+                str(each).encode() for pair in counts for each in pair])
+        plan = self.code(f"fn f():\n  {count}\n  len(m)\nexplain(f())")
+        self.assertRegex(plan.text, "groups +in partitions")
 
     def test_a_split_does_not_decide_whether_a_date_finds_its_string(self):
         self.write("t.txt", "0\n1\n2\n" + "2\n1\n" * 300)

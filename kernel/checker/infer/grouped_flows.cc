@@ -157,6 +157,15 @@ Expr* counted_groups(Inference& in, const Expr& count) {
   return flow ? flow->finished("_countOfGroups", count.type, count.span) : nullptr;
 }
 
+// Only partitions let many cores merge the counts. Their code takes several milliseconds to compile, which a one-liner
+// that prints a few counts should not pay. Sums and means stay in one table, which is much quicker on few cores.
+bool assigns_counts(Inference& in, const Expr& statement) {
+  if (statement.op != Op::set_local && statement.op != Op::set_global) return false;
+  const Expr& value = *statement.kids[0];
+  const std::string_view name = called_name(value);
+  return (name == "countBy" || name == "freq") && groups_stream(in, value);
+}
+
 void replace_groups(const Expr& written, const Expr* made) {
   if (made) const_cast<Expr&>(written) = *made;
 }
@@ -196,6 +205,8 @@ void partition_groups_in(Inference& in, Expr& body) {
     replace_groups(body, counted_groups(in, body));
   else if (name == "top.map" || (name == "topBy" && input_kind_of(in, body) == TypeKind::list))
     keep_best_groups(in, body);
+  else if (const auto counts = assigns_counts(in, body) ? GroupedFlow::of(in, *body.kids[0]) : std::nullopt)
+    replace_groups(*body.kids[0], collected_groups(in, *counts, *body.kids[0]));
   else if (const auto flow = GroupedFlow::of(in, body); flow && flow->has_function())
     replace_groups(body, collected_groups(in, *flow, body));
   if (!name.empty() && !name.starts_with('_') && !body.kids.empty() && !is_stage_of_list(body) &&

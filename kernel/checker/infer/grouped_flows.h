@@ -16,7 +16,7 @@ bool is_made_of_groups(Inference& in, const Expr& collection);
 Expr* stream_of_groups(Inference& in, const Expr& collection);
 
 // Rewrites the other groups in the body of a function: those that are counted, or of which a few are chosen, and those
-// whose results are collected.
+// whose results are collected, and counts that are assigned to a variable.
 void partition_groups_in(Inference& in, Expr& body);
 
 }  // namespace m31::types
