@@ -24,9 +24,11 @@ CRAWLED_BOOKS, CRAWLED_LINES = 64, 5000
 USERS = 2_000_000
 AWAIT_AGENTS = ('while (sys.agents() | count(n => n.state == "ready")) < %d:'
                 " sys.sleep(50ms)\n")
+LINK_BYTES = "sys.links() | sumBy(link => link.sent + link.received)"
 CHECKSUM = "| pairs | sumBy(p => len(p[0]) * p[1] * p[1])"
 Job = collections.namedtuple("Job", "before code answer")
-Cost = collections.namedtuple("Cost", "all_s busiest_s wall_s")
+Cost = collections.namedtuple("Cost",
+                              "all_s busiest_s wall_s shell_s link_bytes")
 
 
 def checksum(counts):
@@ -100,7 +102,8 @@ def seconds_of_threads(pid):
 
 def cost_of(group, job, options, agents):
     code = (AWAIT_AGENTS % len(agents) + job.before
-            + f'\nprint("ready")\nfor _ in stdin: print({job.code})')
+            + f'\nprint("ready")\nfor _ in stdin: print({job.code})'
+            + f"\nprint({LINK_BYTES})")
     environment = {**group.environment(), "XDG_DATA_HOME": str(
         group.folder / f"data{time.monotonic_ns()}")}
     with subprocess.Popen(["m31sh", *options, "-c", code], env=environment,
@@ -108,7 +111,8 @@ def cost_of(group, job, options, agents):
                           text=True) as shell:
         def used():
             return (sum(map(processor_s_with_children, [shell.pid, *agents])),
-                    seconds_of_threads(shell.pid), time.perf_counter())
+                    seconds_of_threads(shell.pid), time.perf_counter(),
+                    processor_s_with_children(shell.pid))
         shell.stdout.readline()
         before = used()
         print(file=shell.stdin, flush=True)
@@ -116,11 +120,11 @@ def cost_of(group, job, options, agents):
         if answer != str(job.answer):
             raise SystemExit(f"{job.code} gives {answer}, not {job.answer}")
         after = used()
-        shell.communicate()
+        link_bytes = int(shell.communicate()[0])
     return Cost(after[0] - before[0],
                 max(seconds - before[1].get(thread, 0)
                     for thread, seconds in after[1].items()),
-                after[2] - before[2])
+                after[2] - before[2], after[3] - before[3], link_bytes)
 
 
 def start_members(group):
@@ -147,6 +151,8 @@ def measure(bench):
     print(f"scale: {MEMBERS} members with one core each, or {THREADS} threads")
     with replicas.Group(bench) as group:
         jobs = flow_jobs(group.folder)
+        size = sum(book.stat().st_size for book in group.folder.glob("book*"))
+        print(f"  the {BOOKS} books have {size / 1e6:.0f} MB")
         jobs["Figure 2"] = crawl_job(group.folder)
         agents = start_members(group)
         measure_idle(agents)
@@ -163,9 +169,12 @@ def measure(bench):
     cores = {key: statistics.median(run.all_s / run.busiest_s for run in each)
              for key, each in runs.items()}
     for (name, place), each in runs.items():
-        all_s, _, wall_s = replicas.medians(each)
+        all_s, _, wall_s, shell_s, link_bytes = replicas.medians(each)
         print(f"  {name}, {place}: {wall_s:.1f} s, {all_s:.1f} s of processor"
               f" time, saturates at {cores[name, place]:.1f} cores")
+        if place == "members":
+            print(f"    the shell: {shell_s:.2f} s of processor time, and"
+                  f" {link_bytes / 1e6:.0f} MB on its links")
     for name, place, least in [("the word count", "members", 40),
                                ("the word count", "threads", 20),
                                ("a Map of many keys", "members", 6),
