@@ -47,6 +47,7 @@ class Scratch : public virtual ScratchFile {
   virtual std::size_t free_bytes() const = 0;  // The fibril could still allocate so much.
   // Returns whether data that had better stay in the heap has to leave it, once it takes so many bytes.
   bool is_needed_for(std::size_t heap_bytes) const { return heap_bytes > free_bytes() / 3; }
+  virtual bool has_folder() const { return true; }  // Returns false if its file could not be created.
   virtual unsigned thread_count() const = 0;
   virtual TableSizes sizes() const = 0;
   // Returns what wakes the fibril after a native function has returned `blocked`. It may be called on any thread.

@@ -41,6 +41,7 @@ std::expected<Fd, Failure> open_linkable_draft(const std::string& path);
 std::expected<void, Failure> publish_draft(const std::string& path, const Fd& draft);
 // Returns a file without a name in $TMPDIR, or else in /tmp, or in /var/tmp if /tmp is memory. In write_file.cc.
 std::expected<Fd, Failure> open_scratch_file();
+bool has_scratch_folder();            // Returns whether that folder exists and is writable.
 Failure scratch_failure(int error);   // It names that folder.
 
 // In one write where that is possible, so that lines of several writers do not mix. In write_file.cc.

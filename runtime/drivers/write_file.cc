@@ -247,6 +247,8 @@ std::expected<Fd, Failure> open_scratch_file() {
   return file;
 }
 
+bool has_scratch_folder() { return access(scratch_folder().c_str(), W_OK | X_OK) == 0; }
+
 Failure scratch_failure(int error) {
   return {ErrorKind::io_error,
           "cannot use a scratch file in " + scratch_folder() + ": " + system_message(error) +

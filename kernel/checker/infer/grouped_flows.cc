@@ -52,6 +52,8 @@ class GroupedFlow {
   bool has_function() const {
     return std::ranges::any_of(stages_, [](const Stage& stage) { return stage.call->kids.size() > 1; });
   }
+  // A result that has to fit in memory anyway must not fail for lack of a scratch file.
+  void prefer_table_to_failure() { needs_folder_ = true; }
   void ignore_order() { needs_order_ = has_function(); }
 
   // The arguments of a stage are evaluated before the earlier stages run. The key of the first one is evaluated twice.
@@ -120,7 +122,8 @@ class GroupedFlow {
     if (kids.size() == 1) kids.push_back(in_.call_word("_itself", {}, written.span));
     if (is_grouping_stage(name)) kids.resize(2);
     if (name == "_wholeGroups") kids.pop_back();
-    kids.push_back(in_.bool_const(true, written.span));
+    kids.push_back(needs_folder_ ? in_.call_word("_hasScratchFolder", {}, written.span)
+                                 : in_.bool_const(true, written.span));
     Expr* const end =
         name == "_wholeGroups" ? in_.call_instance(&in_.checker.instance_of(written.callee), kids, written.span)
         : name == "sumBy" || name == "meanBy"
@@ -139,7 +142,7 @@ class GroupedFlow {
   Inference& in_;
   const Expr* first_;
   std::vector<Stage> stages_;
-  bool needs_order_ = true;
+  bool needs_order_ = true, needs_folder_ = false;
 };
 
 Expr* collected_groups(Inference& in, const GroupedFlow& flow, const Expr& written) {
@@ -168,6 +171,13 @@ bool assigns_counts(Inference& in, const Expr& statement) {
 
 void replace_groups(const Expr& written, const Expr* made) {
   if (made) const_cast<Expr&>(written) = *made;
+}
+
+void partition_kept_counts(Inference& in, const Expr& counts) {
+  std::optional<GroupedFlow> flow = GroupedFlow::of(in, counts);
+  if (!flow) return;
+  flow->prefer_table_to_failure();
+  replace_groups(counts, collected_groups(in, *flow, counts));
 }
 
 // Passes this call of `topBy` or `top` a short list or Map from which it chooses the same.
@@ -205,8 +215,8 @@ void partition_groups_in(Inference& in, Expr& body) {
     replace_groups(body, counted_groups(in, body));
   else if (name == "top.map" || (name == "topBy" && input_kind_of(in, body) == TypeKind::list))
     keep_best_groups(in, body);
-  else if (const auto counts = assigns_counts(in, body) ? GroupedFlow::of(in, *body.kids[0]) : std::nullopt)
-    replace_groups(*body.kids[0], collected_groups(in, *counts, *body.kids[0]));
+  else if (assigns_counts(in, body))
+    partition_kept_counts(in, *body.kids[0]);
   else if (const auto flow = GroupedFlow::of(in, body); flow && flow->has_function())
     replace_groups(body, collected_groups(in, *flow, body));
   if (!name.empty() && !name.starts_with('_') && !body.kids.empty() && !is_stage_of_list(body) &&

@@ -39,6 +39,11 @@ NativeStatus start_partitioner(NativeCall& call) {
   return done(call, made.get());
 }
 
+NativeStatus has_scratch_folder(NativeCall& call) {
+  const auto scratch = call.fibril.host ? call.fibril.host->scratch(call.fibril) : nullptr;
+  return done(call, scratch && scratch->has_folder());
+}
+
 NativeStatus review_table(NativeCall& call) {
   if (vm::list_count(call.args[0]) == 0) return done(call, INT64_MAX);
   Partitioner& partitioner = partitioner_of(call);
@@ -118,6 +123,7 @@ NativeStatus error_of_memory(NativeCall& call) { return done(call, vm::memory_er
 
 constexpr vm::NativeEntry partition_entries[] = {{"partitioner.memoryError", error_of_memory},
                                                  {"partitioner.start", start_partitioner},
+                                                 {"partitioner.hasFolder", has_scratch_folder},
                                                  {"partitioner.review", review_table},
                                                  {"partitioner.reviewJoin", review_join},
                                                  {"partitioner.isInMapper", is_mappers_partitioner},

@@ -63,6 +63,7 @@ class LentScratch final : public vm::Scratch, public UnnamedScratchFile {
                                                      sort_bytes_min, sort_bytes_max);
   }
   std::size_t free_bytes() const override { return std::min(free_memory_bytes(), allowed_bytes()); }
+  bool has_folder() const override { return has_scratch_folder(); }
   unsigned thread_count() const override { return sandbox_ ? 1 : threads_.count(); }
   vm::TableSizes sizes() const override {
     const char* const set = std::getenv("M31_TABLE_KEYS");

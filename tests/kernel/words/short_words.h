@@ -81,6 +81,7 @@ inline const std::set<std::string_view> short_words = {
     "join.typesOfKey",
     "join.bytesOfCells",
     "partitioner.start",
+    "partitioner.hasFolder",
     "partitioner.review",
     "partitioner.reviewJoin",
     "partitioner.isInMapper",
