@@ -180,6 +180,27 @@ class Bench:
             out.seek(0)
             return out.read().decode(), usage.ru_maxrss * 1024
 
+    def go_program(self, name):
+        binary = os.path.join(self.folder, f"{name}-go")
+        subprocess.run(["go", "build", "-o", binary, os.path.join(HERE, f"{name}.go")], check=True,
+                       env={**self.environment, "GO111MODULE": "off", "GOCACHE": os.path.join(self.folder, "go")})
+        return binary
+
+    def round_trips(self):
+        """Compares a round trip between two fibrils on one processor with Go's, in interleaved runs."""
+        commands = [[self.shell, "--processors", "1", os.path.join(HERE, "round_trips.m31")],
+                    ["env", "GOMAXPROCS=1", self.go_program("round_trips")]]
+
+        def trip_ns(command):
+            answer, time = self.measured(command)[0].split()
+            if answer != "2000000":
+                raise SystemExit(f"{command[-1]} answers {answer}")
+            return nanoseconds(time) / 2e6
+        pairs = [[trip_ns(command) for command in commands] for _ in range(max(3, self.rounds))]
+        ours, theirs = (statistics.median(column) for column in zip(*pairs))
+        print(f"  a round trip on one processor: {ours:.0f} ns, and {theirs:.0f} ns in Go")
+        self.goal("round trip / Go's", statistics.median(ours / theirs for ours, theirs in pairs), 1)
+
     def fibril_rows(self):
         """name -> function that runs once and gives the passes that the first program printed, as lists of words,
         what the second one printed, and the peak in bytes."""
@@ -202,9 +223,7 @@ class Bench:
 
         rows = {"m31sh, 1 processor": m31(1), f"m31sh, {os.cpu_count()} processors": m31(0)}
         if shutil.which("go"):
-            binary = os.path.join(self.folder, "fibrils-go")
-            subprocess.run(["go", "build", "-o", binary, os.path.join(HERE, "fibrils.go")], check=True,
-                           env={**self.environment, "GO111MODULE": "off", "GOCACHE": os.path.join(self.folder, "go")})
+            binary = self.go_program("fibrils")
             rows["go, 1 processor"] = peer(["env", "GOMAXPROCS=1", binary])
             rows[f"go, {os.cpu_count()} processors"] = peer([binary])
         if shutil.which("erlc"):
@@ -238,6 +257,10 @@ class Bench:
         self.goal("spawn, ns in the best pass", min(one[0], one[1]), 300)
         self.goal("message, ns in the best round", one[4], 100)
         self.goal("a million fibrils, MiB", one[5], 2048)
+        if "go, 1 processor" in samples:
+            pairs = zip(samples["m31sh, 1 processor"], samples["go, 1 processor"])
+            self.goal("spawn / Go's", statistics.median(ours[1] / theirs[1] for ours, theirs in pairs), 1)
+            self.round_trips()
 
     # ------------------------------------------------------------------------------------------------ calls
     def calls(self):
