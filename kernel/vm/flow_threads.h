@@ -29,7 +29,8 @@ class SplitLog {
 // What `explain` may tell a fibril about this machine and others.
 struct Insight {
   bool has_clock = false, has_nodes = false;
-  std::uint64_t peak_bytes = 0;  // This is the largest resident size that the process has had.
+  std::uint64_t peak_bytes = 0;      // This is the largest resident size that the process has had.
+  bool lets_programs_leave = false;  // Its sandbox lets agents run the program of `sh.map`.
 };
 
 // It outlives all fibrils. Thread: any.

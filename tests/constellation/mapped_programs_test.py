@@ -72,6 +72,24 @@ class MappedPrograms(flow_agents.FlowAgentTest):
         self.assertRegex(self.assert_ok(done).text,
                          r'guest is not used.*`login`.*\["shell": True\]')
 
+    def test_a_slice_runs_programs_on_its_own_nodes(self):
+        self.local("a", WHO="a")
+        self.local("b", WHO="b")
+        sliced = 'sys.slice(nodes: "b"%s).run(() => %s)'
+        self.assertEqual(self.runners(sliced % ("", WHO % "")), ["b"])
+        self.assertEqual(self.runners(sliced % (", time: 1h", WHO % "")),
+                         ["shell"])
+
+    def test_the_plan_names_agents_only_if_they_may_run_the_program(self):
+        self.local("a")
+        plan = "explain(%s)" % (WHO % "")
+        for code, where in [
+                (plan, "on agents"),
+                (f"sys.slice(nodes: 1).run(() => {plan})", "on agents"),
+                (f"sys.slice(nodes: 1, time: 1h).run(() => {plan})", "here")]:
+            self.assertRegex(self.run_on_agents(f"print({code})").text,
+                             f"(?m)^splits .* {where}", code)
+
     def test_a_secret_keeps_blocks_and_tasks_on_this_machine(self):
         self.local("a", WHO="a", XDG_CACHE_HOME=self.path("sent"))
         task = 'sh.task("echo ${WHO:-shell} | tee o", writes: ["o"]%s).output'

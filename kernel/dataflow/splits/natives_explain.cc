@@ -116,6 +116,7 @@ NativeStatus explain_splits(NativeCall& call) {
   const auto cores = static_cast<unsigned>(within_free_memory({threads->count()}, *threads).mappers);
   if (cores == 0) return say("none", "too little memory is free for other cores");
   if (!host.insight(call.fibril).has_nodes) return say(stages, "on several cores");
+  if (runs_program && !host.insight(call.fibril).lets_programs_leave) return say(stages, where_it_runs(cores, nullptr));
   const vm::ChunkSource& files = vm::files_behind(*source);
   if (const auto agents = is_parquet ? host.mapper_proxies(call.fibril, files) : nullptr;
       agents && !wants_row_ranges(call.fibril, *threads, files, agents.get()))

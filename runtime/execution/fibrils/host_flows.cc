@@ -68,7 +68,7 @@ vm::Insight FibrilHost::insight(const vm::Fibril& vm) {
   rusage usage{};
   getrusage(RUSAGE_SELF, &usage);
   return {sees_freely(fibril, "clock"), !fibril.sandbox || sees_freely(fibril, "sys"),
-          static_cast<std::uint64_t>(usage.ru_maxrss) << 10};
+          static_cast<std::uint64_t>(usage.ru_maxrss) << 10, lets_programs_leave(fibril.sandbox)};
 }
 
 }  // namespace m31::runtime

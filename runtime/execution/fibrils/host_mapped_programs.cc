@@ -26,6 +26,12 @@ void show_errors_of_block(vm::Fibril& reader, std::string_view errors) {
 
 }  // namespace
 
+// An agent does not report what a program uses up, so it would escape those limits.
+bool lets_programs_leave(const Sandbox* sandbox) {
+  return !sandbox || (sandbox->only_slices() && sandbox->least(Resource::time) == INT64_MAX &&
+                      sandbox->least(Resource::memory) == INT64_MAX);
+}
+
 vm::HostStatus map_through_program(vm::HostCall& call, std::shared_ptr<Sandbox> sandbox) {
   enum Argument : std::uint8_t {
     input,
@@ -63,7 +69,8 @@ vm::HostStatus map_through_program(vm::HostCall& call, std::shared_ptr<Sandbox> 
 
   Node& node = node_of(record_of(call.fibril));
   words::BlockProgram::Settings settings{shape, static_cast<unsigned>(call.args[jobs])};
-  settings.may_leave = node.constellation() && settings.copies == 0 && !sandbox && !given->has_secrets;
+  settings.may_leave =
+      node.constellation() && settings.copies == 0 && lets_programs_leave(sandbox.get()) && !given->has_secrets;
   settings.may_run_twice = call.args[jail] != 0;
   if (settings.copies == 0) settings.copies = node.mapper_threads().count();
   // Each copy may take all the memory that its sandbox has left, and waiting blocks are not charged to that.

@@ -29,6 +29,8 @@ void show_errors(vm::Fibril& vm, std::string_view text);
 void show_errors(Processor& processor, const FibrilRecord& fibril, std::string text);
 // args: the handle of a program. Returns the stream of its output, while another fibril writes its input.
 vm::HostStatus output_of_program(vm::HostCall& call);
+// Returns whether agents may run the program of an `sh.map` in this sandbox, which may be null.
+bool lets_programs_leave(const Sandbox* sandbox);
 // Returns the stream of `sh.map`, whose programs are charged to `sandbox` unless that is null.
 vm::HostStatus map_through_program(vm::HostCall& call, std::shared_ptr<Sandbox> sandbox);
 // args: the paths or patterns, and how many of the present lines to read, or -1 for all.
