@@ -80,6 +80,29 @@ cs = [sys.spawn(spin, [], name: name) for name in ["left", "right"]]
 while (where("left"), where("right")) != ("a", "b"): sys.sleep(2ms)
 print("placed")""", "placed")
 
+    def test_a_slice_has_its_own_policy(self):
+        self.assert_steered("""
+fn reach(name: String, node: String):
+  while where(name) != node: sys.sleep(2ms)
+  print(name, node)
+fn inside():
+  sys.policy((work, machines) => if work.function == "inner": ["b"] else: [])
+  c = sys.spawn(spin, [], name: "inner")
+  reach("inner", "b")
+  PARENT.send(1)
+  _: Int = PARENT.recv()
+  sys.policy("auto")
+  reach("inner", "a")
+  PARENT.send(2)
+sys.policy((work, machines) => if work.function == "inside": ["here"]
+                               else: ["a"])
+outer = sys.spawn(spin, [], name: "outer")
+s, r = sys.slice(nodes: ["a", "b"]).spawn(inside, [])
+_ = r.recv()
+reach("outer", "a")
+s.send(0)
+_ = r.recv()""", "inner b", "outer a", "inner a")
+
     def test_a_policy_that_loops_or_raises_loses_no_turn(self):
         done = self.assert_steered("""
 fn endless(work, machines) -> List[String]:
@@ -94,7 +117,7 @@ print(ask(c, 1))
 for name in ["load", "locality", "auto"]:
   sys.policy(name)
   _ = sys.gather([spawn Int.incr(n) for n in 0..20])
-print(kind(() => sys.slice(nodes: 1).run(() => sys.policy("auto"))))
+print(kind(() => sandbox({sys}).run(() => sys.policy("auto"))))
 """, "1", "2", "3", "Denied")
         self.assertEqual(set(nodes_of(done.complaint, "counter")), {"b"})
         self.assertRegex(done.complaint, "(?s)the last plan stays: .*50 ms"

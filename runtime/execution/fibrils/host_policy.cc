@@ -5,6 +5,7 @@
 #include "runtime/execution/inspect/survey.h"
 #include "runtime/execution/node/node.h"
 #include "runtime/execution/scheduler/offloader.h"
+#include "runtime/isolation/sandbox/sandbox.h"
 
 namespace m31::runtime {
 namespace {
@@ -36,11 +37,13 @@ void apply_new_plan(Processor& here, SessionState& session) {
 
 vm::HostStatus policy_operation(Processor& here, vm::HostCall& call, std::string_view operation) {
   FibrilRecord& caller = record_of(call.fibril);
-  if (caller.sandbox)
-    return call.raise(ErrorKind::denied,
-                      "sys.policy places the fibrils of the whole session, so a sandbox cannot use it; try `on:`");
+  if (caller.sandbox && !caller.sandbox->only_slices())
+    return call.raise(
+        ErrorKind::denied,
+        "sys.policy places the fibrils of a session or a slice, so another sandbox cannot use it; try `on:`");
   SessionState& session = *caller.part->session;
-  PlacementPolicy& policy = session.policy;
+  const std::shared_ptr<PlacementPolicy> held = session.policies.of(caller.sandbox);
+  PlacementPolicy& policy = *held;
   vm::Slot result = 0;
   if (operation == "sys.newPolicy") {
     result = policy.begin_next();

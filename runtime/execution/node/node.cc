@@ -106,6 +106,10 @@ SchedulerOptions Node::scheduler_options() {
           .traces_fibrils = traces("fibril"),
           .keeps_loop_stats = traces("turns"),
           .place = options_.place,
+          .uses_shared_store = options_.uses_shared_store,
+          .reads_stale = options_.reads_stale,
+          .fetches_on_agents = options_.fetches_on_agents,
+          .shares_store_with = [this](const std::string& agent) { return shares_store_with(agent); },
           .cancel_calls = [this](std::uint64_t fibril) { cancel_calls(fibril); },
           .run_after = [this](std::chrono::milliseconds delay,
                               std::function<void()> task) { io_.after(delay, std::move(task)); }};

@@ -13,7 +13,6 @@
 #include "runtime/drivers/store/write_buffer.h"
 #include "runtime/execution/fibrils/fibril_spans.h"
 #include "runtime/execution/inspect/tracing.h"
-#include "runtime/execution/node/node.h"
 #include "runtime/execution/scheduler/processor.h"
 #include "runtime/execution/scheduler/sandbox_accounting.h"
 #include "runtime/execution/scheduler/scheduler.h"
@@ -167,8 +166,8 @@ Steering Offloader::steering_of(FibrilRecord& fibril) {
   const OffloadRecord* const record = offload_if_any(fibril);
   Steering steering = record ? record->wishes : Steering();
   if (fibril.sandbox) steering.slice = fibril.sandbox->slice();
-  if (PlacementPolicy& policy = fibril.part->session->policy; policy.is_set() && !fibril.is_root)
-    steering.plan = policy.nodes_for(processor_, fibril);
+  if (const auto policy = fibril.part->session->policies.governing(fibril.sandbox); policy && !fibril.is_root)
+    steering.plan = policy->nodes_for(processor_, fibril);
   if (constellation_.has_untrusted_agents())
     steering.is_harmless = record && record->is_harmless ? *record->is_harmless : is_harmless(fibril);
   return steering;
@@ -178,7 +177,8 @@ bool Offloader::try_to_leave(FibrilRecord& fibril) {
   const OffloadRecord* const record = offload_if_any(fibril);
   if (record && record->slot) return leave(fibril, Reservation(*record->slot));
   if (record && record->wishes.stays_here()) return false;
-  const bool is_steered = (record && record->wishes.has_wishes()) || fibril.part->session->policy.is_set();
+  const bool is_steered =
+      (record && record->wishes.has_wishes()) || fibril.part->session->policies.governing(fibril.sandbox);
   if (place_ == Place::automatic && !is_steered && !constellation_.has_free_slot()) return false;
   TurnCost cost = cost_of(fibril);
   if (record && cost.computed_ns < record->stays_for_ns) return false;
@@ -288,13 +288,12 @@ bool Offloader::may_call_there(FibrilRecord& fibril) {
 NodeCalls Offloader::node_calls(const FibrilRecord& fibril, std::optional<WorkerId> worker) {
   // A sandbox has to be asked at each call, a transaction refuses them, and writes are flushed first.
   if (fibril.sandbox || is_transacting(fibril) || has_writes(fibril)) return {};
-  Node& node = *fibril.part->session->node;
-  const NodeOptions& options = node.options();
+  const SchedulerOptions& options = processor_.scheduler().options();
   NodeCalls calls{true, options.uses_shared_store, options.reads_stale, options.fetches_on_agents};
   if (!worker || !(calls.reads_store || calls.fetches)) return calls;
   const auto [known, is_new] = node_calls_.try_emplace(*worker, calls);
   if (is_new) {
-    known->second.reads_store = node.shares_store_with(constellation_.name_of(*worker));
+    known->second.reads_store = options.shares_store_with(constellation_.name_of(*worker));
     known->second.is_beside_shell = constellation_.is_on_this_machine(*worker);
   }
   return known->second;

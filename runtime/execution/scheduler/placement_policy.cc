@@ -7,7 +7,9 @@
 #include "runtime/execution/fibrils/offload_record.h"
 #include "runtime/execution/inspect/work.h"
 #include "runtime/execution/scheduler/processor.h"
+#include "runtime/execution/scheduler/sandbox_accounting.h"
 #include "runtime/execution/scheduler/session_state.h"
+#include "runtime/isolation/sandbox/sandbox.h"
 
 namespace m31::runtime {
 namespace {
@@ -18,16 +20,20 @@ constexpr std::size_t planned_functions_max = 10'000;
 
 void start_planner(Processor& processor, const FibrilRecord& cause, Callback& planner, std::uint32_t number) try {
   SessionState& session = *cause.part->session;
+  Sandbox* const slice = planner.sandbox();
+  if (slice && (slice->over() || slice->try_charge(Resource::fibrils, 1))) return;
   const bool has_room = session.fibril_limit.has_room_beyond(session.fibrils.fetch_add(1, std::memory_order_relaxed));
-  Unborn child(session, nullptr);
+  Unborn child(session, slice);
   if (!has_room) return;
   child.vm = planner.make_call();
   // The policy keeps working after the cell that set it has been stopped.
   const bool is_stopped = planner.cell()->is_stopped.load() || planner.cell()->generation < session.oldest_alive.load();
-  FibrilRecord& fibril = *processor.make_record(child.born(), session, is_stopped ? cause.cell : planner.cell(),
-                                                child_id(~session.incarnation_low, number));
+  FibrilRecord& fibril =
+      *processor.make_record(child.born(), session, is_stopped ? cause.cell : planner.cell(),
+                             child_id(~session.incarnation_low + (slice ? slice->identity() : 0), number));
   fibril.instance = planner.instance();
   fibril.is_hidden = true;
+  if (slice) SandboxAccounting(fibril).enter(*slice);
   offload_of(fibril).wishes.anchor = own_node_name;
   processor.make_runnable(fibril);
 } catch (const std::bad_alloc&) {
@@ -85,6 +91,36 @@ std::vector<std::string> PlacementPolicy::nodes_for(Processor& processor, const 
   lock.unlock();
   start_planner(processor, fibril, *planner, number);
   return nodes;
+}
+
+std::shared_ptr<PlacementPolicy> PlacementPolicies::of(Sandbox* slice) {
+  if (!slice) return of_session_;
+  std::vector<OfSlice> unused;  // They are destroyed after the lock is released.
+  const std::lock_guard lock(mutex_);
+  if (const auto found = of_slices_.find(slice); found != of_slices_.end()) return found->second.policy;
+  // Nothing can run in a slice any more that only this table and its own planner hold.
+  for (const auto& [key, each] : of_slices_)
+    if (each.slice->holders() == (each.policy->is_set() ? 2 : 1)) unused.push_back(each);
+  for (const OfSlice& each : unused) of_slices_.erase(each.slice.get());
+  has_slices_.store(true);
+  return of_slices_.emplace(slice, OfSlice{hold(*slice), std::make_shared<PlacementPolicy>()}).first->second.policy;
+}
+
+std::shared_ptr<PlacementPolicy> PlacementPolicies::governing(const Sandbox* innermost) {
+  if (innermost && has_slices_.load(std::memory_order_relaxed)) {
+    const std::lock_guard lock(mutex_);
+    for (const Sandbox* sandbox = innermost; sandbox; sandbox = sandbox->parent())
+      if (const auto found = of_slices_.find(sandbox); found != of_slices_.end() && found->second.policy->is_set())
+        return found->second.policy;
+  }
+  return of_session_->is_set() ? of_session_ : nullptr;
+}
+
+void PlacementPolicies::clear() {
+  of_session_->clear();
+  std::map<const Sandbox*, OfSlice> ended;  // They are destroyed after the lock is released.
+  const std::lock_guard lock(mutex_);
+  ended.swap(of_slices_);
 }
 
 }  // namespace m31::runtime

@@ -1,4 +1,5 @@
-// PlacementPolicy: the policy of a session (sys.policy), and its latest plan, which lists nodes for each function.
+// PlacementPolicy: the policy of a session or a slice (sys.policy), and its latest plan, which lists nodes for each
+// function.
 //
 // No turn waits for the policy. When a turn finds the plan old, it starts a planner fibril and goes by the old plan. So
 // a session without work has no planner, which would hide a deadlock.
@@ -18,6 +19,7 @@ namespace m31::runtime {
 
 class Callback;
 class Processor;
+class Sandbox;
 struct FibrilRecord;
 
 class PlacementPolicy {
@@ -43,6 +45,27 @@ class PlacementPolicy {
   std::uint64_t number_ = 0, number_of_plan_ = 0;
   std::uint32_t planners_ = 0;
   std::uint64_t asked_ns_ = 0, unanswered_since_ns_ = 0;
+};
+
+// The policies of one session: its own, and those that its slices have set.
+class PlacementPolicies {
+ public:
+  // Returns the policy that code in this slice sets, or that of the session for null. It makes one if there is none.
+  std::shared_ptr<PlacementPolicy> of(Sandbox* slice);
+  // Returns the innermost policy that is set for code in this sandbox, or null.
+  std::shared_ptr<PlacementPolicy> governing(const Sandbox* innermost);
+  void clear();  // Only a processor may call it.
+
+ private:
+  struct OfSlice {
+    std::shared_ptr<Sandbox> slice;
+    std::shared_ptr<PlacementPolicy> policy;
+  };
+
+  const std::shared_ptr<PlacementPolicy> of_session_ = std::make_shared<PlacementPolicy>();
+  std::atomic<bool> has_slices_{false};
+  std::mutex mutex_;  // It guards the rest.
+  std::map<const Sandbox*, OfSlice> of_slices_;
 };
 
 }  // namespace m31::runtime

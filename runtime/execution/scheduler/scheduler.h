@@ -32,6 +32,8 @@ struct SchedulerOptions {
   bool traces_fibrils = false;
   bool keeps_loop_stats = false;
   Place place = Place::automatic;
+  bool uses_shared_store = false, reads_stale = false, fetches_on_agents = false;  // as in NodeOptions
+  std::function<bool(const std::string& agent)> shares_store_with;
   // Gives up the calls of drivers that a killed fibril waited for.
   std::function<void(std::uint64_t fibril)> cancel_calls;
   // Runs a function later, on a thread that drives no processor.

@@ -114,7 +114,7 @@ struct SessionState {
   void forget_sandboxes();
 
   Aliases aliases{nullptr};                      // any thread
-  PlacementPolicy policy;                        // any thread
+  PlacementPolicies policies;                    // any thread
   ToldWarnings warnings;                         // any thread
   RevealLog reveals;                             // any thread
   const std::shared_ptr<IdleDecoders> idle_decoders = std::make_shared<IdleDecoders>();   // any thread

@@ -125,7 +125,7 @@ class CallServer final : private CodeSource, private KeptRoots {
     state_.errors->tell_all(state_);
     state_.forget_trouble();
     state_.stop_all();
-    state_.policy.clear();
+    state_.policies.clear();
     state_.forget_sandboxes();
   }
 

@@ -135,7 +135,7 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
     entered_.clear();
     state_.entering = {};
     state_.forget_sandboxes();
-    state_.policy.clear();
+    state_.policies.clear();
     state_.idle_decoders->take();
     if (state_.stdin_stream) state_.stdin_stream->drop();
     if (node_->remote_calls()) node_->remote_calls()->forget(state_.id());
