@@ -20,7 +20,8 @@ PAGE = ROOT / "docs/library.md"
 BUILT_IN = "built-in"
 # Only the checker and other modules call the functions of these modules.
 INTERNAL = {"any", "sys_exports", "sys_metrics", "sys_residents", "sys_rows",
-            "sys_secrets", "sys_steering", "sys_topics", "http_secrets",
+            "sys_secrets", "sys_sessions", "sys_steering", "sys_topics",
+            "http_secrets",
             "sh_tasks", "sh_task_runs", "python_calls"}
 TYPE_MODULES = {"duration", "float", "int", "string"}
 TOPICS = {

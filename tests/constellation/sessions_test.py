@@ -63,6 +63,37 @@ fs.write("/a", sh("hostname"))'''))
         self.assertEqual(self.laptop.run(*self.cell("shell.exit(3)"))[0], 3)
         self.assertEqual(self.laptop.output("m31sh", "sessions"), "")
 
+    def test_another_shell_lists_and_inspects_its_fibrils(self):
+        self.laptop.output(*self.cell("""fn waiter(answer: Int):
+  more: Int = PARENT.recv()
+  answer + more
+c = spawn waiter(42)"""))
+        look = ("m31sh", "--connect", "big", "-c")
+        uri, *rest = self.laptop.output(*look, """
+all = sys.fibrils(everywhere: True)
+for f in all | filter(f => f.name == "waiter"):
+  print(f.uri, f.session, f.node)
+print(all | count(f => f.session == ""))""").split()
+        self.assertRegex(uri, r"^/node/big/session/\d+/fibril/\w{16}$")
+        self.assertEqual(rest, ["session", "work", "big", "1"])
+        inspect = f'sys.inspect("{uri}")'
+        self.assertIn('{name: "answer", type: "Int", value: "42"}',
+                      self.laptop.output(*look,
+                                         f"show({inspect}.frames[0].locals)"))
+        for code in ("sys.fibrils(everywhere: True)", inspect):
+            self.assertIn("Denied", self.laptop.complaint(
+                *look, f"sandbox({{sys}}).run(() => {code})"))
+        self.laptop.output(*self.cell("c[0].send(1); c[1].recv()"))
+        self.assertIn("Stale", self.laptop.complaint(*look, inspect))
+
+    def test_a_shell_without_a_login_sees_no_other_session(self):
+        self.laptop.output(*self.cell("c = spawn sys.sleep(1h)"))
+        guest = machines.Machine(self, "guest").join_as_shell(self.big)
+        _, out, err = guest.run("m31sh", "--connect", "big", "-c",
+                                "len(sys.fibrils(everywhere: True))")
+        self.assertEqual(out, "1\n")
+        self.assertRegex(err, "on big: its sessions are left out: .*login")
+
     def test_killed_and_attached_again(self):
         rng, last, longest_ms = seeds.generator(), (0, 0), 0
         for kill in range(100 if shell.RELEASE else 3):

@@ -106,7 +106,12 @@ Expr* Inference::sandbox_on(Expr* box, std::vector<Arg>& args, const Node& node,
     if (overloads) {
       const Type* first = nullptr;
       std::string_view operation;
-      for (const FnDef* def : *overloads) {
+      // An overload that does more than call the operation leaves that call to a private function of the same name.
+      std::vector<FnDef*> all;
+      if (const auto hidden = module->fns.find("_" + std::string(word)); hidden != module->fns.end())
+        std::ranges::copy_if(hidden->second, std::back_inserter(all), [&](const FnDef* def) { return def->host == name; });
+      all.insert(all.end(), overloads->begin(), overloads->end());
+      for (const FnDef* def : all) {
         if (def->host.empty()) continue;
         TypeArgs none;
         std::vector<const Type*> params = param_types(*def, none);

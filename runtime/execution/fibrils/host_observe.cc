@@ -1,12 +1,17 @@
 #include "runtime/execution/fibrils/host_observe.h"
 
+#include <algorithm>
+
+#include "runtime/drivers/call_queue.h"
 #include "runtime/execution/fibrils/host_spans.h"
+#include "runtime/execution/inspect/fibril_target.h"
 #include "runtime/execution/inspect/machines.h"
 #include "runtime/execution/inspect/row_values.h"
 #include "runtime/execution/inspect/work.h"
 #include "runtime/execution/node/node.h"
 #include "runtime/execution/scheduler/processor.h"
 #include "runtime/execution/scheduler/session_state.h"
+#include "runtime/execution/top/fibril_rows.h"
 #include "runtime/execution/top/layout.h"
 #include "runtime/execution/top/overview.h"
 
@@ -27,6 +32,20 @@ vm::HostStatus probe_link(Processor& here, vm::HostCall& call) {
   };
   const auto begun = agents->probe(node, [reply](const std::string& name) { reply(data::Datum::of_text(name)); });
   if (!begun) reply(std::unexpected(Failure{ErrorKind::not_found, "sys.probe: " + begun.error()}));
+  return vm::HostStatus::blocked;
+}
+
+// Other sessions show their variables, so this needs the rights of the user, as reading any file does.
+vm::HostStatus ask_other_sessions(Processor& here, vm::HostCall& call) {
+  FibrilRecord& asker = record_of(call.fibril);
+  const SessionState& session = *asker.part->session;
+  if (asker.sandbox || (!session.runs_program_of_login && !std::ranges::binary_search(session.capabilities, "host")))
+    return call.raise(ErrorKind::denied, "only code that has `host` and is in no sandbox can look at other sessions");
+  const auto pending = here.open_call(asker, FibrilState::calling);
+  auto ask = [pending, pid = std::string(vm::text_of(call.args[0])), uri = std::string(vm::text_of(call.args[1]))] {
+    answer_later(pending, top::ask_sessions(pid, uri));
+  };
+  if (!node_of(asker).io().pool().submit(std::move(ask))) answer_later(pending, std::unexpected(node_is_stopping()));
   return vm::HostStatus::blocked;
 }
 
@@ -57,6 +76,7 @@ vm::HostStatus observe(Processor& here, vm::HostCall& call, std::string_view nam
   FibrilRecord& asker = record_of(call.fibril);
   Node& node = node_of(asker);
   if (name.starts_with("sys.spans")) return span_operation(call, name);
+  if (name == "sys.askSessions") return ask_other_sessions(here, call);
   if (name == "sys.machines") return return_value(call, machine_rows(node, asker.sandbox));
   if (name == "sys.disks") return return_value(call, disk_rows(node, asker.sandbox));
   if (name == "sys.links") return return_value(call, link_rows(node, asker.sandbox));

@@ -34,6 +34,10 @@ std::expected<FibrilTarget, Failure> FibrilTarget::of(const vm::HostCall& call, 
   }
   const std::string uri(vm::text_of(call.args[0]));
   if (const std::uint64_t id = fibril_named(uri)) return FibrilTarget{id, nullptr, uri};
+  if (uri.starts_with("/node/") && uri.contains("/session/"))
+    return std::unexpected(
+        Failure{ErrorKind::not_found, std::string(operation) + ": `" + uri.substr(0, 100) +
+                                          "` belongs to another session: attach to that one, or use `m31sh top`"});
   return std::unexpected(Failure{
       ErrorKind::not_found,
       std::string(operation) + ": `" + uri.substr(0, 100) +

@@ -163,19 +163,35 @@ Datum describe_fibril(const types::Type* type, const FibrilRecord& fibril, const
   return record(type, fields_of(fibril, scope, now_ns));
 }
 
+std::vector<std::string> fibril_texts(const FibrilRecord& fibril, std::uint64_t now_ns) {
+  std::vector<std::string> texts;
+  for (const auto& [name, value] : fields_of(fibril, {}, now_ns))
+    texts.push_back(value.kind == data::DatumKind::text ? std::string(value.text.view()) : std::to_string(value.integer));
+  return texts;
+}
+
+std::vector<std::vector<std::string>> frame_texts(const FibrilRecord& fibril) {
+  std::vector<std::vector<std::string>> frames;
+  if (fibril.is_detached) return frames;
+  for (const vm::Frame& frame : vm::look_at_frames(*fibril.vm, frames_max, shown_bytes_max)) {
+    if (is_internal(*frame.function)) continue;
+    frames.push_back({std::string(frame.function->name), place_in(*frame.function, frame.line), source_line(*frame.function, frame.line)});
+    for (const vm::Variable& each : frame.variables) frames.back().insert(frames.back().end(), {std::string(each.name), types::show(each.type), each.value});
+  }
+  return frames;
+}
+
 Datum describe_in_depth(const types::Type* type, const FibrilRecord& fibril, const Scope& scope, std::uint64_t now_ns, const std::string& recalled_from) {
   const types::Type* frame_type = type_of(type, "frames")->args[0];
   const types::Type* variable_type = type_of(frame_type, "locals")->args[0];
   std::vector<Datum> frames;
-  const std::vector<vm::Frame> looked_at = fibril.is_detached ? std::vector<vm::Frame>() : vm::look_at_frames(*fibril.vm, frames_max, shown_bytes_max);
-  for (const vm::Frame& frame : looked_at) {
-    if (is_internal(*frame.function)) continue;
+  for (const std::vector<std::string>& frame : frame_texts(fibril)) {
     std::vector<Datum> variables;
-    for (const vm::Variable& each : frame.variables)
-      variables.push_back(record(variable_type, {{"name", text(each.name)}, {"type", text(types::show(each.type))}, {"value", text(each.value)}}));
-    frames.push_back(record(frame_type, {{"function", text(frame.function->name)},
-                                         {"line", text(place_in(*frame.function, frame.line))},
-                                         {"source", text(source_line(*frame.function, frame.line))},
+    for (std::size_t i = 3; i < frame.size(); i += 3)
+      variables.push_back(record(variable_type, {{"name", text(frame[i])}, {"type", text(frame[i + 1])}, {"value", text(frame[i + 2])}}));
+    frames.push_back(record(frame_type, {{"function", text(frame[0])},
+                                         {"line", text(frame[1])},
+                                         {"source", text(frame[2])},
                                          {"locals", Datum::of_items(std::move(variables))}}));
   }
   std::vector<Field> fields = fields_of(fibril, scope, now_ns, recalled_from);

@@ -39,6 +39,9 @@ std::string sentence_of(const FibrilRecord& fibril);   // "work#1f2e (file:12) w
 // Records of the type, whose fields are found by their names.
 data::Datum describe_fibril(const types::Type* type, const FibrilRecord& fibril, const Scope& scope, std::uint64_t now_ns);
 data::Datum describe_in_depth(const types::Type* type, const FibrilRecord& fibril, const Scope& scope, std::uint64_t now_ns, const std::string& recalled_from);
+// These return the same as strings, for another process. A frame has its function, line and source, and then the name, type and value of each variable.
+std::vector<std::string> fibril_texts(const FibrilRecord& fibril, std::uint64_t now_ns);
+std::vector<std::vector<std::string>> frame_texts(const FibrilRecord& fibril);
 data::Datum describe_nodes(const types::Type* type, const Scope& scope, std::string_view label);   // a list of them; no label: all
 data::Datum describe_sandbox(const types::Type* type, const Sandbox& sandbox, std::uint64_t fibrils);
 

@@ -8,6 +8,7 @@
 #include "runtime/execution/fibrils/wait_name.h"
 #include "runtime/execution/inspect/fibril_walk.h"
 #include "runtime/execution/scheduler/offloader.h"
+#include "runtime/execution/top/fibril_rows.h"
 #include "runtime/execution/top/numbers.h"
 #include "runtime/execution/top/overview.h"
 
@@ -102,6 +103,7 @@ Page stack_page(const FibrilRecord& fibril) {
 
 Page act_on_fibril(Kind kind, Processor& processor, FibrilRecord& fibril) {
   if (kind == Kind::inspect) return stack_page(fibril);
+  if (kind == Kind::frames) return page_of_frames(fibril);
   const std::string name = uri_of(fibril);
   if (kind == Kind::kill) {
     processor.end(fibril, ErrorKind::killed,
@@ -127,16 +129,20 @@ void find_fibril(Processor& home, SessionState& session, const Request& request,
   walk_fibrils<Found>(home, session, visit, [&home, &session, request, reply, tries](std::vector<Found> answers) {
     for (Found& found : answers)
       if (found) return reply(std::move(*found));
-    tries < searches_max ? find_fibril(home, session, request, reply, tries + 1) : reply(page_for_ended(request));
+    if (tries < searches_max) return find_fibril(home, session, request, reply, tries + 1);
+    reply(request.kind == Kind::frames ? page_of_rows(session, {}) : page_for_ended(request));
   });
 }
 
 Page page_of_idle_session(SessionGate& gate, const Request& request) {
   if (request.kind == Kind::fibrils) return fibrils_page(request.key, {});
-  if (request.kind != Kind::headline && request.kind != Kind::overview) return page_for_ended(request);
+  const bool wants_rows = request.kind == Kind::rows || request.kind == Kind::frames;
+  if (!wants_rows && request.kind != Kind::headline && request.kind != Kind::overview) return page_for_ended(request);
   Page page{"the session is ending"};
   gate.if_open([&](SessionState& session) {
-    page = request.kind == Kind::headline ? Page{headline_of(session)} : overview_of(session, {});
+    page = wants_rows                       ? page_of_rows(session, {})
+           : request.kind == Kind::headline ? Page{headline_of(session)}
+                                            : overview_of(session, {});
   });
   return page;
 }
@@ -155,6 +161,7 @@ void answer(SessionGate& gate, const Request& request, const std::function<void(
   if (request.kind == Kind::headline) return reply(page_of_idle_session(gate, request));
   const SessionGate::Entry entry = gate.post([request, reply](Processor& home, SessionState& session) {
     if (request.kind == Kind::fibrils) return list_fibrils_of(home, session, request.key, reply);
+    if (request.kind == Kind::rows) return list_rows(home, session, reply);
     if (request.kind != Kind::overview) return find_fibril(home, session, request, reply, 1);
     survey_work(home, {&session},
                 [&session, reply](const std::vector<WorkRow>& work) { reply(overview_of(session, work)); });

@@ -33,7 +33,18 @@ struct Page {
 
 // Each request is answered with one Page. No request runs code.
 struct Request {
-  enum class Kind : std::uint8_t { headline, overview, fibrils, inspect, pause_or_resume, kill, last = kill };
+  // The last two are for `sys.fibrils` and `sys.inspect` of another session (fibril_rows.h).
+  enum class Kind : std::uint8_t {
+    headline,
+    overview,
+    fibrils,
+    inspect,
+    pause_or_resume,
+    kill,
+    rows,
+    frames,
+    last = frames
+  };
   Kind kind = Kind::overview;
   std::string key;  // This is the name of a function, or the URI of a fibril.
   auto fields() { return std::tie(kind, key); }
