@@ -7,7 +7,7 @@ namespace m31::runtime {
 
 namespace {
 constexpr std::uint64_t attribute_factor = 4;  // The two lowest bits are for the removal.
-}
+}  // namespace
 
 std::uint64_t hash_of_key(std::uint32_t space, std::string_view key) {
   return XXH3_64bits_withSeed(key.data(), key.size(), space);
