@@ -29,6 +29,7 @@ class ShardArrival {
   const ShardFolder::Place& place() const { return place_; }
   bool is_writing() const { return is_writing_; }
   bool is_fetching() const { return source_.has_value() && !result_; }
+  const std::optional<Holder>& source() const { return source_; }
   std::uint64_t pages() const { return pages_; }
   std::uint64_t used_bytes() const { return used_bytes_; }
   std::uint64_t active_ns() const { return active_ns_; }

@@ -103,18 +103,22 @@ void ShardHolder::end_arrival(Key key) {
 }
 
 void ShardHolder::acquire(GenerationId generation, const CopyOrder& order) {
+  std::vector<ShardCopy> sources = order.sources;
   if (const auto found = arrivals_.find({generation, order.shard}); found != arrivals_.end()) {
     const ShardArrival& arrival = *found->second;
     if (!arrival.result() || arrival.has_failed_on_disk() || host_.now_ns() < arrival.active_ns() + arrival_retry_ns)
       return;
+    // The leader may hear a source that this member cannot reach, and each attempt there takes a whole timeout.
+    if (const std::optional<Holder>& failed = arrival.source(); failed && sources.size() > 1)
+      std::erase_if(sources, [&](const ShardCopy& each) { return each.holder.name == failed->name; });
     arrivals_.erase(found);
   }
   const ShardFolder::Place place{generation, order.shard, order.name};
   const auto fetching = std::ranges::count_if(arrivals_, [](const auto& each) { return each.second->is_fetching(); });
   if (order.begins_empty)
     begin_arrival(place).begin_empty();
-  else if (!order.sources.empty() && fetching < shards_fetched_at_once_max)
-    begin_arrival(place).fetch_from(order.sources[host_.random() % order.sources.size()]);
+  else if (!sources.empty() && fetching < shards_fetched_at_once_max)
+    begin_arrival(place).fetch_from(sources[host_.random() % sources.size()]);
 }
 
 CopyReport ShardHolder::report_on(GenerationId generation, const CopyOrder& order) const {
