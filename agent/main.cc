@@ -19,6 +19,7 @@
 #include "runtime/execution/depots/agent/depot_process.h"
 #include "runtime/execution/depots/agent/reducer_process.h"
 #include "runtime/execution/mappers/agent/split_server.h"
+#include "runtime/execution/turns/turn_server.h"
 #include "runtime/sessions/remote/login_process.h"
 
 namespace {

@@ -29,7 +29,7 @@ RUNTIME_LAYERS = {
     "drivers": ["", "tables", "sources", "http", "objects", "sh", "tasks", "python", "store", "parquet", "saving", "publish"],
     "cluster": ["launchers", "wire", "offload", "constellation"],
     "shared_store": ["protocol", "shards", "placement", "queries", "client", "replica/raft", "replica/disk", "replica/host", "replica/shards", "replica", "replica/process"],
-    "execution": ["depots", "depots/agent", "depots/coordinator", "mappers", "mappers/agent", "mappers/coordinator", "imports", "services", "channels", "fibrils", "fault_injection", "liveness",
+    "execution": ["depots", "depots/agent", "depots/coordinator", "mappers", "mappers/agent", "mappers/coordinator", "imports", "services", "channels", "turns", "fibrils", "fault_injection", "liveness",
                   "scheduler", "node", "inspect", "top"],
     "sessions": ["durable", "services", "session", "remote"],
 }

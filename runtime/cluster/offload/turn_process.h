@@ -1,9 +1,6 @@
 // A turn process runs the turns of one coordinator, one at a time. A forged state can take over the process that
 // restores it, so this one has nothing to take: no environment, no file, no socket but the one to its agent, and no
-// system call but those that move bytes and memory.
-//
-// It reads ToWorker messages in frames (frame_stream.h) and answers each order with a TurnResult. In between, it may
-// ask the agent to make a call (turn_call.h).
+// system call but those that move bytes and memory. Its main loop is in runtime/execution/turns/turn_server.h.
 #pragma once
 
 #include <string>
@@ -23,6 +20,5 @@ HelperCommand turn_command(const std::string& program, std::size_t memory_bytes_
 void be_first_victim_of_oom_killer();
 // Gives up all rights, or exits if it cannot. Returns the socket to the agent. For `lender`, see confine.h.
 int confine_as_turn_process(int parent_pid, std::size_t memory_bytes_max, int lender = -1);
-[[noreturn]] void turn_process_main(int parent_pid, std::size_t memory_bytes_max);
 
 }  // namespace m31::runtime

@@ -1,4 +1,4 @@
-#include "runtime/cluster/offload/turn_host.h"
+#include "runtime/execution/turns/turn_host.h"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 // TurnHost: the world of a fibril at a worker. It has no authority: what it answers comes from the order or from its
-// agent (turn_call.h), and what it is told goes into the result. At any other call the turn ends, and the coordinator
-// makes the call.
+// agent (turn_call.h), and the fibril's writes, warnings and trace events go into the result. At any other call the
+// turn ends, and the coordinator makes the call.
 #pragma once
 
 #include <functional>

@@ -1,4 +1,4 @@
-#include "runtime/cluster/offload/run_turn.h"
+#include "runtime/execution/turns/run_turn.h"
 
 #include <algorithm>
 

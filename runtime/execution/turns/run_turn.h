@@ -5,7 +5,7 @@
 #include <functional>
 
 #include "kernel/shipping/received_code.h"
-#include "runtime/cluster/offload/turn_host.h"
+#include "runtime/execution/turns/turn_host.h"
 
 namespace m31::runtime {
 
