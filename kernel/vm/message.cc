@@ -97,6 +97,8 @@ Slot value_in(Message& message) {
   return reinterpret_cast<Slot>(message.objects());
 }
 
+bool has_handed_over_arrays(const Message& message) { return message.handed_over > 0; }
+
 bool is_large(const Message* message) { return message->bytes > large_message_bytes; }
 
 bool is_large(Heap& heap, Slot value) {

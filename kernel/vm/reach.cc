@@ -7,6 +7,7 @@
 #include "kernel/code/flows/packed_forms.h"
 #include "kernel/code/register_types.h"
 #include "kernel/vm/brought_variables.h"
+#include "kernel/vm/group_verifier.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/ops.h"
 
@@ -58,7 +59,12 @@ bool sets_global(const FnCode& code, std::uint32_t symbol, const Type* type) {
 }  // namespace
 
 Reach::Reach(Fibril& fibril, const HostObject* parent_sender, const HostObject* parent_receiver)
-    : fibril_(fibril), parent_ends_{parent_sender, parent_receiver} {
+    : parent_ends_{parent_sender, parent_receiver} {
+  add_fibril(fibril);
+}
+
+void Reach::add_fibril(Fibril& fibril) {
+  fibrils_.push_back(&fibril);
   for_each_frame(fibril, [this](Slot*, const FnCode* code, std::uint32_t, bool) { add_code(code); });
 }
 
@@ -77,6 +83,8 @@ void Reach::add_callees(const FnCode& code) {
     for (const FnCode* callee : code.callees) add_callee(callee);
     return;
   }
+  for (const FnCode::CallSite& site : code.call_sites)
+    if (closed_sender_ && is_plain_spawn(site)) add_code(site.callee);
   for (const code::Instruction& instruction : code.instructions) {
     const auto op = static_cast<code::Op>(instruction.op);
     if (op == code::Op::call || op == code::Op::tail_call) add_callee(code.callees[instruction.b]);
@@ -93,25 +101,29 @@ void Reach::add_value(TypedObject value) {
     return add_value({value.type, as<Fixed>(value.slot)->slots[0]});
   if (!value.misfit().empty() || is_plain_data(value.type)) return;
   if (found->kind() == ObjectKind::handle)
-    found_.emplace(as<Handle>(value.slot)->object, value.type);
+    add_handle(as<Handle>(value.slot)->object, value.type);
   else if (found_.emplace(found, value.type).second)
     values_.push_back(value);
 }
 
-void Reach::add_roots() {
-  for_each_frame(fibril_, [this](Slot* base, const FnCode* code, std::uint32_t pc, bool under_way) {
+void Reach::add_handle(const HostObject* object, const Type* type) {
+  if (found_.emplace(object, type).second) handles_.emplace_back(object, type);
+}
+
+void Reach::add_roots(Fibril& fibril) {
+  for_each_frame(fibril, [this](Slot* base, const FnCode* code, std::uint32_t pc, bool under_way) {
     for_each_live_reference(*code, pc, under_way, [&](std::uint32_t reg) {
       if (const code::RegisterType* entry = code::register_type_at(*code, pc, reg)) add_value({entry->type, base[reg]});
     });
   });
-  if (fibril_.state == State::blocked && fibril_.completion_is_ref) {
-    const FnCode::CallSite& site = fibril_.code->call_sites[fibril_.pc->b];
-    const bool is_message = fibril_.completed == Completion::select;
-    add_value({is_message ? site.types[3 * std::size_t{fibril_.select_arm} + 2] : site.result, fibril_.completion});
+  if (fibril.state == State::blocked && fibril.completion_is_ref) {
+    const FnCode::CallSite& site = fibril.code->call_sites[fibril.pc->b];
+    const bool is_message = fibril.completed == Completion::select;
+    add_value({is_message ? site.types[3 * std::size_t{fibril.select_arm} + 2] : site.result, fibril.completion});
   }
-  add_value({types::basic(TypeKind::any), fibril_.error});
-  if (!fibril_.globals) return;
-  for (const Global& global : fibril_.globals->table)
+  add_value({types::basic(TypeKind::any), fibril.error});
+  if (!fibril.globals) return;
+  for (const Global& global : fibril.globals->table)
     if (global.symbol) add_value({global.type, global.value});
 }
 
@@ -122,7 +134,7 @@ bool Reach::explore_code() {
 }
 
 bool Reach::explore_value() {
-  if (!std::exchange(has_roots_, true)) return add_roots(), true;
+  if (explored_fibrils_ < fibrils_.size()) return add_roots(*fibrils_[explored_fibrils_++]), true;
   if (explored_values_ == values_.size()) return false;
   const TypedObject value = values_[explored_values_++];
   if (value.type->kind == TypeKind::fn) add_code(static_cast<const FnCode*>(as<Closure>(value.slot)->code));
@@ -151,7 +163,17 @@ bool Reach::has_call_site(const std::function<bool(const FnCode::CallSite&)>& ma
   return has_code_that([&](const FnCode& code) { return std::ranges::any_of(code.call_sites, std::cref(matches)); });
 }
 
+std::optional<Reach::TypedHandle> Reach::handle(std::size_t index) {
+  while (index >= handles_.size())
+    if (!explore_value()) return std::nullopt;
+  return handles_[index];
+}
+
 bool Reach::has_handle(const HostObject* object, const Type* type) {
+  if (!object) return false;
+  if (object == closed_sender_) return type->kind == TypeKind::sender;
+  if (closed_sender_ && is_untyped_receiver(type))
+    return object->role() == static_cast<std::uint8_t>(HandleRole::receiver);
   const auto asks_for_it = [this, object, type](const FnCode::CallSite& site) {
     return site.result == type && site.name == "parent" && parent_ends_.at(site.parent_receiver) == object;
   };
@@ -162,10 +184,16 @@ bool Reach::has_handle(const HostObject* object, const Type* type) {
 }
 
 bool Reach::may_have_global(std::uint32_t symbol, const Type* type) {
-  const Global* const earlier = find_global(fibril_, symbol);
-  return (earlier && earlier->type == type) || has_code_that([symbol, type](const FnCode& code) {
-           return sets_global(code, symbol, type) || may_bring(code, symbol, type);
-         });
+  const auto had_it = [symbol, type](Fibril* fibril) {
+    const Global* const earlier = find_global(*fibril, symbol);
+    return earlier && earlier->type == type;
+  };
+  if (had_it(fibrils_.front()) || globals_.contains({symbol, type})) return true;
+  const bool may = std::ranges::any_of(fibrils_, had_it) || has_code_that([symbol, type](const FnCode& code) {
+                     return sets_global(code, symbol, type) || may_bring(code, symbol, type);
+                   });
+  if (may) globals_.emplace(symbol, type);
+  return may;
 }
 
 }  // namespace m31::vm

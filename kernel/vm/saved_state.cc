@@ -13,15 +13,31 @@ Fibril* make_holder() {
 }
 
 // The list refers to other heaps, which is safe because nothing is allocated once it does.
-std::expected<std::string, Immobile> save_values(std::span<const Slot> references, std::vector<HostObject*>& handles,
-                                                 std::size_t bytes_max) {
-  const std::unique_ptr<Fibril, void (*)(Fibril*)> holder(make_holder(), destroy);
+static std::unique_ptr<Fibril, void (*)(Fibril*)> holder_of(std::span<const Slot> references) {
+  std::unique_ptr<Fibril, void (*)(Fibril*)> holder(make_holder(), destroy);
   const Slot list = make_list(holder->heap, true, references.size());
   as<List>(list)->count = references.size();
   if (!references.empty()) std::ranges::copy(references, as<Array>(as<List>(list)->items)->slots);
   holder->completion = list;
   holder->completion_is_ref = true;
-  return save_state(*holder, handles, bytes_max);
+  return holder;
+}
+
+std::expected<std::string, Immobile> save_values(std::span<const Slot> references, std::vector<HostObject*>& handles,
+                                                 std::size_t bytes_max) {
+  return save_state(*holder_of(references), handles, bytes_max);
+}
+
+std::expected<std::string, Immobile> serialise_values_to_migrate(std::span<const Slot> references,
+                                                                 std::vector<HostObject*>& handles,
+                                                                 std::size_t bytes_max) {
+  return serialise_to_migrate(*holder_of(references), handles, bytes_max);
+}
+
+bool holds_list_of_references(Fibril& holder) {
+  const bool has_reference = holder.state == State::done && holder.completion_is_ref && holder.completion;
+  return has_reference && object(holder.completion)->kind() == ObjectKind::list &&
+         (object(holder.completion)->header & flag_ref_items) != 0;
 }
 
 bool is_plain_tree(Slot reference, std::size_t bytes_max) {

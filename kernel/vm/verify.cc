@@ -52,8 +52,8 @@ bool has_valid_arms(const Fibril& fibril) {
 
 class StateVerifier {
  public:
-  StateVerifier(Fibril& restored, Reach& earlier)
-      : fibril_(restored), earlier_(earlier), values_(restored.heap, &earlier) {}
+  StateVerifier(Fibril& restored, Reach& earlier, const Type* result)
+      : fibril_(restored), earlier_(earlier), result_(result), values_(restored.heap, &earlier) {}
 
   std::string_view run() {
     if (fibril_.completed != Completion::none) return "the result of a call that only the shell can make";
@@ -73,10 +73,9 @@ class StateVerifier {
 
   void check_end() {
     if (fibril_.state != State::done) return;
-    const Type* const result = earlier_.fibril().result_type;
-    require(result->kind != TypeKind::never && result->is_ref == fibril_.completion_is_ref,
+    require(result_->kind != TypeKind::never && result_->is_ref == fibril_.completion_is_ref,
             "a result of the wrong type");
-    check({result, fibril_.completion});
+    check({result_, fibril_.completion});
   }
 
   void check_registers(const Slot* base, const FnCode& code, std::uint32_t pc, bool under_way) {
@@ -105,8 +104,7 @@ class StateVerifier {
       check_registers(base, *code, pc, under_way);
       callee = code;
     });
-    require(callee && callee->instance->result == earlier_.fibril().result_type,
-            "an outermost frame with another result");
+    require(callee && callee->instance->result == result_, "an outermost frame with another result");
   }
 
   void check_globals() {
@@ -120,6 +118,7 @@ class StateVerifier {
 
   Fibril& fibril_;
   Reach& earlier_;
+  const Type* const result_;
   ValueVerifier values_;
   std::string_view problem_;
 };
@@ -128,9 +127,9 @@ class StateVerifier {
 
 void keep_guards(Fibril& copy) { copy.is_foreign = true; }
 
-std::string_view verify(Fibril& restored, Reach& earlier) {
+std::string_view verify(Fibril& restored, Reach& earlier, const Type* result) {
   keep_guards(restored);
-  return StateVerifier(restored, earlier).run();
+  return StateVerifier(restored, earlier, result ? result : earlier.fibril().result_type).run();
 }
 
 std::string_view verify_value(Fibril& restored, const Type* type, Slot value) {

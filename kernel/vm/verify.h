@@ -17,7 +17,8 @@
 namespace m31::vm {
 
 // Both return what is wrong, or "". They can be cancelled. REQUIRES: `restored` is as `restore` has made it.
-std::string_view verify(Fibril& restored, Reach& earlier);
+// `result` is the type that the fibril's function returns, if that is not the one of the first fibril in `earlier`.
+std::string_view verify(Fibril& restored, Reach& earlier, const types::Type* result = nullptr);
 std::string_view verify_value(Fibril& restored, const types::Type* type, Slot value);
 
 // Makes the guards of a fibril end it when they fail, as `verify` does. This is for a copy of a verified state.
