@@ -22,6 +22,24 @@ Channel& ReceiverEnd::channel() const {
   return *reinterpret_cast<Channel*>(bytes - sizeof(SenderEnd));
 }
 
+Channel* channel_behind(vm::HostObject* object) {
+  if (object->identity() == 0) return nullptr;
+  if (is_sender(*object)) return &static_cast<SenderEnd*>(object)->channel();
+  if (object->role() == static_cast<std::uint8_t>(vm::HandleRole::receiver)) return &static_cast<ReceiverEnd*>(object)->channel();
+  return nullptr;
+}
+
+vm::Slot pair_of_ends(vm::Heap& heap, Channel& to, Channel& from) {
+  to.sender_end.retain();
+  from.receiver_end.retain();
+  vm::Root sender(heap, vm::make_handle(heap, &to.sender_end));
+  vm::Root receiver(heap, vm::make_handle(heap, &from.receiver_end));
+  vm::Slot pair = vm::make_fixed(heap, 2, 0b11);
+  vm::field_slot(pair, 0) = sender.get();
+  vm::field_slot(pair, 1) = receiver.get();
+  return pair;
+}
+
 namespace {
 void retain_end(Channel& channel, bool sender) {
   if (channel.home() == this_home && this_home->is_attached())
@@ -88,11 +106,11 @@ SendStep Channel::begin_send(Waiter*& receiver) {
     ++taken_;
     return SendStep::hand_over;
   }
-  return queue_.size() < capacity_ ? SendStep::store : SendStep::wait;
+  return has_room() ? SendStep::store : SendStep::wait;
 }
 
 bool Channel::can_send() const {
-  return receivers_ == 0 || was_ended() || receivers_line_ || queue_.size() < capacity_;
+  return receivers_ == 0 || was_ended() || receivers_line_ || has_room();
 }
 
 std::string_view Channel::why_send_fails() const {
@@ -116,7 +134,7 @@ ReceiveStep Channel::begin_receive(std::uint64_t& value, Waiter*& sender) {
       failed_ = false;
       return ReceiveStep::failed;
     }
-    if (senders_line_) {               // back-pressure gives way by one
+    if (senders_line_ && !failed_) {   // back-pressure gives way by one
       sender = pop(senders_line_);
       store(sender->value);
     }

@@ -27,6 +27,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "kernel/vm/heap.h"
 #include "kernel/vm/value.h"
 #include "runtime/execution/channels/message_queue.h"
 
@@ -75,6 +76,12 @@ class ChannelHome {
 // The processor whose thread this is; null on all other threads.
 extern thread_local constinit ChannelHome* this_home;
 
+#ifdef M31_TORMENT
+inline constexpr std::uint32_t spawn_capacity = 1;
+#else
+inline constexpr std::uint32_t spawn_capacity = 64;  // messages before a sender to its parent or child has to wait
+#endif
+
 enum class SendStep : std::uint8_t { hand_over, store, wait, closed };
 enum class ReceiveStep : std::uint8_t { got, wait, failed, ended };
 
@@ -118,6 +125,7 @@ class Channel {
   bool is_counted() const { return is_counted_; }
   // Holds `adopted` until nobody holds an end of this kind any more. At most one for each channel.
   void keep_while_held(bool sender, vm::HostObject* adopted);
+  bool keeps_anything() const { return kept_ != nullptr; }
   const vm::HostObject* kept_for(bool sender) const { return kept_for_senders_ == sender ? kept_ : nullptr; }
   void let_go(bool sender);            // on the home: nobody does
 
@@ -159,7 +167,7 @@ class Channel {
   bool take_queued(std::uint64_t& value, bool& is_reference);
   // Counts the messages that have been received, and wraps around. Spans pair a receive with its send by it.
   std::uint32_t taken() const { return taken_; }
-  void count_taken() { ++taken_; }
+  void count_taken(std::uint32_t count = 1) { taken_ += count; }
   std::uint32_t queued() const { return queue_.size(); }
   // On the home: f(value, is_reference) for each message in the queue, f(waiter) for each that stands in line.
   template <class F>
@@ -194,6 +202,7 @@ class Channel {
   bool drop_here(bool sender);
 
  private:
+  bool has_room() const { return queue_.size() < capacity_ && !failed_; }   // Nothing may be queued behind an error.
   static Waiter* pop(Waiter*& line);
   void queue(std::uint64_t value, bool is_reference);
   void charge_queued(std::uint64_t value, bool is_reference, int sign);
@@ -218,5 +227,11 @@ class Channel {
  public:
   bool is_closing = false;             // its home is telling those who wait; it must not be freed meanwhile
 };
+
+// (Sender of `to`, Receiver of `from`) in `heap`; both counted.
+vm::Slot pair_of_ends(vm::Heap& heap, Channel& to, Channel& from);
+// Returns null for a handle of another kind, and for a sender that its holder has closed.
+Channel* channel_behind(vm::HostObject* object);
+inline bool is_sender(const vm::HostObject& object) { return object.role() == static_cast<std::uint8_t>(vm::HandleRole::sender); }
 
 }  // namespace m31::runtime

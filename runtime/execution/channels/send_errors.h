@@ -11,4 +11,7 @@ constexpr std::string_view closed_end_message = "send: this end of the channel w
 constexpr std::string_view ended_channel_message =
     "send: this channel has ended, because one of its senders was closed";
 
+// A receive raises `Ended` with this one.
+constexpr std::string_view ended_message = "recv: the channel has ended: it has no sender any more";
+
 }  // namespace m31::runtime

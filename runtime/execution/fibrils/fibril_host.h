@@ -75,7 +75,6 @@ class FibrilHost final : public vm::Host {
   void refuse_in_transaction(FibrilRecord& fibril);
   vm::HostStatus pause_after_conflict(vm::HostCall& call);
 
-  vm::Slot pair_of_handles(vm::Heap& heap, Channel& to, Channel& from);
   bool goes_home(FibrilRecord& fibril, Channel& channel);
   void park(FibrilRecord& fibril, Channel& channel);
   template <class Pack>

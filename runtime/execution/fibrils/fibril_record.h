@@ -14,6 +14,7 @@
 
 #include "kernel/vm/fibril.h"
 #include "runtime/execution/channels/channel.h"
+#include "runtime/execution/channels/fibril_ids.h"
 #include "runtime/base/concurrency/timer_heap.h"
 
 namespace m31::store {
@@ -212,9 +213,6 @@ bool has_writes(const FibrilRecord& fibril);     // buffered and not flushed
 std::string refusal_to_write(const FibrilRecord& fibril);   // See MadeUpValues. Empty: it may write.
 store::Token next_token(FibrilRecord& fibril);   // for its next flush
 inline bool is_transacting(const FibrilRecord& fibril) { return fibril.extra_ && fibril.extra_->transaction; }
-
-// A fibril's number from its parent's and its place among its siblings; well mixed, never 0.
-std::uint64_t child_id(std::uint64_t parent, std::uint32_t number);
 
 inline std::string_view given_name_of(const FibrilRecord& fibril) { return fibril.extra_ ? fibril.extra_->name : std::string_view(); }
 std::string plain_name_of(const FibrilRecord& fibril);   // It is the name that it was given, or else that of its function.

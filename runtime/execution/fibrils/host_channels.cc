@@ -69,8 +69,6 @@ vm::Slot incoming(FibrilRecord& fibril, std::uint64_t packed, bool is_ref) {
   here.post(home, {.kind = MessageKind::operate, .subject = &fibril.waiter});
 }
 
-constexpr std::string_view ended_message = "recv: the channel has ended: it has no sender any more";
-
 }  // namespace
 
 HostStatus FibrilHost::make_channel(HostCall& call, std::uint32_t capacity) {
@@ -81,20 +79,8 @@ HostStatus FibrilHost::make_channel(HostCall& call, std::uint32_t capacity) {
     if (const Sandbox* refusing = sandbox->try_charge(Resource::channels, 1)) return end_offender(call, refusing->describe(Resource::channels));
   Channel* channel = processor_.make_channel(capacity, item->is_ref);
   if (sandbox) channel->charge_to(*sandbox, true);
-  *call.result = pair_of_handles(vm::heap_of(call.fibril), *channel, *channel);
+  *call.result = pair_of_ends(vm::heap_of(call.fibril), *channel, *channel);
   return HostStatus::done;
-}
-
-// (Sender of `to`, Receiver of `from`) in `heap`; both counted.
-vm::Slot FibrilHost::pair_of_handles(vm::Heap& heap, Channel& to, Channel& from) {
-  to.sender_end.retain();
-  from.receiver_end.retain();
-  vm::Root sender(heap, vm::make_handle(heap, &to.sender_end));
-  vm::Root receiver(heap, vm::make_handle(heap, &from.receiver_end));
-  vm::Slot pair = vm::make_fixed(heap, 2, 0b11);
-  vm::field_slot(pair, 0) = sender.get();
-  vm::field_slot(pair, 1) = receiver.get();
-  return pair;
 }
 
 // A fibril that does little but talk to another processor is better off there: it moves, and does its call there.

@@ -23,16 +23,6 @@ namespace m31::runtime {
 using vm::HostCall;
 using vm::HostStatus;
 
-namespace {
-
-#ifdef M31_TORMENT
-constexpr std::uint32_t spawn_capacity = 1;
-#else
-constexpr std::uint32_t spawn_capacity = 64;  // messages before a sender to its parent or child has to wait
-#endif
-
-}  // namespace
-
 std::string plain_name_of(const FibrilRecord& fibril) {
   if (!given_name_of(fibril).empty()) return fibril.extra_->name;
   return fibril.instance ? fibril_name_for(*fibril.instance) : "";
@@ -76,7 +66,7 @@ std::optional<HostStatus> FibrilHost::admit_child(HostCall& call, Sandbox* sandb
 vm::Slot FibrilHost::make_parent_channels(vm::Heap& heap, Child& child) {
   child.in = processor_.make_channel(spawn_capacity, child.function->in && child.function->in->is_ref);
   child.out = processor_.make_channel(spawn_capacity, child.function->out && child.function->out->is_ref);
-  return pair_of_handles(heap, *child.in, *child.out);
+  return pair_of_ends(heap, *child.in, *child.out);
 }
 
 HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {

@@ -12,13 +12,6 @@ bool has_role(const vm::HostObject& object, vm::HandleRole role) { return object
 
 }  // namespace
 
-Channel* channel_behind(vm::HostObject* object) {
-  if (object->identity() == 0) return nullptr;   // an end that its holder has closed
-  if (has_role(*object, vm::HandleRole::sender)) return &static_cast<SenderEnd*>(object)->channel();
-  if (has_role(*object, vm::HandleRole::receiver)) return &static_cast<ReceiverEnd*>(object)->channel();
-  return nullptr;
-}
-
 ChannelState state_of(const Channel& channel) {
   return {channel.capacity(), channel.queued(), channel.count_of(true), channel.count_of(false), {}};
 }

@@ -10,7 +10,6 @@
 
 namespace m31::runtime {
 
-Channel* channel_behind(vm::HostObject* object);           // null: it is no end of a channel, or a closed one
 ChannelState state_of(const Channel& channel);             // on its home; who waits is not told
 
 class Holdings {

@@ -4,6 +4,7 @@
 #include "kernel/vm/raise.h"
 #include "kernel/vm/rows_lost.h"
 #include "runtime/drivers/store/write_buffer.h"
+#include "runtime/execution/channels/exit_message.h"
 #include "runtime/execution/channels/message_copy.h"
 #include "runtime/execution/channels/send_errors.h"
 #include "runtime/execution/fault_injection/replay.h"
@@ -124,13 +125,9 @@ void Processor::send_exit_message(FibrilRecord& fibril, bool failed, bool is_hea
 
 void Processor::tell_result(FibrilRecord& fibril, Channel& out) {
   vm::Heap& heap = vm::heap_of(*fibril.vm);
-  const types::Type* type = fibril.instance->result;
-  if (type->kind == types::TypeKind::none || type->kind == types::TypeKind::never) return;
-  vm::Slot value = vm::unpacked_result(*fibril.vm);
-  const bool is_boxed = type->kind == types::TypeKind::any || type->kind == types::TypeKind::union_;
-  if (is_boxed && value == 0) return;  // None is not sent
-  // A channel that carries more than the result's type carries boxes.
-  if (fibril.instance->out != type && !is_boxed) value = vm::make_box(heap, type->id, value, type->is_ref);
+  const std::optional<vm::Slot> message = exit_message_of(*fibril.vm, *fibril.instance);
+  if (!message) return;
+  const vm::Slot value = *message;
   const bool is_reference = out.carries_references();
   std::uint64_t packed = 0;
   if (is_large(heap, value, is_reference)) {

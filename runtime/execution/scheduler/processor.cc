@@ -36,15 +36,6 @@ PendingMessage::~PendingMessage() { discard_packed(packed, true); }
 FibrilExtra::FibrilExtra() = default;
 FibrilExtra::~FibrilExtra() = default;
 
-std::uint64_t child_id(std::uint64_t parent, std::uint32_t number) {
-  // splitmix64's finaliser over both: a re-run of the parent names the same children.
-  std::uint64_t x = parent + 0x9e3779b97f4a7c15u * (std::uint64_t{number} + 1);
-  x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9u;
-  x = (x ^ (x >> 27)) * 0x94d049bb133111ebu;
-  x ^= x >> 31;
-  return x ? x : 1;
-}
-
 Processor::Processor(Scheduler& scheduler, std::uint16_t index, WorkerKind worker_kind)
     : ChannelHome(index), scheduler_(scheduler), worker_kind_(worker_kind), traces_(scheduler.options().traces_fibrils), mailbox_(wakeup_),
       host_(*this), replay_host_(*this, host_), records_(scheduler.slabs().fibrils), channels_(scheduler.slabs().channels) {

@@ -4,6 +4,7 @@
 
 #include "kernel/base/ensure.h"
 #include "runtime/execution/channels/message_copy.h"
+#include "runtime/execution/channels/send_errors.h"
 #include "runtime/execution/fibrils/fibril_spans.h"
 #include "runtime/execution/scheduler/processor.h"
 #include "runtime/execution/scheduler/scheduler.h"
@@ -121,7 +122,7 @@ void Processor::finish_wait(Waiter& waiter) {
         return resume_error(fibril, vm::memory_error());
       }
     case WaitOutcome::ended:
-      return resume_error(fibril, ErrorKind::ended, "recv: the channel has ended: it has no sender any more");
+      return resume_error(fibril, ErrorKind::ended, ended_message);
     case WaitOutcome::closed:
       discard_packed(waiter.value, references);
       return resume_error(fibril, ErrorKind::closed, waiter.channel->why_send_fails());
