@@ -41,7 +41,7 @@ class Forger(agents.AgentTest):
                     handles = forge(order.number())
                     self.orders += 1
                     link.send(encode(protocol.RESULT, turn, 0, state,
-                                     len(handles), *handles, b"", *[0] * 8))
+                                     len(handles), *handles, b"", *[0] * 9))
             except (EOFError, OSError):
                 pass
 

@@ -388,7 +388,16 @@ void Constellation::release_requests(SessionId session) {
 }
 
 void Constellation::start(TurnOrder order, Dispatcher::Done done) {
-  const std::vector<std::string> identities = vm::identities_in_state(order.state);
+  std::vector<std::string> identities = vm::identities_in_state(order.state);
+  if (order.group && (order.group->fibrils.size() > 1 || !order.group->messages.empty())) {
+    const auto add = [&](std::string_view state) {
+      std::ranges::move(vm::identities_in_state(state), std::back_inserter(identities));
+    };
+    add(order.group->messages);
+    for (const CarriedFibril& fibril : order.group->fibrils) add(fibril.state);
+    std::ranges::sort(identities);
+    identities.erase(std::ranges::unique(identities).begin(), identities.end());
+  }
   Update(*this)->start(std::move(order), identities, std::move(done), monotonic_ns());
 }
 std::optional<TurnId> Constellation::hold(SessionId session, WorkerId worker, Dispatcher::Done lost) {

@@ -7,7 +7,9 @@ namespace m31::runtime {
 
 namespace {
 constexpr std::size_t small_state_bytes = 4096;  // its journey is a round trip and no more
-}
+
+unsigned usable_cores(const WorkerLoad& load) { return std::min(load.cores, load.slots); }
+}  // namespace
 
 void Dispatcher::add_cell(SessionId session, shipping::PackedCell cell) {
   code_[session].add(std::move(cell));
@@ -43,7 +45,7 @@ std::optional<Reservation> Dispatcher::reserve(SessionId session, const TurnCost
   WorkerLoad& load = loads_[*worker];
   ++load.turns;
   turns_[++last_turn_] = {*worker, session};
-  return Reservation{last_turn_, *worker, checkpoint_after_ns(cost, load, turns_.size()), load.round_trip_ns};
+  return Reservation{last_turn_, *worker, checkpoint_after_ns(cost, load, turns_.size()), load.round_trip_ns, cores_};
 }
 
 void Dispatcher::start(TurnOrder order, std::span<const std::string> identities, Done done, std::uint64_t now_ns) {
@@ -52,7 +54,7 @@ void Dispatcher::start(TurnOrder order, std::span<const std::string> identities,
   Turn& turn = found->second;
   turn.done = std::move(done);
   turn.started_ns = now_ns;
-  turn.state_bytes = order.state.size();
+  turn.state_bytes = order.state_bytes();
   std::string bundle = code_for(turn.session, identities, workers_[turn.worker].code[turn.session]);
   turn.has_new_code = !bundle.empty();
   if (turn.has_new_code) send_(turn.worker, AddCode{turn.session, std::move(bundle)});
@@ -61,7 +63,7 @@ void Dispatcher::start(TurnOrder order, std::span<const std::string> identities,
 
 std::optional<TurnId> Dispatcher::hold(SessionId session, WorkerId worker, Done lost) {
   WorkerLoad& load = loads_[worker];
-  if (load.turns >= std::min(load.cores, load.slots)) return std::nullopt;
+  if (load.turns >= usable_cores(load)) return std::nullopt;
   ++load.turns;
   turns_[++last_turn_] = {worker, session, std::move(lost)};
   return last_turn_;
@@ -97,12 +99,14 @@ void Dispatcher::set_slots(WorkerId worker, const OfferSlots& offer) {
   if (load.slots == 0 && offer.slots > 0)
     for (const auto& [session, index] : code_) announce(worker, session);
   slots_ = slots_ - load.slots + offer.slots;
+  cores_ = cores_ - usable_cores(load) + std::min(offer.cores, offer.slots);
   load.slots = offer.slots;
   load.cores = offer.cores;
 }
 
 void Dispatcher::refuse(WorkerId worker) {
   workers_[worker].is_refused = true;
+  cores_ -= usable_cores(loads_[worker]);
   slots_ -= std::exchange(loads_[worker].slots, 0);
   give_up_turns(worker);
 }
@@ -118,7 +122,7 @@ void Dispatcher::came(WorkerId worker, TurnResult result, std::uint64_t now_ns) 
     ++workers_[worker].turns_run;
     // Falls at once and rises slowly: a late result mostly tells of a busy machine, not of a far one.
     std::uint64_t& round_trip_ns = loads_[worker].round_trip_ns;
-    if (!turn.has_new_code && turn.state_bytes + result.state.size() <= small_state_bytes)
+    if (!turn.has_new_code && turn.state_bytes + result.state_bytes() <= small_state_bytes)
       round_trip_ns = std::min(away_ns - result.elapsed_ns, round_trip_ns + round_trip_ns / 8 + 1000);
   }
   turn.done(std::move(result));

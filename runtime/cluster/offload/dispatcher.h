@@ -23,6 +23,7 @@ struct Reservation {
   TurnId turn = 0;
   WorkerId worker = 0;
   std::uint64_t checkpoint_ns = 0, round_trip_ns = 0;
+  std::size_t cores = 0;  // All workers together have so many.
 };
 
 class Dispatcher {
@@ -87,7 +88,7 @@ class Dispatcher {
   std::vector<WorkerState> workers_;
   Turns turns_;
   TurnId last_turn_ = 0;
-  std::size_t slots_ = 0;
+  std::size_t slots_ = 0, cores_ = 0;
 };
 
 }  // namespace m31::runtime

@@ -13,6 +13,8 @@
 #include <variant>
 #include <vector>
 
+#include "runtime/cluster/offload/group_messages.h"
+#include "runtime/cluster/offload/worker_calls.h"
 #include "runtime/isolation/recording/profile.h"
 #include "runtime/isolation/recording/trace_event.h"
 
@@ -45,9 +47,6 @@ struct RemoteHandle {  // all that a program can tell of a handle without a host
   auto fields() { return std::tie(role, identity, labels); }
 };
 
-// Which host calls the worker does itself; each includes those before it. Any other call ends the turn.
-enum class WorkerCalls : std::uint8_t { none, clock_and_random, writes, empty_flush, last = empty_flush };
-
 // Which calls of drivers the turn's own node may make (turn_call.h).
 struct NodeCalls {
   bool parses = false, reads_store = false, reads_stale = false, fetches = false;
@@ -68,9 +67,11 @@ struct TurnOrder {
   std::uint64_t now_ns = 0, ticks_ns = 0;  // the coordinator's clocks
   bool is_profiled = false;
   NodeCalls node_calls{};
+  std::optional<GroupOrder> group{};  // Without it, the turn ends at each call on a channel.
+  std::size_t state_bytes() const { return state.size() + (group ? group->state_bytes() : 0); }
   auto fields() {
     return std::tie(id, session, state, handles, has_parent, calls, checkpoint_ns, time_ns_max, memory_bytes_max,
-                    stack_bytes_max, may_grow, now_ns, ticks_ns, is_profiled, node_calls);
+                    stack_bytes_max, may_grow, now_ns, ticks_ns, is_profiled, node_calls, group);
   }
 };
 
@@ -142,9 +143,12 @@ struct TurnResult {
   std::vector<TraceEvent> trace_events;
   std::vector<ProfileRow> profile;
   bool may_call_again = false;  // It has only stopped at its call for a checkpoint, and a further turn can make that.
+  // It is only set if the turn has used its group. If the turn ran, it replaces `state` and `writes`.
+  std::optional<GroupResult> group{};
+  std::size_t state_bytes() const { return state.size() + (group ? group->state_bytes() : 0); }
   auto fields() {
     return std::tie(id, end, state, handles, writes, first_write_line, warnings, busy_ns, elapsed_ns, last_ticks_ns,
-                    trace_events, profile, may_call_again);
+                    trace_events, profile, may_call_again, group);
   }
 };
 

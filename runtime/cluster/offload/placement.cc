@@ -13,6 +13,10 @@ constexpr std::uint64_t own_core_checkpoint_ns = 500'000'000, shared_core_checkp
 
 std::uint64_t estimate_transfer_ns(std::size_t heap_bytes) { return heap_bytes * transfer_ns_per_byte; }
 
+std::uint64_t trip_ns_of(std::uint64_t round_trip_ns, std::size_t heap_bytes) {
+  return handling_ns + round_trip_ns + estimate_transfer_ns(heap_bytes);
+}
+
 bool is_worth_moving(const TurnCost& cost) {
   return cost.is_forced || (cost.competitors > 0 && cost.computed_ns >= handling_ns + cost.transfer_ns);
 }

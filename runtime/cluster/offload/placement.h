@@ -24,6 +24,8 @@ struct WorkerLoad {
 };
 
 std::uint64_t estimate_transfer_ns(std::size_t heap_bytes);
+// Returns how long a turn takes that computes nothing.
+std::uint64_t trip_ns_of(std::uint64_t round_trip_ns, std::size_t heap_bytes);
 // A checkpoint takes at most a twentieth of the time.
 inline std::uint64_t time_worth_checkpoint_ns(std::uint64_t journey_ns) { return 20 * journey_ns; }
 

@@ -24,7 +24,7 @@ std::size_t ProcessExecutor::turns() const {
 
 std::size_t ProcessExecutor::held_bytes() const {
   std::size_t bytes = bundle_bytes_ + calls_.held_bytes();
-  for (const TurnOrder& order : waiting_) bytes += order.state.size();
+  for (const TurnOrder& order : waiting_) bytes += order.state_bytes();
   for (const Process& process : processes_)
     if (const FrameStream* frames = process.child.frames()) bytes += frames->held_bytes();
   return bytes;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <expected>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -27,9 +28,16 @@ class CodeSource {
   ~CodeSource() = default;
 };
 
+struct DestroyFibril {
+  void operator()(vm::Fibril* fibril) const { vm::destroy(fibril); }
+};
+using OwnedState = std::unique_ptr<vm::Fibril, DestroyFibril>;
+
 // Sets state and handles. Those of the fibril are appended to `handles`, uncounted: it holds them while it stays as it
 // is.
 std::expected<void, TurnEnd> write_state(vm::Fibril& fibril, std::vector<vm::HostObject*>& handles, TurnOrder& order);
+std::expected<void, TurnEnd> describe_handles(const std::vector<vm::HostObject*>& handles, TurnOrder& order);
+bool buffers_write(const code::FnCode::CallSite& site);
 // Restores and verifies the state of a result, or returns what is wrong with it. `earlier` is the state that left.
 std::expected<vm::Fibril*, std::string> read_state(const TurnResult& result,
                                                    const std::vector<vm::HostObject*>& handles, CodeSource& code,

@@ -10,6 +10,7 @@
 
 #include "kernel/vm/fibril.h"
 #include "kernel/vm/saved_parts.h"
+#include "runtime/cluster/offload/turn_state.h"
 #include "runtime/isolation/sandbox/sandbox.h"
 #include "runtime/sessions/durable/host_streams.h"
 #include "runtime/sessions/durable/save_logs.h"
@@ -80,11 +81,6 @@ class StateWriter {
   HostStreams& streams_;
   const Referrals referrals_;
 };
-
-struct DestroyFibril {
-  void operator()(vm::Fibril* fibril) const { vm::destroy(fibril); }
-};
-using OwnedState = std::unique_ptr<vm::Fibril, DestroyFibril>;
 
 // It holds the channels and the sandboxes that are being restored, until `release`. Those that nothing else holds by
 // then go as usual.
