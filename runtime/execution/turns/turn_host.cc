@@ -20,9 +20,11 @@ TurnHost::TurnHost(const TurnOrder& order, std::function<bool()> is_to_end, AskN
       is_to_end_(std::move(is_to_end)),
       ask_node_(std::move(ask_node)),
       began_ns_(monotonic_ns()),
-      proxies_(order.handles.size()) {
+      proxies_(order.handles.size()),
+      own_writes_{order.calls} {
   for (std::size_t i = 0; i < proxies_.size(); ++i) {
     proxies_[i].handle = order.handles[i];
+    proxies_[i].released = &released_proxies_;
     handles_.push_back(&proxies_[i]);
   }
 }
@@ -34,11 +36,9 @@ vm::About TurnHost::Proxy::about() const {
   return about;
 }
 
-void TurnHost::put_effects(const std::vector<vm::HostObject*>& held, TurnResult& result) {
-  for (vm::HostObject* handle : held)
-    result.handles.push_back(static_cast<std::uint32_t>(static_cast<Proxy*>(handle) - proxies_.data()));
-  if (!writes_.empty()) result.writes = writes_.encode();
-  result.first_write_line = first_write_line_;
+std::uint64_t TurnHost::read_ticks() { return last_ticks_ns_ = ticks_at(monotonic_ns()); }
+
+void TurnHost::put_effects(TurnResult& result) {
   result.warnings = std::move(warnings_);
   result.trace_events = std::move(trace_events_);
   result.last_ticks_ns = last_ticks_ns_;
@@ -46,11 +46,12 @@ void TurnHost::put_effects(const std::vector<vm::HostObject*>& held, TurnResult&
 
 vm::HostStatus TurnHost::parent(vm::HostCall& call, bool receiver) {
   if (!order_.has_parent || handles_.size() < 2) return vm::HostStatus::blocked;
+  handles_[receiver]->retain();
   return call.answer(vm::make_handle(vm::heap_of(call.fibril), handles_[receiver]));
 }
 
-vm::HostStatus TurnHost::operation(vm::HostCall& call, std::string_view name) {
-  const std::optional<vm::Slot> value = answer(call, name);
+vm::HostStatus TurnHost::operation(vm::HostCall& call, std::string_view name, TurnWrites& writes) {
+  const std::optional<vm::Slot> value = answer(call, name, writes);
   if (!value) return vm::HostStatus::blocked;
   return call.answer(*value);
 }
@@ -58,38 +59,36 @@ vm::HostStatus TurnHost::operation(vm::HostCall& call, std::string_view name) {
 // When the buffer is full, the turn ends, and the coordinator takes this report like any other call.
 std::optional<vm::Slot> TurnHost::buffer_trace_event(const vm::HostCall& call, std::string_view name) {
   if (traced_bytes_ >= traced_bytes_max) return std::nullopt;
-  auto event = trace_event_of(call, name, order_.ticks_ns + (monotonic_ns() - began_ns_));
+  auto event = trace_event_of(call, name, ticks_at(monotonic_ns()));
   if (!event) return std::nullopt;
   traced_bytes_ += sizeof(TraceEvent) + event->text.size();
   trace_events_.push_back(std::move(*event));
   return 0;
 }
 
-std::optional<vm::Slot> TurnHost::answer(vm::HostCall& call, std::string_view name) {
+std::optional<vm::Slot> TurnHost::answer(vm::HostCall& call, std::string_view name, TurnWrites& writes) {
   if (name.starts_with("trace.")) return buffer_trace_event(call, name);
-  if (order_.calls == WorkerCalls::none) return std::nullopt;
+  if (writes.calls == WorkerCalls::none) return std::nullopt;
   if (is_bufferable(name)) {
-    if (order_.calls < WorkerCalls::writes || !call.result_unused || writes_.is_full()) return std::nullopt;
-    if (writes_.empty()) first_write_line_ = vm::trace(call.fibril).front().line;
-    buffer_write(writes_, call, name);
+    if (writes.calls < WorkerCalls::writes || !call.result_unused) return std::nullopt;
+    if (!writes.buffer) writes.buffer = std::make_unique<WriteBuffer>();
+    if (writes.buffer->is_full()) return std::nullopt;
+    if (writes.empty()) writes.first_line = vm::trace(call.fibril).front().line;
+    buffer_write(*writes.buffer, call, name);
     return 0;
   }
-  if (name == "fs.flush" && order_.calls == WorkerCalls::empty_flush && writes_.empty()) return 0;
-  if (name == "clock.ticks" || name == "clock.now") {
-    // This machine was started at another time, and its clock may be wrong.
-    const std::uint64_t passed_ns = monotonic_ns() - began_ns_;
-    last_ticks_ns_ = order_.ticks_ns + passed_ns;
-    return name == "clock.now" ? order_.now_ns + passed_ns : last_ticks_ns_;
-  }
+  if (name == "fs.flush" && writes.calls == WorkerCalls::empty_flush && writes.empty()) return 0;
+  if (name == "clock.ticks") return read_ticks();
+  if (name == "clock.now") return order_.now_ns + (read_ticks() - order_.ticks_ns);
   if (name == "random.float") return vm::slot_of_float(random_fraction());
   if (name == "random.int" && static_cast<std::int64_t>(call.args[0]) < static_cast<std::int64_t>(call.args[1]))
     return call.args[0] + random_below(call.args[1] - call.args[0]);
-  return ask_node(call, name);
+  // Buffered writes are flushed before each call of a driver, and only the coordinator can do that.
+  return writes.empty() ? ask_node(call, name) : std::nullopt;
 }
 
 std::optional<vm::Slot> TurnHost::ask_node(vm::HostCall& call, std::string_view name) {
-  // Buffered writes are flushed before each call of a driver, and only the coordinator can do that.
-  const auto question = writes_.empty() ? turn_call_of(call, name, order_.node_calls) : std::nullopt;
+  const auto question = turn_call_of(call, name, order_.node_calls);
   Reply reply = data::Datum();
   if (!question || !ValueReader(ask_node_(*question)).read(*reply)) return std::nullopt;
   if (const std::string warning = take_warning(reply); !warning.empty()) warn(call.fibril, warning);

@@ -76,7 +76,8 @@ class TurnServer {
     bool is_answered = false;
     try {
       const std::string result = encode(run_turn(
-          order, code_[order.session], [this] { return poll(); }, [this](const TurnCall& call) { return ask(call); }));
+          order, shipping::ReceivedCode::find_in, &code_[order.session], [this] { return poll(); },
+          [this](const TurnCall& call) { return ask(call); }));
       is_answered = result.size() <= turn_message_bytes_max && write_frame(agent_fd_, result);
     } catch (const std::bad_alloc&) {
       is_answered = false;
