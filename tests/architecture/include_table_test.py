@@ -29,7 +29,7 @@ RUNTIME_LAYERS = {
     "drivers": ["", "tables", "sources", "http", "objects", "sh", "tasks", "python", "store", "parquet", "saving", "publish"],
     "cluster": ["launchers", "wire", "offload", "constellation"],
     "shared_store": ["protocol", "shards", "placement", "queries", "client", "replica/raft", "replica/disk", "replica/host", "replica/shards", "replica", "replica/process"],
-    "execution": ["depots", "depots/agent", "depots/coordinator", "mappers", "mappers/agent", "mappers/coordinator", "imports", "services", "channels", "turns", "fibrils", "fault_injection", "liveness",
+    "execution": ["depots", "depots/agent", "depots/coordinator", "mappers", "mappers/agent", "mappers/coordinator", "imports", "services", "channels", "turns", "fibrils", "fault_injection", "liveness", "groups",
                   "scheduler", "node", "inspect", "top"],
     "sessions": ["durable", "services", "session", "remote"],
 }
@@ -54,6 +54,7 @@ SOURCES_MAY_ALSO_INCLUDE = {
     "runtime/drivers": {"drivers/sources"},
     "runtime/execution/fibrils": {"execution/scheduler", "execution/node", "execution/inspect", "execution/top"},
     "runtime/execution/fault_injection": {"execution/scheduler"},
+    "runtime/execution/groups": {"execution/scheduler"},
     "runtime/execution/liveness": {"execution/scheduler", "execution/inspect"},
     "runtime/execution/scheduler": {"execution/inspect"},
     "shell": {"prompt", "tools"},

@@ -31,14 +31,19 @@ class Forged(unittest.TestCase):
             files = share_of(files, 8, "files")
         elif shell.SHORT:
             files = share_of(files, 4, "files")
+        files = sorted({*files, "tests/lang/fibrils/closing.m31"})
         with concurrent.futures.ThreadPoolExecutor(2) as pool:
             runs = list(pool.map(fuzz, (files[::2], files[1::2])))
         for run in runs:
             print(run.stdout, end="")
             self.assertEqual(run.returncode, 0, run.stderr[-5000:])
-            counts = re.search(r"(\d+) were refused, and (\d+) ran",
-                               run.stdout)
-            self.assertGreater(min(map(int, counts.groups())), 0)
+        # Each run prints these for single fibrils, and then for groups.
+        counts = [re.findall(r"(\d+) were refused, and (\d+) ran", run.stdout)
+                  for run in runs]
+        for alone, _ in counts:
+            self.assertGreater(min(map(int, alone)), 0)
+        self.assertGreater(
+            max(min(map(int, groups)) for _, groups in counts), 0)
 
 
 if __name__ == "__main__":

@@ -3,7 +3,7 @@
 // Runs each program of the files (tests/lang/programs_test.py has their format) in the shortest possible slices, and
 // verifies every state on the way, none of which may be refused. It then forges `--states` states of each program, and
 // runs those that the verifier accepts, none of which may crash. Without --all, it only forges states of programs whose
-// native functions are harmless (kernel/vm/verify.h).
+// native functions are harmless (kernel/vm/verify.h). It does the same with the results of groups (group_fuzzer.h).
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -14,7 +14,10 @@
 #include "kernel/checker/program.h"
 #include "kernel/vm/look.h"
 #include "kernel/vm/verify.h"
+#include "runtime/cluster/offload/turn_state.h"
+#include "runtime/execution/channels/closed_end.h"
 #include "tests/states/forgery.h"
+#include "tests/states/group_fuzzer.h"
 #include "tests/states/typed_host.h"
 
 namespace m31::test {
@@ -31,6 +34,7 @@ struct Options {
 
 struct Counts {
   std::size_t programs, verified, forged_programs, malformed, refused, ran, failures;
+  GroupCounts groups;
 };
 
 struct State {
@@ -38,7 +42,9 @@ struct State {
   std::vector<vm::HostObject*> handles;
 };
 
-using OwnedState = std::unique_ptr<vm::Fibril, void (*)(vm::Fibril*)>;
+using runtime::OwnedState;
+
+bool is_unsafe_native(const code::FnCode::CallSite& site) { return site.native && !vm::is_harmless(site); }
 
 class ProgramFuzzer {
  public:
@@ -50,10 +56,11 @@ class ProgramFuzzer {
     const types::Checked checked = program_.check(std::make_shared<syntax::Source>("test", text), environment);
     if (!checked.ok()) return true;
     ++counts_.programs;
-    const OwnedState fibril(vm::make_fibril(code_.generate(checked.cell), {}), vm::destroy);
-    const bool is_harmless = !vm::Reach(*fibril).has_call_site(
-        [](const code::FnCode::CallSite& site) { return site.native && !vm::is_harmless(site); });
+    const code::FnCode& cell = *code_.generate(checked.cell);
+    const OwnedState fibril(vm::make_fibril(&cell, {}));
+    const bool is_harmless = !vm::Reach(*fibril).has_call_site(is_unsafe_native);
     if (!follow(*fibril)) return false;
+    if (!run_as_group(cell)) return false;
     if (turns_.empty() || !(is_harmless || options_.forges_all)) return true;
     ++counts_.forged_programs;
     for (std::uint64_t i = 0; i < options_.states; ++i) try_forgery();
@@ -61,12 +68,22 @@ class ProgramFuzzer {
   }
 
  private:
+  bool run_as_group(const code::FnCode& cell) {
+    const OwnedState fibril(vm::make_fibril(&cell, {}));
+    vm::Reach reach(runtime::closed_end);
+    reach.add_fibril(*fibril);
+    const auto creates = [](const code::FnCode::CallSite& site) { return site.callee || site.name == "chan.make"; };
+    if (!reach.has_call_site(creates)) return true;
+    const bool forges = options_.forges_all || !reach.has_call_site(is_unsafe_native);
+    return fuzz_group(code_, cell, forges ? options_.states : 0, random_, counts_.groups);
+  }
+
   OwnedState restore(const State& state) {
     const auto find = [](void* code, std::string_view identity, std::uint64_t) {
       return static_cast<code::Code*>(code)->find(identity);
     };
-    return {vm::restore(state.bytes, find, &code_, state.handles, {}, types::Writer::foreign).value_or(nullptr),
-            vm::destroy};
+    return OwnedState(
+        vm::restore(state.bytes, find, &code_, state.handles, {}, types::Writer::foreign).value_or(nullptr));
   }
 
   bool follow(vm::Fibril& fibril) {
@@ -204,6 +221,8 @@ int fuzz_states(const Options& options) {
       "and %zu ran. %zu programs failed.\n",
       counts.programs, counts.verified, counts.malformed + counts.refused + counts.ran, counts.forged_programs,
       counts.malformed, counts.refused, counts.ran, counts.failures);
+  std::printf("Groups had %zu real results. Of the forged ones, %zu were refused, and %zu ran.\n",
+              counts.groups.verified, counts.groups.refused, counts.groups.ran);
   return counts.failures == 0 ? 0 : 1;
 }
 
