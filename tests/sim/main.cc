@@ -6,12 +6,14 @@
 //   m31_sim --flow N [SEED]         a flow over shared files on so many agents, of which some are slow and some die
 //   m31_sim --exchange N GB [DEATHS [SEED]]   a grouping that is saved, while so many agents die in each stage
 //   m31_sim --members N [SEED]      so many members, of which some join, die, are removed and are cut off
+//   m31_sim --groups COUNT [FIRST]  pipelines of fibrils, which are grouped and split as their work changes
 #include <algorithm>
 #include <cstdio>
 #include <ctime>
 
 #include "tests/sim/exchanges.h"
 #include "tests/sim/flows.h"
+#include "tests/sim/groups.h"
 #include "tests/sim/members.h"
 #include "tests/sim/nodes.h"
 
@@ -165,10 +167,11 @@ int main(int argc, char** argv) {
   if (mode == "--exchange" && number(2) > 0 && number(3) > 0)
     return simulate_exchange({number(2), number(3), number(4), number(5)}), 0;
   if (mode == "--members" && number(2) >= members_min) return simulate_members(number(2), number(3));
+  if (mode == "--groups" && number(2) > 0) return simulate_groups(number(2), number(3)), 0;
   if (mode != "--nodes")
     return std::fputs(
                "usage: m31_sim --seeds COUNT [FIRST] | --seed N | --nodes N | --flow N [SEED] | --exchange N GB "
-               "[DEATHS [SEED]] | --members N [SEED]\n",
+               "[DEATHS [SEED]] | --members N [SEED] | --groups COUNT [FIRST]\n",
                stderr),
            2;
   Simulation(0, {}, false).run_at_scale(number(2));

@@ -39,6 +39,13 @@ class Simulator(unittest.TestCase):
             done = simulate("--members", str(nodes), str(seed))
             self.assertEqual(done.returncode, 0, done.stdout)
 
+    def test_groups_are_nearly_as_good_as_the_better_fixed_choice(self):
+        line = simulate("--groups", str(40 // shell.SLOW + 1),
+                        str(seeds.SEED)).stdout
+        mean, worst = map(float, re.findall(r"\d+\.\d+", line))
+        self.assertLess(mean, 1.15, line)
+        self.assertLess(worst, 2.5, line)
+
     def repeated_work(self, *setting):
         done = simulate("--exchange", *map(str, setting))
         self.assertEqual(done.returncode, 0, setting)
