@@ -89,6 +89,7 @@ bool FibrilHost::goes_home(FibrilRecord& fibril, Channel& channel) {
   if (channel.home() == &processor_ || fibril.is_root) return false;
   if (++fibril.remote_channel_calls <= remote_channel_calls_max) return false;
   fibril.remote_channel_calls = 0;
+  if (channel.home()->index() == processor_.index()) return false;   // It is lent to a group.
   processor_.move_to(fibril, processor_.scheduler().home_of(channel));
   return true;
 }

@@ -72,7 +72,7 @@ void list_channels(Processor& here, Pending pending, Scope scope, const types::T
             [all](Processor& processor) {
               States states;
               for (auto& [channel, held] : all->channels)
-                if (channel->home() == &processor) states.emplace_back(channel, state_of(*channel));
+                if (channel->home()->index() == processor.index()) states.emplace_back(channel, state_of(*channel));
               return states;
             },
             [&here, pending, row, all](std::vector<States> answers) {

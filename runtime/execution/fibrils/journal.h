@@ -16,7 +16,9 @@ struct StoreWrite;
 
 class Journal {
  public:
-  virtual void born(FibrilRecord& fibril) = 0;      // Its record may not be filled in yet.
+  virtual void born(FibrilRecord& fibril) = 0;  // Its record may not be filled in yet.
+  // The first was spawned in a turn, by the second or by one of its descendants.
+  virtual void descends(FibrilRecord& fibril, FibrilRecord& founder) = 0;
   virtual void changed(FibrilRecord& fibril) = 0;   // Another fibril or a channel has acted on it, or it is ending.
   virtual void answered(FibrilRecord& fibril) = 0;  // The call that it waited for is over.
   virtual void ended(FibrilRecord& fibril) = 0;

@@ -15,6 +15,9 @@
 
 namespace m31::runtime {
 
+class GroupTurn;
+struct Circle;
+
 struct OffloadRecord {
   // ---- of one turn
   std::optional<Reservation> slot;  // until its result is taken
@@ -24,6 +27,12 @@ struct OffloadRecord {
   std::optional<TurnResult> result;  // taken when the fibril runs next
   std::vector<std::function<void()>> on_return;
   bool is_killed_on_return = false, has_left_streams = false, has_returned_for_call = false;
+  std::shared_ptr<GroupTurn> group;  // Each of its members has the slot, but only the leader gets the result.
+
+  // ---- for groups (runtime/execution/groups/circles.h)
+  std::shared_ptr<Circle> circle;
+  bool is_chatty = false;
+  bool calls_in_group = false;  // Its last turn has left a call on channels to the next one.
 
   // ---- for placement
   Steering wishes;                         // It has the anchor and the wishes, and no slice or plan.

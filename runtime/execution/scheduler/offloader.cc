@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "kernel/base/cancel.h"
+#include "kernel/vm/channel_calls.h"
 #include "kernel/vm/look.h"
 #include "kernel/vm/loop_streams.h"
 #include "kernel/vm/verify.h"
@@ -17,13 +17,14 @@
 #include "runtime/execution/scheduler/sandbox_accounting.h"
 #include "runtime/execution/scheduler/scheduler.h"
 #include "runtime/execution/scheduler/session_state.h"
+#include "runtime/execution/scheduler/state_conversion.h"
 #include "runtime/isolation/sandbox/sandbox.h"
 
 namespace m31::runtime {
 
 namespace {
 
-constexpr std::chrono::milliseconds recall_wait{50}, migration_wait{2000};
+constexpr std::chrono::milliseconds migration_wait{2000};
 constexpr std::uint64_t stay_ns_min = 1'000'000, sandbox_turn_ns_min = 1'000'000, clock_lead_ns_max = 1'000'000'000;
 constexpr std::size_t measured_state_bytes_min = std::size_t{64} << 10, known_functions_max = 1000;
 constexpr std::uint8_t crashes_max = 2, extra_sleeps_max = 100, newest_fibrils = 64;
@@ -61,31 +62,6 @@ bool is_logged(const FibrilRecord& fibril) { return fibril.extra_ && fibril.extr
 
 bool is_loss(TurnEnd end) { return end == TurnEnd::lost || end == TurnEnd::crashed; }
 
-// Writes or reads a state, which may take long: others run meanwhile, and Ctrl-C ends it.
-template <class Step>
-TurnEnd convert_state(FibrilRecord& fibril, Step step) {
-  struct UnlessEnded final : Canceller {
-    explicit UnlessEnded(const FibrilRecord& of) : fibril(of), began_ns(monotonic_ns()) {}
-    bool is_cancelled(std::size_t) override {
-      const bool is_ended = fibril.kill_pending || fibril.part->session->is_interrupted(fibril);
-      return is_ended && std::chrono::nanoseconds(monotonic_ns() - began_ns) > recall_wait / 2;
-    }
-    const FibrilRecord& fibril;
-    const std::uint64_t began_ns;
-  } by(fibril);
-  fibril.state = FibrilState::running;
-  fibril.kill_pending = false;
-  try {
-    const DetachedSection detached(fibril, false);
-    const CancelScope cancels(&by);
-    return step();
-  } catch (const Cancelled&) {
-    return TurnEnd::lost;
-  } catch (const std::bad_alloc&) {
-    return TurnEnd::too_large;
-  }
-}
-
 }  // namespace
 
 void Offloader::install(Processor& processor, Constellation& agents) {
@@ -98,7 +74,8 @@ std::int64_t Offloader::before_slice(FibrilRecord& fibril) {
     const Reservation slot = *record->slot;
     record->result.reset();
     record->slot.reset();
-    take_result(fibril, result, slot);
+    const bool is_of_group = record->group && (record->group->has_company() || result.group);
+    is_of_group ? take_group_result(fibril, result, slot) : take_result(fibril, result, slot);
     return 0;
   }
   if (fibril.busy_ns > 0 || offload_if_any(fibril))
@@ -107,20 +84,26 @@ std::int64_t Offloader::before_slice(FibrilRecord& fibril) {
       offload_of(fibril).stays_for_ns = 0;
     }
   if ((place_ == Place::away || !fibril.is_root) && !is_to_stop(fibril)) {
+    if (Circles::keeps(fibril) && offload_of(fibril).is_chatty && groups_.circles.meet_partners(fibril)) return 0;
     if ((vm::calls_host_next(*fibril.vm) && !may_call_there(fibril)) ||
         (fibril.extra_ && fibril.extra_->pending_message)) {
       if (fibril.extra_) Migration::finish(fibril);  // The call may wait for a long time.
+      groups_.circles.ends_turn(fibril);
       return (place_ == Place::away || is_anchored_away(fibril)) && !is_logged(fibril) ? 1 : slice_fuel;
     }
     if (const std::int64_t fuel = fuel_beside_stream(fibril)) {
       Migration::finish(fibril);
       give_back_slot(fibril);
+      groups_.circles.stays(fibril);
       return fuel;
     }
-    if ((place_ == Place::away && sleeps_on(fibril)) || try_to_leave(fibril)) return 0;
+    if ((place_ == Place::away && sleeps_on(fibril)) || groups_.circles.holds_back(fibril) || try_to_leave(fibril))
+      return 0;
   }
-  if (fibril.extra_) Migration::finish(fibril);
+  if (!fibril.extra_) return slice_fuel;
+  Migration::finish(fibril);
   give_back_slot(fibril);
+  groups_.circles.stays(fibril);
   return slice_fuel;
 }
 
@@ -140,11 +123,6 @@ bool Offloader::sleeps_on(FibrilRecord& fibril) {
   }
   sleeps = 0;
   return false;
-}
-
-bool Offloader::is_to_stop(const FibrilRecord& fibril) const {
-  return fibril.is_paused || vm::is_killed(*fibril.vm) || vm::is_over_memory(*fibril.vm) ||
-         fibril.part->session->is_cancelled(fibril) || (fibril.sandbox && fibril.sandbox->over());
 }
 
 // ------------------------------------------------------------------------------------------ leaving
@@ -248,20 +226,33 @@ bool Offloader::leave(FibrilRecord& fibril, const Reservation& slot) {
   record.left_ns = monotonic_ns();
   TurnOrder order = order_for(fibril, slot);
   record.handles.clear();
-  if (order.has_parent) record.handles = {&fibril.out->sender_end, &fibril.in->receiver_end};
+  if (constellation_.has_untrusted_agents() && constellation_.is_untrusted(slot.worker))
+    groups_.circles.unseat(fibril);
+  else
+    GroupTurn::begin(groups_, fibril, slot, order);
+  const std::shared_ptr<GroupTurn> group = record.group;
+  if (group) group->freeze();
   // While the state is written, another thread may take over the processor and change the fibril's wishes.
   const bool leaves_streams = is_sent_away(fibril);
   const TurnEnd written = convert_state(fibril, [&] {
-    const vm::StreamsSetAside streams(*fibril.vm, leaves_streams);
+    const vm::StreamsSetAside streams(*fibril.vm, leaves_streams && !group);
     record.has_left_streams = !streams.empty();
-    const auto done = write_state(*fibril.vm, record.handles, order);
+    if (order.has_parent && !group) record.handles = {&fibril.out->sender_end, &fibril.in->receiver_end};
+    const auto done = group ? group->write(record.handles, order) : write_state(*fibril.vm, record.handles, order);
     return done ? TurnEnd::ran : done.error();
   });
+  const bool is_wanted = (!group || group->thaw()) && !is_to_stop(fibril);
+  if (group && group->has_company() && (written != TurnEnd::ran || !is_wanted)) {
+    give_back_slot(fibril);
+    give_up_group(fibril, written == TurnEnd::ran ? TurnEnd::lost : written, monotonic_ns() - record.left_ns);
+    processor_.make_runnable(fibril);
+    return true;
+  }
   fibril.state = FibrilState::runnable;
   if (written != TurnEnd::ran) keep_here(fibril, written, monotonic_ns() - record.left_ns);
-  if (written != TurnEnd::ran || is_to_stop(fibril)) return false;
-  if (processor_.traces_) processor_.trace(fibril, "runs on " + constellation_.name_of(slot.worker));
-  record.sent_bytes = order.state.size();
+  if (written != TurnEnd::ran || !is_wanted) return record.group.reset(), false;
+  if (processor_.traces_) trace_departure(fibril, slot);
+  record.sent_bytes = order.state_bytes();
   order.now_ns = time_of(CLOCK_REALTIME);
   const std::uint64_t offset_ns = fibril.part->session->ticks_offset_ns;
   fibril.since_ns = monotonic_ns();
@@ -272,14 +263,25 @@ bool Offloader::leave(FibrilRecord& fibril, const Reservation& slot) {
     on_result(call, std::move(result));
   });
   polling_.wait_began(fibril.since_ns);
+  groups_.circles.has_left(fibril, slot.turn);
+  if (group && group->has_company()) group->has_left(groups_);
   if (record.migration) place_anew(fibril);
   return true;
+}
+
+void Offloader::trace_departure(FibrilRecord& fibril, const Reservation& slot) {
+  const GroupTurn* const group = offload_of(fibril).group.get();
+  const std::size_t others = group ? group->members().size() - 1 : 0;
+  processor_.trace(fibril, "runs on " + constellation_.name_of(slot.worker) +
+                               (others > 0 ? " in a group of " + std::to_string(others + 1) : ""));
 }
 
 // A call that an agent has not made is made here. Asking clears that, because the fibril then stays for the call.
 bool Offloader::may_call_there(FibrilRecord& fibril) {
   OffloadRecord* const record = offload_if_any(fibril);
   if (record && std::exchange(record->has_returned_for_call, false)) return false;
+  if (record && record->calls_in_group && vm::ChannelCall::of(*fibril.vm).kind != vm::ChannelCall::Kind::none)
+    return true;
   const std::string_view operation = vm::next_operation_of(*fibril.vm);
   return !operation.empty() && kind_of_turn_call(operation, node_calls(fibril, std::nullopt)).has_value();
 }
@@ -304,19 +306,13 @@ TurnOrder Offloader::order_for(const FibrilRecord& fibril, const Reservation& sl
   TurnOrder order{.id = slot.turn,
                   .session = session.id(),
                   .has_parent = fibril.in && fibril.out,
+                  .calls = worker_calls_of(fibril),
                   .checkpoint_ns = slot.checkpoint_ns,
                   .may_grow = place_ != Place::automatic || offload_if_any(fibril)->wishes.has_wishes(),
                   .is_profiled = fibril.extra_->profile != nullptr,
                   .node_calls = node_calls(fibril, slot.worker)};
   const Sandbox* sandbox = fibril.sandbox;
-  if (!sandbox) {  // which would have to be asked at each call
-    order.calls = is_transacting(fibril)             ? WorkerCalls::clock_and_random
-                  : !has_writes(fibril)              ? WorkerCalls::empty_flush
-                  : fibril.extra_->writes->is_full() ? WorkerCalls::clock_and_random
-                                                     : WorkerCalls::writes;
-    return order;
-  }
-  if (sandbox->only_limits()) order.calls = WorkerCalls::clock_and_random;
+  if (!sandbox) return order;
   const auto limit = [](std::int64_t amount, std::size_t more = 0) -> std::uint64_t {
     return amount == INT64_MAX ? 0 : std::max<std::int64_t>(amount, 1) + more;
   };
@@ -358,11 +354,17 @@ void Offloader::on_result(const std::shared_ptr<PendingCall>& call, TurnResult r
   });
 }
 
+AwayTurn Offloader::away_turn_of(FibrilRecord& fibril, const TurnResult& result, const Reservation& slot) {
+  const OffloadRecord& record = offload_of(fibril);
+  return {constellation_.name_of(slot.worker),         record.left_ns,    record.left_ns + record.away_ns,
+          std::min(result.elapsed_ns, record.away_ns), record.sent_bytes, result.state_bytes()};
+}
+
 void Offloader::take_result(FibrilRecord& fibril, const TurnResult& result, const Reservation& slot) {
   OffloadRecord& record = offload_of(fibril);
+  record.group.reset();
   const std::uint64_t began_ns = monotonic_ns();
-  const AwayTurn turn{constellation_.name_of(slot.worker),         record.left_ns,    record.left_ns + record.away_ns,
-                      std::min(result.elapsed_ns, record.away_ns), record.sent_bytes, result.state.size()};
+  const AwayTurn turn = away_turn_of(fibril, result, slot);
   const TurnEnd end = result.end == TurnEnd::ran ? apply(fibril, result, slot.worker) : result.end;
   record.away_ns += monotonic_ns() - began_ns;
   ++fibril.slices;
@@ -378,6 +380,10 @@ void Offloader::take_result(FibrilRecord& fibril, const TurnResult& result, cons
     record.stays_for_ns = cost.computed_ns + cost.transfer_ns + stay_ns_min;
   }
   for (const auto& then : std::exchange(record.on_return, {})) then();
+  groups_.circles.ends_turn(fibril);
+  if (end == TurnEnd::ran)
+    groups_.circles.note_turn_alone(fibril,
+                                    result.busy_ns < trip_ns_of(slot.round_trip_ns, vm::used_bytes(*fibril.vm)));
   if (status == vm::RunStatus::done || status == vm::RunStatus::trapped)
     return processor_.finish(fibril, status == vm::RunStatus::trapped);
   record.has_returned_for_call = status == vm::RunStatus::blocked && !result.may_call_again;
@@ -414,7 +420,7 @@ TurnEnd Offloader::apply(FibrilRecord& fibril, const TurnResult& result, WorkerI
   };
   if (is_unwanted()) return TurnEnd::lost;
   FibrilExtra& extra = *fibril.extra_;
-  std::unique_ptr<vm::Fibril, void (*)(vm::Fibril*)> restored(nullptr, vm::destroy);
+  OwnedState restored;
   std::unique_ptr<WriteBuffer> writes;
   std::string problem;
   const TurnEnd end = convert_state(fibril, [&] {
@@ -556,6 +562,8 @@ void Offloader::withdraw(FibrilRecord& fibril) {
   give_back_slot(fibril);
   processor_.close_call(*std::shared_ptr<PendingCall>(fibril.extra_->call));
   for (const auto& then : std::exchange(offload_of(fibril).on_return, {})) then();
+  if (GroupTurn* const group = offload_of(fibril).group.get()) group->abandon(groups_, fibril);
+  groups_.circles.ends_turn(fibril);
 }
 
 void Offloader::recall(FibrilRecord& fibril, std::function<void()> then) {
@@ -584,7 +592,7 @@ void Offloader::recall_if_misplaced(FibrilRecord& fibril) {
 // A root comes back first, for the names that it has bound outlive it.
 bool Offloader::withdraw_to_kill(FibrilRecord& fibril) {
   OffloadRecord& record = offload_of(fibril);
-  if (!fibril.is_root || !record.slot || vm::is_killed(*fibril.vm)) {
+  if (!fibril.is_root || !record.slot || record.group || vm::is_killed(*fibril.vm)) {
     withdraw(fibril);
     return true;
   }

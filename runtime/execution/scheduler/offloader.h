@@ -16,6 +16,7 @@
 #include "runtime/base/concurrency/polling.h"
 #include "runtime/execution/fibrils/fibril_record.h"
 #include "runtime/execution/fibrils/offload_record.h"
+#include "runtime/execution/groups/group_turn.h"
 #include "runtime/session.h"
 
 namespace m31::runtime {
@@ -27,13 +28,15 @@ class Offloader {
  public:
   static void install(Processor& processor, Constellation& agents);
   Offloader(Processor& processor, Constellation& constellation, Place place)
-      : processor_(processor), constellation_(constellation), place_(place) {}
+      : processor_(processor), constellation_(constellation), place_(place), groups_(processor, constellation, place) {}
 
   // Before each slice: the fuel that it gets here; 0: there is none, and the fibril is taken care of.
   std::int64_t before_slice(FibrilRecord& fibril);
 
   // In place of sleeping, while a result is due soon. True: the processor has something to do.
   bool poll_for_result();
+
+  Groups& groups() { return groups_; }
 
   static bool is_away(const FibrilRecord& fibril);  // or its result is not taken yet
   // Returns a few words on why the fibril does not run on agents, or "" if nothing keeps it here.
@@ -51,7 +54,6 @@ class Offloader {
 
  private:
   bool sleeps_on(FibrilRecord& fibril);
-  bool is_to_stop(const FibrilRecord& fibril) const;
   TurnCost cost_of(FibrilRecord& fibril);
   bool try_to_leave(FibrilRecord& fibril);
   Steering steering_of(FibrilRecord& fibril);
@@ -60,10 +62,12 @@ class Offloader {
   void wait_for_slot(FibrilRecord& fibril, const TurnCost& cost, const Steering& steering, NodeChoice::Rule rule);
   bool may_use(FibrilRecord& fibril, WorkerId worker);
   bool leave(FibrilRecord& fibril, const Reservation& slot);
+  void trace_departure(FibrilRecord& fibril, const Reservation& slot);
   bool may_call_there(FibrilRecord& fibril);
   NodeCalls node_calls(const FibrilRecord& fibril, std::optional<WorkerId> worker);
   TurnOrder order_for(const FibrilRecord& fibril, const Reservation& slot);
   void on_result(const std::shared_ptr<PendingCall>& call, TurnResult result);
+  AwayTurn away_turn_of(FibrilRecord& fibril, const TurnResult& result, const Reservation& slot);
   void take_result(FibrilRecord& fibril, const TurnResult& result, const Reservation& slot);
   void report_turn(FibrilRecord& fibril, const AwayTurn& turn, const TurnResult& result, TurnEnd end);
   TurnEnd apply(FibrilRecord& fibril, const TurnResult& result, WorkerId worker);
@@ -71,10 +75,16 @@ class Offloader {
   void learn_costs(FibrilRecord& fibril, const TurnResult& result, const Reservation& slot);
   void keep_here(FibrilRecord& fibril, TurnEnd why, std::uint64_t wasted_ns);
   void give_back_slot(FibrilRecord& fibril);
+  // ---- offloader_groups.cc
+  static bool is_to_end(const FibrilRecord* fibril);
+  TurnEnd read_group(FibrilRecord& leader, GroupTurn& group, const TurnResult& result, WorkerId worker);
+  void take_group_result(FibrilRecord& leader, const TurnResult& result, const Reservation& slot);
+  void give_up_group(FibrilRecord& leader, TurnEnd why, std::uint64_t wasted_ns);
 
   Processor& processor_;
   Constellation& constellation_;
   const Place place_;
+  Groups groups_;
   Polling polling_{turn_polling_ns_max};
   // How long the last first turn of a function computed. Pointers are compared, never followed.
   std::unordered_map<const core::FnInstance*, std::uint64_t> first_turn_ns_;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "kernel/base/ensure.h"
+#include "runtime/execution/groups/circles.h"
 #include "runtime/execution/scheduler/processor.h"
 #include "runtime/execution/scheduler/scheduler.h"
 #include "runtime/execution/scheduler/session_state.h"
@@ -52,7 +53,7 @@ void Processor::reattached(FibrilRecord& fibril) {
 bool Processor::move_to_matching_worker(FibrilRecord& fibril) {
   if (fibril.is_root || fibril.is_pinned || fibril.is_paused || fibril.part->session->is_cancelled(fibril))
     return false;
-  if (scheduler_.workers_max() == 0) return false;
+  if (scheduler_.workers_max() == 0 || Circles::keeps(fibril)) return false;
   Processor* to = scheduler_.worker(fibril.is_long_running ? WorkerKind::long_running : WorkerKind::general);
   if (!to || to == this) return false;
   send_away(fibril, *to, false);

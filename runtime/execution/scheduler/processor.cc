@@ -224,6 +224,7 @@ void Processor::adopt(FibrilRecord& fibril, SessionState& session) {
 }
 
 void Processor::release(FibrilRecord& fibril) {
+  if (offloader_ && Circles::keeps(fibril)) [[unlikely]] offloader_->groups().circles.unseat(fibril);
   for (TerminationPass& pass : termination_passes_)
     if (pass.next == &fibril) [[unlikely]] pass.next = fibril.next;
   for (FibrilCursor* cursor : cursors_)

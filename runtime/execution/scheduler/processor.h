@@ -191,12 +191,17 @@ class Processor final : public ChannelHome {
   // ---- other processors
   bool is_at_rest(SessionState& session, bool collect_first);
   void answer_probe(Processor& from, SessionState& session, const ProcessorMessage& question);
-  void post(Processor& to, const ProcessorMessage& message) { queues_.send(to.queues_, message); }
+  void post(Processor& to, const ProcessorMessage& message) {
+    if (&to == this) [[unlikely]] return post_to_itself(message);
+    queues_.send(to.queues_, message);
+  }
   std::uint64_t sent() const { return queues_.sent(); }
   std::uint64_t received() const { return queues_.received(); }
 
  private:
   friend class Scheduler;
+  friend class ChannelLoans;
+  friend class Circles;
   friend class FibrilHost;
   friend class Offloader;
   friend class ReplayHost;
@@ -230,6 +235,7 @@ class Processor final : public ChannelHome {
   void continue_terminating();
   bool receive_messages();                       // whether there were any
   void on_message(const ProcessorMessage& message);
+  void post_to_itself(const ProcessorMessage& message);   // It concerns a channel that is lent to a group.
   void fire(FibrilRecord& fibril);
   void raise_in(FibrilRecord& fibril, vm::Slot boxed);
   void tell_withdrawn(Waiter& waiter);

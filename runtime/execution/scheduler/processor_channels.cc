@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "kernel/base/ensure.h"
+#include "runtime/cluster/offload/group_messages.h"
 #include "runtime/execution/channels/message_copy.h"
 #include "runtime/execution/channels/send_errors.h"
 #include "runtime/execution/fibrils/fibril_spans.h"
@@ -18,7 +19,7 @@ constexpr unsigned steps_at_once = 200;          // of some µs, if each wakes a
 
 bool Processor::has_made_channel(std::uint64_t id) const {
   const std::uint64_t first = std::uint64_t{index_} << 40;
-  return id > first && id < first + next_channel_;
+  return (id > first && id < first + next_channel_) || id >= turn_channel_ids;
 }
 
 Channel* Processor::make_channel(std::uint32_t capacity, bool carries_references) {

@@ -1,5 +1,7 @@
 // What a processor does with the messages of others.
+#include "kernel/base/ensure.h"
 #include "runtime/execution/liveness/quiescence.h"
+#include "runtime/execution/scheduler/offloader.h"
 #include "runtime/execution/scheduler/processor.h"
 #include "runtime/execution/scheduler/scheduler.h"
 #include "runtime/execution/scheduler/session_state.h"
@@ -11,6 +13,11 @@ void Processor::tell_withdrawn(Waiter& waiter) {
     came_back(*waiter.fibril);
   else
     post(scheduler_.processor(waiter.processor), {.kind = MessageKind::withdrawn, .subject = &waiter});
+}
+
+void Processor::post_to_itself(const ProcessorMessage& message) {
+  ENSURE(offloader_ != nullptr, index_);
+  offloader_->groups().loans.deliver(message);
 }
 
 bool Processor::receive_messages() {

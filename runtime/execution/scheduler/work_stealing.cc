@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "runtime/execution/groups/circles.h"
 #include "runtime/execution/scheduler/processor.h"
 #include "runtime/execution/scheduler/scheduler.h"
 #include "runtime/execution/scheduler/session_state.h"
@@ -50,7 +51,7 @@ void Processor::answer_steal_request(Processor& to) {
   for (std::size_t i = 0; i < looked_at_max && given < wanted; ++i) {
     FibrilRecord* fibril = queue_.pop(now_ns_);
     if (!fibril) break;
-    const bool moves = !fibril->is_root &&
+    const bool moves = !fibril->is_root && !Circles::keeps(*fibril) &&
                        (fibril->used_full_slice || slices_are_long_ || (takes_new && fibril->slices == 0)) &&
                        !fibril->part->session->is_cancelled(*fibril);
     if (!moves) {

@@ -158,6 +158,12 @@ bool Sandbox::only_limits() const {
   return true;
 }
 
+bool Sandbox::has_hooks() const {
+  for (const Sandbox* sandbox = this; sandbox; sandbox = sandbox->parent_)
+    if (sandbox->tape_ || sandbox->has_callbacks_.load()) return true;
+  return false;
+}
+
 bool Sandbox::only_slices() const {
   for (const Sandbox* sandbox = this; sandbox; sandbox = sandbox->parent_)
     if (!sandbox->slice_ || (sandbox->parent_ && sandbox->slice_ == sandbox->parent_->slice_)) return false;

@@ -103,6 +103,7 @@ class Sandbox final : public vm::HostObject {
   const std::shared_ptr<Slice>& slice() const { return slice_; }
   // Returns whether it and those around it only set limits, so that no operation is refused, replaced or recorded.
   bool only_limits() const;
+  bool has_hooks() const;                                // It or one around it has a callback or a tape.
   // Returns whether it and those around it are slices, which have the logins and the credentials of the session.
   bool only_slices() const;
 

@@ -112,6 +112,10 @@ void Checkpoints::born(FibrilRecord& fibril) {
   fibrils_.interacted(fibril);
 }
 
+void Checkpoints::descends(FibrilRecord& fibril, FibrilRecord& founder) {
+  fibrils_.of(fibril).machine = fibrils_.of(founder).machine;
+}
+
 void Checkpoints::ended(FibrilRecord& fibril) {
   if (fibril.out) channels_.changed(*fibril.out);
   owner_.fibril_ended(fibril);

@@ -63,6 +63,7 @@ class Checkpoints final : public Journal {
 
   // ---- Journal
   void born(FibrilRecord& fibril) override;
+  void descends(FibrilRecord& fibril, FibrilRecord& founder) override;
   void changed(FibrilRecord& fibril) override { fibrils_.interacted(fibril); }
   void answered(FibrilRecord& fibril) override;
   void ended(FibrilRecord& fibril) override;
