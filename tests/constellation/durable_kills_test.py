@@ -106,6 +106,32 @@ class Kills(durable.DurableTest):
             self.end_and_forget()
         print(f"{RUNS} runs of the pipeline were exact, with {kills} kills")
 
+    def test_a_group_on_an_agent_is_saved_as_a_whole(self):
+        output, _ = self.run_held_program(
+            ["--connect", "--place=agents", *self.arguments("""
+fs.addSpace({key: "k", value: {n: Int}})
+fn square(n: Int) -> Int: n * n
+fn feed(out: Sender[String]):
+  for n in 0..400_000: out.send(show(n))
+  out.close()
+fn check(numbers: Receiver[String]) -> Int:
+  next = 0
+  for text in numbers:
+    assert(text == show(next))
+    assert(sys.gather([spawn square(next)]) == [next * next])
+    next += 1
+    if next % 20_000 == 0:
+      fs.invoke({k: "seen", n: Int.incr})
+    while next == 200_000 and not host.exists("gate"): sys.sleep(5ms)
+  next
+out, numbers = chan(String, 100)
+spawn feed(out)
+out.close()
+print(sys.gather([spawn check(numbers)]), fs.space("k") | map(.n) | list)
+print(sys.nodes()[1].turns < 2000)""")], 'fs.get({k: "seen"})',
+            seeds.generator(0), lambda: self.write("gate", ""))
+        self.assertEqual(output, "[400000] [20]\nTrue\n")
+
     def test_a_receiver_keeps_its_message(self):
         process = self.start(*self.arguments("""fn add(numbers: Receiver[Int]):
   total = 0

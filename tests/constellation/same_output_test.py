@@ -26,35 +26,39 @@ def has_messages(err, fails):
     return all(each in err for each in fails)
 
 
+def run_program(environment, text, place):
+    """What is wrong with a run, and its counts of turns."""
+    def lines(word):
+        return "".join(line + "\n"
+                       for line in programs_test.directives(text, word))
+
+    with tempfile.TemporaryDirectory() as home:
+        done = subprocess.run(
+            [shell.SHELL, "--connect", "--place", place, "--trace=nodes",
+             "-c", text], input=lines("stdin").encode(),
+            timeout=300 * shell.PATIENCE,
+            env={**environment, "XDG_DATA_HOME": home},
+            capture_output=True, check=False)
+    out, err = (each.decode(errors="replace")
+                for each in (done.stdout, done.stderr))
+    fails = programs_test.directives(text, "fails")
+    if out != lines("expect") or done.returncode != bool(fails) or \
+            not has_messages(err, fails) or \
+            "returned an invalid state" in err:
+        return f"status {done.returncode}\n{out}{err}", None
+    return None, agents.turn_counts(err)
+
+
+def runs(text):
+    """A program that is refused has no turn."""
+    return programs_test.directives(text, "(?:expect|fails)") \
+        and not programs_test.directives(text, "error")
+
+
 class SameOutput(agents.AgentTest):
-    def run_program(self, text, place):
-        """What is wrong with a run, and its counts of turns."""
-        def lines(word):
-            return "".join(line + "\n"
-                           for line in programs_test.directives(text, word))
-
-        with tempfile.TemporaryDirectory() as home:
-            done = subprocess.run(
-                [shell.SHELL, "--connect", "--place", place, "--trace=nodes",
-                 "-c", text], input=lines("stdin").encode(),
-                timeout=300 * shell.PATIENCE,
-                env={**self.environment, "XDG_DATA_HOME": home},
-                capture_output=True, check=False)
-        out, err = (each.decode(errors="replace")
-                    for each in (done.stdout, done.stderr))
-        fails = programs_test.directives(text, "fails")
-        if out != lines("expect") or done.returncode != bool(fails) or \
-                not has_messages(err, fails) or \
-                "returned an invalid state" in err:
-            return f"status {done.returncode}\n{out}{err}", None
-        return None, agents.turn_counts(err)
-
     def check(self, place):
-        # A program that is refused has no turn.
         programs = [(name, text) for path in programs_test.programs()
-                    for name, text in programs_test.parts(path)
-                    if programs_test.directives(text, "(?:expect|fails)")
-                    and not programs_test.directives(text, "error")]
+                    for name, text in programs_test.parts(path) if runs(text)]
         if not programs_test.jail.is_here(shell.SHELL):
             programs = [each for each in programs
                         if not programs_test.jail.is_wanted(each[1])]
@@ -65,12 +69,13 @@ class SameOutput(agents.AgentTest):
                  if not re.search(r"# heavy|sys\.sleep", each[1])],
                 32, "programs")
         with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-            runs = list(pool.map(
-                lambda each: self.run_program(each[1], place), programs))
+            done = list(pool.map(
+                lambda each: run_program(self.environment, each[1], place),
+                programs))
         if wrong := [f"{name}: {problem}" for (name, _), (problem, _)
-                     in zip(programs, runs) if problem]:
+                     in zip(programs, done) if problem]:
             self.fail("\n".join(wrong))
-        return [counts for _, counts in runs]
+        return [counts for _, counts in done]
 
     def check_places(self, *running):
         self.check("auto")
