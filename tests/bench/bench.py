@@ -3,7 +3,7 @@
 
     bench.py --build DIR [--rounds N] [start] [words] [fibrils] [calls] [interpreter] [compile] [oneliners]
              [sandbox] [notebook] [bombs] [scaling] [constellation] [compiled] [prompt] [tables] [flows] [strings] [store] [versions]
-             [interrupts] [pauses] [instructions] [machines] [workflows] [replicas] [spread] [serve] [observe] [summaries] [suite] [steering] [durable] [secrets] [join] [blocks] [saving] [exchange] [python] [services]
+             [interrupts] [pauses] [instructions] [machines] [workflows] [replicas] [spread] [serve] [observe] [summaries] [suite] [steering] [groups] [durable] [secrets] [join] [blocks] [saving] [exchange] [python] [services]
              [session] [scale]
 
 Without names, all but `join`, `blocks`, `saving`, `exchange` and `scale` run; those write several gigabytes.
@@ -30,6 +30,7 @@ import durable_sessions  # noqa: E402
 import exchange  # noqa: E402
 import generate  # noqa: E402
 import flows  # noqa: E402
+import groups  # noqa: E402
 import instructions  # noqa: E402
 import interrupts  # noqa: E402
 import many_machines  # noqa: E402
@@ -351,6 +352,7 @@ def main():
              "scaling": lambda: scaling.measure(bench),
              "scale": lambda: scale.measure(bench),
              "constellation": lambda: constellation.measure(bench),
+             "groups": lambda: groups.measure(bench),
              "steering": lambda: steering.measure(bench),
              "durable": lambda: durable_sessions.measure(bench),
              "compiled": lambda: compiled.measure(bench),
