@@ -8,6 +8,7 @@
 #include "kernel/base/cancel.h"
 #include "kernel/code/symbols.h"
 #include "kernel/code/text_switch.h"
+#include "kernel/vm/distant_streams.h"
 #include "kernel/vm/frames.h"
 #include "kernel/vm/host_calls.h"
 #include "kernel/vm/lazy_stream.h"

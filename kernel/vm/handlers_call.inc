@@ -39,6 +39,10 @@ do_native: {
   if (!site.native) [[unlikely]]
     RAISE(raise_error(f, ErrorKind::not_found, fmt::format("this node has no native function {}", site.name)));
   if (fuel < 0) goto out_of_fuel;
+  if (has_distant_streams && takes_distant_stream(site, r + ins.a)) [[unlikely]] {
+    f.state = State::blocked;
+    return RunStatus::blocked;
+  }
   std::int64_t spent = std::max(fuel, native_fuel_min);
   NativeCall call{f, f.heap, r + ins.a, site.arg_count, site.types, site.result, r + ins.c, spent};
   NativeStatus status = site.native(call);

@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""A fibril that loops over a stream can be moved to another node."""
+"""A fibril that holds a stream, in a loop or in a variable, can be moved to
+another node."""
 import unittest
 
 import steered
@@ -25,6 +26,18 @@ LOOPS = [
     """rest = fs.files("/n.csv") | lines
   for l in fs.files("/w.txt") | lines: total += work(len(l))
   for l in rest: total += work(len(l))"""]
+# Each keeps a stream in `kept` while it computes, and then reads that.
+KEPT = [
+    ('fs.files("/n.csv")', "kept | lines | count"),
+    ('fs.files("/n.csv") | csv', "kept | map(.n) | sum"),
+    ('fs.files("/n.csv") | csv | map(r => r.n * factor)', "kept | sum"),
+    ('fs.files("/w.txt") | words', "len(show(kept | freq))"),
+    ('sh("echo a; echo b") | lines', "len(kept | list)"),
+    ('[fs.files("/w.txt") | words, fs.files("/n.csv") | lines]',
+     "kept | map(s => s | count) | sum"),
+    ('{name: "w", all: fs.files("/w.txt") | lines}', "kept.all | count"),
+    ('(s => () => s | count)(fs.files("/w.txt") | words)', "kept()"),
+    ('fs.space("k")', "kept | map(.n) | sum")]
 READER = FILES + """fn reader():
   total = 0
   for r in fs.files("/n.csv") | csv | map(r => r):
@@ -46,6 +59,25 @@ class Loops(steered.SteeredTest):
 print(reader() == sys.spawn(reader, [], on: "b")[1].recv())""", "True")
                 self.assertGreater(nodes_of(done.complaint, "reader")
                                    .count("b"), 4)
+
+    def test_a_stream_in_a_variable_is_read_after_a_move(self):
+        for stream, total in KEPT:
+            with self.subTest(stream):
+                done = self.assert_steered(FILES + f"""
+fs.addSpace({{key: "k", value: {{n: Int}}}})
+fs.put({{k: "one", n: 5}})
+fn reader(factor: Int):
+  kept = {stream}
+  for _ in 0..2: PARENT.send(work(PARENT.recv()))
+  PARENT.send({total})
+fn run(nodes: List[String]):
+  c = spawn reader(3)
+  before = ask(c, 1)
+  for node in nodes: _ = sys.migrate(c, node)
+  (before, ask(c, 2), c[1].recv())
+print(run([]) == run(["a", "b"]))""", "True")
+                self.assertIn("b", nodes_of(done.complaint, "reader"))
+                self.assertNotIn("warning", done.complaint)
 
     def test_it_goes_on_at_its_row_after_each_move(self):
         done = self.assert_steered(READER + """

@@ -46,7 +46,7 @@ print(ask(c, 5))""")
                          r".*ValueError: the main program cannot be moved.*\n"
                          r".*Stale: .*\n5\n")
 
-    def test_a_stream_in_a_variable_can_neither_move_nor_be_cloned(self):
+    def test_a_stream_in_a_variable_moves_but_is_not_cloned(self):
         self.write("three.txt", "a\nb\nc\n")
         done = self.steer("""
 fn reader():
@@ -55,12 +55,14 @@ fn reader():
   for line in all: print(line)
 c = spawn reader()
 print(ask(c, 1))
-print(refusal(() => sys.migrate(c, "b")))
-print(refusal(() => sys.anchor(c, "b")))
+print(sys.migrate(c, "a"), ask(c, 2))
 print(refusal(() => sys.clone(c)))
-print(ask(c, 2))""")
-        self.assertRegex(done.text, r"2\n(.*ValueError: reader#\w+ cannot"
-                         r" (move to b|be cloned): it holds a stream\n){3}3\n")
+sys.anchor(c, "b")
+c[0].send(3)
+for _ in c[1]: None""")
+        self.assertRegex(done.text, r"^2\na 3\n.*ValueError: reader#\w+ cannot"
+                         r" be cloned: it holds a stream\na\nb\nc\n$")
+        self.assertEqual(set(nodes_of(done.complaint, "reader")), {"a", "b"})
 
 
 class Anchors(steered.SteeredTest):

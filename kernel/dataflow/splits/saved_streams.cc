@@ -168,6 +168,10 @@ RowStream* restore_rows(const StreamRecord& record, ChunkReader input) {
 
 }  // namespace
 
+bool is_savable_stream(vm::HostObject& object) {
+  return object.items() || dynamic_cast<TextStream*>(&object) || dynamic_cast<vm::ChunkSource*>(&object);
+}
+
 std::optional<SavedStream> save_stream(vm::HostObject& object, StreamOrigins& origins) {
   const std::optional<StreamRecord> record = record_of_stream(object, origins);
   if (!record) return std::nullopt;

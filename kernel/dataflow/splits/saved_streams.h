@@ -32,7 +32,9 @@ struct SavedStream {
   bool is_exact = true;  // If not, it raises Unknown after a restart.
 };
 
-// Returns nothing if the object is not a stream, but the state of a native function.
+// Returns false for the state of a native function.
+bool is_savable_stream(vm::HostObject& object);
+// Returns nothing unless it is such a stream.
 std::optional<SavedStream> save_stream(vm::HostObject& object, StreamOrigins& origins);
 // Returns null if the bytes are malformed.
 Counted<vm::HostObject> restore_stream(std::string_view bytes, StreamOrigins& origins);

@@ -1,6 +1,7 @@
 // sys.migrate and sys.anchor change what steers a fibril, and then let the Offloader place its next turn.
+#include "kernel/dataflow/splits/saved_streams.h"
+#include "kernel/vm/distant_streams.h"
 #include "kernel/vm/look.h"
-#include "kernel/vm/loop_streams.h"
 #include "runtime/cluster/constellation/constellation.h"
 #include "runtime/execution/fibrils/host_steering.h"
 #include "runtime/execution/fibrils/offload_record.h"
@@ -16,7 +17,7 @@ namespace {
 // Returns why a fibril that is waiting could not leave afterwards, or "".
 std::string_view why_immobile(FibrilRecord& fibril) {
   if (vm::holds_stream(*fibril.vm) && !vm::is_reading_stream(*fibril.vm) &&
-      vm::StreamsSetAside(*fibril.vm).leaves_stream())
+      vm::StreamsSetAside(*fibril.vm, words::is_savable_stream).leaves_stream())
     return describe(TurnEnd::holds_stream);
   return vm::used_bytes(*fibril.vm) > movable_heap_bytes_max ? describe(TurnEnd::too_large) : "";
 }

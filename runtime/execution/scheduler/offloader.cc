@@ -3,9 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "kernel/dataflow/splits/saved_streams.h"
 #include "kernel/vm/channel_calls.h"
+#include "kernel/vm/distant_streams.h"
 #include "kernel/vm/look.h"
-#include "kernel/vm/loop_streams.h"
 #include "kernel/vm/verify.h"
 #include "runtime/cluster/constellation/constellation.h"
 #include "runtime/cluster/offload/turn_call.h"
@@ -35,7 +36,7 @@ bool is_anchored_away(const FibrilRecord& fibril) {
          record->last_end == TurnEnd::ran;
 }
 
-// Only a fibril that was sent to a node leaves the streams of its loops behind.
+// Only a fibril that was sent to a node leaves its streams behind.
 bool is_sent_away(const FibrilRecord& fibril) {
   const OffloadRecord* const record = offload_if_any(fibril);
   return record && !(record->wishes.anchor.empty() && record->wishes.on.empty()) && !record->wishes.stays_here();
@@ -235,8 +236,8 @@ bool Offloader::leave(FibrilRecord& fibril, const Reservation& slot) {
   // While the state is written, another thread may take over the processor and change the fibril's wishes.
   const bool leaves_streams = is_sent_away(fibril);
   const TurnEnd written = convert_state(fibril, [&] {
-    const vm::StreamsSetAside streams(*fibril.vm, leaves_streams && !group);
-    record.has_left_streams = !streams.empty();
+    const vm::StreamsSetAside streams(*fibril.vm, words::is_savable_stream, leaves_streams && !group);
+    record.has_left_streams = order.has_distant_streams = !streams.empty();
     if (order.has_parent && !group) record.handles = {&fibril.out->sender_end, &fibril.in->receiver_end};
     const auto done = group ? group->write(record.handles, order) : write_state(*fibril.vm, record.handles, order);
     return done ? TurnEnd::ran : done.error();
@@ -424,7 +425,7 @@ TurnEnd Offloader::apply(FibrilRecord& fibril, const TurnResult& result, WorkerI
   std::unique_ptr<WriteBuffer> writes;
   std::string problem;
   const TurnEnd end = convert_state(fibril, [&] {
-    vm::StreamsSetAside streams(*fibril.vm, extra.offload->has_left_streams);
+    vm::StreamsSetAside streams(*fibril.vm, words::is_savable_stream, extra.offload->has_left_streams);
     vm::Reach earlier(*fibril.vm, fibril.out ? &fibril.out->sender_end : nullptr,
                       fibril.in ? &fibril.in->receiver_end : nullptr);
     const auto state = read_state(result, extra.offload->handles, *fibril.part->session->code, earlier);

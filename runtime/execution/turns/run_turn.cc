@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kernel/base/memory.h"
+#include "kernel/vm/distant_streams.h"
 #include "runtime/base/concurrency/event_count.h"
 #include "runtime/cluster/offload/placement.h"
 #include "runtime/cluster/offload/turn_state.h"
@@ -182,6 +183,7 @@ class RunningTurn {
 TurnResult run_turn(const TurnOrder& order, vm::FindCode find_code, void* code,
                     const std::function<TurnRequest()>& poll, const TurnHost::AskNode& ask_node) {
   TurnResult result{order.id};
+  vm::has_distant_streams = order.has_distant_streams;
   result.end = RunningTurn(order, poll, ask_node).run(find_code, code, result);
   return result;
 }

@@ -60,7 +60,7 @@ class TurnHost final : public vm::Host {
   void warn(const vm::Fibril&, std::string_view message) override;
 
  private:
-  struct Proxy final : vm::HostObject, vm::ItemSource {
+  struct Proxy final : vm::HostObject {
     RemoteHandle handle;
     std::uint64_t count = 0;
     std::uint64_t* released = nullptr;
@@ -69,9 +69,6 @@ class TurnHost final : public vm::Host {
     std::uint64_t identity() const override { return handle.identity; }
     std::uint8_t role() const override { return handle.role; }
     vm::About about() const override;
-    // Only the stand-in for the stream of a loop is asked for items (kernel/vm/loop_streams.h).
-    vm::ItemSource* items() override { return this; }
-    vm::NativeStatus next(vm::NativeCall&) override { return vm::NativeStatus::blocked; }
   };
   std::optional<vm::Slot> answer(vm::HostCall& call, std::string_view name, TurnWrites& writes);
   std::optional<vm::Slot> ask_node(vm::HostCall& call, std::string_view name);
