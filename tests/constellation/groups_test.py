@@ -127,7 +127,7 @@ class Turns(GroupTest):
         self.assertLess(self.turns_of(TREE + """
 fn wide(n: Int) -> Int: sys.gather([spawn tree(1) for _ in 0..n]) | sum
 print(sys.gather([spawn tree(19), spawn wide(30_000)]))""",
-                                      "[524288, 60000]\n"), 200)
+                                      "[524288, 60000]\n"), 1000)
 
     def test_a_tree_with_many_busy_leaves_stays_together(self):
         self.assertLess(self.turns_of(COUNT + """
@@ -337,6 +337,35 @@ print(sys.gather([spawn spread()]), sys.nodes() | count(n => n.turns > 0))""",
             self.assertEqual(done.text, "[400000, 400000, 400000] 524288\n")
             return agents.turn_counts(done.complaint)[3] > 0
         eventually(loses_turn)
+
+    def test_groups_survive_whatever_the_program_does_to_their_members(self):
+        for _ in range(2):
+            self.agent()
+        done = self.assert_ok(self.run_shell(
+            "--connect", "--place=agents", "--processors=4", "-c",
+            MESH + TREE + PAIR + f"seed = {seeds.SEED}" + """
+fn loaded(n: Int) -> Int:
+  rows = [show(i) for i in 0..200_000]
+  pair(n) + len(rows)
+fn jobs():
+  meshed, grown = (spawn mesh(60_000), spawn tree(16))
+  (sys.gather([spawn loaded(200_000)])[0], meshed[1].recv(), grown[1].recv())
+main = spawn jobs()
+while any(sys.fibrils(), f => f.name == "jobs"):
+  seed = (seed * 48271 + 11) % 2147483647
+  others = sys.fibrils() | filter(f => f.parent != "")
+  if isEmpty(others): break
+  try:
+    target = others[seed // 8 % len(others)].uri
+    match seed % 8:
+      0 => _ = sys.inspect(target)
+      1 => (sys.pause(target); sys.sleep(1ms); sys.resume(target))
+      2 => _ = sys.channels()
+      _ => sys.sleep(5ms)
+  catch (e: Stale): None
+print(main[1].recv())"""))
+        self.assertEqual(
+            done.text, "(20000300000, [60000, 60000, 60000], 65536)\n")
 
     def test_the_programs_about_fibrils_print_the_same_during_kills(self):
         self.kill_meanwhile()

@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "runtime/cluster/constellation/constellation.h"
-#include "runtime/execution/inspect/tracing.h"
+#include "runtime/execution/fibrils/fibril_spans.h"
 #include "runtime/execution/scheduler/offloader.h"
 #include "runtime/execution/scheduler/processor.h"
 #include "runtime/execution/scheduler/sandbox_accounting.h"

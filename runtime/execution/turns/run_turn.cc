@@ -17,6 +17,7 @@ namespace {
 constexpr std::uint64_t poll_every_ns = 1'000'000;
 // A group that cannot be written keeps others waiting for no longer.
 constexpr std::uint64_t unwritable_group_ns_max = 200'000'000;
+constexpr std::uint64_t conversion_ns_max = 25'000'000;
 
 class RunningTurn {
  public:
@@ -28,9 +29,12 @@ class RunningTurn {
             [this, &ask_node](const TurnCall& call) { return ask(ask_node, call); }) {}
 
   TurnEnd run(vm::FindCode find_code, void* code, TurnResult& result) {
+    const std::uint64_t received_ns = monotonic_ns();
     if (const TurnEnd end = restore(find_code, code); end != TurnEnd::ran) return end;
     began_busy_ns_ = time_of(CLOCK_THREAD_CPUTIME_ID);
     began_ns_ = polled_ns_ = monotonic_ns();
+    // A state is written twice and read twice on its way. The first turn of a function also compiles it.
+    conversion_ns_ = std::min(4 * (began_ns_ - received_ns), conversion_ns_max);
     checkpoint_ns_ = order_.checkpoint_ns;
     return group_ && group_->is_used() ? run_group(*group_, result) : run_alone(result);
   }
@@ -86,8 +90,13 @@ class RunningTurn {
       const bool is_too_large = has_failed_allocation() || group.has_lacked_memory() || has_outgrown(group_bytes_) ||
                                 (order_.memory_bytes_max && group_bytes_ > order_.memory_bytes_max);
       if (is_stopped() || is_too_large) return result.busy_ns = busy_ns(), stop_.value_or(TurnEnd::too_large);
-      const bool is_urgent = is_recalled_ || group.is_overdue(estimate_transfer_ns(group_bytes_));
-      if (may_go_on && (result.elapsed_ns < next_try_ns || !(is_urgent || is_checkpoint(result.elapsed_ns)))) continue;
+      // A large group that is recalled again and again must not spend all of its time on the way.
+      const std::uint64_t transfer_ns = std::max(conversion_ns_, estimate_transfer_ns(group_bytes_));
+      const bool is_urgent = (is_recalled_ && result.elapsed_ns >= std::min(transfer_ns, conversion_ns_max)) ||
+                             group.is_overdue(transfer_ns);
+      const bool is_due = is_urgent || (result.elapsed_ns >= order_.checkpoint_ns &&
+                                        result.elapsed_ns >= time_worth_checkpoint_ns(transfer_ns));
+      if (may_go_on && (result.elapsed_ns < next_try_ns || !is_due)) continue;
       const TurnEnd end = group.write(result, ends_before_call_);
       result.busy_ns = busy_ns();
       if (stop_ || has_failed_allocation()) return stop_.value_or(TurnEnd::too_large);
@@ -172,7 +181,7 @@ class RunningTurn {
   OwnedState own_fibril_;
   vm::Fibril* fibril_ = nullptr;  // It is only valid while the group is unused.
   std::size_t group_bytes_ = 0;
-  std::uint64_t began_ns_ = 0, began_busy_ns_ = 0, polled_ns_ = 0, checkpoint_ns_ = 0;
+  std::uint64_t began_ns_ = 0, began_busy_ns_ = 0, polled_ns_ = 0, checkpoint_ns_ = 0, conversion_ns_ = 0;
   std::int64_t fuel_ = turn_slice_fuel;
   bool is_recalled_ = false, has_called_ = false, ends_before_call_ = false;
   std::optional<TurnEnd> stop_;
