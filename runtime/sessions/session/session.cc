@@ -8,7 +8,6 @@
 #include "runtime/session.h"
 
 #include <algorithm>
-#include <chrono>
 #include <map>
 #include <mutex>
 #include <new>
@@ -20,8 +19,6 @@
 #include "kernel/base/utf8.h"
 #include "kernel/checker/program.h"
 #include "kernel/code/code.h"
-#include "kernel/shipping/code_index.h"
-#include "kernel/shipping/packer.h"
 #include "kernel/syntax/imports.h"
 #include "kernel/syntax/parser.h"
 #include "kernel/vm/look.h"
@@ -32,7 +29,6 @@
 #include "runtime/execution/inspect/error_report.h"
 #include "runtime/execution/node/free_memory.h"
 #include "runtime/execution/node/node.h"
-#include "runtime/cluster/offload/turn_state.h"
 #include "runtime/drivers/publish/net_driver.h"
 #include "runtime/isolation/sandbox/sandbox.h"
 #include "runtime/execution/scheduler/session_state.h"
@@ -46,6 +42,7 @@
 #include "runtime/sessions/session/module_files.h"
 #include "runtime/sessions/session/processor_scope.h"
 #include "runtime/sessions/session/root_driver.h"
+#include "runtime/sessions/session/session_code.h"
 #include "runtime/sessions/session/store_definitions.h"
 #include "runtime/sessions/session/watchable.h"
 #include "kernel/vm/rows_lost.h"
@@ -53,9 +50,6 @@
 namespace m31::runtime {
 
 namespace {
-
-constexpr auto assist_wait_max = std::chrono::seconds(1);
-constexpr std::size_t kept_machine_code_bytes = std::size_t{1} << 20;
 
 // Of what a cell gave, which may take long to read and to show. False: somebody interrupted it.
 template <class Step>
@@ -91,12 +85,13 @@ bool is_command(std::string_view source, std::string_view command) {
   return source == command;
 }
 
-class SessionImplementation final : public LocalSession, private CodeSource, private KeptRoots {
+class SessionImplementation final : public LocalSession, private KeptRoots {
  public:
   SessionImplementation(std::shared_ptr<Node> node, SessionOptions options)
       : node_(std::move(node)), options_(std::move(options)), module_files_(stored_modules(*node_, options_)) {
     state_.node = node_.get();
-    state_.code = this;
+    state_.code = &code_;
+    if (options_.interactive) code_.pack_all_cells();
     state_.kept = this;
     state_.home = node_->scheduler().claim_processor();
     state_.fibril_limit.set(node_->options().fibrils_max, has_spare_memory);
@@ -168,10 +163,7 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
     if (state_.home) state_.home->interrupt();
   }
 
-  std::vector<std::string> names() const override {
-    std::lock_guard lock(program_mutex_);
-    return program_.own_names();
-  }
+  std::vector<std::string> names() const override { return code_.names(); }
   assist::Suggestions complete(std::string_view text, std::uint32_t offset) override;
   std::optional<std::string> inspect(std::string_view text, std::uint32_t offset, int detail_level) override;
   std::optional<syntax::Diagnostic> first_problem(std::string_view text) override;
@@ -185,21 +177,14 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
   Dumped dump(std::string_view stage, std::string name, std::string source) override;
 
  private:
-  std::optional<std::string> exported_cell(std::size_t index) override;
-  std::string listing(std::string_view name) override;
-  const code::FnCode* find(std::string_view identity) override;
   void each_kept(const std::function<void(vm::Fibril&)>& visit) override { globals_.each_holder(visit); }
   std::string size_of(std::string_view variable) override { return globals_.size_of(variable); }
-  const code::FnCode* generate(const core::FnInstance* instance);
   types::Environment environment() override;
   types::Checked check(const syntax::SourcePtr& text, std::string_view cell_id = {});
   const types::Type* type_of_local(std::string_view cell, std::uint32_t offset, std::string_view name);
   void see_environment();                        // what is completed is seen from the place that the next cell runs in
   Outcome run_cell(const types::Checked& checked, const std::string& name, std::string_view cell_id, const EventSink& sink);
   Outcome finish_cell(const types::Checked& checked, const EventSink& sink);
-  void pack_cell(const types::Checked& checked);
-  const code::FnCode* compile_cell(const types::Checked& checked);
-  void share_cells();
   vm::Fibril* make_root(const types::Checked& checked);
   void run_root(vm::Fibril* vm, const core::FnInstance* instance, Sandbox* sandbox);
   bool ask_to_import(const syntax::SourcePtr& text, const EventSink& sink);
@@ -207,18 +192,7 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
   const std::shared_ptr<Node> node_;
   SessionOptions options_;
   ModuleFiles module_files_;
-  // Of the program, what is known about it and seen_environment_: other threads complete words, and ask for code in torment builds. Held
-  // while a cell is checked, never while it runs, and never together with code_mutex_.
-  mutable std::timed_mutex program_mutex_;
-  types::Program program_;
-  assist::Assistant assistant_{program_};
-  types::Environment seen_environment_;          // that of the last cell
-  shipping::Packer packer_{program_};
-  shipping::Piece::Ptr packed_cell_;             // It has been checked, but not compiled yet.
-  std::vector<std::string> exported_cells_;
-  std::vector<shipping::PackedCell> unshared_cells_;   // Agents that `:connect` adds will need these. Only the thread in eval uses them.
-  code::Code code_;
-  std::mutex code_mutex_;                        // any processor restores fibrils
+  SessionCode code_{state_};
   SessionState state_;
   std::optional<int> exit_status_;
   std::vector<SessionState::Entered> entered_;   // the innermost last
@@ -232,76 +206,16 @@ class SessionImplementation final : public LocalSession, private CodeSource, pri
   std::optional<types::Checked> restored_cell_;  // It was running, and catch_up goes on with it.
 };
 
-const code::FnCode* SessionImplementation::generate(const core::FnInstance* instance) {
-  std::lock_guard lock(code_mutex_);
-  // What is still hot is compiled again in microseconds.
-  if (jit::code_bytes() > kept_machine_code_bytes && state_.fibrils.load() == 0) code_.drop_machine_code();
-  return code_.generate(instance);
-}
-
-const code::FnCode* SessionImplementation::find(std::string_view identity) {
-  std::lock_guard lock(code_mutex_);
-  return code_.find(identity);
-}
-
-std::optional<std::string> SessionImplementation::exported_cell(std::size_t index) {
-  std::lock_guard lock(program_mutex_);
-  return index < exported_cells_.size() ? std::optional(exported_cells_[index]) : std::nullopt;
-}
-
-std::string SessionImplementation::listing(std::string_view name) {
-  std::vector<const core::FnInstance*> instances;
-  {
-    std::lock_guard lock(program_mutex_);
-    instances = program_.instances_named(name);
-  }
-  std::string all;
-  for (const core::FnInstance* instance : instances) all += code::dump(*generate(instance));
-  return all;
-}
-
 types::Checked SessionImplementation::check(const syntax::SourcePtr& text, std::string_view cell_id) {
   types::Environment environment = this->environment();
   environment.cell_id = cell_id;
   environment.may_undo = globals_.can_undo() && entered_.empty();
-  std::lock_guard lock(program_mutex_);
-  seen_environment_ = environment;
-  types::Checked checked = program_.check(text, environment);
-  assistant_.forget();
-  if (checked.ok()) pack_cell(checked);
-  if (checked.ok() && durable_) durable_->note_checked(program_.export_last_cell(), checked);
-  return checked;
-}
-
-// REQUIRES: program_mutex_ has been held since the check.
-void SessionImplementation::pack_cell(const types::Checked& checked) {
-  const bool has_peer = !node_->scheduler().torment().peer.empty();
-  if (!node_->constellation() && !options_.interactive && !durable_ && !has_peer) return;
-  packed_cell_ = packer_.pack(checked);
-  if (shipping::SentPieces none; has_peer) exported_cells_.push_back(shipping::bundle_of({&packed_cell_, 1}, none));
-}
-
-const code::FnCode* SessionImplementation::compile_cell(const types::Checked& checked) {
-  const code::FnCode* const code = generate(checked.cell);
-  if (packed_cell_) unshared_cells_.push_back(shipping::PackedCell::of(std::exchange(packed_cell_, nullptr), *code));
-  share_cells();
-  return code;
-}
-
-void SessionImplementation::share_cells() {
-  if (Constellation* const agents = node_->constellation())
-    for (shipping::PackedCell& cell : std::exchange(unshared_cells_, {})) agents->add_cell(state_.id(), std::move(cell));
+  return code_.check(text, environment, durable_ ? std::bind_front(&DurableSession::note_checked, durable_.get()) : SessionCode::Exported());
 }
 
 std::expected<DurableSession*, std::string> SessionImplementation::make_durable(DurableStart start) {
-  const auto import = [this](const std::string& exported) {
-    std::unique_lock lock(program_mutex_);
-    auto checked = program_.import_cell(exported);
-    if (checked) pack_cell(*checked);
-    lock.unlock();
-    if (checked) compile_cell(*checked);
-    return checked;
-  };
+  code_.pack_all_cells();
+  const auto import = [this](const std::string& exported) { return code_.import_cell(exported); };
   {
     const ProcessorScope scope(state_, background_driver_, state_.between_cells, false);
     durable_ = std::make_unique<DurableSession>(DurableSession::Parts{state_, background_driver_, globals_, entered_}, start);
@@ -326,30 +240,23 @@ void SessionImplementation::see_environment() {
   types::Environment now = environment();
   data_completion_.set_environment(now);
   globals_.hide(now.hidden_names);
-  std::lock_guard lock(program_mutex_);
-  seen_environment_ = std::move(now);
-  assistant_.forget();
+  code_.see_from(std::move(now));
 }
 
 assist::Suggestions SessionImplementation::complete(std::string_view text, std::uint32_t offset) {
   if (auto of_data = data_completion_.complete(text.substr(0, assist::at_character(text, offset)))) return std::move(*of_data);
-  std::unique_lock lock(program_mutex_, std::defer_lock);
-  // (By the system's clock, as thread sanitizers do not know of waiting by the steady one.)
-  if (!lock.try_lock_until(std::chrono::system_clock::now() + assist_wait_max)) return {offset, offset, {}};
-  return assistant_.complete(text, offset, seen_environment_);
+  return code_.ask_assistant(assist::Suggestions{offset, offset, {}},
+                             [&](auto& assistant, const auto& seen) { return assistant.complete(text, offset, seen); });
 }
 
 const types::Type* SessionImplementation::type_of_local(std::string_view cell, std::uint32_t offset, std::string_view name) {
-  std::unique_lock lock(program_mutex_, std::defer_lock);
-  if (!lock.try_lock_until(std::chrono::system_clock::now() + assist_wait_max)) return nullptr;
-  return assistant_.type_of_local(cell, offset, name, seen_environment_);
+  return code_.ask_assistant<const types::Type*>(
+      nullptr, [&](auto& assistant, const auto& seen) { return assistant.type_of_local(cell, offset, name, seen); });
 }
 
 std::optional<std::string> SessionImplementation::inspect(std::string_view text, std::uint32_t offset, int detail_level) {
-  std::unique_lock lock(program_mutex_, std::defer_lock);
-  if (!lock.try_lock_until(std::chrono::system_clock::now() + assist_wait_max)) return std::nullopt;
-  auto found = assistant_.inspect(text, offset, detail_level, seen_environment_);
-  lock.unlock();
+  auto found = code_.ask_assistant<std::optional<assist::Inspection>>(
+      std::nullopt, [&](auto& assistant, const auto& seen) { return assistant.inspect(text, offset, detail_level, seen); });
   if (found && !found->variable.empty()) found->text.insert(found->text.find('\n') + 1, globals_.contents_of(found->variable));
   return found ? std::optional(std::move(found->text)) : std::nullopt;
 }
@@ -358,9 +265,8 @@ std::optional<syntax::Diagnostic> SessionImplementation::first_problem(std::stri
   if (agents_to_connect(text)) return std::nullopt;
   const auto source = std::make_shared<const syntax::Source>("", std::string(text));
   if (auto columns = data_completion_.misspelt_columns(source); !columns.empty()) return std::move(columns[0]);
-  std::unique_lock lock(program_mutex_, std::defer_lock);
-  if (!lock.try_lock_until(std::chrono::system_clock::now() + assist_wait_max)) return std::nullopt;
-  return assistant_.first_error(source, seen_environment_);
+  return code_.ask_assistant<std::optional<syntax::Diagnostic>>(
+      std::nullopt, [&](auto& assistant, const auto& seen) { return assistant.first_error(source, seen); });
 }
 
 types::Environment SessionImplementation::environment() {
@@ -405,7 +311,7 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
     return Outcome::ok;
   }
   if (const auto agents = agents_to_connect(source)) {
-    const Outcome outcome = connect_session(state_, *agents, !entered_.empty(), [this] { share_cells(); }, sink);
+    const Outcome outcome = connect_session(state_, *agents, !entered_.empty(), [this] { code_.share_cells(); }, sink);
     sink({.kind = Event::Kind::done, .ok = outcome == Outcome::ok});
     return outcome;
   }
@@ -550,7 +456,7 @@ Outcome SessionImplementation::finish_cell(const types::Checked& checked, const 
 }
 
 vm::Fibril* SessionImplementation::make_root(const types::Checked& checked) {
-  std::unique_ptr<vm::Fibril, void (*)(vm::Fibril*)> made(vm::make_fibril(compile_cell(checked), {}), &vm::destroy);
+  std::unique_ptr<vm::Fibril, void (*)(vm::Fibril*)> made(vm::make_fibril(code_.compile_cell(checked), {}), &vm::destroy);
   vm::Fibril* const vm = made.get();
   auto cell = std::make_unique<Cell>();
   cell->generation = state_.generation.fetch_add(1) + 1;
@@ -621,7 +527,7 @@ LocalSession::Dumped SessionImplementation::dump(std::string_view stage, std::st
       if (std::find(reached.begin(), reached.end(), callee) == reached.end()) reached.push_back(callee);
   std::string all;
   for (const core::FnInstance* instance : reached)
-    all += stage == "asm" ? jit::dump(*generate(instance)) : stage == "bytecode" ? code::dump(*generate(instance)) : core::dump(*instance);
+    all += stage == "asm" ? jit::dump(*code_.generate(instance)) : stage == "bytecode" ? code::dump(*code_.generate(instance)) : core::dump(*instance);
   return all;
 }
 
