@@ -114,7 +114,8 @@ void Circles::unseat(FibrilRecord& fibril) {
   record->calls_in_group = false;
 }
 
-void Circles::dissolve(std::shared_ptr<Circle> circle) {
+void Circles::dissolve(FibrilRecord& of) {
+  const std::shared_ptr<Circle> circle = offload_of(of).circle;
   if (!circle) return;
   release_gathered(*circle);
   for (FibrilRecord* const member : std::exchange(circle->members, {})) {
@@ -132,7 +133,7 @@ bool Circles::holds_back(FibrilRecord& leaving) {
   Circle& circle = *record->circle;
   if (!may_join(leaving)) return unseat(leaving), false;
   if (circle.leader && circle.leader != &leaving) {
-    if (record->slot) constellation_.withdraw(std::exchange(record->slot, std::nullopt)->turn);
+    if (const auto slot = std::exchange(record->slot, std::nullopt)) constellation_.withdraw(slot->turn);
     circle.gathered.push_back(processor_.open_call(leaving, FibrilState::offloaded));
     if (circle.turn) constellation_.recall(std::exchange(circle.turn, 0));
     return true;
@@ -171,7 +172,7 @@ void Circles::stays(FibrilRecord& fibril) {
   OffloadRecord* const record = offload_if_any(fibril);
   if (!record) return;
   record->is_chatty = false;
-  if (record->circle && record->circle->leader == &fibril) dissolve(record->circle);
+  if (record->circle && record->circle->leader == &fibril) dissolve(fibril);
   unseat(fibril);
 }
 

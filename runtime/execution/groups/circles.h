@@ -60,7 +60,7 @@ class Circles {
 
   void seat(FibrilRecord& fibril, const std::shared_ptr<Circle>& circle);
   void unseat(FibrilRecord& fibril);
-  void dissolve(std::shared_ptr<Circle> circle);
+  void dissolve(FibrilRecord& of);  // It unseats all members of this fibril's circle.
   void suspend(std::span<FibrilRecord* const> fibrils, std::uint64_t wasted_ns);
 
  private:

@@ -128,7 +128,7 @@ void GroupTurn::seat(Circles& circles, std::span<FibrilRecord* const> fibrils, c
   balance_.lost_ns = group.lost_ns;
   if (balance_.is_overdrawn(fibrils.size())) {
     if (has_company()) circles.suspend(members_, away_ns);
-    return circles.dissolve(circle);
+    return circles.dissolve(*members_.front());
   }
   if (!circle) circle = std::make_shared<Circle>();
   circle->lost_ns = group.lost_ns;

@@ -59,7 +59,7 @@ void Offloader::give_up_group(FibrilRecord& leader, TurnEnd why, std::uint64_t w
   if (why == TurnEnd::lost || why == TurnEnd::crashed) ++constellation_.turn_counts.lost;
   if (why != TurnEnd::lost) {
     groups_.circles.suspend(group->members(), wasted_ns);
-    groups_.circles.dissolve(offload_of(leader).circle);
+    groups_.circles.dissolve(leader);
   }
   group->abandon(groups_, leader);
 }

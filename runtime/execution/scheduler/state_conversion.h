@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "kernel/base/cancel.h"
+#include "runtime/base/concurrency/event_count.h"
 #include "runtime/cluster/offload/messages.h"
 #include "runtime/execution/scheduler/processor_lock.h"
 #include "runtime/execution/scheduler/session_state.h"
