@@ -280,6 +280,18 @@ try: echo[1].recv()
 catch (e: Killed): print("killed")
 sys.kill(caller)""", "2\nkilled\n")
 
+    def test_a_group_gets_on_although_a_member_is_paused_again_and_again(self):
+        self.turns_of(PAIR + """
+a, b = chan(Int)
+c, d = chan(Int)
+echo = spawn pong(b, c)
+caller = spawn ping(a, d, 1_500_000)
+while any(sys.fibrils(), f => f.name == "ping"):
+  sys.pause(echo)
+  sys.resume(echo)
+  sys.sleep(50ms)
+print(caller[1].recv())""", "1125000750000\n")
+
     def test_members_with_streams_give_the_same(self):
         self.assert_as_alone("""
 fn numbers(n: Int): repeat("1 ", n) | words | map(w => len(w))

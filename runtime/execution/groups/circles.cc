@@ -5,6 +5,7 @@
 #include "kernel/vm/channel_calls.h"
 #include "runtime/cluster/constellation/constellation.h"
 #include "runtime/execution/scheduler/processor.h"
+#include "runtime/execution/scheduler/scheduler.h"
 #include "runtime/execution/scheduler/session_state.h"
 #include "runtime/isolation/sandbox/sandbox.h"
 
@@ -13,6 +14,7 @@ namespace {
 
 constexpr std::size_t known_ends_max = 4 * group_fibrils_max, suspended_functions_max = 1000;
 constexpr std::uint8_t gathering_rounds_max = 4;
+constexpr std::uint64_t early_recall_ns_max = 250'000'000;
 
 bool is_observed_or_bound(const FibrilExtra& extra) {
   return extra.trace || extra.profile || !extra.followed.empty() || extra.span_reading || extra.log ||
@@ -98,6 +100,7 @@ void Circles::merge(FibrilRecord& fibril, std::shared_ptr<Circle> other) {
   for (FibrilRecord* const member : own->members) offload_of(*member).circle = other;
   other->members.merge(own->members);
   other->selected_channels.merge(own->selected_channels);
+  other->recall_after_ns = std::max(other->recall_after_ns, own->recall_after_ns);
   other->lost_ns = std::max(other->lost_ns, own->lost_ns);
 }
 
@@ -153,7 +156,14 @@ void Circles::has_left(FibrilRecord& leader, TurnId turn) {
   const std::shared_ptr<Circle>& circle = offload_of(leader).circle;
   if (!circle) return;
   circle->leader = &leader;
-  circle->gathered.empty() ? void(circle->turn = turn) : constellation_.recall(turn);
+  if (!circle->gathered.empty()) return constellation_.recall(turn);
+  circle->turn = turn;
+  if (circle->recall_after_ns == 0) return;
+  processor_.scheduler().options().run_after(
+      std::chrono::ceil<std::chrono::milliseconds>(std::chrono::nanoseconds(circle->recall_after_ns)),
+      [this, turn] { processor_.mailbox().post([this, turn] { constellation_.recall(turn); }); });
+  // They grow again, up to the usual time between checkpoints.
+  circle->recall_after_ns = circle->recall_after_ns < early_recall_ns_max ? 2 * circle->recall_after_ns : 0;
 }
 
 void Circles::release_gathered(Circle& circle) {

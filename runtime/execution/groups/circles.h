@@ -29,7 +29,9 @@ struct Circle {
   std::vector<std::shared_ptr<PendingCall>> gathered;  // These members wait for the leader.
   std::unordered_set<std::uint64_t> selected_channels;
   std::uint64_t lost_ns = 0;  // See GroupBalance.
-  std::uint8_t rounds = 0;    // The leader has let the others go first so often.
+  // After a turn was given up, the next ones are recalled this soon, so that some of them count. 0 means never.
+  std::uint64_t recall_after_ns = 0;
+  std::uint8_t rounds = 0;  // The leader has let the others go first so often.
 };
 
 class Circles {

@@ -230,6 +230,7 @@ void GroupTurn::abandon(Groups& groups, FibrilRecord& own) {
     if (member != &own && !(member == &leader && is_leader_queued))
       go_on(groups.processor, *member, ReturnedFibril::Standing::runnable, 0);
   if (!vm::can_run(*own.vm)) vm::retry(*own.vm);
+  if (const std::shared_ptr<Circle>& circle = offload_of(leader).circle) circle->recall_after_ns = waited_ns / 4 + 1;
   groups.circles.ends_turn(leader);
   groups.loans.settle(loan_);
 }
