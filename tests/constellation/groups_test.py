@@ -280,17 +280,29 @@ try: echo[1].recv()
 catch (e: Killed): print("killed")
 sys.kill(caller)""", "2\nkilled\n")
 
-    def test_a_group_gets_on_although_a_member_is_paused_again_and_again(self):
+    def test_a_group_gets_on_while_one_member_after_another_is_killed(self):
         self.turns_of(PAIR + """
-a, b = chan(Int)
-c, d = chan(Int)
-echo = spawn pong(b, c)
-caller = spawn ping(a, d, 1_500_000)
-while any(sys.fibrils(), f => f.name == "ping"):
-  sys.pause(echo)
-  sys.resume(echo)
-  sys.sleep(50ms)
-print(caller[1].recv())""", "1125000750000\n")
+fn victim(r: Receiver[Int]): r.recv()
+fn start() -> Int:
+  s, r = chan(Int)
+  for _ in 0..250: spawn victim(r)
+  a, b = chan(Int)
+  c, d = chan(Int)
+  spawn pong(b, c)
+  print("started")
+  total = ping(a, d, 1_000_000)
+  print(len(victims()) > 0)
+  s.close()
+  total
+fn victims(): sys.fibrils() | filter(f => f.name == "victim")
+main = spawn start()
+while any(sys.fibrils(), f => f.name == "start"):
+  for f in victims() | take(1):
+    try: sys.kill(f.uri)
+    catch (e: Stale): None
+  sys.sleep(60ms)
+print(main[1].recv())
+shell.exit(0)""", "started\nTrue\n500000500000\n")
 
     def test_members_with_streams_give_the_same(self):
         self.assert_as_alone("""
