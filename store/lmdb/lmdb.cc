@@ -15,6 +15,7 @@
 #include <cstring>
 #include <map>
 #include <mutex>
+#include <utility>
 
 #include "kernel/base/ensure.h"
 #include "store/lmdb/key.h"
@@ -34,12 +35,25 @@ extern "C" int m31_lmdb_fcntl(int fd, int command, void* lock) {
 }
 
 namespace {
+// This is only for the next lock. To repair the write lock of a dead process, LMDB goes on to lock the table of readers,
+// and if that failed, it would leave the write lock unusable for all processes.
 thread_local bool lmdb_may_wait = true;
 }
 
 // LMDB calls this instead of pthread_mutex_lock (CMakeLists.txt), and passes an EBUSY on to its caller.
 extern "C" int m31_lmdb_mutex_lock(pthread_mutex_t* mutex);
-extern "C" int m31_lmdb_mutex_lock(pthread_mutex_t* mutex) { return lmdb_may_wait ? pthread_mutex_lock(mutex) : pthread_mutex_trylock(mutex); }
+extern "C" int m31_lmdb_mutex_lock(pthread_mutex_t* mutex) {
+  if (!std::exchange(lmdb_may_wait, true)) return pthread_mutex_trylock(mutex);
+  // A release wakes one waiter, which has to pass that on. If it is killed first, most versions of Linux may leave the
+  // others asleep beside a free lock, so they also look by themselves.
+  constexpr long look_every_ns = 200'000'000, second_ns = 1'000'000'000;
+  for (;;) {
+    timespec until{};
+    clock_gettime(CLOCK_REALTIME, &until);
+    until = {until.tv_sec + (until.tv_nsec + look_every_ns) / second_ns, (until.tv_nsec + look_every_ns) % second_ns};
+    if (const int code = pthread_mutex_timedlock(mutex, &until); code != ETIMEDOUT) return code;
+  }
+}
 
 namespace m31::store::lmdb {
 namespace {

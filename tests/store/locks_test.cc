@@ -1,5 +1,6 @@
 // Locks of the processes that have a store open: whatever else a process does with the store's files, it keeps them.
 #include <fcntl.h>
+#include <poll.h>
 #include <unistd.h>
 #include <catch2/catch.hpp>
 
@@ -15,6 +16,7 @@
 #include "store/backup/store_dump.h"
 #include "store/records/tokens.h"
 #include "tests/store/child_process.h"
+#include "tests/store/mapped_locks.h"
 #include "tests/store/temporary_directory.h"
 #include "tests/store/words_space.h"
 #include "tests/support/waiting.h"
@@ -115,6 +117,31 @@ TEST_CASE("many processes of one PID namespace open a store at once") {
     std::uint32_t done = 0;
     CHECK(writer->read_exactly(&done, sizeof done));
   }
+}
+
+TEST_CASE("takes the write lock", "[.child]") {
+  const auto environment = store::lmdb::Environment::open(std::getenv("M31_TEST_DIRECTORY"), 1 << 20).value();
+  REQUIRE(environment->write().has_value());
+  const char done = 1;
+  REQUIRE(write(ChildProcess::child_output, &done, 1) == 1);
+}
+
+// A release wakes one waiter, which then has to note that there may be more. If it is killed first, and another
+// process has taken the lock meanwhile, most versions of Linux leave that note out.
+TEST_CASE("a writer gets the lock although nobody wakes it") {
+  TemporaryDirectory directory;
+  const auto environment = store::lmdb::Environment::open(directory.path(), 1 << 20).value();
+  const MappedLocks locks(directory.path());
+  std::optional held(environment->write());
+  const ChildProcess waiter("takes the write lock", {"M31_TEST_DIRECTORY=" + directory.path()});
+  REQUIRE(eventually([&] { return MappedLocks::has_waiter(locks.of_writers()); }));
+  let_time_pass(std::chrono::milliseconds(20));
+  MappedLocks::word_of(locks.of_writers()) &= ~unsigned{FUTEX_WAITERS};
+  held.reset();
+  CHECK(eventually([&] {
+    pollfd output{waiter.output(), POLLIN, 0};
+    return poll(&output, 1, 0) == 1 && (output.revents & POLLIN) != 0;
+  }));
 }
 
 TEST_CASE("writes and waits for its end", "[.child]") {

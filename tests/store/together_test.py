@@ -73,7 +73,7 @@ class Together(shell.ShellTest):
             '_ = fs.put({id: -1})\n'
             'print(fs.search({id: 0..6}) | map(r => [r.id, r.sum]))')).text)
         self.assertEqual(sum(amount for _, amount in stored), 600)
-        table, complaint = watcher.communicate()
+        table, complaint = watcher.communicate(timeout=60 * shell.PATIENCE)
         self.assertEqual(json.loads(table or "0"), stored, complaint)
         verify(self)
 
