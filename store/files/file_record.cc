@@ -15,6 +15,7 @@ namespace {
 constexpr char format = 1, kind_file = 1;
 constexpr std::size_t file_sum_at = 2, file_summed_at = 10;
 constexpr std::size_t labels_max = 1000;
+constexpr std::string_view lineage_label = "lineage";
 
 bool read_u64_le(std::string_view& bytes, std::uint64_t& value) {
   if (bytes.size() < sizeof value) return false;
@@ -52,6 +53,17 @@ std::string_view FileRecord::path() const {
   for (const auto& [name, value] : labels)
     if (name == path_label) return value;
   return {};
+}
+
+std::string_view FileRecord::lineage() const {
+  for (const auto& [name, value] : labels)
+    if (name == lineage_label) return value;
+  return {};
+}
+
+void FileRecord::set_lineage(std::string bytes) {
+  std::erase_if(labels, [](const auto& label) { return label.first == lineage_label; });
+  if (!bytes.empty()) labels.emplace_back(lineage_label, std::move(bytes));
 }
 
 void write_file_record(const FileRecord& record, std::string& to) {

@@ -6,7 +6,7 @@
 //   |   1   | 1 file | of all   |            |   ns    |    bytes    | XXH3 of | of random | count,  | sized  | session   |
 //   |       |        | but this |            |         |             | bytes   | bytes     | pairs   |        | fibril    |
 //
-// The label `path` names it. A chunk is `xxh3 8 | bytes`: with LMDB's own 16 bytes a full one fills 64 pages. Nothing here touches
+// The label `path` names it, and `lineage` says how it was made. A chunk is `xxh3 8 | bytes`: with LMDB's own 16 bytes a full one fills 64 pages. Nothing here touches
 // the disk; bytes may be hostile.
 #pragma once
 
@@ -42,6 +42,9 @@ struct FileRecord {
   Provenance provenance;
 
   std::string_view path() const;                             // its label, or empty
+  // The store does not look into a lineage (runtime/drivers/lineage/record.h). An empty one is none.
+  std::string_view lineage() const;
+  void set_lineage(std::string bytes);
   std::uint32_t chunk_count() const { return static_cast<std::uint32_t>((size_bytes + chunk_bytes_max - 1) / chunk_bytes_max); }
 };
 

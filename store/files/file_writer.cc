@@ -32,7 +32,7 @@ static_assert(std::has_unique_object_representations_v<WrittenUpload>);
 FileWriter::FileWriter(FileStore& files, std::vector<Label> labels)
     : files_(files), labels_(std::move(labels)), lock_(files.spare_uploads()), sink_(files.make_block_sink(labels_)) {}
 
-void FileWriter::begin(std::string path, Provenance provenance) {
+void FileWriter::begin(std::string path, Provenance provenance, std::string lineage) {
   ENSURE(path.size() <= path_bytes_max, path.size());
   hash_.begin();
   file_ = FileRecord{};
@@ -40,6 +40,7 @@ void FileWriter::begin(std::string path, Provenance provenance) {
   part_ = file_part(path);
   file_.labels.emplace_back(path_label, std::move(path));
   file_.provenance = std::move(provenance);
+  file_.set_lineage(std::move(lineage));
   next_chunk_ = 0;
   is_noted_ = is_in_blocks_ = false;
   filled_ = 0;
@@ -105,9 +106,10 @@ Result<void> FileWriter::end() {
   if (auto done = is_in_blocks_ ? sink_->end_file() : Result<void>(); !done) return done;
   file_.hash = hash_.end();
   if (holds_back_ && next_chunk_ > 0 && !is_noted_) to_note_.push_back({file_.upload, part_});
+  chunk_bytes_ += file_.lineage().size();
   (holds_back_ ? held_ : ended_).push_back(std::move(file_));
   file_ = FileRecord{};
-  return ended_.size() >= transaction_files ? flush() : Result<void>();
+  return ended_.size() >= transaction_files || chunk_bytes_ >= transaction_bytes ? flush() : Result<void>();
 }
 
 Result<std::vector<std::string>> FileWriter::leave_to_other() {
@@ -132,6 +134,10 @@ bool FileWriter::end_as_written(std::string_view proof) {
   file_.upload = written.upload;
   held_.push_back(std::exchange(file_, {}));
   return true;
+}
+
+void FileWriter::set_lineage(const std::function<std::string(std::string_view)>& lineage_for) {
+  for (FileRecord& file : held_) file.set_lineage(lineage_for(file.path()));
 }
 
 void FileWriter::label(const std::string& path) {

@@ -24,7 +24,7 @@ class FileWriter {
   explicit FileWriter(FileStore& files, std::vector<Label> labels = {});
 
   // REQUIRES: no file is open; `path` has path_bytes_max bytes at most and no NUL.
-  void begin(std::string path, Provenance provenance);
+  void begin(std::string path, Provenance provenance, std::string lineage = {});
   // Where the next bytes go, and how many came there.
   std::span<char> room();
   Result<void> commit(std::size_t size_bytes);
@@ -36,6 +36,8 @@ class FileWriter {
 
   // From now on, the files that end stay invisible until `release`, which also removes other files in the same transaction.
   void hold_back() { holds_back_ = true; }
+  // Gives each file that is held back the lineage that the function returns for its path.
+  void set_lineage(const std::function<std::string(std::string_view)>& lineage_for);
   // If `required_path` is given and there is no such file, it fails with `not_found`, changes nothing, and may be repeated.
   Result<void> release(std::vector<std::string> removed_paths, std::string required_path = {});   // REQUIRES: no file is open.
   // One writer makes the files that it has held back durable, and returns a proof for each. Another one begins the same

@@ -137,7 +137,16 @@ struct ListFiles {
   std::string prefix;
   auto fields() { return std::tie(prefix); }
   auto run(const Sources& from) const {
-    return from.files.list(prefix, [](std::string_view) { return true; });
+    auto files = from.files.list(prefix, [](std::string_view) { return true; });
+    if (!files) return files;
+    // The answer has a limit. A lineage of one zero byte says that the client has to ask for the file itself.
+    constexpr std::size_t lineage_bytes_max = std::size_t{4} << 20;
+    std::size_t bytes = 0;
+    for (store::FileRecord& file : *files) {
+      bytes += file.lineage().size();
+      if (bytes > lineage_bytes_max && !file.lineage().empty()) file.set_lineage({'\0'});
+    }
+    return files;
   }
 };
 struct Preview {
