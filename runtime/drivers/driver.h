@@ -37,6 +37,11 @@ class MadeUpValues;
 class Sandbox;
 class StoreTransaction;
 struct Url;
+namespace lineage {
+struct Origin;
+struct Read;
+struct Rights;
+}  // namespace lineage
 
 struct Call {
   std::string operation;
@@ -54,6 +59,9 @@ struct Call {
   std::shared_ptr<const store::Author> author;  // of a write to the store
   std::vector<SecretHeader> secret_headers;     // of http.sendSecret
   ProgramOptions program;                       // of calls of `sh`
+  std::function<void(lineage::Read)> note_read;    // It may be null. Any thread may report a file that the call reads.
+  std::shared_ptr<const lineage::Origin> origin;   // It is null unless the call stores a file that gets a lineage.
+  std::shared_ptr<const lineage::Rights> rights;   // Only `fs.lineage` has them.
 };
 
 // Ends a sandbox, and with it all that runs there, whose processor time is used up. From any thread.

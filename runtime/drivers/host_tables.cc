@@ -35,12 +35,7 @@ class UserNames {
  public:
   Datum of(uid_t user) {
     const auto [known, is_new] = names_.try_emplace(user);
-    if (is_new) {
-      passwd entry{}, *found = nullptr;
-      std::array<char, 16384> room{};
-      ::getpwuid_r(user, &entry, room.data(), room.size(), &found);
-      known->second = found ? found->pw_name : std::to_string(user);
-    }
+    if (is_new) known->second = user_name(user);
     return string_cell(known->second);
   }
 
@@ -119,6 +114,13 @@ std::optional<Datum> process_row(std::int64_t pid, std::int64_t boot_s, UserName
 }
 
 }  // namespace
+
+std::string user_name(uid_t user) {
+  passwd entry{}, *found = nullptr;
+  std::array<char, 16384> room{};
+  ::getpwuid_r(user, &entry, room.data(), room.size(), &found);
+  return found ? found->pw_name : std::to_string(user);
+}
 
 Reply file_table(const std::string& pattern) {
   std::vector<std::string> paths;

@@ -57,6 +57,8 @@ struct Flow {
   std::vector<std::uint64_t> sizes;        // There is one for each path if they can be read again, and none otherwise.
   std::vector<FileStamp> stamps;           // Local and stored files have one for each size.
   std::vector<std::string> versions;       // Each object whose server identifies its contents has one.
+  std::string pattern;                     // It is empty unless the program has named the files with one string.
+  std::shared_ptr<const lineage::Read> read;   // Only stored files have it.
   TableFacts tables;
   bool is_pruned = false;                  // TextPruning has removed files.
   vm::About about;
