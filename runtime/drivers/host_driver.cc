@@ -17,6 +17,7 @@
 #include "runtime/drivers/sources/file_search.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/host_tables.h"
+#include "runtime/drivers/lineage/reads.h"
 #include "runtime/drivers/deferred_outputs.h"
 #include "runtime/isolation/sandbox/attenuation.h"
 
@@ -145,7 +146,7 @@ class HostDriver {
     }
     if (operation == "ls") return on_pool(self, [&] { return file_table(path); });
     if (operation != "list" && operation != "sized") path = with_home(path);
-    if (operation == "read" || operation == "readBytes") return read(self, path);
+    if (operation == "read" || operation == "readBytes") return read(self, path, call);
     Reply reply = std::unexpected(Failure{ErrorKind::unknown, call.operation + " is not an operation of host"});
     bool ran = self.run_blocking(io_.pool(), [&] {
       if (operation == "write" || operation == "append") {
@@ -180,12 +181,13 @@ class HostDriver {
     return ran ? reply : std::unexpected(node_is_stopping());
   }
 
-  Reply read(NativeFibril& self, const std::string& path) {
+  Reply read(NativeFibril& self, const std::string& path, const Call& call) {
     std::expected<OpenFile, Failure> file;
     std::expected<data::Text, Failure> text;
     bool ran = self.run_blocking(io_.pool(), [&] {
       file = open_to_read(path);
       if (!file) file = std::unexpected(deleted_file_failure(path).value_or(file.error()));
+      if (file && call.note_read) call.note_read(lineage::read_of_local_file(call.args[0].text.view()));
       if (file && !file->may_wait) text = read_whole(*file, path);
     });
     if (!ran) return std::unexpected(node_is_stopping());

@@ -5,6 +5,7 @@
 #include "runtime/drivers/call_queue.h"
 #include "runtime/drivers/drivers.h"
 #include "runtime/drivers/host_files.h"
+#include "runtime/drivers/lineage/reads.h"
 #include "runtime/drivers/parse_client.h"
 #include "runtime/drivers/payload_items.h"
 #include "runtime/drivers/reply_warning.h"
@@ -54,6 +55,7 @@ class JamDriver final : public Driver {
   void start_table_task(const Call& call, Answer answer) {
     const ParseTask task = call.operation == "jam.xlsx" ? ParseTask::read_xlsx : call.operation == "jam.toXlsx" ? ParseTask::write_xlsx : ParseTask::sql;
     const bool is_of_file = call.operation == "host.sql";
+    if (call.note_read) call.note_read(lineage::read_of_local_file(call.args[0].text.view()));
     std::error_code ignored;
     // The helper may have started in another folder; and SQLite takes no absolute path for a URI.
     const std::string path = is_of_file ? std::filesystem::absolute(with_home(std::string(call.args[0].text.view())), ignored).native() : "";

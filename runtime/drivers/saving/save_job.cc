@@ -93,7 +93,10 @@ void SaveJob::check(Means means, Answer answer) {
 }
 
 SaveJob::SaveJob(Means means, LoggedParts earlier)
-    : LoggedParts(earlier), io_(means.io), mailbox_(std::make_shared<Mailbox>(Mailbox{plan, std::move(earlier)})) {
+    : LoggedParts(earlier),
+      io_(means.io),
+      target_(means.target),
+      mailbox_(std::make_shared<Mailbox>(Mailbox{plan, std::move(earlier)})) {
   io_.post([mailbox = mailbox_, means = std::move(means)]() mutable {
     IoThread& io = means.io;
     mailbox->fibril = io.fibrils().start(
@@ -104,6 +107,12 @@ SaveJob::SaveJob(Means means, LoggedParts earlier)
 SaveJob::~SaveJob() {
   io_.post([mailbox = mailbox_] {
     if (const auto fibril = mailbox->fibril.lock()) fibril->cancel();
+  });
+}
+
+void SaveJob::describe(std::shared_ptr<const lineage::Origin> origin) {
+  io_.post([weak = target_, origin = std::move(origin)] {
+    if (const auto target = weak.lock()) target->describe(origin);
   });
 }
 

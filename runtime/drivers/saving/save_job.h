@@ -31,10 +31,13 @@ class SaveJob final : public words::PartsElsewhere, public LoggedParts {
   // make the next one meanwhile. For the last part it comes when the files are there. REQUIRES: all earlier calls were
   // answered.
   void add(data::Text part, SaveStep step, Answer answer);
+  // A flow may read until its end, so its origin is only known just before the last part.
+  void describe(std::shared_ptr<const lineage::Origin> origin);
 
  private:
   struct Mailbox;
   IoThread& io_;
+  const std::weak_ptr<SaveTarget> target_;
   const std::shared_ptr<Mailbox> mailbox_;
 };
 

@@ -31,6 +31,7 @@ class SaveTarget {
   // Makes the draft appear at its path, or replace what is there, at once. A part only has to appear with `commit`.
   virtual void publish(const SaveContext& context, const DraftFile& draft) = 0;
   virtual void publish_all(const SaveContext& context, std::span<const std::unique_ptr<DraftFile>> drafts);
+  virtual void describe(const std::shared_ptr<const lineage::Origin>&) {}  // It comes before `commit`.
   virtual void commit(const SaveContext&) {}
   virtual void abandon(const SaveContext&) {}  // The save has failed. It does not throw.
 

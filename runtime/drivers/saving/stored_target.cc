@@ -4,6 +4,7 @@
 
 #include "kernel/syntax/fingerprint.h"
 #include "runtime/base/concurrency/random.h"
+#include "runtime/drivers/lineage/step_pool.h"
 #include "runtime/drivers/store/stored_driver.h"
 #include "runtime/drivers/store/stored_or_throw.h"
 #include "store/files/file_writer.h"
@@ -34,7 +35,14 @@ class StoredTarget final : public SaveTarget {
     written_.insert(stored_path(draft.path()));
   }
 
+  void describe(const std::shared_ptr<const lineage::Origin>& origin) override { origin_ = origin; }
+
   void commit(const SaveContext& context) override {
+    if (origin_)
+      context.block([&] {
+        lineage::PartRecords records(lineage::StepPool(writer().files()).record_for(*origin_));
+        writer().set_lineage([&](std::string_view path) { return records.next(path); });
+      });
     if (!has_parts()) return context.block([&] { stored_or_throw(writer().release({})); });
     for (unsigned tries = 1; tries <= commit_tries_max; ++tries) {
       bool is_done = false;
@@ -113,6 +121,7 @@ class StoredTarget final : public SaveTarget {
 
   StoredDriver& driver_;
   const Call call_;
+  std::shared_ptr<const lineage::Origin> origin_;
   // A writer that is left unfinished waits for the store when it ends, so it stays here until the job's end.
   std::unique_ptr<store::FileWriter> writer_;
   std::set<std::string, std::less<>> written_;

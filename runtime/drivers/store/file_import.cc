@@ -12,8 +12,8 @@ constexpr std::size_t buffer_bytes = std::size_t{256} << 10;
 
 }  // namespace
 
-FileImport::FileImport(store::FileStore& files, std::vector<std::string> from, std::vector<std::string> to, Open open, store::Provenance author, std::vector<store::Label> labels)
-    : files_(files), from_(std::move(from)), to_(std::move(to)), open_(std::move(open)), author_(std::move(author)), writer_(files, std::move(labels)), buffer_(buffer_bytes) {}
+FileImport::FileImport(store::FileStore& files, std::vector<std::string> from, std::vector<std::string> to, Open open, Begin begin, std::vector<store::Label> labels)
+    : files_(files), from_(std::move(from)), to_(std::move(to)), open_(std::move(open)), begin_(std::move(begin)), writer_(files, std::move(labels)), buffer_(buffer_bytes) {}
 
 Failure FileImport::failed(const store::Error& error) const {
   Failure failure = failure_of(error);
@@ -37,7 +37,6 @@ std::expected<void, Failure> FileImport::open_input() {
 }
 
 std::expected<void, Failure> FileImport::open_next() {
-  const std::string& path = from_[next_];
   const std::string& to = to_[next_++];
   if (auto opened = open_input(); !opened) return opened;
   auto before = files_.find(to);
@@ -48,9 +47,7 @@ std::expected<void, Failure> FileImport::open_next() {
     hash_.begin();
     return {};
   }
-  store::Provenance provenance = author_;
-  provenance.origin = path;
-  writer_.begin(to, std::move(provenance));
+  begin_(writer_, next_ - 1);
   return {};
 }
 
@@ -79,9 +76,7 @@ std::expected<void, Failure> FileImport::compare_some() {
   compares_ = false;
   read_bytes_ = 0;
   if (auto opened = open_input(); !opened) return opened;
-  store::Provenance provenance = author_;
-  provenance.origin = from_[next_ - 1];
-  writer_.begin(to_[next_ - 1], std::move(provenance));
+  begin_(writer_, next_ - 1);
   return {};
 }
 

@@ -18,7 +18,8 @@ class FileImport {
  public:
   // `from` and `to` are of one length: origins, and paths of the store. `open` gets an index into them.
   using Open = std::function<ImportInput::Opened(std::size_t)>;
-  FileImport(store::FileStore& files, std::vector<std::string> from, std::vector<std::string> to, Open open, store::Provenance author, std::vector<store::Label> labels);
+  using Begin = std::function<void(store::FileWriter&, std::size_t)>;   // It begins the file with that number.
+  FileImport(store::FileStore& files, std::vector<std::string> from, std::vector<std::string> to, Open open, Begin begin, std::vector<store::Label> labels);
   FileImport(const FileImport&) = delete;
 
   // True when all is done and durable.
@@ -55,7 +56,7 @@ class FileImport {
   store::FileStore& files_;
   std::vector<std::string> from_, to_;
   Open open_;
-  store::Provenance author_;
+  Begin begin_;
   store::FileWriter writer_;
   std::vector<Row> rows_;
   std::size_t next_ = 0;                   // file to be opened

@@ -24,10 +24,13 @@ std::vector<std::string> possible_places(std::span<const store::Placement> rules
 
 }  // namespace
 
-ImportJob::ImportJob(store::FileStore& files, ImportRequest& request, store::Provenance author, data::Datum labels)
+ImportJob::ImportJob(store::FileStore& files, ImportRequest& request, store::Provenance author,
+                     std::shared_ptr<const lineage::Origin> origin, data::Datum labels)
     : files_(files),
       request_(request),
       author_(std::move(author)),
+      origin_(std::move(origin)),
+      steps_(files),
       given_labels_(std::move(labels)),
       labels_(labels_of(given_labels_).value()),
       folder_(working_folder().value_or(".")),
@@ -37,6 +40,22 @@ ImportJob::ImportJob(store::FileStore& files, ImportRequest& request, store::Pro
 std::string ImportJob::origin_of(const ImportItem& item) const {
   if (!item.node.empty()) return item.node + ":" + item.source;
   return request_.objects.flow || item.source.starts_with('/') ? item.source : folder_ + "/" + item.source;
+}
+
+void ImportJob::begin_file(store::FileWriter& writer, std::size_t number) {
+  const ImportItem& item = request_.items[number];
+  store::Provenance provenance = author_;
+  provenance.origin = origin_of(item);
+  if (!origin_) return writer.begin(item.target, std::move(provenance));
+  lineage::Read read;
+  if (const Flow* const objects = request_.objects.flow.get())
+    read.inputs = {lineage::input_of_object(*objects, number)};
+  else if (item.node.empty())
+    read = lineage::read_of_local_file(provenance.origin);
+  else
+    read.inputs = {{.kind = lineage::Input::Kind::local, .name = provenance.origin, .machine = item.node}};
+  const lineage::Origin origin{origin_->step, {std::make_shared<const lineage::Read>(std::move(read))}};
+  writer.begin(item.target, std::move(provenance), lineage::encode(steps_.record_for(origin)));
 }
 
 std::expected<void, Failure> ImportJob::start_agents() {
@@ -57,9 +76,7 @@ std::expected<void, Failure> ImportJob::follow_agents(store::FileWriter& writer)
     if (row.change == FileImport::Change::unchanged) {
       writer.label(row.path);
     } else {
-      store::Provenance provenance = author_;
-      provenance.origin = origin_of(request_.items[number]);
-      writer.begin(row.path, std::move(provenance));
+      begin_file(writer, number);
       if (!writer.end_as_written(row.proof)) continue;
     }
     published_bytes_ += row.size_bytes;
@@ -91,7 +108,8 @@ std::expected<void, Failure> ImportJob::start_own_share() {
     return request_.objects.flow ? ImportInput::of_object(request_.objects, own_items_[own])
                                  : ImportInput::of_file(origin_of(request_.items[own_items_[own]]));
   };
-  own_share_.emplace(files_, std::move(origins), std::move(targets), open, author_, labels_)
+  const auto begin = [this](store::FileWriter& writer, std::size_t own) { begin_file(writer, own_items_[own]); };
+  own_share_.emplace(files_, std::move(origins), std::move(targets), open, begin, labels_)
       .count_earlier_files(rows_.size() - own_items_.size());
   return {};
 }

@@ -2,6 +2,7 @@
 // their errors come from the shell. Like a FileImport, it works in short steps that block.
 #pragma once
 
+#include "runtime/drivers/lineage/step_pool.h"
 #include "runtime/drivers/store/import_agents.h"
 
 namespace m31::runtime {
@@ -16,7 +17,8 @@ struct ImportRequest {
 class ImportJob {
  public:
   // REQUIRES: labels_of accepts the labels.
-  ImportJob(store::FileStore& files, ImportRequest& request, store::Provenance author, data::Datum labels);
+  ImportJob(store::FileStore& files, ImportRequest& request, store::Provenance author,
+            std::shared_ptr<const lineage::Origin> origin, data::Datum labels);
 
   std::expected<bool, Failure> step();  // Returns true when all files are durable.
   const std::vector<FileImport::Row>& rows() const { return rows_; }
@@ -26,10 +28,13 @@ class ImportJob {
   std::expected<void, Failure> follow_agents(store::FileWriter& writer);
   std::expected<void, Failure> start_own_share();
   std::string origin_of(const ImportItem& item) const;
+  void begin_file(store::FileWriter& writer, std::size_t number);
 
   store::FileStore& files_;
   ImportRequest& request_;
   const store::Provenance author_;
+  const std::shared_ptr<const lineage::Origin> origin_;
+  lineage::StepPool steps_;
   const data::Datum given_labels_;
   const std::vector<store::Label> labels_;
   const std::string folder_;

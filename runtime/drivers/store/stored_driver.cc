@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <map>
 
+#include "runtime/drivers/lineage/graph.h"
+#include "runtime/drivers/lineage/step_pool.h"
 #include "runtime/drivers/or_throw.h"
 #include "runtime/drivers/store/stored_search.h"
 #include "runtime/drivers/store/import_job.h"
@@ -120,7 +122,9 @@ void StoredDriver::open_flow(std::string pattern, MayEnter may_enter, Datum labe
     auto found = or_failure([&] { return find_stored_files(search); });
     if (!found) return answer(std::unexpected(found.error()));
     if (found->chosen.is_nothing()) return answer(std::unexpected(read->is_plain() ? not_stored(stored_path(pattern)) : none_matches(pattern)));
+    auto inputs = std::make_shared<const lineage::Read>(lineage::read_of_stored(pattern, found->records, !search.narrow));
     OpenedFlow opened = make_stored_flow(io_, **here, std::move(found->records), std::move(reader));
+    opened.flow->read = std::move(inputs);
     opened.flow->tables = std::move(found->chosen.tables);
     opened.warnings = std::move(found->chosen.warnings);
     answer(std::move(opened));
@@ -187,7 +191,8 @@ Reply StoredDriver::answer(const Call& call) {
   }
   const std::string path = stored_path(written);
   if (auto right = check_path(path); !right) return std::unexpected(right.error());
-  if (operation == "read" || operation == "readBytes") return read(path);
+  if (operation == "read" || operation == "readBytes") return read(call, path);
+  if (operation == "lineage") return lineage_of(call, path);
   if (operation == "write") return write(call, path, call.args[1].text.view());
   if (operation == "where") return where(path);
   if (operation == "exists") {
@@ -252,7 +257,26 @@ Reply StoredDriver::placements() {
   return placement_rows(*rules);
 }
 
-Reply StoredDriver::read(const std::string& path) {
+Reply StoredDriver::lineage_of(const Call& call, const std::string& path) {
+  auto here = files(false);
+  if (!here) return std::unexpected(here.error());
+  const auto found = *here ? (*here)->find(path) : std::nullopt;
+  if (!found) return std::unexpected(failure_of(found.error()));
+  const auto find_stored = [&](const std::string& written) {
+    const auto pattern = PathPattern::read(written);
+    if (!pattern) return std::vector<store::FileRecord>();
+    const auto search = [&] { return find_stored_files({**here, *pattern, [](const std::string&) { return true; }}).records; };
+    return or_failure(search).value_or(std::vector<store::FileRecord>());
+  };
+  // A save with parts is read by the path of its folder.
+  const std::vector<store::FileRecord> records = *found ? std::vector{**found} : *here ? find_stored(path) : std::vector<store::FileRecord>();
+  if (records.empty()) return std::unexpected(not_stored(path));
+  auto rows = lineage::graph_of(path, records, **here, find_stored, *call.rights);
+  if (!rows) return std::unexpected(failure_of(rows.error()));
+  return std::move(*rows);
+}
+
+Reply StoredDriver::read(const Call& call, const std::string& path) {
   auto here = files(false);
   if (!here) return std::unexpected(here.error());
   if (!*here) return std::unexpected(not_stored(path));
@@ -261,6 +285,7 @@ Reply StoredDriver::read(const std::string& path) {
   if (!found) return std::unexpected(failure_of(found.error()));
   if (!*found) return std::unexpected(not_stored(path));
   const store::FileRecord& file = **found;
+  if (call.note_read) call.note_read(lineage::read_of_stored(call.args[0].text.view(), {&file, 1}));
   if (file.size_bytes == 0) return Datum::of_text(std::string_view());
   if (file.size_bytes > file_bytes_max)
     return std::unexpected(Failure{ErrorKind::io_error, "cannot read " + path + " whole: it has more than " + std::to_string(file_bytes_max >> 30) +
@@ -278,7 +303,7 @@ Reply StoredDriver::write(const Call& call, const std::string& path, std::string
   if (!here) return std::unexpected(here.error());
   {
     store::FileWriter writer(**here, std::move(*labels));
-    writer.begin(path, author_of(call));
+    writer.begin(path, author_of(call), call.origin ? lineage::encode(lineage::StepPool(**here).record_for(*call.origin)) : "");
     auto done = writer.add(bytes);
     if (done) done = writer.end();
     if (done) done = writer.flush();
@@ -363,7 +388,7 @@ Reply StoredDriver::import(NativeFibril& self, const Call& call) {
     if (!opened) return void(done = std::unexpected(opened.error()));
     here = *opened;
     (void)here->sweep();
-    job.emplace(*here, *request, author_of(call), labels);
+    job.emplace(*here, *request, author_of(call), call.origin, labels);
   });
   progress->has_begun = true;
   std::exception_ptr thrown;

@@ -7,6 +7,7 @@
 //   stored.write(path, String | Bytes) -> None    stored.remove(pattern) -> Int         stored.exists(path) -> Bool
 //   stored.place(files, options) -> None          stored.unplace(files) -> Bool
 //   stored.placements() -> List[{files, failures, on}]         stored.where(path) -> List[{begin, end, nodes}]
+//   stored.lineage(path) -> the rows of runtime/drivers/lineage/graph.h
 //
 // stored.import and stored.write may have labels as a further argument (fs_labels.h).
 //
@@ -66,7 +67,8 @@ class StoredDriver final : public Driver {
   Reply import(NativeFibril& self, const Call& call);
   std::shared_ptr<ImportRequest> request_of(const Call& call);
   Reply answer(const Call& call);               // blocks
-  Reply read(const std::string& path);
+  Reply read(const Call& call, const std::string& path);
+  Reply lineage_of(const Call& call, const std::string& path);
   Reply write(const Call& call, const std::string& path, std::string_view bytes);
   Reply remove(std::string_view pattern);
   Reply entries(std::string_view start);

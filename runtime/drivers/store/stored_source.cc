@@ -73,6 +73,7 @@ vm::About about_files(const std::vector<store::FileRecord>& files) {
 FileStamp stamp_of(const store::FileRecord& file) { return {file.size_bytes, file.version, file.stamp}; }
 
 OpenedFlow make_stored_flow(IoThread& io, store::FileStore& store, std::vector<store::FileRecord> files, store::FileReader reader) {
+  for (store::FileRecord& file : files) file.set_lineage({});   // It is no label of the program's.
   auto flow = std::make_shared<Flow>();
   flow->from = Flow::From::stored;
   flow->about = about_files(files);

@@ -50,7 +50,8 @@ class ImportServer {
       return refusal("it does not reach this shared store as a member; `host.copy(.., from:)` can fetch its files");
     FileImport job(
         *store_, order.targets, order.targets, [&](std::size_t i) { return open(order.sources[i], order.has_stamps); },
-        {}, labels_of(labels).value());
+        [&](store::FileWriter& writer, std::size_t i) { writer.begin(order.targets[i], {}); },
+        labels_of(labels).value());
     job.hold_back();
     const SteadyTime end_at = deadline_after(import_order_time);
     std::expected<bool, Failure> is_done = false;
