@@ -15,7 +15,7 @@ extern thread_local constinit bool has_distant_streams;
 // Returns whether a native function could reach a stand-in through these arguments.
 bool takes_distant_stream(const code::FnCode::CallSite& site, const Slot* args);
 
-// Returns whether the fibril has just opened a stream, or stands in a native function that takes one.
+// Returns whether the fibril has just opened a stream, or is inside a call of a native function that takes one.
 bool is_reading_stream(const Fibril& fibril);
 
 // While this exists, the fibril has stand-ins for its streams, and must not run.

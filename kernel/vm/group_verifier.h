@@ -41,7 +41,7 @@ class GroupVerifier {
   void add_messages(const HostObject& receiver, std::vector<Slot> references);
   void explore();
 
-  // `is_output`: of the two channels of a spawn, it is the one to the parent.
+  // `is_output` says that a spawn has made the channel, and that it leads from the child to the parent.
   std::string_view add_channel(const code::FnCode& code, std::uint32_t site, bool is_output, Ends ends);
   bool has_call_site(const std::function<bool(const code::FnCode::CallSite&)>& matches) {
     return reach_.has_call_site(matches);

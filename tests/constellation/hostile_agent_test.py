@@ -41,7 +41,7 @@ class Forger(agents.AgentTest):
                     handles = forge(order.number())
                     self.orders += 1
                     link.send(encode(protocol.RESULT, turn, 0, state,
-                                     len(handles), *handles, b"", *[0] * 9))
+                                     len(handles), *handles, b"", *[0] * 10))
             except (EOFError, OSError):
                 pass
 

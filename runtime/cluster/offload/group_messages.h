@@ -108,7 +108,7 @@ struct ReturnedFibril {
 struct ReturnedChannel {
   std::uint32_t call = 0, number = 0,
                 capacity = 0;  // Only a new channel has these. Its number is greater than the last.
-  bool is_output = false;      // Of the two channels of a spawn, it is the one to the parent.
+  bool is_output = false;      // A spawn has made it, and it leads from the child to the parent.
   bool has_closed_sender = false, is_excused = false;
   std::uint32_t received = 0;
   std::uint32_t kept = 0;  // So many of the messages of the order are still queued, and `queued` follows them.

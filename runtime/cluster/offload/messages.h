@@ -131,6 +131,24 @@ enum class TurnEnd : std::uint8_t {
 };
 std::string_view describe(TurnEnd end);
 
+// These are the files and URLs that a turn has read on its own node, at one place in the program.
+struct TurnReads {
+  struct Frame {
+    std::string code;
+    std::uint32_t pc = 0, inlined = 0;  // The second counts the functions at that instruction, from the innermost.
+    auto fields() { return std::tie(code, pc, inlined); }
+    bool operator==(const Frame&) const = default;
+  };
+  struct Read {
+    std::string name, hash;  // A URL has no hash.
+    auto fields() { return std::tie(name, hash); }
+  };
+  std::vector<Frame> frames;
+  std::vector<Read> reads{};
+  bool has_more = false;
+  auto fields() { return std::tie(frames, reads, has_more); }
+};
+
 struct TurnResult {
   TurnId id = 0;
   TurnEnd end = TurnEnd::lost;
@@ -146,10 +164,11 @@ struct TurnResult {
   bool may_call_again = false;  // It has only stopped at its call for a checkpoint, and a further turn can make that.
   // It is only set if the turn has used its group. If the turn ran, it replaces `state` and `writes`.
   std::optional<GroupResult> group{};
+  std::vector<TurnReads> reads{};
   std::size_t state_bytes() const { return state.size() + (group ? group->state_bytes() : 0); }
   auto fields() {
     return std::tie(id, end, state, handles, writes, first_write_line, warnings, busy_ns, elapsed_ns, last_ticks_ns,
-                    trace_events, profile, may_call_again, group);
+                    trace_events, profile, may_call_again, group, reads);
   }
 };
 

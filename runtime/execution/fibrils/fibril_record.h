@@ -23,6 +23,10 @@ struct Token;
 
 namespace m31::runtime {
 
+namespace lineage {
+struct Reader;
+}
+
 class FibrilSpans;
 class Sandbox;
 class Processor;
@@ -144,6 +148,7 @@ struct FibrilExtra {
   std::vector<Followed> followed;      // the innermost last
   std::unique_ptr<FibrilSpans> spans;  // It is set while the fibril `is_recorded`.
   std::unique_ptr<SpanReading> span_reading;
+  std::shared_ptr<lineage::Reader> reader;   // It is set once the fibril reads, writes a stored file or spawns one that may.
   std::shared_ptr<const bool> pause_token;   // See SessionState.
   std::size_t last_memory_bytes = 0, last_used_bytes = 0;   // These are from its last full slice, if it was large then.
   std::uint32_t flushes = 0;           // sequence number of the next flush

@@ -15,6 +15,7 @@
 #include "runtime/drivers/sources/follow_source.h"
 #include "runtime/drivers/sources/stream_source.h"
 #include "runtime/execution/fibrils/fibril_host.h"
+#include "runtime/execution/fibrils/host_lineage.h"
 #include "runtime/execution/fibrils/host_saving.h"
 #include "runtime/execution/fibrils/host_streams.h"
 #include "runtime/execution/node/node.h"
@@ -118,14 +119,15 @@ vm::HostStatus FibrilHost::open_files(vm::HostCall& call) {
                                                         "http.files({0}) reads from a server",
                                                         data::show(call.types[0], wanted)));
   auto pending = processor_.open_call(fibril, FibrilState::calling);
-  driver->call(std::move(question), [this, &node, pending](Reply reply) {
-    pending->processor->deliver([this, &node, pending, reply = std::move(reply)] {
+  driver->call(std::move(question), [this, &node, pending, pattern = pattern_of_flow(call)](Reply reply) {
+    pending->processor->deliver([this, &node, pending, pattern, reply = std::move(reply)] {
       if (!reply || !pending->fibril) return pending->processor->on_reply(*pending, reply);
       FoundFiles found = codec::decode<FoundFiles>(reply->text.view()).value_or(FoundFiles());
       for (const std::string& warning : found.warnings) warn(*pending->fibril->vm, warning);
       auto files = std::make_shared<FileList>(std::move(found.paths), std::move(found.stamps));
       files->pin(std::move(found.identities));
       FlowSource* const source = make_files_source(node.io(), std::move(files), make_wake, found.bytes);
+      source->flow()->pattern = pattern;
       source->flow()->tables = std::move(found.tables);
       source->ask(refusal_to_read, "host");
       pending->processor->on_flow(*pending, source, source->flow());

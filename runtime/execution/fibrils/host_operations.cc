@@ -29,6 +29,7 @@
 #include "runtime/drivers/store/stored_driver.h"
 #include "runtime/drivers/sources/stream_source.h"
 #include "runtime/execution/fibrils/fibril_host.h"
+#include "runtime/execution/fibrils/host_lineage.h"
 #include "runtime/execution/fibrils/host_names.h"
 #include "runtime/execution/fibrils/host_observe.h"
 #include "runtime/execution/fibrils/host_secrets.h"
@@ -124,6 +125,7 @@ HostStatus FibrilHost::operation(HostCall& call, std::string_view name) {
 }
 
 HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, Builtin handler, bool may_be_stale) {
+  if (handler != Builtin::write) note_unversioned_input(call, name);
   // A transaction ignores `may_be_stale`, since it could not commit after a stale read.
   if (is_transacting(record_of(call.fibril)) && joins_transaction(name)) [[unlikely]] return in_transaction(call, name);
   if (name.starts_with("host.") || name.starts_with("stored.")) look_at_path(processor_, call, name);
@@ -326,6 +328,7 @@ Call FibrilHost::question_of(HostCall& call, std::string_view name) {
     author.node = node_of(fibril).author_name();
     question.author = std::make_shared<const store::Author>(std::move(author));
   }
+  add_lineage(call, question);
   if (fibril.sandbox && name.starts_with("fs.")) question.view = view_in(fibril.sandbox);
   if (fibril.sandbox && name.starts_with("http.") && !fibril.sandbox->attenuations("http").empty())
     question.allows = [sandbox = hold(*fibril.sandbox)](const Url& url) {
@@ -396,7 +399,8 @@ HostStatus FibrilHost::call_driver(HostCall& call, std::string_view name, bool m
 
 FlowOpened FibrilHost::await_flow(HostCall& call, std::string_view capability) {
   auto pending = processor_.open_call(record_of(call.fibril), FibrilState::calling);
-  return [pending, capability](std::expected<OpenedFlow, Failure> opened) {
+  return [pending, capability, pattern = pattern_of_flow(call)](std::expected<OpenedFlow, Failure> opened) {
+    if (opened) opened->flow->pattern = pattern;
     pending->processor->deliver([pending, capability, opened = std::move(opened)] {
       if (!opened) return pending->processor->on_reply(*pending, std::unexpected(opened.error()));
       for (const std::string& warning : opened->warnings)
@@ -463,6 +467,7 @@ void Processor::on_flow(PendingCall& pending, vm::HostObject* adopted, std::shar
   FibrilRecord* waiting = close_call(pending);
   if (!waiting) return adopted->drop();
   if (journal_) journal_->opened(*waiting, *flow);
+  note_opened_flow(*waiting, *flow);
   waiting->part->session->watch(std::move(flow));
   resume(*waiting, vm::make_handle(vm::heap_of(*waiting->vm), adopted));
 }

@@ -70,6 +70,8 @@ constexpr std::pair<std::string_view, std::string_view> bypasses[] = {
     {"fs.merge", "fs.put"},    {"fs.merge", "fs.invoke"}, {"fs.merge", "fs.delete"},      {"fs.alterSpace", "fs.addSpace"}, {"fs.alterSpace", "fs.put"},
     {"fs.dropSpace", "fs.addSpace"}, {"fs.dropSpace", "fs.put"}, {"fs.dropSpace", "fs.invoke"}, {"fs.dropSpace", "fs.delete"},
     {"stored.where", "stored.entries"}, {"stored.where", "stored.exists"}, {"stored.where", "stored.list"},
+    {"stored.lineage", "stored.entries"}, {"stored.lineage", "stored.exists"}, {"stored.lineage", "stored.list"},
+    {"stored.lineage", "stored.read"},  {"stored.lineage", "stored.readBytes"}, {"stored.lineage", "stored.files"},
     {"stored.place", "stored.write"},   {"stored.unplace", "stored.write"}, {"stored.placements", "stored.list"},
     {"fs.query", "fs.get"},    {"fs.query", "fs.search"}, {"fs.named", "fs.get"},         {"fs.named", "fs.search"},
     {"host.secretEnv", "host.env"}, {"host.secretFile", "host.read"}, {"http.sendSecret", "http.req"}, {"http.sendSecret", "http.send"},

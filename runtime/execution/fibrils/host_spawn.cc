@@ -3,6 +3,7 @@
 #include "kernel/vm/environment.h"
 #include "runtime/execution/channels/message_copy.h"
 #include "runtime/execution/fibrils/fibril_host.h"
+#include "runtime/execution/fibrils/host_lineage.h"
 #include "runtime/execution/fibrils/new_fibril.h"
 #include "runtime/execution/fibrils/spawn_options.h"
 #include "runtime/execution/inspect/error_report.h"
@@ -128,6 +129,7 @@ void FibrilHost::start_child(HostCall& call, vm::Fibril* state, const Child& chi
   }
   fibril.parent = parent.id;
   options.give_to(fibril);
+  hand_down_lineage(parent, fibril);
   if (parent.extra_ && has_observer(parent)) [[unlikely]]
     hand_down_tracing(parent, fibril);
   if (sandbox) {

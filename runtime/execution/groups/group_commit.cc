@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "runtime/execution/fibrils/host_lineage.h"
 #include "runtime/execution/fibrils/spawn_options.h"
 #include "runtime/execution/groups/group_turn.h"
 #include "runtime/execution/scheduler/processor.h"
@@ -86,6 +87,7 @@ FibrilRecord& GroupTurn::adopt(Processor& processor, const ReturnedFibril& row, 
   SpawnOptions options;
   options.inherit_from(founder, founder.sandbox);
   options.give_to(child);
+  share_ancestry(founder, child);
   if (founder.sandbox) SandboxAccounting(child).enter(*founder.sandbox);
   (child.in = returned.in)->receiver_end.retain();
   (child.out = returned.out)->sender_end.retain();

@@ -53,6 +53,8 @@ class Offloader {
   bool withdraw_to_kill(FibrilRecord& fibril);     // false: not yet; Processor::kill will be called again
 
  private:
+  static constexpr std::uint64_t stay_ns_min = 1'000'000;
+
   bool sleeps_on(FibrilRecord& fibril);
   TurnCost cost_of(FibrilRecord& fibril);
   bool try_to_leave(FibrilRecord& fibril);

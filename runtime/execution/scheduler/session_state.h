@@ -32,6 +32,10 @@
 
 namespace m31::runtime {
 
+namespace lineage {
+class CellReads;
+}
+
 class CodeSource;
 class Node;
 class ResidentInbox;
@@ -48,6 +52,7 @@ struct Cell {
   // These are the headline of the last error that `parallel` has raised, and the item whose call has failed.
   mutable Guarded<std::pair<std::string, std::string>> failed_item;
   mutable Guarded<std::pair<std::string, std::string>> failed_row;  // See inspect/failed_row.h.
+  mutable Guarded<std::weak_ptr<lineage::CellReads>> reads;
 };
 
 // Why a session as a whole is ended: a limit, a deadlock.

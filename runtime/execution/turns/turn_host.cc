@@ -6,7 +6,9 @@
 #include "runtime/base/concurrency/event_count.h"
 #include "runtime/base/concurrency/random.h"
 #include "runtime/cluster/wire/value_codec.h"
+#include "runtime/drivers/lineage/record.h"
 #include "runtime/drivers/reply_warning.h"
+#include "store/files/file_record.h"
 
 namespace m31::runtime {
 
@@ -40,6 +42,7 @@ std::uint64_t TurnHost::read_ticks() { return last_ticks_ns_ = ticks_at(monotoni
 
 void TurnHost::put_effects(TurnResult& result) {
   result.warnings = std::move(warnings_);
+  result.reads = std::move(reads_);
   result.trace_events = std::move(trace_events_);
   result.last_ticks_ns = last_ticks_ns_;
 }
@@ -92,7 +95,31 @@ std::optional<vm::Slot> TurnHost::ask_node(vm::HostCall& call, std::string_view 
   Reply reply = data::Datum();
   if (!question || !ValueReader(ask_node_(*question)).read(*reply)) return std::nullopt;
   if (const std::string warning = take_warning(reply); !warning.empty()) warn(call.fibril, warning);
+  if (question->kind == TurnCall::Kind::read_file || question->kind == TurnCall::Kind::fetch)
+    note_read(call.fibril, *question, reply->text.view());
   return vm::build(vm::heap_of(call.fibril), call.result_type, *reply);
+}
+
+void TurnHost::note_read(const vm::Fibril& fibril, const TurnCall& call, std::string_view contents) {
+  constexpr std::size_t sites_max = 100;
+  std::vector<TurnReads::Frame> frames;
+  for (const vm::FrameInfo& frame : vm::trace(fibril)) {
+    const std::string& code = frame.code->instance->identity;
+    const bool continues = !frames.empty() && frames.back().pc == frame.pc && frames.back().code == code;
+    const std::size_t inlined = continues ? (frames.back().inlined + 1) % vm::told({{frame.code, frame.pc}}).size() : 0;
+    frames.push_back({code, frame.pc, static_cast<std::uint32_t>(inlined)});
+  }
+  if (reads_.size() >= sites_max) frames.clear();  // A read without a place counts for every write.
+  auto site = std::ranges::find(reads_, frames, &TurnReads::frames);
+  if (site == reads_.end()) site = reads_.insert(site, {std::move(frames)});
+  site->has_more = site->reads.size() == lineage::inputs_max;
+  if (site->has_more) return;
+  TurnReads::Read& read = site->reads.emplace_back(TurnReads::Read{.name = call.texts[0]});
+  if (call.kind != TurnCall::Kind::read_file) return;
+  store::FileHash hash;
+  hash.add(contents);
+  const auto bytes = hash.end();
+  read.hash.assign(bytes.begin(), bytes.end());
 }
 
 void TurnHost::warn(const vm::Fibril&, std::string_view message) {

@@ -72,6 +72,7 @@ class TurnHost final : public vm::Host {
   };
   std::optional<vm::Slot> answer(vm::HostCall& call, std::string_view name, TurnWrites& writes);
   std::optional<vm::Slot> ask_node(vm::HostCall& call, std::string_view name);
+  void note_read(const vm::Fibril& fibril, const TurnCall& call, std::string_view contents);
   std::optional<vm::Slot> buffer_trace_event(const vm::HostCall& call, std::string_view name);
 
   const TurnOrder& order_;
@@ -83,6 +84,7 @@ class TurnHost final : public vm::Host {
   std::vector<vm::HostObject*> handles_;
   TurnWrites own_writes_;
   std::vector<std::string> warnings_;
+  std::vector<TurnReads> reads_;
   std::vector<TraceEvent> trace_events_;
   std::size_t traced_bytes_ = 0;
 };

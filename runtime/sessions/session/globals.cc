@@ -96,6 +96,11 @@ std::string Globals::contents_of(std::string_view name) const {
   }
 }
 
+bool Globals::is_set_after(std::string_view name, std::uint64_t version) const {
+  const auto known = values_.find(name);
+  return known != values_.end() && known->second.version > version;
+}
+
 Globals::Kept Globals::find(std::string_view name) const {
   const auto known = values_.find(name);
   return known == values_.end() ? nullptr : known->second.kept;

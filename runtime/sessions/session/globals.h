@@ -25,6 +25,8 @@ class Globals {
   void clear();
   void hide(std::vector<std::string> names);  // From now on, these are neither lent nor described.
   std::size_t bytes() const;                  // These are the current values alone.
+  std::uint64_t latest_version() const { return last_version_; }
+  bool is_set_after(std::string_view name, std::uint64_t version) const;
   const KeptResults& results() const { return results_; }
 
   // These are for `:names` and Shift-Tab, and any thread may call them. They return "" if there is nothing to report.

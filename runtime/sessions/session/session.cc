@@ -28,6 +28,7 @@
 #include "runtime/execution/fibrils/callback.h"
 #include "runtime/execution/inspect/error_report.h"
 #include "runtime/execution/node/free_memory.h"
+#include "runtime/execution/lineage/session_origins.h"
 #include "runtime/execution/node/node.h"
 #include "runtime/drivers/publish/net_driver.h"
 #include "runtime/isolation/sandbox/sandbox.h"
@@ -199,6 +200,7 @@ class SessionImplementation final : public LocalSession, private KeptRoots {
   Watchable watchable_{state_};
   DataCompletion data_completion_{*node_, watchable_.gate(), std::bind_front(&SessionImplementation::type_of_local, this)};
   Globals globals_{options_.interactive, data_completion_};
+  lineage::SessionOrigins origins_;
   MemoryTrimmer trimmer_;
   RootDriver root_driver_{state_, watchable_};
   BackgroundDriver background_driver_{state_};
@@ -222,6 +224,7 @@ std::expected<DurableSession*, std::string> SessionImplementation::make_durable(
     auto restored = durable_->restore(std::move(start.checkpoint), import);
     if (!restored) return std::unexpected(restored.error());
     restored_cell_ = std::move(*restored);
+    globals_.each_value([&](const NamedValue& value) { origins_.note_unknown(value.name); });
   }
   see_environment();
   return durable_.get();
@@ -428,7 +431,10 @@ Outcome SessionImplementation::finish_cell(const types::Checked& checked, const 
   if (std::exchange(state_.stops_all_after_cell, false) || !options_.interactive || has_run_away) state_.stop_all();
   else if (state_.interrupted.load()) root_driver_.stop_cell(cell);
   if (state_.fibrils.load() > 0) watchable_.open();
+  const std::uint64_t version = globals_.latest_version();
   globals_.keep(checked, std::exchange(holder, nullptr));
+  origins_.end_cell(checked, {ended != SessionState::Root::done, cell.fibrils.load() > 0,
+                              [&](std::string_view name) { return globals_.is_set_after(name, version); }});
   if (options_.interactive) state_.errors->tell(state_, monotonic_ns());
   else state_.errors->tell_all(state_);
   state_.errors->tell_rest(state_);
@@ -462,6 +468,7 @@ vm::Fibril* SessionImplementation::make_root(const types::Checked& checked) {
   cell->generation = state_.generation.fetch_add(1) + 1;
   cell->name = checked.cell->source ? checked.cell->source->name() : std::string();
   globals_.lend_to(*vm, checked, cell->generation);
+  cell->reads.set(origins_.begin_cell(checked, cell->generation));
   state_.made_up->add_cell(cell->generation, *checked.cell);
   state_.cells.push_back(std::move(cell));
   return made.release();
