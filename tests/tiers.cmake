@@ -5,7 +5,7 @@
 set(release_quick constellation/local)
 # Every change has to pass these, so they must not need a downloaded server or a fast machine.
 set(release_distributed demo/demo_test constellation/sample_of_
-    "constellation/(boundaries|earlier_cells|turns|turn_calls|groups|remote_calls|steering|slices|residents|agent_cuts|agent_programs|node_flows|store_kills|linearizable|persisted|secrets|services)_test$"
+    "constellation/(boundaries|earlier_cells|lineage|turns|turn_calls|groups|remote_calls|steering|slices|residents|agent_cuts|agent_programs|node_flows|store_kills|linearizable|persisted|secrets|services)_test$"
     "constellation/(backups|durable_(names|kills|programs|streams|golden|jobs|tasks))_test$" "store/golden_(homes|retyped|services)")
 set(attached_sample "constellation/attached/cli/(ask|sh_terminal|pipes|scripts|modules|interrupt)_test")
 set(release_all "[^ ]*_long$" jupyter/notebook_test jupyter/lab_test serve/browser_test observe/outside_tools_test tables/pyarrow_test constellation/attached/)
