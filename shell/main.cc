@@ -8,6 +8,7 @@
 #include <optional>
 #include <unistd.h>
 
+#include "runtime/base/processes/first_process.h"
 #include "runtime/base/io/jobs.h"
 #include "runtime/drivers/deferred_outputs.h"
 #include "runtime/sessions/remote/remote_session.h"
@@ -243,6 +244,7 @@ int run(Options options) {
 }  // namespace
 
 int main(int argc, char** argv) {
+  m31::runtime::leave_first_process_behind();
   if (argc > 1)
     if (const m31::shell::Tool* tool = m31::shell::find_tool(argv[1])) {
       ::signal(SIGPIPE, SIG_DFL);
