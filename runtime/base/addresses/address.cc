@@ -92,9 +92,10 @@ std::expected<Address, std::string> parse_address(std::string_view text) {
       return *address;
     }
   }
-  return std::unexpected(quoted +
-                         " is not an agent address: write ssh:HOST, slurm:N, exec:NAME=COMMAND, @FILE, local, or "
-                         "m31://HOST:PORT/KEY as m31d prints it");
+  return std::unexpected(
+      quoted +
+      " is not an agent address: write ssh:HOST, slurm:N, k8s:N, exec:NAME=COMMAND, @FILE, local, or "
+      "m31://HOST:PORT/KEY as m31d prints it");
 }
 
 std::string key_text(const Key& key) { return hexadecimal(key); }
@@ -117,6 +118,8 @@ std::string Address::text() const {
       return "exec:" + host;
     case Kind::slurm:
       return "slurm";
+    case Kind::k8s:
+      return "k8s";
     case Kind::curve:
       return "m31://" + host_and_port();
     case Kind::member:

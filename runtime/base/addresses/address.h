@@ -4,6 +4,7 @@
 //   ssh:[USER@]HOST[:PORT] one that is started there for as long as the connection lasts; also ssh://..
 //   exec:NAME=COMMAND      likewise, by any command that runs `sh -c SCRIPT` elsewhere
 //   slurm:N                likewise, by srun (address_list.h)
+//   k8s:N, k8s:pod/NAME    likewise, in new pods or in one that runs (address_list.h)
 //   m31://HOST[:PORT]/KEY  one that listens there, and its public key
 //   NAME                   a member of this machine's constellation, and with it all others
 #pragma once
@@ -28,16 +29,20 @@ std::optional<Key> parse_key(std::string_view text);
 inline constexpr std::uint16_t default_port = 3131;
 
 struct Address {
-  enum class Kind : std::uint8_t { local, ssh, exec, slurm, curve, member, relay } kind = Kind::local;
-  std::string host;  // local, member, exec, slurm: the agent's name, or empty; relay: that of the agent that relays
+  enum class Kind : std::uint8_t { local, ssh, exec, slurm, k8s, curve, member, relay } kind = Kind::local;
+  std::string host;  // This is the agent's name, or empty, except for ssh and curve. A relay has its own.
   std::uint16_t port = default_port;  // For ssh, 0 leaves it to the configuration.
   Key key{};
   std::size_t via = 0;             // relay: which worker that is
-  std::vector<std::string> words;  // These are the command of exec, or the options of srun.
+  std::vector<std::string> words;  // These are the command of exec, or the options of srun or k8s.
   std::size_t job_shares = 0;      // slurm: the number of agents that divide all cores of the current job, or 0
+  // For k8s, `job_shares` counts the pods of its Job, and `first_of_job` is the number in the name of the first agent.
+  std::size_t first_of_job = 0, index_in_job = 0;
 
   std::string host_and_port() const { return host + ":" + std::to_string(port); }
-  bool is_launched() const { return kind == Kind::ssh || kind == Kind::exec || kind == Kind::slurm; }
+  bool is_launched() const {
+    return kind == Kind::ssh || kind == Kind::exec || kind == Kind::slurm || kind == Kind::k8s;
+  }
   std::string text() const;  // without its key
   bool operator==(const Address&) const = default;
 };

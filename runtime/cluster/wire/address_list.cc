@@ -9,6 +9,7 @@
 
 #include "kernel/base/strings.h"
 #include "runtime/base/addresses/command_words.h"
+#include "runtime/base/addresses/kubernetes_options.h"
 #include "runtime/base/io/fd.h"
 
 namespace m31::runtime {
@@ -16,6 +17,7 @@ namespace {
 
 constexpr std::size_t addresses_max = 4096, host_file_bytes_max = std::size_t{1} << 20;
 constexpr std::string_view slurm_prefix = "slurm:", slurm_name = "slurm-";
+constexpr std::string_view k8s_prefix = "k8s:", k8s_name = "k8s-", pod_prefix = "pod/";
 
 using Done = std::expected<void, std::string>;
 
@@ -40,7 +42,7 @@ std::size_t end_of_address(std::string_view line) {
   for (std::size_t at = 0; at < line.size(); ++at) {
     if (line[at] == '[' || line[at] == ']') is_in_brackets = line[at] == '[';
     if (line[at] == ',' && !is_in_brackets) return at;
-    if (line[at] == ' ' && line.starts_with(slurm_prefix)) break;
+    if (line[at] == ' ' && (line.starts_with(slurm_prefix) || line.starts_with(k8s_prefix))) break;
   }
   return line.size();
 }
@@ -100,6 +102,7 @@ class ListParser {
     if (item.empty()) return {};  // "$A,$B" has such an item if one of the variables is empty.
     if (item.starts_with('@') && !is_in_file_) return add_file(std::string(item.substr(1)));
     if (item.starts_with(slurm_prefix)) return add_slurm(item.substr(slurm_prefix.size()));
+    if (item.starts_with(k8s_prefix)) return add_kubernetes(item.substr(k8s_prefix.size()));
     return item.starts_with("exec:") ? add_one(std::string(item)) : add_each(std::string(item));
   }
 
@@ -180,6 +183,55 @@ class ListParser {
     return {};
   }
 
+  // list_of writes `[FIRST/INDEX/PODS]` in place of a count, which stands for one pod of a Job.
+  Done add_kubernetes(std::string_view rest) {
+    std::string_view count = take(rest, rest.find(' '));
+    const auto words = split_words(rest);
+    const auto options = words ? KubernetesOptions::parse(*words) : std::unexpected(words.error());
+    if (!options) return std::unexpected(options.error());
+    if (count.starts_with(pod_prefix)) return add_running_pods(count.substr(pod_prefix.size()), *options);
+    const std::string wrong_count =
+        "`k8s:" + printable(count) + "` has no number of agents: write one, as in 'k8s:4 --image IMAGE'";
+    const bool is_numbered = count.starts_with('[') && count.ends_with(']');
+    if (is_numbered) count = count.substr(1, count.size() - 2);
+    const auto next_number = [&] {
+      return range_bound(is_numbered ? take(count, count.find('/')) : count).value_or(0);
+    };
+    const std::size_t first = is_numbered ? next_number() : kubernetes_agents_ + 1,
+                      index = is_numbered ? next_number() : 0;
+    const std::size_t pods = next_number();
+    if (index >= pods || (is_numbered && pods > addresses_max)) return std::unexpected(wrong_count);
+    if (options->image.empty() && options->pod_file.empty())
+      return std::unexpected(
+          "k8s: needs an image: quote the address with its options, as in 'k8s:4 --image debian:stable-slim'");
+    kubernetes_agents_ = first + pods - 1;
+    for (std::size_t i = index; i < (is_numbered ? index + 1 : pods); ++i) {
+      Done added = add({.kind = Address::Kind::k8s,
+                        .host = fmt::format("{}{}", k8s_name, first + i),
+                        .words = options->words(),
+                        .job_shares = pods,
+                        .first_of_job = first,
+                        .index_in_job = i});
+      if (!added) return added;
+    }
+    return {};
+  }
+
+  Done add_running_pods(std::string_view names, const KubernetesOptions& options) {
+    if (!options.image.empty() || !options.pod_file.empty() || options.cores > 0 || options.memory_bytes > 0)
+      return std::unexpected("k8s:pod/ enters a pod that is running, so it only takes --namespace and --context");
+    const std::string wrong_name =
+        "`k8s:pod/" + printable(names) + "` does not name a pod: write one, as in k8s:pod/m31-0";
+    const std::size_t count_before = addresses.size();
+    if (!add_each("local:" + std::string(names))) return std::unexpected(wrong_name);
+    for (Address& address : std::span(addresses).subspan(count_before)) {
+      address.kind = Address::Kind::exec;
+      address.words = options.kubectl();
+      address.words.insert(address.words.end(), {"exec", "--stdin", "--quiet", address.host, "--"});
+    }
+    return {};
+  }
+
   Done add(Address address) {
     if (addresses.size() == addresses_max)
       return std::unexpected(fmt::format("a shell connects to at most {} agents: name fewer", addresses_max));
@@ -189,12 +241,15 @@ class ListParser {
 
   const IsKnownAgent& is_known_;
   bool is_in_file_ = false;
-  std::size_t slurm_agents_ = 0;
+  std::size_t slurm_agents_ = 0, kubernetes_agents_ = 0;
 };
 
 std::string spelling_of(const Address& address) {
   if (address.kind == Address::Kind::curve) return address.text() + "/" + key_text(address.key);
   if (address.kind == Address::Kind::exec) return address.text() + "=" + quoted_words(address.words);
+  if (address.kind == Address::Kind::k8s)
+    return fmt::format("{}[{}/{}/{}] {}", k8s_prefix, address.first_of_job, address.index_in_job, address.job_shares,
+                       quoted_words(address.words));
   if (address.kind != Address::Kind::slurm) return address.text();
   const std::string shares = address.job_shares > 0 ? fmt::format("/{}", address.job_shares) : "";
   return fmt::format("{}[{}{}] {}", slurm_prefix, address.host.substr(slurm_name.size()), shares,

@@ -3,8 +3,10 @@
 //   ssh:web[1-20]   a range, or several with commas between them; leading zeros are kept
 //   @FILE           a file with one address on each line, where a plain host name means ssh:HOST
 //   slurm:N         N agents, named slurm-1 and so on; `slurm:` alone stands for the tasks of this allocation
+//   k8s:N           N agents in the pods of a new Job, named k8s-1 and so on
+//   k8s:pod/NAME    an agent in a pod that is running; the name may have a range
 //
-// `exec:NAME=COMMAND`, and `slurm:N` with options of srun after a blank, take the rest of their line.
+// `exec:NAME=COMMAND`, and `slurm:N` and `k8s:` with options after a blank, take the rest of their line.
 #pragma once
 
 #include <expected>

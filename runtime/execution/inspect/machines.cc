@@ -33,6 +33,8 @@ std::string route_text(const Address& address, bool is_in_sandbox) {
       return "exec";
     case Address::Kind::slurm:
       return "slurm";
+    case Address::Kind::k8s:
+      return "k8s";
     case Address::Kind::relay:
       return is_in_sandbox ? "relay" : "relay " + address.host;
     case Address::Kind::curve:

@@ -58,6 +58,38 @@ TEST_CASE("the shares of a Slurm job are kept in a list") {
   CHECK(parse_addresses(list_of(*addresses)).value() == *addresses);
 }
 
+TEST_CASE("the pods of each Job on Kubernetes are numbered, and are kept in a list") {
+  const auto addresses = parse_addresses("local,k8s:2 --image 'a, b' --memory=8Gi -n data\nk8s:1 --image c --cores 4");
+  REQUIRE(addresses);
+  REQUIRE(addresses->size() == 4);
+  CHECK((*addresses)[2].words == Texts{"--lease=180", "--namespace=data", "--image=a, b", "--memory=8192MB"});
+  const Address& last = addresses->back();
+  CHECK(std::tie(last.host, last.job_shares, last.index_in_job) == std::tuple("k8s-3", 1, 0));
+  CHECK(parse_addresses(list_of(*addresses)).value() == *addresses);
+}
+
+TEST_CASE("a pod that runs is entered with kubectl") {
+  const auto addresses = parse_addresses("k8s:pod/m31-[0-1] --context lab");
+  REQUIRE(addresses);
+  REQUIRE(addresses->size() == 2);
+  CHECK(addresses->back().words == Texts{"kubectl", "--context=lab", "exec", "--stdin", "--quiet", "m31-1", "--"});
+}
+
+TEST_CASE("a mistake in an address of Kubernetes is named") {
+  const auto [list, said] = GENERATE(table<const char*, const char*>({{"k8s:4", "needs an image"},
+                                                                      {"k8s: --image a", "no number of agents"},
+                                                                      {"k8s:[1/2/2] --image a", "no number of agents"},
+                                                                      {"k8s:99999 --image a", "at most 4096"},
+                                                                      {"k8s:2 --image", "needs a value"},
+                                                                      {"k8s:2 --image --cores 2", "needs a value"},
+                                                                      {"k8s:2 --image a --cores 0", "from 1"},
+                                                                      {"k8s:2 --image a --memory 8", "such as 8GB"},
+                                                                      {"k8s:2 --image a --gpus 1", "not an option"},
+                                                                      {"k8s:pod/--all", "does not name a pod"},
+                                                                      {"k8s:pod/a --image b", "only takes"}}));
+  CHECK_THAT(parse_addresses(list).error(), Catch::Contains(said));
+}
+
 TEST_CASE("words are split as a shell does, without expansion") {
   CHECK(split_words(R"( a\ b "c\"\d"'$e' ~ * )").value() == Texts{"a b", R"(c"\d$e)", "~", "*"});
   CHECK_FALSE(split_words("a 'b"));
