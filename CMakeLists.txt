@@ -212,7 +212,7 @@ list(FILTER shell_main INCLUDE REGEX "main\\.cc$")
 m31_executable(m31sh SOURCES ${shell_main} LINK m31_shell)
 
 # The node agent. It needs nothing but libc, for `m31sh --connect ssh:HOST` copies it.
-m31_sources(agent_sources IN agent)
+m31_sources(agent_sources RECURSE IN agent)
 m31_batches(agent_sources)
 m31_executable(m31d SOURCES ${agent_sources} LINK m31_runtime)
 

@@ -49,6 +49,7 @@ m31_batch_group(store-client cold runtime/shared_store/)
 
 m31_batch_group(tools cold "shell/(tools|lsp|top)/")
 m31_batch_group(shell cold shell/)
+m31_batch_group(kubernetes cold agent/kubernetes/)
 m31_batch_group(agent cold agent/)
 m31_batch_group(jupyter cold jupyter/)
 

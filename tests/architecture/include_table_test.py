@@ -82,7 +82,7 @@ HOMES = [
     (r"re2/re2\.h", r"kernel/words/regex/regex_cache\.h|(kernel/words/.*|runtime/sessions/session/typed_lines)\.cc"),
     (r"re2/stringpiece\.h", r"kernel/words/regex/regex_search\.h"),
     (r"CLI/.*", r"(shell|agent)/.*\.cc"),
-    (r"nlohmann/.*", r"(shell/.*\.cc|jupyter/.*|runtime/sidecars/plugins/duck/delta_replay\.cc)"),
+    (r"nlohmann/.*", r"(shell/.*\.cc|agent/kubernetes/.*\.cc|jupyter/.*|runtime/sidecars/plugins/duck/delta_replay\.cc)"),
     (r"xeus/.*", r"jupyter/.*"),
     (r"openssl/.*", r"jupyter/message_codec\.cc"),
     (r"zmq(_addon)?\.hpp", r"jupyter/[a-z_]+\.cc"),
