@@ -93,11 +93,12 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
       ->type_name("SIZE")
       ->transform(CLI::AsSizeValue(false).description(""))
       ->check(CLI::PositiveNumber.description(""));
-  auto* connect = app.add_option("--connect", options.connect,
-                                 "also run work on agents: a comma-separated list of ssh:HOST, slurm:N, @FILE, MEMBER "
-                                 "or exec:NAME=COMMAND (without a list: the agents on this machine)")
-                      ->type_name("[AGENTS]")
-                      ->join('\n');
+  auto* connect =
+      app.add_option("--connect", options.connect,
+                     "also run work on agents: a comma-separated list of ssh:HOST, slurm:N, k8s:N, @FILE, MEMBER "
+                     "or exec:NAME=COMMAND (without a list: the agents on this machine)")
+          ->type_name("[AGENTS]")
+          ->join('\n');
   app.add_option("--slurm-args", options.slurm_options,
                  "extra srun options for each agent started by slurm:N, such as '-p gpu -c 8'")
       ->type_name("OPTIONS")

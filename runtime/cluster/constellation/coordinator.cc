@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "runtime/base/addresses/kubernetes_options.h"
+
 namespace m31::runtime {
 
 namespace {
@@ -30,6 +32,8 @@ Timeouts timeouts_of(const Address& address) {
       return {300'000'000'000, 30'000'000'000, 60'000'000'000};
     case Address::Kind::slurm:
       return {UINT64_MAX, 30'000'000'000, 2'000'000'000};
+    case Address::Kind::k8s:
+      return {UINT64_MAX, 30'000'000'000, 10'000'000'000};
     default:
       break;
   }
@@ -228,6 +232,8 @@ void Coordinator::opened(ConnectionId id, std::string_view) {
 void Coordinator::waits(ConnectionId id, std::string_view why) {
   WorkerStatus& status = peer_at(id).status;
   if (status.state == WorkerStatus::State::connecting) status.why = why;
+  if (status.address.kind == Address::Kind::k8s && why.starts_with(about_lost_pod))
+    options_.log(notice, status.name + ": " + std::string(why));
   if (why.contains("DUE TO TIME LIMIT")) status.why = reached_time_limit;
 }
 
@@ -334,6 +340,7 @@ void Coordinator::disconnect(Peer& peer, std::string_view why, bool ends_link) {
   ends_link = ends_link || peer.status.address.kind != Address::Kind::curve;
   const bool was_open = peer.link.is_open(), was_running = peer.offer.has_value();
   const bool keeps_turns = was_open && !ends_link;
+  const bool is_news = peer.status.why != why;
   // The first route is the one to mend.
   if (peer.tried.size() <= 1 && peer.status.why != reached_time_limit) peer.status.why = why;
   close_connection(peer);
@@ -353,6 +360,7 @@ void Coordinator::disconnect(Peer& peer, std::string_view why, bool ends_link) {
     return dial(peer);
   }
   if (peer.status.address.kind == Address::Kind::slurm && !peer.routes.empty()) resubmit(peer, was_running);
+  if (peer.status.address.kind == Address::Kind::k8s && !peer.routes.empty()) await_pod(peer, was_running, is_news);
   const std::uint64_t backoff_ns_max = timeouts_of(peer.status.address).backoff_ns_max;
   peer.backoff_ns = std::min(std::max({2 * peer.backoff_ns, first_backoff_ns, backoff_ns_max / 40}), backoff_ns_max);
   peer.dial_at_ns = options_.now_ns() + peer.backoff_ns / 2 + random_() % (peer.backoff_ns / 2);
@@ -373,6 +381,17 @@ void Coordinator::resubmit(Peer& peer, bool was_running) {
   }
   peer.routes.clear();
   if (has_started_) options_.log(notice, lost + ", and is not submitted again");
+}
+
+// The cluster replaces a pod by itself, and paces that, so there is no limit here.
+void Coordinator::await_pod(Peer& peer, bool was_running, bool is_news) {
+  if (was_running) {
+    options_.log(notice, peer.status.name + " was lost, so it is started again");
+    set_state(peer, WorkerStatus::State::connecting);
+  } else if (has_started_ && is_news && !std::exchange(peer.has_told_failure, true)) {
+    options_.log(notice, peer.status.name + ": " + peer.status.why);
+  }
+  if (was_running) peer.has_told_failure = false;
 }
 
 std::string WorkerStatus::text() const {

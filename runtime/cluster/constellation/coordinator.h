@@ -89,7 +89,7 @@ class Coordinator final : public Transport::Events {
     std::shared_ptr<Multiplexer> multiplexer;
     std::vector<Address> routes, tried;  // tried: since it was last ready or unreachable
     ConnectionId connection = 0;
-    bool is_opened = false, is_held_back = false;
+    bool is_opened = false, is_held_back = false, has_told_failure = false;
     std::uint64_t since_ns = 0;  // it was dialled, then opened
     std::uint64_t dial_at_ns = 0, backoff_ns = 0;
     unsigned resubmissions = 0;
@@ -111,6 +111,7 @@ class Coordinator final : public Transport::Events {
   void close_connection(Peer& peer);
   void end_link(Peer& peer);
   void resubmit(Peer& peer, bool was_running);
+  void await_pod(Peer& peer, bool was_running, bool is_news);
   void seek_direct_route(Peer& peer, std::uint64_t now_ns);
   void probe_while_unreachable(Peer& peer, std::uint64_t now_ns);
   void end_probe(Peer& peer);

@@ -20,13 +20,6 @@ constexpr const char* own_job_variable = "M31_OWN_JOB";
 
 void append(Words& words, const Words& more) { words.insert(words.end(), more.begin(), more.end()); }
 
-Words launcher_environment() {
-  Words settings;
-  for (const char* const each : visible_environment())
-    if (each) settings.emplace_back(each);
-  return settings;
-}
-
 // An option on the command line would override the user's configuration, which `ssh -G` prints without connecting.
 constexpr const char* run_ssh_with_timeout = R"sh(
 command -v ssh >/dev/null || { echo "cannot run ssh: No such file or directory" >&2; exit 127; }
@@ -96,8 +89,16 @@ bool reports_exit_status(const std::string& line) {
 
 }  // namespace
 
+Words launcher_environment() {
+  Words settings;
+  for (const char* const each : visible_environment())
+    if (each) settings.emplace_back(each);
+  return settings;
+}
+
 KeptCommand launch_command(const Address& address, const std::vector<AgentFile>& files) {
-  const std::string script = bootstrap_script(files, address.kind == Address::Kind::exec);
+  const std::string script =
+      bootstrap_script(files, address.kind == Address::Kind::exec || address.kind == Address::Kind::k8s);
   if (address.kind == Address::Kind::ssh) return ssh_command(address, script);
   if (address.kind == Address::Kind::slurm) return srun_command(address, script);
   Words words = address.words;
@@ -119,10 +120,23 @@ std::string explain_failed_launch(const Address& address, const Words& said) {
   const std::string last = !said.empty() ? last_complaint(said) : is_ssh ? "ssh ended" : "its command ended";
   if (last.starts_with(cannot_run))
     return last + (is_ssh ? ": install openssh-client" : ": install it, or give its full path");
+  if (address.kind == Address::Kind::k8s)
+    return last + (last.contains("(Forbidden)") ? ": docs/kubernetes.md has the Role that is needed"
+                                                : ": see what docs/machines.md requires of a host");
   if (!is_ssh)
     return last + " (`" + printable(quoted_words(address.words)) + " sh -c cat` has to copy its input to its output)";
   const std::string port = address.port != 0 ? "-p " + std::to_string(address.port) + " " : "";
   return last + " (`ssh " + port + address.host + " true` has to work without prompting)";
+}
+
+// A status above 128 means that the pod was stopped meanwhile. An API server that has just restarted refuses everything
+// until it has read the roles.
+bool may_reach_pod_later(const Words& said, bool had_the_right) {
+  return std::ranges::none_of(said, [&](const std::string& line) {
+    const bool has_failed_there =
+        line.contains("terminated with exit code") && !line.ends_with(" 137") && !line.ends_with(" 143");
+    return has_failed_there || (line.contains("(Forbidden)") && !had_the_right) || line.starts_with(cannot_run);
+  });
 }
 
 bool was_turned_away(const Words& said) {

@@ -11,8 +11,12 @@
 
 namespace m31::runtime {
 
-// REQUIRES: address.is_launched().
+// REQUIRES: address.is_launched(). For k8s, its words are the command that enters the pod.
 KeptCommand launch_command(const Address& address, const std::vector<AgentFile>& files);
+std::vector<std::string> launcher_environment();
+
+// Returns whether `kubectl exec` may succeed when it is tried again, because the cause lay on the way to the pod.
+bool may_reach_pod_later(const std::vector<std::string>& said, bool had_the_right);
 
 // Returns the last of the lines. If that only reports an exit status, the cause from an earlier line comes before it.
 std::string last_complaint(const std::vector<std::string>& said);

@@ -31,19 +31,52 @@ std::string queued_job(std::string_view line) {
 
 }  // namespace
 
+Launcher::~Launcher() {
+  if (address_.kind == Address::Kind::k8s && handlers_.finished) shared_.kubernetes_jobs.unwatch(address_);
+  end();
+}
+
 std::expected<void, std::string> Launcher::start() {
+  if (address_.kind != Address::Kind::k8s) return run(address_);
+  shared_.kubernetes_jobs.watch(address_, [this](const PodNews& news) { on_pod_news(news); });
+  return {};
+}
+
+void Launcher::on_pod_news(const PodNews& news) {
+  if (news.kind == PodNews::Kind::runs && news.text == entered_pod_) return;
+  end();
+  if (news.kind == PodNews::Kind::fails) return give_up(news.text);
+  if (news.kind != PodNews::Kind::runs) return handlers_.waits(news.text);
+  Address through = address_;
+  through.words = news.command;
+  entered_pod_ = news.text;
+  if (auto started = run(through); !started) give_up(started.error());
+}
+
+void Launcher::give_up(std::string why) {
+  if (address_.kind == Address::Kind::k8s) shared_.kubernetes_jobs.unwatch(address_);
+  std::exchange(handlers_.finished, nullptr)(std::unexpected(std::move(why)));
+}
+
+std::expected<void, std::string> Launcher::run(const Address& address) {
   const auto& files = agent_files();
   if (!files) return std::unexpected(files.error());
   auto data = make_socket_pair(), errors = make_socket_pair();
   if (!data.ours.is_open() || !errors.ours.is_open()) return std::unexpected(system_message(errno));
-  const KeptCommand command = launch_command(address_, *files);
+  const KeptCommand command = launch_command(address, *files);
   if (auto started = keeper_.emplace(shared_.keepers).start(command, data.theirs, errors); !started) return started;
   socket_ = std::move(data.ours);
   errors_ = std::move(errors.ours);
   said_.clear();
+  output_.clear();
+  next_file_ = 0;
+  uploaded_bytes_ = 0;
   watch_socket(false);
   loop_.watch(errors_.get(), EPOLLIN, [this](std::uint32_t) { read_errors(); });
-  if (address_.kind == Address::Kind::exec) probe();
+  if (address_.kind == Address::Kind::exec || address_.kind == Address::Kind::k8s) {
+    probes_ = 0;
+    probe();
+  }
   return {};
 }
 
@@ -51,7 +84,7 @@ std::expected<void, std::string> Launcher::start() {
 void Launcher::probe() {
   is_probing_ = true;
   ::send(socket_.get(), "\n", 1, MSG_DONTWAIT | MSG_NOSIGNAL);
-  retry_timer_ = loop_.add_timer(deadline_after(script_probe_every * ++retries_), [this] { probe(); });
+  retry_timer_ = loop_.add_timer(deadline_after(script_probe_every * ++probes_), [this] { probe(); });
 }
 
 void Launcher::end_probing() {
@@ -68,6 +101,7 @@ void Launcher::end() {
   socket_.reset();
   errors_.reset();
   keeper_.reset();
+  entered_pod_.clear();
 }
 
 void Launcher::watch_socket(bool uploads) {
@@ -143,20 +177,30 @@ void Launcher::finish() {
   loop_.cancel_timer(retry_timer_);
   loop_.unwatch(socket_.get());
   shared_.slurm_queue.unwatch(pending_job_);
+  if (address_.kind == Address::Kind::k8s) {
+    shared_.kubernetes_jobs.unwatch(address_);
+    shared_.kubernetes_jobs.note_entered(address_);
+  }
   if (keeper_) keeper_->note_running_agent();
   std::exchange(handlers_.finished, nullptr)(std::move(socket_));
 }
 
 void Launcher::fail() {
-  last_error_line();
+  const std::string complaint = last_error_line();
   end();
-  if (address_.kind != Address::Kind::ssh || !was_turned_away(said_) || next_file_ > 0 || retries_ == retries_max)
-    return std::exchange(handlers_.finished, nullptr)(std::unexpected(explain_failed_launch(address_, said_)));
+  if (address_.kind == Address::Kind::k8s &&
+      may_reach_pod_later(said_, shared_.kubernetes_jobs.was_entered(address_))) {
+    // The first failure mostly means that the pod has just gone, and the news of that is on its way.
+    if (retries_ > 0) handlers_.waits("kubectl cannot enter the pod (" + complaint + ")");
+    retries_ = std::clamp(retries_, 2U, retries_max - 1);
+  } else if (address_.kind != Address::Kind::ssh || !was_turned_away(said_) || next_file_ > 0 ||
+             retries_ == retries_max) {
+    return give_up(explain_failed_launch(address_, said_));
+  }
   const unsigned pause_ms = first_retry_ms << retries_++;
   retry_timer_ =
       loop_.add_timer(deadline_after(std::chrono::milliseconds(pause_ms / 2 + random_below(pause_ms))), [this] {
-        if (auto started = start(); !started)
-          std::exchange(handlers_.finished, nullptr)(std::unexpected(started.error()));
+        if (auto started = start(); !started) give_up(started.error());
       });
 }
 

@@ -1,5 +1,5 @@
-// Launcher: a command whose standard input and output reach an agent on another machine: ssh, srun, or that of an
-// `exec:` address. It runs the script of bootstrap.h there, and gives that the files which it asks for.
+// Launcher: a command whose standard input and output reach an agent on another machine: ssh, srun, kubectl, or
+// that of an `exec:` address. It runs the script of bootstrap.h there, and gives that the files which it asks for.
 #pragma once
 
 #include <expected>
@@ -10,6 +10,7 @@
 
 #include "runtime/base/addresses/address.h"
 #include "runtime/cluster/launchers/keeper.h"
+#include "runtime/cluster/launchers/kubernetes_jobs.h"
 #include "runtime/cluster/launchers/slurm_queue.h"
 
 namespace m31::runtime {
@@ -22,6 +23,7 @@ class Launcher {
     EventLoop& loop;
     EndingKeepers keepers;
     SlurmQueue slurm_queue;
+    KubernetesJobs kubernetes_jobs{loop, keepers};
   };
   // The loop calls these.
   struct Handlers {
@@ -32,13 +34,16 @@ class Launcher {
 
   Launcher(Shared& shared, Address address, Handlers handlers)
       : shared_(shared), loop_(shared.loop), address_(std::move(address)), handlers_(std::move(handlers)) {}
-  ~Launcher() { end(); }
+  ~Launcher();
   Launcher(const Launcher&) = delete;
 
   std::expected<void, std::string> start();
   std::string last_error_line();  // The launcher or the agent has written it.
 
  private:
+  std::expected<void, std::string> run(const Address& address);
+  void on_pod_news(const PodNews& news);
+  void give_up(std::string why);
   void end();
   void watch_socket(bool uploads);
   void probe();
@@ -61,8 +66,9 @@ class Launcher {
   std::string output_, error_line_;
   std::vector<std::string> said_;  // These are the last lines of standard error.
   std::string pending_job_;
+  std::string entered_pod_;
   bool is_probing_ = false;
-  unsigned retries_ = 0;
+  unsigned retries_ = 0, probes_ = 0;
   EventLoop::TimerId retry_timer_;
 };
 
