@@ -36,7 +36,7 @@ Roles Access::roles_of(const Key& key) const {
 
 std::optional<Roles> Access::roles_of(const Identity& peer) const {
   const Roles roles = peer.relay ? roles_of(peer.key) & roles_of(*peer.relay) : roles_of(peer.key);
-  if (roles == 0 && (peer.relay || !invitations_.contains(peer.key))) return std::nullopt;
+  if (roles == 0 && (peer.relay || (!invitations_.contains(peer.key) && peer.key != standing_))) return std::nullopt;
   return roles;
 }
 
@@ -64,6 +64,7 @@ Key Access::invite(Roles roles, std::chrono::seconds valid_for) {
 }
 
 std::optional<Roles> Access::invited_roles(const Identity& peer) const {
+  if (!peer.relay && peer.key == standing_) return all_roles;
   const auto found = invitations_.find(peer.key);
   if (peer.relay || found == invitations_.end() || found->second.roles == 0) return std::nullopt;
   return found->second.roles;

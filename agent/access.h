@@ -33,6 +33,9 @@ class Access {
   bool take_change();  // whether a file other than the members' has changed, or an invitation has ended
 
   runtime::Key invite(runtime::Roles roles, std::chrono::seconds valid_for);  // gives its secret key
+  void invite_for_good(const runtime::Key& key) {
+    standing_ = key;
+  }  // Whoever has its secret key joins with all roles.
   std::optional<runtime::Roles> invited_roles(const Identity& peer) const;
   void use_invitation(const Identity& peer);
 
@@ -46,6 +49,7 @@ class Access {
   const runtime::MemberFile& members_;
   const runtime::Key& own_;
   std::map<runtime::Key, Invitation> invitations_;
+  std::optional<runtime::Key> standing_;
   std::pair<runtime::FileVersion, runtime::FileVersion> versions_;
 };
 

@@ -49,6 +49,7 @@ Agent::~Agent() {
 std::expected<void, std::string> Agent::run() {
   watch_signals();
   make_room_for_descriptors();
+  if (options_.standing_invitation) access_.invite_for_good(*options_.standing_invitation);
   std::string address = "local";
   if (options_.listen) {
     listens_at_ = *options_.listen;

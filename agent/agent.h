@@ -31,8 +31,9 @@ struct AgentOptions {
   bool listens_by_default = false;  // then it takes any port if that one is in use, and an invitation opens it to all
   std::string advertise;            // HOST[:PORT] for other members, where that is not what it listens at
   runtime::Fd member_lock;          // open in the one agent that stands for this machine among members
-  bool is_local = false;            // It was started by --local.
-  std::string data_directory;       // of its replica of the shared store
+  std::optional<runtime::Key> standing_invitation;
+  bool is_local = false;       // It was started by --local.
+  std::string data_directory;  // of its replica of the shared store
   std::uint64_t disk_bytes_max = UINT64_MAX;
   bool is_dedicated = false, opens_exchange_port = true;
   std::uint64_t scratch_bytes_max = 0;  // See depot::Means.
@@ -89,6 +90,7 @@ class Agent {
   Served accept_relayed(const runtime::Key& relay, const std::string& from);
   Served log_in(const Identity& peer, runtime::Service service, const std::string& argument,
                 const runtime::MapRequest& map = {}, std::span<const runtime::Fd> inlets = {});
+  Served forward(const runtime::Forwarded& request);
   Served serve_questions(const Identity& peer, const std::string& argument);
   runtime::LoginOptions login_options() const { return {options_.name, options_.memory_bytes_max, is_member()}; }
 

@@ -47,6 +47,17 @@ void add_options(CLI::App& app, Arguments& arguments) {
   auto* join = app.add_option("--join", arguments.invitation,
                               "join a constellation before starting; - reads the invitation from standard input")
                    ->type_name("INVITATION");
+  auto* join_file = app.add_option("--join-file", arguments.join_file,
+                                   "become a member together with all machines that have the secret in this file")
+                        ->type_name("FILE")
+                        ->excludes(join);
+  auto* peers = app.add_option("--peers", arguments.peers,
+                               "comma-separated host names of the first members for --join-file, each of which begins "
+                               "with that member's name")
+                    ->type_name("HOSTS")
+                    ->delimiter(',')
+                    ->needs(join_file);
+  join_file->needs(peers, listen);
   app.add_flag("--allow-login", arguments.allow_login,
                "let members with the login role act as your user on this machine; the setting is saved");
   auto* local =
@@ -130,7 +141,9 @@ void add_commands(CLI::App& app, Arguments& arguments) {
   constexpr const char *login = "also allow the other machine to run programs, access files and open sessions",
                        *member = "name of a member (default: this machine)";
   app.require_subcommand(0, 1);
-  app.add_subcommand("status", "list the members, and explain why any of them cannot be reached");
+  app.add_subcommand("status", "list the members, and explain why any of them cannot be reached")
+      ->add_flag("--ready", arguments.only_ready,
+                 "only check that this machine's agent runs and that its replica has caught up");
   auto* invite =
       app.add_subcommand("invite", "print a single-use invitation for another machine, and open the agent's port");
   auto* with_login = invite->add_flag("--login", arguments.login, login);

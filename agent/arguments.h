@@ -13,7 +13,8 @@ struct Arguments {
   std::string command;  // empty: it serves
   std::string subject;  // of the command: a key or a name
   std::string store_command;
-  std::string data;
+  std::string data, join_file;
+  std::vector<std::string> peers;
   std::optional<std::uint64_t> disk_bytes, scratch_bytes;
   std::string name, listen, advertise, invitation, only;
   std::optional<std::vector<std::string>> labels;
@@ -24,7 +25,7 @@ struct Arguments {
   std::optional<std::uint32_t> forget_after_s;
   std::optional<std::size_t> memory_bytes;
   bool stdio = false, login = false, allow_login = false, undo = false, force = false, read_only = false,
-       untrusted = false;
+       untrusted = false, only_ready = false;
 };
 
 // Else the exit status, after it has printed help or what is wrong.

@@ -40,18 +40,6 @@ std::expected<DirectoryOptions, std::string> parse_invitation(const std::string&
   return DirectoryOptions{.addresses = {*address}, .keys = key_pair_of(*secret), .accepts_other_builds = true};
 }
 
-std::expected<Membership, std::string> ask_to_join(const DirectoryOptions& invitation, const Member& self) {
-  Constellation inviter(invitation);
-  inviter.await_each(is_ready, std::chrono::milliseconds(500));  // it may still be opening its port
-  if (const auto problems = inviter.await_agents(); !problems.empty())
-    return std::unexpected(problems[0].contains(unknown_key) ? std::string(invitation_is_over) : problems[0]);
-  const auto answer = inviter.ask("", Service::join, self.line());
-  if (!answer) return std::unexpected(answer.error());
-  auto list = Membership::parse(*answer);
-  if (!list || !list->find(self.key)) return std::unexpected("the inviting agent sent a malformed reply");
-  return *list;
-}
-
 bool has_other_build(const AgentInfo& agent) { return is_ready(agent) && !agent.status.other_build.empty(); }
 
 std::string state_cell(const AgentInfo& agent) {
@@ -91,6 +79,18 @@ Done prepare_departure(Constellation& peers, const Member& going, Member::State 
 }
 
 }  // namespace
+
+std::expected<Membership, std::string> ask_to_join(const DirectoryOptions& invitation, const Member& self) {
+  Constellation inviter(invitation);
+  inviter.await_each(is_ready, std::chrono::milliseconds(500));  // it may still be opening its port
+  if (const auto problems = inviter.await_agents(); !problems.empty())
+    return std::unexpected(problems[0].contains(unknown_key) ? std::string(invitation_is_over) : problems[0]);
+  const auto answer = inviter.ask("", Service::join, self.line());
+  if (!answer) return std::unexpected(answer.error());
+  auto list = Membership::parse(*answer);
+  if (!list || !list->find(self.key)) return std::unexpected("the inviting agent sent a malformed reply");
+  return *list;
+}
 
 Done print_key() {
   const auto keys = load_own_keys();
@@ -189,7 +189,7 @@ Done set_state(const std::string& name, Member::State state, bool is_forced) {
     if (!has_heard(agent) && (state != Member::State::left || is_ready(agent))) unreached.insert(agent.status.name);
   unreached.erase(member.name);
   if (state == Member::State::left) {
-    for (const char* file : {"listen", "allow-login"}) ::unlink(state_path(file).c_str());
+    for (const char* file : {"listen", "allow-login", "shared-secret"}) ::unlink(state_path(file).c_str());
     forget_sessions_of_others();
   }
   fmt::print("{}: {}\n", member.name, member.state_text());

@@ -10,10 +10,14 @@
 #include "agent/arguments.h"
 #include "agent/call_process.h"
 #include "agent/commands.h"
+#include "agent/kubernetes/job_process.h"
 #include "agent/resources.h"
+#include "agent/standing_invitation.h"
 #include "agent/store_commands.h"
 #include "runtime/base/processes/confine.h"
+#include "runtime/base/processes/first_process.h"
 #include "runtime/cluster/launchers/keeper.h"
+#include "runtime/cluster/launchers/kubernetes_jobs.h"
 #include "runtime/cluster/offload/turn_process.h"
 #include "runtime/drivers/store/store_source.h"
 #include "runtime/execution/depots/agent/depot_process.h"
@@ -134,6 +138,15 @@ Done join_as_told(const Arguments& arguments, bool starts_agent) {
   return join(arguments.invitation, arguments.name.empty() ? machine_name() : arguments.name, starts_agent);
 }
 
+// Returns the public key of the invitation.
+std::expected<Key, std::string> join_by_file(const Arguments& arguments) {
+  const auto invitation = StandingInvitation::read(arguments.join_file, arguments.peers);
+  const Done joined = invitation ? invitation->join(arguments.name.empty() ? machine_name() : arguments.name)
+                                 : std::unexpected(invitation.error());
+  if (!joined) return std::unexpected(joined.error());
+  return invitation->keys().public_key;
+}
+
 int serve(Arguments arguments) {
   if (!has_seccomp())
     return fail(
@@ -143,6 +156,12 @@ int serve(Arguments arguments) {
   Fd member_lock = arguments.local ? Fd() : lock_state_file("agent", false);
   const bool joins = !arguments.invitation.empty();
   if (joins && status_of(join_as_told(arguments, true)) != 0) return 1;
+  std::optional<Key> standing_invitation;
+  if (!arguments.join_file.empty()) {
+    const auto key = join_by_file(arguments);
+    if (!key) return fail(key.error());
+    standing_invitation = *key;
+  }
   if (arguments.allow_login && status_of(allow_login()) != 0) return 1;
   if ((joins || arguments.allow_login) && !arguments.local && !member_lock.is_open()) {
     std::puts("done: an agent is already running here, and it keeps its name, labels and port");
@@ -165,6 +184,7 @@ int serve(Arguments arguments) {
   const auto listen = parse_host_and_port(arguments.listen);
   if (!arguments.local) all[0].listen = listen ? listen : parse_host_and_port("127.0.0.1");
   all[0].listens_by_default = !listen;
+  all[0].standing_invitation = standing_invitation;
   return serve_one(std::move(all[0]));
 }
 
@@ -191,6 +211,7 @@ int run(const Arguments& arguments) {
   if (command == "remove") return status_of(m31::agent::remove(subject));
   if (command == "store") return status_of(run_store_command(arguments));
   if (command == "log") return status_of(print_log(subject));
+  if (arguments.only_ready) return status_of(check_readiness());
   return status_of(command == "key" ? print_key() : print_status());
 }
 
@@ -207,6 +228,8 @@ int main(int argc, char** argv) {
     depot::reducer_main(std::atoi(argv[2]), std::strtoull(argv[3], nullptr, 10));
   if (argc >= 4 && std::string_view(argv[1]) == keeper_flag) keeper_main(argv + 2);
   if (argc == 2 && std::string_view(argv[1]) == login_process_flag) login_process_main();
+  if (argc >= 3 && std::string_view(argv[1]) == kubernetes_job_flag) m31::agent::kubernetes_job_main(argv + 2);
+  leave_first_process_behind();
   const auto arguments = parse_arguments(argc, argv);
   return arguments ? run(*arguments) : arguments.error();
 }

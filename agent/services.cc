@@ -21,9 +21,11 @@
 //   store        any role         see protocol.h        a connection to m31-store, which checks the caller's rights
 //   replica      run and work     ReplicaGreeting       a connection to m31-store for another replica
 //   questions    any role         services::Destination a connection to a session's services, which check the caller
+//   forward      its own shell    Forwarded             what another member gives for a request about sessions
 //
 // The services for logins and for flows are refused to a client of another build.
 #include "agent/agent.h"
+#include "agent/standing_invitation.h"
 #include "kernel/data/codec.h"
 #include "runtime/cluster/launchers/build_id.h"
 #include "runtime/execution/services/sockets.h"
@@ -57,6 +59,7 @@ bool needs_same_build(Service service) {
     case Service::map:
     case Service::depot:
     case Service::parcels:
+    case Service::forward:
       break;
   }
   return true;
@@ -124,6 +127,10 @@ Agent::Served Agent::serve(const Identity& peer, Service service, const std::str
     case Service::questions:
       if (access_.roles_of(peer).value_or(0)) return serve_questions(peer, argument);
       break;
+    case Service::forward:
+      if (const auto request = codec::decode<Forwarded>(argument); request && access_.is_owner(peer) && !options_.local)
+        return forward(*request);
+      break;
     case Service::parcels:
       if (is_peer) return admit_to_depot(peer.key, argument);
       break;
@@ -179,6 +186,28 @@ Agent::Served Agent::serve_questions(const Identity& peer, const std::string& ar
     if (TunnelEnd end = store_routes_->agents().open(to->agent, Service::questions, argument); end.socket.is_open())
       return std::move(end.socket);
   return std::unexpected("its process is not running at " + options_.name);
+}
+
+// Members that share a secret can derive each other's keys, so whoever is logged in at one gains no right by this. The
+// agent only serves this one shell, so it may block.
+Agent::Served Agent::forward(const Forwarded& request) {
+  if (!StandingInvitation::was_used() || !members_.self()) return codec::encode(std::vector<std::string>());
+  if (!store_routes_) store_routes_ = std::make_unique<replication::Routes>();
+  Constellation& members = store_routes_->agents();
+  if (request.member.empty()) {
+    members.await_agents();
+    std::vector<std::string> names;
+    for (const AgentInfo& agent : members.agents())
+      if (agent.member && !agent.is_this_machine) names.push_back(agent.status.name);
+    return codec::encode(names);
+  }
+  if (request.service == Service::sessions || request.service == Service::keep_session) {
+    const auto answer = members.ask(request.member, request.service, request.argument);
+    return answer ? Served(*answer) : std::unexpected(answer.error());
+  }
+  if (request.service != Service::attach) return std::unexpected("this request cannot be passed on to another member");
+  TunnelEnd end = members.open(request.member, request.service, request.argument);
+  return end.socket.is_open() ? Served(std::move(end.socket)) : std::unexpected(closing_or(end.closing, "").text);
 }
 
 Agent::Served Agent::log_in(const Identity& peer, Service service, const std::string& argument, const MapRequest& map,

@@ -227,6 +227,26 @@ Done release_from_store(const Member& member, bool is_patient) {
   return {};
 }
 
+Done check_readiness() {
+  const MemberFile members;
+  if (!members.self()) return std::unexpected(members.why_no_member());
+  Routes routes;
+  const auto seen = survey(routes);
+  if (!seen) return message_of(seen.error());
+  const std::vector<AgentInfo> agents = routes.agents().agents();
+  const auto answers = [](const AgentInfo& agent) { return agent.status.state == WorkerStatus::State::ready; };
+  const auto own_agent = std::ranges::find_if(agents, &AgentInfo::is_this_machine);
+  if (own_agent == agents.end() || !answers(*own_agent))
+    return std::unexpected("the agent of this machine does not answer");
+  // A member that has lost its disk cannot know by itself that there is a store.
+  if (!seen->principal())
+    return std::ranges::all_of(agents, answers)
+               ? Done()
+               : std::unexpected("not all members answer, and those that do have no store");
+  const std::string why = why_not_caught_up(*seen, key_text(members.own_key()));
+  return why.empty() ? Done() : std::unexpected(why);
+}
+
 Done run_store_command(const Arguments& arguments) {
   const std::string& command = arguments.store_command;
   if (command == "init") return create_store();

@@ -210,6 +210,29 @@ class StatusWriter {
 
 }  // namespace
 
+std::string why_not_caught_up(const Survey& survey, const MemberId& member) {
+  constexpr std::uint64_t behind_max = 1000;  // The answers are of different moments.
+  const Description& principal = survey.principal()->description;
+  const Report& leader = principal.own;
+  if (!leader.leads) return "the shared store has no leader";
+  const auto answer =
+      std::ranges::find(survey.answers, member, [](const auto& each) { return each.description.own.member; });
+  if (answer == survey.answers.end()) return "the replica of this machine does not answer";
+  const Report& own = answer->description.own;
+  if (!own.failure.empty()) return "the replica of this machine has stopped: " + printable(own.failure);
+  const auto seat = std::ranges::find(leader.seats, member, &Seat::member);
+  constexpr std::ptrdiff_t usual_voters = 3;
+  // Two members only have one voter.
+  const bool has_enough = std::ranges::count(principal.heard, true, &Report::keeps_copies) + 1 >= usual_voters;
+  const bool is_needed =
+      own.keeps_copies && has_enough && std::ranges::count(leader.seats, true, &Seat::votes) < usual_voters;
+  const bool is_behind = seat == leader.seats.end() ? is_needed
+                                                    : seat->id != own.id || (!seat->votes && is_needed) ||
+                                                          own.applied == 0 || own.applied + behind_max < leader.applied;
+  if (is_behind) return "the replica of this machine is still catching up";
+  return principal.blocks.to_copy_bytes > 0 ? "blocks are still being copied" : "";
+}
+
 std::vector<std::string> former_state_notes(const Survey& survey) {
   std::vector<std::string> notes;
   for (const Survey::Answer& answer : survey.answers)

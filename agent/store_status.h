@@ -13,6 +13,9 @@ struct StoreStatus {
 // REQUIRES: the survey has a principal.
 StoreStatus store_status(const runtime::replication::Survey& survey);
 
+// Returns "" if the member holds all that the leader counts on it for. REQUIRES: the survey has a principal.
+std::string why_not_caught_up(const runtime::replication::Survey& survey, const runtime::replication::MemberId& member);
+
 // Returns a line for each state that a member has moved aside.
 std::vector<std::string> former_state_notes(const runtime::replication::Survey& survey);
 

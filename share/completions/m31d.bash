@@ -15,7 +15,7 @@ _m31d() {
       esac
       flags='-h --help --force --abandon' files=0 ;;
     'status '*)
-      flags='-h --help' files=0 ;;
+      flags='-h --help --ready' files=0 ;;
     'invite '*)
       case $prev in
         --only) mapfile -t COMPREPLY < <(compgen -W 'run work' -- "$cur"); return ;;
@@ -48,6 +48,8 @@ _m31d() {
         --listen) return ;;
         --advertise) return ;;
         --join) return ;;
+        --join-file) _filedir; return ;;
+        --peers) return ;;
         --local) return ;;
         --name) return ;;
         --label) return ;;
@@ -59,7 +61,7 @@ _m31d() {
         --forget-after) return ;;
       esac
       ((cword == 1)) && names='status invite join drain leave remove log key admit store'
-      flags='-h --help -V --version --listen --advertise --join --allow-login --local --stdio --name --label --dedicated --no-dedicated --no-exchange-port --exchange-port --cores --memory --data --disk --scratch --forget-after' files=0 ;;
+      flags='-h --help -V --version --listen --advertise --join --join-file --peers --allow-login --local --stdio --name --label --dedicated --no-dedicated --no-exchange-port --exchange-port --cores --memory --data --disk --scratch --forget-after' files=0 ;;
   esac
   [[ $split == true ]] && return
   [[ $cur == -* ]] && names=$flags files=0

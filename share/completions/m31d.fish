@@ -5,6 +5,8 @@ complete -c m31d -n 'not __fish_seen_subcommand_from status invite join drain le
 complete -c m31d -n 'not __fish_seen_subcommand_from status invite join drain leave remove log key admit store' -l listen -x -d 'address on which to accept connections from known keys (default: 127.0.0.1:3131)'
 complete -c m31d -n 'not __fish_seen_subcommand_from status invite join drain leave remove log key admit store' -l advertise -x -d 'address at which other members reach this agent, for example through a NAT'
 complete -c m31d -n 'not __fish_seen_subcommand_from status invite join drain leave remove log key admit store' -l join -x -d 'join a constellation before starting; - reads the invitation from standard input'
+complete -c m31d -n 'not __fish_seen_subcommand_from status invite join drain leave remove log key admit store' -l join-file -rF -d 'become a member together with all machines that have the secret in this file'
+complete -c m31d -n 'not __fish_seen_subcommand_from status invite join drain leave remove log key admit store' -l peers -x -d 'comma-separated host names of the first members for --join-file, each of which begins with that member'"'"'s name'
 complete -c m31d -n 'not __fish_seen_subcommand_from status invite join drain leave remove log key admit store' -l allow-login -d 'let members with the login role act as your user on this machine; the setting is saved'
 complete -c m31d -n 'not __fish_seen_subcommand_from status invite join drain leave remove log key admit store' -l local -x -d 'start N agents that share this machine and open no network port'
 complete -c m31d -n 'not __fish_seen_subcommand_from status invite join drain leave remove log key admit store' -l stdio -d 'serve a single shell over standard input and output'
@@ -23,6 +25,7 @@ complete -c m31d -n 'not __fish_seen_subcommand_from status invite join drain le
 complete -c m31d -n __fish_is_first_arg -a status -d 'list the members, and explain why any of them cannot be reached'
 complete -c m31d -n '__fish_seen_subcommand_from status' -f
 complete -c m31d -n '__fish_seen_subcommand_from status' -s h -l help -d 'print this help message and exit'
+complete -c m31d -n '__fish_seen_subcommand_from status' -l ready -d 'only check that this machine'"'"'s agent runs and that its replica has caught up'
 complete -c m31d -n __fish_is_first_arg -a invite -d 'print a single-use invitation for another machine, and open the agent'"'"'s port'
 complete -c m31d -n '__fish_seen_subcommand_from invite' -f
 complete -c m31d -n '__fish_seen_subcommand_from invite' -s h -l help -d 'print this help message and exit'

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "kernel/data/codec.h"
 #include "kernel/vm/state_code.h"
 #include "runtime/base/concurrency/event_count.h"
 #include "runtime/base/concurrency/random.h"
@@ -118,7 +119,8 @@ std::vector<std::string> Constellation::awaited(bool only_jobs) const {
   for (WorkerId worker = 0; worker < coordinator_.worker_count(); ++worker) {
     const WorkerStatus& status = coordinator_.status(worker);
     if (status.state != WorkerStatus::State::connecting || !directory_.entry(worker).is_requested) continue;
-    if (only_jobs && (status.address.kind != Address::Kind::slurm || status.why.empty())) continue;
+    const bool is_job = status.address.kind == Address::Kind::slurm || status.address.kind == Address::Kind::k8s;
+    if (only_jobs && (!is_job || status.why.empty())) continue;
     phrases.push_back(status.why.empty() ? status.name : status.name + ": " + status.why);
   }
   if (const std::size_t count = phrases.size(); count > awaited_shown_max + 1) {
@@ -178,7 +180,7 @@ std::vector<std::string> Constellation::await_agents(std::chrono::milliseconds p
   for (const auto& [status, route] : failed) {
     const bool may_be_host = route.kind == Address::Kind::curve && !status.why.starts_with(unknown_key);
     const std::string advice = may_be_host ? advice_on_host(route.host) : "";
-    // The jobs of `slurm:N` mostly fail for the same reason.
+    // The agents of `slurm:N` or `k8s:N` mostly fail for the same reason.
     if (std::ranges::count(problems, status.title() + ": " + status.why)) continue;
     problems.push_back(status.title() + ": " + status.why);
     if (!advice.empty())
@@ -242,8 +244,32 @@ auto Constellation::candidates(std::string_view node) -> std::expected<std::vect
   return found;
 }
 
+void Constellation::learn_members_behind(const std::string& agent) {
+  const auto is_it = [&](const AgentInfo& each) {
+    return each.status.name == agent && each.status.address.is_launched();
+  };
+  if (std::ranges::none_of(agents(), is_it)) return;
+  auto names =
+      codec::decode<std::vector<std::string>>(ask(agent, Service::forward, codec::encode(Forwarded{})).value_or(""));
+  const std::lock_guard lock(mutex_);
+  gateway_ = agent;
+  behind_gateway_ = std::move(names).value_or(std::vector<std::string>());
+  std::erase_if(behind_gateway_, [this](const std::string& name) { return !is_agent_name(name) || find(name); });
+}
+
+std::vector<std::string> Constellation::members_behind() {
+  const std::lock_guard lock(mutex_);
+  return behind_gateway_;
+}
+
 TunnelEnd Constellation::open(std::string_view node, Service service, std::string_view argument) {
   const std::lock_guard lock(mutex_);
+  std::string forwarded;
+  if (std::ranges::count(behind_gateway_, node) > 0) {
+    argument = forwarded =
+        codec::encode(Forwarded{std::string(node), std::exchange(service, Service::forward), std::string(argument)});
+    node = gateway_;
+  }
   const auto worker = find(node);
   if (!worker) return TunnelEnd::refused(worker.error());
   TunnelEnd end = directory_.open(*worker, service, argument);

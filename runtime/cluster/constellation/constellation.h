@@ -54,6 +54,10 @@ class Constellation {
   bool has_untrusted_agents() const { return has_untrusted_agents_.load(std::memory_order_relaxed); }
 
   // `node` is a name or a label; empty: the first that was named.
+  // An agent that was launched on a machine of `m31d --join-file` leads to the sessions of the other members there.
+  // This blocks to learn their names, which `open` and `ask` then accept too.
+  void learn_members_behind(const std::string& agent);
+  std::vector<std::string> members_behind();
   TunnelEnd open(std::string_view node, Service service, std::string_view argument);
   std::expected<std::string, std::string> ask(std::string_view node, Service service,
                                               std::string_view argument);  // waits
@@ -133,6 +137,8 @@ class Constellation {
   std::atomic<std::size_t> slots_{0};
   std::atomic<bool> has_free_slot_{false}, has_untrusted_agents_{false}, has_dedicated_agents_{false};
   std::thread thread_;
+  std::string gateway_;
+  std::vector<std::string> behind_gateway_;
 };
 
 }  // namespace m31::runtime

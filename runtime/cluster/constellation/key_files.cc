@@ -1,5 +1,6 @@
 #include "runtime/cluster/constellation/key_files.h"
 
+#include <sodium/crypto_auth_hmacsha256.h>
 #include <sodium/crypto_scalarmult_curve25519.h>
 #include <sodium/randombytes.h>
 #include <sys/stat.h>
@@ -37,6 +38,16 @@ std::vector<KeyLine> read_key_lines() {
 Key random_key() {
   Key key;
   randombytes_buf(key.data(), key.size());
+  return key;
+}
+
+Key derived_key(std::string_view secret, std::string_view purpose) {
+  const std::string message = "m31 member key " + std::string(purpose);
+  crypto_auth_hmacsha256_state state;
+  crypto_auth_hmacsha256_init(&state, reinterpret_cast<const unsigned char*>(secret.data()), secret.size());
+  crypto_auth_hmacsha256_update(&state, reinterpret_cast<const unsigned char*>(message.data()), message.size());
+  Key key;
+  crypto_auth_hmacsha256_final(&state, key.data());
   return key;
 }
 

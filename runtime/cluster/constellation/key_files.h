@@ -12,6 +12,8 @@
 namespace m31::runtime {
 
 Key random_key();
+// Members of different releases have to derive the same keys, so this must never change.
+Key derived_key(std::string_view secret, std::string_view purpose);
 KeyPair key_pair_of(const Key& secret);
 std::expected<KeyPair, std::string> load_own_keys();
 

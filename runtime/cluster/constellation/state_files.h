@@ -4,6 +4,7 @@
 //   members       member_file.h
 //   listen        where the agent of a member listens when it is started without --listen
 //   allow-login   while it exists, members with the role `login` may log in here
+//   shared-secret while it exists, this machine is a member through `m31d --join-file`
 //   dedicated     "yes" if the agent of a member only takes turns that ask for it
 //   limits        the last --cores, --memory and --forget-after of that agent, with 0 for the default
 //   data          the limit and the directory of the agent's replica of the shared store

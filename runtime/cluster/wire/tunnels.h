@@ -36,7 +36,16 @@ enum class Service : std::uint8_t {
   depot,
   parcels,
   questions,
-  last = questions
+  forward,
+  last = forward
+};
+
+// This is the argument of Service::forward. Without a member, the answer lists the members that can be named.
+struct Forwarded {
+  std::string member;
+  Service service = Service::sessions;
+  std::string argument{};
+  auto fields() { return std::tie(member, service, argument); }
 };
 
 struct TunnelClosing {

@@ -58,6 +58,7 @@ class RemoteSession final : public Session, private Canceller {
   }
 
   std::expected<void, std::string> connect() {
+    node_->constellation()->learn_members_behind(agent_.get());
     io_.post([this] {
       terminal_ =
           std::make_unique<FaceTerminal>(io_.loop(), [this](attach::Keys keys) { client_.send(std::move(keys)); });

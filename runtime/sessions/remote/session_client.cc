@@ -102,6 +102,7 @@ void SessionClient::on_elsewhere(const attach::Elsewhere& elsewhere) {
 }
 
 bool SessionClient::is_ready(const std::string& agent) {
+  if (std::ranges::count(node_.constellation()->members_behind(), agent) > 0) return true;
   return std::ranges::any_of(node_.constellation()->agents(), [&](const AgentInfo& each) {
     return each.status.name == agent && each.status.state == WorkerStatus::State::ready;
   });

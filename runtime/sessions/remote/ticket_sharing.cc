@@ -15,12 +15,16 @@ SharedTicket share_ticket(Constellation& agents, const attach::Durable& session)
   if (session.ticket.empty()) return shared;
   agents.await_agents();
   std::set<std::string> machines{std::to_string(session.machine)};
-  for (const AgentInfo& agent : agents.agents()) {
-    const std::string& name = agent.status.name;
-    if (!agent.member) continue;
+  std::vector<WorkerStatus> members;
+  for (const AgentInfo& agent : agents.agents())
+    if (agent.member) members.push_back(agent.status);
+  for (std::string& name : agents.members_behind())
+    members.push_back({.state = WorkerStatus::State::ready, .name = std::move(name)});
+  for (const WorkerStatus& member : members) {
+    const std::string& name = member.name;
     // An agent reads a request before it refuses it, so a harmless one has to find out whether logins are allowed.
-    const auto listed = agent.status.state == WorkerStatus::State::ready ? agents.ask(name, Service::sessions, {})
-                                                                         : std::unexpected(agent.status.text());
+    const auto listed = member.state == WorkerStatus::State::ready ? agents.ask(name, Service::sessions, {})
+                                                                   : std::unexpected(member.text());
     const auto machine = listed ? agents.ask(name, Service::keep_session, session.ticket) : listed;
     if (!machine)
       shared.problems.push_back(name + ": " + machine.error());
