@@ -73,8 +73,15 @@ def unpack(architecture: str, folder: pathlib.Path,
         (folder / "usr" / name).mkdir(parents=True)
         (folder / name).symlink_to(f"usr/{name}")
     with tempfile.TemporaryDirectory() as state:
+        paragraphs = []
         for package in download(architecture, pathlib.Path(state), packages):
             extract(package, folder)
+            paragraphs.append(
+                subprocess.check_output(["dpkg-deb", "--field", package])
+                + b"Status: install ok installed\n")
+    # Scanners of images look up known faults by this list.
+    (folder / "var/lib/dpkg").mkdir(parents=True, exist_ok=True)
+    (folder / "var/lib/dpkg/status").write_bytes(b"\n".join(paragraphs))
     record.write_text(wanted)
 
 
