@@ -149,7 +149,7 @@ if(TARGET m31_replica)
   endif()
 endif()
 
-foreach(area architecture cli constellation demo editors flows fuzz jit jupyter lang lint docs packaging observe platforms python serve sim states store tables tty)
+foreach(area architecture cli constellation demo editors flows fuzz jit jupyter kubernetes lang lint docs packaging observe platforms python serve sim states store tables tty)
   file(GLOB scripts CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${area}/*_test.py)
   list(TRANSFORM scripts REPLACE "\\.py$" "")
   list(REMOVE_ITEM scripts constellation/attached_test)

@@ -9,7 +9,7 @@ set(release_distributed demo/demo_test constellation/sample_of_
     "constellation/(backups|durable_(names|kills|programs|streams|golden|jobs|tasks))_test$" "store/golden_(homes|retyped|services)")
 set(attached_sample "constellation/attached/cli/(ask|sh_terminal|pipes|scripts|modules|interrupt)_test")
 set(release_all "[^ ]*_long$" jupyter/notebook_test jupyter/lab_test serve/browser_test observe/outside_tools_test tables/pyarrow_test constellation/attached/)
-set(release_ci "[^ ]*(_full|_packed|/planted_test)$" lint/ architecture/headers constellation/ demo/kill editors/ flows/minio tables/deltalake jupyter/tools jupyter/conformance packaging/ "python/(clusters|install|notebook|packages)" tables/older_duckdb_test serve/nginx_test store/golden_shared_services)
+set(release_ci "[^ ]*(_full|_packed|/planted_test)$" lint/ architecture/headers constellation/ demo/kill editors/ kubernetes/ flows/minio tables/deltalake jupyter/tools jupyter/conformance packaging/ "python/(clusters|install|notebook|packages)" tables/older_duckdb_test serve/nginx_test store/golden_shared_services)
 
 # In the release build, these tests run with M31_SHORT=1, and with the number after the colon as M31_TEST_ROUNDS.
 # `ci` runs each without those settings, as NAME_full. These are whole names, not patterns.
@@ -38,14 +38,14 @@ set(tsan_never "store/(entries|index_runs|key|model|preallocation|search|sorted_
 
 # `./m31 test aarch64` runs these under an emulator. The other tests of that build have the label `named`.
 set(aarch64_ci kernel/ lang/)
-# These need that build beside the release build, so they have the label `named`, and `./m31 test aarch64` runs them too.
-set(release_named platforms/)
+# These have the label `named`, and `./m31 test aarch64` or `./m31 test kubernetes` prepares and runs them.
+set(release_named platforms/ kubernetes/real_node)
 
 # These would only repeat the release build's work, or take hours, under a sanitizer.
-set(release_only "[^ ]*_long$" lint/ "architecture/(build|gate|summary|determinism|required)" editors/ packaging/ platforms/ "python/(clusters|install)" store/golden store/clock)
+set(release_only "[^ ]*_long$" lint/ "architecture/(build|gate|summary|determinism|required)" editors/ kubernetes/ packaging/ platforms/ "python/(clusters|install)" store/golden store/clock)
 
 # These use every core by themselves.
-set(serial lint/lint architecture/headers "constellation/(exchange_scale|same_output)")
+set(serial kubernetes/ lint/lint architecture/headers "constellation/(exchange_scale|same_output)")
 # These start first, so that no core is idle while the last of them runs.
 set(slow "[^ ]*_long$" lang/programs runtime/drivers/parse "cli/(bombs|streams|world)_test_full" "demo/(demo|kill)" store/golden_homes constellation/sliced_output tty/editor jupyter/)
 # These mostly wait, so that more of them can run at a time.
