@@ -2,6 +2,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "kernel/dataflow/splits/saved_streams.h"
+#include "kernel/vm/distant_streams.h"
 #include "kernel/vm/verify.h"
 #include "runtime/cluster/constellation/constellation.h"
 #include "runtime/cluster/offload/turn_state.h"
