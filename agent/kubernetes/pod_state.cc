@@ -72,7 +72,7 @@ void describe_wait(const Json& pod, const Json& state, PodState& result) {
     result.news = {Kind::fails, "a pod cannot start (" + reason_and_message(**stuck) + "): check --image and --pod"};
   } else if (text_at(scheduled, {"status"}) == "False") {
     const std::string why = text_at(scheduled, {"message"});
-    result.news.text = "no node has room for its pod (" + why.substr(0, why.find(". preemption:")) + ")";
+    result.news.text = "no node has room for its pod (" + why.substr(0, why.find(". ")) + ")";
   } else {
     result.news.text = "the pod is starting";
     result.may_have_event = !scheduled.is_null();
