@@ -43,9 +43,8 @@ void note_read(FibrilRecord& fibril, const std::optional<lineage::CallPath>& pat
 
 // Other fibrils, of which there may be millions, do not pay for lineage.
 bool may_read_or_write(const core::FnInstance& function) {
-  constexpr std::string_view others[] = {"chan", "sys", "print", "clock", "random"};
-  return std::ranges::any_of(function.effects,
-                             [&](std::string_view effect) { return std::ranges::count(others, effect) == 0; });
+  constexpr std::string_view outside[] = {"any", "fs", "host", "http", "sh", "stdin"};
+  return std::ranges::find_first_of(function.effects, outside) != function.effects.end();
 }
 
 std::string_view string_argument(const vm::HostCall& call, std::uint32_t place) {
