@@ -21,9 +21,9 @@ import foreign_packages
 PACKAGES = ["base-files", "dash", "coreutils", "findutils", "grep", "sed",
             "gzip", "ca-certificates", "tzdata", "netbase"]
 UNUSED = ["usr/share/info", "usr/share/locale", "usr/share/man", "packages"]
-USER = 1000
-SETTINGS = ["--config.user", str(USER), "--config.workingdir", "/home/m31",
-            "--config.env", "HOME=/home/m31", "--config.env", "LANG=C.UTF-8",
+USER, HOME = 1000, "/var/lib/m31"
+SETTINGS = ["--config.user", str(USER), "--config.workingdir", HOME,
+            "--config.env", f"HOME={HOME}", "--config.env", "LANG=C.UTF-8",
             "--config.env", "PATH=/opt/m31/bin:/usr/bin:/bin",
             "--config.cmd", "m31sh"]
 
@@ -44,11 +44,11 @@ def prepare_system(root: pathlib.Path) -> None:
     (root / "etc/ssl/certs/ca-certificates.crt").write_bytes(
         b"".join(each.read_bytes() for each in certificates))
     (root / "etc/passwd").write_text(
-        f"root:x:0:0::/root:/bin/sh\nm31:x:{USER}:0::/home/m31:/bin/sh\n")
+        f"root:x:0:0::/:/bin/sh\nm31:x:{USER}:0::{HOME}:/bin/sh\n")
     (root / "etc/group").write_text("root:x:0:\n")
     (root / "etc/nsswitch.conf").write_text("hosts: files dns\n")
     # Any user can write there, since some clusters choose the number.
-    for folder in ("home/m31", "tmp", "var/tmp"):
+    for folder in (HOME[1:], "tmp", "var/tmp"):
         (root / folder).mkdir(parents=True, exist_ok=True)
         (root / folder).chmod(0o1777)
 

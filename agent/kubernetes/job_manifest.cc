@@ -17,12 +17,12 @@ constexpr const char* usual_pod = R"({
     "terminationGracePeriodSeconds": 5,
     "securityContext": {"runAsNonRoot": true, "runAsUser": 1000, "seccompProfile": {"type": "RuntimeDefault"}}}})";
 constexpr const char* usual_container = R"({
-  "workingDir": "/home/m31",
+  "workingDir": "/var/lib/m31",
   "resources": {"requests": {"cpu": "1"}, "limits": {"memory": "2Gi"}},
   "securityContext": {"allowPrivilegeEscalation": false, "readOnlyRootFilesystem": true, "capabilities": {"drop": ["ALL"]}}})";
 // A request without a limit does not show in the control group.
 constexpr const char* usual_variables = R"([
-  {"name": "HOME", "value": "/home/m31"},
+  {"name": "HOME", "value": "/var/lib/m31"},
   {"name": "M31_AGENT_CORES", "valueFrom": {"resourceFieldRef": {"resource": "requests.cpu"}}}])";
 // If the pod ended without a failure, the Job would count it as done instead of replacing it.
 constexpr const char* wait_for_ever = "trap 'exit 143' TERM INT; while :; do sleep 3600 & wait; done";
@@ -67,7 +67,7 @@ Json make_pod(const Json& given, const std::string& job, const runtime::Kubernet
   spec["restartPolicy"] = "Never";
   Json& container = spec["containers"][0];
   container = make_container(container.is_null() ? Json::object() : container, options);
-  for (const auto& [name, path] : {std::pair("m31-home", "/home/m31"), std::pair("m31-tmp", "/tmp")})
+  for (const auto& [name, path] : {std::pair("m31-home", "/var/lib/m31"), std::pair("m31-tmp", "/tmp")})
     if (add_unless_given(container["volumeMounts"], {{"name", name}, {"mountPath", path}}, "mountPath"))
       spec["volumes"].push_back({{"name", name}, {"emptyDir", Json::object()}});
   return pod;

@@ -59,9 +59,9 @@ spec:
         - --join-file=/run/secrets/m31/secret
         - --peers=m31-0.m31.$(NAMESPACE).svc,m31-1.m31.$(NAMESPACE).svc,m31-2.m31.$(NAMESPACE).svc
         - --allow-login
-        workingDir: /home/m31
+        workingDir: /var/lib/m31
         env:
-        - {name: HOME, value: /home/m31}
+        - {name: HOME, value: /var/lib/m31}
         - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
         - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
         - {name: M31_AGENT_CORES, valueFrom: {resourceFieldRef: {resource: requests.cpu}}}
@@ -78,7 +78,7 @@ spec:
           readOnlyRootFilesystem: true
           capabilities: {drop: [ALL]}
         volumeMounts:
-        - {name: home, mountPath: /home/m31}
+        - {name: home, mountPath: /var/lib/m31}
         - {name: tmp, mountPath: /tmp}
         - {name: secret, mountPath: /run/secrets/m31, readOnly: true}
       volumes:

@@ -59,7 +59,7 @@ class Jobs(StandInTest):
         self.assertEqual(
             done.text.split("\n")[:3],
             ['[("k8s-1", 3), ("k8s-2", 3), ("k8s-3", 1)]', "1000",
-             "/home/m31"])
+             "/var/lib/m31"])
         self.await_nothing_left()
 
     def test_work_survives_lost_pods_and_a_restart_of_the_api_server(self):

@@ -50,8 +50,9 @@ class RealPods(control_plane.ClusterTest):
                      "containers": [{
                          "name": "c", "image": self.node.image,
                          "args": arguments, "securityContext": SECURITY,
-                         "volumeMounts": [{"name": "w", "mountPath": path}
-                                          for path in ("/home/m31", "/tmp")]
+                         "volumeMounts": [
+                             {"name": "w", "mountPath": path}
+                             for path in ("/var/lib/m31", "/tmp")]
                      }]}}))
 
     def await_log(self, name, lines):

@@ -79,7 +79,7 @@ class Pod:
             "mount -t tmpfs none /mnt",
             *(f"mkdir /mnt/{name}; mount --bind {shlex.quote(str(source))}"
               f" /mnt/{name}" for name, source in sources.items()),
-            "mount -t tmpfs none /home; mount -t tmpfs none /run",
+            "mount -t tmpfs none /var/lib; mount -t tmpfs none /run",
             *(f"mkdir -p {each['mountPath']};"
               f" mount --bind /mnt/v{i} {each['mountPath']}"
               for i, each in enumerate(mounts)),

@@ -53,7 +53,7 @@ std::string_view string_argument(const vm::HostCall& call, std::uint32_t place) 
 }
 
 // The command comes first, or after the input. Its other words may be credentials.
-std::string program_of(const vm::HostCall& call, std::string_view operation) {
+std::string program_started_by(const vm::HostCall& call, std::string_view operation) {
   if (operation == "sh.python") return "python";
   const bool has_input = call.arg_count > 1 && call.types[1]->kind == types::TypeKind::string;
   return lineage::first_program(string_argument(call, has_input ? 1 : 0));
@@ -83,7 +83,7 @@ std::optional<lineage::Read> unversioned_read(const vm::HostCall& call, std::str
   }
   if (!operation.starts_with("sh.") || code::find_operation(operation)->subject != code::OperationSubject::program)
     return std::nullopt;
-  return lineage::read_of(Input::Kind::program, program_of(call, operation));
+  return lineage::read_of(Input::Kind::program, program_started_by(call, operation));
 }
 
 // A hook may redirect or refuse any read, so a sandbox with hooks only sees stored files, for which `admit` has checked
