@@ -151,8 +151,8 @@ list(TRANSFORM python_worker_files REPLACE ".+" "python/m31/_\\0.py")
 set(python_cc ${CMAKE_BINARY_DIR}/generated/python_sources.cc)
 m31_embed_texts(${python_cc} runtime/drivers/python/python_sources.h m31::runtime::python_sources ${python_worker_files})
 # `help` shows the manual, apart from the pages for contributors and the reference that is made from the library.
-file(GLOB manual_pages CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/docs/*.md)
-list(FILTER manual_pages EXCLUDE REGEX "/(architecture|hacking|library|performance|testing)\\.md$")
+file(GLOB manual_pages CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/docs/*/*.md)
+list(FILTER manual_pages EXCLUDE REGEX "/(internals/[^/]*|library|performance)\\.md$")
 set(manual_cc ${CMAKE_BINARY_DIR}/generated/manual_sources.cc)
 m31_embed_texts(${manual_cc} kernel/checker/manual.h m31::types::manual_sources ${manual_pages})
 # The program also has the time zones of the tz database.

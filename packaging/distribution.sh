@@ -35,7 +35,7 @@ offered_version() { LC_ALL=C apt-cache policy "$1" 2>/dev/null | sed -n 's/^ *Ca
 require_version() {
   offered=$(offered_version "$1")
   [ -z "$offered" ] || dpkg --compare-versions "$offered" ge "$2" ||
-    fail "nothing was installed: M31 needs $1 $2 or later, and this system has $offered. Use the archive instead (docs/install.md)"
+    fail "nothing was installed: M31 needs $1 $2 or later, and this system has $offered. Use the archive instead (docs/learning/install.md)"
 }
 
 # A compiler or a CMake that the user has installed in another way is left to CMake's own checks.

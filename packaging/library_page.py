@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Writes docs/library.md from the help texts of the standard library.
+"""Writes library.md from the help texts of the standard library.
 
 usage: packaging/library_page.py
 
@@ -16,7 +16,7 @@ import statistics
 from collections.abc import Iterator
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-PAGE = ROOT / "docs/library.md"
+PAGE = ROOT / "docs/reference/library.md"
 BUILT_IN = "built-in"
 # Only the checker and other modules call the functions of these modules.
 INTERNAL = {"any", "sys_exports", "sys_metrics", "sys_residents", "sys_rows",
@@ -56,7 +56,7 @@ also look up a name with `help(name)` at a prompt or with `m31sh doc NAME`.
   select the one that is called.
 - A parameter without a type accepts any type that the function can work with.
 - `uses {host}` in a signature names a capability that the function needs in a
-  [sandbox](sandboxes.md).
+  [sandbox](../guides/sandboxes.md).
 - In an example, `# =>` is followed by the result.
 """
 STRING = r'"(?:\\.|[^"\\])*"'
@@ -267,7 +267,7 @@ def sections_by_topic(modules: list[Module]) -> dict[str, list[Section]]:
 
 def escaped(prose: str) -> str:
     """Escapes what Markdown would interpret, except code and links."""
-    return re.sub(r"(`[^`]*`|\[[\w ]+\]\(\w+\.md\))|[*<\\$~\[]",
+    return re.sub(r"(`[^`]*`|\[[\w ]+\]\([\w./]+\.md\))|[*<\\$~\[]",
                   lambda found: found[1] or "\\" + found[0], prose)
 
 

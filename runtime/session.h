@@ -35,7 +35,7 @@ class Node;
 enum class Place : std::uint8_t { automatic, agents, away, last = away };
 
 struct NodeOptions {
-  std::string connect;                // addresses of agents, as --connect takes them (docs/constellation.md); "": none
+  std::string connect;                // addresses of agents, as --connect takes them (docs/guides/constellation.md); "": none
   Place place = Place::automatic;
   unsigned processors = 0;            // 0: one per core
   std::string store_directory;        // "" : $XDG_DATA_HOME/m31/store
@@ -54,7 +54,7 @@ struct NodeOptions {
   bool uses_shared_store = false;     // in place of store_directory
   std::string store_agent;            // Without `connect`, the shared store is that of the agent with this address.
   bool reads_stale = false;           // Any replica of the shared store may answer a read.
-  bool is_durable = false;            // Its session takes checkpoints (docs/durable.md), and therefore has one processor.
+  bool is_durable = false;            // Its session takes checkpoints (docs/guides/durable.md), and therefore has one processor.
   bool fetches_on_agents = false;     // A turn's own node makes its GET requests.
 };
 

@@ -1,4 +1,4 @@
-# Registers tests with ctest, and labels each with the tier of `./m31 test` that runs it in this build (docs/testing.md).
+# Registers tests with ctest, and labels each with the tier of `./m31 test` that runs it in this build (docs/internals/testing.md).
 # The patterns below are matched against the beginning of a test's name. A new test is in the tier `quick` unless one says otherwise.
 
 # In the release build, the first of these lists that matches decides.

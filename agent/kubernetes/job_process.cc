@@ -25,7 +25,7 @@ using Answer = std::expected<std::string, std::string>;
 
 constexpr std::chrono::seconds answer_limit{12}, deletion_limit{5};
 constexpr std::uint64_t first_pause_ms = 1000, look_pause_ms_max = 8000;
-constexpr const char* role_advice = ": docs/kubernetes.md has the Role that is needed";
+constexpr const char* role_advice = ": docs/operating/kubernetes.md has the Role that is needed";
 
 // This clock goes on while the machine sleeps, as the cluster's does.
 std::uint64_t now_ms() { return runtime::time_of(CLOCK_BOOTTIME) / 1'000'000; }

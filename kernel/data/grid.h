@@ -1,4 +1,4 @@
-// Grid: as much of a table as a person sees at once, on a terminal or in a notebook (the rules: docs/shell.md). Pure.
+// Grid: as much of a table as a person sees at once, on a terminal or in a notebook (docs/guides/shell.md). Pure.
 #pragma once
 
 #include <optional>

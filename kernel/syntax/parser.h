@@ -1,4 +1,4 @@
-// Text -> Tree. The grammar is docs/language.md's; layout is handled by the lexer's bracket and
+// Text -> Tree. The grammar is docs/reference/language.md's; layout is handled by the lexer's bracket and
 // indentation stack. Never throws, never recurses without a bound (nesting is limited to
 // nesting_max and reported), recovers at statement ends so that one text reports all its errors.
 #pragma once

@@ -1,4 +1,4 @@
-# Three permanent members with a shared store (docs/kubernetes.md). Replace IMAGE, and create the Secret m31 first.
+# Three permanent members with a shared store (docs/operating/kubernetes.md). Replace IMAGE, and create the Secret m31 first.
 apiVersion: v1
 kind: Service
 metadata: {name: m31}

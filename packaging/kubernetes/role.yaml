@@ -1,4 +1,4 @@
-# The rights that `m31sh --connect k8s:N` needs in one namespace (docs/kubernetes.md).
+# The rights that `m31sh --connect k8s:N` needs in one namespace (docs/operating/kubernetes.md).
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {name: m31}

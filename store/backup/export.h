@@ -1,4 +1,4 @@
-// A store as JSON Lines, for other programs (docs/store.md has the form). Memory is that of one page of records.
+// A store as JSON Lines, for other programs (docs/guides/store.md has the form). Memory is that of one page of records.
 #pragma once
 
 #include <functional>

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The include table: who may include whom, and where each third-party header lives (docs/architecture.md).
+"""The include table: who may include whom, and where each third-party header lives (docs/internals/architecture.md).
 
 Dependencies run downwards only: kernel <- store <- runtime <- shell, jupyter, agent; these three never meet. A third-party
 header that is in no row of HOMES is refused: adding a dependency means adding a row.

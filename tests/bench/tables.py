@@ -1,4 +1,4 @@
-"""The fifteen tasks of docs/tables.md, each from files to a count of rows."""
+"""The fifteen tasks of tables.md, each from files to a count of rows."""
 import os
 import shutil
 import subprocess

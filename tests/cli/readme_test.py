@@ -36,7 +36,7 @@ class Transcripts(shell.ShellTest):
 
     def test_cookbook(self):
         jail.require()
-        self.type_page("docs/cookbook.md")
+        self.type_page("docs/learning/cookbook.md")
 
 
 if __name__ == "__main__":

@@ -16,34 +16,34 @@ import transcripts
 @unittest.skipUnless(shell.RELEASE, "its programs compute for too long")
 class Manual(agents.AgentTest):
     def test_constellation(self):
-        self.type_page("docs/constellation.md")
+        self.type_page("docs/guides/constellation.md")
 
     def test_members(self):
-        self.type_page("docs/members.md")
+        self.type_page("docs/operating/members.md")
 
     def test_machines(self):
-        self.type_page("docs/machines.md")
+        self.type_page("docs/operating/machines.md")
 
     def test_workflows(self):
-        self.type_page("docs/workflows.md")
+        self.type_page("docs/guides/workflows.md")
 
     def test_shared_store(self):
-        self.type_page("docs/shared-store.md", "nas", "new", "guest")
+        self.type_page("docs/operating/shared-store.md", "nas", "new", "guest")
 
     def test_large_files(self):
-        self.type_page("docs/large-files.md", "nas")
+        self.type_page("docs/operating/large-files.md", "nas")
 
     def test_spread_spaces(self):
-        self.type_page("docs/spread-spaces.md", "nas")
+        self.type_page("docs/operating/spread-spaces.md", "nas")
 
     def test_readme(self):
         self.type_page("README.md")
 
     def test_cookbook(self):
-        self.type_page("docs/cookbook.md")
+        self.type_page("docs/learning/cookbook.md")
 
     def test_publishing(self):
-        self.type_page("docs/publishing.md", without="THE_TOKEN")
+        self.type_page("docs/guides/publishing.md", without="THE_TOKEN")
 
     def type_page(self, file, *more_hosts, without=None):
         page = transcripts.read_page(file)

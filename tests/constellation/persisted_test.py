@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Tables that `sys.persist` keeps on agents (docs/loaded-tables.md)."""
+"""Tables that `sys.persist` keeps on agents (docs/guides/loaded-tables.md)."""
 import collections
 import json
 import os

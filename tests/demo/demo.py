@@ -268,7 +268,7 @@ def main():
         count_words(run, text)
         count_stored_words(run, text)
         save_large_summary(run)
-    print("To try the prompt, run build/release/m31sh. docs/tour.md is an introduction.")
+    print("To try the prompt, run build/release/m31sh. docs/learning/tour.md is an introduction.")
     return 0
 
 

@@ -1,4 +1,4 @@
-"""docs/cli.md lists every option, command and environment variable."""
+"""cli.md lists every option, command and environment variable."""
 import functools
 import os
 import pathlib
@@ -15,7 +15,7 @@ sys.path.insert(0, str(ROOT / "packaging"))
 import completions  # noqa: E402
 import options  # noqa: E402
 
-PAGE = (ROOT / "docs/cli.md").read_text()
+PAGE = (ROOT / "docs/reference/cli.md").read_text()
 PROGRAMS = ("m31sh", "m31d", "m31-kernel")
 FOLDERS = ("agent", "jupyter", "kernel", "runtime", "shell", "store")
 OPTION = re.compile(r"(?<![\w-])--?[A-Za-z][\w-]*")
@@ -118,7 +118,8 @@ class Reference(unittest.TestCase):
         self.assertLessEqual({"M31_PATH", "AWS_REGION", "no_proxy", "HOME"},
                              variables())
         testing = "".join((ROOT / page).read_text()
-                          for page in ("docs/testing.md", "tests/README.md"))
+                          for page in ("docs/internals/testing.md",
+                                       "tests/README.md"))
         listed = named_in(PAGE) | named_in(testing)
         self.assertEqual(variables() - listed, set())
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Every ```m31 block of docs/*.md and README.md is a program; it prints what its `# expect:` lines say."""
+"""Every ```m31 block of docs/ and README.md is a program; it prints what its `# expect:` lines say."""
 import glob
 import os
 import re
@@ -21,7 +21,7 @@ def blocks(path):
 def main():
     m31sh = os.path.join(os.environ['M31_BUILD_DIR'], 'm31sh')
     passed = failed = 0
-    for page in sorted(glob.glob(root + '/docs/*.md')) + [root + '/README.md']:
+    for page in sorted(glob.glob(root + '/docs/*/*.md')) + [root + '/README.md']:
         for line, program in blocks(page):
             with tempfile.NamedTemporaryFile('w', suffix='.m31', delete=False) as file:
                 file.write(program)

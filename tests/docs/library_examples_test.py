@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Every `as in` example of docs/library.md runs and succeeds.
+"""Every `as in` example of docs/reference/library.md runs and succeeds.
 
 Each has its own folder with sample files, its own store and its own terminal.
 example.org and S3 are replaced by a server on loopback. library_test.py runs

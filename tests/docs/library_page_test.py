@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""docs/library.md is up to date, and documents all that m31sh knows."""
+"""library.md is up to date, and documents all that m31sh knows."""
 import os
 import re
 import subprocess

@@ -43,7 +43,7 @@ class Links(unittest.TestCase):
     def test_the_rule_can_fail(self):
         text = ("# A `b`\n[`x`](gone.h) [x](tour.md#gone) [x](#gone)\n"
                 "[x](tour.md) [x](#a-b) [x](https://a.example) `f[T](x)`")
-        self.assertEqual(list(broken_links("docs/a.md", text)),
+        self.assertEqual(list(broken_links("docs/learning/a.md", text)),
                          ["gone.h", "tour.md#gone", "#gone"])
 
 

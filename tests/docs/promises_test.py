@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""runtime/isolation/sandbox/README.md names an existing test for each promise of docs/sandboxes.md."""
+"""runtime/isolation/sandbox/README.md names an existing test for each promise of docs/guides/sandboxes.md."""
 import os
 import re
 import sys
@@ -17,15 +17,15 @@ def is_there(test):
 
 
 def main():
-    with open(os.path.join(root, 'docs', 'sandboxes.md'), encoding='utf-8') as page:
+    with open(os.path.join(root, 'docs', 'guides', 'sandboxes.md'), encoding='utf-8') as page:
         text = page.read()
     promised = re.findall(r'^- (.*)', text[text.index('## What is promised'):text.index('## What is not')], re.M)
     with open(os.path.join(root, 'runtime', 'isolation', 'sandbox', 'README.md'), encoding='utf-8') as page:
-        table = page.read().replace('../../../docs/', '')
+        table = page.read().replace('../../../docs/guides/', '')
     rows = re.findall(r'^\| ([^|]+) \| (`.*`) \|$', table, re.M)
     untested = set(promised) - {promise for promise, _ in rows}
     for promise in untested:
-        print(f'docs/sandboxes.md: "{promise}" has no row in runtime/isolation/sandbox/README.md')
+        print(f'docs/guides/sandboxes.md: "{promise}" has no row in runtime/isolation/sandbox/README.md')
     failed = len(untested)
     for promise, tests in rows:
         for test in re.findall(r'`([^`]+)`', tests):

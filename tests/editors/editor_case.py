@@ -23,7 +23,7 @@ class EditorCase(shell.ShellTest):
         installed = pathlib.Path(self.folder, ".local/share/m31")
         installed.mkdir(parents=True)
         (installed / "editors").symlink_to(ROOT / "editors")
-        manual = (ROOT / "docs/editors.md").read_text()
+        manual = (ROOT / "docs/guides/editors.md").read_text()
         os.makedirs(self.path("config/nvim"))
         self.write("config/nvim/init.lua",
                    re.search(r"```lua\n(.*?)```", manual, re.S)[1])

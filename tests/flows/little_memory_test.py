@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Each spelling of a flow, and each task of docs/tables.md over streams, runs
+"""Each spelling of a flow, and each task of tables.md over streams, runs
 with much less memory than its rows would take."""
 import filecmp
 import os

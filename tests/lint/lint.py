@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """usage: lint.py check | tidy [--record]
 
-Does the work of `./m31 check` and `./m31 tidy` (docs/testing.md)."""
+Does the work of `./m31 check` and `./m31 tidy` (docs/internals/testing.md)."""
 import pathlib
 import sys
 

@@ -1,7 +1,7 @@
-"""A program around the first example of docs/saving.md, and its output."""
+"""A program around the first example of saving.md, and its output."""
 import pathlib
 
-PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/saving.md"
+PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/guides/saving.md"
 PROGRAM = """host.mkdir("trips")
 [{day: 3, km: 120}, {day: 2, km: 80}, {day: 1, km: 101}]
   | host.save("trips/a.parquet")

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The section of docs/publishing.md that publishes from a notebook. The one
+"""The section of publishing.md that publishes from a notebook. The one
 on sessions needs several machines, so constellation/manual_test.py has it."""
 import os
 import pathlib
@@ -24,7 +24,7 @@ class Notebook(kernel_client.KernelCase):
         self.assertTrue(transcripts.match(expected, output), command + output)
 
     def test_the_manual(self):
-        page = transcripts.read_page("docs/publishing.md")
+        page = transcripts.read_page("docs/guides/publishing.md")
         transcripts.prepare(page, self.home.path)
         certify, *requests = [
             each[1:] for each in transcripts.commands(page) if not each[0]]

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The rules of net.serve, in the order of their table in docs/publishing.md.
+"""The rules of net.serve, in the order of their table in publishing.md.
 Its limits are in limits_test.py."""
 import os
 import shutil

@@ -7,8 +7,8 @@ import shell
 
 
 def code(log):
-    page = pathlib.Path(shell.SOURCE_DIR, "docs", "cookbook.md").read_text()
-    line = re.search(r"^files.*follow: True.*$", page, re.M)[0]
+    page = pathlib.Path(shell.SOURCE_DIR, "docs/learning/cookbook.md")
+    line = re.search(r"^files.*follow: True.*$", page.read_text(), re.M)[0]
     return line.replace("10s", "100ms").replace("app.log", os.fspath(log))
 
 

@@ -1,7 +1,7 @@
 """Generates a pipeline in M31 together with the same query in SQL.
 
 The hidden column `place` has the order of the rows. Where the SQL is not the
-obvious one, it follows "Differences from SQL" in docs/missing-values.md."""
+obvious one, it follows "Differences from SQL" in missing-values.md."""
 from oracle_tables import KINDS, TEXTS
 
 NUMBERS = ("int", "float")

@@ -1,4 +1,4 @@
-"""The fifteen tasks of docs/tables.md, data for them, and their answers."""
+"""The fifteen tasks of tables.md, data for them, and their answers."""
 import csv
 import datetime
 import io
@@ -6,7 +6,7 @@ import pathlib
 import random
 import re
 
-PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/tables.md"
+PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/guides/tables.md"
 
 
 def tasks():

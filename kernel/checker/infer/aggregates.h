@@ -1,4 +1,4 @@
-// The aggregates that a grouping can compute without keeping its rows. docs/hacking.md shows how to add one.
+// The aggregates that a grouping can compute without keeping its rows. docs/internals/hacking.md shows how to add one.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// ValueEncoder: adds the values of a heap to columns, in the form that Python is to see (docs/python.md#values).
+// ValueEncoder: adds the values of a heap to columns, in the form that Python is to see (docs/guides/python.md#values).
 // It allocates nothing in the heap.
 #pragma once
 

@@ -121,8 +121,8 @@ std::string explain_failed_launch(const Address& address, const Words& said) {
   if (last.starts_with(cannot_run))
     return last + (is_ssh ? ": install openssh-client" : ": install it, or give its full path");
   if (address.kind == Address::Kind::k8s)
-    return last + (last.contains("(Forbidden)") ? ": docs/kubernetes.md has the Role that is needed"
-                                                : ": see what docs/machines.md requires of a host");
+    return last + (last.contains("(Forbidden)") ? ": docs/operating/kubernetes.md has the Role that is needed"
+                                                : ": see what docs/operating/machines.md requires of a host");
   if (!is_ssh)
     return last + " (`" + printable(quoted_words(address.words)) + " sh -c cat` has to copy its input to its output)";
   const std::string port = address.port != 0 ? "-p " + std::to_string(address.port) + " " : "";

@@ -1,4 +1,4 @@
-// The operations by which a program decides where its fibrils run (docs/steering.md).
+// The operations by which a program decides where its fibrils run (docs/guides/steering.md).
 #pragma once
 
 #include <expected>

@@ -1,4 +1,4 @@
-// SandboxBudget: the FlowBudget of a flow in a sandbox. docs/sandboxes.md states its two allowances.
+// SandboxBudget: the FlowBudget of a flow in a sandbox. docs/guides/sandboxes.md states its two allowances.
 //
 // Neither counts against a limit, so code that stays within its limits on one core never fails because of a guess.
 #pragma once
