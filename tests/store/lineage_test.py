@@ -16,7 +16,11 @@ INPUTS = 'for n in ["a", "b", "c"]: fs.write("/in/\\(n)", "\\(n)\\n")\n'
 ALL = ["/in/a", "/in/b", "/in/c"]
 EACH_OWN = {"/out/in/a": ["/in/a"], "/out/in/b": ["/in/b"],
             "/out/in/c": ["/in/c"]}
+PATHS = 'fs.write("/paths", join(fs.list("/in/*"), "\\n"))\n'
+PUT = 'each(t => fs.write("/out/" + t[0..1], t))'
+MAYBE = [path + "?" for path in ALL + ["/paths"]]
 # Each program writes below /out, and these are the direct inputs of its files.
+# A question mark follows those that are only possible.
 PROGRAMS = [
     ('fs.files("/in/[ab]") | lines | fs.save("/out/x")\n'
      'fs.files("/in/c") | lines | fs.save("/out/y")',
@@ -49,20 +53,40 @@ PROGRAMS = [
      'for p in ["/in/b", "/in/c"]:\n'
      '  t = fs.read(p)\n'
      '  for i in 0..2: fs.write("/out\\(p)\\(i)", head + t)',
-     {"/out/in/b0": ALL[:2], "/out/in/b1": ALL[:2],
-      "/out/in/c0": ALL[::2], "/out/in/c1": ALL[::2]}),
+     {"/out/in/b0": MAYBE[:2], "/out/in/b1": MAYBE[:2],
+      "/out/in/c0": MAYBE[:3:2], "/out/in/c1": MAYBE[:3:2]}),
     ('seen: List[String] = []\n'
      'for p in fs.list("/in/*"):\n'
      '  seen.append(fs.read(p))\n'
      '  fs.write("/out" + p, join(seen, ""))',
-     {"/out/in/a": ALL[:1], "/out/in/b": ALL[:2], "/out/in/c": ALL}),
+     {"/out/in/a": ALL[:1], "/out/in/b": MAYBE[:2], "/out/in/c": MAYBE[:3]}),
     ('last = ""\n'
      'for p in ["/in/a", "/in/b"]:\n'
      '  fs.write("/out" + p, last)\n'
      '  last = fs.read(p)',
      {"/out/in/a": [], "/out/in/b": ["/in/a"]}),
     ('for l in fs.files("/in/[ab]") | lines: fs.write("/out/" + l, l)',
-     {"/out/a": ALL[:2], "/out/b": ALL[:2]}),
+     {"/out/a": MAYBE[:2], "/out/b": MAYBE[:2]}),
+    ('fs.list("/in/*") | map(fs.read) | ' + PUT,
+     {"/out/a": MAYBE[:3], "/out/b": MAYBE[:3], "/out/c": MAYBE[:3]}),
+    ('[fs.read("/in/a"), fs.read("/in/b")] | ' + PUT,
+     {"/out/a": MAYBE[:2], "/out/b": MAYBE[:2]}),
+    (PATHS + 'fs.files("/paths") | lines | map(fs.read) | ' + PUT,
+     {"/out/a": [MAYBE[0], MAYBE[3]], "/out/b": MAYBE[:2] + MAYBE[3:],
+      "/out/c": MAYBE}),
+    ('for w in fs.list("/in/*") | spread | map(fs.read) | window(2):\n'
+     '  fs.write("/out/" + w[1][0..1], w[0] + w[1])',
+     {"/out/b": MAYBE[:2], "/out/c": MAYBE[:3]}),
+    ('_ = ["/in/a", "/in/b"] | fold("", (last, p) => (\n'
+     '  fs.write("/out" + p, last); fs.read(p)))',
+     {"/out/in/a": [], "/out/in/b": ["/in/a"]}),
+    ('fn grow(all: String, paths: List[String]) -> String:\n'
+     '  if isEmpty(paths): return all\n'
+     '  more = all + fs.read(paths[0])\n'
+     '  fs.write("/out" + paths[0], more)\n'
+     '  grow(more, drop(paths, 1))\n'
+     '_ = grow("", ["/in/a", "/in/b"])',
+     {"/out/in/a": ALL[:1], "/out/in/b": MAYBE[:2]}),
     ('fs.list("/in/*") | parallel(p => fs.read(p)) | fs.save("/out/x")',
      {"/out/x": ALL}),
     ('fs.files("/in/a") | lines | map(l => l + fs.read("/in/b"))'
@@ -91,7 +115,8 @@ PROGRAMS = [
 ]
 DIRECT = """fn direct(p: String):
   rows = fs.lineage(p)
-  sort([rows[i].path for i in rows[0].inputs])
+  sort([rows[i].path + (if i in rows[0].possible: "?" else: "")
+        for i in rows[0].inputs])
 print(toJson([p: direct(p) for p in fs.list("/out/**")]))"""
 
 

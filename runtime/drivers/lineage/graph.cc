@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <deque>
 #include <map>
+#include <set>
 
 #include "runtime/drivers/lineage/step_pool.h"
 
@@ -36,6 +37,12 @@ std::string_view name_of_kind(Input::Kind kind) {
   return "unknown";
 }
 
+Datum list_of_ids(const std::set<std::int64_t>& ids) {
+  std::vector<Datum> items(ids.size());
+  std::ranges::transform(ids, items.begin(), Datum::of_int);
+  return Datum::of_items(std::move(items));
+}
+
 class Graph {
  public:
   Graph(store::FileStore& files, const FindStored& find_stored, const Rights& rights)
@@ -61,7 +68,8 @@ class Graph {
 
  private:
   // All that is hidden shares one row, so that not even its number shows.
-  std::int64_t number_of(const std::optional<Input>& input) {
+  std::int64_t number_of(std::optional<Input> input) {
+    if (input) input->is_possible = false;  // This is a property of the edge.
     const bool has_room = nodes_.size() < rows_max || numbers_.contains(input);
     const auto [known, is_new] = numbers_.try_emplace(has_room ? input : more_inputs(), nodes_.size());
     if (is_new) nodes_.push_back(known->first);
@@ -92,17 +100,17 @@ class Graph {
     const auto changed = number == 0 ? std::optional(false) : has_changed(input);
     if (!changed) return std::unexpected(changed.error());
     Step shown;
-    std::vector<std::int64_t> inputs;
+    std::set<std::int64_t> inputs, possible;
     for (const StepId id : input.steps) {
       const Step* const step = pool_.find(id);
       if (!step) {
-        inputs.push_back(number_of(Input{.name = "steps that were not recorded"}));
+        inputs.insert(number_of(Input{.name = "steps that were not recorded"}));
         continue;
       }
       bool is_all_visible = true;
       for (const Input& each : step->inputs) {
         const bool is_visible = rights_.may_read(each);
-        inputs.push_back(number_of(is_visible ? std::optional(each) : std::nullopt));
+        (each.is_possible ? possible : inputs).insert(number_of(is_visible ? std::optional(each) : std::nullopt));
         is_all_visible = is_all_visible && is_visible;
       }
       // The code names its inputs.
@@ -113,14 +121,12 @@ class Graph {
                  .author = step->author,
                  .time_ns = step->time_ns};
     }
-    std::ranges::sort(inputs);
-    inputs.erase(std::ranges::unique(inputs).begin(), inputs.end());
-    std::vector<Datum> numbers(inputs.size());
-    std::ranges::transform(inputs, numbers.begin(), Datum::of_int);
+    std::erase_if(possible, [&](std::int64_t id) { return inputs.contains(id); });
+    inputs.insert(possible.begin(), possible.end());
     const auto text = [](std::string_view of) { return Datum::of_text(of); };
     const std::optional<bool> answer = *changed;
     return Datum::of_items({text(node ? name_of_kind(input.kind) : "hidden"), text(input.name), text(input.version),
-                            Datum::of_int(answer ? (*answer ? 1 : 0) : -1), Datum::of_items(std::move(numbers)),
+                            Datum::of_int(answer ? (*answer ? 1 : 0) : -1), list_of_ids(inputs), list_of_ids(possible),
                             text(shown.author), Datum::of_int(shown.time_ns), text(shown.source), text(shown.code),
                             text(shown.fingerprint)});
   }

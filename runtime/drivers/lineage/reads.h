@@ -35,6 +35,7 @@ struct Read {
 struct Origin {
   Step step;  // It has no inputs yet.
   std::vector<std::shared_ptr<const Read>> reads;
+  std::size_t possible_count = 0;  // This many reads at the end may only have gone into other files.
 };
 
 // More files than these are recorded as their pattern.

@@ -31,8 +31,9 @@ struct Input {
   std::string machine{};        // Only a local file has one.
   bool is_pattern = false;      // It stands for all the files that matched the name.
   std::vector<StepId> steps{};  // These have made it.
+  bool is_possible = false;     // It may only have gone into other files of the same loop.
 
-  auto fields() { return std::tie(kind, name, version, contents, machine, is_pattern, steps); }
+  auto fields() { return std::tie(kind, name, version, contents, machine, is_pattern, steps, is_possible); }
   auto operator<=>(const Input&) const = default;
 };
 

@@ -15,7 +15,10 @@ constexpr std::size_t whole_records_bytes_max = std::size_t{256} << 10;
 // Keeps the first inputs that fit into a record, each only once.
 void limit(std::vector<Input>& inputs) {
   std::set<Input> seen;
-  std::erase_if(inputs, [&](const Input& input) { return !seen.insert(input).second; });
+  std::erase_if(inputs, [&](Input input) {
+    input.is_possible = false;  // The certain inputs come first.
+    return !seen.insert(std::move(input)).second;
+  });
   std::size_t count = 0, bytes = 0;
   for (; count < std::min(inputs.size(), inputs_max) && bytes < own_inputs_bytes_max; ++count)
     bytes += codec::encode(inputs[count]).size();
@@ -75,11 +78,14 @@ void StepPool::add_inputs(const Read& read, std::vector<Input>& inputs) {
 Record StepPool::record_for(const Origin& origin) {
   Step own = origin.step;
   own.id = random_word();
-  for (const std::shared_ptr<const Read>& read : origin.reads) {
-    if (own.inputs.size() <= 2 * inputs_max)
-      add_inputs(*read, own.inputs);
+  for (std::size_t i = 0; i < origin.reads.size(); ++i) {
+    const std::size_t before = own.inputs.size();
+    if (before <= 2 * inputs_max)
+      add_inputs(*origin.reads[i], own.inputs);
     else
       own.inputs.push_back(more_inputs());
+    if (i + origin.possible_count < origin.reads.size()) continue;
+    for (Input& input : std::span(own.inputs).subspan(before)) input.is_possible = input.kind != Input::Kind::unknown;
   }
   limit(own.inputs);
   Record record{.own = own.id};

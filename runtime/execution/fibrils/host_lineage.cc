@@ -35,6 +35,10 @@ std::optional<lineage::CallPath> present_path(const FibrilRecord& fibril) {
   return lineage::call_path_of(vm::trace(*fibril.vm));
 }
 
+std::optional<lineage::CallPath> present_path_of_read(const FibrilRecord& fibril) {
+  return lineage::path_of_read(vm::trace(*fibril.vm));
+}
+
 void note_read(FibrilRecord& fibril, const std::optional<lineage::CallPath>& path, lineage::Read read) {
   if (!path || read.inputs.empty()) return;
   const lineage::Reader& reader = reader_of(fibril);
@@ -126,13 +130,13 @@ lineage::Rights rights_of(const FibrilRecord& fibril) {
 
 void note_unversioned_input(vm::HostCall& call, std::string_view operation) {
   FibrilRecord& fibril = record_of(call.fibril);
-  if (auto read = unversioned_read(call, operation)) note_read(fibril, present_path(fibril), std::move(*read));
+  if (auto read = unversioned_read(call, operation)) note_read(fibril, present_path_of_read(fibril), std::move(*read));
 }
 
 std::string pattern_of_flow(const vm::HostCall& call) { return std::string(string_argument(call, 0)); }
 
 void note_opened_flow(FibrilRecord& fibril, const Flow& flow) {
-  note_read(fibril, present_path(fibril), lineage::read_of_flow(flow));
+  note_read(fibril, present_path_of_read(fibril), lineage::read_of_flow(flow));
 }
 
 // The agent may have forged all of this, which gives it no more than a wrong lineage for what it has computed.
@@ -145,7 +149,7 @@ void note_reads_of_turn(FibrilRecord& fibril, std::span<const TurnReads> reads) 
       const std::vector<vm::FrameInfo> inlined = vm::told({{code, frame.pc}});
       if (frame.inlined < inlined.size()) frames.push_back(inlined[frame.inlined]);
     }
-    const std::optional<lineage::CallPath> path = lineage::call_path_of(frames);
+    const std::optional<lineage::CallPath> path = lineage::path_of_read(frames);
     if (site.has_more) note_read(fibril, path, {.inputs = {lineage::more_inputs()}});
     for (const auto& [name, hash] : site.reads)
       note_read(fibril, path, hash.empty() ? lineage::read_of_url(name) : lineage::read_of_hash(name, hash));
@@ -160,7 +164,7 @@ void add_lineage(vm::HostCall& call, Call& question) {
   } else if (operation == "stored.lineage") {
     question.rights = std::make_shared<const lineage::Rights>(rights_of(fibril));
   } else if (operation.starts_with("stored.read") || operation.starts_with("host.read") || operation == "host.sql") {
-    if (auto path = present_path(fibril))
+    if (auto path = present_path_of_read(fibril))
       question.note_read = [reader = reader_of(fibril), path = std::move(*path)](lineage::Read read) {
         reader.cell->add(reader.trail, path, std::move(read));
       };

@@ -34,13 +34,25 @@ void add_entries(const Site& site, Moment start, const Counts& counts,
   if (site.dropped_until > start) reads.push_back(read_of_marker(more_inputs()));
 }
 
+bool has_several_inputs(std::span<const std::shared_ptr<const Read>> reads) {
+  const Input* first = nullptr;
+  for (const std::shared_ptr<const Read>& read : reads)
+    for (const Input& input : read->inputs) {
+      if (input.kind == Input::Kind::unknown) continue;
+      if (first && *first != input) return true;
+      first = &input;
+    }
+  return false;
+}
+
 }  // namespace
 
 bool is_in_slice(const Site& site, const core::FnInstance& cell, const code::BackwardSlice& slice) {
   return site.path.empty() || !is_same(*site.path[0].function, cell) || slice.marks.contains(site.path[0].offset);
 }
 
-WritePlan::WritePlan(const CellReads& cell, const Site& site) : cell_(cell), site_(site), slices_(site.path.size()) {
+WritePlan::WritePlan(const CellReads& cell, const Site& site)
+    : cell_(cell), site_(site), slices_(site.path.size()), is_fed_back_(site.path.size()) {
   const core::FnInstance* const top = cell.facts_.function;
   has_unknown_inputs_ = !top || site.path.empty() || !is_same(*site.path[0].function, *top);
   slice_frames();
@@ -55,13 +67,14 @@ void WritePlan::slice_frames() {
     criterion.offset = frame.offset;
     criterion.includes_sends = receives_;
     const std::optional<code::BackwardSlice>& slice = slices_[i] = code::backward_slice(*frame.function, criterion);
-    if (slice) {
+    const bool uses_total = frame.is_fed_back && slice && !slice->parameters.empty() && slice->parameters[0];
+    is_fed_back_[i] = uses_total || may_reuse_its_frame(*frame.function);
+    if (slice && !is_fed_back_[i])
       criterion = {.globals = slice->globals, .callee = frame.function, .arguments = slice->parameters};
-      receives_ |= slice->receives;
-    } else {
+    else
       criterion = {.globals = {frame.function->globals.begin(), frame.function->globals.end()}};
-      receives_ = true;
-    }
+    receives_ |= !slice || slice->receives;
+    is_repeated_ |= frame.is_called_back || is_fed_back_[i] || !slice || slice->is_in_loop;
   }
   follow_variables(criterion.globals);
 }
@@ -136,7 +149,7 @@ auto WritePlan::relation_to(const Site& read) const -> std::optional<Relation> {
   Relation relation{.site = &read};
   for (std::size_t i = 0; i < std::min(own.size(), other.size()); ++i) {
     const std::optional<code::BackwardSlice>& slice = slices_[i];
-    if (!slice || !is_same(*own[i].function, *other[i].function)) return relation;
+    if (!slice || is_fed_back_[i] || !is_same(*own[i].function, *other[i].function)) return relation;
     const auto mark = slice->marks.find(other[i].offset);
     if (mark == slice->marks.end()) return std::nullopt;
     if (mark->second.is_carried) return relation;
@@ -210,8 +223,12 @@ Origin WritePlan::origin_of(const Trail& writer, std::string_view file) {
   if (has_unknown_inputs_ || (receives_ && cell_.facts_.has_ended))
     origin.reads.push_back(read_of_marker({.name = "values whose origin is not known"}));
   if (cell_.has_lost_sites_) origin.reads.push_back(read_of_marker(more_inputs()));
-  for (const Relation& relation : relations_) add_reads(relation, writer, origin.reads);
-  add_earlier_reads(origin.reads);
+  Reads shared;  // Other writes at this site have these too.
+  for (const Relation& relation : relations_)
+    add_reads(relation, writer, relation.span == Relation::Span::since_last_write ? origin.reads : shared);
+  add_earlier_reads(shared);
+  if (is_repeated_ && has_several_inputs(shared)) origin.possible_count = shared.size();
+  origin.reads.insert(origin.reads.end(), shared.begin(), shared.end());
 
   std::set<std::string_view> names{file};
   if (const std::size_t slash = file.rfind('/'); file.contains('*') && slash != std::string_view::npos)

@@ -43,11 +43,13 @@ class WritePlan {
   const CellReads& cell_;
   const Site& site_;
   std::vector<std::optional<code::BackwardSlice>> slices_;  // Each frame has one, unless its analysis has failed.
-  std::vector<EarlierCell> earlier_;                        // The latest comes first.
+  std::vector<bool> is_fed_back_;     // For each frame, earlier calls in its place may have made its arguments.
+  std::vector<EarlierCell> earlier_;  // The latest comes first.
   std::vector<Relation> relations_;
   std::size_t related_sites_ = 0;
   RecordedCode code_;
   bool receives_ = false, has_unknown_inputs_ = false;
+  bool is_repeated_ = false;  // A loop or the library may run the write many times.
 };
 
 }  // namespace m31::runtime::lineage
