@@ -1,7 +1,6 @@
 // StandingInvitation: a secret that machines share so that they become members without anybody's help, as the pods of a
-// StatefulSet do. The key of each member follows from the secret and its name. So the peers that all of them are told
-// of know each other from the start, none of them is the founder, and one that has lost its disk is the same member
-// again.
+// StatefulSet do. The key of each member is derived from the secret and its name. The listed peers therefore know each
+// other's keys from the start and need no founder. A member that has lost its disk gets the same key again.
 #pragma once
 
 #include <expected>
