@@ -89,7 +89,7 @@ class Table:
         return "json({%s})" % self.fields()
 
     def expected(self, column):
-        """Returns what saving.md says that the cell `x` becomes."""
+        """Returns what parquet.md says that the cell `x` becomes."""
         value, gap = "x", "None"
         if self.ending in ("csv", "tsv") and column.type not in TYPES_OF_CSV:
             gap = '""'
