@@ -140,9 +140,14 @@ class Examples(shell.ShellTest):
 
     def test_a_missing_part_of_a_key_matches_nothing(self):
         text = "shop,till\n1,5\n1,\n"
-        join = (f"joinBy({READ} | list, r => (r.shop, r.till), inner: True)"
-                " | count")
-        self.assertEqual(self.result(text, join), ("1", ""))
+        for key in ["(r.shop, r.till)", "{r.shop, r.till}", "[r.shop, r.till]",
+                    "[(r.shop, r.till)]", "(r.shop, [r.till])"]:
+            join = f"joinBy({READ} | list, r => {key}, inner: True) | count"
+            with self.subTest(key):
+                self.assertEqual(self.result(text, join), ("1", ""))
+        self.assert_prints(
+            "t = [{k: 1, j: None}, {k: 1, j: 2}]\n"
+            "t | joinBy(t, r => [r.k, r.j], inner: True) | count", "1")
 
 
 if __name__ == "__main__":

@@ -15,6 +15,8 @@ using types::TypeKind;
 using vm::Slot;
 using vm::Unboxed;
 
+constexpr unsigned key_levels_max = 4;
+
 // Walks over the parts of two keys side by side. A tuple or record is only taken apart if both have the same fields.
 template <class Visit>
 void visit_key_parts(Unboxed a, Unboxed b, Visit& visit, std::uint32_t& bit, unsigned levels_left) {
@@ -37,9 +39,8 @@ void visit_key_parts(Unboxed a, Unboxed b, Visit& visit, std::uint32_t& bit, uns
 
 template <class Visit>
 void each_key_part(Slot a, Slot b, Visit visit) {
-  constexpr unsigned levels_max = 4;
   std::uint32_t bit = 1;
-  visit_key_parts({vm::held(a), a}, {vm::held(b), b}, visit, bit, levels_max);
+  visit_key_parts({vm::held(a), a}, {vm::held(b), b}, visit, bit, key_levels_max);
 }
 
 // Returns the bits of the parts that pass the test.
@@ -52,8 +53,23 @@ std::uint32_t key_parts_where(Slot key, Test test) {
 
 bool is_string_part(Unboxed x) { return x.type->kind == TypeKind::string; }
 bool is_number_part(Unboxed x) { return x.type->kind == TypeKind::int_ || x.type->kind == TypeKind::float_; }
-bool is_gap_part(Unboxed x) {
+
+bool is_gap_cell(Unboxed x) {
   return vm::is_empty_cell(x.box) || (vm::is_null(x) && vm::cell_format(x.box) != data::missing_cell);
+}
+
+// A list is one part, because the lists of two keys may differ in length. It is missing if any of its cells is.
+bool is_gap_part(Unboxed x) {
+  if (x.type->kind != TypeKind::list) return is_gap_cell(x);
+  const types::Type* const type = x.type->args[0];
+  bool has_gap = false;
+  const auto visit = [&](Unboxed cell, Unboxed, std::uint32_t) { has_gap |= is_gap_cell(cell); };
+  for (std::size_t i = 0; i < vm::list_count(x.value) && !has_gap; ++i) {
+    const Unboxed element = vm::unboxed(type, vm::list_at(x.value, i));
+    std::uint32_t bit = 1;
+    visit_key_parts(element, element, visit, bit, key_levels_max);
+  }
+  return has_gap;
 }
 
 // Unlike a cell of a CSV file, such a string does not count as its number.
