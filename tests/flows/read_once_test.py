@@ -25,6 +25,7 @@ ordered = rows => sortBy(rows, .k)
 LISTS = [
     "tidy", "declared", "ordered", "stats", "stats | sortBy(.n)",
     'sortBy(.n) | dropColumns(["n"])',
+    'sortBy(.n) | keepColumns(["code", "n", "id"])',
     'stats | renameColumns(["n": "m"])', "sortBy(.n) | dropMissing(.n)",
     "sortBy(.k) | fillMissing({n: 0})", "sortBy(.k) | sortBy(.n)",
     "reverse", "sortBy(.n) | reverse | uniqBy(.k)", 'unpivot(["id"])',

@@ -151,6 +151,7 @@ inline constexpr OtherForms other_forms[] = {
     {"reverse", "", "_reverseFlow", true}, {"columns", "", "_columnsFlow", true}, {"changes", "", "_changesFlow", true},
     {"unpivot", "", "_unpivotFlow", true}, {"fillMissing", "", "_fillMissingFlow", true},
     {"dropColumns", "", "_dropColumnsFlow"}, {"renameColumns", "", "_renameColumnsFlow"},
+    {"keepColumns", "", "_keepColumnsFlow"},
 };
 // clang-format on
 
