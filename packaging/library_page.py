@@ -23,6 +23,8 @@ INTERNAL = {"any", "sys_exports", "sys_metrics", "sys_residents", "sys_rows",
             "sys_secrets", "sys_sessions", "sys_steering", "sys_topics",
             "http_secrets",
             "sh_tasks", "sh_task_runs", "python_calls"}
+# These names are public only because other parts of M31 use them.
+UNLISTED = {"python.input", "rows.Tally"}
 TYPE_MODULES = {"duration", "float", "int", "string"}
 TOPICS = {
     "Strings": "text string regex coding path",
@@ -259,6 +261,8 @@ def sections_by_topic(modules: list[Module]) -> dict[str, list[Section]]:
             topics_of[entry.name].append(topic)
     for _, module in ordered:
         for entry in module.entries:
+            if entry.name in UNLISTED:
+                continue
             prefix = module.prefix or entry.name.rpartition(".")[0]
             topic = statistics.mode(topics_of[entry.name])
             named.get(prefix, sections[topic][0]).add(entry)

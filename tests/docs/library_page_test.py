@@ -107,7 +107,10 @@ class LibraryPage(unittest.TestCase):
         for module in library_page.read_library():
             for entry in module.entries:
                 for block in library_page.entry_blocks(entry):
-                    self.assertTrue(block in self.page, block)
+                    self.assertTrue(block in self.page or entry.name in
+                                    library_page.UNLISTED, block)
+        for name in library_page.UNLISTED:
+            self.assertNotIn(name, self.page)
 
     def test_each_heading_has_an_anchor_of_its_own(self):
         anchors = [library_page.anchor(each) for each in re.findall(
