@@ -17,7 +17,7 @@ install(DIRECTORY share/examples DESTINATION share/m31
 install(DIRECTORY editors DESTINATION share/m31 REGEX "/(node_modules|package-lock[.]json|m31[.]vsix)$" EXCLUDE)
 install(DIRECTORY packaging/kubernetes DESTINATION share/m31)
 install(DIRECTORY docs DESTINATION share/doc/m31)
-install(FILES README.md CHANGELOG.md NOTICE DESTINATION share/doc/m31)
+install(FILES README.md CHANGELOG.md CONTRIBUTING.md NOTICE DESTINATION share/doc/m31)
 install(CODE "set(source [[${CMAKE_SOURCE_DIR}]])\nset(build [[${CMAKE_BINARY_DIR}]])\nset(front_ends ${M31_FRONT_ENDS})")
 install(SCRIPT packaging/install_for_prefix.cmake)
 

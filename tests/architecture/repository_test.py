@@ -11,7 +11,7 @@ import tree  # noqa: E402
 
 TOP_LEVEL = {
     "CMakeLists.txt", "CMakePresets.json", "cmake", "shell", "kernel", "runtime", "store", "jupyter", "packaging", "agent", "python", "pyproject.toml", "share", "tests", "docs",
-    "editors", "README.md", "CHANGELOG.md", "LICENSE", "NOTICE", "m31", ".ci", ".gitignore", ".clang-format", ".clang-tidy",
+    "editors", "README.md", "CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "NOTICE", "m31", ".ci", ".gitignore", ".clang-format", ".clang-tidy",
 }
 
 # What is put off, who made it, and where it was made are no part of the product. (Written so that this file passes.)
