@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The commands of the README and the cookbook print what those pages show.
+"""The commands of the README and the learning pages print what those show.
 Those that need other machines are typed by constellation/manual_test."""
 import os
 import subprocess
@@ -13,11 +13,11 @@ import transcripts  # noqa: E402
 
 
 class Transcripts(shell.ShellTest):
-    def type_page(self, path):
+    def type_page(self, path, needs_agents="ssh:"):
         page = transcripts.read_page(path)
         transcripts.prepare(page, self.folder)
         commands = [each for each in transcripts.commands(page)
-                    if "ssh:" not in each[1]]
+                    if "ssh:" not in each[1] and needs_agents not in each[1]]
         self.assertGreater(len(commands), 3)
         for _, command, expected in commands:
             with self.subTest(command):
@@ -33,6 +33,9 @@ class Transcripts(shell.ShellTest):
 
     def test_readme(self):
         self.type_page("README.md")
+
+    def test_first_table(self):
+        self.type_page("docs/learning/first-table.md", "kinds.jsonl")
 
     def test_cookbook(self):
         jail.require()

@@ -39,6 +39,9 @@ class Manual(agents.AgentTest):
     def test_readme(self):
         self.type_page("README.md")
 
+    def test_first_table(self):
+        self.type_page("docs/learning/first-table.md")
+
     def test_cookbook(self):
         self.type_page("docs/learning/cookbook.md")
 
