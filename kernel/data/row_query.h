@@ -1,5 +1,5 @@
-// The query that every list of rows takes: `level=error&cents.ge=7&since=2014-01-01&limit=10` (docs/guides/names.md).
-// It is pure, and its errors are messages for a BadData.
+// The query that every list of rows takes: `level=error&cents.ge=7&since=2014-01-01&limit=10`
+// (docs/reference/names.md). It is pure, and its errors are messages for a BadData.
 #pragma once
 
 #include <expected>

@@ -21,7 +21,7 @@ def main():
         text = page.read()
     promised = re.findall(r'^- (.*)', text[text.index('## What is promised'):text.index('## What is not')], re.M)
     with open(os.path.join(root, 'runtime', 'isolation', 'sandbox', 'README.md'), encoding='utf-8') as page:
-        table = page.read().replace('../../../docs/guides/', '')
+        table = page.read().replace('../../../docs/', '../')
     rows = re.findall(r'^\| ([^|]+) \| (`.*`) \|$', table, re.M)
     untested = set(promised) - {promise for promise, _ in rows}
     for promise in untested:
