@@ -12,7 +12,7 @@ namespace {
 constexpr HelpTask tasks[] = {
     {"learn the language", "[1, 2] | map(n => 2 * n)", "tour", "tutorial start syntax introduction"},
     {"work on a table", R"(files("a.csv") | csv)", "tables", "dataframe pandas"},
-    {"read Parquet", R"(files("a.parquet") | parquet)", "saving", "save write"},
+    {"read Parquet", R"(files("a.parquet") | parquet)", "parquet", "save write"},
     {"draw a chart", "plot([1, 4, 9])", "plots", "graph"},
     {"run a program", R"(sh("make"))", "programs", "command subprocess"},
     {"call Python", R"(python.function("a.py", "f"))", "python", "numpy"},
