@@ -8,6 +8,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include <xxhash.h>
+#ifdef __SANITIZE_THREAD__
+#include <sanitizer/tsan_interface.h>
+#endif
 
 #include <algorithm>
 #include <cerrno>
@@ -51,7 +54,15 @@ extern "C" int m31_lmdb_mutex_lock(pthread_mutex_t* mutex) {
     timespec until{};
     clock_gettime(CLOCK_REALTIME, &until);
     until = {until.tv_sec + (until.tv_nsec + look_every_ns) / second_ns, (until.tv_nsec + look_every_ns) % second_ns};
-    if (const int code = pthread_mutex_timedlock(mutex, &until); code != ETIMEDOUT) return code;
+    const int code = pthread_mutex_timedlock(mutex, &until);
+#ifdef __SANITIZE_THREAD__
+    // ThreadSanitizer does not notice that this function has taken the lock of a dead owner, and would report its release.
+    if (code == EOWNERDEAD) {
+      __tsan_mutex_pre_lock(mutex, __tsan_mutex_try_lock);
+      __tsan_mutex_post_lock(mutex, __tsan_mutex_try_lock, 0);
+    }
+#endif
+    if (code != ETIMEDOUT) return code;
   }
 }
 
