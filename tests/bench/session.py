@@ -89,8 +89,13 @@ class Session:
                 for row in csv.reader(self.run(cell), delimiter="\t")]
 
 
+def peer_python():
+    """Returns a Python with current versions of Polars and pandas, if any."""
+    return os.environ.get("M31_BENCH_PYTHON") or PYTHON.exists() and PYTHON
+
+
 def commands(bench):
-    python = os.environ.get("M31_BENCH_PYTHON") or PYTHON.exists() and PYTHON
+    python = peer_python()
     library = os.environ.get("M31_DUCKDB") or f"{bench.build}/libduckdb.so"
     script = "-P", HERE / "session_peers.py"
     found = {"M31": [bench.shell, "-i"],

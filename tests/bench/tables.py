@@ -5,6 +5,7 @@ import subprocess
 import sys
 
 import processes
+import session
 
 TABLES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../tables")
 sys.path.insert(0, TABLES)
@@ -48,7 +49,7 @@ OTHERS = [
 def commands(bench, task, query, verbs):
     _, ours, theirs, names = task
     made = {"m31": [bench.shell, "-c", tasks.ours(ours, names) + " | count"],
-            "pandas": [sys.executable, "-c",
+            "pandas": [session.peer_python() or sys.executable, "-c",
                        tasks.pandas(theirs, names) + "print(len(result))"]}
     duck = bench.tool("m31-duck")
     if subprocess.run([duck], capture_output=True).returncode == 0:
