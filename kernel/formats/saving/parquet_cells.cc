@@ -8,6 +8,7 @@
 #include "kernel/base/utf8.h"
 #include "kernel/formats/saving/row_encoder.h"
 #include "kernel/formats/saving/row_fields.h"
+#include "kernel/vm/cell_box.h"
 #include "kernel/vm/cell_equality.h"
 #include "kernel/vm/short_text.h"
 
