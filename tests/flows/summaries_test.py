@@ -185,6 +185,24 @@ class Written(shell.ShellTest):
         self.assert_prints(none + "(g => show((len(g), sum(g))))", "(0, 0)")
         self.assert_fails(self.code(none + "(g => g.max())"), "empty list")
 
+    def test_top_warns_if_a_late_code_changes_the_order(self):
+        """As a string, the dropped 9 would be the largest of all."""
+        numbers = "k,v\na,9\n" + "".join(
+            f"a,{10 + n % 80}\n" for n in range(20_000))
+        self.write("code.csv", numbers + "a,007\n")
+        self.write("word.csv", numbers + "a,none\n")
+        for end in ("map(.v) | top(2)", "topBy(.v, 2)",
+                    "summarizeBy(.k, g => {best: g.topBy(.v, 2)})"):
+            for name, warnings in ("code.csv", 1), ("word.csv", 0):
+                for processors in 1, 2:
+                    with self.subTest(end=end, name=name, cores=processors):
+                        status, _, err = run(
+                            self.folder, f'files("{name}") | csv | {end}',
+                            processors, M31_SPLIT_BYTES="4000")
+                        self.assertEqual(status, 0, err)
+                        self.assertEqual(err.count(b"already dropped"),
+                                         warnings, err)
+
     def test_the_group_may_be_hidden_or_passed_on(self):
         self.check([("", each) for each in (
             "mapValues(g => (len(g), [[1], [2, 3]].map(g => len(g))))",

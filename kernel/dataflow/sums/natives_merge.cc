@@ -175,14 +175,16 @@ NativeStatus order_kind(NativeCall& call) {
   return done(call, last.second);
 }
 
+NativeStatus is_code(NativeCall& call) { return done(call, data::is_code_cell(vm::cell_format(call.args[0]))); }
+
 NativeStatus are_same_key(NativeCall& call) {
   return done(call, vm::is_same_key(call.types[0], call.args[0], call.args[1]));
 }
 
-constexpr vm::NativeEntry merge_entries[] = {{"keys.areSame", are_same_key},     {"counts.add", count_one, 0, 1},
-                                             {"map.merge", merge_latest, 0, 1},  {"counts.merge", merge_counts, 0, 1},
-                                             {"counts.sort", sort_counts, 0, 1}, {"sum.merge", merge_sum, 0, 1},
-                                             {"sum.mergeAll", merge_sums, 0, 1}, {"any.orderKind", order_kind}};
+constexpr vm::NativeEntry merge_entries[] = {
+    {"keys.areSame", are_same_key},       {"counts.add", count_one, 0, 1},    {"map.merge", merge_latest, 0, 1},
+    {"counts.merge", merge_counts, 0, 1}, {"counts.sort", sort_counts, 0, 1}, {"sum.merge", merge_sum, 0, 1},
+    {"sum.mergeAll", merge_sums, 0, 1},   {"any.orderKind", order_kind},      {"keys.isCode", is_code}};
 
 }  // namespace
 }  // namespace m31::words

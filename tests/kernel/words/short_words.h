@@ -139,6 +139,7 @@ inline const std::set<std::string_view> short_words = {
     "sorter.next",
     "rows.none",
     "any.orderKind",
+    "keys.isCode",
     "counts.add",
     "carry.isMapper",
     "carry.in",
