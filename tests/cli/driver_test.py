@@ -40,6 +40,18 @@ OTHER_APT_GET = """
 OTHER_APT_CACHE = """
     [ "$2" = "$UNKNOWN" ] || echo "  Candidate: 4:$VERSION-1"
 """
+# apt closes its status descriptor for the scripts of packages, and so does
+# sudo with all but the first three.
+PRINTING_APT_GET = """
+    case $* in *" -s "* | -s*) exit ;; esac
+    echo "$*" >>"$ASKED"
+    for word; do
+      case $word in APT::Status-Fd=*)
+        eval "echo pmstatus:a:50.0:b >&${word#*=}; exec ${word#*=}>&-" ;;
+      esac
+    done
+    echo 'Updating symlinks'
+"""
 
 
 class Packages(unittest.TestCase):
@@ -55,7 +67,7 @@ class Packages(unittest.TestCase):
         os.chmod(path, 0o755)
 
     def build(self, **variables):
-        self.program("sudo", 'exec "$@"')
+        self.program("sudo", 'exec "$@" 3>&-')
         self.program("cmake", "exit 1")
         asked = os.path.join(self.folder, "asked")
         path = self.folder + os.pathsep + os.environ["PATH"]
@@ -93,6 +105,15 @@ class Packages(unittest.TestCase):
         done, asked = self.build(PATH=tools)
         self.assertIn("are left out: libzip-dev", done.stdout)
         self.assertEqual(asked, [])
+
+    def test_the_script_of_a_package_can_print(self):
+        self.program("dpkg-query", DPKG_QUERY)
+        self.program("apt-get", PRINTING_APT_GET)
+        self.program("id", "echo 1000")
+        done, asked = self.build()
+        self.assertEqual(len([call for call in asked if " install " in call]),
+                         1, asked)
+        self.assertNotIn("pmstatus", done.stdout)
 
     def build_on_ubuntu(self, unknown="nothing", version="13.2"):
         """Returns the output, and the calls of apt-get that install."""
