@@ -1,5 +1,6 @@
 """Random DataFrames of pandas and Polars, with many dtypes and labels."""
 import datetime
+import importlib.util
 import uuid
 from decimal import Decimal
 
@@ -36,8 +37,10 @@ WITH_GAPS = [
           pandas.interval_range(0.1, 2.1, 3))]]
 if int(pandas.__version__.split(".")[0]) >= 2:
     WITH_GAPS += [("datetime64[s]", DISTANT), ("timedelta64[ms]", DURATIONS),
-                  ("datetime64[us, +05:30]", DISTANT),
-                  ("int32[pyarrow]", [1, 2]), ("date32[pyarrow]", DAYS)]
+                  ("datetime64[us, +05:30]", DISTANT)]
+    # Debian 13 has pandas 2 without pyarrow.
+    if importlib.util.find_spec("pyarrow"):
+        WITH_GAPS += [("int32[pyarrow]", [1, 2]), ("date32[pyarrow]", DAYS)]
 
 
 def pandas_series(rng, rows):
