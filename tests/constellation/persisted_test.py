@@ -200,7 +200,7 @@ class Persisted(FlowAgentTest):
         # rows, which are wide because a small file stays in the shell.
         rounds, rows, line_end = (
             (1, 1_000, f",{'w' * 300}\n") if shell.TORMENT
-            else (6, 20_000, "\n"))
+            else (6 if shell.RELEASE else 1, 20_000, "\n"))
         for _ in range(int(os.environ.get("M31_TEST_ROUNDS", rounds))):
             kinds = [rng.choice(list(kept_cases.KINDS)),
                      rng.choice(["ints", "floats"])]
