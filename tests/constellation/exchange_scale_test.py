@@ -59,7 +59,9 @@ class Scale(MembersTest):
         a = self.start_members(**dict.fromkeys("abcd", ""))
         a.output("m31-duck", *TRIPS[:2], *USERS)
         a.store_files()
-        victim = next(self.members[name] for name in a.holders()[0]
+        # Only the members that hold a block of the first table write parts.
+        victim = next(self.members[name]
+                      for name in a.holders("/corpus/*.parquet")[0]
                       if name != "a")
         pid = victim.agent.process.pid
         items, query = QUESTIONS[0]
