@@ -2,10 +2,10 @@
 // they say.
 #include <algorithm>
 #include <optional>
-#include <unordered_map>
 
 #include "kernel/base/ensure.h"
 #include "runtime/execution/fibrils/fibril_host.h"
+#include "runtime/execution/inspect/census.h"
 #include "runtime/execution/inspect/fibril_target.h"
 #include "runtime/execution/inspect/holdings.h"
 #include "runtime/execution/inspect/survey.h"
@@ -22,8 +22,6 @@ using vm::HostStatus;
 
 namespace {
 
-constexpr unsigned tries_max = 8;                // somebody may be on the way between two processors
-
 using Pending = std::shared_ptr<PendingCall>;
 
 // ------------------------------------------------------------------------------------- lists
@@ -33,36 +31,32 @@ using Found = std::vector<std::pair<std::uint64_t, Datum>>;   // by id
 Datum rows_by_id(Found found) {
   std::ranges::sort(found, {}, &Found::value_type::first);
   std::vector<Datum> rows;
-  for (auto& [id, datum] : found)
-    if (datum.kind != data::DatumKind::none) rows.push_back(std::move(datum));   // Hidden fibrils were only counted.
+  for (auto& [id, datum] : found) rows.push_back(std::move(datum));
   return Datum::of_items(std::move(rows));
 }
 
-void list_fibrils(Processor& here, Pending pending, Scope scope, const types::Type* row, unsigned tries) {
-  survey<Found>(
-      here, *scope.session,
-      [scope, row](Processor& processor) {
+void list_fibrils(Processor& here, Pending pending, Scope scope, const types::Type* row) {
+  take_census<Found>(
+      here, std::make_shared<Census>(std::move(scope)),
+      [row](Processor& processor, Census& census) {
         Found found;
-        for (FibrilRecord* fibril = processor.first_of(*scope.session); fibril; fibril = fibril->next)
-          if (scope.holds(*fibril)) found.emplace_back(fibril->id, fibril->is_hidden ? Datum() : describe_fibril(row, *fibril, scope, monotonic_ns()));
+        for (const FibrilRecord* fibril : census.new_fibrils_of(processor))
+          if (!fibril->is_hidden) found.emplace_back(fibril->id, describe_fibril(row, *fibril, census.scope(), monotonic_ns()));
         return found;
       },
-      [&here, pending, scope, row, tries](std::vector<Found> answers) {
+      [&here, pending](std::vector<Found> answers) {
         if (!pending->fibril) return;            // it was killed meanwhile
-        std::unordered_map<std::uint64_t, Datum> all;
-        for (Found& answer : answers)
-          for (auto& [id, datum] : answer) all.insert_or_assign(id, std::move(datum));
-        if (!scope.sandbox && all.size() < scope.session->fibrils.load() && tries < tries_max)
-          return list_fibrils(here, pending, scope, row, tries + 1);
+        Found all;
+        for (Found& answer : answers) std::ranges::move(answer, std::back_inserter(all));
         // Parents before children, else by uri: the order of ids.
-        here.on_reply(*pending, rows_by_id(Found(std::make_move_iterator(all.begin()), std::make_move_iterator(all.end()))));
+        here.on_reply(*pending, rows_by_id(std::move(all)));
       });
 }
 
 void list_channels(Processor& here, Pending pending, Scope scope, const types::Type* row) {
   using States = std::vector<std::pair<Channel*, ChannelState>>;
-  survey<Holdings>(
-      here, *scope.session, [scope](Processor& processor) { return Holdings::found_on(processor, scope); },
+  take_census<Holdings>(
+      here, std::make_shared<Census>(scope), Holdings::found_on,
       [&here, pending, scope, row](std::vector<Holdings> answers) {
         auto all = std::make_shared<Holdings>();
         for (Holdings& answer : answers) all->add(std::move(answer));
@@ -89,8 +83,8 @@ void list_channels(Processor& here, Pending pending, Scope scope, const types::T
 }
 
 void list_sandboxes(Processor& here, Pending pending, Scope scope, const types::Type* row) {
-  survey<Holdings>(
-      here, *scope.session, [scope](Processor& processor) { return Holdings::found_on(processor, scope); },
+  take_census<Holdings>(
+      here, std::make_shared<Census>(scope), Holdings::found_on,
       [&here, pending, scope, row](std::vector<Holdings> answers) {
         Holdings all;
         for (Holdings& answer : answers) all.add(std::move(answer));
@@ -115,7 +109,7 @@ HostStatus FibrilHost::inspect(HostCall& call, std::string_view name) {
   if (call.arg_count == 0) {
     Pending pending = processor_.open_call(asker, FibrilState::calling);
     const types::Type* row = result->args[0];
-    if (name == "sys.fibrils") list_fibrils(processor_, pending, scope, row, 1);
+    if (name == "sys.fibrils") list_fibrils(processor_, pending, scope, row);
     else if (name == "sys.channels") list_channels(processor_, pending, scope, row);
     else list_sandboxes(processor_, pending, scope, row);
     return HostStatus::blocked;

@@ -10,9 +10,9 @@
 #include "runtime/drivers/publish/formats.h"
 #include "runtime/drivers/sh/program_handle.h"
 #include "runtime/execution/fibrils/new_fibril.h"
+#include "runtime/execution/inspect/census.h"
 #include "runtime/execution/inspect/inspect.h"
 #include "runtime/execution/inspect/row_values.h"
-#include "runtime/execution/inspect/survey.h"
 
 namespace m31::runtime {
 namespace {
@@ -62,7 +62,8 @@ HostStatus format_value_for(HostCall& call) {
   return return_value(call, Datum::of_box(types::basic(types::TypeKind::string), Datum::of_text(*text)));
 }
 
-bool is_held_on(Processor& processor, const Scope& scope, bool is_program, std::uint64_t identity) {
+bool is_held_on(Processor& processor, Census& census, bool is_program, std::uint64_t identity) {
+  const Scope& scope = census.scope();
   bool is_found = false;
   const auto look_in = [&](vm::Fibril& fibril) {
     vm::visit_handles(fibril, [&](vm::HostObject* object) {
@@ -71,8 +72,8 @@ bool is_held_on(Processor& processor, const Scope& scope, bool is_program, std::
                   object->identity() == identity && (dynamic_cast<ProgramHandle*>(object) != nullptr) == is_program;
     });
   };
-  for (FibrilRecord* fibril = processor.first_of(*scope.session); fibril; fibril = fibril->next) {
-    if (!scope.holds(*fibril) || fibril->is_detached || fibril->state == FibrilState::ending) continue;
+  for (FibrilRecord* const fibril : census.new_fibrils_of(processor)) {
+    if (fibril->is_detached || fibril->state == FibrilState::ending) continue;
     vm::collect(vm::heap_of(*fibril->vm));
     look_in(*fibril->vm);
   }
@@ -143,11 +144,11 @@ HostStatus ask_whether_existed(Processor& here, HostCall& call) {
   FibrilRecord& asker = record_of(call.fibril);
   const Scope scope{asker.part->session, asker.sandbox ? hold(*asker.sandbox) : nullptr, asker.id};
   const auto pending = here.open_call(asker, FibrilState::calling);
-  survey<int>(
-      here, *scope.session,
-      [kind, number, scope](Processor& processor) -> int {
+  take_census<int>(
+      here, std::make_shared<Census>(scope),
+      [kind, number](Processor& processor, Census& census) -> int {
         if (kind == "chan") return processor.has_made_channel(number);
-        return is_held_on(processor, scope, kind != "stream", number);
+        return is_held_on(processor, census, kind != "stream", number);
       },
       [&here, pending](const std::vector<int>& answers) {
         here.on_reply(*pending, Datum::of_bool(std::ranges::count(answers, 1) > 0));

@@ -1,6 +1,7 @@
 #include "runtime/execution/inspect/holdings.h"
 
 #include "kernel/vm/look.h"
+#include "runtime/execution/inspect/census.h"
 #include "runtime/execution/scheduler/processor.h"
 #include "runtime/execution/scheduler/session_state.h"
 
@@ -36,10 +37,10 @@ void Holdings::keep_handles(const vm::Fibril& fibril, const Scope& scope) {
   });
 }
 
-Holdings Holdings::found_on(Processor& processor, const Scope& scope) {
+Holdings Holdings::found_on(Processor& processor, Census& census) {
+  const Scope& scope = census.scope();
   Holdings found;
-  for (FibrilRecord* fibril = processor.first_of(*scope.session); fibril; fibril = fibril->next) {
-    if (!scope.holds(*fibril)) continue;
+  for (FibrilRecord* const fibril : census.new_fibrils_of(processor)) {
     if (!fibril->is_detached) {                    // what one has that runs meanwhile is not seen
       if (fibril->state != FibrilState::ending) vm::collect(vm::heap_of(*fibril->vm));
       found.keep_handles(*fibril->vm, scope);

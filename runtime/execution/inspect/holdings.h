@@ -10,12 +10,14 @@
 
 namespace m31::runtime {
 
+class Census;
+
 ChannelState state_of(const Channel& channel);             // on its home; who waits is not told
 
 class Holdings {
  public:
-  // Of the fibrils in scope on this processor; on the session's home, of its globals too, for who sees the whole session.
-  static Holdings found_on(Processor& processor, const Scope& scope);
+  // Of the fibrils on this processor that are new to the census; on the session's home, of its globals too, for who sees the whole session.
+  static Holdings found_on(Processor& processor, Census& census);
 
   struct Held {
     std::uint32_t watched = 0;                             // times, by us

@@ -1,7 +1,7 @@
 // Survey: one question about a session to every processor that may have fibrils of it, and all answers back to the one that asks. Each
 // answers between two of its iterations, so what it tells was true of it at some moment, but not of all of them at the same one.
 //
-// A fibril that is on its way between two processors is seen by neither, or by both: who must not miss one asks again.
+// A fibril that is on its way between two processors is seen by neither, or by both: census.h asks again until it has found them.
 // Questions and answers count as messages of the session until they have been taken, so that it outlives them.
 #pragma once
 

@@ -14,6 +14,8 @@ struct FibrilRecord;
 // share their counters, so `has_moved` may be true because of another fibril. Any thread may call these functions.
 class FibrilMoves {
  public:
+  static constexpr std::size_t counters = 1021;
+
   void note_departure(const FibrilRecord& fibril);
   void note_arrival(const FibrilRecord& fibril);
 
@@ -22,7 +24,6 @@ class FibrilMoves {
   bool has_moved(std::uint64_t number, std::uint32_t mark) const { return departures_[number % counters] != mark; }
 
  private:
-  static constexpr std::size_t counters = 1021;
   using Counters = std::array<std::atomic<std::uint32_t>, counters>;
 
   static void count(Counters& moves, const FibrilRecord& fibril);
