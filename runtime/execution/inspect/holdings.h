@@ -16,7 +16,8 @@ ChannelState state_of(const Channel& channel);             // on its home; who w
 
 class Holdings {
  public:
-  // Of the fibrils on this processor that are new to the census; on the session's home, of its globals too, for who sees the whole session.
+  // Returns the holdings of the fibrils on this processor that the census has not seen yet. On the session's home processor,
+  // it adds those of the globals if the caller may see the whole session.
   static Holdings found_on(Processor& processor, Census& census);
 
   struct Held {
