@@ -139,6 +139,12 @@ class Cells(unittest.TestCase):
                          (0, sorted(cells)))
         self.assertEqual(err.count("\n"), 1, err)
         self.assertIn("csv, line 20002: `0042` is a code", err)
+        advice = 'csv({"x": String})'
+        self.assertIn(f"all columns that you use, as in `{advice}`", err)
+        done = run(["--json", "-c", program.replace("csv", advice)],
+                   table(cells))
+        self.assertEqual(done[::2], (0, ""))
+        self.assertEqual(json.loads(done[1]), sorted(cells))
 
     def test_a_code_in_a_later_file_is_told(self):
         with tempfile.TemporaryDirectory() as folder:

@@ -7,7 +7,8 @@ namespace m31::words {
 namespace {
 
 std::string advice_on_codes(const Column& column) {
-  return ", csv({\"" + std::string(column.name) + "\": String}) reads them all as strings";
+  return "; to read them all as strings, declare the types of all columns that you use, as in `csv({\"" +
+         std::string(column.name) + "\": String})`";
 }
 
 constexpr const char* advice_on_strings =
