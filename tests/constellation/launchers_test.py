@@ -43,11 +43,14 @@ CONFIGURED_SSH = """#!/bin/sh
 echo "$@" > options
 """ + SSH
 # The fourth job reaches its time limit.
+# The signal can come twice, and the second one would interrupt a command
+# substitution in the trap. The jobs are therefore counted before it is set.
 SHORT_JOBS = """#!/bin/sh
 echo >> jobs
+job=$(wc -l < jobs)
 while [ "$1" != /bin/sh ]; do shift; done
-trap '[ $(wc -l < jobs) != 4 ] || echo "error: DUE TO TIME LIMIT" >&2
-      trap "" USR1; kill $!; wait' USR1
+trap 'trap "" USR1; [ $job != 4 ] || echo "error: DUE TO TIME LIMIT" >&2
+      kill $!; wait' USR1
 exec 3<&0
 JOB=$$ "$@" <&3 &
 wait
