@@ -7,6 +7,7 @@
 #include "tests/replica/counters.h"
 #include "tests/replica/disk_faults.h"
 #include "tests/replica/faults.h"
+#include "tests/replica/file_bytes.h"
 #include "tests/support/seed.h"
 
 namespace m31::tests {
@@ -167,6 +168,17 @@ TEST_CASE("A simulation is the same each time") {
   const std::string trace = simulate(4).trace;
   CHECK(trace.contains("leads, in term 3"));
   CHECK(simulate(4).trace == trace);
+}
+
+TEST_CASE("A simulated machine does not notice what other programs write to the real file system") {
+  World world(1, 3, Tuning{});
+  world.create_store();
+  world.run_for(second_ns);
+  const std::uint64_t free_bytes = world.machines[0].replica->report().free_bytes;
+  CHECK(free_bytes > 0);
+  overwrite(world.directory + "/foreign", std::string(1 << 20, 'x'));
+  world.run_for(30 * second_ns);
+  CHECK(world.machines[0].replica->report().free_bytes == free_bytes);
 }
 
 }  // namespace m31::tests

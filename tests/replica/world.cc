@@ -27,6 +27,11 @@ std::uint64_t Machine::now_ns() { return world_.now_ns(); }
 std::uint64_t Machine::wall_ns() { return epoch_ns + world_.now_ns() + clock_offset_ns; }
 std::uint64_t Machine::random() { return world_.random(); }
 
+// Shards are placed by free space, so a seed would not replay if it depended on what other programs write meanwhile.
+DiskSpace Machine::disk_space(const std::string&) {
+  return {.size_bytes = std::uint64_t{20} << 30, .free_bytes = std::uint64_t{16} << 30};
+}
+
 void Machine::log(const std::string& line) {
   std::string shown = line;
   for (std::size_t at = 0; (at = shown.find(world_.directory)) != shown.npos;) shown.erase(at, world_.directory.size());

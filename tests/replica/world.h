@@ -48,6 +48,7 @@ class Machine final : public Host {
   std::uint64_t now_ns() override;
   std::uint64_t wall_ns() override;
   std::uint64_t random() override;
+  DiskSpace disk_space(const std::string&) override;
   void log(const std::string& line) override;
   bool send(const MemberId& to, Lane lane, std::string frame) override;
   void respond(ConnectionNumber to, std::string frame) override;

@@ -86,7 +86,7 @@ void Replica::stop(store::Error why) {
   const bool is_in_apply = consensus_ && consensus_->committed() > state().applied.index;
   close();
   // LMDB reports a write for which there was only some room as an I/O error, so the disk itself is asked.
-  space_ = folder_.space();
+  space_ = host_.disk_space(options_.directory);
   const bool has_made_room = space_.free_bytes < ballast_bytes(space_, options_.disk_bytes_max) && ballast_.drop();
   if (why.message != stopped_.why.message) host_.log("this replica has stopped: " + why.message);
   stopped_ = {std::move(why), is_suspect_ ? StateSummary{} : folder_.read_state().value_or(StateSummary{}),
@@ -139,7 +139,7 @@ Report Replica::report() const {
 }
 
 void Replica::measure_disk() {
-  space_ = folder_.space();
+  space_ = host_.disk_space(options_.directory);
   measured_used_bytes_ = state().used_bytes + shards_.used_bytes();
   const Room left = room();
   holder_.shelf().set_limits(left.free_for_blocks_bytes, left.blocks_bytes_max);

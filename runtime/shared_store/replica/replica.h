@@ -120,7 +120,7 @@ class Replica final : private Consensus::Events {
   BlockHolder holder_;
   ShardHolder shards_;
   std::shared_ptr<const Disks> disks_ = std::make_shared<Disks>();
-  Folder::Space space_;
+  DiskSpace space_;
   std::uint64_t measured_used_bytes_ = 0;  // the size of the state and the shards when `space_` was measured
   CurrentGrants heard_grants_;
   std::uint64_t heard_grants_ns_ = 0;

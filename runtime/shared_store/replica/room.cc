@@ -29,7 +29,7 @@ bool is_worth_compacting(const StateSummary& state, std::uint64_t free_bytes) {
 
 }  // namespace
 
-Room room_of(const Folder::Space& space, std::uint64_t disk_bytes_max, const StateSummary& state,
+Room room_of(const DiskSpace& space, std::uint64_t disk_bytes_max, const StateSummary& state,
              std::uint64_t blocks_bytes, std::uint64_t shards_bytes) {
   const std::uint64_t system = std::min(space.size_bytes, large_disk_bytes),
                       limit = std::min(disk_bytes_max, large_disk_bytes);
@@ -98,7 +98,7 @@ bool must_stop_growing(const Peers& peers, const MemberId& own, const StateSumma
   return 2 * larger > voters;
 }
 
-std::uint64_t ballast_bytes(const Folder::Space& space, std::uint64_t disk_bytes_max) {
+std::uint64_t ballast_bytes(const DiskSpace& space, std::uint64_t disk_bytes_max) {
   return std::min({ballast_bytes_max, space.size_bytes / ballast_of_disk, disk_bytes_max / ballast_of_limit});
 }
 

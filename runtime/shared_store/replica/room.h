@@ -16,7 +16,7 @@ struct Room {
 };
 
 // Blocks and shards share their room, and leave a reserve, so that the state can still grow when they cannot.
-Room room_of(const Folder::Space& space, std::uint64_t disk_bytes_max, const StateSummary& state,
+Room room_of(const DiskSpace& space, std::uint64_t disk_bytes_max, const StateSummary& state,
              std::uint64_t blocks_bytes, std::uint64_t shards_bytes);
 
 // How much the voters can still take, as the leader sees it.
@@ -45,6 +45,6 @@ bool must_stop_growing(const Peers& peers, const MemberId& own, const StateSumma
                        std::uint64_t disk_bytes_max);
 
 // Returns the size of the file that a replica deletes when its disk is full.
-std::uint64_t ballast_bytes(const Folder::Space& space, std::uint64_t disk_bytes_max);
+std::uint64_t ballast_bytes(const DiskSpace& space, std::uint64_t disk_bytes_max);
 
 }  // namespace m31::runtime::replication

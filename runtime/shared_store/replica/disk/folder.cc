@@ -76,12 +76,6 @@ void Folder::remove_leftovers() const {
 
 void Folder::remove_upload() const { remove_tree(path_of(Arriving::backup)); }
 
-Folder::Space Folder::space() const {
-  std::error_code error;
-  const fs::space_info space = fs::space(path_, error);
-  return error ? Space{} : Space{space.capacity, space.available};
-}
-
 Result<StateSummary> Folder::read_state() const {
   if (!has_state(path_)) return StateSummary{};
   return store::and_then(store::open_environment(path_ + "/replica", {}),

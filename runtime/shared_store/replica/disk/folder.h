@@ -47,10 +47,6 @@ class Folder {
   static bool has_state(const std::string& path);
   void remove_leftovers() const;
   void remove_upload() const;
-  struct Space {  // of the file system
-    std::uint64_t size_bytes = 0, free_bytes = 0;
-  };
-  Space space() const;
 
   // Returns where to, or nothing if there was no state to keep.
   store::Result<std::string> move_aside(const std::string& reason) const;

@@ -16,11 +16,17 @@ using ConnectionNumber = std::uint64_t;
 inline constexpr std::uint64_t replica_tick_ns = 100 * millisecond_ns;
 inline constexpr std::uint64_t day_ns = 86'400 * second_ns;
 
+struct DiskSpace {
+  std::uint64_t size_bytes = 0, free_bytes = 0;
+};
+
 class Host {
  public:
   virtual std::uint64_t now_ns() = 0;   // It never goes back.
   virtual std::uint64_t wall_ns() = 0;  // since 1970
   virtual std::uint64_t random() = 0;
+  // Returns the space of the file system that holds the directory, or zeros if it cannot be measured.
+  virtual DiskSpace disk_space(const std::string& directory) = 0;
   virtual void log(const std::string& line) = 0;
 
   // Each lane is a tunnel of its own, so that heartbeats do not wait behind the log, nor the log behind the large

@@ -68,6 +68,12 @@ std::uint64_t StoreProcess::wall_ns() { return store::wall_clock_ns(); }
 std::uint64_t StoreProcess::random() { return random_word(); }
 void StoreProcess::log(const std::string& line) { send_packet(helper_control_fd, line.substr(0, log_line_bytes_max)); }
 
+DiskSpace StoreProcess::disk_space(const std::string& directory) {
+  std::error_code error;
+  const std::filesystem::space_info space = std::filesystem::space(directory, error);
+  return error ? DiskSpace{} : DiskSpace{space.capacity, space.available};
+}
+
 void StoreProcess::run(Thread thread, Task job) {
   pools_.try_emplace(thread, thread >= Thread::reads ? unordered_threads_max : 1).first->second.submit(std::move(job));
 }

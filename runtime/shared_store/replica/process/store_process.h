@@ -17,6 +17,7 @@ class StoreProcess final : private Host {
   std::uint64_t now_ns() override;
   std::uint64_t wall_ns() override;
   std::uint64_t random() override;
+  DiskSpace disk_space(const std::string& directory) override;
   void log(const std::string& line) override;
   bool send(const MemberId& to, Lane lane, std::string frame) override { return tunnels_.send(to, lane, frame); }
   void respond(ConnectionNumber to, std::string frame) override;
