@@ -3,6 +3,7 @@
 import re
 import unittest
 
+import agents
 import steered
 from steered import nodes_of
 
@@ -118,13 +119,18 @@ print(sys.fibrils() | count(f => f.name == "sum"))""",
                                 "[42, 42, 42, 42] 43", "4", place=place)
 
     def test_a_fibril_that_computes_on_an_agent_is_cloned(self):
-        self.assert_steered("""
+        self.assert_steered(agents.COUNT + """
 fn work() -> Int:
-  until, n = clock.ticks() + 300ms, 0
-  while clock.ticks() < until: n += 1
-  7
+  answer = 0
+  while answer == 0:
+    _ = count(300ms)
+    select:
+      n = PARENT.recv() => answer = n
+      after 0ms => None
+  answer
 c = sys.spawn(work, [], on: "b")
-print(where("work"), sys.gather([sys.clone(c), c]))""", "b [7, 7]")
+print(where("work"), [ask(each, 7) for each in [sys.clone(c), c]])""",
+                            "b [7, 7]")
 
 
 class Wishes(steered.SteeredTest):
