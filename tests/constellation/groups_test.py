@@ -304,6 +304,23 @@ while any(sys.fibrils(), f => f.name == "start"):
 print(main[1].recv())
 shell.exit(0)""", "started\nTrue\n500000500000\n")
 
+    def test_the_turn_of_a_killed_member_does_not_count_as_lost(self):
+        # Some kills come after the result of a turn, but before it is read.
+        self.turns_of(PAIR + """
+fn restless():
+  while True:
+    _ = pair(2)
+    sys.sleep(0ms)
+fn turns() -> Int: sys.nodes() | map(.turns) | sum
+for _ in 0..300:
+  before = turns()
+  victim = spawn restless(on: "local")
+  while turns() == before: sys.sleep(0ms)
+  sys.kill(victim)
+  try: victim[1].recv()
+  catch (e: Killed): None
+print("killed")""", "killed\n", place="auto")
+
     def test_members_with_streams_give_the_same(self):
         self.assert_as_alone("""
 fn numbers(n: Int): repeat("1 ", n) | words | map(w => len(w))

@@ -159,17 +159,20 @@ void GroupTurn::freeze() {
   }
 }
 
-bool GroupTurn::thaw() {
-  bool are_all_wanted = true;
+void GroupTurn::thaw() {
   for (FibrilRecord* const companion : members().subspan(1)) {
     companion->state = FibrilState::offloaded;
     companion->is_detached = false;
     companion->kill_pending = false;
     if (const std::unique_ptr<Trouble> why = std::move(companion->extra_->ended))
       vm::kill(*companion->vm, why->kind, why->message);
-    are_all_wanted = are_all_wanted && !is_to_stop(*companion) && !offload_of(*companion).migration;
   }
-  return are_all_wanted;
+}
+
+bool GroupTurn::are_companions_wanted() const {
+  return std::ranges::none_of(members().subspan(1), [](FibrilRecord* companion) {
+    return is_to_stop(*companion) || offload_of(*companion).migration;
+  });
 }
 
 // -------------------------------------------------------------------------------------- coming back

@@ -35,11 +35,12 @@ class GroupTurn {
 
   bool has_company() const { return members_.size() > 1 || !departure_.channels.empty(); }
   std::span<FibrilRecord* const> members() const { return members_; }
+  bool are_companions_wanted() const;  // It is false if one of them is to stop, pause or move.
 
   // While a state is converted, another thread may drive the processor. The companions then count as detached, like
-  // their leader. `thaw` returns false if one of them is to stop, pause or move.
+  // their leader.
   void freeze();
-  bool thaw();
+  void thaw();
   std::expected<void, TurnEnd> write(std::vector<vm::HostObject*>& handles, TurnOrder& order) const {
     return write_group(departure_, handles, order);
   }

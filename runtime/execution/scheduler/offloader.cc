@@ -239,7 +239,8 @@ bool Offloader::leave(FibrilRecord& fibril, const Reservation& slot) {
     const auto done = group ? group->write(record.handles, order) : write_state(*fibril.vm, record.handles, order);
     return done ? TurnEnd::ran : done.error();
   });
-  const bool is_wanted = (!group || group->thaw()) && !is_to_stop(fibril);
+  if (group) group->thaw();
+  const bool is_wanted = (!group || group->are_companions_wanted()) && !is_to_stop(fibril);
   if (group && group->has_company() && (written != TurnEnd::ran || !is_wanted)) {
     give_back_slot(fibril);
     give_up_group(fibril, written == TurnEnd::ran ? TurnEnd::lost : written, monotonic_ns() - record.left_ns);

@@ -54,9 +54,12 @@ void Offloader::take_group_result(FibrilRecord& leader, const TurnResult& result
 // Any of its fibrils may be the cause, so they try again one by one, and each then learns that for itself.
 void Offloader::give_up_group(FibrilRecord& leader, TurnEnd why, std::uint64_t wasted_ns) {
   const std::shared_ptr<GroupTurn> group = offload_of(leader).group;
+  // A turn that the shell has dropped also ends as `lost`, but its agent is not at fault.
+  const bool is_dropped = why == TurnEnd::lost && (is_to_stop(leader) || !group->are_companions_wanted());
   if (processor_.traces_)
-    processor_.trace(leader, "is restored with its group to the state before the turn: " + std::string(describe(why)));
-  if (why == TurnEnd::lost || why == TurnEnd::crashed) ++constellation_.turn_counts.lost;
+    processor_.trace(leader, "is restored with its group to the state before the turn: " +
+                                 std::string(is_dropped ? "a member is to stop, pause or move" : describe(why)));
+  if ((why == TurnEnd::lost && !is_dropped) || why == TurnEnd::crashed) ++constellation_.turn_counts.lost;
   if (why != TurnEnd::lost) {
     groups_.circles.suspend(group->members(), wasted_ns);
     groups_.circles.dissolve(leader);
