@@ -37,12 +37,12 @@ class Members(StandInTest):
         self.assertIn("3 copies", self.on(0, "m31d", "store", "init"))
 
     def logs(self):
-        return "".join(
-            f"== {pod.about['name']}\n"
-            + (pod.folder / "log").read_text()[-2500:]
-            + subprocess.run([*pod.prefix, "m31d", "status", "--ready"],
-                             capture_output=True, text=True).stderr
-            for pod in self.running_pods())
+        def log_of(pod):
+            status = pod.execute("m31d", "status", "--ready")
+            return (f"== {pod.about['name']}\n"
+                    + (pod.folder / "log").read_text()[-2500:]
+                    + (status.stderr if status else ""))
+        return "".join(map(log_of, self.running_pods()))
 
     def await_rollout(self, count=3):
         def is_done():
@@ -50,8 +50,8 @@ class Members(StandInTest):
             status = whole["status"]
             return (status.get("observedGeneration")
                     == whole["metadata"]["generation"]
-                    and len(self.running_pods()) == count
-                    and all(pod.is_ready() for pod in self.running_pods())
+                    and len(pods := self.running_pods()) == count
+                    and all(pod.is_ready() for pod in pods)
                     and all(status.get(field) == count for field in
                             ("replicas", "readyReplicas", "updatedReplicas")))
         poll(is_done, self.logs)

@@ -124,11 +124,19 @@ class Pod:
                        f"--wdns={self.container['workingDir']}", *as_user]
         return process
 
+    def execute(self, *command):
+        """Returns None if the container has ended, as it can at any time."""
+        prefix = self.prefix
+        return prefix and subprocess.run(
+            [*prefix, *command], capture_output=True, text=True,
+            stdin=subprocess.DEVNULL, check=False)
+
     def is_ready(self):
         probe = self.container.get("readinessProbe")
-        return not probe or 0 == subprocess.run(
-            [*self.prefix, *probe["exec"]["command"]], capture_output=True,
-            stdin=subprocess.DEVNULL, check=False).returncode
+        if not probe:
+            return True
+        result = self.execute(*probe["exec"]["command"])
+        return result is not None and result.returncode == 0
 
     def signal(self, number):
         with contextlib.suppress(ProcessLookupError, TypeError):
