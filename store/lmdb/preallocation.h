@@ -9,6 +9,9 @@ namespace m31::store {
 
 inline constexpr std::size_t preallocated_bytes_max = std::size_t{2} << 20;
 
+// Zeros that are written ahead only save time, so they must not take the last room on the disk that holds the file.
+bool has_room_to_preallocate(int fd);
+
 class Preallocation {
  public:
   // `used_bytes`: of the pages that are committed. A failure is left for the commit to meet and report.

@@ -39,6 +39,15 @@ class Failures(shell.ShellTest):
         self.assertRegex(said, "^cannot write to the store.*(no space|full).*"
                          "\nTrue\n.*data/b: No space.*\nm31\n.* is sound")
 
+    def test_a_store_takes_no_room_in_advance_on_a_nearly_full_disk(self):
+        said = self.script(
+            'mkdir data; mount -t tmpfs -o size=4m none data; "$0" -c "$1"\n'
+            'head -c 1000000 /dev/zero >data/other && echo it fits',
+            'fs.addSpace({key: {id: Int}, value: {text: String}})\n'
+            'for id in 0..45: _ = fs.get({id: fs.put({id,'
+            ' text: repeat("x", 50000)}).id})')
+        self.assertEqual(said, "it fits\n")
+
     def test_a_read_only_folder(self):
         self.assert_ok(self.code(SPACE + "for id in 0..1500: fs.put({id})"))
         said = self.script(

@@ -11,6 +11,7 @@
 #include "runtime/shared_store/replica/disk/watermark.h"
 #include "store/files/file_record.h"
 #include "store/lmdb/key.h"
+#include "store/lmdb/preallocation.h"
 #include "store/lmdb_store.h"
 #include "store/result.h"
 
@@ -257,7 +258,8 @@ store::Result<void> RaftLog::Files::write(const LogHead& head, const std::vector
   if (::lseek(file->get(), static_cast<off_t>(end_), SEEK_SET) < 0 || !write_all(file->get(), bytes))
     return file_error("write", path_of(segment));
   // The zeros only save time, so a disk that has no room for them is no failure.
-  const std::string zeros(grows_slowly ? std::min(end, zeros_ahead_max) : 0, '\0');
+  const bool writes_ahead = grows_slowly && store::has_room_to_preallocate(file->get());
+  const std::string zeros(writes_ahead ? std::min(end, zeros_ahead_max) : 0, '\0');
   size_ = std::max<std::uint64_t>(size_, end + (write_all(file->get(), zeros) ? zeros.size() : 0));
   if (::fdatasync(file->get()) != 0) return file_error("write", path_of(segment));
   if (!take(std::string_view(bytes).substr(record_head_bytes, body_size), segment, end_ + record_head_bytes))
