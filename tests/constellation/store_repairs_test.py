@@ -166,11 +166,23 @@ class Repairs(agents.AgentTest):
         self.assertIn("is sound", machine.output(
             "m31sh", "store", "check", "--store", "full.mdb"))
 
-    def fill_and_empty(self, a):
+    def write_until_refused(self, a):
         self.assertRegex(a.complaint(*shared(
-            'for i in 0..100_000: _ = fs.put({k: show(i),'
+            'first = fs.count("k")\n'
+            'for i in first..100_000: _ = fs.put({k: show(i),'
             ' text: "x".repeat(50_000)})')), "only takes deletes")
+
+    def fill_and_empty(self, a):
+        self.write_until_refused(a)
+        # The refusal can come right at the threshold, where a few pages that
+        # become free afterwards make room for another write.
+        agents.eventually(
+            lambda: "the store is full" in "".join(a.run(*STATUS)[1:])
+            or self.write_until_refused(a), a.agent)
         self.check_full_store(a)
+        self.empty_and_write_again(a)
+
+    def empty_and_write_again(self, a):
         a.output(*shared('for r in fs.space("k") | filter(r => r.k != "x")'
                          ' | map(.k) | list: _ = fs.delete({k: r})'))
         agents.eventually(lambda: a.run(*put(2))[0] == 0, a.agent)
@@ -192,6 +204,17 @@ class Repairs(agents.AgentTest):
     def test_a_store_that_fills_its_disk_does_the_same(self):
         a = self.on_small_disk()
         self.fill_and_empty(a)
+        self.assertNotIn("has stopped", str(a.agent))
+
+    def test_an_emptied_store_takes_writes_although_its_disk_was_full(self):
+        a = self.on_small_disk()
+        a.output(*shared('for i in 0..200: fs.put({k: show(i),'
+                         ' text: "x".repeat(50_000)})'))
+        machines.sh("cd .local/share/m31; fallocate -l $(($(df -B1"
+                    " --output=avail . | tail -1) - 1000000)) other",
+                    a.as_root)
+        agents.eventually(lambda: a.run(*put(1))[0] != 0, a.agent)
+        self.empty_and_write_again(a)
         self.assertNotIn("has stopped", str(a.agent))
 
     def test_a_disk_that_another_program_fills_does_the_same(self):

@@ -40,7 +40,9 @@ Room room_of(const DiskSpace& space, std::uint64_t disk_bytes_max, const StateSu
   const std::uint64_t free_bytes = std::min(space.free_bytes, within_limit);
   const std::uint64_t state_bytes_max =
       std::min(state.used_bytes + space.free_bytes, minus(disk_bytes_max, blocks_bytes + shards_bytes));
-  const bool has_room_for_copy = space.free_bytes > live_bytes(state) + system / reserve_of_records;
+  // On a full disk the copy may use part of the reserve, because only compaction returns the room of deleted records.
+  const bool has_room_for_copy =
+      space.free_bytes > live_bytes(state) + std::min(system / reserve_of_records, space.free_bytes / 2);
   return {.free_bytes = free_bytes,
           .free_for_blocks_bytes = minus(space.free_bytes, system / reserve_of_blocks),
           .blocks_bytes_max = blocks_bytes_max,
