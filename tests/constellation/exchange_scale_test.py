@@ -60,9 +60,9 @@ class Scale(MembersTest):
         a.output("m31-duck", *TRIPS[:2], *USERS)
         a.store_files()
         # Only the members that hold a block of the first table write parts.
-        victim = next(self.members[name]
-                      for name in a.holders("/corpus/*.parquet")[0]
-                      if name != "a")
+        writers = sorted(set(a.holders("/corpus/*.parquet")[0]) - {"a"})
+        user_holders = sum(a.holders("/corpus/*.csv"), [])
+        victim = self.members[max(writers, key=user_holders.count)]
         pid = victim.agent.process.pid
         items, query = QUESTIONS[0]
         run = self.laptop.start(
@@ -72,9 +72,13 @@ class Scale(MembersTest):
                              for depot in depots_of(pid)),
             lambda: harm(victim))
         self.assertEqual(run.returncode, 0, trace)
-        self.assertEqual(
-            [0 < each.repeated < 0.8 for each in stages(trace).values()],
-            [True] * 4, trace)
+        later = stages(trace)
+        joining = later.pop("joining")
+        self.assertEqual([0 < each.repeated < 0.8 for each in later.values()],
+                         [True] * 3, trace)
+        # The victim only loses users if it was the holder that read some.
+        self.assertLess(joining.repeated, 0.8, trace)
+        self.assertTrue(joining.repeated > 0 or joining.agents < 4, trace)
         self.assert_saved_like_duckdb(a, query)
 
     def test_the_shell_only_plans_and_commits(self):
