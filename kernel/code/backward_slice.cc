@@ -13,6 +13,20 @@
 namespace m31::code {
 namespace {
 
+// Returns whether `start` is the target, or may call it without another function of the program between them.
+bool leads_to(const core::FnInstance* start, const core::FnInstance& target) {
+  if (!start) return false;
+  std::vector<const core::FnInstance*> reached{start};
+  std::unordered_set<const core::FnInstance*> seen;
+  for (std::size_t i = 0; i < reached.size(); ++i) {
+    const core::FnInstance& next = *reached[i];
+    if (next.identity == target.identity) return true;
+    if ((next.is_of_library || next.is_hidden || !next.node) && seen.insert(&next).second)
+      reached.insert(reached.end(), next.callees.begin(), next.callees.end());
+  }
+  return false;
+}
+
 // Walks a function from its end to its beginning, with the set of variables whose values still matter.
 class Slicer {
   using Expr = core::Expr;
@@ -40,6 +54,7 @@ class Slicer {
       may_be_native_ = true;
       if (!find_call(*function_.body, 0)) return std::nullopt;
     }
+    slice_.is_chained = uses_of_callee_ > 1 && !is_callee_written_in_call_;
     if (!criterion_.offset) need_globals(criterion_.globals, directly);
     walk(*function_.body, 0);
     if (steps_ > steps_max) return std::nullopt;
@@ -75,9 +90,22 @@ class Slicer {
     return expr.span.begin == criterion_.offset && may_call(expr.op) && (may_be_native_ || expr.op != Op::native);
   }
 
+  // All calls of a pipeline begin at the same offset, so several of them may be the one that runs the callee.
+  void count_use_of_callee(const Expr& call) {
+    const core::FnInstance& callee = *criterion_.callee;
+    is_callee_written_in_call_ |=
+        callee.source == function_.source && call.span.begin < callee.span.begin && callee.span.end <= call.span.end;
+    const auto may_be_callee = [&](const Expr* argument) {
+      if (argument->op == Op::closure) return leads_to(argument->callee, callee);
+      return argument->type && argument->type->kind == types::TypeKind::fn;
+    };
+    if (leads_to(call.callee, callee) || std::ranges::any_of(call.kids, may_be_callee)) ++uses_of_callee_;
+  }
+
   bool find_call(const Expr& expr, std::uint32_t depth) {
     bool is_found = is_call(expr);
     if (is_found) call_depth_ = std::max(call_depth_, depth);
+    if (is_found && criterion_.callee) count_use_of_callee(expr);
     for_each_part(expr, [&](const Expr& part) {
       const bool is_repeated = is_loop(expr.op) && (expr.op == Op::while_ || &part != expr.kids[0]);
       if (!find_call(part, depth + (is_repeated ? 1 : 0))) return;
@@ -166,17 +194,18 @@ class Slicer {
   }
 
   Need walk_operation(const Expr& expr, Need need) {
-    const bool has_known_callee = is_call(expr) && expr.op == Op::call && expr.callee == criterion_.callee;
+    const bool has_known_callee = is_call(expr) && expr.op == Op::call && expr.callee == criterion_.callee &&
+                                  criterion_.arguments && !slice_.is_chained;
     const Need of_result = need;
     for (const Expr* kid : expr.kids) {
       if (kid->op == Op::local && changes_arguments(expr)) need |= changed_need(expr, *kid);
       if (includes_sends_ && (may_call(expr.op) || expr.op == Op::closure) && holds(kid->type, types::TypeKind::sender))
         need |= at_any_time;
     }
-    if (has_known_callee && need == directly && of_result == need && expr.kids.size() == criterion_.arguments.size()) {
+    if (has_known_callee && need == directly && of_result == need && expr.kids.size() == criterion_.arguments->size()) {
       Need inside = mark(expr, need);
       for (std::size_t i = expr.kids.size(); i-- > 0;)
-        inside |= walk(*expr.kids[i], criterion_.arguments[i] ? need : 0);
+        inside |= walk(*expr.kids[i], (*criterion_.arguments)[i] ? need : 0);
       return inside;
     }
     if (expr.callee) need_globals(expr.callee->globals, need);
@@ -296,10 +325,10 @@ class Slicer {
   const core::FnInstance& function_;
   const SliceCriterion& criterion_;
   const bool includes_sends_;
-  bool may_be_native_ = false;
+  bool may_be_native_ = false, is_callee_written_in_call_ = false;
   std::unordered_set<const Expr*> around_call_;
   std::uint32_t call_depth_ = 0, depth_ = 0;  // Both count the loops around the call.
-  std::size_t steps_ = 0;
+  std::size_t steps_ = 0, uses_of_callee_ = 0;
   Live live_, handled_;
   std::vector<Loop> loops_;
   BackwardSlice slice_;

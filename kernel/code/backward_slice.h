@@ -17,10 +17,10 @@ namespace m31::code {
 struct SliceCriterion {
   std::optional<std::uint32_t>
       offset;  // The call begins here in the source. Without it, the end of the function counts.
-  std::set<std::string_view> globals;  // These matter at that point.
-  // If the call is one of this function, only the arguments that are marked here matter.
-  const core::FnInstance* callee = nullptr;
-  std::vector<bool> arguments;
+  std::set<std::string_view> globals;        // These matter at that point.
+  const core::FnInstance* callee = nullptr;  // The call runs this function, perhaps through the library.
+  // If it does so directly, only the arguments that are marked here matter. Without a list, all of them do.
+  std::optional<std::vector<bool>> arguments;
   bool includes_sends = false;    // Everything that may be sent on a channel matters.
   bool may_have_stopped = false;  // The function may not have reached its end, so no assignment is certain.
 };
@@ -35,6 +35,7 @@ struct BackwardSlice {
   std::set<std::string_view> globals;             // So do these.
   std::set<const core::FnInstance*> functions;    // The marked expressions call these, or make closures of them.
   bool is_in_loop = false;                        // This is about the call.
+  bool is_chained = false;                        // A pipeline may run the callee twice, as `x | f | f` does.
   bool receives = false;                          // A marked expression uses the receiving end of a channel.
 };
 

@@ -18,6 +18,11 @@ EACH_OWN = {"/out/in/a": ["/in/a"], "/out/in/b": ["/in/b"],
             "/out/in/c": ["/in/c"]}
 PATHS = 'fs.write("/paths", join(fs.list("/in/*"), "\\n"))\n'
 PUT = 'each(t => fs.write("/out/" + t[0..1], t))'
+STASH = 'fn stash(t: String, p: String) -> String: (fs.write(p, t); t)\n'
+# Its result has other inputs than its file.
+STEP = ('fn step(t: String, p: String, more = "") -> String:\n'
+        '  fs.write("/out" + p, t)\n'
+        '  more + fs.read(p)\n')
 MAYBE = [path + "?" for path in ALL + ["/paths"]]
 # Each program writes below /out, and these are the direct inputs of its files.
 # A question mark follows those that are only possible.
@@ -89,6 +94,51 @@ PROGRAMS = [
      {"/out/in/a": ALL[:1], "/out/in/b": MAYBE[:2]}),
     ('fs.list("/in/*") | parallel(p => fs.read(p)) | fs.save("/out/x")',
      {"/out/x": ALL}),
+    # All calls of a pipeline begin at the same place in the source.
+    ('fs.files("/in/a") | lines | parallel(l => l + fs.read("/in/b"))'
+     ' | fs.save("/out/x")', {"/out/x": ALL[:2]}),
+    ('t = fs.read("/in/a")\n'
+     'lines(t) | parallel(l => l + fs.read("/in/b")) | fs.save("/out/x")',
+     {"/out/x": ALL[:2]}),
+    ('fs.files("/in/a") | lines | parallel(l => l + "!", resume: "r")'
+     ' | fs.save("/out/x")', {"/out/x": ALL[:1]}),
+    ('t = fs.read("/in/a")\n'
+     '[("/out/x", t), ("/out/y", t)] | each(fs.write)',
+     {"/out/x": ALL[:1], "/out/y": ALL[:1]}),
+    ('[("/out" + p, fs.read(p)) for p in ["/in/a", "/in/b"]] | each(fs.write)',
+     {"/out/in/a": MAYBE[:2], "/out/in/b": MAYBE[:2]}),
+    (STASH + '_ = fs.read("/in/a") | stash("/out/x") | stash("/out/y")',
+     {"/out/x": ALL[:1], "/out/y": ALL[:1]}),
+    (STASH + 'for p in ["/in/a", "/in/b"]:\n'
+     '  _ = fs.read(p).stash("/out\\(p)0").stash("/out\\(p)1")',
+     {"/out/in/a0": ["/in/a"], "/out/in/a1": ["/in/a"],
+      "/out/in/b0": ["/in/b"], "/out/in/b1": ["/in/b"]}),
+    (STASH + 'keep = (t: String, p: String) => stash(t, p)\n'
+     '_ = fs.read("/in/a") | keep("/out/x") | keep("/out/y")',
+     {"/out/x": ALL[:1], "/out/y": ALL[:1]}),
+    (STEP + '_ = "" | step("/in/a") | step("/in/b")',
+     {"/out/in/a": [], "/out/in/b": ["/in/a"]}),
+    (STEP + 'c = fs.read("/in/c")\n'
+     '_ = c | step("/in/a", fs.read("/in/b")) | step("/in/b")',
+     {"/out/in/a": MAYBE[1:3], "/out/in/b": MAYBE[:3]}),
+    ('fn hop(p: String) -> String:\n'
+     '  fs.write("/out" + p, p)\n'
+     '  "/in/b" + fs.read(p)[0..0]\n'
+     '_ = ["/in/a"] | map(hop) | map(hop)',
+     {"/out/in/a": [], "/out/in/b": ["/in/a"]}),
+    ('fn copy(keep: fn(String) -> Bool):\n'
+     '  fs.list("/in/*") | filter(keep)'
+     ' | each(p => fs.write("/out" + p, fs.read(p)))\n'
+     'copy(p => p != "")', EACH_OWN),
+    ('fn copy(p: String): fs.write("/out" + p, fs.read(p))\n'
+     'fs.list("/in/*") | spread | filter(p => p != "") | each(copy)',
+     EACH_OWN),
+    ('fn put(t: String, paths: List[String]) -> Int:\n'
+     '  if isEmpty(paths): return 0\n'
+     '  fs.write(paths[0], t)\n'
+     '  put(t, drop(paths, 1))\n'
+     '_ = put(fs.read("/in/a"), ["/out/x", "/out/y"])',
+     {"/out/x": ALL[:1], "/out/y": ALL[:1]}),
     ('fs.files("/in/a") | lines | map(l => l + fs.read("/in/b"))'
      ' | fs.save("/out/x")', {"/out/x": ALL[:2]}),
     ('stop = fs.files("/in/a") | lines | list\n'
@@ -155,6 +205,13 @@ class Lineage(shell.ShellTest):
             with self.subTest(program):
                 self.run_code(f'_ = fs.remove("/out/**")\n{program}')
                 self.assertEqual(json.loads(self.run_code(DIRECT)), expected)
+
+    def test_an_import_leaves_its_inputs_to_the_save_of_its_report(self):
+        self.write("a.txt", "text")
+        self.run_code('fs.import(files("*.txt")) | fs.save("/report.json")')
+        self.assertEqual(self.summary("/report.json"),
+                         [("stored", "/report.json", False, [1]),
+                          ("local", "/a.txt", False, [])])
 
     def test_variables_lead_back_to_earlier_cells(self):
         self.run_code(INPUTS)

@@ -160,7 +160,7 @@ void add_lineage(vm::HostCall& call, Call& question) {
   FibrilRecord& fibril = record_of(call.fibril);
   const std::string_view operation = question.operation;
   if (operation == "stored.write" || operation == "stored.import") {
-    question.origin = origin_of_write(fibril, string_argument(call, 0));
+    question.origin = origin_of_write(fibril, operation, string_argument(call, 0));
   } else if (operation == "stored.lineage") {
     question.rights = std::make_shared<const lineage::Rights>(rights_of(fibril));
   } else if (operation.starts_with("stored.read") || operation.starts_with("host.read") || operation == "host.sql") {
@@ -171,8 +171,9 @@ void add_lineage(vm::HostCall& call, Call& question) {
   }
 }
 
-std::shared_ptr<const lineage::Origin> origin_of_write(FibrilRecord& fibril, std::string_view path) {
-  const std::optional<lineage::CallPath> frames = present_path(fibril);
+std::shared_ptr<const lineage::Origin> origin_of_write(FibrilRecord& fibril, std::string_view operation,
+                                                       std::string_view path) {
+  const std::optional<lineage::CallPath> frames = lineage::path_of_write(vm::trace(*fibril.vm), operation);
   if (!frames) return nullptr;
   const lineage::Reader& writer = reader_of(fibril);
   lineage::Origin origin = writer.cell->write(writer.trail, *frames, path);

@@ -24,7 +24,8 @@ void note_reads_of_turn(FibrilRecord& fibril, std::span<const TurnReads> reads);
 // Adds what the driver needs to report a read, to record the origin of a write, or to answer `fs.lineage`.
 void add_lineage(vm::HostCall& call, Call& question);
 // Returns null for a write of the library's own.
-std::shared_ptr<const lineage::Origin> origin_of_write(FibrilRecord& fibril, std::string_view path);
+std::shared_ptr<const lineage::Origin> origin_of_write(FibrilRecord& fibril, std::string_view operation,
+                                                       std::string_view path);
 
 void hand_down_lineage(FibrilRecord& parent, FibrilRecord& child);
 // This is for a child that was spawned in a turn, at a place that the coordinator has not seen.

@@ -102,7 +102,7 @@ vm::HostStatus FibrilHost::save_part(vm::HostCall& call, std::string_view name) 
   const auto step = static_cast<SaveStep>(call.args[save_step]);
   data::Text part = words::counted_text(call.args[saved_part]);
   const std::uint64_t bytes = SaveLog::bytes_for(part.view());
-  if (is_stored && step == add_last_part) job->describe(origin_of_write(fibril, path));
+  if (is_stored && step == add_last_part) job->describe(origin_of_write(fibril, name, path));
   job->add(std::move(part), step, [pending, job, step, bytes](Reply reply) {
     pending->processor->deliver([pending, job, step, bytes, reply = std::move(reply)] {
       if (pending->fibril) job->count_part(bytes, !reply || step == add_last_part);

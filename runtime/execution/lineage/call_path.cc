@@ -1,5 +1,6 @@
 #include "runtime/execution/lineage/call_path.h"
 
+#include <algorithm>
 #include <ranges>
 #include <set>
 
@@ -67,6 +68,15 @@ std::optional<CallPath> path_of_read(std::span<const vm::FrameInfo> innermost_fi
     path->push_back({.function = frame.function, .is_called_back = true});
     break;
   }
+  return path;
+}
+
+std::optional<CallPath> path_of_write(std::span<const vm::FrameInfo> innermost_first, std::string_view operation) {
+  std::optional<CallPath> path = call_path_of(innermost_first);
+  if (!path || path->empty() || operation == "stored.save") return path;
+  const auto caller = std::ranges::find_if(
+      innermost_first, [](const vm::FrameInfo& frame) { return module_name(*frame.function) != "fs"; });
+  path->back().writes_many = operation == "stored.import" || !module_name(*caller->function).empty();
   return path;
 }
 

@@ -62,8 +62,8 @@ void CellReads::add(const std::shared_ptr<Trail>& reader, const CallPath& path, 
   }
 }
 
-void CellReads::note_event(Trail& trail, const Site& site) const {
-  std::vector<Moment>& moments = trail.events[&site];
+void CellReads::note_event(Trail::Events& events, const Site& site) const {
+  std::vector<Moment>& moments = events[&site];
   if (moments.empty() || moments.back() != now_) moments.push_back(now_);
   if (moments.size() > events_max) moments.erase(moments.begin());
 }
@@ -76,7 +76,7 @@ std::shared_ptr<Trail> CellReads::spawn(const std::shared_ptr<Trail>& parent, co
   if (!child->spawn_site) return child;
   child->parent = parent;
   child->depth = parent->depth + 1;
-  note_event(*parent, *child->spawn_site);
+  note_event(parent->spawns, *child->spawn_site);
   return child;
 }
 
@@ -86,7 +86,7 @@ Origin CellReads::write(const std::shared_ptr<Trail>& writer, const CallPath& pa
   if (!site) return {.reads = {std::make_shared<const Read>(Read{.inputs = {more_inputs()}})}};
   if (!site->plan) site->plan = std::make_shared<WritePlan>(*this, *site);
   Origin origin = site->plan->origin_of(*writer, file);
-  note_event(*writer, *site);
+  note_event(writer->writes, *site);
   return origin;
 }
 

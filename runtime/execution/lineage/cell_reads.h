@@ -45,8 +45,10 @@ struct Trail {
   std::shared_ptr<const Site> spawn_site;
   Moment born = 0;
   unsigned depth = 0;
-  // These are the latest moments at which it has written or spawned. The mutex of its cell guards them.
-  std::map<const Site*, std::vector<Moment>> events;
+  // These are the latest moments at which it has written, and at which it has spawned. One site may do both, as in
+  // `parallel(f) | fs.save(path)`. The mutex of its cell guards them.
+  using Events = std::map<const Site*, std::vector<Moment>>;
+  Events writes, spawns;
 
   std::size_t inherited_frames() const { return spawn_site ? spawn_site->path.size() : 0; }
 };
@@ -83,7 +85,7 @@ class CellReads {
  private:
   friend class WritePlan;
   std::shared_ptr<Site> site_for(const Trail& trail, const CallPath& own);
-  void note_event(Trail& trail, const Site& site) const;
+  void note_event(Trail::Events& events, const Site& site) const;
   void forget_fibrils();
 
   mutable std::mutex mutex_;  // A thread that holds it may take that of an earlier cell.

@@ -66,15 +66,18 @@ void WritePlan::slice_frames() {
     const Frame& frame = site_.path[i];
     criterion.offset = frame.offset;
     criterion.includes_sends = receives_;
+    const bool is_innermost = i + 1 == slices_.size();
+    criterion.callee = is_innermost ? nullptr : site_.path[i + 1].function;
     const std::optional<code::BackwardSlice>& slice = slices_[i] = code::backward_slice(*frame.function, criterion);
+    if (slice && slice->is_chained) is_fed_back_[i + 1] = is_repeated_ = true;
     const bool uses_total = frame.is_fed_back && slice && !slice->parameters.empty() && slice->parameters[0];
     is_fed_back_[i] = uses_total || may_reuse_its_frame(*frame.function);
     if (slice && !is_fed_back_[i])
-      criterion = {.globals = slice->globals, .callee = frame.function, .arguments = slice->parameters};
+      criterion = {.globals = slice->globals, .arguments = slice->parameters};
     else
       criterion = {.globals = {frame.function->globals.begin(), frame.function->globals.end()}};
     receives_ |= !slice || slice->receives;
-    is_repeated_ |= frame.is_called_back || is_fed_back_[i] || !slice || slice->is_in_loop;
+    is_repeated_ |= frame.is_called_back || frame.writes_many || is_fed_back_[i] || !slice || slice->is_in_loop;
   }
   follow_variables(criterion.globals);
 }
@@ -156,10 +159,10 @@ auto WritePlan::relation_to(const Site& read) const -> std::optional<Relation> {
     relation.shared_frame = i;
     relation.may_follow_spawn = own[i].offset == other[i].offset;
     if (own[i].offset == other[i].offset && i + 1 < std::min(own.size(), other.size())) continue;
-    bool is_repeated = mark->second.is_outside;
+    bool is_repeated = mark->second.is_outside || own.back().writes_many;
     for (std::size_t inner = i + 1; inner < own.size(); ++inner) {
       const std::optional<code::BackwardSlice>& of_inner = slices_[inner];
-      is_repeated |= own[inner].is_called_back || !of_inner || of_inner->is_in_loop;
+      is_repeated |= own[inner].is_called_back || is_fed_back_[inner] || !of_inner || of_inner->is_in_loop;
     }
     // A stage of a stream may run ahead of the write, or hold on to what it has read.
     const bool is_lazy = std::ranges::any_of(std::span(other).subspan(i + 1), &Frame::is_called_back);
@@ -189,8 +192,9 @@ void WritePlan::add_reads(const Relation& relation, const Trail& writer, Reads& 
   const auto counts = [&](const Site::Entry& entry) {
     return is_below(entry) && (entry.reader.get() != owner || entry.first <= until);
   };
-  const auto known = owner->events.find(event);
-  const std::span<const Moment> events = known == owner->events.end() ? std::span<const Moment>() : known->second;
+  const Trail::Events& of_owner = owner == &writer ? owner->writes : owner->spawns;
+  const auto known = of_owner.find(event);
+  const std::span<const Moment> events = known == of_owner.end() ? std::span<const Moment>() : known->second;
   Moment start = owner->born;
   if (relation.span == Relation::Span::since_last_write && owner == &writer) {
     if (!events.empty()) start = events.back();
