@@ -72,6 +72,25 @@ for _ in 0..2: print(kind(() => c[1].recv()))""")
         go_on()
         self.assert_next(process, "Unknown", "Ended")
 
+    def test_no_question_from_before_the_error_is_answered(self):
+        # The questions follow each other quickly, so that some are sent
+        # just when the error is on its way.
+        self.assert_steered(f"""
+fn fragile(inbox: Receiver[Int], outbox: Sender[Int]):
+  pid = split(host.read("/proc/self/stat"), " ")[0]
+  for n in inbox:
+    if n < 0: _ = sh("kill -9 \\(pid)", jail: False)
+    else: outbox.send(n)
+fn askUntilLost(c):
+  while True:
+    c[0].send(-1)
+    select:
+      _ = c[1].recv() => None
+      after {50 * shell.SLOW}us => None
+c = sys.resident(fragile, on: "big", restarts: 40)
+print(uniq([(kind(() => askUntilLost(c)), ask(c, 1)) for _ in 0..40]))""",
+                            '[("Unknown", 1)]')
+
     def test_messages_keep_their_order_and_the_end_arrives(self):
         self.assert_steered(ADDER + """
 fn feed(s: Sender[Int]):

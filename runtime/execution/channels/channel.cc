@@ -157,6 +157,7 @@ void Channel::fail(std::uint64_t error) {
 
 void Channel::wait(Waiter& waiter) {
   ENSURE(!waiter.is_linked(), id_);
+  has_new_receiver_ |= !waiter.sends;
   Waiter*& line = waiter.sends ? senders_line_ : receivers_line_;
   if (!line) {
     waiter.next = waiter.previous = &waiter;

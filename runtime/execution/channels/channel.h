@@ -26,6 +26,7 @@
 #include <atomic>
 #include <cstdint>
 #include <string_view>
+#include <utility>
 
 #include "kernel/vm/heap.h"
 #include "kernel/vm/value.h"
@@ -161,6 +162,8 @@ class Channel {
     const Waiter* const line = sender ? senders_line_ : receivers_line_;
     return line ? line->next->fibril : nullptr;
   }
+  // Returns whether a receiver has begun to wait since the previous call.
+  bool has_new_receiver() { return std::exchange(has_new_receiver_, false); }
   // Any arm of a select that waits here; null when there is none.
   Waiter* find_select_arm() const;
   // Takes what is queued, for disposal. `is_reference`: it is a vm::Message.
@@ -221,7 +224,7 @@ class Channel {
   std::uint32_t capacity_;
   std::int32_t senders_ = 0, receivers_ = 0;
   std::atomic<std::int32_t> senders_elsewhere_{0}, receivers_elsewhere_{0}, watchers_{0};
-  bool references_, failed_ = false;
+  bool references_, failed_ = false, has_new_receiver_ = false;
   std::atomic<bool> has_closed_sender_{false}, was_ended_{false};
 
  public:

@@ -23,8 +23,8 @@ vm::HostStatus stand_for_resident(vm::HostCall& call) {
   return call.answer(0);
 }
 
-// Raises an error in a fibril that is waiting for the caller's next message. It is never queued, so the caller knows
-// that all which the receiver has sent before is behind it. The result is whether the error is dealt with.
+// Raises an error in a fibril that has been waiting for the caller's next message since the previous offer. So the
+// caller can discard all that the receiver has sent, between two offers. The result is whether the error is dealt with.
 vm::HostStatus offer_error(Processor& here, vm::HostCall& call) {
   FibrilRecord& fibril = record_of(call.fibril);
   Channel& out = *fibril.out;
@@ -34,6 +34,7 @@ vm::HostStatus offer_error(Processor& here, vm::HostCall& call) {
   }
   bool is_awaited = false;
   out.each_waiter([&](const Waiter& waiter) { is_awaited |= !waiter.sends; });
+  if (out.has_new_receiver()) is_awaited = false;
   if (is_awaited) here.deliver_exit_message(out, pack(vm::heap_of(call.fibril), call.args[0], true), true, true);
   return call.answer(is_awaited || !out.has_receivers());
 }
