@@ -16,6 +16,8 @@ PRELUDE = """fn busy():
     for i in 0..steps: total = (total + i) %% 1000003
     PARENT.send(total)
 fn listed() -> Int: sys.fibrils() | count(f => f.name == "busy")
+fn working() -> Int:
+  sys.work() | filter(w => w.function == "busy") | map(.fibrils) | sum
 fn counts(counted):
   found = []
   for _ in 0..%d:
@@ -43,6 +45,12 @@ class Moving(shell.ShellTest):
     def test_a_sandbox_counts_all_of_its_fibrils(self):
         self.check("sandbox({sys}).run("
                    "() => counts(() => sys.sandboxes()[0].fibrils))", 7)
+
+    def test_work_counts_all_fibrils(self):
+        self.check("counts(working)", 6)
+
+    def test_work_counts_all_fibrils_of_a_sandbox(self):
+        self.check("sandbox({sys}).run(() => counts(working))", 6)
 
 
 if __name__ == "__main__":

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "runtime/execution/channels/processor_queues.h"
 #include "runtime/execution/inspect/inspect.h"
 #include "runtime/execution/inspect/survey.h"
 
@@ -20,11 +21,21 @@ namespace m31::runtime {
 
 class Census {
  public:
+  // The part of one processor in one round.
+  struct Part {
+    std::uint64_t left = 0;    // At most this many fibrils can still be new.
+    std::uint64_t recent = 0;  // At most this many came after the census began, and may have been seen elsewhere.
+  };
+
   explicit Census(Scope scope);
 
   const Scope& scope() const { return scope_; }
   // Returns the fibrils of this processor that have not been returned before. Any processor may call it.
   std::vector<FibrilRecord*> new_fibrils_of(Processor& processor);
+  // These are the steps of `new_fibrils_of`, for a caller that works in pieces. It goes through the processor's list
+  // from the front while the part has any left. `take` returns true once for each fibril.
+  Part begin_part(const Processor& processor);
+  bool take(const FibrilRecord& fibril, Part& part);
   // Ends a survey, and returns whether another one is needed.
   bool needs_another_round();
 
@@ -33,13 +44,26 @@ class Census {
   // each of this many.
   static constexpr unsigned arrivals_max = 64;
 
+  // The ids of one counter. They need no index unless a fibril may be met for the second time, which is rare.
+  struct Seen {
+    std::mutex mutex;
+    std::uint32_t first_mark = 0;
+    std::vector<std::uint64_t> unindexed;
+    std::unordered_set<std::uint64_t> indexed;
+  };
+
+  struct Progress {
+    std::uint64_t adoptions = 0;  // when the census began, and then when the last part of the processor did
+    bool has_begun = false;
+  };
+
   Scope scope_;
   // These are the counters of FibrilMoves that have not yet stayed still for a whole round.
   std::bitset<FibrilMoves::counters> unsettled_;
   std::array<std::uint32_t, FibrilMoves::counters> marks_{};
   unsigned rounds_with_arrivals_ = 0;
-  std::mutex mutex_;
-  std::unordered_set<std::uint64_t> seen_;
+  std::array<Seen, FibrilMoves::counters> seen_;
+  std::array<Progress, processors_max> progress_;
 };
 
 // `ask` runs on each processor in each round. `done` runs on `asker`, and gets the answers of all rounds.

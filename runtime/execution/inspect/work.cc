@@ -125,12 +125,11 @@ std::uint64_t memory_bytes_of(const FibrilRecord& fibril) {
 }
 
 void survey_work(Processor& asker, Scope scope, std::function<void(std::vector<WorkRow>)> done) {
-  SessionState& session = *scope.session;
+  const std::uint64_t asker_id = scope.asker;
   walk_fibrils<ProcessorTally>(
-      asker, session,
-      [scope = std::move(scope)](ProcessorTally& tally, Processor& processor, FibrilRecord& fibril) {
-        if (scope.holds(fibril) && !fibril.is_hidden)
-          tally.add(fibril, processor.offloader(), fibril.id == scope.asker);
+      asker, std::move(scope),
+      [asker_id](ProcessorTally& tally, Processor& processor, FibrilRecord& fibril) {
+        if (!fibril.is_hidden) tally.add(fibril, processor.offloader(), fibril.id == asker_id);
       },
       [done = std::move(done)](const std::vector<ProcessorTally>& answers) { done(merged_rows(answers)); });
 }

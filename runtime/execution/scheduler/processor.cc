@@ -220,6 +220,7 @@ void Processor::adopt(FibrilRecord& fibril, SessionState& session) {
   fibril.next = part.first;
   if (part.first) part.first->previous = &fibril;
   part.first = &fibril;
+  adoptions_.store(adoptions() + 1, std::memory_order_relaxed);  // Only this thread writes it.
   fibril.waiter.processor = index_;
 }
 

@@ -136,6 +136,9 @@ class Processor final : public ChannelHome {
   Offloader* offloader() { return offloader_.get(); }   // null without agents
   SessionPart& part_of(SessionState& session);
   FibrilRecord* first_of(SessionState& session) { return part_of(session).first; }   // then through `next`
+  // Counts the fibrils of all sessions that have started or arrived here. Each of them became the first of its list.
+  // Any thread may ask.
+  std::uint64_t adoptions() const { return adoptions_.load(std::memory_order_relaxed); }
   FibrilCursor::All& cursors() { return cursors_; }
   void block_on_external(FibrilRecord& fibril, FibrilState state);   // counts it as waiting for the world
   void external_done(FibrilRecord& fibril);                     // and as back
@@ -274,6 +277,7 @@ class Processor final : public ChannelHome {
   std::vector<std::unique_ptr<SessionPart>> parts_;
   std::vector<TerminationPass> termination_passes_;   // under way
   FibrilCursor::All cursors_;
+  std::atomic<std::uint64_t> adoptions_ = 0;
   std::uint32_t batches_since_sample_ = 0;
   std::uint64_t next_channel_ = 1;
   std::uint64_t now_ns_ = 0;

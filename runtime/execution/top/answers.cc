@@ -18,8 +18,6 @@ namespace {
 using Kind = Request::Kind;
 using Reply = std::function<void(Page)>;
 
-constexpr unsigned searches_max = 4;  // A fibril that is on its way between two processors is not found.
-
 // Keeps the fibrils with the lowest ids, so that the list does not change from one frame to the next.
 struct FibrilList {
   std::map<std::uint64_t, std::vector<std::string>> rows;
@@ -87,9 +85,10 @@ void list_fibrils_of(Processor& home, SessionState& session, const std::string& 
     list.rows[fibril.id] = fibril_row(fibril, processor.offloader());
     if (list.rows.size() > table_rows_max) list.rows.erase(std::prev(list.rows.end()));
   };
-  walk_fibrils<FibrilList>(home, session, visit, [function, reply = std::move(reply)](std::vector<FibrilList> lists) {
-    reply(fibrils_page(function, std::move(lists)));
-  });
+  walk_fibrils<FibrilList>(home, {&session}, visit,
+                           [function, reply = std::move(reply)](std::vector<FibrilList> lists) {
+                             reply(fibrils_page(function, std::move(lists)));
+                           });
 }
 
 Page stack_page(const FibrilRecord& fibril) {
@@ -118,18 +117,15 @@ Page act_on_fibril(Kind kind, Processor& processor, FibrilRecord& fibril) {
 
 Page page_for_ended(const Request& request) { return {request.key + " has ended"}; }
 
-void find_fibril(Processor& home, SessionState& session, const Request& request, const Reply& reply, unsigned tries) {
+void find_fibril(Processor& home, SessionState& session, const Request& request, const Reply& reply) {
   using Found = std::optional<Page>;
-  const auto visit = [kind = request.kind, id = fibril_named(request.key),
-                      is_found = std::make_shared<std::atomic<bool>>()](Found& found, Processor& processor,
-                                                                        FibrilRecord& fibril) {
-    // A fibril that moves may be seen twice, and must not be paused and resumed by one request.
-    if (fibril.id == id && !is_found->exchange(true)) found = act_on_fibril(kind, processor, fibril);
+  const auto visit = [kind = request.kind, id = fibril_named(request.key)](Found& found, Processor& processor,
+                                                                           FibrilRecord& fibril) {
+    if (fibril.id == id) found = act_on_fibril(kind, processor, fibril);
   };
-  walk_fibrils<Found>(home, session, visit, [&home, &session, request, reply, tries](std::vector<Found> answers) {
+  walk_fibrils<Found>(home, {&session}, visit, [&session, request, reply](std::vector<Found> answers) {
     for (Found& found : answers)
       if (found) return reply(std::move(*found));
-    if (tries < searches_max) return find_fibril(home, session, request, reply, tries + 1);
     reply(request.kind == Kind::frames ? page_of_rows(session, {}) : page_for_ended(request));
   });
 }
@@ -162,7 +158,7 @@ void answer(SessionGate& gate, const Request& request, const std::function<void(
   const SessionGate::Entry entry = gate.post([request, reply](Processor& home, SessionState& session) {
     if (request.kind == Kind::fibrils) return list_fibrils_of(home, session, request.key, reply);
     if (request.kind == Kind::rows) return list_rows(home, session, reply);
-    if (request.kind != Kind::overview) return find_fibril(home, session, request, reply, 1);
+    if (request.kind != Kind::overview) return find_fibril(home, session, request, reply);
     survey_work(home, {&session},
                 [&session, reply](const std::vector<WorkRow>& work) { reply(overview_of(session, work)); });
   });

@@ -63,22 +63,22 @@ void list_rows(Processor& home, SessionState& session, std::function<void(Page)>
     list.rows[fibril.id] = fibril_texts(fibril, monotonic_ns());
     if (list.rows.size() > listed_fibrils_max) list.rows.erase(std::prev(list.rows.end()));
   };
-  walk_fibrils<LowestRows>(home, session, visit, [&session, reply = std::move(reply)](std::vector<LowestRows> lists) {
-    LowestRows all;
-    for (LowestRows& list : lists) {
-      all.count += list.count;
-      all.rows.merge(list.rows);
-    }
-    // A fibril that has moved meanwhile was counted twice, and `merge` has left its second row behind.
-    for (const LowestRows& list : lists) all.count -= list.rows.size();
-    std::vector<std::vector<std::string>> rows;
-    for (auto& [id, row] : all.rows)
-      if (rows.size() < listed_fibrils_max) rows.push_back(std::move(row));
-    Page page = page_of_rows(session, std::move(rows));
-    if (const std::size_t listed = page.tables[0].rows.size(); listed < all.count)
-      page.notes.push_back(fmt::format("{} has {} fibrils, of which {} are listed", session.title, all.count, listed));
-    reply(std::move(page));
-  });
+  walk_fibrils<LowestRows>(
+      home, {&session}, visit, [&session, reply = std::move(reply)](std::vector<LowestRows> lists) {
+        LowestRows all;
+        for (LowestRows& list : lists) {
+          all.count += list.count;
+          all.rows.merge(list.rows);
+        }
+        std::vector<std::vector<std::string>> rows;
+        for (auto& [id, row] : all.rows)
+          if (rows.size() < listed_fibrils_max) rows.push_back(std::move(row));
+        Page page = page_of_rows(session, std::move(rows));
+        if (const std::size_t listed = page.tables[0].rows.size(); listed < all.count)
+          page.notes.push_back(
+              fmt::format("{} has {} fibrils, of which {} are listed", session.title, all.count, listed));
+        reply(std::move(page));
+      });
 }
 
 runtime::Reply ask_sessions(const std::string& pid, const std::string& uri) {

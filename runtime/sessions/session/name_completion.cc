@@ -28,7 +28,7 @@ std::vector<std::string> fibril_uris(SessionGate& gate, const std::string& typed
     promised->set_value({all.begin(), all.end()});
   };
   const SessionGate::Entry entry = gate.post(
-      [visit, done](Processor& home, SessionState& session) { walk_fibrils<Uris>(home, session, visit, done); });
+      [visit, done](Processor& home, SessionState& session) { walk_fibrils<Uris>(home, {&session}, visit, done); });
   const bool has_answer =
       entry == SessionGate::Entry::accepted && found.wait_for(fibrils_within) == std::future_status::ready;
   return has_answer ? found.get() : Uris();
