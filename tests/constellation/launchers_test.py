@@ -55,6 +55,19 @@ exec 3<&0
 JOB=$$ "$@" <&3 &
 wait
 """
+# The first job reaches its time limit while the shell is stopped, which may
+# then read the last frame of the agent before the message of Slurm.
+LATE_MESSAGE = """#!/bin/sh
+[ ! -e ended ] || exit 1
+while [ "$1" != /bin/sh ]; do shift; done
+trap 'trap "" USR1; : > ended; read shell < shell; kill -STOP $shell
+      while ps -Lo state= -p $shell | grep -qv T; do :; done
+      kill $!; wait; echo "error: DUE TO TIME LIMIT" >&2
+      kill -CONT $shell' USR1
+exec 3<&0
+JOB=$$ "$@" <&3 &
+wait
+"""
 END_JOBS = r"""
 while not startsWith(sys.agents()[0].state, "unreachable"):
   try: _ = sh("kill -USR1 \(host.env("JOB", on: "slurm-1"))", jail: False)
@@ -204,6 +217,17 @@ class Launchers(agents.AgentTest):
         self.assertEqual(
             re.findall(r"submitted again(?:: (.))?", done.complaint),
             ["1", "2", "3", "", "1", "2", "3", ""], done.complaint)
+
+    def test_a_time_limit_is_noticed_after_the_agent_has_ended(self):
+        os.chmod(self.write("srun", LATE_MESSAGE), 0o755)
+        note_pid = '_ = sh("echo $PPID > shell", jail: False)'
+        # The order in which the shell reads its sockets still varies.
+        for _ in range(10):
+            done = self.on("slurm:1", note_pid + END_JOBS,
+                           PATH=self.folder + ":" + os.environ["PATH"])
+            self.assertIn("(its job reached its time limit), so it is "
+                          "submitted again\n", done.complaint)
+            os.remove(self.path("ended"))
 
     def test_an_agent_leaves_room_below_the_limit_of_its_container(self):
         if subprocess.run(["unshare", "-rm", "true"]).returncode != 0:

@@ -38,6 +38,7 @@ class Launcher {
   Launcher(const Launcher&) = delete;
 
   std::expected<void, std::string> start();
+  void read_errors();             // It does not wait, and may call `waits`.
   std::string last_error_line();  // The launcher or the agent has written it.
 
  private:
@@ -50,7 +51,6 @@ class Launcher {
   void end_probing();
   void read_requests();
   void upload();
-  void read_errors();
   void on_error_line(const std::string& line);
   void finish();
   void fail();

@@ -64,6 +64,15 @@ void FdTransport::fail(ConnectionId id, const std::string& why) {
   events_.closed(id, why);
 }
 
+void FdTransport::close(ConnectionId id) {
+  const auto found = connections_.find(id);
+  if (found == connections_.end()) return;
+  // The loop may have delivered the agent's last frame before the message in which Slurm explains the end of its job.
+  if (const Connection& connection = found->second; connection.stream && connection.launcher)
+    connection.launcher->read_errors();
+  connections_.erase(id);
+}
+
 void FdTransport::send(ConnectionId id, std::string_view frame) {
   if (const auto found = connections_.find(id); found != connections_.end() && found->second.stream)
     found->second.stream->send(frame);

@@ -23,7 +23,7 @@ class FdTransport final : public Transport {
 
   ConnectionId dial(const Address& to) override;
   void send(ConnectionId id, std::string_view frame) override;
-  void close(ConnectionId id) override { connections_.erase(id); }
+  void close(ConnectionId id) override;
 
   std::function<TunnelEnd(const Address&)> open_relay;
 
