@@ -94,9 +94,19 @@ void warn_of_sessions_without_heir(Routes& routes) {
                session, owner);
 }
 
+// Counts from before a member went or came would report problems that do not exist, and hide those that do.
+store::Result<Survey> counted_survey(Routes& routes) {
+  constexpr std::uint64_t counting_patience_ns = 8 * second_ns;
+  for (const std::uint64_t deadline_ns = monotonic_ns() + counting_patience_ns;;) {
+    auto seen = settled_survey(routes);
+    if (!seen || !is_counting_copies(*seen) || monotonic_ns() >= deadline_ns) return seen;
+    std::this_thread::sleep_for(std::chrono::nanoseconds(tick_ns));
+  }
+}
+
 Done print_store_status() {
   Routes routes;
-  auto seen = settled_survey(routes);
+  auto seen = counted_survey(routes);
   if (!seen) return message_of(seen.error());
   drop_former_members(*seen);
   if (!seen->principal()) return std::unexpected(why_no_state(*seen));

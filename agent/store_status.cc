@@ -210,6 +210,12 @@ class StatusWriter {
 
 }  // namespace
 
+bool is_counting_copies(const Survey& survey) {
+  if (!survey.principal() || !survey.has_leader()) return false;
+  const Description& leader = survey.principal()->description;
+  return leader.own.store_level >= blocks_level && leader.own.files_index != 0 && !leader.blocks.is_known;
+}
+
 std::string why_not_caught_up(const Survey& survey, const MemberId& member) {
   constexpr std::uint64_t behind_max = 1000;  // The answers are of different moments.
   const Description& principal = survey.principal()->description;
@@ -230,6 +236,7 @@ std::string why_not_caught_up(const Survey& survey, const MemberId& member) {
                                                     : seat->id != own.id || (!seat->votes && is_needed) ||
                                                           own.applied == 0 || own.applied + behind_max < leader.applied;
   if (is_behind) return "the replica of this machine is still catching up";
+  if (is_counting_copies(survey)) return "the copies of blocks are still being counted";
   return principal.blocks.to_copy_bytes > 0 ? "blocks are still being copied" : "";
 }
 

@@ -13,6 +13,9 @@ struct StoreStatus {
 // REQUIRES: the survey has a principal.
 StoreStatus store_status(const runtime::replication::Survey& survey);
 
+// Returns whether the leader has yet to find out which copies of blocks are missing.
+bool is_counting_copies(const runtime::replication::Survey& survey);
+
 // Returns "" if the member holds all that the leader counts on it for. REQUIRES: the survey has a principal.
 std::string why_not_caught_up(const runtime::replication::Survey& survey, const runtime::replication::MemberId& member);
 

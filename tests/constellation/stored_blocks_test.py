@@ -3,6 +3,7 @@
 processes. The tests run at the same time. With the name of a test, only that
 one runs."""
 import re
+import shutil
 import signal
 import sys
 import unittest
@@ -56,6 +57,29 @@ class StoredBlocks(HolderTest):
         self.members[lost.name] = lost.start_agent("--listen", "0.0.0.0")
         a.await_health()
         self.await_copies_on_disks(6)
+
+    def restart_all_with_a_wiped_holder(self):
+        """The new leader has never heard of the disk that is gone."""
+        a, *_ = self.create(LONG_GRACE_S, a="", b="", c="")
+        a.make_file("corpus/one", MB)
+        a.store_files()
+        wiped = self.members[a.holders()[0][0]]
+        for each in self.members.values():
+            crash(each.agent)
+        shutil.rmtree(wiped.blocks.parent)
+        for each in self.members.values():
+            each.start_agent("--listen", "0.0.0.0")
+        return wiped
+
+    def test_a_wiped_holder_is_only_ready_once_its_blocks_are_replaced(self):
+        wiped = self.restart_all_with_a_wiped_holder()
+        poll(lambda: wiped.run("m31d", "status", "--ready"),
+             lambda done: done[0] == 0, "a ready member")
+        self.assertEqual(self.copies_on_disks(), 2)
+
+    def test_a_wiped_holder_is_not_reported_as_silent(self):
+        wiped = self.restart_all_with_a_wiped_holder()
+        self.assertNotIn("silent", wiped.await_status(r"(?s)( ready .*){3}"))
 
     def test_a_damaged_copy_is_replaced(self):
         a, *_ = self.create(LONG_GRACE_S, a="", b="", c="")

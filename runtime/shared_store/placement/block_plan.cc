@@ -56,7 +56,6 @@ class BlockPlanner {
       if (disk.is_leaving && load_of(disk).is_stuck) plan_.stuck.push_back(disk.holder.disk);
     }
     if (!copy_changes_.empty()) plan_.changes.emplace_back(store::ChangeCopies{std::move(copy_changes_)});
-    plan_.tally.is_known = true;
     return std::move(plan_);
   }
 

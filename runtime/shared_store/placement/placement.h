@@ -21,6 +21,7 @@ struct KnownDisk {
 struct Disks {
   std::vector<KnownDisk> all;  // in the order of their ids
   bool is_complete = false;    // A disk that is not among them is lost.
+  bool has_listened = false;   // The members that run have had the time to report.
   const KnownDisk* find(store::DiskId id) const;
 };
 

@@ -59,7 +59,7 @@ struct DiskReport {
 
 // What the leader has found when it last went through the blocks of all files.
 struct BlockTally {
-  bool is_known = false;
+  bool is_known = false;  // Otherwise the counts are missing, or may be wrong for the disks as they are now.
   std::uint64_t blocks = 0;
   std::uint64_t to_copy_bytes = 0, left_ns = 0;  // The time is 0 until it can be estimated.
   // These count blocks.

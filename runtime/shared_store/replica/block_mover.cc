@@ -8,29 +8,40 @@ constexpr std::uint64_t rest_between_plans_ns = 100 * millisecond_ns, rest_per_r
 constexpr std::uint64_t plan_unfinished_after_ns = 2 * second_ns;
 constexpr std::uint64_t steps_of_room = 64;
 
+std::string states_of(const Disks& disks) {
+  std::string states = codec::encode(disks.is_complete);
+  for (const KnownDisk& disk : disks.all)
+    std::apply(
+        [&](const auto&... each) { (codec::write(each, states), ...); },
+        std::tie(disk.holder.disk, disk.report.labels, disk.answers, disk.is_lost, disk.is_leaving, disk.is_compared));
+  return states;
+}
+
 // Room changes all the time, so only large steps of it call for a new plan.
-std::string summary_of(std::uint64_t files_index, const Disks& disks) {
-  std::string summary = codec::encode(files_index) + codec::encode(disks.is_complete);
-  for (const KnownDisk& disk : disks.all) {
-    const auto used_step = disk.report.used_bytes / (disk.report.capacity_bytes / steps_of_room + 1);
-    std::apply([&](const auto&... each) { (codec::write(each, summary), ...); },
-               std::tie(disk.holder.disk, disk.report.labels, disk.answers, disk.is_lost, disk.is_leaving,
-                        disk.is_compared, used_step));
-  }
-  return summary;
+std::string rooms_of(const Disks& disks) {
+  std::string rooms;
+  for (const KnownDisk& disk : disks.all)
+    codec::write(disk.report.used_bytes / (disk.report.capacity_bytes / steps_of_room + 1), rooms);
+  return rooms;
 }
 
 }  // namespace
 
 void BlockMover::tick(std::uint64_t files_index, const Disks& disks) {
-  if (files_index == 0 || line_.is_busy() || host_.now_ns() < rests_until_ns_) return;
-  std::string summary = summary_of(files_index, disks);
+  if (files_index == 0) return;
+  const std::string states = states_of(disks);
+  // A new leader cannot tell at once whether an unknown disk is lost, or whether its member has yet to report.
+  BlockTally& tally = plan_.tally;
+  tally.is_known = states == tallied_for_ && (disks.has_listened || tally.waiting + tally.unreadable == 0);
+  if (line_.is_busy() || host_.now_ns() < rests_until_ns_) return;
+  std::string summary = codec::encode(files_index) + states + rooms_of(disks);
   if (summary == planned_for_ && host_.now_ns() < due_ns_) return;
   planned_for_ = std::move(summary);
-  line_.read(queries::PlanBlocks{host_.random()}, [this, files_index](store::Result<BlockPlan> plan) {
+  line_.read(queries::PlanBlocks{host_.random()}, [this, files_index, states](store::Result<BlockPlan> plan) {
     due_ns_ = host_.now_ns() + plan_unfinished_after_ns;
     if (!plan) return;
     planned_index_ = files_index;
+    tallied_for_ = states;
     take(std::move(*plan));
   });
 }
@@ -50,6 +61,8 @@ void BlockMover::take(BlockPlan plan) {
   rests_until_ns_ = now_ns + rest_between_plans_ns + plan.rows * rest_per_row_ns;
   if (plan.changes.empty() && left == 0 && plan.tally.without_room == 0) due_ns_ = UINT64_MAX;
   if (!plan.changes.empty()) line_.write(std::exchange(plan.changes, {}), [](bool) {});
+  // The next tick judges the new counts. Until then they are as reliable as the last ones.
+  plan.tally.is_known = plan_.tally.is_known;
   plan_ = std::move(plan);
 }
 

@@ -24,6 +24,7 @@ class BlockMover {
   Loopback::Line line_;
   BlockPlan plan_;
   std::string planned_for_;  // what the last plan depended on
+  std::string tallied_for_;  // the states of the disks that `plan_` has counted with
   std::uint64_t planned_index_ = 0;
   std::map<store::DiskId, std::uint64_t> asked_at_index_;
   std::uint64_t due_ns_ = 0, rests_until_ns_ = 0;

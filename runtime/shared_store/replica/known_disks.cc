@@ -15,7 +15,8 @@ Disks known_disks(const Peers& peers, const Report& own, GenerationId own_compar
   const bool has_listened = clocks.led_ns >= hearing_all_takes_ns;
   const bool has_heard_all =
       std::ranges::all_of(peers.members(), [&](const Peer& peer) { return peer.is_gone || peers.last(peer.member); });
-  Disks disks{.is_complete = has_listened && (has_heard_all || clocks.led_ns >= clocks.grace_ns)};
+  Disks disks{.is_complete = has_listened && (has_heard_all || clocks.led_ns >= clocks.grace_ns),
+              .has_listened = has_listened};
   const auto add = [&](const Report& report, bool answers, bool is_lost, GenerationId compared) {
     const auto seat = std::ranges::find(own.seats, report.id, &Seat::id);
     disks.all.push_back(
