@@ -253,7 +253,10 @@ Done check_readiness() {
     return std::ranges::all_of(agents, answers)
                ? Done()
                : std::unexpected("not all members answer, and those that do have no store");
-  const std::string why = why_not_caught_up(*seen, key_text(members.own_key()));
+  std::vector<std::string> keepers;
+  for (const auto& [key, member] : members.list().all())
+    if (member.keeps_store()) keepers.push_back(member.name);
+  const std::string why = why_not_caught_up(*seen, key_text(members.own_key()), keepers);
   return why.empty() ? Done() : std::unexpected(why);
 }
 

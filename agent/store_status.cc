@@ -208,6 +208,25 @@ class StatusWriter {
   StoreStatus status_;
 };
 
+bool has_heard_of_disk(const Description& leader, const Report& own) {
+  const auto is_own = [&](const Report& each) { return each.member == own.member && each.disk.id == own.disk.id; };
+  return is_own(leader.own) || std::ranges::any_of(leader.heard, is_own);
+}
+
+// The row of a block names disks, and not their members. While a member has not reported to the leader, a disk that the
+// leader does not know may be that member's, or one that any other member has lost.
+std::string doubt_about_copies(const Description& leader, std::vector<std::string> keepers) {
+  std::erase_if(keepers, [&](const std::string& name) {
+    return name == leader.own.name || std::ranges::count(leader.heard, name, &Report::name) > 0 ||
+           std::ranges::count(leader.silent_holders, name) > 0;
+  });
+  if (leader.blocks.waiting == 0 || keepers.empty()) return "";
+  return fmt::format(
+      "{} a copy that is either lost or on {}: start the silent agents, or else the copies are replaced after the "
+      "grace period, and at once after `m31d remove`",
+      blocks_have(leader.blocks.waiting), printable(fmt::format("{}", fmt::join(keepers, ", "))));
+}
+
 }  // namespace
 
 bool is_counting_copies(const Survey& survey) {
@@ -216,7 +235,7 @@ bool is_counting_copies(const Survey& survey) {
   return leader.own.store_level >= blocks_level && leader.own.files_index != 0 && !leader.blocks.is_known;
 }
 
-std::string why_not_caught_up(const Survey& survey, const MemberId& member) {
+std::string why_not_caught_up(const Survey& survey, const MemberId& member, const std::vector<std::string>& keepers) {
   constexpr std::uint64_t behind_max = 1000;  // The answers are of different moments.
   const Description& principal = survey.principal()->description;
   const Report& leader = principal.own;
@@ -237,7 +256,10 @@ std::string why_not_caught_up(const Survey& survey, const MemberId& member) {
                                                           own.applied == 0 || own.applied + behind_max < leader.applied;
   if (is_behind) return "the replica of this machine is still catching up";
   if (is_counting_copies(survey)) return "the copies of blocks are still being counted";
-  return principal.blocks.to_copy_bytes > 0 ? "blocks are still being copied" : "";
+  // The leader counts on the blocks of a member's former disk until it hears of the new one.
+  if (principal.blocks.blocks > 0 && !has_heard_of_disk(principal, own))
+    return "the leader has not heard from this machine yet";
+  return principal.blocks.to_copy_bytes > 0 ? "blocks are still being copied" : doubt_about_copies(principal, keepers);
 }
 
 std::vector<std::string> former_state_notes(const Survey& survey) {

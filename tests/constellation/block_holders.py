@@ -72,6 +72,9 @@ class Holder(machines.Machine):
     def status(self):
         return "".join(self.run("m31d", "store", "status")[1:])
 
+    def readiness(self):
+        return self.run("m31d", "status", "--ready")
+
     def await_status(self, pattern):
         return poll(self.status, lambda said: re.search(pattern, said),
                     pattern)

@@ -58,24 +58,72 @@ class StoredBlocks(HolderTest):
         a.await_health()
         self.await_copies_on_disks(6)
 
-    def restart_all_with_a_wiped_holder(self):
-        """The new leader has never heard of the disk that is gone."""
+    def restart_all_with_a_wiped_holder(self, absent=None):
+        """The new leader has never heard of the disk that is gone. `absent`
+        names a further member, which has no blocks and stays down."""
         a, *_ = self.create(LONG_GRACE_S, a="", b="", c="")
         a.make_file("corpus/one", MB)
         a.store_files()
+        if absent:
+            self.add(absent)
+            shared_store.await_replicas(a.status, 3, 1)
         wiped = self.members[a.holders()[0][0]]
         for each in self.members.values():
             crash(each.agent)
         shutil.rmtree(wiped.blocks.parent)
-        for each in self.members.values():
-            each.start_agent("--listen", "0.0.0.0")
+        for name, each in self.members.items():
+            if name != absent:
+                each.start_agent("--listen", "0.0.0.0")
         return wiped
 
-    def test_a_wiped_holder_is_only_ready_once_its_blocks_are_replaced(self):
-        wiped = self.restart_all_with_a_wiped_holder()
-        poll(lambda: wiped.run("m31d", "status", "--ready"),
-             lambda done: done[0] == 0, "a ready member")
+    def assert_both_copies_exist_once_ready(self, member):
+        poll(member.readiness, lambda done: done[0] == 0, "a ready member")
         self.assertEqual(self.copies_on_disks(), 2)
+
+    def test_a_wiped_holder_is_only_ready_once_its_blocks_are_replaced(self):
+        self.assert_both_copies_exist_once_ready(
+            self.restart_all_with_a_wiped_holder())
+
+    def test_a_wiped_holder_is_not_ready_while_its_loss_is_in_doubt(self):
+        wiped = self.restart_all_with_a_wiped_holder(absent="d")
+        wiped.await_status("1 block has a copy on a silent member")
+        status, _, said = poll(
+            wiped.readiness, lambda done: done[0] == 0 or " on d" in done[2],
+            "a verdict")
+        self.assertEqual(status, 1)
+        self.assertIn("1 block has a copy that is either lost or on d", said)
+        self.members["d"].start_agent("--listen", "0.0.0.0")
+        self.assert_both_copies_exist_once_ready(wiped)
+
+    def test_a_wiped_spare_is_not_ready_before_the_leader_knows_it(self):
+        a, *_ = self.create(LONG_GRACE_S, a="", b="", c="", d="")
+        wiped, _ = [self.add(name, "--label", "cold") for name in "ef"]
+        a.await_status(r"(?s)( spare .*){2}")
+        a.output(*shared('fs.place("/**", {on: "cold"})'))
+        a.make_file("corpus/one", MB)
+        a.store_files()
+        poll(a.holders, lambda blocks: blocks == [["e", "f"]], "two copies")
+        crash(wiped.agent)
+        shutil.rmtree(wiped.blocks.parent)
+        wiped.start_agent("--listen", "0.0.0.0", "--label", "cold")
+        self.assert_both_copies_exist_once_ready(wiped)
+
+    def test_the_others_stay_ready_while_a_known_holder_is_silent(self):
+        a, *_ = self.create(LONG_GRACE_S, a="", b="", c="")
+        a.make_file("corpus/one", MB)
+        a.store_files()
+        # After a restart, every report to the leader includes the block.
+        for each in self.members.values():
+            crash(each.agent)
+        for each in self.members.values():
+            each.start_agent("--listen", "0.0.0.0")
+        a.await_health()
+        leader = shared_store.await_replicas(a.status, 3)
+        silent = min(set(a.holders()[0]) - {leader})
+        crash(self.members.pop(silent).agent)
+        self.members[leader].await_status("a copy on a silent member")
+        for each in self.members.values():
+            poll(each.readiness, lambda done: done[0] == 0, "a ready member")
 
     def test_a_wiped_holder_is_not_reported_as_silent(self):
         wiped = self.restart_all_with_a_wiped_holder()

@@ -28,12 +28,8 @@ std::string rooms_of(const Disks& disks) {
 }  // namespace
 
 void BlockMover::tick(std::uint64_t files_index, const Disks& disks) {
-  if (files_index == 0) return;
+  if (files_index == 0 || line_.is_busy() || host_.now_ns() < rests_until_ns_) return;
   const std::string states = states_of(disks);
-  // A new leader cannot tell at once whether an unknown disk is lost, or whether its member has yet to report.
-  BlockTally& tally = plan_.tally;
-  tally.is_known = states == tallied_for_ && (disks.has_listened || tally.waiting + tally.unreadable == 0);
-  if (line_.is_busy() || host_.now_ns() < rests_until_ns_) return;
   std::string summary = codec::encode(files_index) + states + rooms_of(disks);
   if (summary == planned_for_ && host_.now_ns() < due_ns_) return;
   planned_for_ = std::move(summary);
@@ -61,9 +57,14 @@ void BlockMover::take(BlockPlan plan) {
   rests_until_ns_ = now_ns + rest_between_plans_ns + plan.rows * rest_per_row_ns;
   if (plan.changes.empty() && left == 0 && plan.tally.without_room == 0) due_ns_ = UINT64_MAX;
   if (!plan.changes.empty()) line_.write(std::exchange(plan.changes, {}), [](bool) {});
-  // The next tick judges the new counts. Until then they are as reliable as the last ones.
-  plan.tally.is_known = plan_.tally.is_known;
   plan_ = std::move(plan);
+}
+
+BlockTally BlockMover::tally(const Disks& disks) const {
+  BlockTally tally = plan_.tally;
+  // A new leader cannot tell at once whether an unknown disk is lost, or whether its member has yet to report.
+  tally.is_known = states_of(disks) == tallied_for_ && (disks.has_listened || tally.waiting + tally.unreadable == 0);
+  return tally;
 }
 
 // A refusal waits for a plan that knows what the user has done before asking, such as changing a rule.

@@ -13,7 +13,7 @@ class BlockMover {
   BlockMover(Host& host, Loopback& loopback) : host_(host), line_(loopback) {}
 
   void tick(std::uint64_t files_index, const Disks& disks);
-  const BlockTally& tally() const { return plan_.tally; }
+  BlockTally tally(const Disks& disks) const;  // It is only known if the last plan has counted with these disks.
   // Returns whether the blocks can do without a disk that is leaving, or an error if they never will.
   store::Result<bool> has_drained(const KnownDisk& disk, std::uint64_t files_index);
 

@@ -40,7 +40,7 @@ class Leader final : private Proposer {
   void settle();
 
   std::uint64_t began_ns() const { return began_ns_; }
-  const BlockTally& block_tally() const { return mover_.tally(); }
+  BlockTally block_tally(const Disks& disks) const { return mover_.tally(disks); }
   const ShardLeader& shards() const { return shards_; }
   Steward& steward() { return steward_; }
   SnapshotSender& snapshots() { return snapshots_; }

@@ -384,13 +384,16 @@ void Replica::check_self() {
     start_over("the store no longer needs a copy here", false);
 }
 
+Disks Replica::present_disks(const Report& own) const {
+  const DiskClocks clocks{host_.now_ns(), options_.tuning.grace_ns, leader_ ? host_.now_ns() - leader_->began_ns() : 0};
+  return known_disks(peers_, own, holder_.compared_generation(), clocks,
+                     [this](const MemberId& member) { return leader_ && leader_->steward().is_evicting(member); });
+}
+
 void Replica::review() {
   if (!reads_) return;
   const Report own = report();
-  const DiskClocks clocks{host_.now_ns(), options_.tuning.grace_ns, leader_ ? host_.now_ns() - leader_->began_ns() : 0};
-  disks_ = std::make_shared<const Disks>(
-      known_disks(peers_, own, holder_.compared_generation(), clocks,
-                  [this](const MemberId& member) { return leader_ && leader_->steward().is_evicting(member); }));
+  disks_ = std::make_shared<const Disks>(present_disks(own));
   if (leader_) leader_->review(own, disks_);
   reads_->review(peers_.redundancy(own), disks_);
 }

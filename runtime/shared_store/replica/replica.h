@@ -87,6 +87,7 @@ class Replica final : private Consensus::Events {
   void compact();
   void announce_indexes();
   void review();
+  Disks present_disks(const Report& own) const;
   void stop_for_vanished_state();
   void check_self();
   void check_stopped();

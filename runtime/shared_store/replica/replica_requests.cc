@@ -213,7 +213,8 @@ void Replica::administer(Ticket ticket, Question question) {
   for (const auto& [member, heard] : peers_.all())
     if (!peers_.is_gone(member) && !peers_.answering(member) && heard.report.disk.used_bytes > 0)
       description.silent_holders.push_back(heard.report.name);
-  if (leader_) description.blocks = leader_->block_tally();
+  // The disks of the last tick could be older than the reports in this description.
+  if (leader_) description.blocks = leader_->block_tally(present_disks(description.own));
   description.redundancy = peers_.redundancy(description.own);
   const bool is_full = std::holds_alternative<DescribeFully>(question);
   tickets_.answer(ticket, Status::done,
