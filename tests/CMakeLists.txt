@@ -196,7 +196,7 @@ m31_test(constellation/durable_programs_test_long SCRIPT constellation/durable_p
 m31_test(constellation/durable_kills_test_long SCRIPT constellation/durable_kills_test ENVIRONMENT M31_TEST_RUNS=100)
 m31_test(constellation/shared_services_test_long SCRIPT constellation/shared_services_test ENVIRONMENT M31_TEST_SECONDS=600)
 m31_test(constellation/durable_moves_test_long SCRIPT constellation/durable_moves_test ENVIRONMENT M31_TEST_SECONDS=600)
-foreach(script fuzz/programs_test jit/compiled_test sim/simulator_test)
+foreach(script fuzz/programs_test jit/compiled_test lang/generated_test sim/simulator_test)
   m31_test(${script}_long SCRIPT ${script} ENVIRONMENT M31_TEST_ROUNDS=50000)
 endforeach()
 
@@ -207,6 +207,8 @@ if(TORMENT)
     m31_test(${script}_elsewhere SCRIPT ${script} ENVIRONMENT M31_TORMENT_PEER=1)
     m31_test(${script}_restarted SCRIPT ${script} ENVIRONMENT M31_TORMENT_KILL=7 M31_TORMENT_DELAY=3)
   endforeach()
+  # The peer verifies each state that it receives, which finds values that do not have their static type.
+  m31_test(lang/generated_test_elsewhere SCRIPT lang/generated_test ENVIRONMENT M31_TORMENT_PEER=1)
 endif()
 
 # Every header compiles alone: one translation unit that holds nothing but the header, twice.

@@ -1,0 +1,1 @@
+"""Generates programs for generated_test.py, with their expected output."""
