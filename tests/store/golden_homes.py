@@ -54,9 +54,11 @@ class HomesTest(durable.DurableTest):
 
     def start_member(self, home, *options):
         address = self.address.format(HOMES.index(home) + 1)
-        self.addCleanup(shared_store.crash, self.agent(
+        agent = self.agent(
             "--name", home, "--cores", "1", "--listen", address,
-            "--advertise", address, *options, **self.of(home)))
+            "--advertise", address, *options, **self.of(home))
+        self.addCleanup(shared_store.crash, agent)
+        return agent
 
     def await_three_members(self):
         def status():
@@ -69,13 +71,16 @@ class HomesTest(durable.DurableTest):
         agents.eventually(have_caught_up, status)
 
     def start_three_members(self):
-        for home in "abc":
-            self.start_member(home)
+        members = {home: self.start_member(home) for home in "abc"}
         self.await_three_members()
+        return members
 
-    def assert_replicas_are_kept_and_equal(self):
+    def assert_replicas_are_kept(self):
         self.await_three_members()
         self.assertEqual(list(self.root.glob("**/replaced-*")), [])
+
+    def assert_replicas_are_kept_and_equal(self):
+        self.assert_replicas_are_kept()
         self.assertEqual(len({
             self.m31sh(home, "store", "export", "--store", self.path(
                 f"{home}/.local/share/m31/shared/{home}/replica"))

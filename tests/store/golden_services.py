@@ -13,20 +13,15 @@ keys and its token protect nothing.
   build       the output of `m31d -V`"""
 import contextlib
 import http.client
-import pathlib
-import subprocess
 import unittest
 
 import golden_homes
+import golden_tasks
 import agents
 import shell
 
 GOLDEN = golden_homes.RELEASES / "15f4807"
-# The record of a task contains the absolute paths of its files.
-IN_PROJECT = ["unshare", "--mount", "sh", "-ec",
-              'mount --bind project /mnt; cd /mnt; exec "$@"', "sh"]
-# buy.m31 prints the stock in the service's state and the sales in the store.
-SALE_WITH_SAVED_STATE = "91 9\n"
+# buy.m31 prints this if the service has started again with its first state.
 SALE_WITH_FIRST_STATE = "97 9\n"
 
 
@@ -42,36 +37,10 @@ def call_server(token):
 
 
 @unittest.skipUnless(shell.HAS_DUCKDB, "needs duckdb")
-class ServicesTest(golden_homes.HomesTest):
+class ServicesTest(golden_tasks.TasksTest):
     golden = GOLDEN
     address = "127.31.6.{}:31316"
-
-    def setUp(self):
-        super().setUp()
-        if any(pathlib.Path(each).resolve().is_relative_to("/mnt")
-               for each in (GOLDEN, shell.SHELL, self.folder)):
-            self.skipTest("a mount on /mnt would hide the test's own files")
-
-    def script(self, home, store, name, *options):
-        return self.m31sh(home, "--store", store, *options, GOLDEN / name)
-
-    def run_tasks(self, home, store):
-        return subprocess.check_output(
-            [*IN_PROJECT, shell.SHELL, "--store", store, GOLDEN / "tasks.m31"],
-            cwd=self.folder, env={**self.environment, **self.of(home)},
-            stdin=subprocess.DEVNULL, text=True, timeout=60 * shell.PATIENCE)
-
-    def assert_whole(self, home, store, *options):
-        """All tasks are reused, and two run again when their input changes."""
-        self.m31sh(home, "store", "check", "--store", store)
-        printed = self.script(home, store, "look.m31", *options)
-        printed += self.run_tasks(home, store)
-        with open(self.root / "project/fruit.txt", "ab") as fruit:
-            fruit.write(b"apple\n")
-        printed += self.run_tasks(home, store)
-        printed += (self.root / "project/first").read_text()
-        self.assertEqual(printed, (GOLDEN / "expected.txt").read_text())
-        self.m31sh(home, "store", "check", "--store", store)
+    task_outputs = ("first",)
 
     def assert_session_is_back(self, home, store, agent):
         """The services have their states. Only the build that wrote the
@@ -84,8 +53,7 @@ class ServicesTest(golden_homes.HomesTest):
         first = cell("print(prices, twice(2), sales.name)")
         self.assertEqual(first.text + self.script(home, store, "services.m31"),
                          (GOLDEN / "expected-session.txt").read_text())
-        sale = self.script(home, store, "buy.m31")
-        self.assertEqual(sale, SALE_WITH_SAVED_STATE)
+        self.assert_service_has_its_state(home, store)
         if self.m31d("-V").stdout != (self.root / "build").read_text():
             self.assertIn("sales", first.complaint)
             lines = (GOLDEN / "session.m31").read_text().splitlines()

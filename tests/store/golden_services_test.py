@@ -14,8 +14,7 @@ class LocalStore(golden_services.ServicesTest):
 
     def test_its_service_comes_back_unattended_with_its_state(self):
         self.start_member("solo")
-        self.assertEqual(self.script("solo", "local", "buy.m31"),
-                         golden_services.SALE_WITH_SAVED_STATE)
+        self.assert_service_has_its_state("solo", "local")
 
     def test_the_backup_is_restored_to_a_local_store(self):
         self.m31sh("fresh", "store", "restore", "backup.mdb")
