@@ -1,9 +1,13 @@
 #!/usr/bin/python3
 """The members of a shared store are upgraded one at a time, and programs keep
-working on all of them. M31_OTHER_SHELL names the m31sh of release 551ca8e,
-which has no blocks, that of eb6beea, which has no services, or that of
-15f4807, which cannot drop or spread a space."""
+working on all of them.
+
+The older build is that of the latest release, which `./m31 test` makes in
+build/released. M31_OTHER_SHELL may name another m31sh instead. Release 551ca8e
+has no blocks, eb6beea has no services, and 15f4807 cannot drop or spread a
+space."""
 import os
+import re
 import subprocess
 import unittest
 
@@ -13,7 +17,9 @@ import machines
 import shared_store
 from block_holders import shared, store
 
-RELEASED = os.path.dirname(os.environ.get("M31_OTHER_SHELL", ""))
+OLD_SHELL = os.environ.get("M31_OTHER_SHELL") or os.path.join(
+    agents.shell.SOURCE_DIR, "build/released/build/release/m31sh")
+RELEASED = os.path.dirname(OLD_SHELL)
 LISTEN = "--listen", "0.0.0.0"
 WORK = """fs.addSpace({key: "k", value: {n: Int}})
 fs.invoke({k: "runs", n: Int.incr})
@@ -21,16 +27,27 @@ n = fs.get({k: "runs"})?.n ?? 0
 fs.write("/small\\(n)", "one\\n")
 fs.write("/large\\(n)", repeat("word\\n", 100_000))
 print(n, fs.files("/*") | words | count, len(fs.read("/large1")))"""
+SPREAD = """fs.addSpace({key: {id: Int}, value: {serial: Int},
+             opts: {partitions: 3, failures: 1, spread: True}})
+for id in 0..3000: fs.put({id, serial: id})"""
+INCREMENT = """for id in 0..30: fs.invoke({id, serial: Int.incr})
+print(fs.count("id"), fs.space("id") | sumBy(r => r.serial - r.id))"""
+COUNTER = """fn count(total: Int, n: Int): (total + n, total + n)
+service = net.service("counter", count, state: 0)"""
+COUNT = 'net.lookup("/service/counter", Service[Int, Int]).call(1)'
 SERVICE = """fn double(n: Int): 2 * n
 service = net.service("double", double)"""
 CALL = 'net.lookup("/service/double", Service[Int, Int]).call(21)'
 
 
-def needs_version(version):
-    printed = RELEASED and subprocess.check_output(
-        [f"{RELEASED}/m31sh", "-V"], text=True)
+def needs_version(*wanted, or_later=False):
+    if not os.environ.get("M31_OTHER_SHELL") and not os.path.exists(OLD_SHELL):
+        return unittest.skip("needs released-build")
+    printed = subprocess.check_output([OLD_SHELL, "-V"], text=True)
+    found = tuple(map(int, re.search(r"(\d+)\.(\d+)\.\d", printed).groups()))
     return unittest.skipUnless(
-        version in printed, f"M31_OTHER_SHELL is not version {version}")
+        found >= wanted if or_later else found == wanted,
+        "it is for another release than the older build")
 
 
 def in_session(name, code):
@@ -103,7 +120,7 @@ class Upgrade(agents.AgentTest):
             self.assertNotRegex(str(each.agent), "malformed|has stopped")
         super().tearDown()
 
-    @needs_version("0.1.0")
+    @needs_version(0, 1)
     def test_blocks_wait_for_the_last_member(self):
         first, second, last = self.upgrade_all_but_one()
         self.assertIn(f"upgrade {last.name}", first.complaint(
@@ -117,9 +134,9 @@ class Upgrade(agents.AgentTest):
             lambda copies: copies == [2] * self.runs, "all files in blocks")
         self.work_everywhere()
         self.assertIn("upgrade m31 on this machine", first.complaint(
-            f"{RELEASED}/m31sh", *shared('fs.read("/large1")')[1:]))
+            OLD_SHELL, *shared('fs.read("/large1")')[1:]))
 
-    @needs_version("0.5.0")
+    @needs_version(0, 5)
     def test_drops_wait_for_the_last_member(self):
         self.await_leader().output(*shared(
             "fs.addSpace({key: {id: Int}, value: {serial: Int}})\n"
@@ -133,18 +150,15 @@ class Upgrade(agents.AgentTest):
         self.work_everywhere()
         self.assertEqual(first.output(*drop), "True")
         self.assertEqual(
-            first.output(f"{RELEASED}/m31sh",
+            first.output(OLD_SHELL,
                          *shared('fs.invoke({k: "runs"}).n')[1:]),
             str(self.runs))
         self.work_everywhere()
 
-    @needs_version("0.5.0")
+    @needs_version(0, 5)
     def test_spread_spaces_wait_for_the_last_member(self):
         first, _, last = self.upgrade_all_but_one()
-        declare = shared(
-            "fs.addSpace({key: {id: Int}, value: {serial: Int},\n"
-            "             opts: {partitions: 3, failures: 1, spread: True}})\n"
-            "for id in 0..3000: fs.put({id, serial: id})")
+        declare = shared(SPREAD)
         self.assertIn(f"upgrade {last.name}", first.complaint(*declare))
         self.work_everywhere()
 
@@ -152,16 +166,15 @@ class Upgrade(agents.AgentTest):
         self.work_everywhere()
         first.output(*declare)
         self.work_everywhere()
-        old_shell = f"{RELEASED}/m31sh"
         count = shared('fs.count("id")')[1:]
-        self.assertEqual(first.output(old_shell, *count), "3000")
+        self.assertEqual(first.output(OLD_SHELL, *count), "3000")
         self.assertIn("upgrade m31 on this machine", first.complaint(
-            old_shell, *store("backup", "old.mdb")[1:]))
+            OLD_SHELL, *store("backup", "old.mdb")[1:]))
         self.assertIn("format 3", first.complaint(
-            old_shell, "--store", str(first.blocks.with_name("replica")),
+            OLD_SHELL, "--store", str(first.blocks.with_name("replica")),
             *count[-2:]))
 
-    @needs_version("0.4.0")
+    @needs_version(0, 4)
     def test_services_wait_for_the_last_member(self):
         first, second, last = self.upgrade_all_but_one()
         first.output(*in_session("work", "kept = 31"))
@@ -178,7 +191,7 @@ class Upgrade(agents.AgentTest):
             self.assertEqual(each.output(*shared(CALL)), "42")
         self.work_everywhere()
 
-    @needs_version("0.4.0")
+    @needs_version(0, 4)
     def test_each_build_restores_a_backup_during_the_upgrade(self):
         first, _, last = self.upgrade_all_but_one()
         for each in (first, last):
@@ -190,7 +203,7 @@ class Upgrade(agents.AgentTest):
             self.assertEqual("has an older build" in errors, each is first)
             self.work_everywhere()
 
-    @needs_version("0.4.0")
+    @needs_version(0, 4, or_later=True)
     def test_a_durable_session_keeps_its_data(self):
         self.await_leader()
         first = self.members["a"]
@@ -200,6 +213,40 @@ class Upgrade(agents.AgentTest):
             self.work_everywhere()
         self.assertEqual(
             first.output(*in_session("work", 'sum(kept["a"])')), "3")
+
+    @needs_version(0, 6, or_later=True)
+    def test_both_builds_use_a_spread_space_throughout(self):
+        self.await_leader().output(*shared(SPREAD))
+        increments = 0
+
+        def increment_everywhere():
+            nonlocal increments
+            for each in self.members.values():
+                increments += 30
+                self.assertEqual(each.output(*shared(INCREMENT)),
+                                 f"3000 {increments}")
+
+        increment_everywhere()
+        first, _, last = self.upgrade_all_but_one()
+        increment_everywhere()
+        last.upgrade()
+        self.work_everywhere()
+        increment_everywhere()
+        self.assertEqual(
+            first.output(OLD_SHELL, *shared(INCREMENT)[1:]),
+            f"3000 {increments + 30}")
+
+    @needs_version(0, 6, or_later=True)
+    def test_a_service_keeps_its_state(self):
+        self.await_leader()
+        first = self.members["a"]
+        first.output(*in_session("work", COUNTER))
+        self.assertEqual(first.output(*shared(COUNT)), "1")
+        for each in self.members.values():
+            each.upgrade()
+            self.work_everywhere()
+        for total, each in enumerate(self.members.values(), 2):
+            self.assertEqual(each.output(*shared(COUNT)), str(total))
 
 
 if __name__ == "__main__":
