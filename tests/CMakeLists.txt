@@ -208,7 +208,7 @@ if(TORMENT)
     m31_test(${script}_restarted SCRIPT ${script} ENVIRONMENT M31_TORMENT_KILL=7 M31_TORMENT_DELAY=3)
   endforeach()
   # The peer verifies each state that it receives, which finds values that do not have their static type.
-  m31_test(lang/generated_test_elsewhere SCRIPT lang/generated_test ENVIRONMENT M31_TORMENT_PEER=1)
+  m31_test(lang/generated_test_elsewhere SCRIPT lang/generated_test ENVIRONMENT M31_TORMENT_PEER=1 M31_TEST_ROUNDS=50)
 endif()
 
 # Every header compiles alone: one translation unit that holds nothing but the header, twice.

@@ -46,6 +46,11 @@ def conditional(known, test, yes, no):
         lambda values: (yes if test.run(values) else no).run(values))
 
 
+def literal_type(target, parts, mode):
+    """A literal takes the type that its place requires, if there is one."""
+    return target if mode == FITS else target._replace(parts=tuple(parts))
+
+
 class Expressions:
     """All names end in `suffix`, so that programs can share a process. With
     `only_lists_have_holes`, the only holes are the items of empty lists."""
@@ -105,7 +110,9 @@ class Expressions:
         forms = FORMS if depth > 0 else ("constructed", "read")
         while True:
             form = getattr(self, self.chance.choice(forms))
-            if made := form(target, scope, depth - 1, mode):
+            made = form(target, scope, depth - 1, mode)
+            if made and not (mode == FITS
+                             and types.needs_conversion(made.known, target)):
                 return made
 
     def operand(self, scope, depth, kinds):
@@ -167,7 +174,7 @@ class Expressions:
 
     def product(self, target, scope, depth, mode):
         parts = [self.make(each, scope, depth, mode) for each in target.parts]
-        known = target._replace(parts=tuple(each.known for each in parts))
+        known = literal_type(target, [each.known for each in parts], mode)
         if target.kind == "tuple":
             return listed("(_)", known, tuple, parts)
         fields = [f"{name}: {{{i}}}" for i, name in enumerate(target.names)]
@@ -183,7 +190,8 @@ class Expressions:
             mode = EXACT
         items = [self.make(target.parts[-1], scope, depth, mode)
                  for _ in range(count)]
-        known = target._replace(parts=(*target.parts[:-1], items[0].known))
+        known = literal_type(target, [*target.parts[:-1], items[0].known],
+                             mode)
         if target.kind == "List":
             return listed("[_]", known, list, items)
         if target.kind == "Set":
@@ -302,6 +310,10 @@ class Expressions:
             type_ = self.chance.choice((type_, types.list_of(type_)))
             return applied("({} == {})", BOOL, lambda a, b: a == b,
                            *two(type_))
+        if target.kind == "optional" and self.sometimes(0.4):
+            record = types.Type("record", target.parts, types.FIELDS[:1])
+            return applied("{}?.a", target, lambda x: x and x["a"],
+                           self.make(types.optional(record), scope, depth))
         if target.kind == "optional":
             key = self.chance.choice(types.KEYS)
             whole = self.make(types.map_of(key, target.parts[0]), scope, depth)

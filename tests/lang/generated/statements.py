@@ -121,10 +121,18 @@ class Statements(Expressions):
             head, known = f"{name}: {spelled(target)}", target
             value = self.stored(Place(None, target, target), scope)
         else:
-            value = self.value(target, scope, HOLES)
+            value = self.initial(target, scope)
             known = value.known
         scope.append(Variable(name, target, known, is_writable=True))
         return declaring(head, name, value)
+
+    def initial(self, target, scope):
+        """Prefers a value with a hole inside it, which is otherwise rare."""
+        for _ in range(self.chance.choice((1, 4))):
+            value = self.value(target, scope, HOLES)
+            if value.known != target and NEVER not in value.known.parts:
+                break
+        return value
 
     def copy(self, scope, _depth):
         if not (place := self.place(scope, lambda p: not p.is_narrowed)):
@@ -144,7 +152,12 @@ class Statements(Expressions):
         if (target.kind == "optional" and place.known != NEVER
                 and self.sometimes(0.6)):
             target = target.parts[0]
+        return self.filling(place, target, scope)
+
+    def filling(self, place, target, scope):
         value = self.value(target, scope, self.chance.choice((EXACT, HOLES)))
+        if types.needs_conversion(value.known, place.known):
+            value = self.value(target, scope, EXACT)
         place.fill(value.known)
         return value
 
@@ -163,9 +176,8 @@ class Statements(Expressions):
         if len(roots) < 2:
             return None
         roots = self.chance.sample(roots, 2)
-        pair = [self.value(each.target, scope, HOLES) for each in roots]
+        pair = [self.filling(whole(x), x.target, scope) for x in roots]
         for root, value in zip(roots, pair):
-            whole(root).fill(value.known)
             whole(root).note_assignment(value.known)
 
         def step(values, _):
@@ -175,15 +187,18 @@ class Statements(Expressions):
                       f"{pair[0].code}, {pair[1].code}", step)
 
     def addition(self, scope, _depth, kinds=("List", "Map", "Set")):
-        place = self.place(scope, lambda p: p.target.kind in kinds, True)
+        needs_hole = self.sometimes(0.4)
+        place = self.place(scope, lambda p: p.target.kind in kinds
+                           and not (needs_hole and p.is_exact), True)
         if not place:
             return None
         access, target = self.access(place), place.target
         if target.kind == "List" and self.sometimes(0.2):
-            more = self.value(target, scope, HOLES)
-            place.fill(more.known)
+            more = self.filling(place, target, scope)
             return changing(self.chance.choice((".extend({})", " += {}")),
                             access, lambda a, b: model.bounded(a + b), more)
+        if target.kind == "List" and self.sometimes(0.15):
+            return self.generic_addition(place, scope)
         last = len(target.parts) - 1
         item = self.stored(Place(place.root, target.parts[last],
                                  place.known.parts[last], (*place.path, last)),
@@ -201,6 +216,16 @@ class Statements(Expressions):
                             lambda xs, x: model.bounded([x, *xs]), item)
         return changing(".append({})", access,
                         lambda xs, x: model.bounded([*xs, x]), item)
+
+    def generic_addition(self, place, scope):
+        head = self.chance.choice(("[T](var xs: List[T], x: T)",
+                                   "(var xs, x)"))
+        name, access = self.define(head + ": xs.append(x)"), self.access(place)
+        item = self.value(place.target.parts[0], scope, EXACT)
+        place.fill(place.target)
+        made = changing("", access, lambda xs, x: model.bounded([*xs, x]),
+                        item)
+        return made._replace(lines=(f"{name}({access.code}, {item.code})",))
 
     def list_addition(self, scope, depth):
         return self.addition(scope, depth, ("List",))
@@ -248,6 +273,9 @@ class Statements(Expressions):
         name, inner = place.root.name, place.target.parts[0]
         body = self.block([*without(scope, place.root),
                            Variable(name, inner, inner)], depth)
+        if place.root.is_writable and inner.kind in ("List", "Map", "Set"):
+            body += filter(None, [self.addition(
+                [Variable(name, inner, inner, True)], depth)])
         if place.root.is_writable and self.sometimes(0.5):
             body.append(self.call_with([place], [self.access(place)], depth,
                                        declares_types=True))

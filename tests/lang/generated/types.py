@@ -80,6 +80,17 @@ def joined_at(whole, path, new):
     return whole._replace(parts=tuple(parts))
 
 
+def needs_conversion(known, wanted):
+    """Returns whether a part of `known` is None and that of `wanted` is not.
+    Only a literal converts: a List[None] is not a List[Int?]."""
+    if known.kind != wanted.kind:
+        is_inner = wanted.kind == "optional" and known != NONE
+        return is_inner and needs_conversion(known, wanted.parts[0])
+    return any(mine == NONE and theirs not in (NONE, NEVER)
+               or needs_conversion(mine, theirs)
+               for mine, theirs in zip(known.parts, wanted.parts))
+
+
 def random_type(chance, depth):
     if depth <= 0 or chance.random() < 0.15:
         return chance.choice((INT, INT, INT, STRING, STRING, FLOAT, BOOL, ANY,
