@@ -20,6 +20,7 @@
 #include "runtime/drivers/lineage/reads.h"
 #include "runtime/drivers/deferred_outputs.h"
 #include "runtime/isolation/sandbox/attenuation.h"
+#include "runtime/isolation/sandbox/charged_time.h"
 
 namespace m31::runtime {
 namespace {
@@ -117,15 +118,22 @@ class HostDriver {
  public:
   explicit HostDriver(IoThread& io) : io_(io) {}
   Reply operator()(NativeFibril& self, const Call& call) {
-    if (call.operation == "host.processes") return on_pool(self, process_table);
-    if (call.operation.starts_with("host.rename")) return on_pool(self, [&] { return renaming_of(call); });
+    if (call.operation == "host.processes") return on_pool(self, call, process_table);
+    if (call.operation.starts_with("host.rename")) return on_pool(self, call, [&] { return renaming_of(call); });
     return perform(self, call);
   }
 
  private:
-  Reply on_pool(NativeFibril& self, const std::function<Reply()>& work) {
+  bool run_charged(NativeFibril& self, const Call& call, const std::function<void()>& work) {
+    return self.run_blocking(io_.pool(), [&] {
+      const ChargedTime charged(call.sandbox.get());
+      work();
+    });
+  }
+
+  Reply on_pool(NativeFibril& self, const Call& call, const std::function<Reply()>& work) {
     Reply reply;
-    if (!self.run_blocking(io_.pool(), [&] { reply = work(); })) return std::unexpected(node_is_stopping());
+    if (!run_charged(self, call, [&] { reply = work(); })) return std::unexpected(node_is_stopping());
     return reply;
   }
 
@@ -144,11 +152,11 @@ class HostDriver {
       const char* value = is_hidden_variable(path) ? nullptr : std::getenv(path.c_str());
       return value ? Datum::of_text(std::string_view(value)) : call.args[1];
     }
-    if (operation == "ls") return on_pool(self, [&] { return file_table(path); });
+    if (operation == "ls") return on_pool(self, call, [&] { return file_table(path); });
     if (operation != "list" && operation != "sized") path = with_home(path);
     if (operation == "read" || operation == "readBytes") return read(self, path, call);
     Reply reply = std::unexpected(Failure{ErrorKind::unknown, call.operation + " is not an operation of host"});
-    bool ran = self.run_blocking(io_.pool(), [&] {
+    bool ran = run_charged(self, call, [&] {
       if (operation == "write" || operation == "append") {
         auto written = (operation == "write" ? write_whole : append_to)(path, call.args[1].text.view());
         reply = written ? Reply(Datum()) : std::unexpected(written.error());
@@ -184,7 +192,7 @@ class HostDriver {
   Reply read(NativeFibril& self, const std::string& path, const Call& call) {
     std::expected<OpenFile, Failure> file;
     std::expected<data::Text, Failure> text;
-    bool ran = self.run_blocking(io_.pool(), [&] {
+    bool ran = run_charged(self, call, [&] {
       file = open_to_read(path);
       if (!file) file = std::unexpected(deleted_file_failure(path).value_or(file.error()));
       if (file && call.note_read) call.note_read(lineage::read_of_local_file(call.args[0].text.view()));

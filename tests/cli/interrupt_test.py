@@ -46,10 +46,10 @@ fn bomb():
 
 
 class Interrupts(shell.ShellTest):
-    def ended(self, bomb, limits):
+    def ended(self, bomb, limits, afterwards=""):
         """What a sandbox with these limits says of the bomb."""
         code = bomb.replace("SIZE", str(SIZE)) + BOX.replace("LIMITS", limits)
-        return self.assert_ok(self.code(code)).text
+        return self.assert_ok(self.code(code + afterwards)).text
 
     def test_ctrl_c_ends_a_word(self):
         for name, code in LONG.items():
@@ -63,10 +63,12 @@ class Interrupts(shell.ShellTest):
                 self.assertLess(used_s, ENDED_S)
 
     def test_a_limit_of_time_ends_a_word(self):
-        before_s = shell.children_s()
-        said = self.ended(CONVERSIONS, "time: 500ms")
-        self.assertIn("processor time", said)
-        self.assertLess(shell.children_s() - before_s, .5 + ENDED_S)
+        message, limits = self.ended(
+            CONVERSIONS, "time: 500ms",
+            "print(sys.sandboxes()[0].limits)").splitlines()
+        self.assertIn("processor time", message)
+        used_s, _ = shell.charged_s(limits)
+        self.assertLess(used_s, .5 + ENDED_S)
 
     def test_a_limit_of_memory_counts_what_a_word_makes(self):
         self.assertIn("memory", self.ended(WIDE_TABLE, "memory: 64mb"))

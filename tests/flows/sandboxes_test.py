@@ -9,6 +9,7 @@ import shell  # noqa: E402
 
 LINES = 'files("t.txt")'
 SPIN = "fn spin():\n  while True: None\n  0\n"
+SLOW = "fn slow(n): n + len(0..99999 | filter(i => i < 0))\n"
 
 
 class SandboxedFlows(shell.ShellTest):
@@ -24,6 +25,18 @@ class SandboxedFlows(shell.ShellTest):
         return self.assert_ok(self.split(
             f"sandbox({box}).run(() => "
             f"explain({LINES} | sumBy(len), run: True))")).text
+
+    def exhaust(self, limit, step, functions=""):
+        """Repeats the step in a sandbox until its time is used up. Returns
+        the result of shell.charged_s."""
+        message, limits = self.assert_ok(self.split(
+            f"{functions}fn guest():\n  while True: _ = {step}\n"
+            f"box = sandbox({{host}}, limits: {{time: {limit}}})\n"
+            "try: box.run(guest)\n"
+            "catch (e: LimitExceeded): print(e.message)\n"
+            "print(sys.sandboxes()[0].limits)")).text.splitlines()
+        self.assertIn("of processor time", message)
+        return shell.charged_s(limits)
 
     def test_explain_needs_clock_for_times_and_sys_for_nodes(self):
         self.assertRegex(self.plan("{host}"), r"several cores\ndisk +none\n$")
@@ -43,14 +56,21 @@ class SandboxedFlows(shell.ShellTest):
         flow = (f"{LINES} | map(l => Int.parse(trim(l)))"
                 " | any(n => if n > 50: spin() > 0 else: slow(n) == 50)")
         for step in flow, f"sandbox({{host}}).run(() => {flow})":
-            before = shell.children_s()
-            done = self.split(
-                SPIN + "fn slow(n): n + len(0..99999 | filter(i => i < 0))\n"
-                f"fn guest():\n  while True: _ = {step}\n"
-                "sandbox({host}, limits: {time: 2s}).run(guest)")
-            self.assert_fails(done, "2 s of processor time")
-            # Starting the shell and reading the files are not charged.
-            self.assertLess(shell.children_s() - before, 2 * 1.25 + 0.6)
+            used_s, discarded_s = self.exhaust("2s", step, SPIN + SLOW)
+            # Each core only looks at the limits between two slices.
+            self.assertGreaterEqual(used_s, 2)
+            self.assertLess(used_s, 2 + 0.25)
+            self.assertGreater(discarded_s, 0)
+            self.assertLess(discarded_s, 2 / 4 + 0.1)
+
+    @unittest.skipUnless(shell.RELEASE, "sanitizers take time of their own")
+    def test_reading_on_other_threads_is_charged(self):
+        """These steps do almost nothing but read. If that were free, the
+        shell would use 8 to 50 times what the sandbox is charged."""
+        for step in f"{LINES} | first", 'len(host.readBytes("t.txt"))':
+            before_s = shell.children_s()
+            used_s, _ = self.exhaust("500ms", step)
+            self.assertGreater(used_s, (shell.children_s() - before_s) / 3)
 
     def test_committed_work_is_charged(self):
         done = self.split(

@@ -82,6 +82,17 @@ def process_s(pid):
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
+def charged_s(limits):
+    """Returns the processor time that was charged to a sandbox, and the time that its flows have spent on discarded work.
+    `limits` is that field of its row in `sys.sandboxes()`."""
+    def seconds(pattern):
+        found = re.search(r"([\d.]+) (m?s) of [\d.]+ m?s " + pattern, limits)
+        return found and float(found[1]) / (1000 if found[2] == "ms" else 1)
+    used_s = seconds("of processor time")
+    assert used_s is not None, limits
+    return used_s, seconds("for discarded work") or 0
+
+
 def interrupt(process):
     """Presses Ctrl-C and waits for the end. Returns the standard error, and the processor time that the process took to end."""
     before_s = children_s() + process_s(process.pid)

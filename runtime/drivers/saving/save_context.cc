@@ -1,26 +1,9 @@
 #include "runtime/drivers/saving/save_context.h"
 
-#include <ctime>
-
 #include "runtime/drivers/call_queue.h"
 #include "runtime/isolation/sandbox/sandbox.h"
 
 namespace m31::runtime {
-namespace {
-
-std::int64_t thread_time_ns() {
-  timespec now{};
-  clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
-  return std::int64_t{now.tv_sec} * 1'000'000'000 + now.tv_nsec;
-}
-
-}  // namespace
-
-ChargedTime::ChargedTime(Sandbox* sandbox) : sandbox_(sandbox), began_ns_(sandbox ? thread_time_ns() : 0) {}
-
-ChargedTime::~ChargedTime() {
-  if (sandbox_) sandbox_->charge(Resource::time, thread_time_ns() - began_ns_);
-}
 
 void SaveContext::block(const std::function<void()>& job) const {
   if (self.cancelled()) throw call_was_cancelled();

@@ -9,20 +9,9 @@
 #include "runtime/base/io/io_thread.h"
 #include "runtime/drivers/driver.h"
 #include "runtime/drivers/or_throw.h"
+#include "runtime/isolation/sandbox/charged_time.h"
 
 namespace m31::runtime {
-
-// The processor time of this thread is charged to the sandbox, which may be null, for as long as this lives.
-class ChargedTime {
- public:
-  explicit ChargedTime(Sandbox* sandbox);
-  ~ChargedTime();
-  ChargedTime(const ChargedTime&) = delete;
-
- private:
-  Sandbox* const sandbox_;
-  const std::int64_t began_ns_;
-};
 
 struct SaveContext {
   NativeFibril& self;

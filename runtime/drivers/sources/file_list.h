@@ -20,6 +20,8 @@
 
 namespace m31::runtime {
 
+class Sandbox;
+
 // No program can set the time of the last change of status, so a copy of a file has another stamp.
 struct FileStamp {
   std::uint64_t size_bytes = 0, inode = 0, modified_ns = 0, changed_ns = 0;
@@ -49,6 +51,10 @@ class FileList {
   void pin(std::vector<std::uint64_t> identities) { identities_ = std::move(identities); }
   std::uint64_t pinned_identity(std::size_t file) const { return identities_.empty() ? 0 : identities_[file]; }
 
+  // The sandbox that has opened the files pays for the processor time of reading them. REQUIRES: nothing reads yet.
+  void charge_to(std::shared_ptr<Sandbox> sandbox) { sandbox_ = std::move(sandbox); }
+  const std::shared_ptr<Sandbox>& sandbox() const { return sandbox_; }
+
   const std::vector<std::string>& paths() const { return paths_; }
   const std::vector<FileStamp>& stamps() const { return stamps_; }
   // Returns why the file that was just opened must not be read from this offset on, or an empty string. A file that
@@ -64,6 +70,7 @@ class FileList {
   const std::vector<FileStamp> stamps_;
   const Check check_;
   std::vector<std::uint64_t> identities_;
+  std::shared_ptr<Sandbox> sandbox_;  // It may be null.
   std::vector<std::atomic<bool>> is_replaced_;
   std::mutex mutex_;
   std::map<std::size_t, std::weak_ptr<const Fd>> shared_;

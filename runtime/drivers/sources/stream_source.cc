@@ -21,6 +21,7 @@
 #include "runtime/drivers/sources/cached_range.h"
 #include "runtime/drivers/sources/text_pruning.h"
 #include "runtime/base/io/file_identity.h"
+#include "runtime/isolation/sandbox/charged_time.h"
 
 namespace m31::runtime {
 namespace {
@@ -83,6 +84,7 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
     std::vector<std::uint64_t> identities(texts.size());
     std::ranges::transform(texts, identities.begin(), [&](std::size_t text) { return pinned_identity(text); });
     files->pin(std::move(identities));
+    files->charge_to(files_->sandbox());
     return std::make_shared<Reader>(io_, std::move(files), vm::TextRange{0, texts.size()});
   }
   std::shared_ptr<const void> hold_open(std::size_t text) const override {
@@ -170,6 +172,7 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
 
   // ---- on the pool
   void job() {
+    const ChargedTime charged(files_ ? files_->sandbox().get() : nullptr);
     for (int reads = 0; reads < reads_per_job_max; ++reads) {
       if (fd_ < 0 && !open_next()) return;
       if (waits_for_events_) return arm_on_io_thread();

@@ -306,6 +306,8 @@ std::string Sandbox::used_of(Resource resource) const {
   const Limit& limit = limits_by_resource[index(resource)];
   std::string all = shown(limit.unit, most) + std::string(limit.words);
   if (resource == Resource::wall) return all;  // goes by itself
+  if (const std::int64_t ns = guessed_ns; resource == Resource::time && ns > 0)
+    all += fmt::format(" (and {} of {} for discarded work)", shown_ns(ns), shown_ns(most / 4));
   return shown(limit.unit, used_[index(resource)].load(std::memory_order_relaxed)) + " of " + all;
 }
 
