@@ -28,6 +28,11 @@ void Layout::leave_blocks_inside(std::size_t brackets) {
 
 // `a, b = ..` that begins a line of a block: its commas end no block.
 bool Layout::is_target_list(std::size_t comma) const {
+  for (std::size_t i = comma; i-- > 0;) {                    // `for a, b in ..`
+    if (pieces_[i].kind == Tok::word_for_) return true;
+    if (is_closer(pieces_[i].kind)) i = pieces_[i].match;
+    else if (pieces_[i].kind != Tok::name && pieces_[i].kind != Tok::comma) break;
+  }
   std::size_t first = comma;
   while (first > 0 && !pieces_[first].line_first) --first;
   for (std::size_t i = first; i < pieces_.size() && (i == first || !pieces_[i].line_first); ++i) {

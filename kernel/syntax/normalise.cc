@@ -2,6 +2,7 @@
 
 #include <cstring>
 #include <set>
+#include <unordered_map>
 #include <vector>
 
 #include "kernel/syntax/shape.h"
@@ -30,6 +31,7 @@ struct Seen {
 
 struct Scope {
   std::vector<Local> locals;
+  std::unordered_map<std::string_view, std::size_t> index_of;   // in locals
   bool of_function = false;
   std::vector<std::size_t> before_param;   // how many locals stand before each parameter: those that its default reads
   std::size_t next_param = 0;
@@ -71,12 +73,12 @@ class Normaliser {
 
   void declare(std::string_view name, bool function = false, bool nested_fn = false) {
     if (name.empty() || name == "_") return;
-    for (Local& local : scopes_.back().locals)
-      if (local.name == name) {
-        local.function = local.function && function;
-        local.nested_fn = local.nested_fn || nested_fn;
-        return;
-      }
+    if (const auto [at, is_new] = scopes_.back().index_of.try_emplace(name, scopes_.back().locals.size()); !is_new) {
+      Local& local = scopes_.back().locals[at->second];
+      local.function = local.function && function;
+      local.nested_fn = local.nested_fn || nested_fn;
+      return;
+    }
     if (seen_.size() <= local_count_) seen_.emplace_back();
     scopes_.back().locals.push_back({name, local_count_++, -1, function, nested_fn});
   }
@@ -84,8 +86,8 @@ class Normaliser {
   Local* find(std::string_view name) {
     for (std::size_t i = scopes_.size(); i-- > 0;) {
       Scope& scope = scopes_[i];
-      for (std::size_t j = 0; j < scope.locals.size() && j < scope.visible; ++j)
-        if (scope.locals[j].name == name) return &scope.locals[j];
+      if (const auto at = scope.index_of.find(name); at != scope.index_of.end() && at->second < scope.visible)
+        return &scope.locals[at->second];
     }
     return nullptr;
   }

@@ -21,9 +21,13 @@ bool is_capitalised(std::string_view name) {
 const Node* Parser::patterns() {
   std::uint32_t first = at_;
   const Node* node = pattern(true);
-  if (!see(Tok::comma)) return node;
+  // Inside brackets a comma would end the block, but no block ends after a pattern.
+  if (panic_ || token().kind != Tok::comma) return node;
   Items items{node};
-  while (take(Tok::comma)) items.push_back(pattern(true));
+  while (!panic_ && token().kind == Tok::comma) {
+    advance();
+    items.push_back(pattern(true));
+  }
   return make(Kind::pat_tuple, from(first), {}, items);
 }
 
