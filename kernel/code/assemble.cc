@@ -43,8 +43,6 @@ struct Liveness {
     }
     if (i.op == Op::range_next || i.op == Op::list_next || i.op == Op::map_next) f(static_cast<Reg>(i.a + 1));
     if (i.op == Op::float_mul_add) f(static_cast<Reg>(i.extra));
-    if (i.op == Op::ret)
-      for (Reg r : d.var_parameters) f(r);
   }
 
   template <class F>
@@ -91,8 +89,9 @@ struct Liveness {
     }
   }
 
-  // What the handler of a block needs, whatever instruction of the block raises.
+  // What the handler of a block needs, whatever instruction of the block raises. The caller needs the var parameters.
   void add_handler(const Block& block, Bits& live) const {
+    for (Reg r : d.var_parameters) set(live, r);
     if (block.handler == none_index) return;
     const DraftHandler& handler = d.handlers[block.handler];
     Bits needed = blocks[block_at[d.labels[handler.handler]]].in;
@@ -291,7 +290,7 @@ void assemble(Drafts& d, FnCode& code) {
       Point point{i, {}, {}, {}, {}};
       if (call) {
         point.during = live;
-        clear(point.during, draft.c);
+        if (!get(needed, draft.c)) clear(point.during, draft.c);   // If the call raises, its old value is still used.
         for (std::uint32_t r = draft.a; r < words * 64; ++r) clear(point.during, r);
       }
       liveness.step(draft, live);

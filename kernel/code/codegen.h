@@ -12,6 +12,7 @@
 #pragma once
 
 #include <functional>
+#include <functional>
 #include <optional>
 #include <string>
 #include <unordered_map>
@@ -140,6 +141,8 @@ class Codegen {
   void gen_tail(const Expr& expr);
 
   // codegen_call.cc
+  bool outlives_error(std::uint32_t variable) const;
+  void gen_with_cleanup(Reg error, const std::function<void()>& body, const std::function<void()>& after);
   void gen_call(const Expr& expr, Reg dst);
   bool is_tail_call(const Expr& expr) const;
   Reg argument_window(std::span<const Expr* const> kids, std::size_t first);   // It evaluates those from `first` on.

@@ -10,14 +10,44 @@ namespace m31::code {
 using CoreOp = core::Op;
 using types::TypeKind;
 
+// Returns whether the variable can still be read after an error has left the code that is being generated.
+bool Codegen::outlives_error(std::uint32_t variable) const {
+  return try_depth_ > 0 || !finallys_.empty() || std::ranges::count(drafts_.var_parameters, local(variable)) > 0;
+}
+
+// Generates `after` twice: for the normal end of `body`, and for an error, which is then raised again.
+void Codegen::gen_with_cleanup(Reg error, const std::function<void()>& body, const std::function<void()>& after) {
+  const Label begin = new_label(), end = new_label(), handler = new_label(), done = new_label();
+  bind(begin);
+  ++try_depth_;
+  body();
+  --try_depth_;
+  bind(end);
+  after();
+  jump(Op::jump, 0, 0, done);
+  bind(handler);
+  drafts_.handlers.push_back({begin, end, handler, error});
+  set_type(error, types::basic(TypeKind::any));
+  after();
+  emit(Op::raise, error);
+  bind(done);
+}
+
 void Codegen::gen_call(const Expr& expr, Reg dst) {
   Temps scope(*this);
   std::span<const Expr* const> kids = expr.kids;
-  temps(vm::frame_header_slots);
-  auto window = static_cast<Reg>(top_);
   auto is_var = [&](std::size_t i) {
     return i < expr.callee->is_var.size() && expr.callee->is_var[i] && kids[i]->op == CoreOp::local;
   };
+  bool keeps_changes = false, changes_dst = false;
+  for (std::size_t i = 0; i < kids.size(); ++i) {
+    keeps_changes |= is_var(i) && outlives_error(kids[i]->index);
+    changes_dst |= is_var(i) && local(kids[i]->index) == dst;
+  }
+  // In `x = f(x)`, the result is assigned after the changed argument.
+  const Reg result = changes_dst ? temp() : dst, error = keeps_changes ? temp() : 0;
+  temps(vm::frame_header_slots);
+  auto window = static_cast<Reg>(top_);
   for (std::size_t i = 0; i < kids.size(); ++i) {
     Reg argument = temp();
     std::uint32_t keep = top_;
@@ -27,10 +57,21 @@ void Codegen::gen_call(const Expr& expr, Reg dst) {
   // Changed variables go last: whatever another argument took of them has been marked.
   for (std::size_t i = 0; i < kids.size(); ++i)
     if (is_var(i)) define(Op::move, static_cast<Reg>(window + i), kids[i]->type, local(kids[i]->index));
-  emit(Op::call, window, callee_index(expr.callee), dst).window_count = static_cast<std::uint16_t>(kids.size());
-  set_type(dst, expr.type);
-  for (std::size_t i = 0; i < kids.size(); ++i)
-    if (is_var(i)) define(Op::move, local(kids[i]->index), kids[i]->type, static_cast<Reg>(window + i));
+  const auto call = [&] {
+    emit(Op::call, window, callee_index(expr.callee), result).window_count = static_cast<std::uint16_t>(kids.size());
+    set_type(result, expr.type);
+  };
+  const auto take_back = [&] {
+    for (std::size_t i = 0; i < kids.size(); ++i)
+      if (is_var(i)) define(Op::move, local(kids[i]->index), kids[i]->type, static_cast<Reg>(window + i));
+  };
+  if (keeps_changes) {
+    gen_with_cleanup(error, call, take_back);
+  } else {
+    call();
+    take_back();
+  }
+  if (changes_dst) define(Op::move, dst, expr.type, result);
 }
 
 // Calls that may lead back to this function, as the last thing it does. Others keep their frame, for whoever reads a trace.
@@ -136,7 +177,7 @@ void Codegen::gen_native(const Expr& expr, Reg dst) {
   emit(Op::native, window, site_index(std::move(site)), dst).window_count = static_cast<std::uint16_t>(kids.size());
   set_type(dst, expr.type);
   for (std::size_t i = 0; i < kids.size(); ++i)
-    if (is_var(i)) define(Op::move, local(kids[i]->index), kids[i]->type, static_cast<Reg>(window + i));
+    if (is_var(i) && local(kids[i]->index) != dst) define(Op::move, local(kids[i]->index), kids[i]->type, static_cast<Reg>(window + i));
 }
 
 namespace {

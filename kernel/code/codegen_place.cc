@@ -16,6 +16,16 @@ bool may_slice(const core::Expr& expr) {
   return std::ranges::any_of(expr.kids, [](const core::Expr* kid) { return may_slice(*kid); });
 }
 
+// Returns whether a function gets the variable as a var argument. It may change that and then raise an error.
+bool is_changed_by_call(const core::Expr& expr, std::uint32_t variable) {
+  for (std::size_t i = 0; i < expr.kids.size(); ++i) {
+    const core::Expr& kid = *expr.kids[i];
+    const bool is_var = expr.op == core::Op::call && i < expr.callee->is_var.size() && expr.callee->is_var[i];
+    if (is_var ? kid.op == core::Op::local && kid.index == variable : is_changed_by_call(kid, variable)) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 // `until` is what runs before the last use of the keys: a key whose variable is assigned there is copied.
@@ -117,16 +127,31 @@ void Codegen::gen_place_modify(const Expr& expr, Reg dst, Use use, bool dropped)
     }
   }
   bool value = expr.type->kind != types::TypeKind::none;
-  if (value) gen_to(*expr.kids[0], dst, use);
-  else effect(*expr.kids[0]);
-  if (!place.steps.empty()) {
-    if (packed_.may_hold_packed(expr.index)) unpack(hole, part);
-    // If the body may have given the variable a second owner, or another value, go there again.
-    Root root{place.is_global ? Root::Kind::global : Root::Kind::local, place.local, place.symbol};
-    const bool is_touched = !place.is_global && facts_.is_touched(root, facts_.range_of(*expr.kids[0]));
-    if (is_touched || (place.steps.back().kind == Step::Kind::list_index && may_slice(*expr.kids[0]))) reach(place, path, false);
+  // In `x = f(x.part)`, the result is assigned after the part has been put back.
+  const Reg result = value && !place.is_global && !is_temp(dst) ? temp() : dst;
+  const auto change = [&] {
+    if (value) gen_to(*expr.kids[0], result, use);
+    else effect(*expr.kids[0]);
+  };
+  const auto put_back = [&] {
+    Temps scope(*this);
+    Path again = path;
+    if (!place.steps.empty()) {
+      if (packed_.may_hold_packed(expr.index)) unpack(hole, part);
+      // If the body may have given the variable a second owner, or another value, go there again.
+      Root root{place.is_global ? Root::Kind::global : Root::Kind::local, place.local, place.symbol};
+      const bool is_touched = !place.is_global && facts_.is_touched(root, facts_.range_of(*expr.kids[0]));
+      if (is_touched || (place.steps.back().kind == Step::Kind::list_index && may_slice(*expr.kids[0]))) reach(place, again, false);
+    }
+    put(place, again, hole);
+  };
+  if ((place.is_global || outlives_error(place.local)) && is_changed_by_call(*expr.kids[0], expr.index)) {
+    gen_with_cleanup(temp(), change, put_back);
+  } else {
+    change();
+    put_back();
   }
-  put(place, path, hole);
+  if (result != dst) define(Op::move, dst, expr.type, result);
   if (!value && !dropped) load_word(dst, 0, expr.type);
 }
 
