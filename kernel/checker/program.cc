@@ -7,6 +7,7 @@
 #include "kernel/checker/hidden_names.h"
 #include "kernel/checker/numbered_results.h"
 #include "kernel/checker/program_state.h"
+#include "kernel/checker/type_identity.h"
 #include "kernel/checker/session_change.h"
 #include "kernel/syntax/hidden_errors.h"
 #include "kernel/syntax/shell_lines.h"
@@ -103,6 +104,7 @@ Checked Program::Implementation::check_tree(std::shared_ptr<const syntax::Tree> 
   SessionChange change(session, root, source, arena.copy(std::string_view(environment.cell_id)), {fns, types});
   for (std::string_view name : change.forgotten)
     if (globals.erase(std::string(name))) change.removed.push_back(name);
+  identify_types(library, session);
   bool ok = false;
   {
     Checker checker(arena, library, session, globals, spaces, templates, template_store, environment);
@@ -164,6 +166,7 @@ Checked Program::Implementation::check_tree(std::shared_ptr<const syntax::Tree> 
     globals = std::move(globals_before);
     spaces = std::move(spaces_before);
     library.restore(modules_before);
+    identify_types(library, session);
   } else if (environment.at_prompt) {
     std::set<std::string_view> changed(change.removed.begin(), change.removed.end());
     for (const Node* each : definitions_in(root)) changed.insert(each->text);

@@ -56,11 +56,20 @@ SessionChange::SessionChange(Module& session, const Node& root, const syntax::So
     define(session, *each, source, store);
     if (each->is(Kind::fn)) store.fns.back().cell_id = cell_id;
   }
+  forget_parameter_types();
+}
+
+// The names in them may mean other types now.
+void SessionChange::forget_parameter_types() {
+  if (!replaces) return;
+  for (const auto& [name, overloads] : session_.fns)
+    for (FnDef* def : overloads) def->resolved = false;
 }
 
 void SessionChange::undo() {
   for (const auto& step : undo_log_ | std::views::reverse) step();
   undo_log_.clear();
+  forget_parameter_types();
 }
 
 }  // namespace m31::types

@@ -27,6 +27,7 @@ class SessionChange {
   template <class Table>
   bool save(Table& table, std::string_view name);  // true: it is there
   void forget(std::string_view name);
+  void forget_parameter_types();
 
   Module& session_;
   std::vector<std::function<void()>> undo_log_;

@@ -31,8 +31,7 @@ class Packer::CellPacker {
     piece_.forgotten.assign(checked.forgotten.begin(), checked.forgotten.end());
     for (const std::string_view name : needs.names) add_name(name);
     for (const types::TypeDef* type : needs.declared_types) add_type(*type);
-    for (const auto& [name, module] : needs.modules)
-      piece_.modules.push_back({module->name, tree(*module->tree->root, *module->source), module->fingerprint});
+    for (const auto& [name, module] : needs.modules) add_module(*module);
     for (const types::UserModule& each : cell_.modules) piece_.new_modules.push_back(each.name);
     for (const auto& [name, global] : needs.variables) add_variable(name, *global);
     return Piece::make(codec::encode(AnyPiece(std::move(piece_))), std::move(needs_));
@@ -59,8 +58,17 @@ class Packer::CellPacker {
       piece_.granted_functions.push_back({found->first, found->second});
   }
 
+  void add_module(const types::Module& module) {
+    CellPiece::Module sent{module.name, tree(*module.tree->root, *module.source), module.fingerprint};
+    for (const auto& [name, type] : module.types)
+      if (type->decl) sent.type_identities.push_back({std::string(name), type->decl->fingerprint});
+    std::ranges::sort(sent.type_identities, {}, &CellPiece::TypeIdentity::name);
+    piece_.modules.push_back(std::move(sent));
+  }
+
   void add_type(const types::TypeDef& type) {
     CellPiece::DeclaredType sent{definition(*type.node, *type.source)};
+    if (type.decl) sent.identity = type.decl->fingerprint;
     const types::Type* const named = type.decl && type.params.empty() ? types::named_of(type.decl, {}) : nullptr;
     if (named && !named->constructors.empty()) sent.structure = types::encode_type(named);
     const auto current = program_.session.types.find(type.node->text);

@@ -37,17 +37,24 @@ struct CellPiece {
   using Definition = std::variant<PieceName, std::uint32_t>;
   struct DeclaredType {
     Definition definition;
-    // A type keeps the fields that it had at its declaration, even if it names a type that was replaced later.
+    syntax::Fingerprint identity;
+    // A type that was replaced keeps its fields, whatever the names in its declaration mean now.
     std::string structure;
     bool is_current = false;
     std::vector<std::string> constructors;  // These are the ones that no later type has taken over.
-    auto fields() { return std::tie(definition, structure, is_current, constructors); }
+    auto fields() { return std::tie(definition, identity, structure, is_current, constructors); }
+  };
+  struct TypeIdentity {
+    std::string name;
+    syntax::Fingerprint identity;
+    auto fields() { return std::tie(name, identity); }
   };
   struct Module {
     std::string name;
     PieceName tree;
     syntax::Fingerprint fingerprint;
-    auto fields() { return std::tie(name, tree, fingerprint); }
+    std::vector<TypeIdentity> type_identities;
+    auto fields() { return std::tie(name, tree, fingerprint, type_identities); }
   };
   struct Import {
     std::string path, name;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kernel/checker/cell_export.h"
+#include "kernel/checker/type_identity.h"
 #include "kernel/code/code.h"
 #include "kernel/shipping/cell_needs.h"
 #include "kernel/shipping/piece.h"
@@ -127,6 +128,9 @@ class ReceivedCode::Implementation {
       // The types of its parameters may come from a module that is another one for this cell.
       for (const auto& [name, overloads] : module->fns)
         for (types::FnDef* each : overloads) each->resolved = false;
+      for (const auto& [name, identity] : sent.type_identities)
+        if (const auto type = module->types.find(name); type != module->types.end())
+          types::set_identity(*type->second, identity);
       all[sent.name] = module;
     }
     program_.library.restore(std::move(all));
@@ -149,6 +153,7 @@ class ReceivedCode::Implementation {
     for (const CellPiece::DeclaredType& type : piece.declared_types) {
       if (!type.structure.empty()) decoded_type(type.structure);
       if (!define(type.definition, syntax::Kind::type_decl)) return false;
+      types::set_identity(program_.types.back(), type.identity);
       if (type.is_current) visible.types.merge(session.types);
       for (const std::string& name : type.constructors) visible.constructors.insert(session.constructors.extract(name));
       session = {};
