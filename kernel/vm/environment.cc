@@ -84,12 +84,16 @@ bool is_readable_as(const types::Type* actual, const types::Type* expected) {
   using enum types::TypeKind;
   if (!expected || actual == expected) return true;
   // A collection that was empty gets its element type from the cell that fills it.
-  if (actual->kind == never || expected->kind == never) return true;
-  if (actual->kind == union_) return expected->kind == any || types::is_subset(actual, expected);
-  if (actual->kind == none) return expected->kind == any || types::is_subset(actual, expected);
+  if (actual->kind == never) return true;
+  if (actual->kind == union_ || actual->kind == none)
+    return expected->kind == any || types::is_subset(actual, expected);
   if (actual->kind != expected->kind || actual->decl != expected->decl) return false;
-  return actual->kind == sandbox || (std::ranges::equal(actual->names, expected->names) &&
-                                     std::ranges::equal(actual->args, expected->args, is_readable_as));
+  if (actual->kind == sandbox) return true;
+  // Values also flow into a function or a channel, so their types have to be equal.
+  const bool is_data = actual->kind == list || actual->kind == map || actual->kind == tuple || actual->kind == record ||
+                       types::is_set(actual);
+  return is_data && std::ranges::equal(actual->names, expected->names) &&
+         std::ranges::equal(actual->args, expected->args, is_readable_as);
 }
 
 void raise_unreadable_global(Fibril& fibril, const code::FnCode& code, std::size_t index) {

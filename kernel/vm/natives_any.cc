@@ -563,7 +563,13 @@ NativeStatus too_large(NativeCall& call) {
   return call.raise(ErrorKind::limit_exceeded, "this function is too large: it has more than 60,000 variables or calls");
 }
 
+// This stands for code that cannot run unless the compiler has a fault (kernel/code/core_check.h).
+NativeStatus internal_error(NativeCall& call) {
+  return call.raise(ErrorKind::assertion_error, std::string(text_of(call.args[0])));
+}
+
 constexpr NativeEntry any_words[] = {
+    {"vm.internalError", internal_error},
     {"vm.too_large", too_large}, {"any.field", field},   {"any.index", index}, {"any.method", method_field}, {"any.fieldUnlessNone", field_unless_none},
     {"any.isNone", is_none},
     {"reflect.labels", reflect_pairs<&About::labels>}, {"reflect.provenance", reflect_pairs<&About::provenance>},

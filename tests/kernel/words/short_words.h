@@ -8,6 +8,7 @@ namespace m31::test {
 
 // A call of one of these does little; or it copies what it is given, or walks through it, as quickly as memory is read.
 inline const std::set<std::string_view> short_words = {
+    "vm.internalError",
     "vm.too_large",
     "any.field",
     "any.index",
