@@ -240,7 +240,7 @@ Expr* Inference::spawn_value(Expr* callee, std::vector<Arg> args, const Node& no
       if (!sends || result->kind == TypeKind::none || result->kind == TypeKind::never) return called;
       // The result is the last message; as it is not what the channel carries, it is made one here.
       Expr* value = called;
-      if (result->kind == TypeKind::union_ && is_subset(basic(TypeKind::none), result)) {
+      if (result->kind == TypeKind::any || without_none(result) != result) {
         std::uint32_t kept = 0;
         Expr* keep = in.copy_to_temp(value, kept);
         Access whole{result, [&in, kept, result, &node] { return in.read_local(kept, result, node.span); }};
@@ -282,7 +282,8 @@ Expr* Inference::spawn_value(Expr* callee, std::vector<Arg> args, const Node& no
   const Type* in = target->in;
   const Type* out = target->out;
   const bool is_another = result->kind != TypeKind::none && result->kind != TypeKind::never && out->kind != TypeKind::never && vars.zonk(out) != result;
-  const bool may_be_none = result->kind == TypeKind::union_ && is_subset(basic(TypeKind::none), result);
+  // None is an answer like any other, unless it would end a series of messages.
+  const bool may_be_none = out->kind != TypeKind::never && (result->kind == TypeKind::any || without_none(result) != result);
   if (is_another || may_be_none) {               // it is no message as it is
     target = checker.synthesize(key + "!", name + ".<spawn>", {&instance, context.source, callee_span});
     local_identity += "!";
