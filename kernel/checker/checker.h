@@ -84,9 +84,10 @@ struct Instance {
   Effort effort = Effort::plain;
   bool is_probe = false;                   // It is checked only to find the unknown parts of its parameters' types.
   const Type* in_hint = nullptr;
-  std::set<std::string> unsettled;         // places of which no fact is kept: a call in a loop changes them
+  std::set<std::pair<const syntax::Node*, std::string>> unsettled;   // the head of a loop, and a place that a call in it changes
   // of the last round
   std::vector<syntax::Diagnostic> diagnostics;
+  std::map<std::size_t, const Type*> wider_arguments;   // It needs these types for its untyped `var` parameters.
   std::vector<Instance*> uses;             // called, spawned or made into a value
   std::vector<Instance*> boxed;            // of these, what only runs in sandboxes: it reaches what they grant
   std::vector<Instance*> also_checked;     // nothing calls them

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/own_operators.h"
 #include "kernel/checker/module_loader.h"
 #include "kernel/checker/program_state.h"
 
@@ -160,6 +161,7 @@ void Inference::check_module(Module& module) {
 }
 
 void Inference::check_if_typed(FnDef& def, const Node& statement) {
+  check_own_operator(*this, def);
   TypeArgs type_args;
   std::vector<const Type*> params = param_types(def, type_args);
   bool typed = def.type_params.empty();

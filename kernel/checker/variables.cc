@@ -63,6 +63,12 @@ const Type* Variables::fresh() {
 }
 
 const Type* Variables::resolve(const Type* type) const {
+  type = follow(type);
+  // The members of a union are compared by identity, and binding one may merge it with others.
+  return type->kind == TypeKind::union_ ? zonk(type) : type;
+}
+
+const Type* Variables::follow(const Type* type) const {
   while (is_variable(type)) {
     const Type* bound = bindings_[number_of(type)];
     if (!bound) return type;
@@ -94,9 +100,9 @@ bool Variables::is_too_large(const Type* type) const {
 
 template <class Leaf>
 const Type* Variables::rebuild(const Type* type, const Leaf& leaf) const {
-  type = resolve(type);
+  type = follow(type);
   if (type->kind == TypeKind::variable) return leaf(type);
-  if (type->args.empty()) return type;
+  if (type->args.empty() || parts_of(type) > 0) return type;   // It holds no variables.
   std::vector<const Type*> args;
   args.reserve(type->args.size());
   bool changed = false;
@@ -187,7 +193,7 @@ bool Variables::unify(const Type* a, const Type* b) {
     return true;
   }
   if (a->kind != b->kind || a->kind == TypeKind::variable || a->args.empty()) return false;
-  if (a->kind == TypeKind::union_) return unify_unions(zonk(a), zonk(b));
+  if (a->kind == TypeKind::union_) return unify_unions(a, b);
   if (a->args.size() != b->args.size() || a->decl != b->decl) return false;
   if (a->kind == TypeKind::record || a->kind == TypeKind::fn) {
     if (a->names.size() != b->names.size()) return false;

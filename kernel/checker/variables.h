@@ -31,7 +31,7 @@ const Template* template_of(const Type* type);          // REQUIRES: is_template
 class Variables {
  public:
   const Type* fresh();
-  const Type* resolve(const Type* type) const;          // follows bindings at the root
+  const Type* resolve(const Type* type) const;          // follows bindings at the root, and throughout a union
   const Type* zonk(const Type* type) const;             // everywhere; unbound variables stay
   const Type* runtime(const Type* type) const;          // as it is at run time: unbound -> Never, a template -> its captures
   const Type* settled(const Type* type) const;          // unbound -> Never; templates stay
@@ -46,6 +46,7 @@ class Variables {
   std::string show(const Type* type) const;             // for messages: zonked, templates as fn
 
  private:
+  const Type* follow(const Type* type) const;
   bool unify_unions(const Type* a, const Type* b);
   bool occurs(const Type* variable, const Type* in) const;
   template <class Leaf>

@@ -2,9 +2,11 @@
 // patterns know them. Anything else is made by a function without parameters when a fibril first reads it, and kept there, so that a table is not
 // built anew for each look at it. A constant has no effects: nobody can tell when it was made.
 #include <algorithm>
+#include <unordered_set>
 #include <utility>
 
 #include "kernel/checker/infer/inference.h"
+#include "kernel/code/expr_builder.h"
 #include "kernel/syntax/shape.h"
 
 namespace m31::types {
@@ -14,6 +16,14 @@ using syntax::Node;
 using syntax::Span;
 
 namespace {
+
+// If it does not, the effects of the closures that it creates are those of whoever calls them later.
+bool may_call_closures(const Expr* code, std::unordered_set<const core::FnInstance*>& seen) {
+  if (!code || code->op == Op::call_closure) return true;   // A function that is still being checked has no body.
+  bool calls = code->op == Op::call && seen.insert(code->callee).second && may_call_closures(code->callee->body, seen);
+  code::for_each_part(*code, [&](const Expr& part) { calls = calls || may_call_closures(&part, seen); });
+  return calls;
+}
 
 bool stands_where_it_is_read(const Node& node) {
   const auto all = [](std::span<const Node* const> nodes) { return std::all_of(nodes.begin(), nodes.end(), [](const Node* each) { return stands_where_it_is_read(*each); }); };
@@ -97,7 +107,8 @@ Instance* Inference::constant_maker(Module& module, const ConstDef& def, const C
     return in.block_of({in.if_expr(of_symbol(Op::is_set, basic(TypeKind::boolean), {}), in.none_const(span), set, none, span), of_symbol(Op::global, type, {})}, span);
   });
   if (module.is_library) return made;
-  const auto effects = reached_effects(*made);
+  std::unordered_set<const core::FnInstance*> seen;
+  const auto effects = reached_effects(*made, may_call_closures(made->core->body, seen));
   if (!effects.empty())
     inner.error(def.value->span, "`" + std::string(def.name) + "` is a constant, so it cannot use `" + effects.begin()->first + "`",
                 "make it a function, which is evaluated on every call: `fn " + std::string(def.name) + "(): ..`");

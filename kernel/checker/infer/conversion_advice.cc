@@ -7,14 +7,14 @@
 namespace m31::types {
 namespace {
 
-struct Conversion {
+struct Suggestion {
   const Type* to;
   std::string function;  // takes the value as its first argument
   std::string argument = {};
 };
 
 // The likelier conversions come first.
-std::vector<Conversion> conversions_of(const Type* from) {
+std::vector<Suggestion> conversions_of(const Type* from) {
   const Type* const string = basic(TypeKind::string);
   const Type* const integer = basic(TypeKind::int_);
   const Type* const real = basic(TypeKind::float_);
@@ -41,22 +41,22 @@ std::vector<Conversion> conversions_of(const Type* from) {
       const auto holding = [&](const Type* each) {
         return from->kind == TypeKind::list ? list_of(each) : unary_of(TypeKind::stream, each);
       };
-      std::vector<Conversion> all{{list_of(element), "list"}};
+      std::vector<Suggestion> all{{list_of(element), "list"}};
       if (element->kind == TypeKind::never || element->kind == TypeKind::none) return {};
       if (element->kind == TypeKind::union_ && is_subset(basic(TypeKind::none), element) && element->args.size() == 2)
         all.push_back({holding(element->args[element->args[0]->kind == TypeKind::none]), "compact"});
       if (element->kind == TypeKind::list) all.push_back({holding(element->args[0]), "flatten"});
-      for (const Conversion& each : conversions_of(element))
+      for (const Suggestion& each : conversions_of(element))
         if (each.argument.empty() && element->args.empty()) all.push_back({holding(each.to), "map", each.function});
       if (element->kind != TypeKind::record) all.push_back({holding(string), "map", "display"});
       return all;
     }
     default:
-      return is_set(from) ? conversions_of(list_of(from->args[0])) : std::vector<Conversion>();
+      return is_set(from) ? conversions_of(list_of(from->args[0])) : std::vector<Suggestion>();
   }
 }
 
-std::string converted(const std::string& value, const Conversion& conversion, bool is_piped) {
+std::string converted_text(const std::string& value, const Suggestion& conversion, bool is_piped) {
   const std::string arguments = conversion.argument.empty() ? "" : "(" + conversion.argument + ")";
   if (is_piped) return value + " | " + conversion.function + arguments;
   if (arguments.empty()) return conversion.function + "(" + value + ")";
@@ -85,7 +85,7 @@ Expr* suggest_conversion(Inference& in, const Callable& callable, const std::vec
   // The first argument usually selects the overload, so the others are converted first.
   for (std::size_t i = args.size(); i-- > 0;) {
     if (!args[i].node) continue;
-    for (const Conversion& conversion : conversions_of(in.vars.zonk(args[i].value->type))) {
+    for (const Suggestion& conversion : conversions_of(in.vars.zonk(args[i].value->type))) {
       std::vector<Arg> tried = args;
       tried[i].value = in.make(Op::none, conversion.to, args[i].span);
       if (std::ranges::none_of(candidates, [&](const FnDef* def) {
@@ -94,8 +94,9 @@ Expr* suggest_conversion(Inference& in, const Callable& callable, const std::vec
         continue;
       const bool is_piped = call.is(syntax::Kind::pipe) && args[i].node == call.kids[0];
       const std::string value = quoted_value(in, args[i].node->span);
-      if (value.empty()) return in.error(name_span, message, "write `" + converted("..", conversion, is_piped) + "`");
-      return in.error_rewrite(name_span, message, args[i].node->span, converted(value, conversion, is_piped));
+      if (value.empty())
+        return in.error(name_span, message, "write `" + converted_text("..", conversion, is_piped) + "`");
+      return in.error_rewrite(name_span, message, args[i].node->span, converted_text(value, conversion, is_piped));
     }
   }
   return nullptr;
@@ -121,9 +122,9 @@ std::string advice_for_unequal(Inference& in, const Expr& left, const Expr& righ
     return "only a comparison or another Bool can be True or False: write the test itself, as in `n != 0` or `not "
            "isEmpty(xs)`";
   for (const auto& [value, other] : {std::pair{&left, b}, std::pair{&right, a}})
-    for (const Conversion& conversion : conversions_of(in.vars.zonk(value->type)))
+    for (const Suggestion& conversion : conversions_of(in.vars.zonk(value->type)))
       if (const std::string text = quoted_value(in, value->span); conversion.to == other && !text.empty())
-        return "convert one of them first: `" + converted(text, conversion, false) + "`";
+        return "convert one of them first: `" + converted_text(text, conversion, false) + "`";
   return "compare values of the same type, for example a field or an element of one of them";
 }
 

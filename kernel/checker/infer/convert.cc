@@ -1,10 +1,9 @@
-// Conversions: what a value may become by itself. A value to a union that holds it, anything to Any, Any with a check, an Int to
-// Float, a function to the fn type that is asked for. Nothing else.
+// Converts a value (conversion.h), or reports why that cannot be done. Joins the types of values, and closes functions.
 #include <algorithm>
 
 #include "kernel/checker/infer/carried.h"
+#include "kernel/checker/infer/conversion.h"
 #include "kernel/checker/infer/inference.h"
-#include "kernel/checker/infer/part_conversions.h"
 #include "kernel/checker/infer/secret_calls.h"
 #include "kernel/syntax/lexer.h"
 
@@ -58,74 +57,19 @@ const Type* Inference::known(const Type* type, Span span) {
   return basic(TypeKind::never);
 }
 
-// A sandbox where any sandbox will do: what it grants is asked when it runs.
-bool Inference::forgets_environment(const Type* from, const Type* to) {
-  return from->kind == TypeKind::sandbox && to->kind == TypeKind::sandbox && to->args[0]->kind == TypeKind::any;
-}
-
 bool Inference::converts(Expr* value, const Type* to) {
   std::size_t mark = vars.mark();
-  bool fits = match_arg(value, to, false) >= 0;
+  bool fits = conversion(*this, *value, to, Leniency::mixed_numbers).has_value();
   vars.rollback(mark);
   return fits;
 }
 
-Expr* Inference::try_coerce(Expr* value, const Type* to) { return converts(value, to) ? coerce(value, to, value->span) : nullptr; }
+Expr* Inference::try_coerce(Expr* value, const Type* to) { return converted(*this, value, to, Leniency::mixed_numbers, value->span); }
 
 Expr* Inference::coerce(Expr* value, const Type* to, Span span, std::string_view what) {
+  if (Expr* done = converted(*this, value, to, Leniency::by_parts, span)) return done;
   const Type* from = vars.resolve(value->type);
   to = vars.resolve(to);
-  if (from == to || from->kind == TypeKind::never) return value;
-  if (to->kind == TypeKind::type_value)
-    if (const Type* spelt = type_spelt_by(from); spelt && vars.unify(unary_of(TypeKind::type_value, spelt), to))
-      return block_of({value, make(Op::type_const, unary_of(TypeKind::type_value, spelt), span)}, span);
-  if (to->kind == TypeKind::any && from->kind == TypeKind::sandbox && from->args[0]->kind != TypeKind::any)
-    return coerce(coerce(value, unary_of(TypeKind::sandbox, to), span), to, span);   // what it grants is asked when it runs
-  if (to->kind == TypeKind::any) {
-    if (const Type* whole = vars.zonk(from); !vars.is_open(whole) && !is_sendable(vars.runtime(whole)))
-      return error(span, "a value of type " + show(whole) + " cannot be stored in an Any", "an Any can only hold values that can be sent to another fibril; declare a specific type, or read the data first");
-    if (!holds_template(from)) return make(Op::box, to, span, {value});
-    Expr* closed = close_within(value, span);
-    return is_poison(closed) ? closed : make(Op::box, to, span, {closed});
-  }
-  if (from->kind == TypeKind::any && !is_variable(to)) {
-    if (to->kind == TypeKind::never) return value;
-    if (value->op == Op::native && value->text == "data.read" && !vars.is_open(to))
-      return read_data(const_cast<Expr*>(value->kids[0]), vars.zonk(to), span);
-    return make(Op::cast, to, span, {value});
-  }
-  if (Expr* checked = checked_rows(value, from, to, span)) return checked;
-  if (Expr* argument = row_argument(value, from, to, span)) return argument;
-  if (to->kind == TypeKind::float_ && from->kind == TypeKind::int_) return to_float(value, span);
-  if (has_int_for_float(from, to)) return union_to_float(value, to, span);
-  if (to->kind == TypeKind::union_) {
-    if (is_subset(from, to)) return make(Op::box, to, span, {value});
-    if (from->kind != TypeKind::union_) {
-      // A member that it can become: an Int, or a list whose elements are not known yet.
-      for (const Type* member : to->args) {
-        std::size_t mark = vars.mark();
-        bool fits = match_arg(value, member, false) >= 0;
-        vars.rollback(mark);
-        if (fits) return make(Op::box, to, span, {coerce(value, member, span)});
-      }
-    }
-  } else if (is_template(from) && to->kind == TypeKind::fn) {
-    return close(value, to, span);
-  } else if (forgets_environment(from, to)) {
-    Expr* same = make(Op::none, to, span);
-    *same = *value;
-    same->type = to;
-    return same;
-  } else {
-    std::size_t mark = vars.mark();
-    if (to->kind != TypeKind::never && vars.unify(from, to)) return value;
-    vars.rollback(mark);
-    if (fits_as_floats(value, to)) return literal_to_floats(value, to, span);
-    // A list of Never is always empty.
-    if (from->kind == TypeKind::list && to->kind == TypeKind::list && vars.resolve(from->args[0])->kind == TypeKind::never)
-      return block_of({value, empty_of(to, span)}, span);
-  }
-  if (Expr* converted = convert_by_parts(*this, value, to, span)) return converted;
   // The value that would have given the target its type is an error that has been reported.
   if (to->kind == TypeKind::never && (reporter.error_count() > 0 || reporter.is_wrong_below(0))) return poison(span);
   std::string message = "expected " + show(to) + ", found " + show(from);

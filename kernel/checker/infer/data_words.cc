@@ -2,7 +2,6 @@
 // the value is asked for as a T at once (`x: T = data(text)`), T is handed over too, and nothing is left to be guessed.
 #include <algorithm>
 
-#include "kernel/checker/infer/float_results.h"
 #include "kernel/checker/infer/inference.h"
 
 namespace m31::types {
@@ -36,8 +35,6 @@ Expr* Inference::read_data(Expr* text, const Type* wanted, Span span) {
   return native("data.read", wanted, span, {text, known, as});
 }
 
-// What csv, json and searches of unknown spaces give as a List[Any] becomes a List[T] with a check, where that is asked for at once. Any other list
-// keeps its element type.
 namespace {
 
 bool is_rows_type(const Type* type, std::string_view name) {
@@ -57,20 +54,17 @@ bool Inference::is_row_argument(const Type* from, const Type* to) const {
   return (is_rows_type(to, "rows.Field") && !field_named_by(from).empty()) || (is_rows_type(to, "rows.Example") && from->kind == TypeKind::record);
 }
 
-Expr* Inference::row_argument(Expr* value, const Type* from, const Type* to, Span span) {
-  if (!is_row_argument(from, to)) return nullptr;
+Expr* Inference::row_argument(Expr* value, const Type* to, Span span) {
+  const Type* from = vars.resolve(value->type);
   if (from->kind == TypeKind::record) return make(Op::make_record, to, span, {make(Op::box, basic(TypeKind::any), span, {value})});
   return block_of({value, make(Op::make_record, to, span, {string_const(field_named_by(from), span)})}, span);
 }
 
-Expr* Inference::checked_rows(Expr* value, const Type* from, const Type* to, Span span) {
-  const Type* any = basic(TypeKind::any);
-  if (has_floats_for_any(vars.zonk(from), vars.zonk(to))) return make(Op::cast, to, span, {make(Op::box, any, span, {value})});
-  if (from != list_of(any) || to->kind != TypeKind::list || is_variable(vars.resolve(to->args[0]))) return nullptr;
-  bool outside = value->op == Op::host ||
-                 (value->op == Op::call && value->callee && value->callee->source && value->callee->source->name() == "m31/interchange.m31");
-  if (!outside) return nullptr;
-  return make(Op::cast, to, span, {make(Op::box, any, span, {value})});
+// What csv, json and searches of unknown spaces give as a List[Any] becomes a List[T] with a check, where that is asked for at once. Any other list
+// keeps its element type.
+bool Inference::are_rows_to_check(const Expr& value, const Type* to) const {
+  if (vars.resolve(value.type) != list_of(basic(TypeKind::any)) || to->kind != TypeKind::list) return false;
+  return value.op == Op::host || (value.op == Op::call && value.callee && value.callee->source && value.callee->source->name() == "m31/interchange.m31");
 }
 
 }  // namespace m31::types

@@ -2,6 +2,7 @@
 // values fit is called. Where what they give differs, the result is an Any too.
 #include <algorithm>
 
+#include "kernel/checker/infer/conversion.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/data/moment.h"
 
@@ -60,7 +61,7 @@ void Inference::bind_dynamic(const Match& match, const std::vector<Arg>& args, c
       const Arg* arg = arg_at(p);
       if (!arg || is_variable(vars.resolve(types[p])) != direct) continue;
       const Type* type = vars.resolve(arg->value->type);
-      if (type->kind != TypeKind::any && !is_template(type)) match_arg(arg->value, types[p], true);
+      if (type->kind != TypeKind::any && !is_template(type)) conversion(*this, *arg->value, types[p], Leniency::mixed_numbers);
     }
   };
   const auto bind_any = [&](bool keys) {
@@ -253,7 +254,7 @@ Expr* Inference::refused_call(const Callable& callable, const std::vector<Arg>& 
   for (std::size_t i = 0; i < args.size(); ++i)
     if (const Type* type = vars.resolve(args[i].value->type); type->kind == TypeKind::any && choices[0].wanted[i])
       said.push_back(make(Op::cast, choices[0].wanted[i], node.span, {read_local(locals[i], type, args[i].span)}));
-  said.push_back(poison(node.span));
+  said.push_back(unreachable(node.span));
   return block_of(said, node.span);
 }
 

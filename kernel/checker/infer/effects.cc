@@ -55,7 +55,7 @@ void Inference::check_uses(const FnDef& def) {
 }
 
 // Every effect of this function and of all it calls, with the nearest way to it.
-std::map<std::string, std::vector<const Instance*>> Inference::reached_effects(const Instance& instance) {
+std::map<std::string, std::vector<const Instance*>> Inference::reached_effects(const Instance& instance, bool enters_closures) {
   std::map<std::string, std::vector<const Instance*>> effects;
   for (const std::string& effect : instance.effects) effects[effect];
   std::vector<std::pair<const Instance*, std::size_t>> reached;      // and who asked for it
@@ -63,7 +63,7 @@ std::map<std::string, std::vector<const Instance*>> Inference::reached_effects(c
   // What runs in a sandbox uses what that grants: naming that was the effect.
   const auto reach = [&](const Instance& by, std::size_t at) {
     for (const Instance* each : by.uses)
-      if (std::find(by.boxed.begin(), by.boxed.end(), each) == by.boxed.end() && seen.insert(each).second) reached.emplace_back(each, at);
+      if ((enters_closures || !each->is_closure) && std::find(by.boxed.begin(), by.boxed.end(), each) == by.boxed.end() && seen.insert(each).second) reached.emplace_back(each, at);
   };
   reach(instance, SIZE_MAX);
   for (std::size_t i = 0; i < reached.size(); ++i) {

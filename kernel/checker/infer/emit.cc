@@ -53,6 +53,11 @@ Expr* Inference::none_const(Span span) { return make(Op::none, basic(TypeKind::n
 
 Expr* Inference::poison(Span span) { return make(Op::none, basic(TypeKind::never), span); }
 
+Expr* Inference::unreachable(Span span) {
+  Expr* message = string_const("internal error: M31 has run code that cannot be reached; please report this", span);
+  return native("vm.internalError", basic(TypeKind::never), span, {message});
+}
+
 Expr* Inference::read_local(std::uint32_t local, const Type* type, Span span) {
   Expr* expr = make(Op::local, type, span);
   expr->index = local;

@@ -1,6 +1,7 @@
 // The call of the function that was chosen: arguments, defaults, places of var parameters, the instance; one call for
 // each member of a union.
 #include <algorithm>
+#include <utility>
 
 #include "kernel/checker/infer/carried.h"
 #include "kernel/checker/infer/excerpt_calls.h"
@@ -16,6 +17,8 @@
 #include "kernel/checker/infer/secret_calls.h"
 #include "kernel/checker/infer/shown_functions.h"
 #include "kernel/checker/infer/table_calls.h"
+#include "kernel/checker/infer/var_arguments.h"
+#include "kernel/checker/infer/widening.h"
 #include "kernel/code/flows/flow_shape.h"
 #include "kernel/code/purity.h"
 
@@ -30,6 +33,15 @@ namespace {
 bool is_inclusive_range(const Node* node) {
   while (node && (node->is(Kind::block) || node->is(Kind::expr_stmt)) && node->size() == 1) node = node->kids[0];
   return node && node->is(Kind::range) && node->number == 1;
+}
+
+// Records the declared parameter types in the call of a native or a host operation, for the check of the typed core.
+void add_signature(Expr& call, const FnDef& def, std::vector<const Type*> types, const std::vector<Expr*>& values) {
+  const bool is_direct = (call.op == Op::native && call.text == def.native) || (call.op == Op::host && call.text == def.host);
+  if (!is_direct || call.tested || values.empty() || !std::ranges::equal(call.kids, values)) return;
+  for (std::size_t i = 0; i < types.size(); ++i)
+    if (!types[i]) types[i] = values[i]->type;
+  call.tested = tuple_of(types);
 }
 
 }  // namespace
@@ -82,6 +94,7 @@ Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const No
       before.push_back(copy_to_temp(value, local));
       value = read_local(local, value->type, value->span);
     }
+  separate_var_arguments(*this, match, args, before);
   // Values first, functions after them: what a function takes is known from the others.
   std::vector<Expr*> values(def.params.size(), nullptr);
   for (int pass = 0; pass < 3; ++pass)
@@ -94,14 +107,16 @@ Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const No
       // The library gets an example with its own type, from which the compiler learns the fields to read.
       const bool is_example = types[i] && !is_function && def.context.module->is_library &&
                               is_row_argument(vars.resolve(arg.value->type), types[i]);
-      values[i] = types[i] && !is_example ? coerce(arg.value, types[i], arg.span.end ? arg.span : arg.value->span,
-                                                   "argument `" + std::string(def.params[i].name) + "`")
-                                          : arg.value;
+      if (is_example) types[i] = nullptr;
+      values[i] = types[i] ? coerce(arg.value, types[i], arg.span.end ? arg.span : arg.value->span,
+                                    "argument `" + std::string(def.params[i].name) + "`")
+                           : arg.value;
     }
   fill_defaults(def, types, values, before, node);
   pass_entry_of_any(*this, def, values, before);
   // A parameter marked var changes the place that is given.
   std::vector<std::pair<PlaceUse, std::uint32_t>> holes;
+  std::vector<std::pair<std::size_t, PlaceUse>> changed_places;
   std::vector<std::function<Expr*()>> put_back;
   for (std::size_t i = 0; i < def.params.size(); ++i) {
     if (!def.params[i].is_var) continue;
@@ -123,8 +138,9 @@ Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const No
     if (is_narrower || is_found_out) {
       // What is known of the place, or is seen when it runs, is narrower than what it holds: changed beside it, and put
       // back.
-      Expr* value = is_found_out ? values[i] : arg.value;
+      Expr* value = is_found_out || is_subset(vars.resolve(values[i]->type), held) ? values[i] : arg.value;
       const Type* type = value->type;
+      if (is_narrower && vars.resolve(type) != vars.resolve(arg.value->type)) forget_changed(*arg.node);
       std::uint32_t local = 0;
       before.push_back(copy_to_temp(value, local));
       values[i] = read_local(local, type, arg.span);
@@ -142,6 +158,9 @@ Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const No
                        ? "to get the last element, write `last` instead of `pop`"
                        : "assign the value to a variable first: `x = ..`, then `x." + std::string(def.name) + "(..)`");
     }
+    // The place itself is passed, and not what its value was converted to.
+    if (is_vacant(vars.zonk(held)) && widen_place_now(*this, *place, values[i]->type, arg.span)) return poison(node.span);
+    changed_places.emplace_back(i, *place);
     if (place->steps.empty() && !place->root->is_global) {
       values[i] = read_local(place->root->local, place->root->type, arg.span);
     } else {
@@ -153,6 +172,10 @@ Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const No
   Expr* call = packing_call(*this, def, values, node.span);
   if (!call) call = projecting_call(*this, def, values, node.span);
   if (!call) call = emit_call(def, values, type_args, node, name_span);
+  for (const auto& [parameter, place] : changed_places)
+    if (widen_for_callee(*this, *call, parameter, place)) return poison(node.span);
+  add_signature(*call, def, std::move(types), values);
+  const bool may_change_and_raise = def.native.empty();
   if (def.context.module->is_library) warn_of_misleading_call(*this, def, *call, node, name_span);
   if (def.context.module->is_library) add_packed_form(*this, *call);
   for (auto at = holes.rbegin(); at != holes.rend(); ++at) {
@@ -162,6 +185,8 @@ Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const No
     call = modify;
   }
   for (const auto& each : put_back) after.push_back(each());
+  if (may_change_and_raise && !after.empty())
+    call = make(Op::finally_, call->type, node.span, {call, block_of(std::exchange(after, {}), node.span)});
   if (before.empty()) return call;
   before.push_back(call);
   if (vars.resolve(call->type)->kind == TypeKind::none || vars.resolve(call->type)->kind == TypeKind::never) {

@@ -124,13 +124,18 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
       checker.globals[std::string(name)] = {var->type, nullptr, nullptr};
     return value->op == Op::none ? poison(span) : value;
   }
-  if (Expr* converted = try_coerce(value, of_var)) {
+  const Span whole = value_node ? Span{span.begin, value_node->span.end} : span;
+  const bool began_as_none = !var->is_annotated && !var->is_var_param && of_var->kind == TypeKind::none;
+  const bool outgrows_none = began_as_none && of_value->kind == TypeKind::any;
+  if (!outgrows_none && widen_for_any(*this, {.root = var, .type = of_var}, of_value, whole)) {
+    set_assigned(*var);
+    return poison(span);
+  }
+  if (Expr* converted = outgrows_none ? nullptr : try_coerce(value, of_var)) {
     value = converted;
-  } else if (!var->is_annotated && (of_var->kind == TypeKind::none ||
-                                    (hint != instance.name_hints.end() && of_value->kind != TypeKind::none &&
-                                     of_var == optional_of(of_value)))) {
-    // It began as None.
-    instance.name_hints[std::string(name)] = optional_of(vars.zonk(of_value));
+  } else if (began_as_none) {
+    // The rest of this round already sees the new type, so that nothing else is inferred from None.
+    var->type = instance.name_hints[std::string(name)] = optional_of(vars.zonk(of_value));
     learned = true;
     set_assigned(*var);
     return poison(span);
@@ -145,8 +150,7 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
     value = wide;
   } else if (value_node && refuse_int_division(*this, span, of_var, *value, value_node->span)) {
     return poison(span);
-  } else if (widen_place(*this, {.root = var, .type = of_var}, of_value,
-                         value_node ? Span{span.begin, value_node->span.end} : span)) {
+  } else if (widen_place(*this, {.root = var, .type = of_var}, of_value, whole)) {
     set_assigned(*var);
     return poison(span);
   } else if (Expr* said = value_node ? assigned_change(*this, span, *value_node, of_value) : nullptr) {
@@ -160,7 +164,7 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
   } else {
     std::string what = "`" + std::string(name) + "`";
     std::size_t errors = reporter.error_count();
-    coerce(value, of_var, value_node ? value_node->span : span, what);
+    value = coerce(value, of_var, value_node ? value_node->span : span, what);
     if (reporter.error_count() > errors && !var->is_annotated && var->origin == Var::Origin::plain) {
       syntax::Diagnostic& made = instance.diagnostics.back();
       if (made.advice.empty())
@@ -168,7 +172,7 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
                       ": " + show(of_var) + " | " + show(of_value) + " = ..` at its first assignment";
       made.notes.push_back({context.source, var->declared, "its type was inferred here as " + show(of_var)});
     }
-    return poison(span);
+    if (is_poison(value)) return poison(span);
   }
   set_assigned(*var);
   forget(key_of(*var));
@@ -245,7 +249,7 @@ Expr* Inference::infer_assign(const Node& node) {
   if (!target.is(Kind::name)) return assign_place(target, op, node[1]);
   if (op == "=") {
     Var* var = lookup(target.text);
-    const Type* expected = var ? vars.resolve(var->type) : nullptr;
+    const Type* expected = var ? vars.resolve(expected_in(*this, {.root = var, .type = var->type})) : nullptr;
     auto hint = instance.name_hints.find(std::string(target.text));
     if (!var && hint != instance.name_hints.end()) expected = hint->second;
     if (expected && (expected->kind == TypeKind::never || expected->kind == TypeKind::none || is_variable(expected)))
@@ -329,8 +333,8 @@ Expr* Inference::as_declared(Expr* value, const Type* declared, Span span) {
   const bool inside = from->kind != TypeKind::any && !is_template(from) && !vars.is_open(from) && from != declared &&
                       holds_any(from) && may_be(from, declared);
   if (!inside || converts(value, declared)) return coerce(value, declared, span);
-  if (Expr* converted = holds_template(from) ? convert_by_parts(*this, value, declared, span) : nullptr)
-    return converted;
+  if (holds_template(from) && fits_by_parts(*this, from, declared, false))
+    return convert_by_parts(*this, value, declared, span);
   if (Expr* table = table_as_anys(*this, value, declared, span)) return table;
   return make(Op::cast, declared, span, {coerce(value, basic(TypeKind::any), span)});
 }

@@ -101,8 +101,8 @@ Expr* Inference::call_name(std::string_view name, std::vector<Arg> args, const N
   if (var && is_callable(fact_of(key_of(*var), vars.resolve(var->type)))) return apply(read_known(*var, name_span), std::move(args), node, name_span);
   auto global = checker.globals.find(name);
   bool is_global = !var && global != checker.globals.end() && context.module->name.empty();
-  if (is_global && is_callable(global->second.type))
-    return apply(read_global(global->first, global->second, name_span), std::move(args), node, name_span);
+  if (is_global && is_callable(fact_of("$" + global->first, vars.resolve(global->second.type))))
+    return apply(as_known(read_global(global->first, global->second, name_span), "$" + global->first, name_span), std::move(args), node, name_span);
   if (name == "print" && context.module->fns.find(name) == context.module->fns.end()) return print(std::move(args), node);
   if (name == "sandbox" && context.module->fns.find(name) == context.module->fns.end()) {
     warn_of_repeated_names(*this, args);

@@ -125,8 +125,13 @@ void Inference::functions_into_any(std::vector<Expr*>& values) {
     if (holds_template(value->type)) value = coerce(value, basic(TypeKind::any), value->span);
 }
 
+// Returns null for a part that is not known yet: all elements together then determine it, and not only the first.
+static const Type* expected_part(const Variables& vars, const Type* collection, std::size_t part) {
+  return collection && !is_variable(vars.resolve(collection->args[part])) ? collection->args[part] : nullptr;
+}
+
 Expr* Inference::infer_list(const Node& node, const Type* expected) {
-  const Type* item = expected ? expected->args[0] : nullptr;
+  const Type* item = expected_part(vars, expected, 0);
   if (node.size() == 0) {
     if (expected) return make(Op::make_list, expected, node.span);
     auto hint = instance.literal_hints.find(&node);
@@ -194,8 +199,8 @@ Expr* Inference::infer_map(const Node& node, const Type* expected) {
     open_literals_.emplace_back(&node, type);
     return make(Op::make_map, type, node.span);
   }
-  const Type* key = expected ? expected->args[0] : nullptr;
-  const Type* value = expected ? expected->args[1] : nullptr;
+  const Type* key = expected_part(vars, expected, 0);
+  const Type* value = expected_part(vars, expected, 1);
   std::vector<Expr*> keys, values, spreads;
   for (const Node* each : node.kids) {
     if (each->is(Kind::spread)) {
@@ -207,11 +212,12 @@ Expr* Inference::infer_map(const Node& node, const Type* expected) {
     if (key) keys.back() = coerce(keys.back(), key, (*each)[0].span, "a key");
     if (value) values.back() = coerce(values.back(), value, (*each)[1].span, "a value");
   }
-  if (!key && !keys.empty()) {
-    if (into_any_) functions_into_any(values);
-    key = join_all(keys, node.span);
-    value = join_all(values, node.span);
+  if (!keys.empty()) {
+    if (!value && into_any_) functions_into_any(values);
+    if (!key) key = join_all(keys, node.span);
+    if (!value) value = join_all(values, node.span);
   }
+  if (!value) key = nullptr;
   const Type* type = key ? map_of(key, value) : nullptr;
   if (key && (vars.resolve(key)->kind == TypeKind::never || vars.resolve(value)->kind == TypeKind::never)) return poison(node.span);
   if (key && !vars.is_open(key) && !is_hashable(vars.runtime(key)))

@@ -70,6 +70,7 @@ Expr* Inference::with_element_types(const Node& node, Expr* value) {
 Expr* Inference::infer_node(const Node& node, const Type* expected, bool wanted) {
   const Span span = node.span;
   if (expected) expected = vars.resolve(expected);
+  if (expected && is_variable(expected)) expected = nullptr;
   struct Restored {
     bool& to;
     bool before;

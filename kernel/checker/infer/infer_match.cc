@@ -117,8 +117,7 @@ Expr* Inference::infer_match(const Node& node, const Type* expected, bool wanted
         chain = arms[i].body;
         continue;
       }
-      chain = none_const(node.span);
-      chain->type = result->kind == TypeKind::none ? result : basic(TypeKind::never);
+      chain = result->kind == TypeKind::none ? none_const(node.span) : unreachable(node.span);
     }
     if (arms[i].test) chain = if_expr(arms[i].test, arms[i].body, chain, result, node.span);
     else chain = arms[i].body;

@@ -4,6 +4,7 @@
 #include "kernel/checker/habits.h"
 #include "kernel/checker/infer/grouped_flows.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/own_operators.h"
 #include "kernel/checker/infer/read_once.h"
 #include "kernel/checker/infer/store_calls.h"
 #include "kernel/checker/infer/pattern_checker.h"
@@ -109,9 +110,9 @@ Expr* Inference::loop_over(const Node& iterable, const Node* pattern, Span span,
   }
   std::size_t scope = push_scope();
   if (repeated) forget_assigned(*repeated);
+  enter_loop(iterable, span);
   Flow before = flow_;
   breaks_.push_back(false);
-  loops_.push_back(span.begin);
   const Type* none = basic(TypeKind::none);
   Expr* loop = nullptr;
   auto item_of = [&](const Type* item, std::vector<Expr*>& binds) -> std::uint32_t {
@@ -202,7 +203,7 @@ Expr* Inference::loop_over(const Node& iterable, const Node* pattern, Span span,
       loop = items->type->kind == TypeKind::never && items->op != Op::none ? items : none_const(span);
     }
   }
-  loops_.pop_back();
+  leave_loop();
   breaks_.pop_back();
   pop_scope(scope);
   check_moved_again(before);
@@ -233,7 +234,7 @@ Expr* Inference::infer_for(const Node& node) {
 }
 
 Expr* Inference::infer_while(const Node& node) {
-  loops_.push_back(node.span.begin);
+  enter_loop(node[0], node.span);
   forget_assigned(node[1]);
   Expr* test = condition(node[0]);
   Flow before = flow_;
@@ -242,7 +243,7 @@ Expr* Inference::infer_while(const Node& node) {
   Expr* body = infer(node[1], nullptr, false);
   bool breaks = breaks_.back();
   breaks_.pop_back();
-  loops_.pop_back();
+  leave_loop();
   check_moved_again(before);
   std::vector<char> moved = flow_.reachable ? flow_.moved : before.moved;
   flow_ = before;
@@ -515,6 +516,7 @@ Expr* Inference::infer_nested_fns(const std::vector<const Node*>& nodes) {
   }
   for (FnDef* def : defs) def->captures = kept_captures;
   local_fns_ = &level;
+  for (const FnDef* def : defs) check_own_operator(*this, *def);
   parts.push_back(none_const(first.span));
   return block_of(parts, first.span);
 }

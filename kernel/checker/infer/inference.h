@@ -53,7 +53,8 @@ class Inference {
   Expr* concat_lists(Expr* a, Expr* b, Span span);
   Expr* merge_maps(Expr* a, Expr* b, Span span);
   Expr* host(std::string_view operation, const Type* type, Span span, const std::vector<Expr*>& kids);
-  Expr* poison(Span span);
+  Expr* poison(Span span);                  // It stands for a mistake, so no accepted program may reach it.
+  Expr* unreachable(Span span);             // The types show that it never runs.
   Expr* too_large_type(Span span);          // says so
   Expr* too_many_functions(Span span, const std::string& called);   // says so, once in a program
   static bool is_poison(const Expr* expr) { return expr->op == Op::none && expr->type->kind == TypeKind::never; }
@@ -122,8 +123,7 @@ class Inference {
 
   // ---- convert.cc: unions, Any, conversions
   Expr* coerce(Expr* value, const Type* to, Span span, std::string_view what = {});
-  static bool forgets_environment(const Type* from, const Type* to);
-  bool converts(Expr* value, const Type* to);          // coerce would succeed (nothing is bound)
+  bool converts(Expr* value, const Type* to);          // without converting parts (nothing is bound)
   Expr* try_coerce(Expr* value, const Type* to);       // null when it does not convert
   // A template as a closure; `ways`: of one that goes into an Any.
   Expr* close(Expr* value, const Type* fn_type, Span span, const std::vector<HeldWay>& ways = {});
@@ -229,6 +229,9 @@ class Inference {
   void forget(std::string_view path);
   void forget_changed(const Node& place);
   void forget_assigned(const Node& node);
+  void enter_loop(const Node& head, Span span);
+  void leave_loop();
+  bool is_none_test_decided(const Node& operand, const Type* type);
 
   // ---- infer_call.cc
   Expr* infer_call(const Node& node);
@@ -252,7 +255,6 @@ class Inference {
   Expr* call_overloads(const Callable& callable, std::vector<Arg>& args, const Node& node, Span name_span);
   // `mixes`: an Int fits a Float, also one that is no literal.
   std::optional<Match> match(const FnDef& def, std::vector<Arg>& args, std::string* why, bool mixes = false);
-  int match_arg(Expr* value, const Type* to, bool generic, bool mixes = true);
   bool binds_last(const Match& match, const Expr* value, const Type* param) const;
   Expr* call_match(const Match& match, std::vector<Arg>& args, const Node& node, Span name_span);
   Expr* emit_call(const FnDef& def, const std::vector<Expr*>& values, const TypeArgs& type_args, const Node& node, Span name_span);
@@ -343,7 +345,7 @@ class Inference {
   bool use_capability(std::string_view name, Span span);
   static bool is_capability(std::string_view name);
   void check_uses(const FnDef& def);
-  static std::map<std::string, std::vector<const Instance*>> reached_effects(const Instance& of);
+  static std::map<std::string, std::vector<const Instance*>> reached_effects(const Instance& of, bool enters_closures = true);
   void check_params(const Node& fn);
   void check_names(const Node& fn);
   // modules.cc
@@ -424,10 +426,10 @@ class Inference {
   // ---- data_words.cc: data(text)
   const Type* constructing_types();                       // the declared types that its text may construct, as a tuple
   Expr* read_data(Expr* text, const Type* wanted, Span span);
-  // What words over rows take in place of a function or a type. Null: `value` is not what `to`, a rows.Field or rows.Example, stands for.
-  Expr* row_argument(Expr* value, const Type* from, const Type* to, Span span);
+  // What words over rows take in place of a function or a type: `to` is a rows.Field or a rows.Example.
+  Expr* row_argument(Expr* value, const Type* to, Span span);
   bool is_row_argument(const Type* from, const Type* to) const;
-  Expr* checked_rows(Expr* value, const Type* from, const Type* to, Span span);   // null: these are no rows from outside
+  bool are_rows_to_check(const Expr& value, const Type* to) const;
 
   Expr* as_last_result(Expr* value);
   Expr* key_fields(const Type* function, Span span);
@@ -527,6 +529,7 @@ class Inference {
   const Type* in_ = nullptr;               // what PARENT.recv gives
   bool is_cell_ = false;
   std::vector<std::uint32_t> loops_;       // where the loops around begin
+  std::vector<const Node*> loop_heads_;    // their conditions or collections
   unsigned lambda_depth_ = 0;
   const Node* last_member_ = nullptr;      // In `reflect(x).type`, the other fields need not be computed.
   std::vector<bool> breaks_;               // per loop: a break was seen

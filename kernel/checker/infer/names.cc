@@ -106,6 +106,7 @@ Expr* Inference::read_var(Var& var, Span span) {
   if (!is_assigned(var))
     return error(span, "`" + var.name + "` may have no value here",
                  "it is only assigned inside a branch or loop; give it a value before that");
+  if (var.is_global && !var.is_created_here && var.type == basic(TypeKind::never)) return read_global(var.name, {var.type}, span);
   if (vars.resolve(var.type)->kind == TypeKind::never) return poison(span);   // what would have set it does not return, or is wrong
   if (var.number < flow_.moved.size() && flow_.moved[var.number] && vars.resolve(var.type)->kind == TypeKind::stream)
     return error(span, "the stream `" + var.name + "` has already been used, and a stream can only be used once", "collect its items in a list first: `xs = list(" + var.name + ")`");
@@ -130,13 +131,14 @@ Expr* Inference::read_var(Var& var, Span span) {
 
 Expr* Inference::read_global(const std::string& symbol, const Global& global, Span span) {
   const Type* type = known(global.type, span);
-  if (type->kind == TypeKind::never) return poison(span);
+  // A variable whose assignment could only raise an error has no value, which reading it reports.
+  if (type->kind == TypeKind::never && global.type != type) return poison(span);
   checker.may_have_persisted |= global.may_be_persisted;
   checker.open_global_read |= !is_cell_ && vars.is_open(type);
   Expr* expr = make(Op::global, type, span);
   expr->text = checker.arena.copy(std::string_view(symbol));
   instance.globals[symbol] = type;
-  return expr;
+  return type->kind == TypeKind::never ? block_of({expr, unreachable(span)}, span) : expr;
 }
 
 // ------------------------------------------------------------------------------- bodies
@@ -169,6 +171,14 @@ void Inference::begin_params(const std::vector<ParamDef>& params, const std::vec
   const auto untyped = checker.untyped_captures.find(instance.lambda ? instance.lambda->node : instance.def->body);
   if (untyped != checker.untyped_captures.end())
     for (const std::string& name : untyped->second) declare(name, basic(TypeKind::never), {}, Var::Origin::pattern);
+  // A parameter that is None becomes optional if it is assigned to, as a variable does.
+  for (std::uint32_t i = 0; i < params.size(); ++i) {
+    const auto hint = instance.params[i]->kind == TypeKind::none ? instance.name_hints.find(std::string(params[i].name)) : instance.name_hints.end();
+    if (hint == instance.name_hints.end() || params[i].is_var) continue;
+    const Span span = params[i].node->span;
+    const Var* wider = declare(params[i].name, hint->second, span, Var::Origin::parameter);
+    pattern_binds_.push_back(set_local(wider->local, coerce(none_const(span), wider->type, span), span));
+  }
   for (auto& [var, pattern] : patterns) {
     std::uint32_t local = var->local;
     const Type* type = var->type;
@@ -362,7 +372,7 @@ void Inference::check_again(const Node& root) {
   for (const auto& [name, defs] : sorted)
     for (const FnDef* def : *defs) {
       if (!def->type_params.empty() || std::find(root.kids.begin(), root.kids.end(), def->node) != root.kids.end()) continue;
-      const_cast<FnDef*>(def)->resolved = false;     // a type that it names may be another
+      const_cast<FnDef*>(def)->resolved = false;     // a module that it names may be another
       TypeArgs none;
       std::vector<const Type*> params = param_types(*def, none);
       bool typed = std::all_of(params.begin(), params.end(), [](const Type* each) { return each && each->kind != TypeKind::never; });

@@ -56,8 +56,7 @@ std::optional<Path> Inference::path_of(const Node& place) {
 // What is known of the place now, or what it was declared as.
 const Type* Inference::fact_of(const std::string& key, const Type* declared) const {
   auto fact = flow_.facts.find(key);
-  if (fact == flow_.facts.end() || declared->kind != TypeKind::union_ || !is_subset(fact->second, declared)) return declared;
-  return fact->second;
+  return fact != flow_.facts.end() && is_subset(fact->second, declared) ? fact->second : declared;
 }
 
 // `value`, which was read from the place, as what is known of it.
@@ -66,6 +65,7 @@ Expr* Inference::as_known(Expr* value, const std::string& key, Span span) {
   const Type* type = vars.resolve(value->type);
   const Type* to = fact_of(key, type);
   if (to == type) return value;
+  if (to->kind == TypeKind::never) return evaluated_.emplace_back(unreachable(span));   // What uses it is not reached either.
   Access part;
   narrowed({type, [value] { return value; }}, to, part, span);
   return part.make();
@@ -75,8 +75,27 @@ Expr* Inference::read_known(Var& var, Span span) { return as_known(read_var(var,
 
 void Inference::learn(const Path& path, const Type* type) {
   if (path.type->kind != TypeKind::union_ || !is_subset(type, path.type) || type->kind == TypeKind::never) return;
-  if (instance.unsettled.count(path.key)) return;
   flow_.facts[path.key] = type;
+}
+
+// A function is checked once for each type of an untyped parameter. Such a value may be tested for None although each
+// instance knows the answer. It has the type Never in the branch that the instance does not take.
+bool Inference::is_none_test_decided(const Node& operand, const Type* type) {
+  const bool is_open = is_variable(type) || type->kind == TypeKind::any || type->kind == TypeKind::never;
+  if (is_open || (type->kind == TypeKind::union_ && without_none(type) != type)) return false;
+  const Node* root = &inside(operand);
+  while (root->is(Kind::member) || root->is(Kind::index)) root = &inside((*root)[0]);
+  const Var* var = root->is(Kind::name) ? lookup(root->text) : nullptr;
+  if (!var || var->is_global || var->is_annotated) return false;
+  if (var->origin == Var::Origin::capture) return true;
+  const bool is_parameter = var->origin == Var::Origin::parameter;
+  if (instance.lambda)
+    return is_parameter && std::ranges::any_of(instance.lambda->node->kids, [&](const Node* param) {
+             return param->is(Kind::param) && param->text == var->name && (*param)[0] && !(*param)[1];
+           });
+  return instance.def && (!instance.def->type_params.empty() || std::ranges::any_of(instance.def->params, [&](const ParamDef& param) {
+           return !param.type && (!is_parameter || param.name == var->name);
+         }));
 }
 
 // What holds after `condition` came out as `truth`.
@@ -104,6 +123,8 @@ void Inference::assume(const Node& condition, bool truth) {
   bool right = inside(node[1]).is(Kind::none_lit);
   if (!right && !inside(node[0]).is(Kind::none_lit)) return;
   std::optional<Path> path = path_of(right ? node[0] : node[1]);
+  if (path && is_none_test_decided(right ? node[0] : node[1], path->type) && ((node.text == "==") == truth) != (path->type->kind == TypeKind::none))
+    flow_.facts[path->key] = basic(TypeKind::never);
   if (!path || path->type->kind != TypeKind::union_ || !is_subset(basic(TypeKind::none), path->type)) return;
   if ((node.text == "==") == truth) learn(*path, basic(TypeKind::none));
   else if (const Type* known = fact_of(path->key, path->type); known == path->type) learn(*path, without_none(path->type));
@@ -126,8 +147,20 @@ void Inference::forget_changed(const Node& place) {
   if (!path) return;
   std::size_t before = forgotten_.size();
   forget(path->key);
-  if (loops_.empty()) return;
-  for (std::size_t i = before; i < forgotten_.size(); ++i) learned |= instance.unsettled.insert(forgotten_[i]).second;
+  for (const Node* loop : loop_heads_)
+    for (std::size_t i = before; i < forgotten_.size(); ++i) learned |= instance.unsettled.emplace(loop, forgotten_[i]).second;
+}
+
+void Inference::enter_loop(const Node& head, Span span) {
+  loops_.push_back(span.begin);
+  loop_heads_.push_back(&head);
+  for (const auto& [loop, key] : instance.unsettled)
+    if (loop == &head) forget(key);
+}
+
+void Inference::leave_loop() {
+  loops_.pop_back();
+  loop_heads_.pop_back();
 }
 
 // Before code that may run again, or break off anywhere: what it assigns is not known.

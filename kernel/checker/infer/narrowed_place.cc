@@ -28,12 +28,9 @@ const Node* with_name(Arena& arena, const Node& target, const Node& part, const 
   return node_with_kids(arena, target, kids);
 }
 
-struct Hidden {
-  Var* var;
-  const Node* name;
-};
+}  // namespace
 
-Hidden hidden(Inference& in, std::string name, const Type* type, Span at) {
+HiddenVariable hidden_variable(Inference& in, std::string name, const Type* type, Span at) {
   name += std::to_string(in.hidden_names++);      // not its place in the text: code that came from elsewhere has none
   Var* var = in.declare(name, type, at, Var::Origin::plain);
   in.set_assigned(*var);
@@ -41,15 +38,13 @@ Hidden hidden(Inference& in, std::string name, const Type* type, Span at) {
   return {var, node_with_kids(arena, {.kind = Kind::name, .span = at, .text = arena.copy(std::string_view(name))}, {})};
 }
 
-}  // namespace
-
 std::optional<NarrowedPlace> narrowed_place(Inference& in, const Node& target) {
   const Node* part = narrowed_part(in, target);
   if (!part) return std::nullopt;
   Expr* taken = in.infer(*part);
   const Type* type = in.known(taken->type, part->span);
   if (type->kind == TypeKind::never) return std::nullopt;
-  const Hidden held = hidden(in, "part@", type, part->span);
+  const HiddenVariable held = hidden_variable(in, "part@", type, part->span);
   const std::optional<Path> whole = in.path_of(target);
   const Type* known = whole ? in.fact_of(whole->key, whole->type) : nullptr;
   const auto put_back = [&in, part, held, type, whole, known, change = target.span] {
@@ -79,7 +74,7 @@ Expr* assign_narrowed(Inference& in, const NarrowedPlace& narrowed, const Node& 
     given = in.vars.resolve(made->type);
     made = in.coerce(made, place->type, value_node.span, target.is(Kind::member) ? "the field `" + std::string(target.text) + "`" : "an element");
     if (in.vars.resolve(made->type)->kind == TypeKind::never) return made;
-    const Hidden kept = hidden(in, "value@", made->type, value_node.span);
+    const HiddenVariable kept = hidden_variable(in, "value@", made->type, value_node.span);
     steps.push_back(in.set_local(kept.var->local, made, value_node.span));
     value = kept.name;
   }

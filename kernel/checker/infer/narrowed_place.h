@@ -9,6 +9,14 @@
 
 namespace m31::types {
 
+struct HiddenVariable {
+  Var* var;
+  const syntax::Node* name;
+};
+
+// Declares a local that no program can name, because `name` contains an `@`.
+HiddenVariable hidden_variable(Inference& in, std::string name, const Type* type, syntax::Span at);
+
 struct NarrowedPlace {
   const syntax::Node* place = nullptr;     // the same one in the part that was taken out
   Expr* take = nullptr;                    // run before it is changed

@@ -179,6 +179,13 @@ Expr* Inference::infer_binary(const Node& node) {
   };
   Expr* left = operand(node[0]);
   Expr* right = operand(node[1]);
+  if (tests_none) {
+    const bool is_left_tested = node[1].is(Kind::none_lit);
+    Expr* tested = is_left_tested ? left : right;
+    const Type* type = vars.resolve(tested->type);
+    if (type->kind != TypeKind::none && is_none_test_decided(node[is_left_tested ? 0 : 1], type))
+      return block_of({tested, bool_const(op == "!=", node.span)}, node.span);
+  }
   return binary(op, left, right, node, node.span);
 }
 
@@ -248,10 +255,13 @@ Expr* Inference::binary(std::string_view op, Expr* left, Expr* right, const Node
                   a->kind == TypeKind::tuple || a->kind == TypeKind::list || a->kind == TypeKind::string || a->kind == TypeKind::duration ||
                   b->kind == TypeKind::duration;
   const bool dynamic = a->kind == TypeKind::any || b->kind == TypeKind::any;
-  if ((declared && !dynamic) || a->kind == TypeKind::union_ || b->kind == TypeKind::union_) {
+  const bool has_union = a->kind == TypeKind::union_ || b->kind == TypeKind::union_;
+  if (!dynamic || has_union) {
     std::vector<Arg> args = operand_args(left, right);
     Callable callable = functions_named(op, context, nullptr, args);
-    if (!callable.empty()) return call_overloads(callable, args, node, span);
+    const auto is_own = [&](const FnDef* def) { return !def->context.module->is_library && match(*def, args, nullptr, true); };
+    if (!callable.empty() && (declared || has_union || std::ranges::any_of(callable.levels[0], is_own)))
+      return call_overloads(callable, args, node, span);
   }
   if (a->kind == TypeKind::any || b->kind == TypeKind::any) return binary_any(op, left, right, node, span);
   if (Expr* said = field_fn_operand(op, left, right, span)) return said;

@@ -7,7 +7,7 @@
 
 #include "kernel/checker/habits.h"
 #include "kernel/checker/infer/column_advice.h"
-#include "kernel/checker/infer/float_results.h"
+#include "kernel/checker/infer/conversion.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/iterables.h"
 #include "kernel/checker/infer/part_conversions.h"
@@ -25,8 +25,6 @@ using syntax::Node;
 using syntax::Span;
 
 namespace {
-
-constexpr int score_literal = 1, score_union = 2, score_function = 1, score_generic = 4, score_untyped = 9, score_cast = 12, score_any = 15;
 
 bool same_params(const FnDef& a, const FnDef& b) {
   if (a.params.size() != b.params.size()) return false;
@@ -134,50 +132,6 @@ std::string Inference::describe(const FnDef& def) const {
   return text + ")";
 }
 
-// How well a value fits a type; -1: not at all. Binds variables.
-int Inference::match_arg(Expr* value, const Type* to, bool generic, bool mixes) {
-  const Type* from = vars.resolve(value->type);
-  to = vars.resolve(to);
-  if (from == to || from->kind == TypeKind::never) return 0;
-  if (is_variable(to)) {
-    vars.unify(from, to);
-    return generic ? score_generic : 0;
-  }
-  if (is_row_argument(from, to)) return 0;
-  if (to->kind == TypeKind::any) return score_any;
-  if (from->kind == TypeKind::any) return score_cast;
-  if (to->kind == TypeKind::float_ && from->kind == TypeKind::int_) return mixes || is_int_literal(value) ? score_literal : -1;
-  if (mixes && has_int_for_float(from, to)) return score_union;
-  if (is_template(from) && to->kind != TypeKind::union_) {
-    if (to->kind != TypeKind::fn) return -1;
-    const Template& given = *template_of(from);
-    if (given.kind == Template::Kind::lambda) {
-      const std::size_t takes = given.node->size() - 1, gets = to->args.size() - 1;
-      if (gets > takes || (gets < takes && !(*given.node)[gets][0])) return -1;
-    }
-    return score_function;
-  }
-  if (to->kind == TypeKind::union_) {
-    if (is_subset(from, to)) return score_union;
-    if (from->kind == TypeKind::union_) return -1;
-    for (const Type* member : to->args) {
-      std::size_t mark = vars.mark();
-      if (match_arg(value, member, false, mixes) >= 0) return generic ? score_generic : score_union;
-      vars.rollback(mark);
-    }
-    return -1;
-  }
-  if (to->kind == TypeKind::never) return -1;
-  if (to->kind == TypeKind::type_value)
-    if (const Type* spelt = type_spelt_by(from)) return vars.unify(unary_of(TypeKind::type_value, spelt), to) ? score_generic : -1;
-  if (forgets_environment(from, to)) return score_union;
-  if (mixes && has_floats_for_any(vars.zonk(from), vars.zonk(to))) return score_cast;
-  if (mixes && fits_as_floats(value, to)) return score_literal;
-  bool open = generic && vars.is_open(to);
-  if (!vars.unify(from, to)) return -1;
-  return open ? score_generic : 0;
-}
-
 // With numbers of both kinds an Int tells last what a type parameter is: the T of `max(1, x)` is a Float where x is one.
 bool Inference::binds_last(const Match& match, const Expr* value, const Type* param) const {
   return match.mixes && param && is_variable(param) && vars.resolve(value->type)->kind == TypeKind::int_;
@@ -234,13 +188,14 @@ std::optional<Match> Inference::match(const FnDef& def, std::vector<Arg>& args, 
     // Only a Float, or what may hold one, is waited for.
     const Type* bound = vars.resolve(types[i]);
     const bool is_other = turn >= def.params.size() && !is_variable(bound) && bound->kind != TypeKind::int_ && !is_subset(basic(TypeKind::float_), bound);
-    int score = is_other ? -1 : match_arg(value, types[i], generic, mixes && !def.params[i].is_var);
-    if (score < 0) {
+    const Leniency leniency = mixes && !def.params[i].is_var ? Leniency::mixed_numbers : Leniency::plain;
+    const std::optional<Conversion> fit = is_other ? std::nullopt : conversion(*this, *value, types[i], leniency, generic);
+    if (!fit) {
       std::string text = "expected " + show(types[i]) + ", found " + show(value->type);
       vars.rollback(mark);
       return say(text);
     }
-    found.score += score;
+    found.score += fit->score;
   }
   vars.rollback(mark);
   return found;
@@ -301,6 +256,7 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
   if (Expr* done = map_with_python(*this, callable, args, node)) return done;
   if (Expr* done = call_with_entries(callable, args, node, name_span)) return done;
   allow_iterable_in_any(*this, callable, args);
+  if (widen_argument(*this, callable, args, node.span, true)) return poison(node.span);
   const auto call_best = [&](const std::vector<const FnDef*>& level, bool mixes) -> Expr* {
     std::vector<Match> fits;
     for (const FnDef* def : level)
@@ -345,7 +301,7 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
   if (std::ranges::any_of(args, [&](const Arg& arg) { return vars.resolve(arg.value->type)->kind == TypeKind::float_; }) &&
       std::ranges::any_of(args, [&](const Arg& arg) { return holds_floats_after_all(arg.value->type); }))
     return poison(node.span);
-  if (widen_argument(*this, callable, args, node.span)) return poison(node.span);
+  if (widen_argument(*this, callable, args, node.span, false)) return poison(node.span);
   if (Expr* done = call_with_iterables(*this, callable, args, node, name_span)) return done;
   if (Expr* done = call_with_converted_parts(*this, callable, args, node, name_span)) return done;
 
@@ -417,7 +373,7 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
     TypeArgs type_args;
     std::vector<const Type*> wanted = param_types(*nearest_def, type_args);
     for (std::size_t i = 0; i < args.size() && i < wanted.size(); ++i)
-      if (args[i].name.empty() && wanted[i] && match_arg(args[i].value, wanted[i], true) < 0) {
+      if (args[i].name.empty() && wanted[i] && !conversion(*this, *args[i].value, wanted[i], Leniency::mixed_numbers)) {
         span = args[i].span.end ? args[i].span : args[i].value->span;
         vars.rollback(mark);
         std::string param(nearest_def->params[i].name);

@@ -60,7 +60,7 @@ Expr* PatternChecker::bind_irrefutable(const Node& pattern, const Access& subjec
   if (pattern.is(Kind::pat_bind) && !pattern[0]) {
     if (pattern.text == "_") return in_.none_const(span);
     Var* var = in_.declare(pattern.text, type, span, Var::Origin::loop);
-    if (type->kind == TypeKind::never) return in_.none_const(span);
+    if (type->kind == TypeKind::never) return in_.unreachable(span);
     return in_.set_local(var->local, subject.make(), span);
   }
   Binds binds;
@@ -121,8 +121,8 @@ Expr* PatternChecker::binding_test(const Site& site) {
   }
   if (pattern.text == "_") return has_type;
   Var* var = bind_name(pattern.text, part.type, span);
-  if (in_.vars.resolve(part.type)->kind != TypeKind::never)
-    binds.push_back(in_.set_local(var->local, part.make(), span));
+  const bool has_values = in_.vars.resolve(part.type)->kind != TypeKind::never;
+  binds.push_back(has_values ? in_.set_local(var->local, part.make(), span) : in_.unreachable(span));
   return has_type;
 }
 

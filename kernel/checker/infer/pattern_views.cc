@@ -26,8 +26,9 @@ Expr* Inference::narrowed(const Access& subject, const Type* to, Access& part, S
     return prim(Prim::is_none, boolean, span, {subject.make()});
   }
   if (to->kind == TypeKind::union_ || to->kind == TypeKind::any) {
-    part.make = [this, make_whole, to, span] { return make(Op::box, to, span, {make_whole()}); };
-    if (to->kind == TypeKind::any || is_subset(from, to)) return nullptr;
+    const bool is_wider = to->kind == TypeKind::any || is_subset(from, to);
+    part.make = [=, this] { return make(is_wider ? Op::box : Op::unbox, to, span, {make_whole()}); };
+    if (is_wider) return nullptr;
     Expr* test = nullptr;
     for (const Type* member : to->args) {
       Access ignored;

@@ -16,9 +16,9 @@ using syntax::Span;
 
 namespace {
 
-// The object is an element of a collection that is always empty. It is read, so that the program raises the usual error.
+// The object never has a value, like an element of a collection that is always empty. It is read, so that the program raises the usual error.
 std::nullopt_t no_place(Inference& in, const Node& object) {
-  if (in.instance.effort == Effort::empty) in.infer(object);
+  in.infer(object);
   return std::nullopt;
 }
 
@@ -50,6 +50,7 @@ std::optional<PlaceUse> Inference::place_of(const Node& node, bool for_change) {
         unknown_name(node.text, node.span, "the name", names_in_scope());
       return std::nullopt;
     }
+    if (fact_of(key_of(*var), var->type) == basic(TypeKind::never)) return no_place(*this, node);
     if (!is_assigned(*var)) {
       error(node.span, "`" + var->name + "` may have no value here", "assign a value to it first");
       return std::nullopt;
@@ -100,7 +101,11 @@ std::optional<PlaceUse> Inference::place_of(const Node& node, bool for_change) {
     if (!place) return std::nullopt;
     for (std::size_t i = 1; i < node.size(); ++i) {
       const Type* type = known(place->type, node[0].span);
-      if (type->kind == TypeKind::never && instance.effort == Effort::empty) return no_place(*this, node[0]);
+      if (type->kind == TypeKind::never) {
+        no_place(*this, node[0]);
+        infer(node[i]);
+        return std::nullopt;
+      }
       if (type->kind == TypeKind::any) {
         place->keys.push_back(infer_as(node[i], type));
         if (vars.resolve(place->keys.back()->type)->kind == TypeKind::never) return std::nullopt;
@@ -114,15 +119,16 @@ std::optional<PlaceUse> Inference::place_of(const Node& node, bool for_change) {
         step.part = type->args[0];
       } else if (type->kind == TypeKind::map) {
         step.kind = core::Step::Kind::map_key;
-        step.key = infer_as(node[i], type->args[0], "the key");
+        Expr* key = infer(node[i], type->args[0]);
+        if (vars.resolve(type->args[0])->kind == TypeKind::never && widen_place(*this, *place, map_of(key->type, type->args[1]), node.span)) return std::nullopt;
+        step.key = coerce(key, type->args[0], node[i].span, "the key");
         step.part = type->args[1];
       } else {
         infer(node[i]);
-        if (type->kind != TypeKind::never)
-          error(node.span, "a value of type " + show(type) + " cannot be modified in place",
-                type->kind == TypeKind::string   ? "create a new string, for example with `replace(..)`"
-                : type->kind == TypeKind::record ? "the fields of a record are fixed; to add keys, use a map: `[\"key\": 1]`, or `[:]` for an empty one"
-                                                 : "create a new value and assign that instead");
+        error(node.span, "a value of type " + show(type) + " cannot be modified in place",
+              type->kind == TypeKind::string   ? "create a new string, for example with `replace(..)`"
+              : type->kind == TypeKind::record ? "the fields of a record are fixed; to add keys, use a map: `[\"key\": 1]`, or `[:]` for an empty one"
+                                               : "create a new value and assign that instead");
         return std::nullopt;
       }
       if (vars.resolve(step.key->type)->kind == TypeKind::never) return std::nullopt;
@@ -195,8 +201,8 @@ Expr* Inference::assign_place(const Node& target, std::string_view op, const Nod
     const Type* expected = nullptr;
     std::optional<PlaceUse> place = place_of(target, true);
     const bool leaves = !place && leaving_since(mark) != evaluated_.end();   // an index that never comes
-    if (place) expected = vars.resolve(place->type);
-    Expr* value = infer(value_node, expected && !is_variable(expected) ? expected : nullptr);
+    if (place) expected = expected_in(*this, *place);
+    Expr* value = infer(value_node, expected);
     if (!place) {
       if (reporter.error_count() == 0 && !leaves && unknown_.empty() && vars.resolve(value->type)->kind != TypeKind::never && !says_constant(target) &&
           !is_rooted_in_variable(*this, target))
@@ -208,6 +214,7 @@ Expr* Inference::assign_place(const Node& target, std::string_view op, const Nod
     else what = "an element";
     const Type* given = vars.resolve(value->type);
     if (given->kind == TypeKind::float_ && vars.resolve(place->type)->kind == TypeKind::int_ && holds_floats_after_all(place->steps.back().container)) return poison(span);
+    if (widen_for_any(*this, *place, given, span)) return poison(span);
     if (!converts(value, place->type) && (refuse_int_division(*this, target.span, place->type, *value, value_node.span) || widen_place(*this, *place, given, span)))
       return poison(span);
     if (Expr* wide = instance.widened.contains(place->root->name) ? as_wider(*this, value, place->type) : nullptr) value = wide;

@@ -29,8 +29,10 @@ class Rebuilder {
     const std::span<const Type* const> types = field_types(type);
     std::vector<Expr*> parts;
     parts.reserve(types.size());
-    for (std::size_t i = 0; i < types.size(); ++i)
-      parts.push_back(converted(in_.read_field(of.make(), i, types[i]), field_types(to)[i]));
+    for (std::size_t i = 0; i < types.size(); ++i) {
+      const std::size_t source = to->kind == TypeKind::record ? field_index(type, to->names[i]) : i;
+      parts.push_back(converted(in_.read_field(of.make(), source, types[source]), field_types(to)[i]));
+    }
     return in_.make_with(type->kind == TypeKind::tuple ? Op::make_tuple : Op::make_record, to, span_, parts);
   }
 
@@ -51,7 +53,7 @@ class Rebuilder {
       Expr* test = in_.prim(Prim::int_eq, basic(TypeKind::boolean), span_, {actual, in_.int_const(tag, span_)});
       chain = chain ? in_.if_expr(test, made, chain, to, span_) : made;
     }
-    return chain ? chain : in_.poison(span_);
+    return chain ? chain : in_.unreachable(span_);
   }
 
   Expr* items(const Access& of, const Type* to) {

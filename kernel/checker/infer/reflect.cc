@@ -121,7 +121,7 @@ std::vector<std::string> Inference::methods_of(const Type* type) {
       const std::size_t mark = vars.mark();
       TypeArgs type_args;
       const Type* wanted = param_types(*def, type_args)[0];
-      if (vars.resolve(wanted)->kind != TypeKind::any && match_arg(value, wanted, true) >= 0) names.insert(std::string(name));
+      if (vars.resolve(wanted)->kind != TypeKind::any && converts(value, wanted)) names.insert(std::string(name));
       vars.rollback(mark);
     }
   };

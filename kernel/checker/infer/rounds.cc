@@ -50,6 +50,7 @@ void Rounds::leave_plain_rounds() {
 }
 
 void Rounds::begin_round() {
+  instance_.wider_arguments.clear();
   if (instance_.effort == Effort::plain) return;
   names_before_ = instance_.name_hints;
   literals_before_.clear();

@@ -1,6 +1,10 @@
 #include "kernel/checker/infer/widening.h"
 
 #include <algorithm>
+#include <ranges>
+
+#include "kernel/checker/infer/conversion.h"
+#include "kernel/checker/infer/part_conversions.h"
 
 namespace m31::types {
 namespace {
@@ -9,10 +13,19 @@ using syntax::Span;
 
 bool is_optional(const Type* type) { return type->kind == TypeKind::union_ && without_none(type) != type; }
 
+bool is_container(const Type* type) {
+  constexpr TypeKind kinds[] = {TypeKind::list, TypeKind::map, TypeKind::tuple, TypeKind::record, TypeKind::named};
+  return std::ranges::count(kinds, type->kind) > 0;
+}
+
 bool have_same_shape(const Type* a, const Type* b) {
-  constexpr TypeKind kinds[] = {TypeKind::list, TypeKind::map, TypeKind::tuple, TypeKind::record};
-  return a->kind == b->kind && std::ranges::count(kinds, a->kind) && a->args.size() == b->args.size() &&
-         std::ranges::equal(a->names, b->names);
+  return a->kind == b->kind && is_container(a) && a->decl == b->decl && a->args.size() == b->args.size() &&
+         std::ranges::is_permutation(a->names, b->names);
+}
+
+// Returns the part of `other` that corresponds to this part of `type`, which has the same shape.
+const Type* counterpart(const Type* type, std::size_t part, const Type* other) {
+  return other->args[type->kind == TypeKind::record ? field_index(other, type->names[part]) : part];
 }
 
 bool has_part(const Type* type, const Type* part) {
@@ -22,13 +35,19 @@ bool has_part(const Type* type, const Type* part) {
 const Type* with_parts(const Type* like, const std::vector<const Type*>& parts) {
   if (like->kind == TypeKind::list) return list_of(parts[0]);
   if (like->kind == TypeKind::map) return map_of(parts[0], parts[1]);
-  return like->kind == TypeKind::tuple ? tuple_of(parts) : record_of(like->names, parts);
+  if (like->kind == TypeKind::tuple) return tuple_of(parts);
+  if (like->kind == TypeKind::record) return record_of(like->names, parts);
+  const Type* const named = named_of(like->decl, parts);
+  complete_named(named);
+  return named;
 }
 
 // Returns the type that holds both, or null if `held` cannot be widened to it.
 const Type* wider_type(const Type* held, const Type* given) {
   if (is_subset(given, held) || given->kind == TypeKind::never || is_variable(given) || is_variable(held)) return held;
   if (held->kind == TypeKind::never) return given;
+  if (held->kind == TypeKind::any) return held;
+  if (given->kind == TypeKind::any) return is_vacant(held) ? given : held;  // Otherwise the value is cast.
   if (held->kind == TypeKind::float_ && given->kind == TypeKind::int_) return held;
   if (held->kind == TypeKind::int_ && given->kind == TypeKind::float_) return given;
   if (held->kind == TypeKind::none) return is_template(given) ? nullptr : optional_of(given);
@@ -38,76 +57,68 @@ const Type* wider_type(const Type* held, const Type* given) {
   }
   if (!have_same_shape(held, given)) return nullptr;
   std::vector<const Type*> parts(held->args.size());
-  std::ranges::transform(held->args, given->args, parts.begin(), wider_type);
-  // Two Ints may become one Float, so the keys of a map keep their type.
-  if (std::ranges::count(parts, nullptr) || (held->kind == TypeKind::map && parts[0] != held->args[0])) return nullptr;
+  for (std::size_t i = 0; i < parts.size(); ++i) {
+    const Type* const part = held->args[i];
+    parts[i] = wider_type(part, counterpart(held, i, given));
+    // Two Ints may become one Float, so keys only get a type if they have none. So do the arguments of a named type.
+    const bool is_fixed = held->kind == TypeKind::named || (held->kind == TypeKind::map && i == 0);
+    if (!parts[i] || (is_fixed && parts[i] != part && part->kind != TypeKind::never)) return nullptr;
+  }
   return with_parts(held, parts);
 }
 
-class Widener {
- public:
-  Widener(Inference& in, Span span) : in_(in), span_(span) {}
-
-  Expr* convert(Expr* value, const Type* to) {
-    const Type* from = in_.vars.zonk(value->type);
-    if (from->args.empty() || is_subset(from, to)) return in_.coerce(value, to, span_);
-    if (is_optional(to) && !is_optional(from)) return in_.coerce(convert(value, without_none(to)), to, span_);
-    if (from->args.back()->kind == TypeKind::never) return in_.block_of({value, in_.empty_of(to, span_)}, span_);
-    if (from->kind == TypeKind::map) {
-      Expr* pairs = in_.call_word("pairs", {value}, span_, "collections");
-      return in_.call_word("toMap", {convert(pairs, list_of(tuple_of(to->args)))}, span_, "collections");
-    }
-    std::uint32_t local = 0;
-    Expr* keep = in_.copy_to_temp(value, local);
-    const Access kept{from, [=, this] { return in_.read_local(local, from, span_); }};
-    return in_.block_of({keep, is_optional(from)              ? optional(kept, to)
-                               : from->kind == TypeKind::list ? items(kept, to)
-                                                              : fields(kept, to)},
-                        span_);
+// Returns the type that the other arguments of a call imply for one parameter, or null if they do not fit.
+const Type* type_implied(Inference& in, const Match& match, const std::vector<Arg>& args, std::size_t parameter) {
+  const std::size_t mark = in.vars.mark();
+  TypeArgs type_args;
+  const std::vector<const Type*> types = in.param_types(*match.def, type_args);
+  bool all_fit = true;
+  for (std::size_t i = 0; all_fit && i < types.size(); ++i) {
+    if (match.def->params[i].is_var || !types[i] || match.arg_of_param[i] < 0) continue;
+    const Expr& value = *args[match.arg_of_param[i]].value;
+    all_fit = conversion(in, value, types[i], Leniency::mixed_numbers).has_value();
+    if (in.vars.resolve(value.type)->kind == TypeKind::any) in.fill_with_any(types[i], true);
   }
-
- private:
-  Expr* optional(const Access& from, const Type* to) {
-    Access some;
-    in_.narrowed(from, without_none(from.type), some, span_);
-    Expr* is_none = in_.prim(Prim::is_none, basic(TypeKind::boolean), span_, {from.make()});
-    return in_.if_expr(is_none, in_.coerce(in_.none_const(span_), to, span_), convert(some.make(), to), to, span_);
-  }
-
-  Expr* items(const Access& from, const Type* to) {
-    const Type* none = basic(TypeKind::none);
-    const std::uint32_t item = in_.fresh_local(from.type->args[0]);
-    std::uint32_t list = 0;
-    Expr* begin = in_.copy_to_temp(in_.empty_of(to, span_), list);
-    Expr* wide = convert(in_.read_local(item, from.type->args[0], span_), to->args[0]);
-    Expr* loop =
-        in_.make(Op::for_list, none, span_,
-                 {from.make(), in_.native("list.append", none, span_, {in_.read_local(list, to, span_), wide})});
-    loop->index = item;
-    return in_.block_of({begin, loop, in_.read_local(list, to, span_)}, span_);
-  }
-
-  Expr* fields(const Access& from, const Type* to) {
-    std::vector<Expr*> parts(to->args.size());
-    for (std::size_t i = 0; i < parts.size(); ++i)
-      parts[i] = convert(in_.read_field(from.make(), i, from.type->args[i]), to->args[i]);
-    return in_.make_with(to->kind == TypeKind::tuple ? Op::make_tuple : Op::make_record, to, span_, parts);
-  }
-
-  Inference& in_;
-  const Span span_;
-};
+  const Type* const implied = all_fit ? in.vars.zonk(types[parameter]) : nullptr;
+  in.vars.rollback(mark);
+  return implied;
+}
 
 }  // namespace
 
+bool is_vacant(const Type* type) {
+  return type->kind == TypeKind::none || type->kind == TypeKind::never || is_variable(type) ||
+         (is_optional(type) && is_vacant(without_none(type))) ||
+         (is_container(type) && std::ranges::any_of(type->args, is_vacant));
+}
+
+const Type* expected_in(Inference& in, const PlaceUse& place) {
+  const auto opened = [&](const auto& self, const Type* type) -> const Type* {
+    if (type->kind == TypeKind::none || type->kind == TypeKind::never) return in.vars.fresh();
+    if (!is_vacant(type) || is_variable(type) || type->kind == TypeKind::named) return type;
+    if (is_optional(type)) return optional_of(self(self, without_none(type)));
+    std::vector<const Type*> parts;
+    for (const Type* part : type->args) parts.push_back(self(self, part));
+    return with_parts(type, parts);
+  };
+  const Type* const type = in.vars.zonk(place.type);
+  return is_vacant(type) && !place.root->is_annotated ? opened(opened, type) : place.type;
+}
+
 bool widen_place(Inference& in, const PlaceUse& place, const Type* given, Span span) {
   const Var& var = *place.root;
-  if (var.is_annotated || var.origin != Var::Origin::plain || !place.keys.empty()) return false;
+  // The use of such a collection determines all of its type, with a greater effort.
+  const bool waits = var.is_created_here && in.instance.effort == Effort::plain &&
+                     has_part(in.vars.zonk(var.type), basic(TypeKind::never));
+  return !waits && widen_place_now(in, place, given, span);
+}
+
+bool widen_place_now(Inference& in, const PlaceUse& place, const Type* given, Span span) {
+  const Var& var = *place.root;
+  const bool is_of_caller = var.is_var_param && in.instance.def && !in.instance.def->params[var.local].type;
+  if (var.is_annotated || (var.origin != Var::Origin::plain && !is_of_caller) || !place.keys.empty()) return false;
   const Type* before = in.vars.zonk(var.type);
   given = in.vars.zonk(given);
-  // The use of such a collection determines all of its type, with a greater effort.
-  if (var.is_created_here && in.instance.effort == Effort::plain && has_part(before, basic(TypeKind::never)))
-    return false;
   if (!before->args.empty() && has_part(given, before)) return false;  // It would grow in every round.
   const Type* type = wider_type(in.vars.zonk(place.type), given);
   for (std::size_t i = place.steps.size(); type && i-- > 0;) {
@@ -121,30 +132,48 @@ bool widen_place(Inference& in, const PlaceUse& place, const Type* given, Span s
   const auto hint = in.instance.name_hints.find(var.name);
   if (!type || type == before || (hint != in.instance.name_hints.end() && in.vars.zonk(hint->second) == type))
     return false;
+  if (is_of_caller) {
+    in.instance.wider_arguments.try_emplace(var.local, type);
+    return false;
+  }
   Widening& noted = in.widenings.try_emplace(var.name, type, span, !var.is_created_here).first->second;
   if (const Type* both = wider_type(noted.type, type)) noted.type = both;
   return true;
 }
 
-bool widen_argument(Inference& in, const Callable& callable, const std::vector<Arg>& args, Span span) {
-  const Type* held = args.size() < 2 || !args[0].node ? nullptr : in.vars.zonk(args[0].value->type);
-  if (!held || held->kind != TypeKind::list) return false;
-  const Type* last = in.vars.zonk(args.back().value->type);
-  for (const Type* given : {list_of(last), last}) {
-    const Type* type = wider_type(held, given);
-    if (!type || type == held) continue;
-    std::vector<Arg> wide = args;
-    wide[0].value = in.make(Op::none, type, span);
-    const auto changes_it = [&](const FnDef* def) {
-      return !def->params.empty() && def->params[0].is_var && in.match(*def, wide, nullptr, true);
-    };
-    if (std::ranges::none_of(callable.levels,
-                             [&](const auto& level) { return std::ranges::any_of(level, changes_it); }))
-      continue;
-    const std::optional<PlaceUse> place = in.place_of(*args[0].node, false);
-    return place && widen_place(in, *place, type, span);
+bool widen_for_any(Inference& in, const PlaceUse& place, const Type* given, Span span) {
+  return Inference::holds_any(in.vars.zonk(given)) && is_vacant(in.vars.zonk(place.type)) &&
+         widen_place_now(in, place, given, span);
+}
+
+bool widen_argument(Inference& in, const Callable& callable, const std::vector<Arg>& args, Span span,
+                    bool only_vacant) {
+  const auto is_candidate = [&](const Arg& arg) {
+    return arg.node && (!only_vacant || is_vacant(in.vars.zonk(arg.value->type)));
+  };
+  for (const FnDef* def : callable.levels | std::views::join) {
+    if (std::ranges::none_of(def->params, &ParamDef::is_var) || std::ranges::none_of(args, is_candidate)) continue;
+    const std::optional<Match> match = match_ignoring_types(in, *def, args);
+    for (std::size_t i = 0; match && i < def->params.size(); ++i) {
+      const int at = match->arg_of_param[i];
+      if (!def->params[i].is_var || !def->params[i].type || at < 0 || !is_candidate(args[at])) continue;
+      const Type *const held = in.vars.zonk(args[at].value->type), *const implied = type_implied(in, *match, args, i);
+      if (!implied) continue;
+      const bool may_be_none = is_subset(basic(TypeKind::none), held);
+      const Type* const type = wider_type(held, may_be_none ? implied : without_none(implied));
+      if (!type || type == held || (is_optional(type) && !is_optional(implied))) continue;
+      const std::optional<PlaceUse> place = in.place_of(*args[at].node, false);
+      if (place && (widen_for_any(in, *place, type, span) || widen_place(in, *place, type, span))) return true;
+    }
   }
   return false;
+}
+
+bool widen_for_callee(Inference& in, const Expr& call, std::size_t parameter, const PlaceUse& place) {
+  const auto callee = std::ranges::find(in.instance.uses, call.callee, &Instance::core);
+  if (callee == in.instance.uses.end()) return false;
+  const auto wider = (*callee)->wider_arguments.find(parameter);
+  return wider != (*callee)->wider_arguments.end() && widen_place_now(in, place, wider->second, call.span);
 }
 
 bool is_wider(const Type* from, const Type* to) {
@@ -152,13 +181,12 @@ bool is_wider(const Type* from, const Type* to) {
   if (from->kind == TypeKind::int_ && to->kind == TypeKind::float_) return true;
   if (is_optional(to)) return is_wider(without_none(from), without_none(to));
   if (is_set(from) && is_set(to)) return from->args[0]->kind == TypeKind::never;
-  return have_same_shape(from, to) && std::ranges::equal(from->args, to->args, is_wider);
+  return from->kind != TypeKind::named && have_same_shape(from, to) && std::ranges::equal(from->names, to->names) &&
+         std::ranges::equal(from->args, to->args, is_wider);
 }
 
 Expr* as_wider(Inference& in, Expr* value, const Type* to) {
-  to = in.vars.zonk(to);
-  if (to->kind == TypeKind::any) return in.coerce(value, to, value->span);
-  return is_wider(in.vars.zonk(value->type), to) ? Widener(in, value->span).convert(value, to) : nullptr;
+  return converted(in, value, to, Leniency::widening, value->span);
 }
 
 std::vector<Expr*> widen_earlier_globals(Inference& in, Span span) {

@@ -10,10 +10,24 @@
 
 namespace m31::types {
 
+// Returns whether the type has a part that can only hold None, or nothing at all.
+bool is_vacant(const Type* type);
+
+// Returns the type that guides the inference of a value for this place. It leaves vacant parts open.
+const Type* expected_in(Inference& in, const PlaceUse& place);
+
 // Notes that the place has to hold a `given`, and returns false if it cannot be widened so.
 bool widen_place(Inference& in, const PlaceUse& place, const Type* given, syntax::Span span);
-// Does the same for a collection that a function such as `append` would change, if it were wider.
-bool widen_argument(Inference& in, const Callable& callable, const std::vector<Arg>& args, syntax::Span span);
+// Does the same without waiting for a round of greater effort, which only follows an error in this function.
+bool widen_place_now(Inference& in, const PlaceUse& place, const Type* given, syntax::Span span);
+// Call it before converting a value. It widens a vacant place that is given an Any, because a cast to it would fail.
+bool widen_for_any(Inference& in, const PlaceUse& place, const Type* given, syntax::Span span);
+// Widens a `var` argument, such as the list of `append`, so that it fits the other arguments.
+bool widen_argument(Inference& in, const Callable& callable, const std::vector<Arg>& args, syntax::Span span,
+                    bool only_vacant);
+
+// Widens the argument of an untyped `var` parameter to what the function has tried to store in it.
+bool widen_for_callee(Inference& in, const Expr& call, std::size_t parameter, const PlaceUse& place);
 
 bool is_wider(const Type* from, const Type* to);
 // Returns `value` as a value of the wider type `to`, or null if that is not wider. Collections are copied.
