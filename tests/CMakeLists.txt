@@ -103,8 +103,9 @@ if(M31_HAS_MACHINE_CODE)
 endif()
 if(M31_STATIC)
   set(planted_cc ${CMAKE_BINARY_DIR}/generated/m31sh_planted.cc)
-  set(planted_in ${CMAKE_SOURCE_DIR}/kernel/dataflow/splits/flow_run.cc ${CMAKE_SOURCE_DIR}/kernel/dataflow/exchange/shuffle.cc)
-  add_custom_command(OUTPUT ${planted_cc} DEPENDS flows/bugs.py ${planted_in}
+  set(planted_in dataflow/splits/flow_run.cc dataflow/exchange/shuffle.cc checker/infer/conversion.cc checker/infer/infer_assign.cc checker/infer/spawn.cc)
+  list(TRANSFORM planted_in PREPEND ${CMAKE_SOURCE_DIR}/kernel/)
+  add_custom_command(OUTPUT ${planted_cc} DEPENDS flows/bugs.py lang/checker_bugs.py ${planted_in}
                      COMMAND ${python} -B ${CMAKE_CURRENT_SOURCE_DIR}/flows/bugs.py ${planted_cc} ${planted_in})
   set_source_files_properties(${planted_cc} PROPERTIES COMPILE_OPTIONS -w)
   m31_planted_executable(m31sh_planted SOURCES ${shell_main} ${planted_cc} LINK m31_shell)

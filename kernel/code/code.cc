@@ -4,12 +4,17 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include <fmt/format.h>
+
 #include <cstdlib>
 #include <cstring>
 #include <unordered_map>
+#include <unordered_set>
 
 #include "kernel/code/call_site.h"
 #include "kernel/code/codegen.h"
+#include "kernel/code/core_check.h"
+#include "kernel/code/expr_builder.h"
 #include "kernel/code/flows/flow_rules.h"
 #include "kernel/code/symbols.h"
 #include "kernel/code/traced.h"
@@ -87,6 +92,12 @@ void* static_string(std::string_view constant) {
   return str;
 }
 
+std::string message_for(const core::FnInstance& function, const CoreFault& fault) {
+  const std::uint32_t line = fault.at->site == 0 ? line_of(function, fault.at->span.begin) : 0;
+  return fmt::format("internal error: M31 has compiled {}{} wrongly: {}; please report this", function.name,
+                     line == 0 ? "" : fmt::format(" ({}:{})", function.source->name(), line), fault.problem);
+}
+
 }  // namespace
 
 FnCode::FnCode() = default;
@@ -101,6 +112,8 @@ struct Code::Implementation {
   std::unordered_map<std::string, std::unique_ptr<FnCode>> by_identity;
   std::vector<FnCode*> pending;
   std::unordered_map<std::string_view, FnCode*> borrowed;
+  std::unordered_map<const FnCode*, std::string> faults;  // These functions only raise an error with this message.
+  bool checks_core = true;
 
   FnCode* entry(const core::FnInstance* instance, bool is_traced) {
     std::string identity = (is_traced ? std::string(traced_prefix) : std::string()) + instance->identity;
@@ -117,6 +130,22 @@ struct Code::Implementation {
 
   // `function` is the code's own, with the body that it is to have.
   void generate(FnCode& code, const core::FnInstance& function, bool calls_traced) {
+    if (const std::optional<CoreFault> fault = checks_core ? fault_in(function) : std::nullopt)
+      generate_failure(code, message_for(function, *fault));
+    else
+      generate_unchecked(code, function, calls_traced);
+  }
+
+  void generate_failure(FnCode& code, const std::string& message) {
+    Arena arena;
+    core::FnInstance function = *code.instance;
+    const ExprBuilder build(arena, function, *function.body);
+    function.body = build.native("vm.internalError", types::basic(types::TypeKind::never), {build.string(message)});
+    generate_unchecked(code, function, false);
+    faults[&code] = message;
+  }
+
+  void generate_unchecked(FnCode& code, const core::FnInstance& function, bool calls_traced) {
     struct Callees {
       Implementation& all;
       bool are_traced;
@@ -126,11 +155,40 @@ struct Code::Implementation {
       return all.entry(callee, are_traced);
     };
     Codegen(function, code, callee_code, &callees).run();
+    for (const std::string& text : code.strings) code.string_objects.push_back(static_string(text));
+  }
+
+  const std::string* fault_below(const FnCode& root) const {
+    if (faults.empty()) return nullptr;
+    std::unordered_set<const FnCode*> seen;
+    for (std::vector<const FnCode*> reached{&root}; !reached.empty();) {
+      const FnCode* const caller = reached.back();
+      reached.pop_back();
+      for (const FnCode* callee : caller->callees) {
+        if (const auto fault = faults.find(callee); fault != faults.end()) return &fault->second;
+        if (seen.insert(callee).second) reached.push_back(callee);
+      }
+    }
+    return nullptr;
+  }
+
+  // A cell that reaches a faulty function fails before it has had any effect. REQUIRES: nothing has run `cell`.
+  void keep_from_starting(FnCode& cell) {
+    const std::string* const message = fault_below(cell);
+    if (!message) return;
+    const core::FnInstance* const instance = cell.instance;
+    std::string identity = std::move(cell.identity);
+    std::destroy_at(&cell);
+    std::construct_at(&cell);
+    cell.instance = instance;
+    cell.identity = std::move(identity);
+    generate_failure(cell, std::string(*message));
   }
 };
 
 Code::Code() : implementation_(std::make_unique<Implementation>()) {}
 Code::Code(const FnCode& base) : Code() {
+  implementation_->checks_core = false;  // Typed variants keep cells in plain words, which the core has no types for.
   for (std::vector<const FnCode*> reached{&base}; !reached.empty();) {
     const FnCode* const caller = reached.back();
     reached.pop_back();
@@ -169,9 +227,9 @@ const FnCode* Code::generate(const core::FnInstance* instance, bool is_traced) {
     for (const core::Way& way : code->instance->ways) code->ways.push_back(way.entry ? all.entry(way.entry, false) : nullptr);
     for (const types::Type* link : code->instance->brought)
       code->brought.push_back({symbol_id(link->names[0]), symbol_id("<brought> " + std::string(link->names[0])), link->args[0], link});
-    for (const std::string& text : code->strings) code->string_objects.push_back(static_string(text));
     made.push_back(code);
   }
+  if (!made.empty() && instance->name == "<cell>") all.keep_from_starting(*made.front());
   for (FnCode* code : made) code->hash = hash_of(*code);
   return result;
 }

@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""Writes FlowRun and Shuffle with bugs in them, for planted_test.py.
+"""Writes FlowRun, Shuffle and parts of the checker with bugs in them, for
+planted_test.py here and in lang/.
 $M31_PLANTED names the one that is on.
 
     bugs.py OUTPUT SOURCE...
@@ -8,6 +9,8 @@ import os
 import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "sim"))
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "lang"))
+import checker_bugs  # noqa: E402
 import plant  # noqa: E402
 
 BUGS = {
@@ -40,4 +43,5 @@ EXCHANGE_BUGS = {
 }
 
 if __name__ == "__main__":
-    plant.main(*sys.argv[1:], bugs=BUGS | EXCHANGE_BUGS, head="")
+    plant.main(*sys.argv[1:], bugs=BUGS | EXCHANGE_BUGS | checker_bugs.BUGS,
+               head="")

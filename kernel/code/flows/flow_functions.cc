@@ -168,7 +168,9 @@ class FlowLoop {
   // Mappers call `mapper` with the parameters of the function that this loop is in.
   const Expr* loop(const Expr* read_segment, const FnInstance& mapper, const Expr* merge_part,
                    const FlowJoins& joins) const {
-    Expr* const closure = build_.make(Op::closure, types::fn_of({}, no_type(), {}));
+    std::vector<const types::Type*> parameters;
+    for (std::uint32_t i = 0; i < mapper.parameter_count; ++i) parameters.push_back(mapper.locals[i].type);
+    Expr* const closure = build_.make(Op::closure, types::fn_of(parameters, mapper.result, {}));
     closure->callee = &mapper;
     Kids arguments{closure};
     for (std::uint32_t i = 0; i < mapper.parameter_count; ++i) arguments.push_back(build_.read(i));
