@@ -400,7 +400,12 @@ class CoreCheck {
   }
 
   void check_native(const Expr& expr) {
-    if (expr.tested) return expect_all(expr, expr.kids, expr.tested->args);
+    if (expr.tested) {
+      const std::span<const Type* const> declared = expr.tested->args;
+      for (std::size_t i = 0; i < std::min(expr.kids.size(), declared.size()); ++i)
+        if (!has_no_values(declared[i])) expect(expr, expr.kids[i]->type, declared[i]);
+      return;
+    }
     if (expr.text == "stream.give" && function_.result->kind == TypeKind::stream)
       return expect_each(expr, expr.kids, function_.result->args[0]);
     const std::string_view signature = signature_of_native(expr.text);

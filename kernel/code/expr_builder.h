@@ -68,10 +68,6 @@ class ExprBuilder {
   Expr* like(const Expr& original, const Kids& kids) const {
     Expr* const made = arena_.make<Expr>(original);
     made->kids = arena_.copy(kids);
-    // A rewrite may give a native another stream, if only its source matters. The declared signature then does not
-    // hold.
-    if (original.op == core::Op::native && !std::ranges::equal(kids, original.kids, {}, &Expr::type, &Expr::type))
-      made->tested = nullptr;
     made->span = span_;
     made->site = site_;
     return made;

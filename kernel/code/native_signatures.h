@@ -1,5 +1,6 @@
 // The signatures of the natives and host operations whose calls the checker builds itself. A call of one that the
-// library declares carries the declared parameter types instead, as a tuple in `Expr::tested`.
+// library declares carries the declared parameter types instead, as a tuple in `Expr::tested`. Never stands there for a
+// parameter that takes any type.
 #pragma once
 
 #include <string_view>

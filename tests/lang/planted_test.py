@@ -27,7 +27,8 @@ PROGRAMS = {
     "the argument of a spawn is not converted": [
         ("spawn", "fn f(x: Float): 0\n_ = spawn f(1)")],
     "the parts of a value are not converted": [
-        ("make_list", "r = {b: 1.5, a: 1}\nrs: List[{a: Int, b: Float}] = [r]")],
+        ("make_list",
+         "r = {b: 1.5, a: 1}\nrs: List[{a: Int, b: Float}] = [r]")],
 }
 
 

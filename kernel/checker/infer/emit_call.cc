@@ -39,8 +39,9 @@ bool is_inclusive_range(const Node* node) {
 void add_signature(Expr& call, const FnDef& def, std::vector<const Type*> types, const std::vector<Expr*>& values) {
   const bool is_direct = (call.op == Op::native && call.text == def.native) || (call.op == Op::host && call.text == def.host);
   if (!is_direct || call.tested || values.empty() || !std::ranges::equal(call.kids, values)) return;
-  for (std::size_t i = 0; i < types.size(); ++i)
-    if (!types[i]) types[i] = values[i]->type;
+  // A flow gives such a native the stream at its head, which has other items.
+  if (code::only_asks_stream(def.native)) types[0] = nullptr;
+  std::ranges::replace(types, nullptr, basic(TypeKind::never));
   call.tested = tuple_of(types);
 }
 
