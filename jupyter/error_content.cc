@@ -65,7 +65,7 @@ Json error_content(const Event& event) {
 }
 
 Json interrupted_content() {
-  const std::string message = "the cell was stopped; its definitions are kept";
+  const std::string message = "the cell was stopped; variables keep their last values";
   return content("Interrupted", message, Json::array({"\x1b[1minterrupted\x1b[0m: " + message}));
 }
 

@@ -124,6 +124,8 @@ void Checker::load_errors() {
 void Checker::begin_cell_round() {
   defined.clear();
   defined_names_.clear();
+  marked.clear();
+  retypings_ = 0;
   open_global_read = open_global_failed = false;
   globals = globals_before_;
   spaces = spaces_before_;
@@ -138,6 +140,11 @@ void Checker::begin_cell_round() {
 
 void Checker::note_defined(std::string_view name) {
   if (defined_names_.emplace(name).second) defined.emplace_back(name);
+}
+
+void Checker::note_retyped(const std::string& name) {
+  const auto reads_it = [&](const Instance& each) { return &each != cell_ && each.state == Instance::State::done && each.globals.contains(name); };
+  retypings_ += std::ranges::any_of(instances_, reads_it);
 }
 
 bool Checker::was_checked(const FnDef& def) const {
@@ -196,7 +203,7 @@ const Template* Checker::intern(Template made) {
 // -------------------------------------------------------------------------------------- instances
 
 Instance* Checker::find_or_make(const std::string& key) {
-  auto [at, is_new] = by_key_.try_emplace(key, nullptr);
+  auto [at, is_new] = by_key_.try_emplace(retypings_ == 0 ? key : std::to_string(retypings_) + key, nullptr);
   if (is_new) {
     Instance& made = instances_.emplace_back();
     made.core = &core_instances.emplace_back();

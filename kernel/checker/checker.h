@@ -35,6 +35,7 @@ struct Global {
   const syntax::Node* cell = nullptr;      // that set it last
   bool is_annotated = false;               // Its type was declared, so it is never widened.
   bool may_be_persisted = false;           // It was set in a cell that `may_have_persisted`.
+  const Type* narrowed = nullptr;          // Its declared type is a union, and a later cell has assigned this part of it.
 };
 
 // What a round does about the types of empty collections that are not known yet (infer/rounds.h).
@@ -192,6 +193,8 @@ class Checker {
   std::vector<Module*> new_modules;        // that the cell's imports brought
   std::vector<std::string> defined;        // globals that the cell sets, in order, each once
   void note_defined(std::string_view name);
+  std::set<std::string, std::less<>> marked;   // of these, the ones whose assignments leave a mark (cell_marks.h)
+  void note_retyped(const std::string& name);  // The functions that read this variable have to be checked again.
   // In this round of the cell, a function has read a top-level variable whose type was not fully known; it has failed, too.
   bool open_global_read = false, open_global_failed = false;
   Effort cell_effort() const { return cell_ ? cell_->effort : Effort::plain; }
@@ -213,6 +216,7 @@ class Checker {
   const syntax::Node* cell_root_ = nullptr;
   std::unordered_set<const syntax::Node*> cell_definitions_;
   Instance* cell_ = nullptr;
+  unsigned retypings_ = 0;                 // It is a part of the key of each instance.
   std::unordered_set<std::string> defined_names_;
   bool spaces_asked_ = false;
   std::string why_no_spaces_;

@@ -147,7 +147,7 @@ Checked Program::Implementation::check_tree(std::shared_ptr<const syntax::Tree> 
       remember(checker.used());
       for (const std::string& name : checker.defined) {
         symbols.push_back(name);
-        checked.defined.push_back({symbols.back(), checker.vars.runtime(globals[name].type)});
+        checked.defined.push_back({symbols.back(), checker.vars.runtime(globals[name].type), checker.marked.contains(name)});
       }
       if (checker.last_result) {
         globals["_"] = {checker.last_result};
@@ -158,6 +158,7 @@ Checked Program::Implementation::check_tree(std::shared_ptr<const syntax::Tree> 
         global.type = checker.vars.settled(global.type);
       last_cell = {source, environment, changes.modules, &root, std::move(functions_before)};
       last_cell.environment.spaces = checker.spaces_before_cell();
+      last_cell.defined = checker.defined;
     }
     keep(checker);
   }
@@ -173,6 +174,9 @@ Checked Program::Implementation::check_tree(std::shared_ptr<const syntax::Tree> 
     for (const GlobalBinding& each : checked.defined) changed.insert(each.symbol);
     changed.erase("_");
     checked.changed.assign(changed.begin(), changed.end());
+    last_cell.only_assigned = {changed.begin(), changed.end()};
+    for (const std::string_view name : change.removed) last_cell.only_assigned.erase(std::string(name));
+    for (const Node* each : definitions_in(root)) last_cell.only_assigned.erase(std::string(each->text));
     if (!changed.empty()) undo_steps.push_back({std::move(change)});
     for (const std::string& name : checked.changed) undo_steps.back().globals.emplace_back(name, globals_before[name]);
     if (undo_steps.size() > undo_steps_max) undo_steps.pop_front();
@@ -217,6 +221,23 @@ Program::~Program() = default;
 
 Checked Program::check(syntax::SourcePtr source, const Environment& environment) {
   return implementation_->check(std::move(source), environment);
+}
+
+std::vector<std::string> Program::take_back(const Unfinished& unfinished) {
+  Implementation& all = *implementation_;
+  const Cell& cell = all.last_cell;
+  for (const std::string& name : cell.defined)
+    if (const auto global = all.globals.find(name); unfinished.has_failed && global != all.globals.end()) global->second.narrowed = nullptr;
+  std::vector<std::string> unchanged;
+  for (const std::string& name : unfinished.unassigned) {
+    if (const auto before = cell.globals.find(name); before != cell.globals.end() && before->second.type) all.globals[name] = before->second;
+    else all.globals.erase(name);
+    if (!cell.only_assigned.contains(name)) continue;
+    unchanged.push_back(name);
+    std::erase_if(all.undo_steps.back().globals, [&](const auto& each) { return each.first == name; });
+  }
+  if (!unchanged.empty() && all.undo_steps.back().globals.empty()) all.undo_steps.pop_back();
+  return unchanged;
 }
 
 Description Program::describe(std::string_view name) {

@@ -11,6 +11,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include "kernel/checker/describe.h"
@@ -62,6 +63,14 @@ struct Environment {
 struct GlobalBinding {
   std::string_view symbol;
   const Type* type = nullptr;
+  bool has_mark = false;                   // It was only assigned if the cell has set its `mark_of_assigned`.
+};
+
+// What the check of a cell has assumed, but its run has not done.
+struct Unfinished {
+  std::vector<std::string> unassigned;     // These variables are as they were before it.
+  bool has_failed = false;
+  auto fields() { return std::tie(unassigned, has_failed); }   // This is a stored format.
 };
 
 inline constexpr std::size_t undo_steps_max = 100;
@@ -97,6 +106,8 @@ class Program {
 
   // Parses and checks `source` as the next cell. Commits its definitions only if it is right.
   Checked check(syntax::SourcePtr source, const Environment& environment);
+  // Call it when the last cell that was right has ended. Returns the names that `:undo` no longer has to bring back.
+  std::vector<std::string> take_back(const Unfinished& unfinished);
 
   // For durable sessions. Another Program that imports every cell that was right, in order, has the same instances.
   std::string export_last_cell() const;             // REQUIRES: there was one

@@ -37,6 +37,8 @@ struct Cell {                              // as it was given: what another node
   // These two are as they were when its check began.
   std::map<std::string, const Type*, std::less<>> environment_functions;
   std::map<std::string, Global, std::less<>> globals;
+  std::vector<std::string> defined;        // the variables that it sets
+  std::set<std::string> only_assigned;     // of the names in its undo step, those that it neither forgets nor defines
 };
 
 struct UndoStep {

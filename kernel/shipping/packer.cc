@@ -87,6 +87,7 @@ class Packer::CellPacker {
     } else {
       sent.type = types::encode_type(global.type);
     }
+    if (global.narrowed) sent.narrowed = types::encode_type(global.narrowed);
     if (global.source && program_.library.lookups.assignments.contains(name)) {
       if (global.constant) sent.constant = tree(*global.constant, *global.source);
       if (global.cell) sent.cell = tree(*global.cell, *global.source);

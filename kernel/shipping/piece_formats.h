@@ -71,7 +71,8 @@ struct CellPiece {
     std::variant<std::string, EarlierVariable> type;  // It is encoded, or is that of a variable after an earlier cell.
     bool is_annotated = false, may_be_persisted = false;
     std::optional<PieceName> constant, cell;  // See types::Global.
-    auto fields() { return std::tie(name, type, is_annotated, may_be_persisted, constant, cell); }
+    std::string narrowed;                     // It is encoded, or empty.
+    auto fields() { return std::tie(name, type, is_annotated, may_be_persisted, constant, cell, narrowed); }
   };
   struct Function {
     std::string name;

@@ -170,6 +170,7 @@ class ReceivedCode::Implementation {
     for (const CellPiece::Variable& sent : piece.variables) {
       types::Global global{
           .type = type_of(sent), .is_annotated = sent.is_annotated, .may_be_persisted = sent.may_be_persisted};
+      if (!sent.narrowed.empty()) global.narrowed = decoded_type(sent.narrowed);
       if (const TreePtr cell = tree_of(sent.cell, syntax::Kind::program)) global.cell = cell->root;
       if (const TreePtr constant = tree_of(sent.constant, syntax::Kind::record)) {
         global.constant = constant->root;

@@ -184,7 +184,8 @@ Outcome Prompt::run_cell(const std::string& typed, const std::string& code) {
     on(event);
   });
   if (outcome == Outcome::interrupted)
-    face_.on({.kind = Event::Kind::error, .text = "interrupted: the cell was stopped; its definitions are kept"});
+    face_.on(
+        {.kind = Event::Kind::error, .text = "interrupted: the cell was stopped; variables keep their last values"});
   if (has_person_ && outcome != Outcome::ok && cell.code.contains(":enter")) has_failed_to_enter_ = true;
   if (outcome == Outcome::ok) proposed_.clear();
   if (outcome == Outcome::ok && is_for_script) transcript_.add(std::move(cell));

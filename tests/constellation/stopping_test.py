@@ -99,7 +99,7 @@ class Shell(Stopping, agents.AgentTest):
 
     def interrupt(self):
         self.process.send_signal(signal.SIGINT)
-        self.until("its definitions are kept\n")
+        self.until("variables keep their last values\n")
 
 
 class OnAgents(Shell):

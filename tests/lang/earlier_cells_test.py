@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""What an earlier cell has made is never misread after its type changes."""
+"""What an earlier cell has made is never misread or lost when types change."""
 import os
 import sys
 import unittest
@@ -70,11 +70,74 @@ class EarlierCells(shell.ShellTest):
                  "g: fn(Int?) -> Int = x => x ?? 0", "print(f())")):
             self.assertIn("TypeError", self.prints("", *cells))
 
-    def test_a_variable_whose_assignment_raised_has_no_value(self):
-        fail = ('fn fail(): raise ValueError("no")', "x = fail()")
-        for use in ("print(x)", "x += 1", "x.a = 1"):
-            self.assertIn("x is read before it has a value",
-                          self.prints("", *fail, use))
+    def test_a_name_whose_assignment_has_not_run_is_unknown(self):
+        fail = 'fn fail(): raise ValueError("no")'
+        for first in ("x = fail()", "x = 1 // 0", "if False: x = 1"):
+            for use in ("print(x)", "x += 1", "x.a = 1"):
+                self.assertIn("the name `x` is not known",
+                              self.prints("", fail, first, use))
+
+    def test_a_variable_is_read_after_a_loop_or_branch_changes_it(self):
+        self.prints("6", "total = 0",
+                    "(for n in 1..=3: total += n); print(total)")
+        self.prints("0.0 3.5", "total = 0", "for order in [[1.5, 2.0], [3.0]]:"
+                    " (print(total); total = 0; for x in order: total += x)")
+        self.prints("1 a", "x = 1", 'for i in 0..2: (print(x); x = "a")')
+        self.prints("1", "x = 1",
+                    'try: (_ = 1 // 0; x = "a")\ncatch e: print(x)')
+        self.prints("1", 'fn fail(): raise ValueError("no")', "x = 1",
+                    "(if x > 1: x = fail()); print(x)")
+
+    def test_a_function_sees_the_type_at_each_call(self):
+        self.prints("1 a", "x = 1", "fn f(): x",
+                    'print(f()); x = "a"; print(f())')
+        self.prints("25.0 20", "rate = 2.5", "fn cost(n: Int): n * rate",
+                    "print([10].map(cost)[0]); rate = 2; "
+                    "print([10].map(cost)[0])")
+        self.prints("1 a", "x = 1", "fn f(): x",
+                    'for i in 0..2: (print(f()); x = "a")')
+
+    def test_a_variable_keeps_its_value_if_it_is_not_assigned(self):
+        self.prints("3", "t = [{a: 3, b: 0}]",
+                    "t = t | map(r => {c: r.a // r.b})", "print(t[0].a)")
+        self.prints("2", "f = x => x + 1",
+                    "print(1 // 0); f = x => x * 100", "print(f(1))")
+        self.prints("100", "f = x => x + 1",
+                    "f = x => x * 100; print(1 // 0)", "print(f(1))")
+        self.prints("30", "n = 30", 'if n < 0: n = "a"', "print(n + 0)")
+
+    def test_a_failed_cell_widens_only_what_it_has_changed(self):
+        self.prints("0 1.5 a", "a = 0; b = 0; xs = []",
+                    "b += 1.5; _ = 1 // 0; a += 1.5; xs.append(1)",
+                    'xs.append("a")', "print(a, b, xs[0])")
+
+    def test_the_type_after_a_search_does_not_depend_on_the_data(self):
+        for limit, found in ((1, "2"), (5, "none")):
+            self.prints(found, "best = None",
+                        f"for n in [1, 2]: if n > {limit}: best = n",
+                        'print(match best: None => "none"; n: Int => show(n))')
+
+    def test_a_declared_type_holds_for_the_values_that_fit(self):
+        self.prints("False 6 None", "limit: Int? = None", "limit = 5",
+                    "print(limit == None, limit + 1)", "limit = None",
+                    "print(limit)")
+        self.prints("[1.0] A", "xs: List[Float] = []", "xs = [1]", "print(xs)",
+                    'xs = ["a"]', "print(xs[0].upper())")
+
+    def test_a_failed_cell_narrows_nothing(self):
+        self.prints("None None", "limit: Int? = None",
+                    "_ = 1 // 0; limit = 5", "print(limit)",
+                    "limit = 1; limit = None; _ = 1 // 0; limit = 5",
+                    "print(limit)")
+
+    def test_reading_an_empty_collection_leaves_its_type_open(self):
+        self.prints("none 2", "m = [:]", 'print(m.get("a") ?? "none")',
+                    'm["a"] = 1', 'print(m["a"] + 1)')
+
+    def test_undo_skips_a_cell_that_has_changed_nothing(self):
+        errors = self.prints("1", "x = 1", "x = 2", "x = show(1 // 0)",
+                             ":undo", "print(x)")
+        self.assertIn("undid [2]: x", errors)
 
     def test_an_optional_function_is_called_after_a_test(self):
         self.prints("2", "f: (fn(Int) -> Int)? = x => x + 1",

@@ -60,7 +60,7 @@ class AnyTerminal:
         self.terminal.line("0..9 | spread | map(n => (sys.sleep(1h * (n // 2))"
                            "; {n: n, m: 7}))")
         self.shows("n m 0 7 1 7")
-        self.gives("<C-c>", "its definitions are kept\nm31>")
+        self.gives("<C-c>", "variables keep their last values\nm31>")
 
     def test_a_program_has_the_terminal_but_not_in_a_sandbox(self):
         self.terminal.line("!echo $((6*7)); read x; test -t 1 && echo $x$x")

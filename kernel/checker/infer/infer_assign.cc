@@ -2,11 +2,11 @@
 #include <algorithm>
 
 #include "kernel/checker/infer/destructure.h"
+#include "kernel/checker/infer/earlier_variables.h"
 #include "kernel/checker/infer/foreign_calls.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/int_division.h"
 #include "kernel/checker/infer/iterables.h"
-#include "kernel/checker/infer/loop_globals.h"
 #include "kernel/checker/infer/packed_calls.h"
 #include "kernel/checker/infer/part_conversions.h"
 #include "kernel/checker/infer/pattern_advice.h"
@@ -77,27 +77,16 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
   auto hint = instance.name_hints.find(std::string(name));
   if (!var) {
     if (hint != instance.name_hints.end() && !declared) type = hint->second;
-    bool is_annotated = declared != nullptr;
-    // A loop that has read the variable of an earlier cell will read it again, so both must have one type.
-    if (const auto earlier = checker.globals.find(name); is_cell_ && !loops_.empty() && !declared &&
-                                                         earlier != checker.globals.end() &&
-                                                         instance.globals.contains(earlier->first)) {
-      Var old{.name = earlier->first, .type = earlier->second.type};
-      if (value_node && !instance.widened.contains(name) &&
-          refuse_int_division(*this, span, old.type, *value, value_node->span))
-        return poison(span);
-      is_annotated = earlier->second.is_annotated && is_wider(vars.zonk(old.type), vars.zonk(type));
-      if (is_annotated)
-        type = old.type;
-      else
-        widen_place(*this, {.root = &old, .type = old.type}, type, span);
-    }
-    if (is_cell_ && !loops_.empty())
-      type = type_assigned_in_loop(*this, name, type, loops_.front(),
-                                   {span.begin, std::max(span.end, (value_node ? value_node->span : value->span).end)});
-    var = is_cell_ && lambda_depth_ == 0 ? declare_global(name, type, span)
-                                         : declare(name, type, span, Var::Origin::plain);
-    var->is_annotated = is_annotated;
+    const Type* kept = declared ? nullptr : declared_type_for(*this, name, value);
+    const auto earlier = is_top_level() ? checker.globals.find(name) : checker.globals.end();
+    if (earlier != checker.globals.end() && type->kind == TypeKind::never && !is_poison(value)) return value;
+    // A loop goes on with the result, so this is the mistake that it would be in a script.
+    if (earlier != checker.globals.end() && !loops_.empty() && !declared && value_node &&
+        refuse_int_division(*this, span, earlier->second.type, *value, value_node->span))
+      return poison(span);
+    var = is_top_level() ? declare_global(name, kept ? kept : type, span) : declare(name, type, span, Var::Origin::plain);
+    var->is_annotated = declared || kept;
+    is_new = !kept;
     var->is_created_here = true;
   } else if (declared && !var->is_global) {
     if (vars.resolve(var->type)->kind != TypeKind::never && !vars.unify(var->type, declared))
@@ -120,8 +109,7 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
     if (of_var->kind == TypeKind::none && value_node &&
         (reporter.is_wrong_within(value_node->span) || (is_poison(value) && reporter.error_count() > 0)))
       var->type = of_value;
-    if (var->is_global && !checker.globals.count(name))
-      checker.globals[std::string(name)] = {var->type, nullptr, nullptr};
+    if (var->is_global && checker.globals.try_emplace(std::string(name), var->type).second) checker.note_defined(name);
     return value->op == Op::none ? poison(span) : value;
   }
   const Span whole = value_node ? Span{span.begin, value_node->span.end} : span;
@@ -183,7 +171,7 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
     learn({key_of(*var), of_var}, of_value);
   if (!var->is_global) return set_local(var->local, value, span);
   Global& global = checker.globals[std::string(name)];
-  global.is_annotated = declared || var->is_annotated || (global.is_annotated && global.type == vars.zonk(var->type));
+  global.is_annotated = declared || var->is_annotated;
   global.type = var->type;
   global.constant = value_node && is_constant(*value_node) ? value_node : nullptr;
   global.source = context.source;
@@ -191,7 +179,7 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
   checker.note_defined(name);
   Expr* set = make(Op::set_global, basic(TypeKind::none), span, {value});
   set->text = checker.arena.copy(name);
-  return set;
+  return with_mark(*this, *var, set);
 }
 
 // A native word that changes the list in a variable. Its operands are evaluated first: they may read the list.
@@ -265,15 +253,7 @@ Expr* Inference::infer_assign(const Node& node) {
   }
   // x += e
   op.remove_suffix(1);
-  Var* var = lookup(target.text);
-  if (!var && is_cell_) {
-    auto global = checker.globals.find(target.text);
-    if (global != checker.globals.end()) {
-      var = declare_global(target.text, global->second.type, target.span);
-      var->is_annotated = global->second.is_annotated;
-      set_assigned(*var);
-    }
-  }
+  Var* var = variable_to_change(*this, target.text, target.span);
   if (!var) {
     infer(node[1]);
     if (checker.globals.count(target.text))

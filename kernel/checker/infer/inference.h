@@ -456,9 +456,11 @@ class Inference {
   void pop_scope(std::size_t mark);
   Flow join_flow(const Flow& a, const Flow& b) const;
   bool is_assigned(const Var& var) const;
+  bool has_value(Var& var) const;          // It is assigned, or has the value of an earlier cell.
   void set_assigned(const Var& var);
   void set_result(Expr* body, const Type* declared);
-  std::vector<Expr*> empty_globals(const Node& root);
+  const Type* type_of_earlier_empty(const std::string& name, const Type* empty);
+  bool is_top_level() const { return is_cell_ && lambda_depth_ == 0; }
   void check_again(const Node& root);
   void begin_params(const std::vector<ParamDef>& params, const std::vector<Capture>& captures);
 

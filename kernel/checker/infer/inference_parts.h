@@ -22,7 +22,9 @@ struct Var {  // a local, or a top-level name
   const Type* type = nullptr;
   std::uint32_t local = 0, number = 0;  // number: in Flow
   bool is_global = false, is_annotated = false, is_caught = false, is_var_param = false;
-  bool is_created_here = false;  // by an assignment in this code, not in an earlier cell
+  bool is_created_here = false;        // by an assignment in this code, not in an earlier cell
+  const Type* earlier_type = nullptr;  // of the value that an earlier cell has left (earlier_variables.h)
+  bool is_read_unassigned = false;     // It may still have that value where it is read with `type`.
   Origin origin = Origin::plain;
   syntax::Span declared, moved_at;
   std::vector<std::uint32_t> reads;  // offsets

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "kernel/base/ensure.h"
+#include "kernel/checker/infer/earlier_variables.h"
 #include "kernel/checker/infer/grouped_flows.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/python_calls.h"
@@ -10,7 +11,6 @@
 #include "kernel/checker/infer/pattern_checker.h"
 #include "kernel/checker/infer/shown_functions.h"
 #include "kernel/checker/infer/read_once.h"
-#include "kernel/checker/infer/widening.h"
 #include "kernel/checker/infer/written_rows.h"
 #include "kernel/checker/infer/flow_rewrites.h"
 #include "kernel/code/flows/flow_shape.h"
@@ -58,6 +58,8 @@ Var* Inference::declare_global(std::string_view name, const Type* type, Span spa
   var.name = name;
   var.type = type;
   var.is_global = true;
+  if (const auto earlier = checker.globals_before_.find(name); earlier != checker.globals_before_.end()) var.earlier_type = earlier->second.type;
+  if (var.earlier_type && var.earlier_type != type) checker.note_retyped(var.name);
   var.number = var_count_++;
   var.declared = span;
   scopes_[0].vars.push_back(&var);
@@ -75,6 +77,12 @@ void Inference::pop_scope(std::size_t mark) {
 
 bool Inference::is_assigned(const Var& var) const {
   return !flow_.reachable || (var.number < flow_.assigned.size() && flow_.assigned[var.number]);
+}
+
+bool Inference::has_value(Var& var) const {
+  if (is_assigned(var)) return true;
+  var.is_read_unassigned = true;
+  return var.earlier_type;
 }
 
 void Inference::set_assigned(const Var& var) {
@@ -103,10 +111,9 @@ Flow Inference::join_flow(const Flow& a, const Flow& b) const {
 Expr* Inference::read_var(Var& var, Span span) {
   if (!is_assigned(var) && var.origin == Var::Origin::parameter)
     return error(span, "this default reads `" + var.name + "`, which has no value yet", "a default can only read earlier parameters: move `" + var.name + "` before this one");
-  if (!is_assigned(var))
+  if (!has_value(var))
     return error(span, "`" + var.name + "` may have no value here",
                  "it is only assigned inside a branch or loop; give it a value before that");
-  if (var.is_global && !var.is_created_here && var.type == basic(TypeKind::never)) return read_global(var.name, {var.type}, span);
   if (vars.resolve(var.type)->kind == TypeKind::never) return poison(span);   // what would have set it does not return, or is wrong
   if (var.number < flow_.moved.size() && flow_.moved[var.number] && vars.resolve(var.type)->kind == TypeKind::stream)
     return error(span, "the stream `" + var.name + "` has already been used, and a stream can only be used once", "collect its items in a list first: `xs = list(" + var.name + ")`");
@@ -398,39 +405,16 @@ void Inference::check_again(const Node& root) {
 }
 
 // `xs = []` in a cell before: what it holds is told by this one. As it is still empty, it is made again, with the type.
-std::vector<Expr*> Inference::empty_globals(const Node& root) {
-  std::set<std::string_view> mentioned, assigned;
-  std::function<void(const Node&)> look = [&](const Node& node) {
-    if (node.is(Kind::name)) mentioned.insert(node.text);
-    if ((node.is(Kind::assign) && node.text == "=") || node.is(Kind::typed_assign)) assigned.insert(node[0].text);
-    if (node.is(Kind::multi_assign))
-      for (const Node* target : node.kids) assigned.insert(target->text);
-    for (const Node* kid : node.kids) look(*kid);
-  };
-  look(root);
-  std::vector<Expr*> parts;
-  for (auto& [name, global] : checker.globals) {
-    const Type* type = global.type ? vars.resolve(global.type) : nullptr;
-    if (!type || (type->kind != TypeKind::list && type->kind != TypeKind::map && !is_set(type)) || vars.resolve(type->args.back())->kind != TypeKind::never) continue;
-    if (!mentioned.count(name) || assigned.count(name)) continue;
-    const Node*& node = checker.empty_globals[name];
-    if (!node) node = checker.arena.make<Node>();
-    auto hint = instance.literal_hints.find(node);
-    type = hint != instance.literal_hints.end() ? hint->second
-           : type->kind == TypeKind::list       ? list_of(vars.fresh())
-           : is_set(type)                       ? named_of(type->decl, std::vector{vars.fresh()})
-                                                : map_of(vars.fresh(), vars.fresh());
-    open_literals_.emplace_back(node, type);
-    Var* var = declare_global(name, type, {});
-    set_assigned(*var);
-    global.type = type;
-    checker.note_defined(name);
-    instance.globals[name] = type;
-    Expr* made = make(Op::set_global, basic(TypeKind::none), root.span, {empty_of(type, root.span)});
-    made->text = checker.arena.copy(std::string_view(name));
-    parts.push_back(made);
-  }
-  return parts;
+const Type* Inference::type_of_earlier_empty(const std::string& name, const Type* empty) {
+  const Node*& node = checker.empty_globals[name];
+  if (!node) node = checker.arena.make<Node>();
+  auto hint = instance.literal_hints.find(node);
+  const Type* type = hint != instance.literal_hints.end() ? hint->second
+                     : empty->kind == TypeKind::list      ? list_of(vars.fresh())
+                     : is_set(empty)                      ? named_of(empty->decl, std::vector{vars.fresh()})
+                                                          : map_of(vars.fresh(), vars.fresh());
+  open_literals_.emplace_back(node, type);
+  return type;
 }
 
 Expr* Inference::call_word(std::string_view word, const std::vector<Expr*>& values, Span span, std::string_view module) {
@@ -465,10 +449,11 @@ void Inference::run_cell(const Node& root) {
   checker.begin_cell_round();
   checker.last_result = nullptr;
   core_fn.parameter_count = core_fn.capture_count = 0;
-  std::vector<Expr*> parts = empty_globals(root);
-  for (Expr* each : widen_earlier_globals(*this, root.span)) parts.push_back(each);
+  std::vector<Expr*> parts = prepare_earlier_variables(*this, root);
   parts.push_back(infer_block(root, nullptr, true));
   Expr* body = block_of(parts, parts.back()->span);
+  for (const Var& var : var_store_)
+    if (var.earlier_type) settle_earlier_variable(*this, var, *body);
   for (const Node* statement : root.kids)
     if (statement->is(Kind::type_decl)) check_type_decl(*statement);
     else if (statement->is(Kind::fn)) check_params(*statement);

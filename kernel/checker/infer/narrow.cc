@@ -86,6 +86,9 @@ bool Inference::is_none_test_decided(const Node& operand, const Type* type) {
   const Node* root = &inside(operand);
   while (root->is(Kind::member) || root->is(Kind::index)) root = &inside((*root)[0]);
   const Var* var = root->is(Kind::name) ? lookup(root->text) : nullptr;
+  // A variable of an earlier cell may have been None before that cell, where a script would have made it optional.
+  if (const auto earlier = checker.globals_before_.find(root->text); is_cell_ && root == &inside(operand) && earlier != checker.globals_before_.end() && (!var || var->is_global))
+    return type->kind != TypeKind::none && !earlier->second.is_annotated;
   if (!var || var->is_global || var->is_annotated) return false;
   if (var->origin == Var::Origin::capture) return true;
   const bool is_parameter = var->origin == Var::Origin::parameter;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "kernel/checker/infer/earlier_variables.h"
 #include "kernel/checker/infer/foreign_calls.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/int_division.h"
@@ -33,15 +34,7 @@ std::optional<PlaceUse> Inference::place_of(const Node& node, bool for_change) {
   if (node.is(Kind::expr_stmt) && node.size() == 1) return place_of(node[0], for_change);
   if (node.is(Kind::block) && node.size() == 1) return place_of(node[0], for_change);
   if (node.is(Kind::name)) {
-    Var* var = lookup(node.text);
-    if (!var && is_cell_ && lambda_depth_ == 0) {
-      auto global = checker.globals.find(node.text);
-      if (global != checker.globals.end()) {
-        var = declare_global(node.text, global->second.type, node.span);
-        var->is_annotated = global->second.is_annotated;
-        set_assigned(*var);
-      }
-    }
+    Var* var = variable_to_change(*this, node.text, node.span);
     if (!var) {
       if (checker.globals.count(node.text))
         error(node.span, "`" + std::string(node.text) + "` is a top-level variable, which a function can read but not modify",
@@ -51,7 +44,7 @@ std::optional<PlaceUse> Inference::place_of(const Node& node, bool for_change) {
       return std::nullopt;
     }
     if (fact_of(key_of(*var), var->type) == basic(TypeKind::never)) return no_place(*this, node);
-    if (!is_assigned(*var)) {
+    if (!has_value(*var)) {
       error(node.span, "`" + var->name + "` may have no value here", "assign a value to it first");
       return std::nullopt;
     }

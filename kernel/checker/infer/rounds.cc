@@ -88,8 +88,14 @@ bool Rounds::needs_another(const Inference& round) {
   const bool is_cell = round.is_cell_;
   if (is_plain && round.learned) return true;
   if (!round.learned && !round.widenings.empty()) {
+    const auto is_widened_sooner = [&](const auto& each) {
+      const auto before = instance_.widened.find(each.first);
+      return each.second.is_of_earlier_cell &&
+             (before == instance_.widened.end() || !before->second.is_of_earlier_cell);
+    };
+    const bool changes_start = std::ranges::any_of(round.widenings, is_widened_sooner);
     widen_variables(round);
-    if (is_plain) return true;
+    if (is_plain || changes_start) return true;
   }
   if (!is_plain && instance_.name_hints != names_before_) {
     // The collections may have been filled from a variable whose type has just changed.

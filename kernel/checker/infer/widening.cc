@@ -42,7 +42,25 @@ const Type* with_parts(const Type* like, const std::vector<const Type*>& parts) 
   return named;
 }
 
-// Returns the type that holds both, or null if `held` cannot be widened to it.
+// Returns the type that the other arguments of a call imply for one parameter, or null if they do not fit.
+const Type* type_implied(Inference& in, const Match& match, const std::vector<Arg>& args, std::size_t parameter) {
+  const std::size_t mark = in.vars.mark();
+  TypeArgs type_args;
+  const std::vector<const Type*> types = in.param_types(*match.def, type_args);
+  bool all_fit = true;
+  for (std::size_t i = 0; all_fit && i < types.size(); ++i) {
+    if (match.def->params[i].is_var || !types[i] || match.arg_of_param[i] < 0) continue;
+    const Expr& value = *args[match.arg_of_param[i]].value;
+    all_fit = conversion(in, value, types[i], Leniency::mixed_numbers).has_value();
+    if (in.vars.resolve(value.type)->kind == TypeKind::any) in.fill_with_any(types[i], true);
+  }
+  const Type* const implied = all_fit ? in.vars.zonk(types[parameter]) : nullptr;
+  in.vars.rollback(mark);
+  return implied;
+}
+
+}  // namespace
+
 const Type* wider_type(const Type* held, const Type* given) {
   if (is_subset(given, held) || given->kind == TypeKind::never || is_variable(given) || is_variable(held)) return held;
   if (held->kind == TypeKind::never) return given;
@@ -66,25 +84,6 @@ const Type* wider_type(const Type* held, const Type* given) {
   }
   return with_parts(held, parts);
 }
-
-// Returns the type that the other arguments of a call imply for one parameter, or null if they do not fit.
-const Type* type_implied(Inference& in, const Match& match, const std::vector<Arg>& args, std::size_t parameter) {
-  const std::size_t mark = in.vars.mark();
-  TypeArgs type_args;
-  const std::vector<const Type*> types = in.param_types(*match.def, type_args);
-  bool all_fit = true;
-  for (std::size_t i = 0; all_fit && i < types.size(); ++i) {
-    if (match.def->params[i].is_var || !types[i] || match.arg_of_param[i] < 0) continue;
-    const Expr& value = *args[match.arg_of_param[i]].value;
-    all_fit = conversion(in, value, types[i], Leniency::mixed_numbers).has_value();
-    if (in.vars.resolve(value.type)->kind == TypeKind::any) in.fill_with_any(types[i], true);
-  }
-  const Type* const implied = all_fit ? in.vars.zonk(types[parameter]) : nullptr;
-  in.vars.rollback(mark);
-  return implied;
-}
-
-}  // namespace
 
 bool is_vacant(const Type* type) {
   return type->kind == TypeKind::none || type->kind == TypeKind::never || is_variable(type) ||
@@ -176,33 +175,15 @@ bool widen_for_callee(Inference& in, const Expr& call, std::size_t parameter, co
   return wider != (*callee)->wider_arguments.end() && widen_place_now(in, place, wider->second, call.span);
 }
 
-bool is_wider(const Type* from, const Type* to) {
-  if (from->kind == TypeKind::never || is_subset(from, to)) return true;
-  if (from->kind == TypeKind::int_ && to->kind == TypeKind::float_) return true;
-  if (is_optional(to)) return is_wider(without_none(from), without_none(to));
-  if (is_set(from) && is_set(to)) return from->args[0]->kind == TypeKind::never;
-  return from->kind != TypeKind::named && have_same_shape(from, to) && std::ranges::equal(from->names, to->names) &&
-         std::ranges::equal(from->args, to->args, is_wider);
+bool is_wider(Inference& in, const Type* from, const Type* to) {
+  const std::size_t mark = in.vars.mark();
+  const bool fits = fits_by_parts(in, from, to, true);
+  in.vars.rollback(mark);
+  return fits;
 }
 
 Expr* as_wider(Inference& in, Expr* value, const Type* to) {
   return converted(in, value, to, Leniency::widening, value->span);
-}
-
-std::vector<Expr*> widen_earlier_globals(Inference& in, Span span) {
-  std::vector<Expr*> statements;
-  for (const auto& [name, wider] : in.instance.widened) {
-    const auto global = in.checker.globals.find(name);
-    if (!wider.is_of_earlier_cell || global == in.checker.globals.end()) continue;
-    Var* empty = in.lookup(name);  // An empty collection has already been declared, to be created again.
-    Expr* value =
-        empty ? in.empty_of(wider.type, span) : as_wider(in, in.read_global(name, global->second, span), wider.type);
-    if (!value) continue;
-    if (empty) empty->type = wider.type;
-    statements.push_back(in.assign_name(name, span, value, nullptr, nullptr));
-    in.lookup(name)->is_created_here = false;
-  }
-  return statements;
 }
 
 }  // namespace m31::types

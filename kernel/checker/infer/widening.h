@@ -29,11 +29,10 @@ bool widen_argument(Inference& in, const Callable& callable, const std::vector<A
 // Widens the argument of an untyped `var` parameter to what the function has tried to store in it.
 bool widen_for_callee(Inference& in, const Expr& call, std::size_t parameter, const PlaceUse& place);
 
-bool is_wider(const Type* from, const Type* to);
+// Returns the type that holds both, or null if `held` cannot be widened to it.
+const Type* wider_type(const Type* held, const Type* given);
+bool is_wider(Inference& in, const Type* from, const Type* to);
 // Returns `value` as a value of the wider type `to`, or null if that is not wider. Collections are copied.
 Expr* as_wider(Inference& in, Expr* value, const Type* to);
-
-// Returns the statements with which a cell begins if it widens variables of earlier cells.
-std::vector<Expr*> widen_earlier_globals(Inference& in, syntax::Span span);
 
 }  // namespace m31::types

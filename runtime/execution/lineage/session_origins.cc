@@ -42,7 +42,7 @@ void SessionOrigins::end_cell(const types::Checked& checked, const Ending& endin
   const std::shared_ptr<CellReads> cell = std::exchange(running_, nullptr);
   if (checked.cell->is_last_cell) return;
   std::vector<std::string_view> symbols;
-  for (const auto& [symbol, type] : checked.defined) {
+  for (const auto& [symbol, type, has_mark] : checked.defined) {
     if (ending.has_failed && !ending.has_assigned(symbol)) continue;
     const std::uint64_t number = std::ranges::count(checked.changed, symbol) > 0 ? 0 : types::result_number(symbol);
     symbols.push_back(number > 0 ? "_" : symbol);

@@ -14,6 +14,7 @@ enum class RowKind : char {
   manifest = 'M',
   state = 'S',
   source = 'C',
+  unfinished = 'E',
   name = 'N',
   index = 'I',
   output = 'O',

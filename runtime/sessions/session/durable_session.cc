@@ -122,18 +122,19 @@ DurableSession::~DurableSession() {
 // ---------------------------------------------------------------------------------------- restoring
 
 std::expected<std::optional<types::Checked>, std::string> DurableSession::restore(Checkpoint checkpoint,
-                                                                                  const ImportCell& import) {
+                                                                                  SessionCode& code) {
   if (checkpoint.rows.empty() && checkpoint.damaged.empty()) {
     good_epoch_ = epoch_;
     begin();
     return std::nullopt;
   }
   const auto state = only_row<StateRow>(checkpoint.rows, RowKind::state);
-  if (!state || checkpoint.damaged.contains(RowKind::manifest) || checkpoint.damaged.contains(RowKind::source))
+  if (!state || checkpoint.damaged.contains(RowKind::manifest) || checkpoint.damaged.contains(RowKind::source) ||
+      checkpoint.damaged.contains(RowKind::unfinished))
     return std::unexpected("its checkpoint is damaged, but the records that it wrote are not affected");
   if (epoch_ - state->good_epoch > restarts_max)
     return std::unexpected("it has died each time that it was restored, perhaps for lack of memory");
-  auto cells = cells_.restore(checkpoint.rows, import);
+  auto cells = cells_.restore(checkpoint.rows, code, state->progress.is_running);
   const bool is_same_build = checkpoint.build == build_id();
   if (!cells)
     return std::unexpected(is_same_build ? cells.error() : "it needs m31 " + checkpoint.build + ": " + cells.error());
@@ -170,6 +171,9 @@ std::expected<std::optional<types::Checked>, std::string> DurableSession::restor
   if (parts_.state.root) parts_.globals.resume(*parts_.state.root->vm);
   if (!lost_fibrils.empty()) tell_("these could not be saved, and end with `Unknown`: " + listed_losses(lost_fibrils));
   if (progress_.is_running && !parts_.state.root) {
+    const types::Unfinished unfinished{parts_.globals.unassigned(cells->last, nullptr), true};
+    code.take_back(unfinished);
+    cells_.note_unfinished(unfinished);
     progress_.is_running = false;
     progress_.outcome = static_cast<std::uint8_t>(Outcome::failed);
   }
@@ -281,6 +285,11 @@ void DurableSession::begin_root(vm::Fibril& root) {
   take_next_cell(parts_.state.cells.back()->generation);
   progress_.is_running = true;
   checkpoints_.fibrils().set_saves_root(true);
+}
+
+void DurableSession::note_unfinished(const types::Unfinished& unfinished) {
+  if (!next_source_.empty()) take_next_cell(0);  // It has not even started.
+  cells_.note_unfinished(unfinished);
 }
 
 std::expected<void, std::string> DurableSession::finish_cell(Outcome outcome, std::optional<int> exit_status) {

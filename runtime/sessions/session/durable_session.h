@@ -42,8 +42,9 @@ class DurableSession final : private CheckpointOwner {
   DurableSession(const Parts& parts, DurableStart& start);
   ~DurableSession();
   // Returns the cell that was running, if it can go on.
-  std::expected<std::optional<types::Checked>, std::string> restore(Checkpoint checkpoint, const ImportCell& import);
+  std::expected<std::optional<types::Checked>, std::string> restore(Checkpoint checkpoint, SessionCode& code);
   void begin_root(vm::Fibril& root);
+  void note_unfinished(const types::Unfinished& unfinished);
   void note_checked(std::string exported, const types::Checked& checked);  // It needs no processor.
 
   // ---- These are for whoever calls `eval`, on that thread.

@@ -6,6 +6,7 @@
 #include <unordered_set>
 
 #include "kernel/base/cancel.h"
+#include "kernel/checker/cell_marks.h"
 #include "kernel/checker/numbered_results.h"
 #include "kernel/code/aliased_globals.h"
 #include "kernel/data/size_text.h"
@@ -170,30 +171,56 @@ void Globals::lend_to(vm::Fibril& root, const types::Checked& checked, std::uint
   vm::supply_held_functions(root, [&](std::string_view symbol, vm::HeldAs) { lend(symbol); });
 }
 
-void Globals::keep(const types::Checked& checked, Holder root) {
+std::vector<std::string> Globals::unassigned(const types::Checked& checked, vm::Fibril* root) const {
+  const auto is_assigned = [&](const types::GlobalBinding& variable) {
+    const auto& [symbol, type, has_mark] = variable;
+    if (!root || vm::global_type(*root, symbol) != type) return false;
+    // A cell that ends normally widens its variables in any case, so that their types do not depend on the data.
+    const bool is_done = vm::status_of(*root) == vm::RunStatus::done;
+    const vm::Slot value = vm::get_global(*root, symbol);
+    if (const std::string widened = types::mark_of_widened(symbol); vm::global_type(*root, widened))
+      return is_done || vm::get_global(*root, widened) != value;
+    if (has_mark) return vm::global_type(*root, types::mark_of_assigned(symbol)) != nullptr;
+    const Kept before = find(symbol);
+    return is_done || !before || before->type() != type || before->slot() != value;
+  };
+  std::vector<std::string> names;
+  for (const types::GlobalBinding& each : checked.defined)
+    if (!is_result_of(checked, each.symbol) && !is_assigned(each)) names.emplace_back(each.symbol);
+  return names;
+}
+
+bool Globals::is_result_of(const types::Checked& checked, std::string_view symbol) const {
+  return is_interactive_ && types::result_number(symbol) > 0 && !std::ranges::count(checked.changed, symbol);
+}
+
+void Globals::leave_out_of_undo(std::span<const std::string> names) {
+  const std::lock_guard lock(mutex_);
+  if (steps_.empty() || names.empty()) return;
+  for (const std::string& name : names) steps_.back().before.erase(name);
+  if (steps_.back().before.empty()) steps_.pop_back();
+}
+
+void Globals::keep(const types::Checked& checked, Holder root, std::span<const std::string> unassigned) {
   const std::lock_guard lock(mutex_);
   for (const std::string& name : checked.changed) results_.forget(name);
-  take_changes(checked, root);
+  take_changes(checked, root, unassigned);
   lent_.clear();
   if (checked.cell->is_last_cell && !checked.defined.empty()) last_root_ = root;
   root.reset();
   free_old_values();
 }
 
-void Globals::take_changes(const types::Checked& checked, const Holder& root) {
+void Globals::take_changes(const types::Checked& checked, const Holder& root, std::span<const std::string> unassigned) {
   std::vector<std::string_view> names;
   std::string_view result;
   const bool has_result = vm::status_of(*root) == vm::RunStatus::done && vm::global_type(*root, "_");
-  for (const auto& [symbol, type] : checked.defined) {
-    const Kept known = find(symbol);
-    const bool has_same_type = known && known->type() == type;
-    if (is_interactive_ && types::result_number(symbol) > 0 && !std::ranges::count(checked.changed, symbol)) {
+  for (const auto& [symbol, type, has_mark] : checked.defined) {
+    if (is_result_of(checked, symbol)) {
       result = symbol;
-    } else if (vm::global_type(*root, symbol) != type) {
-      // A cell that failed may not have come to it. An older value stays if it has the type that the name has now.
-      if (known && !has_same_type) set(std::string(symbol), nullptr);
-    } else if (!has_same_type || known->slot() != vm::get_global(*root, symbol)) {
-      names.push_back(symbol);
+    } else if (!std::ranges::count(unassigned, symbol)) {
+      const Kept known = find(symbol);
+      if (!known || known->type() != type || known->slot() != vm::get_global(*root, symbol)) names.push_back(symbol);
     }
   }
   const std::size_t assigned_count = names.size();

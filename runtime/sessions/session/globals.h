@@ -20,7 +20,11 @@ class Globals {
 
   void begin_cell(const types::Checked& checked, const std::string& name);  // what it forgets, and what it may replace
   void lend_to(vm::Fibril& root, const types::Checked& checked, std::uint32_t cell);
-  void keep(const types::Checked& checked, Holder root);
+  // Returns the variables that the cell would have created or given another type, and has not assigned.
+  std::vector<std::string> unassigned(const types::Checked& checked, vm::Fibril* root) const;
+  // The `unassigned` variables keep their old values.
+  void keep(const types::Checked& checked, Holder root, std::span<const std::string> unassigned);
+  void leave_out_of_undo(std::span<const std::string> names);
   void each_holder(const std::function<void(vm::Fibril&)>& visit) const;
   void clear();
   void hide(std::vector<std::string> names);  // From now on, these are neither lent nor described.
@@ -65,8 +69,9 @@ class Globals {
   };
   void set(const std::string& name, const Kept& value);
   bool is_hidden(std::string_view name) const;
+  bool is_result_of(const types::Checked& checked, std::string_view symbol) const;
   Kept find(std::string_view name) const;
-  void take_changes(const types::Checked& checked, const Holder& root);
+  void take_changes(const types::Checked& checked, const Holder& root, std::span<const std::string> unassigned);
   bool limit_steps();
   void free_old_values();
 

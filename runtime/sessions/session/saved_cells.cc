@@ -34,7 +34,7 @@ struct CellRow {
 
 std::vector<SourceRow::Defined> defined_by(const types::Checked& checked) {
   std::vector<SourceRow::Defined> all;
-  for (const auto& [symbol, type] : checked.defined) {
+  for (const auto& [symbol, type, has_mark] : checked.defined) {
     const std::string encoded = types::encode_type(type);
     all.push_back({std::string(symbol), XXH3_64bits(encoded.data(), encoded.size())});
   }
@@ -54,6 +54,10 @@ void SavedCells::add(std::string row, std::uint32_t generation) {
   added_[{RowKind::source, sources_++}] = std::move(row);
 }
 
+void SavedCells::note_unfinished(const types::Unfinished& unfinished) {
+  added_[{RowKind::unfinished, sources_ - 1}] = codec::encode(unfinished);
+}
+
 void SavedCells::write_changes(Rows& rows) {
   rows.merge(added_);
   for (; saved_cells_ < session_.cells.size(); ++saved_cells_) {
@@ -62,17 +66,29 @@ void SavedCells::write_changes(Rows& rows) {
   }
 }
 
-std::expected<SavedCells::Restored, std::string> SavedCells::restore(const Rows& rows, const ImportCell& import) {
+std::expected<SavedCells::Restored, std::string> SavedCells::restore(const Rows& rows, SessionCode& code,
+                                                                     bool is_last_running) {
   Restored restored;
+  std::map<std::string, const types::Type*> types_now, types_before;
   std::uint32_t generation = 0;
   for (const auto& [key, bytes] : rows_of_kind(rows, RowKind::source)) {
     const auto row = codec::decode<SourceRow>(bytes);
     if (!row) return std::unexpected("cell " + std::to_string(key.id + 1) + " is malformed");
-    auto checked = import(row->exported);
+    auto checked = code.import_cell(row->exported);
     if (!checked) return std::unexpected("cell " + std::to_string(key.id + 1) + " is refused: " + checked.error());
     const std::vector<SourceRow::Defined> now = defined_by(*checked);
     for (const SourceRow::Defined& before : row->defined)
-      if (std::ranges::find(now, before) == now.end()) restored.retyped.insert(before.name);
+      if (std::ranges::find(now, before) == now.end()) restored.retyped[before.name];
+    types::Unfinished unfinished;
+    if (const auto end = rows.find({RowKind::unfinished, key.id}); end != rows.end()) {
+      unfinished = codec::decode<types::Unfinished>(end->second).value_or(unfinished);
+      code.take_back(unfinished);
+    }
+    types_before.clear();
+    if (checked->undoes) types_now.clear();
+    for (const auto& [symbol, type, has_mark] : checked->defined)
+      if (const std::string name(symbol); !std::ranges::count(unfinished.unassigned, name))
+        types_before[name] = std::exchange(types_now[name], type);
     if (row->generation > 0) {
       session_.made_up->add_cell(row->generation, *checked->cell);
       restored.that_ran[row->generation] = checked->cell;
@@ -81,6 +97,9 @@ std::expected<SavedCells::Restored, std::string> SavedCells::restore(const Rows&
     restored.last = std::move(*checked);
     sources_ = key.id + 1;
   }
+  // The values are saved when a cell ends.
+  for (auto& [name, type] : restored.retyped)
+    type = is_last_running && types_before.contains(name) ? types_before[name] : types_now[name];
   for (const auto& [key, bytes] : rows_of_kind(rows, RowKind::cell)) {
     const CellRow row = codec::decode<CellRow>(bytes).value_or(CellRow());
     Cell& cell = *session_.cells.emplace_back(std::make_unique<Cell>());

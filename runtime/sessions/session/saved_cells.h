@@ -5,15 +5,12 @@
 #pragma once
 
 #include <map>
-#include <set>
 
 #include "runtime/execution/scheduler/session_state.h"
 #include "runtime/sessions/durable/rows.h"
+#include "runtime/sessions/session/session_code.h"
 
 namespace m31::runtime {
-
-// Checks an exported cell as the session's next one, and generates its code.
-using ImportCell = std::function<std::expected<types::Checked, std::string>(const std::string& exported)>;
 
 class SavedCells {
  public:
@@ -21,15 +18,17 @@ class SavedCells {
 
   // Returns the row of a cell that has been checked, for `add`. Any thread.
   static std::string row_of(std::string exported, const types::Checked& checked);
-  void add(std::string row, std::uint32_t generation);  // The generation is 0 if the cell never ran.
+  void add(std::string row, std::uint32_t generation);        // The generation is 0 if the cell never ran.
+  void note_unfinished(const types::Unfinished& unfinished);  // This is about the last cell that was added.
   void write_changes(Rows& rows);
 
   struct Restored {
     types::Checked last;
     std::map<std::uint32_t, const core::FnInstance*> that_ran;  // The key is the generation.
-    std::set<std::string> retyped;                              // This build infers another type for these names.
+    // This build infers other types for these names. A type is null if it is not known.
+    std::map<std::string, const types::Type*> retyped;
   };
-  std::expected<Restored, std::string> restore(const Rows& rows, const ImportCell& import);
+  std::expected<Restored, std::string> restore(const Rows& rows, SessionCode& code, bool is_last_running);
 
  private:
   SessionState& session_;

@@ -6,6 +6,7 @@
 #include "kernel/checker/numbered_results.h"
 #include "kernel/data/codec.h"
 #include "kernel/data/conformance.h"
+#include "kernel/vm/convert.h"
 #include "kernel/vm/look.h"
 #include "kernel/vm/message.h"
 #include "kernel/vm/saved_state.h"
@@ -79,6 +80,16 @@ OwnedState read_name(const NameRow& row, StateReader* reader, vm::Slot& value) {
   return holder;
 }
 
+// Does the same for a row of another build, whose value is converted to `type`.
+OwnedState read_name_as(const NameRow& row, const types::Type* type, vm::Slot& value) {
+  OwnedState holder = type ? read_name(row, nullptr, value) : nullptr;
+  if (!holder || type == row.type) return holder;
+  data::Datum converted;
+  if (!vm::convert(row.type, vm::read(row.type, value), type, converted)) return nullptr;
+  value = vm::build(vm::heap_of(*holder), type, converted);
+  return holder;
+}
+
 }  // namespace
 
 std::vector<std::string> SavedNames::write_changes(StateWriter& writer, Rows& rows) {
@@ -107,7 +118,7 @@ std::vector<std::string> SavedNames::write_changes(StateWriter& writer, Rows& ro
 }
 
 std::vector<std::string> SavedNames::restore(const Rows& rows, StateReader* reader,
-                                             const std::set<std::string>& retyped) {
+                                             const std::map<std::string, const types::Type*>& retyped) {
   std::map<std::string, std::string> lost;
   for (const auto& [key, bytes] : rows_of_kind(rows, RowKind::index))
     for (std::string& name : codec::decode<std::vector<std::string>>(bytes).value_or(std::vector<std::string>()))
@@ -122,11 +133,15 @@ std::vector<std::string> SavedNames::restore(const Rows& rows, StateReader* read
   for (const NameRow& row : all) {
     vm::Slot value = 0;
     const bool is_retyped = retyped.contains(row.name);
-    OwnedState holder = row.lost.empty() && !is_retyped ? read_name(row, reader, value) : nullptr;
+    // The same build has saved the converted value.
+    const types::Type* const type = is_retyped && !reader ? retyped.at(row.name) : row.type;
+    OwnedState holder = !row.lost.empty() ? nullptr
+                        : reader          ? read_name(row, reader, value)
+                                          : read_name_as(row, type, value);
     lost.erase(row.name);
     if (holder) {
       if (vm::holds_handles(*holder)) with_handles.insert(row.name);
-      globals_.restore({.name = row.name, .type = row.type, .value = value, .code = row.code}, std::move(holder));
+      globals_.restore({.name = row.name, .type = type, .value = value, .code = row.code}, std::move(holder));
       continue;
     }
     unrestored_.push_back(key_of_name(row.name));

@@ -18,9 +18,11 @@ class SavedNames {
 
   // Returns a warning for each name that has changed and cannot be saved.
   std::vector<std::string> write_changes(StateWriter& writer, Rows& rows);
-  // Without a reader, only plain data is restored. `retyped` has the names whose types this build infers differently.
+  // Without a reader, only plain data is restored. `retyped` has the types that this build infers differently, to
+  // which the values are converted.
   // Returns the names that are lost, each with the reason.
-  std::vector<std::string> restore(const Rows& rows, StateReader* reader, const std::set<std::string>& retyped);
+  std::vector<std::string> restore(const Rows& rows, StateReader* reader,
+                                   const std::map<std::string, const types::Type*>& retyped);
 
  private:
   struct Saved {

@@ -185,6 +185,7 @@ class SessionImplementation final : public LocalSession, private KeptRoots {
   const types::Type* type_of_local(std::string_view cell, std::uint32_t offset, std::string_view name);
   void see_environment();                        // what is completed is seen from the place that the next cell runs in
   Outcome run_cell(const types::Checked& checked, const std::string& name, std::string_view cell_id, const EventSink& sink);
+  void take_back(const types::Unfinished& unfinished);
   Outcome finish_cell(const types::Checked& checked, const EventSink& sink);
   vm::Fibril* make_root(const types::Checked& checked);
   void run_root(vm::Fibril* vm, const core::FnInstance* instance, Sandbox* sandbox);
@@ -217,11 +218,10 @@ types::Checked SessionImplementation::check(const syntax::SourcePtr& text, std::
 
 std::expected<DurableSession*, std::string> SessionImplementation::make_durable(DurableStart start) {
   code_.pack_all_cells();
-  const auto import = [this](const std::string& exported) { return code_.import_cell(exported); };
   {
     const ProcessorScope scope(state_, background_driver_, state_.between_cells, false);
     durable_ = std::make_unique<DurableSession>(DurableSession::Parts{state_, background_driver_, globals_, entered_}, start);
-    auto restored = durable_->restore(std::move(start.checkpoint), import);
+    auto restored = durable_->restore(std::move(start.checkpoint), code_);
     if (!restored) return std::unexpected(restored.error());
     restored_cell_ = std::move(*restored);
     globals_.each_value([&](const NamedValue& value) { origins_.note_unknown(value.name); });
@@ -374,12 +374,19 @@ Outcome SessionImplementation::run_cell(const types::Checked& checked, const std
     made = make_root(checked);
   } catch (const std::bad_alloc&) {
     sink(lacks_memory("to copy the names that this cell reads"));
+    take_back({globals_.unassigned(checked, nullptr), true});
     return Outcome::failed;
   }
   state_.cells.back()->id = cell_id;
   if (durable_) durable_->begin_root(*made);
   run_root(made, checked.cell, entered_.empty() ? nullptr : entered_.back().sandbox.get());
   return finish_cell(checked, sink);
+}
+
+void SessionImplementation::take_back(const types::Unfinished& unfinished) {
+  if (unfinished.unassigned.empty() && !unfinished.has_failed) return;
+  globals_.leave_out_of_undo(code_.take_back(unfinished));
+  if (durable_) durable_->note_unfinished(unfinished);
 }
 
 // Its root has ended.
@@ -432,7 +439,9 @@ Outcome SessionImplementation::finish_cell(const types::Checked& checked, const 
   else if (state_.interrupted.load()) root_driver_.stop_cell(cell);
   if (state_.fibrils.load() > 0) watchable_.open();
   const std::uint64_t version = globals_.latest_version();
-  globals_.keep(checked, std::exchange(holder, nullptr));
+  const types::Unfinished unfinished{globals_.unassigned(checked, holder.get()), ended != SessionState::Root::done};
+  take_back(unfinished);
+  globals_.keep(checked, std::exchange(holder, nullptr), unfinished.unassigned);
   origins_.end_cell(checked, {ended != SessionState::Root::done, cell.fibrils.load() > 0,
                               [&](std::string_view name) { return globals_.is_set_after(name, version); }});
   if (options_.interactive) state_.errors->tell(state_, monotonic_ns());

@@ -35,6 +35,12 @@ std::expected<types::Checked, std::string> SessionCode::import_cell(const std::s
   return checked;
 }
 
+std::vector<std::string> SessionCode::take_back(const types::Unfinished& unfinished) {
+  const std::lock_guard lock(program_mutex_);
+  assistant_.forget();
+  return program_.take_back(unfinished);
+}
+
 // REQUIRES: program_mutex_ has been held since the check.
 void SessionCode::pack_cell(const types::Checked& checked) {
   const bool has_peer = !session_.node->scheduler().torment().peer.empty();

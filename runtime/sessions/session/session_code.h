@@ -33,6 +33,7 @@ class SessionCode final : public CodeSource {
   // `exported` may be null. It gets a correct cell in the form that `import_cell` reads.
   types::Checked check(const syntax::SourcePtr& text, const types::Environment& environment, const Exported& exported);
   std::expected<types::Checked, std::string> import_cell(const std::string& exported);  // It also compiles the cell.
+  std::vector<std::string> take_back(const types::Unfinished& unfinished);              // See types::Program.
   const code::FnCode* compile_cell(const types::Checked& checked);
   void share_cells();  // It gives the agents those that they lack.
   const code::FnCode* generate(const core::FnInstance* instance);
