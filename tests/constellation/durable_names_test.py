@@ -10,6 +10,8 @@ import unittest
 import agents
 import durable
 import kernel_client
+import notebooks
+import seeds
 import shell
 
 PLAIN_CELLS = [
@@ -82,6 +84,23 @@ class Names(durable.DurableTest):
         expected = self.expected_transcript(cells)
         self.assertEqual(expected[-1][1:3], (0, "3 7\n"))
         self.assertEqual(self.transcript(cells, run_and_kill), expected)
+
+    def test_a_random_notebook_agrees_with_its_model_despite_kills(self):
+        chance = seeds.generator("notebook")
+        for cell in notebooks.Notebook(chance).cells(40, interrupts=False):
+            done = self.cell(cell.code)
+            self.assertEqual(notebooks.values_in(done.text), cell.printed,
+                             cell.code + done.complaint)
+            if chance.random() < 0.3:
+                self.kill_session()
+
+    def test_another_build_knows_what_a_failed_cell_has_left_out(self):
+        self.output("x = 1")
+        self.output("limit: Int? = None")
+        self.output("limit = 5")
+        self.assertEqual(self.cell('_ = 1 // 0; x = "a"').status, 1)
+        run = self.use_other_build()
+        self.assertEqual(run("print(x + limit)").text, "6\n")
 
     def test_another_build_restores_plain_data_and_names_the_rest(self):
         expected = self.expected_transcript(PLAIN_CELLS)
