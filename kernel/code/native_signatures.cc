@@ -72,6 +72,7 @@ constexpr NativeSignature native_signatures[] = {
     {"show", "_ -> String"},
     {"stdin", "-> Stream[String]"},
     {"text.bytes", "Bytes -> String"},
+    {"variable.keepStream", "String -> None"},
     {"variable.size", "String -> String"},
     {"vm.internalError", "String -> Never"},
 };

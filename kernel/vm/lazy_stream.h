@@ -60,7 +60,8 @@ class LazyStream final : public ChunkSource, public ItemSource {
   void lend(bool is_resumable) { is_lent_ = true, runs_ = !is_resumable; }
   bool is_lent() const { return is_lent_; }
   bool has_ended() const { return has_ended_; }
-  void end() { runs_ = false, has_ended_ = true; }
+  bool has_begun() const { return turn_ > 0 || is_lent_ || has_ended_; }
+  void end() { runs_ = false, has_ended_ = use.has_ended = true; }
 
   // A checkpoint keeps these. An item that a word on text has asked for is lost, as is that word's stream.
   auto fields() { return std::tie(wants_text_, runs_, has_ended_, turn_); }

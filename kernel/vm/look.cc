@@ -244,6 +244,18 @@ void visit_handles(const Fibril& fibril, const std::function<void(HostObject*)>&
     if (each->kind() == ObjectKind::handle) visit(static_cast<Handle*>(each)->object);
 }
 
+bool replace_handles(Fibril& fibril, const std::function<HostObject*(HostObject&)>& replace) {
+  for (External* each = fibril.heap.externals; each; each = each->next) {
+    if (each->kind() != ObjectKind::handle) continue;
+    HostObject*& held = static_cast<Handle*>(each)->object;
+    HostObject* const replacement = held ? replace(*held) : nullptr;
+    if (!replacement) return false;
+    replacement->retain();
+    std::exchange(held, replacement)->drop();
+  }
+  return true;
+}
+
 bool holds_handles(const Fibril& fibril) {
   bool found = false;
   visit_handles(fibril, [&](HostObject*) { found = true; });

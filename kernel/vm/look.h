@@ -40,6 +40,8 @@ void find_frame(const Fibril& fibril, bool (*visit)(void* context, const code::F
 // How far the innermost frame lies from the first: of two frames of a fibril, the one that was called by the other has more.
 std::size_t stack_depth(const Fibril& fibril);
 // Handles in its heap, of garbage also; each as often as there are handles.
+// Gives each handle the object that `replace` returns for its own. If that is null, it stops and returns false.
+bool replace_handles(Fibril& fibril, const std::function<HostObject*(HostObject&)>& replace);
 void visit_handles(const Fibril& fibril, const std::function<void(HostObject*)>& visit);
 void visit_handles(const Message& message, const std::function<void(HostObject*)>& visit);
 bool holds_handles(const Fibril& fibril);

@@ -53,9 +53,15 @@ NativeStatus begin_loop(NativeCall& call) {
   if (vm::is_used_up(call.args[0])) return done(call, 0);
   // Its function only begins now, but goes on with the work of an earlier consumer.
   if (const Slot input = vm::stage_of(call.args[0]).input; input && native_object<vm::LazyStream>(call.args[0])->is_lent()) continue_reading(input);
-  if (vm::ItemSource* const items = vm::as<vm::Handle>(call.args[0])->object->items()) items->begin_reading(call.fibril);
-  else if (auto* const text = native_object<TextStream>(call.args[0]); text && text->can_pull()) text->loop_use().begin(call.fibril, {}, "item");
-  return done(call, 0);
+  const vm::StreamUse* use = nullptr;
+  if (vm::ItemSource* const items = vm::as<vm::Handle>(call.args[0])->object->items()) {
+    items->begin_reading(call.fibril);
+    use = &items->use;
+  } else if (auto* const text = native_object<TextStream>(call.args[0]); text && text->can_pull()) {
+    text->loop_use().begin(call.fibril, {}, "item");
+    use = &text->loop_use();
+  }
+  return use && !use->refusal.empty() ? call.raise(ErrorKind::value_error, use->refusal) : done(call, 0);
 }
 
 NativeStatus read_on(NativeCall& call) {
@@ -89,6 +95,7 @@ NativeStatus next(NativeCall& call) {
     case TextStream::Pull::failed: return call.raise(stream->failure());
     case TextStream::Pull::end: break;
   }
+  stream->loop_use().note(false);
   call.args[1] = 0;
   return done(call, 0);
 }

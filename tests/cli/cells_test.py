@@ -88,11 +88,12 @@ class Cells(shell.ShellTest):
             "rate = 3", ask, "rate = [2.5]", ask)
         self.assertEqual((done.text, done.complaint), ("3\n[2.5]\n", ""))
 
-    def test_each_cell_that_reads_a_used_stream_warns(self):
+    def test_each_cell_reads_a_stream_from_its_start(self):
         self.write("t.csv", "km\n1\n2\n3\n4\n")
         done = self.cells('t = files("t.csv") | csv', "t | take(2)",
                           "t | sumBy(.km)", "t | count", "t | count")
-        self.assertEqual(done.complaint.count("was read before"), 3)
+        self.assertEqual((done.text.split()[-3:], done.complaint),
+                         (["10", "4", "4"], ""))
 
     def test_an_inner_function_that_changes_its_copy_warns(self):
         for change in ("seen.add(1)", "n += 1", "memo[1] = 2"):

@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""A stream that is read again continues, and says what is gone."""
+"""A stream starts again in each cell. Within one, it continues and says what is
+gone, or raises an error if it is used up."""
 import os
 import sys
 import unittest
@@ -29,6 +30,21 @@ class ReadTwice(shell.ShellTest):
             for each in said:
                 self.assertIn(each, done.complaint)
 
+    def assert_is_used_up(self, code, printed, **options):
+        for processors in "1", "2":
+            done = self.run_shell("--processors", processors, "-c", code,
+                                  M31_SPLIT_BYTES="90", **options)
+            self.assertEqual((done.status, done.text.split()),
+                             (1, printed.split()), code)
+            self.assertRegex(done.complaint, "ValueError: .* has already been "
+                             "read to its end; .*\\| list")
+
+    def cells(self, *cells, **options):
+        done = self.run_shell("-i", "--processors", "2", M31_SPLIT_BYTES="90",
+                              stdin="\n".join(cells + ("",)).encode(),
+                              **options)
+        return done.text.replace("m31>", "").split(), done.complaint
+
     def test_each_kind_of_stream(self):
         for source, gone in [
                 (ROWS, "a.csv: this stream was read before, so 3 rows are"),
@@ -36,10 +52,10 @@ class ReadTwice(shell.ShellTest):
                 ('files("a.csv") | csv({n: Int})', "3 rows are gone"),
                 (f"{ROWS} | map(.n)", "3 items are gone"),
                 ("0..300 | spread", "3 items are gone")]:
-            self.assert_warns_once(
-                f"t = [{source}]\nprint(t[0] | take(3) | count)\n"
-                "print(t[0] | count)\nprint(t[0] | count)",
-                "3 297 0", gone, "`| list`")
+            code = (f"t = [{source}]\nprint(t[0] | take(3) | count)\n"
+                    "print(t[0] | count)")
+            self.assert_warns_once(code, "3 297", gone, "`| list`")
+            self.assert_is_used_up(code + "\nprint(t[0] | count)", "3 297")
 
     def test_each_kind_of_reader(self):
         readers = ["count", "sumBy(.n, .n) | len", "count({n: 7}) * 300",
@@ -47,27 +63,62 @@ class ReadTwice(shell.ShellTest):
         for first, second in zip(readers, readers[1:] + readers[:1]):
             first, second = [each.replace(" * 300", " | (n => n * 300)")
                              for each in (first, second)]
-            self.assert_warns_once(
+            self.assert_is_used_up(
                 f"t = [{ROWS}]\nprint(t[0] | {first})\nprint(t[0] | {second})",
-                "300 0", "300 rows are gone")
+                "300")
 
-    def test_at_the_prompt(self):
-        done = self.run_shell("-i", stdin=(
-            f"t = {ROWS}\nt | take(3) | count\nt | count\nt | count\n"
-        ).encode())
-        self.assertEqual(done.text.replace("m31>", "").split(),
-                         ["3", "297", "0"])
-        self.assertEqual(done.complaint.count("3 rows are gone"), 1)
-        self.assertEqual(done.complaint.count("300 rows are gone"), 1)
-        self.assertEqual(done.complaint.count("warning"), 2)
+    def test_each_cell_starts_a_stream_again(self):
+        for source in [ROWS, 'files("a.jsonl") | json', 'files("a.jsonl")',
+                       'files("a.csv") | csv({n: Int})', f"{ROWS} | map(.n)",
+                       f"{ROWS} | filter(r => r.n >= 0) | enumerate",
+                       f"zip({ROWS}, {ROWS})",
+                       'fs.files("/a.csv") | csv',
+                       'files("a.jsonl") | lower | filter(l => l != "")']:
+            self.assertEqual(self.cells(
+                '_ = fs.import(files("a.csv"), under: "/")',
+                f"t = {source}; print(t | take(2) | count)",
+                "t | take(3) | count", "t | count", "u = t | drop(1)",
+                "u | count", "print(t | count, u | count)"),
+                (["2", "3", "300", "299", "300", "299"], ""), source)
+
+    def test_a_stream_starts_again_after_an_error(self):
+        printed, errors = self.cells(
+            f"t = {ROWS} | map(.n)", "t | map(n => 1 // (n - 200)) | sum",
+            "t | count", "_ = count(t) // 0; t = t | drop(1)", "t | count")
+        self.assertEqual(printed, ["300", "300"], errors)
+        self.assertEqual(errors.count("DivideByZero"), 2)
+
+    def test_a_stream_reads_its_file_as_it_is_now(self):
+        self.assertEqual(self.cells(
+            f"t = {ROWS}", "t | count", 'host.write("a.csv", "n\\n5\\n")',
+            "t | sumBy(.n)"), (["300", "5"], ""))
+
+    def test_a_changed_stream_is_not_put_back(self):
+        self.assertEqual(self.cells(
+            "fn skip(var s): s = s | drop(10)", f"t = {ROWS}", "skip(t)",
+            "t | count", "t | count"), (["290", "290"], ""))
+
+    def test_a_pipe_is_only_read_once(self):
+        printed, errors = self.cells(
+            't = sh.lines("seq 3") | map(Int.parse)', "t | sum", "t | sum")
+        self.assertEqual(printed, ["6"])
+        self.assertIn("has already been read to its end", errors)
+
+    def test_a_stream_keeps_its_folder(self):
+        os.mkdir(os.path.join(self.folder, "other"))
+        self.write("other/a.csv", "n\n1\n")
+        self.assertEqual(self.cells(
+            f"t = {ROWS}", 'shell.cd("other")', "t | count", "t | count",
+            f"{ROWS} | count"), (["300", "300", "1"], ""))
+        for done in self.runs(f't = {ROWS}; shell.cd("other"); t | count'):
+            self.assertEqual(done.text, "300\n")
 
     def test_standard_input(self):
         for code in ["print(stdin | count)\nprint(stdin | count)",
                      'a = stdin | filter(l => l != "")\nb = stdin | map(len)\n'
                      "print(count(a), count(b))"]:
-            self.assert_warns_once(
-                code, "2 0", "standard input was read before, so 4 bytes",
-                stdin=b"1\n2\n")
+            self.assert_is_used_up(code, "2" if "\nb" not in code else "",
+                                   stdin=b"1\n2\n")
 
     def test_one_reader_causes_no_warning(self):
         for code, printed in [

@@ -181,9 +181,13 @@ const Type* declared_type_for(Inference& in, std::string_view name, Expr* value)
 }
 
 Expr* with_mark(Inference& in, const Var& var, Expr* assignment) {
+  const Span span = assignment->span;
+  if (in.checker.environment.at_prompt && in.vars.resolve(var.type)->kind == TypeKind::stream) {
+    Expr* const keep = in.host("variable.keepStream", basic(TypeKind::none), span, {in.string_const(var.name, span)});
+    assignment = in.block_of({assignment, keep}, span);
+  }
   if (!var.earlier_type || (!in.holds_template(var.earlier_type) && !in.holds_template(var.type))) return assignment;
   in.checker.marked.insert(var.name);
-  const Span span = assignment->span;
   return in.block_of({assignment, set_top_level(in, mark_of_assigned(var.name), in.bool_const(true, span))}, span);
 }
 

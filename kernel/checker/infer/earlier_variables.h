@@ -18,7 +18,7 @@ Var* variable_to_change(Inference& in, std::string_view name, syntax::Span span)
 // Returns the declared type of an earlier cell's variable if it takes this value, and otherwise null.
 const Type* declared_type_for(Inference& in, std::string_view name, Expr* value);
 
-// Returns the assignment, together with the mark that the session may need (cell_marks.h).
+// Returns the assignment, together with what the session needs to keep the variable for later cells.
 Expr* with_mark(Inference& in, const Var& var, Expr* assignment);
 
 // Call it when the cell has been read. It decides what later cells know about the variable, or notes a widening.

@@ -53,7 +53,7 @@ struct StreamRecord {
   vm::StreamUse use;
   auto fields() {
     return std::tie(reader, input, content, mark, stages, state, parquet_position, is_plain_text, is_pulled, pulled,
-                    use.taken, use.is_at_item, use.is_continued, use.reported_in, use.was_reported);
+                    use.taken, use.is_at_item, use.has_ended, use.is_continued, use.reported_in, use.was_reported);
   }
 };
 using SavedReader = StreamRecord::Reader;
@@ -199,6 +199,15 @@ Counted<vm::HostObject> restore_stream(std::string_view bytes, StreamOrigins& or
   ChunkReader input(source.release());
   if (record->reader == SavedReader::rows) return Object(restore_rows(*record, std::move(input)));
   return Object(restore_texts(*record, std::move(input)));
+}
+
+Counted<vm::HostObject> copy_of_unread_stream(vm::HostObject& object, StreamOrigins& origins) {
+  const auto* const lazy = dynamic_cast<const vm::LazyStream*>(&object);
+  if (lazy && lazy->has_begun()) return nullptr;
+  const std::optional<StreamRecord> record = record_of_stream(object, origins);
+  if (!record || record->use.taken > 0 || record->mark || record->is_pulled || (!lazy && !is_read_again(*record)))
+    return nullptr;
+  return restore_stream(codec::encode(*record), origins);
 }
 
 }  // namespace m31::words

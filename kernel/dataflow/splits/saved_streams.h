@@ -38,5 +38,7 @@ bool is_savable_stream(vm::HostObject& object);
 std::optional<SavedStream> save_stream(vm::HostObject& object, StreamOrigins& origins);
 // Returns null if the bytes are malformed.
 Counted<vm::HostObject> restore_stream(std::string_view bytes, StreamOrigins& origins);
+// Returns another reader of the same input, or null if this one has been read or its input cannot be opened again.
+Counted<vm::HostObject> copy_of_unread_stream(vm::HostObject& object, StreamOrigins& origins);
 
 }  // namespace m31::words

@@ -198,6 +198,7 @@ NativeStatus plain_columns(NativeCall& call) {
 NativeStatus is_csv(NativeCall& call) {
   auto* const table = native_object<TableStream>(call.args[0]);
   if (table) table->begin_reading(call.fibril);
+  if (table && !table->use.refusal.empty()) return call.raise(ErrorKind::value_error, table->use.refusal);
   if (table && call.args[1]) table->expect_typed();
   return done(call, table != nullptr);
 }

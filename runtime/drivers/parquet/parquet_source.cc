@@ -50,7 +50,8 @@ FileOrder::Way way_of(const FlowSource& files) {
 // Ranges go by the sizes that the files had when they were listed.
 bool are_as_listed(const Flow& flow) {
   for (std::size_t i = 0; flow.from == Flow::From::files && i < flow.stamps.size(); ++i)
-    if (struct stat status{}; ::stat(flow.paths[i].c_str(), &status) != 0 || FileStamp::of(status) != flow.stamps[i])
+    if (struct stat status{};
+        ::stat(path_from(flow.folder, flow.paths[i]).c_str(), &status) != 0 || FileStamp::of(status) != flow.stamps[i])
       return false;
   return true;
 }
@@ -253,9 +254,10 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
     const TableFacts& tables = files().flow()->tables;
     std::optional<std::uint64_t> sent_schema;
     for (auto text = std::ranges::lower_bound(texts_, range.first); text != texts_.end() && *text < range.end; ++text) {
-      orders.push_back({way_, std::string(files().text_name(*text)), *text == texts_.back(), files().identity(),
-                        *text - range.first, way_ != FileOrder::Way::streamed ? files().inputs().bytes_of(*text) : 0,
-                        range.earlier_from, range.from, range.to, files().producer()->pinned_identity(*text)});
+      orders.push_back({way_, path_from(files().flow()->folder, std::string(files().text_name(*text))),
+                        *text == texts_.back(), files().identity(), *text - range.first,
+                        way_ != FileOrder::Way::streamed ? files().inputs().bytes_of(*text) : 0, range.earlier_from,
+                        range.from, range.to, files().producer()->pinned_identity(*text)});
       const TableFacts::File* const logged = tables.find(*text);
       if (!logged) continue;
       orders.back().table_keys = logged->keys;

@@ -6,6 +6,8 @@
 #include "runtime/base/io/file_identity.h"
 #include "runtime/drivers/tables/table_folder.h"
 
+#include "runtime/drivers/host_files.h"
+
 namespace m31::runtime {
 namespace {
 
@@ -46,6 +48,24 @@ std::vector<std::uint64_t> identities_of_parts(const std::vector<std::string>& p
     identities[i] = file_identity(AT_FDCWD, paths[i].c_str(), may_be_appended_to(paths[i]));
   }
   return identities;
+}
+
+std::string path_from(const std::string& folder, const std::string& path) {
+  // The path as it was written also works where the folders above cannot be searched.
+  const bool is_same = folder.empty() || path.starts_with('/') || working_folder() == folder;
+  return is_same ? path : folder + "/" + path;
+}
+
+std::shared_ptr<FileList> FileList::as_they_are_now() const {
+  std::vector<FileStamp> stamps = stamps_;
+  for (std::size_t i = 0; i < stamps.size(); ++i)
+    if (struct stat status{}; ::stat(path_from(folder_, paths_[i]).c_str(), &status) == 0)
+      stamps[i] = FileStamp::of(status);
+  auto files = std::make_shared<FileList>(paths_, std::move(stamps), check_);
+  files->pin(identities_);
+  files->charge_to(sandbox_);
+  files->set_folder(folder_);
+  return files;
 }
 
 std::string_view FileList::admit(std::size_t file, int fd, const struct stat& status, std::uint64_t offset) {

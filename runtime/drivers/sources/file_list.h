@@ -38,6 +38,9 @@ bool is_standard_output(const struct stat& status);
 // empty if there is no such file.
 std::vector<std::uint64_t> identities_of_parts(const std::vector<std::string>& paths);
 
+// Returns a path that names the same file now as `path` did in `folder`. An empty folder is the working directory.
+std::string path_from(const std::string& folder, const std::string& path);
+
 class FileList {
  public:
   // The shell reads what has been appended to a file since. An agent reads a file only if nothing at all has changed.
@@ -55,6 +58,12 @@ class FileList {
   void charge_to(std::shared_ptr<Sandbox> sandbox) { sandbox_ = std::move(sandbox); }
   const std::shared_ptr<Sandbox>& sandbox() const { return sandbox_; }
 
+  // Relative paths begin here, whatever the working directory is later. REQUIRES: nothing reads yet.
+  void set_folder(std::string folder) { folder_ = std::move(folder); }
+  const std::string& folder() const { return folder_; }
+  // Returns the same list with new stamps, for a reader that starts again.
+  std::shared_ptr<FileList> as_they_are_now() const;
+
   const std::vector<std::string>& paths() const { return paths_; }
   const std::vector<FileStamp>& stamps() const { return stamps_; }
   // Returns why the file that was just opened must not be read from this offset on, or an empty string. A file that
@@ -69,6 +78,7 @@ class FileList {
   const std::vector<std::string> paths_;
   const std::vector<FileStamp> stamps_;
   const Check check_;
+  std::string folder_;
   std::vector<std::uint64_t> identities_;
   std::shared_ptr<Sandbox> sandbox_;  // It may be null.
   std::vector<std::atomic<bool>> is_replaced_;

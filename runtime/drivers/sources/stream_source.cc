@@ -81,6 +81,7 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
   }
   std::shared_ptr<ChunkProducer> only(const std::deque<std::size_t>& texts) const override {
     auto files = std::make_shared<FileList>(items_at(files_->paths(), texts), items_at(files_->stamps(), texts));
+    files->set_folder(files_->folder());
     std::vector<std::uint64_t> identities(texts.size());
     std::ranges::transform(texts, identities.begin(), [&](std::size_t text) { return pinned_identity(text); });
     files->pin(std::move(identities));
@@ -96,9 +97,14 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
   std::uint64_t pinned_identity(std::size_t text) const override { return files_ ? files_->pinned_identity(text) : 0; }
   std::optional<TextAddress> address_of(std::size_t text, bool) const override {
     const std::string& path = files_->paths()[text];
-    const auto folder = path.starts_with('/') ? std::string() : working_folder();
-    if (!folder) return std::nullopt;
-    return TextAddress{.location = folder->empty() ? path : *folder + "/" + path, .stamp = files_->stamps()[text]};
+    if (!path.starts_with('/') && files_->folder().empty()) return std::nullopt;
+    return TextAddress{.location = path.starts_with('/') ? path : files_->folder() + "/" + path, .stamp = files_->stamps()[text]};
+  }
+  FlowSource* open_as_they_are_now(MakeWake make_wake) const {
+    const std::shared_ptr<FileList> files = files_->as_they_are_now();
+    std::uint64_t bytes = 0;
+    for (const FileStamp& stamp : files->stamps()) bytes += stamp.size_bytes;
+    return make_files_source(io_, files, std::move(make_wake), bytes);
   }
 
   void abandon() override {
@@ -193,7 +199,7 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
       return false;
     }
     shown_ = files_->paths()[next_++];
-    fd_ = open(shown_.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+    fd_ = open(path_from(files_->folder(), shown_).c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
     if (fd_ < 0) {
       const std::string why = errno == ENOENT && pinned_identity(next_ - 1) != 0 ? std::string(table_was_replaced) : system_message(errno);
       intake.fail("cannot read " + shown_ + ": " + why);
@@ -317,6 +323,19 @@ class StreamSource final : public FlowSource, public words::CachedFiles, public 
     return part;
   }
 
+  FlowSource* open_again() const override {
+    const bool has_files = flow_->from == Flow::From::files || flow_->from == Flow::From::stored || flow_->from == Flow::From::objects;
+    if (!has_files || count() == 0 || is_part_ || first_ || flow_->is_pruned) return nullptr;
+    const auto* const local = flow_->from == Flow::From::files ? dynamic_cast<const Reader*>(producer_.get()) : nullptr;
+    FlowSource* const again = local ? local->open_as_they_are_now(make_wake_) : make_source(producer_->reopen({0, count()}), std::make_shared<Flow>(), make_wake_);
+    Flow& flow = *again->flow();
+    if (!local) std::tie(flow.paths, flow.sizes, flow.stamps, flow.total) = std::tie(flow_->paths, flow_->sizes, flow_->stamps, flow_->total);
+    std::tie(flow.from, flow.versions, flow.pattern, flow.read, flow.tables, flow.about, flow.layout, flow.places) =
+        std::tie(flow_->from, flow_->versions, flow_->pattern, flow_->read, flow_->tables, flow_->about, flow_->layout, flow_->places);
+    again->ask(refusal_, capability_);
+    return again;
+  }
+
   State skip_files(vm::Fibril& fibril, const Filter& filter) override {
     if (is_part_ || !TextPruning::applies_to(*this, fibril) || (refusal_ && !refusal_(fibril, capability_).empty())) return State::end;
     if (!pruning_) pruning_ = std::make_unique<TextPruning>(*this, filter, make_wake_);
@@ -328,7 +347,8 @@ class StreamSource final : public FlowSource, public words::CachedFiles, public 
   State next_chunk(vm::Fibril& fibril, bool may_wait) {
     if (refusal_ && !(refused_ = refusal_(fibril, capability_)).empty()) return State::failed;
     if (has_chunk_) return State::ready;
-    if (first_ && !std::exchange(has_asked_, true)) warn_if_read_before(fibril);
+    if (first_ && !std::exchange(has_asked_, true)) check_if_read_before(fibril);
+    if (!used_up_.empty()) return State::failed;
     flow_->has_begun.store(true, std::memory_order_release);
     producer_->read_at_once();
     auto next = producer_->intake.next(chunk_, [&] { return may_wait ? make_wake_(fibril) : nullptr; });
@@ -341,9 +361,14 @@ class StreamSource final : public FlowSource, public words::CachedFiles, public 
     return has_chunk_ ? State::ready : State::wait;
   }
 
-  void warn_if_read_before(vm::Fibril& fibril) {
+  void check_if_read_before(vm::Fibril& fibril) {
     const std::uint64_t gone = flow_->done.load(std::memory_order_relaxed);
-    if (gone == 0 || flow_->may_read_again.exchange(true)) return;
+    if (gone == 0 || flow_->may_read_again) return;
+    if (flow_->has_ended) {
+      used_up_ = flow_->paths[0] + " has already been read to its end; write `xs = stdin | list` to read it more than once";
+      return;
+    }
+    if (flow_->has_warned.exchange(true)) return;
     vm::warn(fibril, flow_->paths[0] + " was read before, so " + std::to_string(gone) + (gone == 1 ? " byte of it is" : " bytes of it are") +
                          " gone; write `xs = stdin | list` to read it more than once");
   }
@@ -366,6 +391,7 @@ class StreamSource final : public FlowSource, public words::CachedFiles, public 
 
   vm::SourceFailure failure() const override {
     if (!refused_.empty()) return {refused_, ErrorKind::denied};
+    if (!used_up_.empty()) return {used_up_, ErrorKind::value_error};
     return {producer_->intake.failure()};
   }
   bool gives_bytes() const override { return true; }
@@ -396,6 +422,7 @@ class StreamSource final : public FlowSource, public words::CachedFiles, public 
   MakeWake make_wake_;
   Refusal refusal_ = nullptr;
   std::string refused_;                  // of the last look
+  std::string used_up_;                  // This is the error of a reader that has come after the end.
   std::string_view capability_;
   const std::uint64_t identity_;
   std::atomic<std::uint32_t> count_{1};
@@ -462,6 +489,7 @@ FlowSource* make_files_source(IoThread& io, std::shared_ptr<FileList> files, Mak
   auto flow = std::make_shared<Flow>();
   flow->from = Flow::From::files;
   flow->paths = files->paths();
+  flow->folder = files->folder();
   for (const FileStamp& stamp : files->stamps()) flow->sizes.push_back(stamp.size_bytes);
   flow->stamps = files->stamps();
   const vm::TextRange all{0, flow->paths.size()};

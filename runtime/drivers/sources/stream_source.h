@@ -54,6 +54,7 @@ struct StoredLayout;
 struct Flow {
   enum class From : std::uint8_t { descriptor, files, stored, objects, space, depots } from = From::descriptor;
   std::vector<std::string> paths;          // of files; of a descriptor and a space its name
+  std::string folder;                      // Relative paths of local files begin here (FileList::folder).
   std::vector<std::uint64_t> sizes;        // There is one for each path if they can be read again, and none otherwise.
   std::vector<FileStamp> stamps;           // Local and stored files have one for each size.
   std::vector<std::string> versions;       // Each object whose server identifies its contents has one.
@@ -70,7 +71,8 @@ struct Flow {
   std::string_view activity;               // The progress bar begins with it, unless it is empty. It is a literal.
   std::atomic<std::uint64_t> done{0};
   std::atomic<bool> has_begun{false}, has_ended{false};
-  std::atomic<bool> may_read_again{false};   // It is a terminal, where each reader gets what is typed next, or the user has been warned.
+  std::atomic<bool> may_read_again{false};   // It is a terminal, where each reader gets what is typed next.
+  std::atomic<bool> has_warned{false};       // The user knows that a second reader has missed something.
   std::atomic<bool> is_saved{false};         // Its session is durable.
   std::once_flag folder_kinds_once;
   data::FolderKinds folder_kinds;
@@ -137,6 +139,8 @@ class FlowSource : public vm::ChunkSource, public words::SavedSource {
   bool is_of_several() const final { return flow()->paths.size() > 1 || flow()->is_pruned; }
   virtual const std::shared_ptr<Flow>& flow() const = 0;
   virtual const std::shared_ptr<ChunkProducer>& producer() const = 0;
+  // Returns an unread source of the same files, with a flow of its own, or null if they cannot be read again.
+  virtual FlowSource* open_again() const { return nullptr; }
   // What the sandbox of who reads has to grant. Before anybody reads.
   virtual void ask(Refusal refusal, std::string_view capability) = 0;
 };

@@ -38,7 +38,7 @@ std::expected<std::shared_ptr<ChunkProducer>, const char*> add_listed_files(vm::
     return std::unexpected("fs.import stores whole files: pass it `files(..)` directly, with no stages after it");
   const Flow& flow = *source->flow();
   for (std::size_t i = 0; i < flow.paths.size(); ++i)
-    request.items.push_back({flow.paths[i],
+    request.items.push_back({path_from(flow.folder, flow.paths[i]),
                              {},
                              stored_path(has_objects ? path_of_address(flow.paths[i]) : flow.paths[i]),
                              flow.sizes.empty() ? 0 : flow.sizes[i]});

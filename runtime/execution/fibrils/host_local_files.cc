@@ -126,6 +126,7 @@ vm::HostStatus FibrilHost::open_files(vm::HostCall& call) {
       for (const std::string& warning : found.warnings) warn(*pending->fibril->vm, warning);
       auto files = std::make_shared<FileList>(std::move(found.paths), std::move(found.stamps));
       files->pin(std::move(found.identities));
+      files->set_folder(working_folder().value_or(""));
       if (Sandbox* const sandbox = pending->fibril->sandbox) files->charge_to(hold(*sandbox));
       FlowSource* const source = make_files_source(node.io(), std::move(files), make_wake, found.bytes);
       source->flow()->pattern = pattern;

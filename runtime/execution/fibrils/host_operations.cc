@@ -38,6 +38,7 @@
 #include "runtime/execution/fibrils/host_tasks.h"
 #include "runtime/execution/fibrils/program_arguments.h"
 #include "runtime/execution/fibrils/untyped_writes.h"
+#include "runtime/execution/fibrils/unread_streams.h"
 #include "runtime/cluster/launchers/build_id.h"
 #include "runtime/execution/node/node.h"
 #include "runtime/cluster/offload/turn_state.h"
@@ -171,6 +172,10 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, Built
     case Builtin::script: return call.answer(vm::make_string(vm::heap_of(call.fibril), record_of(call.fibril).cell->name));
     case Builtin::show: return show(call, name);
     case Builtin::variable:
+      if (name == "variable.keepStream") {
+        keep_unread_stream(call.fibril, std::string(vm::text_of(call.args[0])), session, record_of(call.fibril).sandbox);
+        return call.answer(0);
+      }
       return call.answer(vm::make_string(vm::heap_of(call.fibril), record_of(call.fibril).is_root ? session.kept->size_of(vm::text_of(call.args[0])) : ""));
     case Builtin::bytecode: {
       // The session's own code is read by the thread that checks it.

@@ -19,7 +19,8 @@ struct SavedFiles {
   std::uint64_t machine = 0;
   std::vector<std::string> paths;
   std::vector<FileStamp> stamps;
-  auto fields() { return std::tie(is_stored, machine, paths, stamps); }
+  std::string folder;
+  auto fields() { return std::tie(is_stored, machine, paths, stamps, folder); }
 };
 
 struct SavedRecords {
@@ -58,7 +59,7 @@ std::optional<std::string> HostStreams::describe(const vm::ChunkSource& source, 
   if (!files || !files->is_saved()) return std::nullopt;
   const Flow& flow = *files->flow();
   if ((is_unread && flow.has_begun) || flow.paths.size() > codec::items_max) return std::nullopt;
-  return codec::encode(SavedFiles{flow.from == Flow::From::stored, machine_, flow.paths, flow.stamps}) +
+  return codec::encode(SavedFiles{flow.from == Flow::From::stored, machine_, flow.paths, flow.stamps, flow.folder}) +
          (flow.tables.empty() ? "" : codec::encode(flow.tables));
 }
 
@@ -80,6 +81,8 @@ std::expected<words::Counted<vm::ChunkSource>, std::string> HostStreams::reopen(
     source.reset(make_source(opened->producer, opened->flow, make_wake));
   } else {
     auto files = std::make_shared<FileList>(saved.paths, saved.stamps);
+    files->set_folder(saved.folder);
+    for (std::string& path : saved.paths) path = path_from(saved.folder, path);
     files->pin(identities_of_parts(saved.paths));
     source.reset(make_files_source(node.io(), std::move(files), make_wake, bytes_of_first(saved, count)));
   }

@@ -3,6 +3,7 @@
 // prompt) → tell value or error. The variables that it has set are kept (globals.h).
 #include "kernel/assist/place.h"
 #include "kernel/jit/jit.h"
+#include "runtime/execution/fibrils/unread_streams.h"
 #include "runtime/execution/fibrils/fibril_spans.h"
 #include "runtime/execution/scheduler/sandbox_accounting.h"
 #include "runtime/session.h"
@@ -439,6 +440,7 @@ Outcome SessionImplementation::finish_cell(const types::Checked& checked, const 
   else if (state_.interrupted.load()) root_driver_.stop_cell(cell);
   if (state_.fibrils.load() > 0) watchable_.open();
   const std::uint64_t version = globals_.latest_version();
+  put_back_unread_streams(*holder);
   const types::Unfinished unfinished{globals_.unassigned(checked, holder.get()), ended != SessionState::Root::done};
   take_back(unfinished);
   globals_.keep(checked, std::exchange(holder, nullptr), unfinished.unassigned);
@@ -477,6 +479,7 @@ vm::Fibril* SessionImplementation::make_root(const types::Checked& checked) {
   cell->generation = state_.generation.fetch_add(1) + 1;
   cell->name = checked.cell->source ? checked.cell->source->name() : std::string();
   globals_.lend_to(*vm, checked, cell->generation);
+  open_streams_again(*vm, state_, entered_.empty() ? nullptr : entered_.back().sandbox.get());
   cell->reads.set(origins_.begin_cell(checked, cell->generation));
   state_.made_up->add_cell(cell->generation, *checked.cell);
   state_.cells.push_back(std::move(cell));
