@@ -170,10 +170,11 @@ Var* variable_to_change(Inference& in, std::string_view name, Span span) {
   return var;
 }
 
-const Type* declared_type_for(Inference& in, std::string_view name, Expr* value) {
+const Type* declared_type_for(Inference& in, std::string_view name, Expr* value, bool is_in_loop) {
   const auto earlier = in.checker.globals.find(name);
   if (!in.is_top_level() || earlier == in.checker.globals.end() || !earlier->second.is_annotated) return nullptr;
   const Type* const declared = earlier->second.type;
+  if (is_in_loop) return declared;  // The next iteration would read the variable with another type.
   const std::size_t mark = in.vars.mark();
   if (!in.try_inferring([&] { return in.coerce(value, declared, value->span); }).has_errors) return declared;
   in.vars.rollback(mark);
@@ -186,7 +187,10 @@ Expr* with_mark(Inference& in, const Var& var, Expr* assignment) {
     Expr* const keep = in.host("variable.keepStream", basic(TypeKind::none), span, {in.string_const(var.name, span)});
     assignment = in.block_of({assignment, keep}, span);
   }
-  if (!var.earlier_type || (!in.holds_template(var.earlier_type) && !in.holds_template(var.type))) return assignment;
+  // An agent is not sent the function that a cell replaces, so the mark must not depend on that without need.
+  const bool looks_like_earlier = var.earlier_type && in.holds_template(var.earlier_type) &&
+                                  in.vars.runtime(var.earlier_type) == in.vars.runtime(var.type);
+  if (in.checker.environment.is_last || !(in.holds_template(var.type) || looks_like_earlier)) return assignment;
   in.checker.marked.insert(var.name);
   return in.block_of({assignment, set_top_level(in, mark_of_assigned(var.name), in.bool_const(true, span))}, span);
 }

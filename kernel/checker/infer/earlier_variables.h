@@ -16,7 +16,7 @@ std::vector<Expr*> prepare_earlier_variables(Inference& in, const syntax::Node& 
 Var* variable_to_change(Inference& in, std::string_view name, syntax::Span span);
 
 // Returns the declared type of an earlier cell's variable if it takes this value, and otherwise null.
-const Type* declared_type_for(Inference& in, std::string_view name, Expr* value);
+const Type* declared_type_for(Inference& in, std::string_view name, Expr* value, bool is_in_loop);
 
 // Returns the assignment, together with what the session needs to keep the variable for later cells.
 Expr* with_mark(Inference& in, const Var& var, Expr* assignment);

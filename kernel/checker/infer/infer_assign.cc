@@ -77,7 +77,7 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
   auto hint = instance.name_hints.find(std::string(name));
   if (!var) {
     if (hint != instance.name_hints.end() && !declared) type = hint->second;
-    const Type* kept = declared ? nullptr : declared_type_for(*this, name, value);
+    const Type* kept = declared ? nullptr : declared_type_for(*this, name, value, !loops_.empty());
     const auto earlier = is_top_level() ? checker.globals.find(name) : checker.globals.end();
     if (earlier != checker.globals.end() && type->kind == TypeKind::never && !is_poison(value)) return value;
     // A loop goes on with the result, so this is the mistake that it would be in a script.
