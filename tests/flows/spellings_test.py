@@ -131,11 +131,11 @@ class ReadingOn(WithFiles):
             self.check(ROWS + " | filter(r => r.a > limit)",
                        "limit = " + value, "xs | map(.a) | fold(0, max)", "1")
 
-    def test_a_join_of_two_streams_does_not_go_on_without_its_index(self):
-        _, said = self.program(
-            [f'xs = {ROWS} | joinBy(files("names.csv") | csv, .b)',
-             "xs | sumBy(.nope)", "xs | count"], True)
-        self.assertIn("already ended with an error", "".join(said))
+    def test_a_join_of_two_streams_starts_again_after_an_error(self):
+        joined = f'xs = {ROWS} | joinBy(files("names.csv") | csv, .b)'
+        self.assertEqual(
+            self.program([joined, "xs | sumBy(.nope)", "xs | count"], True)[0],
+            self.program([joined, "xs | count"], True)[0])
 
 
 class Predictions(WithFiles):

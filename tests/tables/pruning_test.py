@@ -70,7 +70,7 @@ class Pruning(WithDuckDB):
                     self.assertEqual(listing.text.count("rows.sparse"),
                                      sparse + again)
 
-    def test_a_stream_that_was_lent_goes_on_with_all_fields(self):
+    def test_a_stream_that_was_lent_starts_again_with_all_fields(self):
         self.save_tables("parquet")
         self.assert_ok(self.code(f'{TABLES["a"]} | fs.save("/a.parquet")'))
         for files in 'files("a.parquet")', 'fs.files("/a.parquet")':
@@ -79,8 +79,8 @@ class Pruning(WithDuckDB):
                 stdin=b"rows | any(r => r.v == 4000)\n"
                 b"rows | map(.w) | list | (ws => show((ws[0], len(ws))))\n",
                 M31_SPLIT_BYTES="2000")
-            self.assertIn('("a4001", 999)', done.text)
-            self.assertIn("4001 items are gone", done.complaint)
+            self.assertIn('("a0", 5000)', done.text)
+            self.assertEqual(done.complaint, "")
 
     def test_a_later_cell_finds_all_fields(self):
         self.save_tables("parquet")
