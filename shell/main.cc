@@ -39,7 +39,7 @@ void on_interrupt(int) {
   errno = saved;
 }
 
-// The signal still ends the shell, but its programs get it first.
+// The signal still ends the shell, but its programs get it first, and its buffered writes are committed.
 void on_fatal_signal(int signal) {
   const int saved = errno;
   m31::runtime::die_after_jobs(signal);
@@ -233,8 +233,10 @@ int run(Options options) {
                                    [&](const m31::runtime::Event& event) { face.on(event); }));
     script_face = nullptr;
     const bool is_written = face.finish();
-    if (!is_written || (code == 0 && face.has_lost_errors())) code = 1;
-    if (const auto status = session->exit_status()) return end_with(*status == 0 && !is_written ? 1 : *status);
+    const auto status = session->exit_status();
+    code = status.value_or(code);
+    if ((!is_written && !status) || (code == 0 && (!is_written || face.has_lost_errors()))) code = 1;
+    if (status) return end_with(code);
   }
   has_prompt = prompt != nullptr;
   if (prompt) code = prompt->run();

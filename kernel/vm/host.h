@@ -87,6 +87,8 @@ class Host {
   virtual bool must_stay_savable(const Fibril&) { return false; }
   // A native function calls this before it begins work that no checkpoint can save, and before it changes anything.
   virtual void before_flow(Fibril&) {}
+  // A source asks this before it reads a pipe or a followed file. If it is true, the source waits, and the host wakes the fibril.
+  virtual bool pauses_live_read(Fibril&) { return false; }
   // Returns a source with one count that decodes these Parquet files, or null if it cannot be done here.
   virtual ColumnSource* open_parquet(Fibril&, ChunkSource& /*files*/) { return nullptr; }
   // The names chan.make (args: type, capacity), chan.send, chan.recv, chan.close of the standard library are the

@@ -5,11 +5,14 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <climits>
 #include <csignal>
 #include <future>
 #include <thread>
+#include <tuple>
 #include <utility>
 
+#include "runtime/base/io/exit_delay.h"
 #include "runtime/base/io/io_thread.h"
 
 namespace m31::runtime {
@@ -18,12 +21,13 @@ namespace {
 constexpr std::size_t cleanup_errors_bytes_max = std::size_t{64} << 10;
 // timeout(1) and some front ends send one interrupt twice: to the process, and to its group.
 constexpr std::chrono::milliseconds same_interrupt_within{10}, signalling_time_max{500};
+constexpr std::chrono::seconds last_writes_time_max{5};
 
 struct ProcessJobs {
-  std::atomic<int> count{0}, stop_signal{0}, fatal_signal{0};
+  std::atomic<int> count{0}, exit_delays{0}, stop_signal{0}, fatal_signal{0};
   std::atomic<int> stop_event{-1};  // It stays readable once all jobs are to stop.
   std::atomic<bool> exits_after_signalling{false};
-  std::atomic<SteadyTime> ctrl_c_at{};
+  std::atomic<SteadyTime> ctrl_c_at{}, fatal_signal_at{};
 };
 constinit ProcessJobs process_jobs;
 
@@ -35,9 +39,16 @@ int stop_event() {
 
 void die_if_due() {
   const int signal = process_jobs.fatal_signal;
-  if (signal == 0 || process_jobs.count > 0) return;
+  if (signal == 0 || process_jobs.count > 0 || process_jobs.exit_delays > 0) return;
   std::signal(signal, SIG_DFL);
   ::kill(::getpid(), signal);
+}
+
+// This is a signal handler.
+void give_up_last_writes(int /*signal*/) {
+  constexpr std::string_view loss = "m31sh: the last writes to the store may be lost, because it has not confirmed them\n";
+  if (process_jobs.exit_delays.exchange(INT_MIN / 2) > 0) std::ignore = ::write(STDERR_FILENO, loss.data(), loss.size());
+  die_if_due();
 }
 
 void set_once(std::atomic<int>& variable, int value) {
@@ -46,6 +57,13 @@ void set_once(std::atomic<int>& variable, int value) {
 }
 
 }  // namespace
+
+ExitDelay::ExitDelay() { ++process_jobs.exit_delays; }
+
+ExitDelay::~ExitDelay() {
+  --process_jobs.exit_delays;
+  die_if_due();
+}
 
 Job::Job(Jobs& jobs, const Cell* cell, std::function<void(int)> on_stop)
     : jobs_(jobs), cell_(cell), on_stop_(std::move(on_stop)), place_(jobs.all_.insert(jobs.all_.end(), this)) {
@@ -119,9 +137,25 @@ void stop_all_jobs(int signal) {
 bool are_all_jobs_stopped() { return process_jobs.stop_signal != 0; }
 
 void die_after_jobs(int signal) {
+  const SteadyTime now = std::chrono::steady_clock::now();
+  if (!is_dying()) {
+    process_jobs.fatal_signal_at = now;
+    std::signal(SIGALRM, give_up_last_writes);
+    ::alarm(last_writes_time_max.count());
+  } else if (signal != SIGPIPE && now > process_jobs.fatal_signal_at.load() + same_interrupt_within) {
+    give_up_last_writes(signal);
+  }
   set_once(process_jobs.fatal_signal, signal);
   stop_all_jobs(signal);
   die_if_due();
+}
+
+bool is_dying() { return process_jobs.fatal_signal != 0; }
+
+// After a fatal signal, the process gives up as a whole, because it would die before it could report a fibril's error.
+bool may_wait_for_last_writes(SteadyTime since) {
+  return is_dying() || (std::chrono::steady_clock::now() < since + last_writes_time_max &&
+                        last_ctrl_c() <= since + same_interrupt_within);
 }
 
 void signal_jobs_and_exit(int signal) {

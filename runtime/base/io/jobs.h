@@ -80,8 +80,12 @@ class Jobs {
 // Stops all present and future jobs with this signal, because the process is about to exit.
 void stop_all_jobs(int signal);
 bool are_all_jobs_stopped();
-// Does the same, and then lets the signal end this process as soon as no job is left.
+// Does the same, and then lets the signal end this process as soon as no job and no ExitDelay is left. The latter count
+// for five seconds, or until a second signal.
 void die_after_jobs(int signal);
+bool is_dying();
+// Returns whether a fibril that was killed at that time may still wait for the store. A second Ctrl-C ends that wait.
+bool may_wait_for_last_writes(SteadyTime since);
 // Sends the signal to all jobs, and exits before any fibril can notice that.
 [[noreturn]] void signal_jobs_and_exit(int signal);
 // A front end calls this for each Ctrl-C. It kills the jobs that are cleaning up.

@@ -12,6 +12,8 @@
 #include <optional>
 
 #include "kernel/vm/fibril.h"
+#include "kernel/vm/host.h"
+#include "kernel/vm/layout.h"
 #include "kernel/formats/saving/folder_keys.h"
 #include "runtime/base/concurrency/progress_text.h"
 #include "runtime/drivers/host_files.h"
@@ -349,6 +351,10 @@ class StreamSource final : public FlowSource, public words::CachedFiles, public 
     if (has_chunk_) return State::ready;
     if (first_ && !std::exchange(has_asked_, true)) check_if_read_before(fibril);
     if (!used_up_.empty()) return State::failed;
+    if (may_wait && !is_all_there() && fibril.host && fibril.host->pauses_live_read(fibril)) {
+      make_wake_(fibril);
+      return State::wait;
+    }
     flow_->has_begun.store(true, std::memory_order_release);
     producer_->read_at_once();
     auto next = producer_->intake.next(chunk_, [&] { return may_wait ? make_wake_(fibril) : nullptr; });

@@ -1,6 +1,6 @@
 // WriteBuffer: what one fibril has changed in the store and not flushed yet, merged by key: increments of one attribute add
-// up, assignments replace what was before them. Bounded by entries and bytes, so that where a flush ends depends on the
-// fibril's own actions alone, and a re-run makes the same flushes (store::Token::hash tells).
+// up, assignments replace what was before them. Bounded by entries and bytes. Unless a batch has become due by its age
+// (runtime/execution/fibrils/flush.cc), a re-run makes the same flushes (store::Token::hash tells).
 //
 // Spaces and attributes go by name here, for a processor knows no catalogue; the fs driver finds their numbers. Owned by a
 // fibril's record; one thread. The increment of a key that is known allocates nothing.

@@ -40,7 +40,7 @@ void Processor::begin_log(FibrilRecord& fibril) {
 bool Processor::injects_kill(FibrilRecord& fibril) {
   if (!fibril.extra_ || !fibril.extra_->log || fibril.state == FibrilState::colocating || leaving_ || error_to_raise_) return false;
   // The log cannot tell which writes belonged to a transaction, or at which receive they were flushed.
-  if (fibril.extra_->has_transacted || fibril.extra_->has_watched) return false;
+  if (fibril.extra_->has_transacted || fibril.extra_->has_watched || fibril.extra_->commit.was_ever_due) return false;
   if (mix(scheduler_.torment().kill_seed + index_, suspensions_++) % one_death_in != 0) return false;
   if (fibril.state == FibrilState::at_channel && fibril.waiter.channel->home() != this) return false;
   return !vm::holds_stream(*fibril.vm);
@@ -60,6 +60,9 @@ void Processor::restart(FibrilRecord& fibril) {
   fibril.is_restarting = false;
   ++fibril.epoch;
   extra.writes.reset();
+  cancel_commit_timer(fibril);
+  extra.commit.sent_ns = 0;
+  extra.commit.exit_delay.reset();
   extra.flushes = 0;
   extra.select.reset();
   make_runnable(fibril);

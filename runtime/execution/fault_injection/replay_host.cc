@@ -1,5 +1,6 @@
 #include "runtime/execution/fault_injection/replay_host.h"
 
+#include "runtime/drivers/store/write_buffer.h"
 #include "runtime/execution/fault_injection/replay.h"
 #include "runtime/execution/scheduler/processor.h"
 

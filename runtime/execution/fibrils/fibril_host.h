@@ -56,6 +56,7 @@ class FibrilHost final : public vm::Host {
   bool may_pack(const vm::Fibril& fibril) override { return any_flow_threads(fibril) != nullptr; }
   std::function<void()> wake_of(vm::Fibril& fibril) override;
   std::shared_ptr<vm::Scratch> scratch(vm::Fibril& fibril) override;
+  bool pauses_live_read(vm::Fibril& fibril) override;
   vm::Insight insight(const vm::Fibril& fibril) override;
   vm::ColumnSource* open_parquet(vm::Fibril& fibril, vm::ChunkSource& files) override;
 
@@ -67,7 +68,6 @@ class FibrilHost final : public vm::Host {
 
   // Buffered writes go out before an act that others can see. True: the fibril waits, and will ask again.
   bool flush_first(vm::HostCall& call);
-  void start_flush(FibrilRecord& fibril);
   vm::HostStatus write(vm::HostCall& call, std::string_view operation);
   // ---- host_transaction.cc
   vm::HostStatus begin_transaction(vm::HostCall& call);

@@ -9,6 +9,7 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,7 @@
 #include "runtime/execution/channels/channel.h"
 #include "runtime/execution/channels/fibril_ids.h"
 #include "runtime/base/concurrency/timer_heap.h"
+#include "runtime/base/io/exit_delay.h"
 
 namespace m31::store {
 struct Token;
@@ -118,6 +120,17 @@ struct CallLimit {
   std::string message;
 };
 
+// When the buffered writes of a fibril are committed (flush.cc).
+struct CommitSchedule {
+  Timer timer;                         // While it is set, the fibril counts as waiting for the world.
+  std::uint64_t due_ns = 0;
+  std::uint64_t sent_ns = 0;           // 0 unless the fibril must see the verdict before it can be killed
+  std::uint64_t killed_ns = 0;         // 0 unless it was killed meanwhile
+  std::uint64_t last_duration_ns = 0;
+  bool was_ever_due = false;           // Its flushes have depended on the clock.
+  std::optional<ExitDelay> exit_delay; // from the first write until the verdict
+};
+
 struct FibrilExtra {
   FibrilExtra();
   ~FibrilExtra();
@@ -127,6 +140,7 @@ struct FibrilExtra {
   std::unique_ptr<CallLimit> call_limit;
   std::unique_ptr<ReplayLog> log;      // torment only
   std::unique_ptr<WriteBuffer> writes;
+  CommitSchedule commit;
   std::shared_ptr<StoreTransaction> transaction;   // of the fs.atomic that it is in
   std::uint32_t transaction_depth = 0;
   bool has_transacted = false;
@@ -193,6 +207,7 @@ struct FibrilRecord {
   std::atomic<bool> kill_pending{false};  // was killed meanwhile; its own slice may ask (FibrilHost::is_to_end)
   bool is_long_running = false;        // was detached: it goes where such fibrils are among themselves
   bool is_recorded = false;            // It only changes while the fibril runs, so the home of a channel may read it.
+  std::atomic<bool> is_awaited{false}; // A script lets it finish its work (runtime/execution/liveness/pending_work.h).
   bool is_pinned = false;              // came here because of its channels: nobody sends it away again
   bool is_unwatched : 1 = false;       // nobody was given its channels: no error of it is ever received
   bool is_hidden : 1 = false;          // It only serves the library, so no list of fibrils shows it. Its children inherit that.
@@ -215,9 +230,20 @@ inline FibrilRecord& record_of(const vm::Fibril& fibril) {
 // What an operation gave that is being recorded. REQUIRES: extra().recording. The value is in its heap.
 void note_outcome(FibrilRecord& fibril, const types::Type* type, vm::Slot value, bool failed);
 bool has_writes(const FibrilRecord& fibril);     // buffered and not flushed
+inline bool has_due_writes(const FibrilRecord& fibril, std::uint64_t now_ns) { return has_writes(fibril) && fibril.extra_->commit.due_ns <= now_ns; }
+// Returns the buffer for a write of the running fibril. The first write of a batch determines when that is due.
+WriteBuffer& buffer_for_write(FibrilRecord& fibril);
+// Adds the writes of a turn on that node, which are given both decoded and encoded.
+void add_writes_of_turn(FibrilRecord& fibril, std::unique_ptr<WriteBuffer> writes, std::string_view encoded, std::string_view node,
+                        std::uint32_t first_line);
 std::string refusal_to_write(const FibrilRecord& fibril);   // See MadeUpValues. Empty: it may write.
 store::Token next_token(FibrilRecord& fibril);   // for its next flush
 inline bool is_transacting(const FibrilRecord& fibril) { return fibril.extra_ && fibril.extra_->transaction; }
+
+inline bool has_run_to_end(const FibrilRecord& fibril) {
+  const vm::RunStatus status = vm::status_of(*fibril.vm);
+  return status == vm::RunStatus::done || status == vm::RunStatus::trapped;
+}
 
 inline std::string_view given_name_of(const FibrilRecord& fibril) { return fibril.extra_ ? fibril.extra_->name : std::string_view(); }
 std::string plain_name_of(const FibrilRecord& fibril);   // It is the name that it was given, or else that of its function.

@@ -173,6 +173,7 @@ HostStatus FibrilHost::receive(HostCall& call) {
   const AttachedSection attached;
   Channel& channel = channel_of_receiver(object_of(call.args[0]));
   FibrilRecord& fibril = record_of(call.fibril);
+  if (fibril.extra_ && processor_.is_commit_due(fibril) && flush_first(call)) [[unlikely]] return HostStatus::blocked;
   if (channel.home() == &processor_) {
     std::uint64_t value = 0;
     Waiter* sender = nullptr;
@@ -189,7 +190,7 @@ HostStatus FibrilHost::receive(HostCall& call) {
       case ReceiveStep::wait: break;
     }
   }
-  // Others keep their writes while they wait, for a flush at each message would cost an fsync.
+  // Others keep their writes until those are due, for a flush at each message would cost an fsync.
   if (has_writes(fibril) && (fibril.extra_->has_watched || fibril.extra_->awaits_clone) && flush_first(call)) return HostStatus::blocked;
   if (goes_home(fibril, channel)) return HostStatus::blocked;
   Waiter& waiter = fibril.waiter;

@@ -119,7 +119,7 @@ struct SnapshotRequest {
     if (fibril.extra_) fibril.extra_->awaits_clone = has_writes(fibril);
     if (is_ready && has_writes(fibril)) {
       if (monotonic_ns() - began_ns > flush_patience_ns)
-        return clone_refusal(fibril, "it has writes to the store that are not flushed; call `fs.flush()` in it");
+        return clone_refusal(fibril, "it keeps computing, and has writes to the store that are not committed yet");
       if (fibril.state == FibrilState::at_channel && fibril.dying == FibrilRecord::Dying::no)
         processor.receive_anew(fibril);
     }

@@ -39,6 +39,7 @@ vm::HostStatus FibrilHost::own_operation(vm::HostCall& call, std::string_view na
   *call.result = name == "fibril.same" ? call.args[0] : 0;
   if (name == "fibril.maySpawn") *call.result = !fibril.sandbox || fibril.sandbox->refusal("sys").empty();
   if (name == "fibril.live") *call.result = fibril.cell->has_live_stream.exchange(call.args[0] != 0);
+  if (name == "fibril.live" && call.args[0] != 0) fibril.is_awaited = false;
   // The receivers of a channel that lives on another processor cannot be counted here, so there may be one.
   if (name == "fibril.heard") *call.result = !fibril.out->home()->is_attached() || fibril.out->count_of(false) > 0;
   return vm::HostStatus::done;

@@ -55,6 +55,7 @@ bool is_url(std::string_view text) {
 // A source calls this before each read, so it is where the reader's cell is marked.
 std::string refusal_to_read_live(vm::Fibril& vm, std::string_view capability) {
   record_of(vm).cell->has_live_stream = true;
+  record_of(vm).is_awaited = false;
   return refusal_to_read(vm, capability);
 }
 

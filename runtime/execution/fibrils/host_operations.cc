@@ -63,6 +63,12 @@ std::string_view driver_of(std::string_view operation) {
   return operation == "sh.python" ? "python" : operation.substr(0, operation.find('.'));
 }
 
+// The input may stay open for ever, so a script does not wait for a fibril that reads it.
+std::string refusal_to_read_stdin(vm::Fibril& vm, std::string_view capability) {
+  record_of(vm).is_awaited = false;
+  return refusal_to_read(vm, capability);
+}
+
 bool prints_directly(SessionState& session, const Processor& processor, std::string_view line) {
   if (session.home != &processor || !session.sink || !session.takes_line || !session.takes_line(line)) return false;
   session.has_spoken = true;
@@ -244,7 +250,7 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, Built
         session.stdin_stream = source;
       }
       FlowSource* const reader = make_next_reader(static_cast<FlowSource&>(*session.stdin_stream), make_wake);
-      reader->ask(refusal_to_read, "stdin");
+      reader->ask(refusal_to_read_stdin, "stdin");
       return call.answer(vm::make_handle(vm::heap_of(call.fibril), reader));
     }
     case Builtin::files: return open_files(call);

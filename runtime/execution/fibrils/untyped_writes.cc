@@ -73,14 +73,9 @@ bool can_buffer_untyped_write(const vm::HostCall& call, std::string_view operati
 bool buffer_untyped_write(const vm::HostCall& call, std::string_view operation) {
   auto write = check_untyped_write(call, operation);
   if (!write) return false;
-  FibrilExtra& extra = record_of(call.fibril).extra();
-  if (!extra.writes) extra.writes = std::make_unique<WriteBuffer>();
-  if (extra.writes->empty()) {
-    const auto frames = vm::trace(call.fibril);
-    extra.first_write_line = frames.empty() ? 0 : frames.front().line;
-  }
-  extra.writes->set_author(call);
-  add_to_buffer(*extra.writes, std::move(*write));
+  WriteBuffer& writes = buffer_for_write(record_of(call.fibril));
+  writes.set_author(call);
+  add_to_buffer(writes, std::move(*write));
   return true;
 }
 

@@ -28,6 +28,7 @@ bool Circles::may_join(const FibrilRecord& fibril) const {
   const OffloadRecord* const record = offload_if_any(fibril);
   if (!record || (place_ == Place::automatic && !record->wishes.has_wishes())) return false;
   if (record->wishes.stays_here() || record->stays_for_good || record->migration) return false;
+  if (has_due_writes(fibril, processor_.now_ns())) return false;  // Only a receive in the shell commits them.
   return fibril.instance && !fibril.is_recorded && !is_observed_or_bound(*fibril.extra_) &&
          !(fibril.sandbox && fibril.sandbox->has_hooks()) && !fibril.part->session->policies.governing(fibril.sandbox);
 }

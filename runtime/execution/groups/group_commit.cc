@@ -6,6 +6,7 @@
 #include "runtime/execution/fibrils/host_lineage.h"
 #include "runtime/execution/fibrils/spawn_options.h"
 #include "runtime/execution/groups/group_turn.h"
+#include "runtime/execution/liveness/pending_work.h"
 #include "runtime/execution/scheduler/processor.h"
 #include "runtime/execution/scheduler/sandbox_accounting.h"
 #include "runtime/execution/scheduler/session_state.h"
@@ -13,11 +14,6 @@
 
 namespace m31::runtime {
 namespace {
-
-bool has_come_to_end(const FibrilRecord& fibril) {
-  const vm::RunStatus status = vm::status_of(*fibril.vm);
-  return status == vm::RunStatus::done || status == vm::RunStatus::trapped;
-}
 
 void charge_memory_and_time(Sandbox& sandbox, std::span<FibrilRecord* const> fibrils, std::uint64_t busy_ns,
                             Scheduler& scheduler) {
@@ -84,6 +80,7 @@ FibrilRecord& GroupTurn::adopt(Processor& processor, const ReturnedFibril& row, 
   child.parent = row.parent;
   child.is_unwatched = returned.spawn->result_unused;
   child.is_hidden = founder.is_hidden;
+  child.is_awaited = is_awaited_child(child, founder);
   SpawnOptions options;
   options.inherit_from(founder, founder.sandbox);
   options.give_to(child);
@@ -112,12 +109,7 @@ std::vector<FibrilRecord*> GroupTurn::replace_states(Processor& processor, const
     record.busy_at_wait_ns = fibril.busy_ns;
     record.stays_for_ns = record.crashes = 0;
     record.last_end = TurnEnd::ran;
-    if (returned.writes && has_writes(fibril)) {
-      fibril.extra_->writes->merge(row.writes, node);
-    } else if (returned.writes) {
-      fibril.extra_->writes = std::move(returned.writes);
-      fibril.extra_->first_write_line = row.first_write_line;
-    }
+    if (returned.writes) add_writes_of_turn(fibril, std::move(returned.writes), row.writes, node, row.first_write_line);
     if (Journal* const journal = processor.journal()) journal->changed(fibril);
   }
   return fibrils;
@@ -186,7 +178,7 @@ void GroupTurn::commit(Groups& groups, const TurnResult& result, std::uint64_t a
   for (std::size_t i = 0; i < fibrils.size(); ++i) {
     FibrilRecord& fibril = *fibrils[i];
     fibril.failed = vm::status_of(*fibril.vm) == vm::RunStatus::trapped;
-    if (has_come_to_end(fibril))
+    if (has_run_to_end(fibril))
       endings.push_back(processor.open_call(fibril, FibrilState::ending));
     else
       go_on(processor, fibril, group.fibrils[i].standing, waited_ns);

@@ -3,7 +3,6 @@
 #include "kernel/vm/held.h"
 #include "kernel/vm/raise.h"
 #include "kernel/vm/rows_lost.h"
-#include "runtime/drivers/store/write_buffer.h"
 #include "runtime/execution/channels/exit_message.h"
 #include "runtime/execution/channels/message_copy.h"
 #include "runtime/execution/channels/send_errors.h"
@@ -50,8 +49,7 @@ void Processor::finish(FibrilRecord& fibril, bool failed) {
   if (failed && fibril.is_recorded) fibril.extra_->spans->fails(vm::error(*fibril.vm));
   if (is_transacting(fibril))
     fibril.extra_->transaction.reset();  // It was killed there, and a root fibril goes on with the next cell.
-  if (!session.is_in_trouble.load(std::memory_order_relaxed) && flush_at_end(fibril))
-    return;  // comes back when the verdict is in
+  if (flush_at_end(fibril, false)) return;  // comes back when the verdict is in
   const bool is_ended = failed && was_ended(fibril);
   const bool is_heard = failed && fibril.sandbox && host_.tell_failure(fibril);
   if (fibril.is_root) {
@@ -168,7 +166,8 @@ void Processor::terminate(FibrilRecord& fibril) {
   if (fibril.is_restarting) return restart(fibril);
   const bool is_unheard = fibril.part->session->is_cancelled(fibril);
   const bool has_why = vm::is_killed(*fibril.vm) || (fibril.sandbox && fibril.sandbox->over());
-  if (has_why && fibril.state != FibrilState::ending && !is_unheard) return make_runnable(fibril);  // it says why
+  if (has_why && !has_run_to_end(fibril) && !is_unheard) return make_runnable(fibril);  // it says why
+  if (flush_at_end(fibril, true)) return;  // comes back when the verdict is in
   // A session ends all its fibrils at once, and freeing a hundred heaps lasts: each is freed when it is the fibril's
   // turn.
   if (is_unheard && !fibril.is_root && !(fibril.extra_ && fibril.extra_->answers)) {
@@ -232,6 +231,7 @@ void Processor::kill(FibrilRecord& fibril) {
     case FibrilState::flushing:
     case FibrilState::ending:
       if (!fibril.extra_ || !fibril.extra_->call) return;  // a root that has ended already
+      if (fibril.extra_->commit.sent_ns != 0 && !fibril.is_restarting) return kill_after_verdict(fibril);
       scheduler_.options().cancel_calls(fibril.id);
       close_call(*std::shared_ptr<PendingCall>(fibril.extra_->call));
       break;
@@ -242,7 +242,6 @@ void Processor::kill(FibrilRecord& fibril) {
 void Processor::end(FibrilRecord& fibril, ErrorKind kind, std::string_view message) {
   if (fibril.state == FibrilState::ending) return;  // it has ended, but for its last writes
   if (journal_) journal_->changed(fibril);
-  if (fibril.extra_) fibril.extra_->writes.reset();
   if (fibril.is_detached) {
     fibril.extra().ended = std::make_unique<Trouble>(kind, std::string(message));
     fibril.kill_pending = true;

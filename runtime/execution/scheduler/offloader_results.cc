@@ -142,12 +142,9 @@ TurnEnd Offloader::apply(FibrilRecord& fibril, const TurnResult& result, WorkerI
   if (!problem.empty()) return refuse(fibril, worker, problem);
   if (end != TurnEnd::ran) return end;
   if (is_unwanted()) return TurnEnd::lost;
-  if (writes && has_writes(fibril)) {
-    extra.writes->merge(result.writes, constellation_.name_of(worker));
-  } else if (writes) {
-    extra.writes = std::move(writes);
-    extra.first_write_line = result.first_write_line;
-  }
+  if (writes)
+    add_writes_of_turn(fibril, std::move(writes), result.writes, constellation_.name_of(worker),
+                       result.first_write_line);
   vm::replace(fibril.vm, restored.release());
   for (const std::string& warning : result.warnings) processor_.host_.warn(*fibril.vm, warning);
   note_reads_of_turn(fibril, result.reads);

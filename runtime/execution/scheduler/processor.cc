@@ -150,7 +150,8 @@ void Processor::run_timers() {
   const std::uint64_t due_ns = now_ns_;
   TimeBudget budget(now_ns_, poll_budget_ns);
   while (Timer* due = timers_.pop_due(due_ns)) {
-    fire(*static_cast<FibrilRecord*>(due->owner));
+    FibrilRecord& fibril = *static_cast<FibrilRecord*>(due->owner);
+    due == &fibril.extra_->timer ? fire(fibril) : on_commit_timer(fibril);
     if (budget.is_over()) return;
   }
 }
@@ -225,6 +226,7 @@ void Processor::adopt(FibrilRecord& fibril, SessionState& session) {
 }
 
 void Processor::release(FibrilRecord& fibril) {
+  if (fibril.extra_) cancel_commit_timer(fibril);
   if (offloader_ && Circles::keeps(fibril)) [[unlikely]] offloader_->groups().circles.unseat(fibril);
   for (TerminationPass& pass : termination_passes_)
     if (pass.next == &fibril) [[unlikely]] pass.next = fibril.next;

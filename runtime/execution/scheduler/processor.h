@@ -130,7 +130,7 @@ class Processor final : public ChannelHome {
   // Both begin a pass (termination_pass.h) that ends in some iteration to come.
   void kill_cancelled(SessionState& session, std::uint32_t request);   // does nothing while a pass for that request is under way
   void kill_in(Sandbox& sandbox);                // that is over
-  // Ends it with an error of that kind, which it cannot catch and who waits for it gets; what it has not flushed is lost.
+  // Ends it with an error of that kind, which it cannot catch and who waits for it gets.
   void end(FibrilRecord& fibril, ErrorKind kind, std::string_view message);
   void set_paused(FibrilRecord& fibril, bool paused);
   Offloader* offloader() { return offloader_.get(); }   // null without agents
@@ -226,8 +226,16 @@ class Processor final : public ChannelHome {
   void restart(FibrilRecord& fibril);
   void finish(FibrilRecord& fibril, bool failed);
   void free_values(FibrilRecord& fibril);
-  bool flush_at_end(FibrilRecord& fibril);
+  // ---- buffered writes (flush.cc)
+  void start_flush(FibrilRecord& fibril);
+  bool is_commit_due(FibrilRecord& fibril);      // It also sets the timer, because the fibril may be about to wait.
+  void set_commit_timer(FibrilRecord& fibril, std::uint64_t deadline_ns);
+  void cancel_commit_timer(FibrilRecord& fibril);
+  void on_commit_timer(FibrilRecord& fibril);
+  bool flush_at_end(FibrilRecord& fibril, bool is_killed);
+  void kill_after_verdict(FibrilRecord& fibril);
   void finish_unflushed(FibrilRecord& fibril, Trouble why);
+
   void send_exit_message(FibrilRecord& fibril, bool failed, bool is_heard);
   void send_error(FibrilRecord& fibril, vm::Slot error, bool is_heard);
   void tell_result(FibrilRecord& fibril, Channel& out);

@@ -103,6 +103,7 @@ struct SessionState {
   std::atomic<std::uint32_t> generation{0};      // of the cell that runs or ran last
   std::atomic<const Cell*> running_cell{nullptr};   // null between cells
   std::atomic<bool> interrupted{false};          // It applies to the running cell, and is reset when the next one begins.
+  std::atomic<bool> has_awaited_fibrils{false};  // or has had some; see liveness/pending_work.h
   std::atomic<std::uint64_t> counted{0}, to_count{0};   // by the word `progress`
   std::atomic<std::uint64_t> messages_in_flight{0};   // output and troubles on their way home
 

@@ -260,7 +260,10 @@ void Checkpoints::release_paused() {
 
 void Checkpoints::on_committed(const Waiting& waited, const std::vector<Reply>& replies) {
   is_committing_ = false;
-  for (std::size_t i = 0; i < replies.size(); ++i) home_.on_verdict(*waited.writers[i], replies[i]);
+  for (std::size_t i = 0; i < replies.size(); ++i) {
+    if (!replies[i] && !waited.writers[i]->fibril) report_lost_writes(replies[i].error());
+    home_.on_verdict(*waited.writers[i], replies[i]);
+  }
   if (!replies.empty()) static_cast<FsDriver&>(*session_.node->driver("fs")).note_other_write();
   for (const auto& call : waited.callers) {
     if (call->fibril) fibrils_.of(*call->fibril).step = FibrilTracker::CallStep::permitted;
@@ -268,6 +271,12 @@ void Checkpoints::on_committed(const Waiting& waited, const std::vector<Reply>& 
   }
   for (const auto& then : waited.others) then();
   if (is_wanted_again_) take_soon();
+}
+
+void Checkpoints::report_lost_writes(const Failure& failure) {
+  const std::string text = "error: " + std::string(name_of(failure.kind)) +
+                           ": the last writes of a stopped fibril have failed: " + failure.message + "\n";
+  session_.emit({.kind = Event::Kind::lost_error, .text = text, .ok = false});
 }
 
 void Checkpoints::note_cost(std::uint64_t began_ns) {

@@ -93,6 +93,7 @@ class Checkpoints final : public Journal {
   void on_committed(const Waiting& waited, const std::vector<Reply>& replies);
   void release_paused();
   void deliver_verdicts(const Checkpoint& checkpoint, const std::vector<RestoredFibril>& restored);
+  void report_lost_writes(const Failure& failure);
   void note_cost(std::uint64_t began_ns);
 
   SessionState& session_;

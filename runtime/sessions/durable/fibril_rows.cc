@@ -123,11 +123,6 @@ FibrilRecord* make_saved_record(std::uint64_t id, FibrilRow& row, StateReader& r
   return &fibril;
 }
 
-bool has_run_to_end(const FibrilRecord& fibril) {
-  const vm::RunStatus status = vm::status_of(*fibril.vm);
-  return status == vm::RunStatus::done || status == vm::RunStatus::trapped;
-}
-
 }  // namespace
 
 SavingResult save_state_of(FibrilRecord& fibril, StateWriter& writer) {

@@ -84,6 +84,12 @@ void SessionServer::run(NodeOptions options, Fd first_face, Fd listener) {
     if (first_face.is_open()) add_connection(std::move(first_face));
   });
   run_cells(*session);
+  if (durable_) {
+    // The buffered writes of its fibrils are only committed with a checkpoint.
+    session->eval("end", ":stop", [](const Event&) {});
+    if (const auto saved = durable_->session->finish_cell(Outcome::ok, std::nullopt); !saved)
+      say(note_event("the last writes of this session may be lost: " + saved.error()));
+  }
   io_.stop();
   if (durable_) {
     session.reset();

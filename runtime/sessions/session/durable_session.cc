@@ -11,6 +11,7 @@
 #include "runtime/cluster/launchers/build_id.h"
 #include "runtime/cluster/offload/turn_state.h"
 #include "runtime/drivers/host_files.h"
+#include "runtime/drivers/store/write_buffer.h"
 #include "runtime/sessions/durable/server_rows.h"
 #include "runtime/sessions/session/processor_scope.h"
 
@@ -115,6 +116,9 @@ DurableSession::DurableSession(const Parts& parts, DurableStart& start)
 }
 
 DurableSession::~DurableSession() {
+  // The next process makes or commits these writes, starting from the last checkpoint.
+  for (FibrilRecord* fibril = parts_.state.home->first_of(parts_.state); fibril; fibril = fibril->next)
+    if (fibril->extra_) fibril->extra_->writes.reset();
   parts_.state.home->set_journal(nullptr, nullptr);
   parts_.state.is_durable = false;
 }

@@ -1,5 +1,6 @@
 #include "runtime/sessions/session/root_driver.h"
 
+#include "runtime/execution/liveness/pending_work.h"
 #include "runtime/execution/node/node.h"
 #include "runtime/execution/scheduler/processor.h"
 #include "runtime/sessions/session/progress_report.h"
@@ -34,6 +35,27 @@ void RootDriver::hear_the_rest() {
   while (state_.messages_in_flight.load(std::memory_order_acquire) > 0 && monotonic_ns() < until_ns) {
     state_.home->run_once();
     if (state_.messages_in_flight.load(std::memory_order_acquire) > 0) state_.home->idle(until_ns);
+  }
+}
+
+void RootDriver::await_pending_work() {
+  if (state_.root_state != SessionState::Root::done || state_.trouble || !state_.has_awaited_fibrils) return;
+  Processor& processor = *state_.home;
+  PendingWork work;
+  for (processor.run_once(); !work.is_done(); processor.run_once()) {
+    state_.errors->tell(state_, processor.now_ns());
+    if (state_.next_trouble) {
+      state_.set_trouble(std::move(*std::exchange(state_.next_trouble, nullptr)));
+      state_.root_state = SessionState::Root::unflushed;
+      return;
+    }
+    if (state_.interrupted.load(std::memory_order_relaxed)) {
+      interrupt_cell(state_);
+      state_.root_state = SessionState::Root::interrupted;
+      return;
+    }
+    if (work.look_if_due(state_) && state_.has_spoken) state_.emit({.kind = Event::Kind::pause});
+    processor.idle(work.next_look_ns());
   }
 }
 

@@ -13,6 +13,8 @@ class RootDriver {
   RootDriver(SessionState& state, Watchable& watchable) : state_(state), watchable_(watchable) {}
 
   void drive();
+  // Lets the fibrils of a script finish their work (liveness/pending_work.h), if its root has succeeded.
+  void await_pending_work();
   // Waits briefly for output that fibrils on other processors sent before the root ended. A fibril that goes on
   // printing is not waited for.
   void hear_the_rest();

@@ -23,6 +23,7 @@
 #include "kernel/syntax/imports.h"
 #include "kernel/syntax/parser.h"
 #include "kernel/vm/look.h"
+#include "runtime/base/io/jobs.h"
 #include "runtime/cluster/constellation/remote_calls.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/store/fs.h"
@@ -162,6 +163,7 @@ class SessionImplementation final : public LocalSession, private KeptRoots {
 
   void interrupt() noexcept override {
     state_.interrupted.store(true);
+    if (is_dying()) state_.cancel_all();         // The fibrils of earlier cells have to commit their writes, too.
     if (state_.home) state_.home->interrupt();
   }
 
@@ -381,6 +383,7 @@ Outcome SessionImplementation::run_cell(const types::Checked& checked, const std
   state_.cells.back()->id = cell_id;
   if (durable_) durable_->begin_root(*made);
   run_root(made, checked.cell, entered_.empty() ? nullptr : entered_.back().sandbox.get());
+  if (options_.is_script) root_driver_.await_pending_work();
   return finish_cell(checked, sink);
 }
 
