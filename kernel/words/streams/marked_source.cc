@@ -6,11 +6,18 @@
 #include <algorithm>
 
 namespace m31::words {
+namespace {
+
+const SavedSource* saved_source_of(const vm::ChunkSource& source) {
+  return dynamic_cast<const SavedSource*>(&source.host_source());
+}
+
+}  // namespace
 
 bool is_saved(const vm::ChunkSource& source) {
-  if (source.inputs().count() == 0) return false;
-  const auto* const files = dynamic_cast<const SavedSource*>(&source.host_source());
-  return files && files->is_saved();
+  const SavedSource* const files = saved_source_of(source);
+  if (!files || !files->is_saved()) return false;
+  return files->is_followed() ? !dynamic_cast<const MarkedSource*>(&source) : source.inputs().count() > 0;
 }
 
 bool needs_position(const vm::ChunkSource& source, const vm::Fibril& reader) {
@@ -24,12 +31,16 @@ void before_flow(vm::NativeCall& call) {
 
 MarkedSource::MarkedSource(Counted<vm::ChunkSource> whole, StreamMark from)
     : whole_(std::move(whole)), text_(from.text), next_text_(from.text + 1), is_inside_text_(from.offset > 0) {
-  source_.reset(whole_->inputs().open({from.text, from.text + 1, from.offset}, nullptr));
+  if (const SavedSource* const files = saved_source_of(*whole_); files && files->is_followed())
+    source_ = retained(*whole_);
+  else
+    source_.reset(whole_->inputs().open({from.text, from.text + 1, from.offset}, nullptr));
   mark_ = std::move(from);
 }
 
 void MarkedSource::mark(std::uint64_t taken, std::string state, const ReadCounts& counts) {
   mark_ = StreamMark{text_, cut_offset_, taken, std::move(state), counts};
+  if (const SavedSource* const files = saved_source_of(*whole_)) files->note_mark(cut_offset_);
 }
 
 auto MarkedSource::poll(vm::Fibril& fibril) -> State {

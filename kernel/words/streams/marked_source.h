@@ -19,6 +19,9 @@ namespace m31::words {
 class SavedSource {
  public:
   virtual bool is_saved() const = 0;  // Returns whether its session takes checkpoints.
+  // Followed files count as one text without an end, which their source can only open again at the last mark.
+  virtual bool is_followed() const = 0;
+  virtual void note_mark(std::uint64_t offset) const = 0;
 
  protected:
   ~SavedSource() = default;

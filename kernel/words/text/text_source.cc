@@ -107,7 +107,8 @@ data::Text TextSource::take() {
 
 std::optional<std::uint64_t> TextSource::next_offset() const {
   const bool holds_nothing = at_ == chunk_.view().size() && piece_.view().empty() && text_given_.view().empty();
-  return holds_nothing && decoder_.passes_bytes_on() && can_seek(text_) ? std::optional(offset_) : std::nullopt;
+  const bool has_offsets = can_seek(text_) || source_->next_offset();
+  return holds_nothing && decoder_.passes_bytes_on() && has_offsets ? std::optional(offset_) : std::nullopt;
 }
 
 void warn_if_encoded(vm::Fibril& fibril, std::string_view text) {

@@ -1,5 +1,5 @@
-// ExitDelay: while one exists, a fatal signal does not end the process yet (die_after_jobs in jobs.h). A fibril holds one
-// for as long as it has writes that are not committed. Any thread.
+// ExitDelay: while one exists, a fatal signal does not end the process yet (die_after_jobs in jobs.h). A fibril holds
+// one for as long as it has writes that are not committed. Any thread.
 #pragma once
 
 namespace m31::runtime {

@@ -46,8 +46,10 @@ void die_if_due() {
 
 // This is a signal handler.
 void give_up_last_writes(int /*signal*/) {
-  constexpr std::string_view loss = "m31sh: the last writes to the store may be lost, because it has not confirmed them\n";
-  if (process_jobs.exit_delays.exchange(INT_MIN / 2) > 0) std::ignore = ::write(STDERR_FILENO, loss.data(), loss.size());
+  constexpr std::string_view loss =
+      "m31sh: the last writes to the store may be lost, because it has not confirmed them\n";
+  if (process_jobs.exit_delays.exchange(INT_MIN / 2) > 0)
+    std::ignore = ::write(STDERR_FILENO, loss.data(), loss.size());
   die_if_due();
 }
 

@@ -1,10 +1,12 @@
 #include "runtime/drivers/sources/follow_source.h"
 
 #include <fmt/format.h>
+#include <sodium.h>
 #include <sys/epoll.h>
 
 #include <utility>
 
+#include "kernel/data/codec.h"
 #include "runtime/base/io/descriptor_limit.h"
 #include "runtime/drivers/call_queue.h"
 #include "runtime/drivers/host_files.h"
@@ -18,10 +20,69 @@ constexpr std::size_t followed_paths_max = 1000;
 // The first is for changes that inotify does not report. The second bounds the cost of a busy folder.
 constexpr std::chrono::milliseconds follow_look_every{50}, follow_rest{2};
 
-// A native fibril runs it, and owns all fields but the atomic ones.
+// A checkpoint has the lines of about two steps, so those are small if positions are kept.
+constexpr std::size_t follow_step_bytes = std::size_t{256} << 10, kept_step_bytes = std::size_t{32} << 10;
+constexpr std::size_t unmarked_bytes_max = std::size_t{4} << 20;
+
+using Positions = FollowRequest::Positions;
+
+// The lines are saved, and not read again, because their file may be gone and the files may interleave differently.
+struct KeptPosition {
+  std::string shown;
+  FollowedFiles::Position files;
+  std::string unmarked;  // These lines lie between the reader's last mark and the position of the files.
+  auto fields() { return std::tie(shown, files, unmarked); }
+};
+
+std::string written_form_of(const FollowedFiles::Position& position) {
+  return fmt::format("{:02x}", fmt::join(std::as_bytes(std::span<const char>(codec::encode(position))), ""));
+}
+
+std::optional<FollowedFiles::Position> position_written_as(std::string_view hex) {
+  std::string bytes(hex.size() / 2, '\0');
+  if (sodium_hex2bin(reinterpret_cast<unsigned char*>(bytes.data()), bytes.size(), hex.data(), hex.size(), nullptr,
+                     nullptr, nullptr) != 0)
+    return std::nullopt;
+  return codec::decode<FollowedFiles::Position>(bytes);
+}
+
+// A native fibril runs it, and owns all fields but the atomic and the guarded ones.
 class Follower final : public ChunkProducer, public std::enable_shared_from_this<Follower> {
  public:
-  explicit Follower(IoThread& io) : io_(io) {}
+  Follower(IoThread& io, Positions positions, std::string shown)
+      : io_(io),
+        positions_(positions),
+        files_(positions == Positions::kept ? kept_step_bytes : follow_step_bytes),
+        kept_{std::move(shown)} {}
+
+  OpenedFlow opened_flow() {
+    auto flow = std::make_shared<Flow>();
+    flow->paths = {kept_.shown};
+    flow->is_followed = true;
+    flow->is_saved = positions_ == Positions::kept;
+    return {shared_from_this(), std::move(flow)};
+  }
+
+  std::optional<std::string> position() const override {
+    const std::lock_guard lock(mutex_);
+    return marked_offset_ == kept_offset_ ? std::optional(codec::encode(kept_)) : std::nullopt;
+  }
+
+  void mark(std::uint64_t offset) override {
+    const std::lock_guard lock(mutex_);
+    marked_offset_ = offset;
+    if (offset <= kept_offset_) return;
+    kept_.unmarked.erase(0, offset - kept_offset_);
+    kept_offset_ = offset;
+  }
+
+  // It blocks.
+  void resume(const FollowedFiles::Position& position, std::string lines,
+              const std::function<void(std::string)>& warn) {
+    raise_descriptor_limit(4 * position.paths.size());
+    files_.resume(position, warn);
+    begin_with(std::move(lines));
+  }
 
   void start() override {
     if (!intake.claim()) return;
@@ -40,6 +101,12 @@ class Follower final : public ChunkProducer, public std::enable_shared_from_this
 
   // It blocks, so it runs on the pool.
   std::expected<void, Failure> open(const FollowRequest& request) {
+    if (!request.written_position.empty()) {
+      const auto position = position_written_as(request.written_position);
+      if (!position) return std::unexpected(Failure{ErrorKind::value_error, "files: the position is malformed"});
+      resume(*position, {}, request.warn);
+      return {};
+    }
     std::vector<std::string> paths;
     for (const std::string& pattern : request.patterns) {
       const auto found = find_each_file({&pattern, 1}, [](const std::string&) { return false; });
@@ -58,6 +125,7 @@ class Follower final : public ChunkProducer, public std::enable_shared_from_this
       if (!exists) return std::unexpected(exists.error());
       if (!*exists) request.warn(path + " does not exist yet, so `files` waits for it");
     }
+    begin_with({});
     return {};
   }
 
@@ -70,19 +138,52 @@ class Follower final : public ChunkProducer, public std::enable_shared_from_this
       self.run_blocking(io_.pool(), [&] {
         files_.open_new();
         if (wants_lines) has_more = files_.read(lines);
+        note_position(lines);
       });
+      if (wants_lines) lines.insert(0, std::exchange(first_lines_, {}));
       hand_over(lines);
       if (!has_more) {
         intake.fail(has_more.error().message);
         break;
       }
-      if (wants_lines) has_claim_ = intake.go_on();
+      if (wants_lines)
+        has_claim_ = positions_ == Positions::kept && !lines.empty() ? intake.go_on_if_awaited() : intake.go_on();
       if (!*has_more) await_change(self);
     }
     fibril_ = nullptr;
   }
 
  private:
+  void begin_with(std::string lines) {
+    if (positions_ == Positions::written) lines = heading_of({});
+    if (positions_ == Positions::kept) keep(lines);
+    first_lines_ = std::move(lines);
+  }
+
+  void note_position(std::string& lines) {
+    if (positions_ == Positions::kept) keep(lines);
+    if (positions_ != Positions::written) return;
+    long_line_ += std::exchange(lines, {});
+    if (!long_line_.ends_with('\n')) return;
+    lines = heading_of(long_line_) + long_line_;
+    long_line_.clear();
+  }
+
+  std::string heading_of(std::string_view lines) const {
+    return fmt::format("{} {}\n", std::ranges::count(lines, '\n'), written_form_of(files_.position()));
+  }
+
+  void keep(std::string_view lines) {
+    FollowedFiles::Position position = files_.position();
+    const std::lock_guard lock(mutex_);
+    kept_.files = std::move(position);
+    if (kept_.unmarked.size() > unmarked_bytes_max) {  // Some readers leave no marks.
+      kept_offset_ += kept_.unmarked.size();
+      kept_.unmarked.clear();
+    }
+    kept_.unmarked += lines;
+  }
+
   void hand_over(std::string_view lines) {
     while (!lines.empty()) {
       const std::span<char> room = intake.room();
@@ -101,20 +202,29 @@ class Follower final : public ChunkProducer, public std::enable_shared_from_this
   }
 
   IoThread& io_;
+  const Positions positions_;
   FollowedFiles files_;
+  std::string first_lines_;  // They precede those of the files.
+  std::string long_line_;    // A written position has to follow a whole line.
   NativeFibril* fibril_ = nullptr;
   bool has_claim_ = false;
   std::atomic<bool> is_abandoned_{false};
+
+  mutable std::mutex mutex_;  // guards:
+  KeptPosition kept_;
+  std::uint64_t kept_offset_ = 0, marked_offset_ = 0;  // in all the text that it has handed over
 };
 
 void follow(IoThread& io, NativeFibril& self, const FollowRequest& request, const FlowOpened& opened) {
-  const auto follower = std::make_shared<Follower>(io);
+  const std::string shown =
+      request.patterns.empty()
+          ? ""
+          : request.patterns[0] + (request.patterns.size() > 1 ? " and others" : "") + ", followed";
+  const auto follower = std::make_shared<Follower>(io, request.positions, shown);
   std::expected<void, Failure> is_open = std::unexpected(node_is_stopping());
   self.run_blocking(io.pool(), [&] { is_open = follower->open(request); });
   if (!is_open) return opened(std::unexpected(is_open.error()));
-  auto flow = std::make_shared<Flow>();
-  flow->paths = {request.patterns[0] + (request.patterns.size() > 1 ? " and others" : "") + ", followed"};
-  opened(OpenedFlow{follower, std::move(flow)});
+  opened(follower->opened_flow());
   follower->run(self);
 }
 
@@ -125,6 +235,16 @@ void open_followed_files(IoThread& io, FollowRequest request, const FlowOpened& 
     io.fibrils().start([&io, request, opened](NativeFibril& self) { follow(io, self, request, opened); });
   });
   if (!is_asked) opened(std::unexpected(node_is_stopping()));
+}
+
+std::optional<OpenedFlow> resume_followed_files(IoThread& io, std::string_view position,
+                                                const std::function<void(std::string)>& warn) {
+  auto kept = codec::decode<KeptPosition>(position);
+  if (!kept) return std::nullopt;
+  const auto follower = std::make_shared<Follower>(io, Positions::kept, std::move(kept->shown));
+  follower->resume(kept->files, std::move(kept->unmarked), warn);
+  io.post([&io, follower] { io.fibrils().start([follower](NativeFibril& self) { follower->run(self); }); });
+  return follower->opened_flow();
 }
 
 }  // namespace m31::runtime

@@ -9,8 +9,10 @@
 #include <cstring>
 
 #include "kernel/words/text/text_decoder.h"
+#include "runtime/base/concurrency/event_count.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/sources/file_list.h"
+#include "runtime/drivers/sources/rotated_files.h"
 
 namespace m31::runtime {
 namespace {
@@ -24,7 +26,36 @@ Failure cannot_follow(const std::string& path, std::string_view why) {
 
 }  // namespace
 
-FollowedFiles::FollowedFiles() : events_(::inotify_init1(IN_NONBLOCK | IN_CLOEXEC)) {}
+// The times of files come from the coarse clock.
+FollowedFiles::FollowedFiles(std::size_t step_bytes)
+    : events_(::inotify_init1(IN_NONBLOCK | IN_CLOEXEC)),
+      step_bytes_(step_bytes),
+      opened_until_ns_(time_of(CLOCK_REALTIME_COARSE)) {}
+
+auto FollowedFiles::add_path(const std::string& path, std::string folder) -> Path& {
+  Path& added = paths_.emplace_back(path, std::move(folder), RotatedNames(path.substr(path.rfind('/') + 1)));
+  watch(added);
+  return added;
+}
+
+auto FollowedFiles::position() const -> Position {
+  Position position{.time_ns = opened_until_ns_};
+  for (const Path& path : paths_) {
+    PathPosition& saved = position.paths.emplace_back(path.path, path.folder);
+    for (const OpenFile& each : path.open) saved.open.push_back(each.file.position());
+  }
+  return position;
+}
+
+void FollowedFiles::resume(const Position& position, const std::function<void(std::string)>& warn) {
+  for (const PathPosition& saved : position.paths) {
+    Path& path = add_path(saved.path, saved.folder);
+    RotatedFiles found = find_rotated_files(saved.folder, path.unopened.oldest(), saved.open, position.time_ns);
+    for (GrowingFile& file : found.files) path.open.push_back({std::move(file), std::chrono::steady_clock::now()});
+    if (!found.has_all)
+      warn(saved.path + " was truncated, compressed or removed while the session was down, so lines may be missing");
+  }
+}
 
 std::expected<bool, Failure> FollowedFiles::add(const std::string& path, std::optional<std::uint64_t> last_lines) {
   struct stat status {};
@@ -33,9 +64,8 @@ std::expected<bool, Failure> FollowedFiles::add(const std::string& path, std::op
     return std::unexpected(
         cannot_follow(path, "it is not a regular file; a pipe is read as it is written without `follow:`"));
   if (is_standard_output(status)) return std::unexpected(cannot_follow(path, "it is also the output of this program"));
-  const std::size_t name_at = path.rfind('/') + 1;
-  Path& added = paths_.emplace_back(path, path.substr(0, name_at), RotatedNames(path.substr(name_at)));
-  watch(added);
+  const std::string absolute = path_from(working_folder().value_or("."), path);
+  Path& added = add_path(path, absolute.substr(0, absolute.rfind('/') + 1));
   open_oldest(added);
   if (added.open.empty()) return false;
   if (words::is_encoded(added.open[0].file.head()))
@@ -96,14 +126,16 @@ bool FollowedFiles::open_oldest(Path& path) {
 }
 
 void FollowedFiles::open_new() {
+  const std::uint64_t now_ns = time_of(CLOCK_REALTIME_COARSE);
   take_events();
   for (Path& path : paths_) {
     watch(path);
     for (std::size_t tries = path.open.size(); tries < open_rotations_max && open_oldest(path);) ++tries;
   }
+  if (std::ranges::all_of(paths_, [](const Path& path) { return path.unopened.empty(); })) opened_until_ns_ = now_ns;
 }
 
-std::expected<bool, Failure> FollowedFiles::read(Path& path, std::string& lines) {
+std::expected<bool, Failure> FollowedFiles::read(Path& path, std::string& lines) const {
   const SteadyTime now = std::chrono::steady_clock::now();
   // The newest file is measured first. Whatever was written to an older one before that is then read before it.
   std::size_t current = 0;
@@ -112,7 +144,7 @@ std::expected<bool, Failure> FollowedFiles::read(Path& path, std::string& lines)
   for (std::size_t i = 0; i < path.open.size(); ++i) {
     auto& [file, active_at] = path.open[i];
     if (!file.is_at_end() || i >= current) active_at = now;
-    if (const int error = file.read(lines); error != 0 && error != ESTALE)
+    if (const int error = file.read(lines, step_bytes_); error != 0 && error != ESTALE)
       return std::unexpected(file_failure("read", path.path, error));
     if (!file.is_at_end()) return true;
     if (i < current || i + idle_rotations_max < path.open.size()) file.end_line(lines);

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <string>
+#include <tuple>
 
 #include "runtime/base/io/fd.h"
 
@@ -14,18 +15,32 @@ namespace m31::runtime {
 
 class GrowingFile {
  public:
-  GrowingFile(Fd file, const struct stat& status)
-      : file_(std::move(file)), device_(status.st_dev), inode_(status.st_ino) {}
+  struct Position {
+    std::uint64_t inode = 0, offset = 0;
+    // These bytes precede the offset. They reveal a truncation even if the file has grown past the offset again.
+    std::string last_bytes;
+    std::string open_line;
+    bool is_in_line = false;
+    auto fields() { return std::tie(inode, offset, last_bytes, open_line, is_in_line); }
+  };
 
-  bool is(const struct stat& status) const { return status.st_dev == device_ && status.st_ino == inode_; }
+  GrowingFile(Fd file, const struct stat& status) : file_(std::move(file)), device_(status.st_dev) {
+    at_.inode = status.st_ino;
+  }
+
+  bool is(const struct stat& status) const { return status.st_dev == device_ && status.st_ino == at_.inode; }
+  const Position& position() const { return at_; }
+  // Continues at a position of this file, or of the file that it is a copy of. Returns false if it has other bytes
+  // there.
+  bool resume(const Position& position);
   void skip_all_but(std::uint64_t lines);
   std::string head() const;  // Returns its first few bytes.
 
   // Notes its present size, up to which `read` goes, and returns it.
   std::uint64_t measure();
   // Appends some whole lines, or a part of a very long one. Returns errno or 0.
-  int read(std::string& lines);
-  bool is_at_end() const { return offset_ >= size_; }
+  int read(std::string& lines, std::size_t step_bytes);
+  bool is_at_end() const { return at_.offset >= size_; }
   // Appends the line that has no newline yet, if there is one.
   void end_line(std::string& lines);
 
@@ -35,12 +50,8 @@ class GrowingFile {
 
   Fd file_;
   dev_t device_;
-  ino_t inode_;
-  std::uint64_t offset_ = 0, size_ = 0;
-  // These bytes precede the offset. They reveal a truncation even if the file has grown past the offset again.
-  std::string last_bytes_;
-  std::string open_line_;
-  bool is_in_line_ = false;
+  Position at_;
+  std::uint64_t size_ = 0;
 };
 
 }  // namespace m31::runtime

@@ -401,6 +401,7 @@ class StreamSource final : public FlowSource, public words::CachedFiles, public 
     return {producer_->intake.failure()};
   }
   bool gives_bytes() const override { return true; }
+  std::optional<std::uint64_t> next_offset() const override { return is_followed() ? std::optional(range_.offset) : std::nullopt; }
   bool is_all_there() const override { return producer_->is_all_there(); }
   std::span<const TextBegin> text_begins() const override {
     return extension_bytes_ > 0 ? std::span<const TextBegin>() : producer_->intake.text_begins();

@@ -61,6 +61,7 @@ struct Flow {
   std::string pattern;                     // It is empty unless the program has named the files with one string.
   std::shared_ptr<const lineage::Read> read;   // Only stored files have it.
   TableFacts tables;
+  bool is_followed = false;                // It has the lines that are appended to files.
   bool is_pruned = false;                  // TextPruning has removed files.
   vm::About about;
   std::shared_ptr<const StoredLayout> layout;   // It is null unless members of a shared store hold the files.
@@ -113,6 +114,9 @@ class ChunkProducer {
   virtual std::optional<TextAddress> address_of(std::size_t, bool /*is_on_this_machine*/) const { return std::nullopt; }
   // Returns a producer of only these local files or objects, which it numbers from 0.
   virtual std::shared_ptr<ChunkProducer> only(const std::deque<std::size_t>&) const { return nullptr; }
+  // Followed files have a position if their session is durable. It continues at the offset of the last mark. Any thread.
+  virtual std::optional<std::string> position() const { return std::nullopt; }
+  virtual void mark(std::uint64_t /*offset*/) {}
   ChunkIntake intake;
 };
 
@@ -132,7 +136,11 @@ using FlowOpened = std::function<void(std::expected<OpenedFlow, Failure>)>;
 class FlowSource : public vm::ChunkSource, public words::SavedSource {
  public:
   // A checkpoint would lose the folders that were pruned, which also determine the types of the keys.
-  bool is_saved() const final { return flow()->is_saved.load(std::memory_order_relaxed) && !flow()->stamps.empty() && !flow()->is_pruned; }
+  bool is_saved() const final {
+    return flow()->is_saved.load(std::memory_order_relaxed) && (is_followed() || !flow()->stamps.empty()) && !flow()->is_pruned;
+  }
+  bool is_followed() const final { return flow()->is_followed; }
+  void note_mark(std::uint64_t offset) const final { producer()->mark(offset); }
   std::string plan() const final { return plan_of(*flow()); }
   vm::About about() const final { return flow()->about; }
   std::uint64_t size_bytes() const override { return flow()->total; }

@@ -52,13 +52,6 @@ bool is_url(std::string_view text) {
   return text.starts_with("s3://") || text.starts_with("https://") || text.starts_with("http://");
 }
 
-// A source calls this before each read, so it is where the reader's cell is marked.
-std::string refusal_to_read_live(vm::Fibril& vm, std::string_view capability) {
-  record_of(vm).cell->has_live_stream = true;
-  record_of(vm).is_awaited = false;
-  return refusal_to_read(vm, capability);
-}
-
 void warn_of_pending_output(const vm::HostCall& call, std::string_view operation) {
   constexpr std::string_view readers[] = {"host.exists", "host.files",     "host.list", "host.ls",
                                           "host.read",   "host.readBytes", "host.size"};
@@ -139,12 +132,24 @@ vm::HostStatus FibrilHost::open_files(vm::HostCall& call) {
   return vm::HostStatus::blocked;
 }
 
+// A source calls this before each read, so it is where the reader's cell is marked.
+std::string refusal_to_read_live(vm::Fibril& vm, std::string_view capability) {
+  record_of(vm).cell->has_live_stream = true;
+  record_of(vm).is_awaited = false;
+  return refusal_to_read(vm, capability);
+}
+
 vm::HostStatus follow_files(Processor& here, vm::HostCall& call) {
   FibrilRecord& fibril = record_of(call.fibril);
   FollowRequest request;
   for (std::size_t i = 0; i < vm::list_count(call.args[0]); ++i)
     request.patterns.emplace_back(vm::text_of(vm::list_at(call.args[0], i)));
   if (static_cast<std::int64_t>(call.args[1]) >= 0) request.last_lines = call.args[1];
+  if (fibril.part->session->is_durable) request.positions = FollowRequest::Positions::kept;
+  if (call.arg_count > 2) {
+    request.positions = FollowRequest::Positions::written;
+    request.written_position = vm::text_of(call.args[2]);
+  }
   const auto pending = here.open_call(fibril, FibrilState::calling);
   const auto warnings = std::make_shared<std::vector<std::string>>();
   request.warn = [warnings](std::string warning) { warnings->push_back(std::move(warning)); };

@@ -24,7 +24,9 @@ class RemoteCallHandle final : public ProgramHandle {
   RemoteCallHandle(RemoteCalls& calls, RemoteCalls::CallId id, const std::string& node, CallKind kind)
       : calls_(calls), id_(id), node_(node), prefix_("on " + node + ": "), kind_(kind) {
     if (id == lost)
-      end_ = std::unexpected(Failure{ErrorKind::unknown, "the resident was lost when the session was restarted"});
+      end_ = std::unexpected(Failure{ErrorKind::unknown, std::string("the ") +
+                                                             (kind == CallKind::resident ? "resident" : "call") +
+                                                             " was lost when the session was restarted"});
   }
   void retain() override { count_.fetch_add(1, std::memory_order_relaxed); }
   void drop() override {
@@ -54,8 +56,9 @@ class RemoteCallHandle final : public ProgramHandle {
 
   void stop(int signal) override { calls_.stop(id_, signal); }
   void run_as(Resident& resident) const { resident.follow(id_, node_); }
-  std::optional<std::string> node_of_resident() const {
-    return kind_ == CallKind::resident ? std::optional(node_) : std::nullopt;
+  void allow_loss() { may_be_lost_ = true; }
+  std::optional<SavedCall> saved() const {
+    return may_be_lost_ ? std::optional(SavedCall{node_, kind_ == CallKind::resident}) : std::nullopt;
   }
 
  private:
@@ -103,6 +106,7 @@ class RemoteCallHandle final : public ProgramHandle {
   const RemoteCalls::CallId id_;
   const std::string node_, prefix_;
   const CallKind kind_;
+  bool may_be_lost_ = kind_ == CallKind::resident || id_ == lost;
   std::optional<RemoteCalls::Batch> end_;  // the answer from now on
 };
 
@@ -167,13 +171,14 @@ std::expected<std::string, Failure> frame_to_resident(const vm::HostCall& call) 
 
 }  // namespace
 
-std::optional<std::string> node_of_resident_call(const vm::HostObject& handle) {
+std::optional<SavedCall> save_remote_call(const vm::HostObject& handle) {
   const auto* const call = dynamic_cast<const RemoteCallHandle*>(&handle);
-  return call ? call->node_of_resident() : std::nullopt;
+  return call ? call->saved() : std::nullopt;
 }
 
-vm::HostObject* make_lost_resident_call(RemoteCalls& calls, const std::string& node) {
-  return new RemoteCallHandle(calls, RemoteCallHandle::lost, node, CallKind::resident);
+vm::HostObject* make_lost_call(RemoteCalls& calls, const SavedCall& saved) {
+  return new RemoteCallHandle(calls, RemoteCallHandle::lost, saved.node,
+                              saved.is_of_resident ? CallKind::resident : CallKind::program);
 }
 
 vm::HostStatus FibrilHost::remote(vm::HostCall& call, std::string_view name) {
@@ -193,6 +198,10 @@ vm::HostStatus FibrilHost::remote(vm::HostCall& call, std::string_view name) {
   if (!handle) return call.raise(ErrorKind::type_error, "this is not a call on another node");
   if (name == "remote.runAs") {
     handle->run_as(*static_cast<Resident*>(vm::as<vm::Handle>(call.args[1])->object));
+    return call.answer(0);
+  }
+  if (name == "remote.allowLoss") {
+    handle->allow_loss();
     return call.answer(0);
   }
   if (name == "remote.next") {

@@ -20,6 +20,7 @@ struct FibrilRecord;
 std::function<void()> make_wake(vm::Fibril& vm);
 // Reading on is a use of what a stream was opened by: empty, or why the sandbox of who reads does not grant that, or not any more.
 std::string refusal_to_read(vm::Fibril& vm, std::string_view capability);
+std::string refusal_to_read_live(vm::Fibril& vm, std::string_view capability);  // It is for followed files.
 // Prepares an operation on local or stored files. It warns if a path is really an address, and flushes the output before a device is written.
 void look_at_path(Processor& here, const vm::HostCall& call, std::string_view operation);
 // Warns if plain text is written to a file whose name, such as a.csv.gz, promises compressed data.
@@ -33,7 +34,8 @@ vm::HostStatus output_of_program(vm::HostCall& call);
 bool lets_programs_leave(const Sandbox* sandbox);
 // Returns the stream of `sh.map`, whose programs are charged to `sandbox` unless that is null.
 vm::HostStatus map_through_program(vm::HostCall& call, std::shared_ptr<Sandbox> sandbox);
-// args: the paths or patterns, and how many of the present lines to read, or -1 for all.
+// args: the paths or patterns, and how many of the present lines to read, or -1 for all. With a third argument, positions are written
+// into the text (FollowRequest), and it continues at that one unless it is empty.
 vm::HostStatus follow_files(Processor& here, vm::HostCall& call);
 
 }  // namespace m31::runtime

@@ -40,8 +40,13 @@ class Resident final : public ProgramHandle {
   bool is_stopped_ = false;
 };
 
-// A durable session saves the call of a resident as its node, and restores it as a call that was lost.
-std::optional<std::string> node_of_resident_call(const vm::HostObject& handle);
-vm::HostObject* make_lost_resident_call(RemoteCalls& calls, const std::string& node);
+// A durable session saves the call of a resident as its node, and restores it as a call that was lost. So it does with
+// another call after `remote.allowLoss`.
+struct SavedCall {
+  std::string node;
+  bool is_of_resident = false;
+};
+std::optional<SavedCall> save_remote_call(const vm::HostObject& handle);
+vm::HostObject* make_lost_call(RemoteCalls& calls, const SavedCall& saved);
 
 }  // namespace m31::runtime

@@ -48,7 +48,7 @@ void Processor::finish(FibrilRecord& fibril, bool failed) {
   fibril.failed = failed;
   if (failed && fibril.is_recorded) fibril.extra_->spans->fails(vm::error(*fibril.vm));
   if (is_transacting(fibril))
-    fibril.extra_->transaction.reset();  // It was killed there, and a root fibril goes on with the next cell.
+    fibril.extra_->transaction.reset();     // It was killed there, and a root fibril goes on with the next cell.
   if (flush_at_end(fibril, false)) return;  // comes back when the verdict is in
   const bool is_ended = failed && was_ended(fibril);
   const bool is_heard = failed && fibril.sandbox && host_.tell_failure(fibril);

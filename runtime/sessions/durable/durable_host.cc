@@ -80,8 +80,6 @@ std::string_view public_name(std::string_view operation) {
 }
 
 std::string interruption_of(std::string_view operation) {
-  if (operation == "host.follow")
-    return "the session was restarted while it followed a file, and its position was not saved";
   return "the session was restarted during " + std::string(public_name(operation)) +
          ", which may or may not have been carried out";
 }

@@ -3,7 +3,9 @@
 #include <numeric>
 
 #include "kernel/data/codec.h"
+#include "kernel/data/rows.h"
 #include "runtime/cluster/wire/value_codec.h"
+#include "runtime/drivers/sources/follow_source.h"
 #include "runtime/drivers/store/record_pages.h"
 #include "runtime/drivers/store/stored_driver.h"
 #include "runtime/execution/fibrils/host_saving.h"
@@ -20,7 +22,8 @@ struct SavedFiles {
   std::vector<std::string> paths;
   std::vector<FileStamp> stamps;
   std::string folder;
-  auto fields() { return std::tie(is_stored, machine, paths, stamps, folder); }
+  std::string followed;  // If the files are followed, it takes the place of the three fields above.
+  auto fields() { return std::tie(is_stored, machine, paths, stamps, folder, followed); }
 };
 
 struct SavedRecords {
@@ -59,6 +62,10 @@ std::optional<std::string> HostStreams::describe(const vm::ChunkSource& source, 
   if (!files || !files->is_saved()) return std::nullopt;
   const Flow& flow = *files->flow();
   if ((is_unread && flow.has_begun) || flow.paths.size() > codec::items_max) return std::nullopt;
+  if (flow.is_followed)
+    return files->producer()->position().transform([&](const std::string& position) {
+      return codec::encode(SavedFiles{.machine = machine_, .followed = position});
+    });
   return codec::encode(SavedFiles{flow.from == Flow::From::stored, machine_, flow.paths, flow.stamps, flow.folder}) +
          (flow.tables.empty() ? "" : codec::encode(flow.tables));
 }
@@ -71,8 +78,10 @@ std::expected<words::Counted<vm::ChunkSource>, std::string> HostStreams::reopen(
       !description.empty())
     saved = {};
   const std::size_t count = saved.paths.size();
-  if (from.text >= count || saved.stamps.size() != count) return std::unexpected("its position is malformed");
+  if (saved.followed.empty() && (from.text >= count || saved.stamps.size() != count))
+    return std::unexpected("its position is malformed");
   if (!saved.is_stored && saved.machine != machine_) return std::unexpected("its files are on another machine");
+  if (!saved.followed.empty()) return resume_following(saved.followed);
   Node& node = *session_.node;
   words::Counted<FlowSource> source;
   if (saved.is_stored) {
@@ -94,6 +103,16 @@ std::expected<words::Counted<vm::ChunkSource>, std::string> HostStreams::reopen(
   source->flow()->tables = std::move(tables);
   source->flow()->done = bytes_of_first(saved, from.text) + from.offset;
   session_.watch(source->flow());
+  return source;
+}
+
+std::expected<words::Counted<vm::ChunkSource>, std::string> HostStreams::resume_following(std::string_view position) {
+  const auto opened = resume_followed_files(session_.node->io(), position, [this](const std::string& warning) {
+    session_.emit({.kind = Event::Kind::note, .text = "warning: " + data::without_controls(warning) + "\n"});
+  });
+  if (!opened) return std::unexpected("its position is malformed");
+  words::Counted<FlowSource> source(make_source(opened->producer, opened->flow, make_wake));
+  source->ask(refusal_to_read_live, "host");
   return source;
 }
 

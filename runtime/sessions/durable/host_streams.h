@@ -1,4 +1,5 @@
-// HostStreams: saves and reopens the streams whose input is the runtime's: local files, stored files and records.
+// HostStreams: saves and reopens the streams whose input is the runtime's: local, followed and stored files, and
+// records.
 #pragma once
 
 #include "kernel/dataflow/splits/saved_streams.h"
@@ -24,6 +25,8 @@ class HostStreams final : public words::StreamOrigins {
   words::Counted<vm::HostObject> restore_records(std::string_view bytes);  // Returns null if they are malformed.
 
  private:
+  std::expected<words::Counted<vm::ChunkSource>, std::string> resume_following(std::string_view position);
+
   SessionState& session_;
   const std::uint64_t machine_;
   Sandbox* sandbox_ = nullptr;

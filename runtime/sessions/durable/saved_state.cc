@@ -98,7 +98,8 @@ std::optional<SavedHandle> StateWriter::write_handle(vm::HostObject& object, boo
   if (auto records = HostStreams::save_records(object)) return SavedHandle{HandleKind::records, 0, std::move(*records)};
   if (auto* const resident = dynamic_cast<Resident*>(&object))
     return SavedHandle{HandleKind::resident, resident->identity(), resident->node()};
-  if (auto node = node_of_resident_call(object)) return SavedHandle{HandleKind::resident_call, 0, std::move(*node)};
+  if (auto call = save_remote_call(object))
+    return SavedHandle{HandleKind::remote_call, call->is_of_resident, std::move(call->node)};
   if (const auto* const saver = dynamic_cast<words::Saver*>(&object); saver && !saver->exchanged)
     return SavedHandle{HandleKind::saver, 0, saver->encode()};
   if (const auto* const parts = dynamic_cast<LoggedParts*>(&object); parts && (parts->log || parts->is_over))
@@ -187,8 +188,8 @@ vm::HostObject* StateReader::lifetime_of_resident(std::uint64_t id) {
 words::Counted<vm::HostObject> StateReader::read_resident(const SavedHandle& handle) {
   RemoteCalls* const calls = session_.node->remote_calls();
   if (!calls) return nullptr;
-  if (handle.kind == HandleKind::resident_call)
-    return words::Counted<vm::HostObject>(make_lost_resident_call(*calls, handle.bytes));
+  if (handle.kind == HandleKind::remote_call)
+    return words::Counted<vm::HostObject>(make_lost_call(*calls, {handle.bytes, handle.id != 0}));
   Resident* const restored = resident(handle.id);
   if (!restored) return nullptr;
   restored->follow(0, handle.bytes);
@@ -250,7 +251,7 @@ words::Counted<vm::HostObject> StateReader::read_handle(const SavedHandle& handl
     case HandleKind::secret:
       return read_secret(handle);
     case HandleKind::resident:
-    case HandleKind::resident_call:
+    case HandleKind::remote_call:
       return read_resident(handle);
     case HandleKind::saver:
       return words::Saver::decode(handle.bytes);

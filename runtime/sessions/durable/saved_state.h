@@ -32,7 +32,7 @@ struct SavedHandle {
     records,
     secret,
     resident,
-    resident_call,
+    remote_call,
     saver,
     save_log,
     partitioner,
