@@ -24,10 +24,11 @@ LOSING = [
     "false | cat & wait $!", "case a in a|b) false |\n cat;; esac",
     "exec 9> lock; false | cat", "{ false | cat; } 2> /dev/null",
     "seq 3 | no-such-program; :", "cat <<E\n'\nE\nfalse | cat && :"]
-DOUBTFUL = [
+FAILED_LINES = [
     "gzip -dc cut.gz > part\nwc -l part", "cd nowhere; :", "false && :; :",
-    "ls *.x 2> /dev/null | wc -l", "false | cat || true", "false & wait",
-    "sh -c 'grep a /dev/null' | cat", "echo $(cat nothing)",
+    "gzip -dc cut.gz 2> /dev/null | wc -l", "false & wait",
+    "false | cat || exit 1", "echo $(cat nothing)",
+    "sh -c 'gzip -dc cut.gz; grep a /dev/null' | cat",
     "for f in nothing /dev/null; do cat $f; done | cat"]
 RIGHT = [
     "seq 3 | grep a | wc -l", "seq 999999 | cat | head -1", "rm x; echo a",
@@ -35,6 +36,8 @@ RIGHT = [
     "echo /dev/null | xargs grep a | cat", "A=1 env /bin/grep a /dev/null|cat",
     "seq 2 | while read n; do [ $n = 1 ] && echo $n; done | cat",
     "f() { grep a; }; seq 2 | f | cat", "cmp -s cut.gz /dev/null | cat",
+    "ls *.x 2> /dev/null | wc -l", "false | cat || true",
+    "sh -c 'grep a /dev/null' | cat", "if false | cat; then echo a; fi",
     "false || echo b", "if false; then :; elif ! false; then echo c; fi",
     "sh -c 'exit 4'; echo $? | cat", "x=1; cd /; echo $x $PWD $# $0",
     "set -eu; test a = b && echo no; echo yes | cat; echo end",
@@ -82,15 +85,22 @@ class FailedStepsTest(shell.ShellTest):
         self.assert_all(LOSING, "fails")
         self.assert_all(LOSING, "fails", "jail: False, ok: [0, 1]")
 
-    def test_a_doubt_is_a_warning_also_when_the_result_is_reused(self):
-        for _ in range(2):
-            self.assert_all(DOUBTFUL, "warns")
-        self.assert_all(DOUBTFUL, "passes", "strict: False")
-        self.assert_all(DOUBTFUL + ["rm x; :"], "fails", "strict: True")
-        for _ in range(2):
-            self.assertRegex(
-                self.code('sh.task("cat gone; : > o", writes: ["o"])')
-                .complaint, "`cat gone` ended with status 1: cat: gone: No")
+    def test_a_failed_line_fails_and_publishes_nothing(self):
+        self.assert_all(FAILED_LINES, "fails")
+        self.assertFalse(os.path.exists(self.path("o0")))
+        self.assert_all(FAILED_LINES, "passes", "strict: False")
+        self.assert_all(FAILED_LINES + ["rm x; :"], "fails", "strict: True")
+        self.assert_fails(
+            self.code('sh.task("cat gone; : > o", writes: ["o"])'),
+            "`cat gone` ended with status 1: cat: gone: No")
+
+    def test_a_task_with_a_warning_is_not_reused(self):
+        self.scripts("", ["a=(1); false 2> log | cat"])
+        task = 'sh.task("./s0.sh > o", ["s0.sh"], ["o"]%s).reason'
+        self.assertIn("could not be checked", self.code(task % "").complaint)
+        self.assertEqual(self.code(task % "").text, "it had a warning\n")
+        self.assert_prints(task.replace("reason", "ran") % ", strict: False",
+                           "False")
 
     def test_a_right_command_prints_what_the_shell_does(self):
         choose = seeds.generator("wrappers").sample
@@ -141,21 +151,22 @@ class FailedStepsTest(shell.ShellTest):
             "a=(1); echo a | cat", "set -eo pipefail; a=(1); echo | cat >&2",
             "f() { echo a | cat; }; export -f f; bash -c f"]))
 
-    def test_a_script_that_cannot_be_checked_causes_a_warning(self):
+    def test_a_script_that_cannot_be_checked_fails_if_it_complains(self):
         pipe = LOSING[0]
         commands = self.scripts("./{file}", [
             pipe, "a=(1); " + pipe, "exec 9> lock; " + pipe, "cat gone; :",
             ": | :"])[1:4]
         commands += [
-            "echo | xargs sh s0.sh", "bash s1.sh 2> log", ". ./s0.sh",
+            "echo | xargs sh s0.sh", ". ./s0.sh",
             f'sh -c "{pipe} $u"', "cp s0.sh new; sh new", "sh < s0.sh",
             "d=d; mkdir d; cp s0.sh d/s4.sh; cd $d; sh s4.sh",
             "bash -eo pipefail -c ./s0.sh", '"$PWD/s0.sh"',
             'tool=./s0.sh; "$tool"',
             f"bash -c 'set -o pipefail; {pipe}; false || :'",
             f"bash -c 'set -o pipefail; a=(1); {pipe}; :'"]
-        for _ in range(2):
-            self.assert_all(commands, "warns")
+        self.assert_all(commands, "fails")
+        self.assert_all(["bash s1.sh 2> log"], "warns")
+        self.assert_all(["bash s1.sh || true"], "passes")
         self.assert_all(commands, "passes", "strict: False")
 
     def test_a_strict_task_warns_of_a_silent_script_that_is_unchecked(self):
@@ -166,13 +177,14 @@ class FailedStepsTest(shell.ShellTest):
                 list(self.outcomes(commands, "strict: True").values()),
                 ["warns", "passes", "passes"])
 
-    def test_a_script_whose_name_is_computed_causes_a_warning(self):
+    def test_a_script_whose_name_is_computed_cannot_be_checked(self):
         self.scripts("", [LOSING[0], LOSING[1]])
         env = 'env: {x: "./s0.sh", logs: "./s1.sh", SH: "sh", CAT: "cat"}'
         self.assert_all([
-            'sh "$x"', '"$x"', 'env "${x}"', '. "$x"', 'eval "$x"', "$logs",
+            'sh "$x"', '"$x"', 'env "${x}"', '. "$x"', 'eval "$x"',
             "$SH s0.sh", "for CAT in ./s0*; do $CAT; done", "$(echo ./s0*)",
-            "CAT=cat; CAT=$x; $CAT", ". " + self.path("s0.sh")], "warns", env)
+            "CAT=cat; CAT=$x; $CAT", ". " + self.path("s0.sh")], "fails", env)
+        self.assert_all(["$logs"], "warns", env)
         self.assert_all(["echo a | $CAT >&2", 'd=/bin; "$d/echo" a >&2',
                          'eval "$(: conda)"; echo a >&2'], "passes", env)
 
@@ -182,9 +194,10 @@ class FailedStepsTest(shell.ShellTest):
                      '["a"] | sh.map("%s") | count'):
             code = "sandbox({sh, fs, host, print}).run(() => %s)" % call
             self.assert_fails(self.code(code % "sh s0.sh"), "`gzip -dc cut")
-            self.assertIn("could not be checked", self.assert_ok(
-                self.code(code % "x=s0.sh; sh $x")).complaint)
-            muted = self.code(code.replace(", print", "") % "x=s0.sh; sh $x")
+            self.assert_fails(self.code(code % "x=s0.sh; sh $x"),
+                              "could not be checked")
+            muted = self.code(code.replace(", print", "")
+                              % "x=s0.sh; sh $x 2> /dev/null")
             self.assertIn("sandbox caused a warning", muted.complaint)
             self.assertNotIn("gzip", muted.complaint)
 
@@ -202,9 +215,7 @@ class FailedStepsTest(shell.ShellTest):
                           "lines 1 to 1", "`gzip -d` ended with status 1")
         self.assert_prints(block % ("false | cat", ", strict: False"), "0")
         self.assert_prints(block % ("grep a | cat", ""), "1")
-        self.assertIn("went on after `false`", self.assert_ok(
-            self.code(block % ("false; cat", ""))).complaint)
-        self.assert_fails(self.code(block % ("false; cat", ", strict: True")),
+        self.assert_fails(self.code(block % ("false; cat", "")),
                           "`false` ended")
 
 

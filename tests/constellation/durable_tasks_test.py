@@ -53,8 +53,8 @@ class DurableTasks(durable.DurableTest):
                          '["a"] | sh.map("%s") | count'):
                 self.assertIn("`cat gone` ended with status 1",
                               self.cell(code % "sh s.sh").complaint)
-                self.assertIn("could not be checked", self.assert_ok(
-                    self.cell(code % "x=s.sh; sh $x")).complaint)
+                self.assertIn("could not be checked",
+                              self.cell(code % "x=s.sh; sh $x").complaint)
             self.kill_session()
 
 

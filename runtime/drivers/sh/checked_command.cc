@@ -28,6 +28,8 @@ constexpr std::string_view answering_programs =
     " zfgrep zgrep zstdgrep ";
 // These usually fail because there is nothing to do.
 constexpr std::string_view tidying_programs = " kill mkdir pkill rm rmdir unlink ";
+// With `2>/dev/null`, these list what they can find or read.
+constexpr std::string_view listing_programs = " du find ls ";
 
 bool is_program_among(std::string_view program, std::string_view names) {
   return !program.contains(' ') && names.contains(fmt::format(" {} ", program.substr(program.rfind('/') + 1)));
@@ -225,10 +227,9 @@ void CheckedCommand::note_end(const Step& step, int status) {
   // Many programs report a closed pipe as an ordinary error.
   if (status != 126 && status != 127 && has_lost_reader(stage_of(step))) return;
   const Blame blame = blame_for(step, status);
-  const bool is_certain = blame == Blame::certain;
-  const auto is_alike = [&](const Fault& each) { return each.status == status && each.is_certain == is_certain; };
+  const auto is_alike = [&](const Fault& each) { return each.status == status && each.blame == blame; };
   if (blame == Blame::none || std::ranges::any_of(faults_, is_alike)) return;
-  faults_.push_back({std::string(text_of(stage_of(step))), status, is_certain});
+  faults_.push_back({std::string(text_of(stage_of(step))), status, blame});
 }
 
 std::string_view CheckedCommand::text_of(const ShellStage& stage) const {
@@ -253,44 +254,54 @@ bool CheckedCommand::is_answer(const ShellStage& stage, int status) const {
          });
 }
 
+// `a | b || exit 1` is meant to catch a failure, but the shell only shows it that of `b`.
+bool CheckedCommand::is_excused(const ShellPipeline& pipeline) const {
+  std::string_view after = std::string_view(command_).substr(pipeline.stages.back().end);
+  after.remove_prefix(std::min(after.find_first_not_of(" \t"), after.size()));
+  after = after.substr(0, after.find_first_of(after.starts_with("|| {") ? "}" : ";\n"));
+  return pipeline.is_tested && !(after.starts_with("||") && after.contains("exit") && !after.contains("exit 0"));
+}
+
 auto CheckedCommand::blame_for(const Step& step, int status) const -> Blame {
   const ShellPipeline& pipeline = pipelines_[step.pipeline];
   const ShellStage& stage = pipeline.stages[step.stage];
-  if (is_answer(stage, status)) return Blame::none;
-  if (&stage == &pipeline.stages.back()) {
-    // The next command may look at the status.
-    const std::string_view after = std::string_view(command_).substr(stage.end);
-    const bool is_read = after.substr(0, after.find_first_of(";\n", after.find_first_not_of(" \t;\n"))).contains("$?");
-    const bool is_harmless = strictness_ != Strictness::always && status == 1 && runs_one_of(stage, tidying_programs);
-    if (pipeline.is_tested || is_read || is_harmless) return Blame::none;
-    return step.stage > 0 && status >= 126 && !pipeline.is_in_background ? Blame::certain : Blame::possible;
-  }
+  const bool is_listing = stage.errors_go_to == "/dev/null" && status < 126 && runs_one_of(stage, listing_programs);
+  if (is_listing || is_answer(stage, status)) return Blame::none;
   // The program may be `grep`, as in `$SEARCH x` or `sh -c 'grep x'`.
-  const bool may_answer = !stage.words.empty() && (stage.words[0].empty() || text_of(stage).contains("grep "));
-  if (may_answer && (status == 1 || status == status_of_xargs)) return Blame::possible;
-  // These are the forms of `ls *.x 2>/dev/null | wc -l`, and of `tool 2>&1 | grep Version`.
-  const bool expects_errors = stage.errors_go_to == "/dev/null" ||
-                              (stage.errors_go_to == "&1" && !runs_one_of(pipeline.stages[step.stage + 1], " tee "));
-  return pipeline.is_tested || (expects_errors && status < 126) ? Blame::possible : Blame::certain;
+  const bool may_be_grep = !stage.words.empty() && (stage.words[0].empty() || text_of(stage).contains("grep "));
+  const bool may_answer = may_be_grep && stage.errors_go_to.empty() && (status == 1 || status == status_of_xargs);
+  if (&stage != &pipeline.stages.back())
+    return is_excused(pipeline) ? Blame::none : may_answer ? Blame::if_noisy : Blame::pipe;
+  // The next command may look at the status.
+  const std::string_view after = std::string_view(command_).substr(stage.end);
+  const bool is_read = after.substr(0, after.find_first_of(";\n", after.find_first_not_of(" \t;\n"))).contains("$?");
+  const bool is_harmless = strictness_ != Strictness::always && status == 1 && runs_one_of(stage, tidying_programs);
+  if (pipeline.is_tested || is_read || is_harmless) return Blame::none;
+  if (step.stage > 0 && status >= 126 && !pipeline.is_in_background) return Blame::pipe;
+  return may_answer ? Blame::if_noisy : Blame::line;
 }
 
 auto CheckedCommand::fault(int status, bool has_errors) const -> std::optional<Fault> {
   std::vector<Fault> all = faults_;
+  if (!has_errors && strictness_ != Strictness::always)
+    std::erase_if(all, [](const Fault& each) { return each.blame == Blame::if_noisy; });
   for (const Nested& nested : nested_) {
     const bool may_have_errors = has_errors || !nested.stage->errors_go_to.empty();
-    const bool counts_doubts = (may_have_errors || strictness_ == Strictness::always) && !nested.pipeline->is_tested;
-    if (auto inner = nested.checked->fault(status, may_have_errors); inner && (inner->is_certain || counts_doubts))
+    const bool counts_lines = may_have_errors || strictness_ == Strictness::always;
+    auto inner = is_excused(*nested.pipeline) ? std::nullopt : nested.checked->fault(status, may_have_errors);
+    if (inner && (inner->blame == Blame::pipe || (counts_lines && !nested.pipeline->is_tested)))
       all.push_back(std::move(*inner));
   }
-  auto found = std::ranges::find_if(all, &Fault::is_certain);
+  auto found = std::ranges::find(all, Blame::pipe, &Fault::blame);
+  // The status of the whole command has been judged already.
   if (found == all.end()) found = std::ranges::find_if(all, [&](const Fault& each) { return each.status != status; });
-  if (found == all.end()) return std::nullopt;
-  return Fault{found->step, found->status, found->is_certain || (!parent_ && strictness_ == Strictness::always)};
+  return found == all.end() ? std::nullopt : std::optional(*found);
 }
 
 // A program that fails nearly always writes a message, but a redirection may hide that.
 std::string_view CheckedCommand::unchecked_step(bool has_errors) const {
   for (const Nested& nested : nested_) {
+    if (is_excused(*nested.pipeline)) continue;
     const bool may_have_errors = has_errors || !nested.stage->errors_go_to.empty();
     const bool redirects = nested.checked->command_.contains("2>") || nested.checked->command_.contains("&>");
     const bool counts_doubts = may_have_errors || redirects || strictness_ == Strictness::always;

@@ -26,10 +26,12 @@ std::vector<std::string> programs_of(const ShellStage& stage);
 
 class CheckedCommand {
  public:
+  // `if_noisy` only counts if the command has written to standard error. A `line` is the last step of its pipeline.
+  enum class Blame : std::uint8_t { none, if_noisy, line, pipe };
   struct Fault {
     std::string step;
     int status = 0;
-    bool is_certain = false;  // Otherwise the command may have meant to ignore it.
+    Blame blame = Blame::none;
   };
 
   CheckedCommand(std::string command, Strictness strictness, const ScriptSearch& search);
@@ -39,14 +41,13 @@ class CheckedCommand {
   int report_fd() const { return report_fd_; }
 
   void take_reports(std::string_view bytes);
-  // Returns the first certain fault, or else the first other one. `status` is that of the whole command.
+  // Returns the first fault in a pipe, or else the first other one. `status` is that of the whole command.
   // `has_errors` specifies whether the command has written to standard error.
   std::optional<Fault> fault(int status, bool has_errors) const;
   // Returns a step whose script may have lost data in a pipe that could not be checked, or else an empty string.
   std::string_view unchecked_step(bool has_errors) const;
 
  private:
-  enum class Blame : std::uint8_t { none, possible, certain };
   struct Step {
     std::size_t pipeline = 0, stage = 0;
     std::uint64_t ends = 0;  // A step in a loop ends many times.
@@ -73,6 +74,7 @@ class CheckedCommand {
   bool has_lost_reader(const ShellStage& stage) const;
   void note_end(const Step& step, int status);
   Blame blame_for(const Step& step, int status) const;
+  bool is_excused(const ShellPipeline& pipeline) const;
   bool is_answer(const ShellStage& stage, int status) const;
   std::string_view text_of(const ShellStage& stage) const;
 
@@ -94,7 +96,7 @@ class CheckedCommand {
   bool is_understood_ = false;
   int report_fd_ = step_report_fd_max;
   std::string script_, open_report_;
-  std::vector<Fault> faults_;  // It has the first one for each status and certainty.
+  std::vector<Fault> faults_;  // It has the first one for each status and blame.
 };
 
 }  // namespace m31::runtime

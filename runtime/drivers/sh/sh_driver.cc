@@ -105,28 +105,18 @@ Strictness strictness_for(const ShCommand& command, std::string_view input) {
   return is_plain ? Strictness::never : command.strictness;
 }
 
-std::string about_unchecked_script(std::string_view step, const std::string& errors) {
-  if (step.empty()) return "";
-  return "the pipes inside `" + shown_command(std::string(step)) + "` could not be checked, and " +
-         (errors.empty() ? "a failure may not have appeared on standard error" : "the command wrote: " + errors.substr(0, errors.find_last_not_of('\n') + 1)) +
-         " (run the script with `bash -eo pipefail`, or accept this with `strict: False`)";
-}
-
 // Returns a warning, which is usually empty, or why the command has failed. `said` is the end of its standard error, or of its output without `has_errors`.
 std::expected<std::string, Failure> verdict_on(const ShCommand& command, const CheckedCommand& checked, int wait_status, const std::string& said,
                                                bool has_errors = true) {
   if (!command.options.is_ok(exit_status_of(wait_status))) return std::unexpected(shell_failure(command, wait_status, said));
-  if (!checked.is_understood())
-    return "only the last status of `" + shown_command(command.text) + "` was checked, because its syntax is unusual; `strict: False` accepts that";
   has_errors = has_errors && !said.empty();
-  const auto fault = checked.fault(exit_status_of(wait_status), has_errors);
-  if (!fault) return about_unchecked_script(checked.unchecked_step(has_errors), has_errors ? said : "");
-  ShCommand step = command;
-  step.text = fault->step;
-  Failure failure = shell_failure(step, W_EXITCODE(fault->status, 0), said);
-  if (!fault->is_certain) return "the command went on after " + failure.message + " (`strict: True` makes that an error, and `strict: False` accepts it)";
-  failure.message = "in `" + shown_command(command.text) + "`, " + failure.message + " (with `strict: False`, only the last status counts)";
-  return std::unexpected(std::move(failure));
+  if (const auto fault = checked.fault(exit_status_of(wait_status), has_errors)) return std::unexpected(failure_of_step(command, *fault, said));
+  const std::string step(checked.is_understood() ? checked.unchecked_step(has_errors) : command.text);
+  if (step.empty()) return "";
+  const std::string problem = "the pipes inside `" + shown_command(step) + "` could not be checked, and ";
+  const std::string advice = " (run it with `bash -eo pipefail`, or accept this with `strict: False`)";
+  if (!has_errors) return problem + "a failure may not have appeared on standard error" + advice;
+  return std::unexpected(Failure{ErrorKind::shell_error, problem + "the command wrote: " + said.substr(0, said.find_last_not_of('\n') + 1) + advice, 1});
 }
 
 data::Text text_of(words::GrowingBytes& bytes) {

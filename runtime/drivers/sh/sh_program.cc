@@ -335,4 +335,12 @@ Failure shell_failure(const ShCommand& command, int wait_status, std::string sai
   return {ErrorKind::shell_error, std::move(text), status};
 }
 
+Failure failure_of_step(const ShCommand& command, const CheckedCommand::Fault& fault, std::string said) {
+  ShCommand step = command;
+  step.text = fault.step;
+  Failure failure = shell_failure(step, W_EXITCODE(fault.status, 0), std::move(said));
+  failure.message = "in `" + shown_command(command.text) + "`, " + failure.message + " (to accept that, add `|| true` or pass `strict: False`)";
+  return failure;
+}
+
 }  // namespace m31::runtime

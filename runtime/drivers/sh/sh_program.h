@@ -118,5 +118,6 @@ int exit_status_of(int wait_status);
 Failure stopped_failure(const std::string& command);
 // ShellError, of a status that is not 0. `said`: the end of its standard error; where that looks like the restrictions of its jail, they are named.
 Failure shell_failure(const ShCommand& command, int wait_status, std::string said);
+Failure failure_of_step(const ShCommand& command, const CheckedCommand::Fault& fault, std::string said);
 
 }  // namespace m31::runtime
