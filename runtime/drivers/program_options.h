@@ -24,6 +24,7 @@ struct ProgramOptions {
   std::string folder;                                                        // It is empty for the working folder.
   std::optional<std::vector<std::int64_t>> ok_statuses;
   std::chrono::nanoseconds time_limit{0};  // 0 means that there is none.
+  std::optional<bool> is_strict;           // This is the argument `strict`. Tasks and `sh.map` pass it separately.
 
   // A task may write in this folder, and has the memory that it has declared (0: any) in place of the jail's limits.
   std::string task_folder;

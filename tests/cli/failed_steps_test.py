@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """The steps of a command that fail although its last one succeeds, in
-`sh.task` and `sh.map`."""
+the functions of `sh`."""
 import gzip
 import json
 import os
@@ -201,13 +201,68 @@ class FailedStepsTest(shell.ShellTest):
             self.assertIn("sandbox caused a warning", muted.complaint)
             self.assertNotIn("gzip", muted.complaint)
 
-    def test_a_block_that_ends_in_a_quoted_cell_causes_one_warning(self):
-        for row, count in (('1,"a ""b""\nc"\n', 1), ('1,12" disk\n', 0),
-                           ('1,"a,"\n', 0), ('1,""\n', 0)):
-            self.write("t.csv", row * 3)
-            done = self.code('files("t.csv") | sh.map("cat", block: 1)')
-            self.assertEqual(done.text, row * 3)
-            self.assertEqual(done.complaint.count("quoted CSV cell"), count)
+    def test_a_row_with_a_quoted_line_break_is_never_cut(self):
+        for row, is_open in (('1,"a ""b""\nc"\n', True), ('1,""\n', False),
+                             ('1,12" disk\n', False), ('1,"a,"\n', False)):
+            self.write("t.csv", "k,v\n" + row * 3)
+            call = 'files("t.csv") | sh.map("%s", block: 1%s) | count'
+            if is_open:
+                self.assert_fails(self.code(call % ("cat", "")),
+                                  "quoted CSV cell")
+            else:
+                self.assert_prints(call % ("cat", ""), "4")
+            self.assert_ok(self.code(call % ("cat", ", strict: False")))
+            self.assert_prints(
+                'files("t.csv") | sh.map("wc -c", block: 1, header: True)'
+                " | drop(1) | freq", f"{4 + len(row)}\t3")
+        self.write("prose", '"Well, she said,\nit is late."\n')
+        self.assert_prints('files("prose") | sh.map("cat", block: 1) | len',
+                           "2")
+
+    def test_each_function_checks_the_steps_of_a_pipe(self):
+        cut = '"gzip -dc cut.gz | sort"'
+        for form in ["sh(@) | len", "sh.lines(@) | count",
+                     "stdin | sh(@) | count",
+                     '["a"] | map(l => l) | sh.lines(@) | count',
+                     "sh.run(@, ok: [0, 1]).status",
+                     "sh.start(@, ok: [0, 1]).status.recv()"]:
+            for jail_option in "", ", jail: False":
+                with self.subTest(form + jail_option):
+                    given = cut + jail_option
+                    if "start" in form:
+                        given = given.replace("sort", "wc -l")
+                    self.assert_fails(self.code(form.replace("@", given)),
+                                      "`gzip -dc cut.gz` ended with status 1")
+                    self.assert_ok(self.code(
+                        form.replace("@", given + ", strict: False")))
+        self.assert_prints(
+            'c = "(exit 3) | cat"\n'
+            'row = sh.each(c, on: "here", ok: [0, 3])[0]\n'
+            "print(sh.run(c).status, sh.start(c).status.recv(), row.state,"
+            " row.status)", "3 3 failed 3")
+
+    def test_ordinary_commands_print_what_the_shell_does(self):
+        commands = [each for each in RIGHT if ">|" not in each]
+        commands += ["false; echo a", "diff cut.gz /dev/null | wc -l"]
+        self.write("commands", json.dumps(commands))
+        done = self.assert_ok(self.code(
+            'for c in json(host.read("commands")) | list:\n'
+            '  print(toJson([sh("\\(c)"), sh.lines("\\(c)") | count]))'))
+        for command, line in zip(commands, done.text.splitlines(),
+                                 strict=True):
+            printed = subprocess.run(
+                ["sh", "-c", command], cwd=self.folder, env=self.environment,
+                capture_output=True, stdin=subprocess.DEVNULL,
+                text=True).stdout
+            self.assertEqual(json.loads(line),
+                             [printed, printed.count("\n")], command)
+
+    def test_a_strict_command_is_checked_like_a_task(self):
+        for command in "false; echo a", "sh -c 'false | cat'":
+            for name in "sh", "sh.lines":
+                self.assert_fails(
+                    self.code(f'{name}("{command}", strict: True)'),
+                    "`false` ended")
 
     def test_a_block_is_checked_like_a_task(self):
         block = '["a", "b"] | sh.map("%s", block: 1%s) | count'

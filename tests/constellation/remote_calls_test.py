@@ -48,7 +48,8 @@ print(sys.on("b", () => yaml("v: 3.10")).v)''',
                            '[("u", 19)]\nTrue\n["one", "three"]\n3.10')
 
     def test_the_standard_error_of_a_program_is_shown(self):
-        done = self.assert_ok(self.code('sh("cat nope | wc -l", on: "b")'))
+        done = self.assert_ok(self.code(
+            'sh("cat nope | wc -l || true", on: "b")'))
         self.assertEqual(done.text, "0\n")
         self.assertRegex(done.complaint, r"^warning: on b: cat: nope: .*\n$")
 

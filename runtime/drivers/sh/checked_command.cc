@@ -72,8 +72,9 @@ std::vector<std::string> programs_of(const ShellStage& stage) {
 CheckedCommand::CheckedCommand(std::string command, Strictness strictness, const ScriptSearch& search)
     : command_(std::move(command)), strictness_(strictness) {
   // A report would overwrite that variable of bash, with which the command checks its own pipes.
-  is_understood_ = strictness == Strictness::never || command_.contains("PIPESTATUS");
-  if (is_understood_) return;
+  const bool is_left_alone = strictness == Strictness::never || command_.contains("PIPESTATUS");
+  is_understood_ = is_left_alone || strictness == Strictness::pipes;
+  if (is_left_alone || (strictness == Strictness::pipes && !command_.contains('|'))) return;
   while (report_fd_ > jail_report_fd && uses_descriptor(command_, report_fd_)) --report_fd_;
   if (report_fd_ > jail_report_fd) prepare(search);
 }
@@ -102,7 +103,7 @@ void CheckedCommand::prepare(ScriptSearch search) {
     for (const ShellStage& stage : pipeline.stages) {
       if (stage.words.size() == 2 && stage.words[0] == "cd" && search.folders.size() < script_folders_max)
         search.folders.insert(search.folders.begin(), std::filesystem::path(search.folders[0]) / stage.words[1]);
-      add_nested(pipeline, stage, search);
+      if (strictness_ != Strictness::pipes) add_nested(pipeline, stage, search);
     }
   if (can_be_rewritten_) write_script();
 }
@@ -136,6 +137,7 @@ std::string CheckedCommand::call_of(const NestedScript& script, const Nested& ne
 }
 
 bool CheckedCommand::needs_reports(const ShellPipeline& pipeline) const {
+  if (strictness_ == Strictness::pipes) return pipeline.stages.size() > 1 && !pipeline.is_in_background;
   // `$!` has to stay the number of the program itself.
   if (pipeline.is_in_background && signals_jobs_) return false;
   if (pipeline.stages.size() > 1) return true;
@@ -278,7 +280,7 @@ auto CheckedCommand::blame_for(const Step& step, int status) const -> Blame {
   const bool is_harmless = strictness_ != Strictness::always && status == 1 && runs_one_of(stage, tidying_programs);
   if (pipeline.is_tested || is_read || is_harmless) return Blame::none;
   if (step.stage > 0 && status >= 126 && !pipeline.is_in_background) return Blame::pipe;
-  return may_answer ? Blame::if_noisy : Blame::line;
+  return strictness_ == Strictness::pipes ? Blame::none : may_answer ? Blame::if_noisy : Blame::line;
 }
 
 auto CheckedCommand::fault(int status, bool has_errors) const -> std::optional<Fault> {

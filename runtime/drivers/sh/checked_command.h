@@ -7,7 +7,7 @@
 // A script that a step runs (nested_script.h) has a CheckedCommand of its own, which reports on the same pipe. Its
 // shell gets the rewritten text with `-c`.
 //
-// The constructor reads those scripts, so it can block. One thread uses it at a time.
+// With `usual` or `always`, the constructor reads those scripts, so it can block. One thread uses it at a time.
 #pragma once
 
 #include <cstdint>
@@ -18,8 +18,9 @@
 
 namespace m31::runtime {
 
-// These are the values of the argument `strict`: False, None and True.
-enum class Strictness : std::uint8_t { never, usual, always, last = always };
+// The first three are the values of the argument `strict` of a task: False, None and True. For the other functions of
+// `sh`, None only checks the pipes in the foreground of the command itself, so that a simple command runs as it is.
+enum class Strictness : std::uint8_t { never, usual, always, pipes, last = pipes };
 
 // Returns the words that may name what a simple command runs: its first one, and those after a program such as `env`.
 std::vector<std::string> programs_of(const ShellStage& stage);

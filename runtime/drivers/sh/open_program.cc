@@ -21,11 +21,16 @@ Fd pipe_for_reader(Fd& pipe, const ShCommand& command) { return command.options.
 
 }  // namespace
 
-OpenProgram::OpenProgram(IoThread& io, std::unique_ptr<ShProgram> program, ShCommand command)
+OpenProgram::OpenProgram(IoThread& io, std::unique_ptr<ShProgram> program, ShCommand command, std::unique_ptr<CheckedCommand> checked)
     : io_(io), command_(std::move(command)), number_(++programs), output_(pipe_for_reader(program->output, command_)),
-      errors_(pipe_for_reader(program->errors, command_)), program_(std::move(program)) {}
+      errors_(pipe_for_reader(program->errors, command_)), program_(std::move(program)), checked_(std::move(checked)) {}
 
 void OpenProgram::keep(std::function<void()> on_end) {
+  if (program_->steps.is_open())
+    reports_reader_ = io_.fibrils().start([self = shared_from_this()](NativeFibril& fibril) {
+      while (fibril.await_fd(self->program_->steps.get(), EPOLLIN) != Wake::cancelled && self->read_reports()) {
+      }
+    });
   io_.fibrils().start([self = shared_from_this(), on_end = std::move(on_end)](NativeFibril& fibril) {
     const bool ended = self->program_->await_end(fibril);
     on_end();
@@ -40,7 +45,25 @@ void OpenProgram::keep(std::function<void()> on_end) {
     // Others that it started may hold its pipes, for as long as they like.
     fibril.sleep_until(deadline_after(left_behind_lasts));
     self->cut_pipes();
+    if (const auto reader = self->reports_reader_.lock()) reader->cancel();
   });
+}
+
+// One read empties the pipe, and a program that keeps writing to it cannot hold up the thread.
+bool OpenProgram::read_reports() {
+  const auto bytes = std::make_unique_for_overwrite<char[]>(pipe_step_bytes);
+  const ssize_t got = ::read(program_->steps.get(), bytes.get(), pipe_step_bytes);
+  if (got > 0) checked_->take_reports({bytes.get(), static_cast<std::size_t>(got)});
+  return got > 0 || (got < 0 && (errno == EAGAIN || errno == EINTR));
+}
+
+// REQUIRES: the program has ended.
+std::optional<CheckedCommand::Fault> OpenProgram::failed_step() {
+  const int status = exit_status_of(wait_status_);
+  if (!program_->steps.is_open() || was_stopped_ || !options().is_ok(status)) return std::nullopt;
+  read_reports();
+  const std::lock_guard lock(mutex_);
+  return checked_->fault(status, !said_.last(1).empty());
 }
 
 Reply OpenProgram::checked_status(const std::expected<int, Failure>& wait_status) {
@@ -52,7 +75,9 @@ Reply OpenProgram::checked_status(const std::expected<int, Failure>& wait_status
   const int status = exit_status_of(wait_status_ = *wait_status);
   // For a stream, the verdict reports a wrong status together with the standard error.
   if (options().ok_statuses && !options().is_stream && !was_stopped_ && !options().is_ok(status)) return std::unexpected(shell_failure(command_, wait_status_, ""));
-  return data::Datum::of_int(status);
+  const auto fault = options().is_stream ? std::nullopt : failed_step();
+  if (fault && options().ok_statuses) return std::unexpected(failure_of_step(command_, *fault, ""));
+  return data::Datum::of_int(fault ? fault->status : status);
 }
 
 void OpenProgram::clean_up(NativeFibril& keeper) {
@@ -161,6 +186,7 @@ void OpenProgram::tell_verdict() {
   if (!status_) verdict = status_;
   else if (was_stopped_) verdict = std::unexpected(stopped_failure(command_.text));
   else if (!options().is_ok(exit_status_of(wait_status_))) verdict = std::unexpected(shell_failure(command_, wait_status_, said_.last(tail_bytes_max)));
+  else if (const auto fault = failed_step()) verdict = std::unexpected(failure_of_step(command_, *fault, said_.last(tail_bytes_max)));
   for (Answer& then : std::exchange(ask_verdict_, {})) then(verdict);
 }
 

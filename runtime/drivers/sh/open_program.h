@@ -26,7 +26,7 @@ namespace m31::runtime {
 
 class OpenProgram : public std::enable_shared_from_this<OpenProgram> {
  public:
-  OpenProgram(IoThread& io, std::unique_ptr<ShProgram> program, ShCommand command);
+  OpenProgram(IoThread& io, std::unique_ptr<ShProgram> program, ShCommand command, std::unique_ptr<CheckedCommand> checked);
 
   // I/O thread, once: waits for its end in a native fibril of its own, and calls `on_end` when it has ended or is stopped.
   void keep(std::function<void()> on_end);
@@ -58,6 +58,8 @@ class OpenProgram : public std::enable_shared_from_this<OpenProgram> {
     data::Text text;
     Answer then;                                         // null: the end of its input
   };
+  bool read_reports();                                   // It takes those that have arrived, and returns whether more may follow.
+  std::optional<CheckedCommand::Fault> failed_step();
   void clean_up(NativeFibril& keeper);
   void cut_pipes();
   void serve_writes(NativeFibril& self);
@@ -77,9 +79,10 @@ class OpenProgram : public std::enable_shared_from_this<OpenProgram> {
   std::atomic<bool> was_stopped_{false};
   // I/O thread only:
   std::unique_ptr<ShProgram> program_;
+  std::unique_ptr<CheckedCommand> checked_;              // It is null for a program that runs without a shell.
   std::deque<Write> writes_;
   bool is_writing_ = false, input_is_closed_ = false;
-  std::weak_ptr<NativeFibril> errors_reader_;
+  std::weak_ptr<NativeFibril> errors_reader_, reports_reader_;
   std::vector<std::function<void(bool)>> cuts_;          // of the pipes that are read
   bool is_cut_ = false;
   bool is_ended_ = false, collects_errors_ = false;

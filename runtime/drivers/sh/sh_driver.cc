@@ -43,7 +43,7 @@ struct ShDriver::Run {
   std::string said;                // all of its standard error, if that is part of the result
   ErrorOutput errors;              // and otherwise
   std::optional<ErrorOutput> log;  // If there is one, it has the end of the output in place of `taken`.
-  std::optional<CheckedCommand> checked;
+  std::unique_ptr<CheckedCommand> checked;
   std::optional<Failure> too_much;
   bool wants_rest = true;          // Otherwise what is left in its pipes is not read for the result.
   unsigned pumps = 0;              // that have not ended
@@ -105,6 +105,19 @@ Strictness strictness_for(const ShCommand& command, std::string_view input) {
   return is_plain ? Strictness::never : command.strictness;
 }
 
+Strictness strictness_of(const ProgramOptions& options) {
+  return !options.is_strict ? Strictness::pipes : *options.is_strict ? Strictness::always : Strictness::never;
+}
+
+// Returns null if the fibril is cancelled.
+std::unique_ptr<CheckedCommand> check_command(NativeFibril& self, IoThread& io, const ShCommand& command, std::string_view input) {
+  std::unique_ptr<CheckedCommand> checked;
+  const auto check = [&] { checked = std::make_unique<CheckedCommand>(command.text, strictness_for(command, input), script_search_for(command.options)); };
+  if (command.strictness == Strictness::never || command.strictness == Strictness::pipes) check();
+  else if (!self.run_blocking(io.pool(), check) || self.cancelled()) return nullptr;
+  return checked;
+}
+
 // Returns a warning, which is usually empty, or why the command has failed. `said` is the end of its standard error, or of its output without `has_errors`.
 std::expected<std::string, Failure> verdict_on(const ShCommand& command, const CheckedCommand& checked, int wait_status, const std::string& said,
                                                bool has_errors = true) {
@@ -137,28 +150,35 @@ Reply ShDriver::perform(NativeFibril& self, const Call& call) {
   const bool gives_status = call.operation == "sh.run" || call.operation == "sh.runWith";
   if ((call.operation != "sh.text" && !gives_status) || !std::ranges::equal(call.args, wanted, {}, &Datum::kind))
     return std::unexpected(Failure{ErrorKind::unknown, call.operation + " is not an operation of sh with these arguments"});
-  const ShCommand command{std::string(call.args[1].text.view()), call.args[2].integer != 0, call.program, std::make_shared<ProgramCharges>(call.sandbox, end_sandbox_)};
+  ShCommand command{std::string(call.args[1].text.view()), call.args[2].integer != 0, call.program, std::make_shared<ProgramCharges>(call.sandbox, end_sandbox_)};
+  command.strictness = strictness_of(command.options);
   auto run = std::make_shared<Run>();
   run->given = call.args[0].text;
   auto status = run_to_its_end(self, command, run, gives_status);
   if (!status) return std::unexpected(status.error());
   const bool is_ok = command.options.is_ok(exit_status_of(*status));
-  if (gives_status && command.options.ok_statuses && !is_ok) run->errors.append(run->said);
+  const auto fault = is_ok ? run->checked->fault(exit_status_of(*status), !run->said.empty() || run->errors.unshown_bytes() > 0) : std::nullopt;
+  if (gives_status && command.options.ok_statuses && (!is_ok || fault)) run->errors.append(run->said);
   else if (gives_status)
-    return Datum::of_items({Datum::of_int(exit_status_of(*status)), Datum::of_text(text_of(run->taken)), Datum::of_text(data::Text(run->said))});
+    return Datum::of_items({Datum::of_int(fault ? fault->status : exit_status_of(*status)), Datum::of_text(text_of(run->taken)), Datum::of_text(data::Text(run->said))});
+  if (fault) return std::unexpected(failure_of_step(command, *fault, run->errors.last(tail_bytes_max)));
   if (!is_ok) return std::unexpected(shell_failure(command, *status, run->errors.last(tail_bytes_max)));
   if (std::string errors = run->errors.take_rest(); !errors.empty() && call.show_errors) call.show_errors(std::move(errors));
   return Datum::of_text(text_of(run->taken));
 }
 
+// Returns the status, the output, standard error, whether the time was up, and whether the command has succeeded.
 Reply ShDriver::run_for(NativeFibril& self, const Call& call) {
   ShCommand command{std::string(call.args.at(0).text.view()), call.args.at(2).integer != 0, call.program, std::make_shared<ProgramCharges>(call.sandbox, end_sandbox_)};
   auto run = std::make_shared<Run>();
   command.options.time_limit = std::chrono::nanoseconds(call.args[1].integer);
+  command.strictness = strictness_of(command.options);
   const auto status = run_to_its_end(self, command, run, true);
   if (!status) return std::unexpected(status.error());
-  return Datum::of_items({Datum::of_int(exit_status_of(*status)), Datum::of_text(text_of(run->taken)), Datum::of_text(data::Text(run->said)),
-                          Datum::of_bool(run->program->is_late())});
+  const int last = exit_status_of(*status);
+  const auto fault = command.options.is_ok(last) ? run->checked->fault(last, !run->said.empty()) : std::nullopt;
+  return Datum::of_items({Datum::of_int(fault ? fault->status : last), Datum::of_text(text_of(run->taken)), Datum::of_text(data::Text(run->said)),
+                          Datum::of_bool(run->program->is_late()), Datum::of_bool(command.options.is_ok(last) && !fault)});
 }
 
 // args: the input, the command, the jail and the strictness. Returns the output, standard error, and a warning.
@@ -193,11 +213,9 @@ std::expected<void, Failure> ShDriver::run_with_log(NativeFibril& self, ShComman
 // Its wait status.
 std::expected<int, Failure> ShDriver::run_to_its_end(NativeFibril& self, const ShCommand& command, const std::shared_ptr<Run>& run, bool keeps_errors) {
   raise_descriptor_limit(std::size_t{descriptors_per_program} * (queue_.at_once() + open_ + logged_));
-  const CheckedCommand* checked = nullptr;
-  const auto check = [&] { checked = &run->checked.emplace(command.text, strictness_for(command, run->given.view()), script_search_for(command.options)); };
-  if (command.strictness == Strictness::never) check();
-  else if (!self.run_blocking(io_.pool(), check) || self.cancelled()) return std::unexpected(call_was_cancelled());
-  auto started = ShProgram::start(command, jail_path_, terminal_, io_.jobs(), checked);
+  run->checked = check_command(self, io_, command, run->given.view());
+  if (!run->checked) return std::unexpected(call_was_cancelled());
+  auto started = ShProgram::start(command, jail_path_, terminal_, io_.jobs(), run->checked.get());
   if (!started) return std::unexpected(started.error());
   run->program = std::move(*started);
   run->charges = command.charges;
@@ -268,6 +286,7 @@ bool ShDriver::has_many_open() const { return open_ >= open_max / 8; }
 
 void ShDriver::open(ShCommand command, std::shared_ptr<Sandbox> sandbox, Opened opened) {
   command.charges = std::make_shared<ProgramCharges>(std::move(sandbox), end_sandbox_);
+  if (command.words.empty()) command.strictness = strictness_of(command.options);
   const bool asked = io_.post([this, command = std::move(command), opened] {
     io_.fibrils().start([this, command = ShCommand(command), opened](NativeFibril& self) mutable {
       auto program = open_here(self, command);
@@ -282,10 +301,11 @@ void ShDriver::open(ShCommand command, std::shared_ptr<Sandbox> sandbox, Opened 
 }
 
 std::expected<std::shared_ptr<OpenProgram>, Failure> ShDriver::open_here(NativeFibril& self, const ShCommand& command) {
+  auto checked = command.words.empty() ? check_command(self, io_, command, "") : nullptr;
   if (self.cancelled()) return std::unexpected(node_is_stopping());
   if (open_ == open_max)
     return std::unexpected(Failure{ErrorKind::limit_exceeded, "sh.start: " + std::to_string(open_max) + " programs are already running; a program ends when its stream or its channel ends are dropped"});
-  auto program = ShProgram::start(command, jail_path_, terminal_, io_.jobs());
+  auto program = ShProgram::start(command, jail_path_, terminal_, io_.jobs(), checked.get());
   if (!program) return std::unexpected(program.error());
   ++open_;
   raise_descriptor_limit(std::size_t{descriptors_per_program} * (queue_.at_once() + open_));
@@ -296,7 +316,7 @@ std::expected<std::shared_ptr<OpenProgram>, Failure> ShDriver::open_here(NativeF
     --open_;
     return std::unexpected(status ? node_is_stopping() : status.error());
   }
-  auto open = std::make_shared<OpenProgram>(io_, std::move(*program), command);
+  auto open = std::make_shared<OpenProgram>(io_, std::move(*program), command, std::move(checked));
   open->keep([this] { --open_; });
   return open;
 }

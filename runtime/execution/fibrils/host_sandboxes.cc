@@ -83,7 +83,7 @@ constexpr std::pair<std::string_view, std::string_view> bypasses[] = {
 
 std::string why_not_hooked(std::string_view operation) {
   if (operation == "http.sendSecret") return "which cannot be given a request that carries a secret";
-  if (operation == "sh.runWith") return "which cannot be given `env:`, `dir:` or `ok:`";
+  if (operation == "sh.runWith") return "which cannot be given `env:`, `dir:`, `ok:` or `strict:`";
   if (operation.starts_with("host.secret")) return "but none for `sys" + std::string(operation.substr(operation.find('.'))) + "`";
   return "but none for `" + std::string(operation == "fs.begin" ? "fs.atomic" : operation) + "`";
 }

@@ -14,7 +14,7 @@ namespace m31::runtime {
 namespace {
 
 // The fields of the tuple that `_programOptions` returns.
-enum OptionField : std::uint8_t { env_option, dir_option, ok_option, limit_option, live_option };
+enum OptionField : std::uint8_t { env_option, dir_option, ok_option, limit_option, live_option, strict_option };
 
 std::unexpected<Failure> wrong_option(std::string message) {
   return std::unexpected(Failure{ErrorKind::value_error, "sh: " + std::move(message)});
@@ -88,6 +88,8 @@ std::expected<ProgramOptions, Failure> program_options_of(const vm::HostCall& ca
   }
   options.time_limit = std::chrono::nanoseconds(field(limit_option));
   options.is_stream = options.has_live_errors = field(live_option) != 0;
+  if (const vm::Held strict = vm::held(field(strict_option)); strict.type->kind == types::TypeKind::boolean)
+    options.is_strict = strict.value != 0;
   if (const auto read = read_variables(call, vm::held(field(env_option)), options); !read)
     return std::unexpected(read.error());
   return options;
