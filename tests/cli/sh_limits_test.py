@@ -122,7 +122,7 @@ class Ends(shell.ShellTest):
     def test_what_is_left_running_keeps_nobody_waiting(self):
         began_s = time.monotonic()
         for mode in MODES:
-            left = f"setsid {self.sleep} & echo left"
+            left = f"setsid {self.sleep} > /dev/null & echo left"
             self.assert_prints(f"""
 print(sh("{left}", jail: {mode}) | trim)
 print(sh.run("({left}) >&2", jail: {mode}).errors | trim)
@@ -137,20 +137,40 @@ print([x for x in p.output], p.status.recv())
         for mode in MODES:
             # More than a pipe holds, and what others write soon after.
             self.assert_prints(f"""
-much = "{self.sleep} & head -c 3000000 /dev/zero"
+much = "{self.sleep} > /dev/null & head -c 3000000 /dev/zero"
 print(sh(much, jail: {mode}) | len)
 print(sh("(sleep .02; echo late) & echo soon", jail: {mode}) | words | len)
 """, "3000000\n2")
 
-    def test_one_that_is_left_and_writes_on(self):
-        writes = "while :; do echo x || exit; sleep .01; done"
+    def test_output_is_read_to_its_end(self):
+        late = "(sleep .5; echo late) & echo soon"
         for mode in MODES:
-            began_s = time.monotonic()
             self.assert_prints(f"""
-said = sh("({writes}) & echo first", jail: {mode})
-print(said | lines | contains("first"))
-""", "True")
-            self.assert_quick(began_s, mode)
+print(sh("{late}", jail: {mode}) | words | len)
+print(sh.lines("{late}", jail: {mode}) | count)
+sh.task("(sleep .5; echo late) > {mode} 2>&1 &", [], ["{mode}"], jail: {mode},
+        strict: False)
+print(host.read("{mode}").trim())
+""", "2\n2\nlate")
+
+    def test_a_timeout_stops_one_that_is_left_and_writes_on(self):
+        writes = "(while :; do echo x || exit; sleep .01; done) &"
+        for mode in MODES:
+            for call in 'sh("%s"', 'sh.lines("%s"', 'sh.task("%s", [], ["o"]':
+                self.assert_fails(self.code(
+                    f"{call % writes}, jail: {mode}, timeout: 300ms)"
+                    + (" | count" if "lines" in call else "")), "Timeout")
+
+    def test_a_failed_task_does_not_wait_for_its_server(self):
+        for mode in MODES:
+            self.assert_fails(self.code(
+                f'sh.task("{self.sleep} & exit 3", [], ["o"], jail: {mode})'),
+                "status 3")
+
+    def test_a_sandbox_pays_for_a_child_that_outlives_its_shell(self):
+        self.assert_fails(self.code(
+            "sandbox({sh}, limits: {time: 300ms})"
+            '.run(() => sh("while :; do :; done &"))'), "LimitExceeded")
 
     def test_control_c(self):
         for mode in MODES:

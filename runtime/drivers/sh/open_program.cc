@@ -16,14 +16,14 @@ std::atomic<std::uint64_t> programs{0};
 
 Failure reads_no_more(const std::string& command) { return {ErrorKind::closed, "send: `" + shown_command(command) + "` has stopped reading its input"}; }
 
-// A program that may clean up keeps its pipes open, because their readers may be gone by then.
-Fd pipe_for_reader(Fd& pipe, const ShCommand& command) { return command.options.may_clean_up ? Fd(fcntl(pipe.get(), F_DUPFD_CLOEXEC, 3)) : std::move(pipe); }
+// The program keeps its pipes open, so that it can clean up after their readers are gone, and can see who still writes.
+Fd pipe_for_reader(const Fd& pipe) { return Fd(fcntl(pipe.get(), F_DUPFD_CLOEXEC, 3)); }
 
 }  // namespace
 
 OpenProgram::OpenProgram(IoThread& io, std::unique_ptr<ShProgram> program, ShCommand command, std::unique_ptr<CheckedCommand> checked)
-    : io_(io), command_(std::move(command)), number_(++programs), output_(pipe_for_reader(program->output, command_)),
-      errors_(pipe_for_reader(program->errors, command_)), program_(std::move(program)), checked_(std::move(checked)) {}
+    : io_(io), command_(std::move(command)), number_(++programs), output_(pipe_for_reader(program->output)),
+      errors_(pipe_for_reader(program->errors)), program_(std::move(program)), checked_(std::move(checked)) {}
 
 void OpenProgram::keep(std::function<void()> on_end) {
   if (program_->steps.is_open())
@@ -42,7 +42,7 @@ void OpenProgram::keep(std::function<void()> on_end) {
     self->status_ = self->checked_status(status);
     for (Answer& then : std::exchange(self->ask_status_, {})) then(self->status_);
     self->tell_verdict();
-    // Others that it started may hold its pipes, for as long as they like.
+    // Others that it started may hold its standard error, for as long as they like.
     fibril.sleep_until(deadline_after(left_behind_lasts));
     self->cut_pipes();
     if (const auto reader = self->reports_reader_.lock()) reader->cancel();

@@ -2,7 +2,7 @@
 //
 // Input, output and messages flow at the same time, each in a native fibril of its own, so that no two ends wait for each other. A
 // program is stopped (runtime/base/io/jobs.h) when its call is cancelled, and killed with all that it started in its jail when it gives more than is taken. Its
-// call is over when it has ended, also when others that it left running hold its pipes.
+// call is over when it has ended and its output is closed, also when others that it left running hold its other pipes.
 #include "runtime/drivers/sh/sh_driver.h"
 
 #include <errno.h>
@@ -252,7 +252,7 @@ std::expected<int, Failure> ShDriver::run_to_its_end(NativeFibril& self, const S
   // Removing the mounts of a task takes as long as a small task does, so the next one does not wait for that.
   const auto early_status = ended && run->log ? run->program->status_of_empty_jail() : std::nullopt;
   auto status = ended && !early_status ? run->program->finish(self, io_) : early_status.value_or(SIGTERM);
-  // Others that it started may hold its pipes, for as long as they like.
+  // Others that it started may hold its other pipes, for as long as they like.
   const SteadyTime patience_end = deadline_after(left_behind_lasts);
   while (ended && run->pumps > 0 && self.park(patience_end) == Wake::ready) {
   }

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <sys/epoll.h>
 #include <sys/syscall.h>
@@ -27,7 +28,7 @@
 namespace m31::runtime {
 namespace {
 
-constexpr std::chrono::milliseconds stop_look_every{50};
+constexpr std::chrono::milliseconds stop_look_every{50}, children_look_every{10};
 // A program only notices a closed pipe when it writes. If it is silent for this long, it gets SIGTERM. In a jail it has no work to finish.
 constexpr std::chrono::milliseconds closed_pipe_patience{1000}, closed_pipe_patience_in_jail{0};
 constexpr std::size_t command_bytes_max = std::size_t{128} << 10;   // what Linux takes as one argument
@@ -55,6 +56,11 @@ int open_pipe(Fd& ours, Fd& theirs, bool ours_reads) {
   return 0;
 }
 
+bool has_writers(const Fd& pipe) {
+  pollfd state{pipe.get(), 0, 0};
+  return pipe.is_open() && ::poll(&state, 1, 0) <= 0;
+}
+
 Failure no_jail(const std::string& why) {
   return {ErrorKind::denied, "sh: programs run in a jail, but no jail can be created here: " + why + "; `sh(\"..\", jail: False)` runs this program without one"};
 }
@@ -72,6 +78,9 @@ std::expected<std::unique_ptr<ShProgram>, Failure> ShProgram::start(const ShComm
   program->job_.emplace(jobs, command.options.cell, [it = program.get()](int signal) { it->on_stop(signal); });
   program->is_jailed_ = command.in_jail;
   program->jail_path_ = jail_path;
+  program->awaits_output_ = checked != nullptr;
+  program->is_task_ = !command.options.task_folder.empty();
+  program->accepts_only_zero_ = !command.options.ok_statuses;
   const bool has_steps = checked && !checked->script().empty();
   const std::string& script = has_steps ? checked->script() : command.text;
   Fd in, out, err, report, steps;
@@ -176,7 +185,8 @@ bool ShProgram::await_end(NativeFibril& self) {
   const SteadyTime deadline = time_limit_.count() > 0 ? deadline_after(std::chrono::ceil<std::chrono::milliseconds>(time_limit_)) : SteadyTime::max();
   if (job_->signal() != 0) return false;
   waiter_ = &self;
-  const Wake wake = is_jailed_ ? await_phase_after(self, Phase::running, deadline) : await_exit(self, deadline);
+  Wake wake = is_jailed_ ? await_phase_after(self, Phase::running, deadline) : await_exit(self, deadline);
+  if (wake == Wake::ready && awaits_output_) wake = await_children(self, deadline);
   waiter_ = nullptr;
   is_late_ = wake == Wake::timed_out;
   if (wake != Wake::ready) stop(is_late_ ? SIGTERM : SIGPIPE);
@@ -192,6 +202,24 @@ Wake ShProgram::await_exit(NativeFibril& self, SteadyTime deadline) {
     if (is_measured_here_) charge_confined_helper();
     if (wake != Wake::timed_out || until == deadline) return wake;
     look_whether_stopped();
+  }
+}
+
+// Few commands leave children, so polling is enough.
+Wake ShProgram::await_children(NativeFibril& self, SteadyTime deadline) {
+  siginfo_t end{};
+  if (!is_jailed_ && (waitid(P_PID, static_cast<id_t>(pid_), &end, WEXITED | WNOHANG | WNOWAIT) != 0 || end.si_code != CLD_EXITED)) return Wake::ready;
+  const bool has_failed_task = is_task_ && accepts_only_zero_ && (is_jailed_ ? status_ : end.si_status) != 0;
+  if (has_failed_task || WIFSIGNALED(status_)) return Wake::ready;
+  for (ProcessGroup group(pid_);;) {
+    while (is_jailed_ && phase_ == Phase::ended && !is_jail_empty_ && read_report()) {
+    }
+    if (is_jailed_ && (phase_ != Phase::ended || is_jail_empty_)) return Wake::ready;
+    if (!has_writers(output) && !(is_task_ && (is_jailed_ || group.is_running()))) return Wake::ready;
+    // Processes in the background ignore Ctrl-C, so it has to reach this one.
+    terminal_.take_back(pid_);
+    if (std::chrono::steady_clock::now() >= deadline) return Wake::timed_out;
+    if (self.sleep_until(std::min(deadline, deadline_after(children_look_every))) == Wake::cancelled) return Wake::cancelled;
   }
 }
 

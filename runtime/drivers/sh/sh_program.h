@@ -1,8 +1,8 @@
 // ShProgram: a program of this machine that runs for `sh`, as /bin/sh -c starts it, with pipes for its standard streams: in a jail
 // (runtime/sidecars/jail), which ends with it, or free. It leads a process group of its own, and dies with the I/O thread.
 //
-// It has ended when the shell that was given the command has; others that it started and left behind have a moment more if they are in a
-// jail, and are ended by finish() then. They stay if not.
+// A checked command has ended when its shell has, and its output is closed, as for `$(..)`. A task also waits for its other processes.
+// Those that are left have a moment more if they are in a jail, and are ended by finish() then. They stay if not.
 //
 // One that wants the terminal gets it, if it is in no jail and nobody else has it (terminal_loan.h). Ctrl-Z stops it and this process, as one
 // job; Ctrl-C that ends it is for this process, too.
@@ -30,7 +30,7 @@ namespace m31::runtime {
 
 inline constexpr std::size_t pipe_step_bytes = std::size_t{64} << 10;   // read or written at a time
 inline constexpr std::size_t tail_bytes_max = 2000;                    // of standard error, in an error's message
-inline constexpr std::chrono::milliseconds left_behind_lasts{200};     // how long what a program left running may still write
+inline constexpr std::chrono::milliseconds left_behind_lasts{200};     // how long what a program left running may still write errors
 
 struct ShCommand {
   std::string text;
@@ -80,6 +80,7 @@ class ShProgram {
   enum class Phase : std::uint8_t { starting, running, ended, refused, lost };   // lost: its jail said no more
   Wake await_phase_after(NativeFibril& self, Phase phase, SteadyTime deadline);
   Wake await_exit(NativeFibril& self, SteadyTime deadline);
+  Wake await_children(NativeFibril& self, SteadyTime deadline);
   void on_stop(int signal);
   void send(int signal);
   void drain();
@@ -98,6 +99,7 @@ class ShProgram {
   std::optional<Job> job_;                               // It lasts until the program is finished.
   NativeFibril* waiter_ = nullptr;                       // This fibril is in await_end.
   bool is_late_ = false;
+  bool awaits_output_ = false, is_task_ = false, accepts_only_zero_ = false;
 
   pid_t pid_ = -1;                                       // its group's too; -1: reaped
   Fd process_;                                           // readable once it has ended

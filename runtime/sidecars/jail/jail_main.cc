@@ -63,32 +63,26 @@ class UseReports {
   explicit UseReports(std::uint64_t memory_bytes_max) : meter_(memory_bytes_max) {}
   void tell() {
     const JailUse use = meter_.look();
-    if (use == told_ || has_ended_) return;
+    if (use == told_) return;
     told_ = use;
     report(JailVerdict::used, 0, {reinterpret_cast<const char*>(&use), sizeof use});
   }
-  void end() { has_ended_ = true; }
 
  private:
   Meter meter_;
   JailUse told_;
-  bool has_ended_ = false;
 };
 
 // Until nothing runs in the jail any more.
 [[noreturn]] void bury_all(pid_t program, UseReports* reports) {
-  for (int status = 0;;) {
-    const pid_t ended = waitpid(-1, &status, WNOHANG);
-    if (ended == program) {
-      if (reports) {
-        reports->tell();
-        reports->end();
-      }
-      const bool is_empty = waitpid(-1, nullptr, WNOHANG | __WALL) < 0 && errno == ECHILD;
-      report(is_empty ? JailVerdict::emptied : JailVerdict::ended, status);
-      close(jail_report_fd);
-    }
-    if (ended < 0 && errno != EINTR) _exit(0);
+  for (int status = 0, program_status = 0;;) {
+    pid_t ended = waitpid(-1, &status, WNOHANG);
+    const bool is_program = ended == program;
+    if (is_program) program_status = status, ended = waitpid(-1, nullptr, WNOHANG | __WALL);
+    const bool is_empty = ended < 0 && errno != EINTR;
+    if (reports && (is_program || is_empty)) reports->tell();
+    if (is_program || is_empty) report(is_empty ? JailVerdict::emptied : JailVerdict::ended, program_status);
+    if (is_empty) _exit(0);
     if (ended != 0) continue;
     if (reports) reports->tell();
     pass_signal_on(-1, reports ? &look_every : nullptr);

@@ -3,8 +3,8 @@
 //   | verdict u32 | number i32 | text, of no_jail only, up to the end |
 //   running   the jail stands; the program starts
 //   ended     the program has ended; number: its wait status. Others that it started may still run, until their jail goes.
-//   emptied   in place of `ended`, if nothing else runs in the jail.
-//   used      what the programs in the jail use up, now and then, and once before `ended`; a JailUse follows. Of a jail that is measured only.
+//   emptied   nothing runs in the jail any more. It follows `ended` or replaces it, and has the same number.
+//   used      what the programs in the jail use up, now and then, and before `ended` and `emptied`; a JailUse follows. Of a jail that is measured only.
 //   no_jail   instead of all: nothing ran; number: errno, text: what could not be done.
 //
 // No `ended`: the jail was killed from outside.
