@@ -87,8 +87,10 @@ class MappedProgramsTest(shell.ShellTest):
         self.assertEqual(done.text, "3\n")
         self.assertIn("may be a header", done.complaint)
         self.write("s", "other\nx\n")
-        self.assertIn("dropped the header `other`", self.code(
-            'files(["r", "s"]) | sh.map("cat", header: True)').complaint)
+        for program in "cat", "tr a-z A-Z":
+            self.assert_fails(self.code(
+                f'files(["r", "s"]) | sh.map("{program}", header: True)'),
+                "but the first one was")
 
     def test_a_record_may_begin_with_a_marker(self):
         self.write("f", "".join(f">>s{n}\n" + "AC\n>\n\n" * (n % 4)

@@ -70,7 +70,22 @@ void BlockCutter::append(std::string_view part) {
   place_.lines += count_newlines(part);
 }
 
-bool BlockCutter::ends_with_record() const {
+// Only a quote at the start of a CSV cell opens it, which the one in `12" disk` does not. A doubled one opens it again.
+// REQUIRES: the open block ends with a newline.
+bool BlockCutter::is_in_quoted_cell() {
+  const std::string_view text = open_.view();
+  if (shape_.header_lines == 0 || text.substr(0, text.find('\n')).contains('\t')) return false;
+  for (std::size_t at = scanned_bytes_, after_quote = 0; (at = text.find('"', at)) != text.npos; ++at) {
+    if (!is_quoted_ && at != after_quote && !std::string_view(",;\n").contains(text[at - 1])) continue;
+    is_quoted_ = !is_quoted_;
+    after_quote = at + 1;
+  }
+  scanned_bytes_ = text.size();
+  return is_quoted_;
+}
+
+bool BlockCutter::ends_with_record() {
+  if (is_in_quoted_cell()) return false;
   if (place_.offset == 0 && place_.lines < shape_.header_lines) return false;
   const std::uint64_t header_lines = place_.offset == 0 ? count_newlines(shape_.header_of(open_.view())) : 0;
   return (place_.lines - header_lines) % shape_.lines_per_record == 0;
@@ -84,6 +99,8 @@ void BlockCutter::end_block(std::vector<Piece>& blocks) {
     ++place_.lines;
   }
   if (place_.offset == 0) header_ = shape_.header_of(open_.view());
+  scanned_bytes_ = 0;
+  is_quoted_ = false;
   const std::size_t size = open_.size();
   blocks.push_back({text_of_storage(open_.release(), size), text_, place_.offset == 0, place_});
   place_ = {.offset = place_.offset + place_.bytes,

@@ -38,7 +38,8 @@ class BlockCutter {
   void begin_text(std::uint64_t offset);
   void add(std::string_view bytes, std::vector<Piece>& blocks);
   void append(std::string_view part);
-  bool ends_with_record() const;
+  bool ends_with_record();
+  bool is_in_quoted_cell();
   void end_block(std::vector<Piece>& blocks);
 
   const BlockShape shape_;
@@ -46,6 +47,8 @@ class BlockCutter {
   BlockPlace place_;  // This is about the open block, without a repeated header.
   GrowingBytes open_;
   std::string header_;
+  std::size_t scanned_bytes_ = 0;  // `is_quoted_` is about this much of the open block.
+  bool is_quoted_ = false;
   // While a full block waits to see whether a record follows, this has the beginning of the next line.
   std::optional<std::string> next_line_;
 };

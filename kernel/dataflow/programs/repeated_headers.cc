@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 
 namespace m31::words {
 namespace {
@@ -16,6 +17,25 @@ std::string_view shown_start(std::string_view lines) {
 std::string_view common_lines(std::string_view a, std::string_view b) {
   a = a.substr(0, static_cast<std::size_t>(std::ranges::mismatch(a, b).in1 - a.begin()));
   return a.substr(0, a.rfind('\n') + 1);
+}
+
+// Returns whether the first cell of the lines is one of those of the header.
+bool begins_with_column(std::string_view lines, std::string_view header) {
+  constexpr std::string_view separators = ",;\t\r\n";
+  const std::string_view name = lines.substr(0, lines.find_first_of(separators));
+  const auto folded = [](unsigned char c) { return std::tolower(c); };
+  for (std::size_t at = 0, end = 0; !name.empty() && at < header.size(); at = end + 1) {
+    end = std::min(header.find_first_of(separators, at), header.size());
+    if (std::ranges::equal(name, header.substr(at, end - at), {}, folded, folded)) return true;
+  }
+  return false;
+}
+
+std::string about_other_header(std::string_view header, std::string_view first) {
+  return fmt::format(
+      "the output begins with the header `{}`, but the first one was `{}`: map each file by itself, or let the program "
+      "print the same columns for all",
+      shown_start(header), shown_start(first));
 }
 
 }  // namespace
@@ -50,11 +70,11 @@ auto RepeatedHeaders::judge(const BlockPlace& place, std::string_view output) ->
     return judge_own_header(output, is_first_of_file);
   Verdict verdict{is_first ? 0 : header.size()};
   const std::string_view names = header.substr(header.substr(0, header.size() - 1).rfind('\n') + 1);
+  has_printed_names_ = has_printed_names_ || is_first;
   if (is_first)
     printed_ = names;
   else if (is_first_of_file && names != printed_)
-    verdict.warning = fmt::format("sh.map has dropped the header `{}`, although the first one was `{}`",
-                                  shown_start(names), shown_start(printed_));
+    verdict.error = about_other_header(names, printed_);
   return verdict;
 }
 
@@ -65,6 +85,9 @@ auto RepeatedHeaders::judge_own_header(std::string_view output, bool is_first_of
                 fmt::format("earlier blocks began with `{}`, which was dropped as a header, but this one does not: "
                             "let the program print a header",
                             shown_start(printed_.substr(repeated.size())))};
+  if (is_first_of_file && begins_with_column(start, input_) && std::exchange(has_printed_names_, true) &&
+      repeated.empty())
+    return {.error = about_other_header(start, printed_)};
   printed_ = is_first_of_file && repeated.empty() ? start : repeated;
   has_more_lines_ = has_more_lines_ || output.size() > printed_.size();
   if (repeated.empty()) return {};

@@ -30,6 +30,7 @@ class RepeatedHeaders {
   std::string input_;
   std::string printed_;  // The first output for this file began with these lines.
   bool has_output_ = false, file_has_output_ = false;
+  bool has_printed_names_ = false;  // The output for an earlier file began with the name of one of its columns.
   bool has_dropped_ = false, has_more_lines_ = false;
 };
 

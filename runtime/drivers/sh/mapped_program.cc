@@ -48,14 +48,18 @@ std::expected<std::unique_ptr<PrivateFolder>, Failure> write_sent_files(const st
   return folder;
 }
 
-// Only the quote that opens a cell of a CSV file follows a separator, which the one in `12" disk` does not.
+// Only the quote that opens a cell of a CSV file follows a separator, which the one in `12" disk` does not. Prose has
+// quotes at the start of a line too, but a space after its commas.
 bool ends_in_quoted_cell(std::string_view block) {
   const std::string_view first_line = block.substr(0, block.find('\n'));
-  if (first_line.find_first_of(",;") == block.npos || first_line.contains('\t') || !block.contains('"')) return false;
+  if (first_line.contains('\t') || first_line.starts_with('{') || !block.contains('"')) return false;
   std::size_t at = block.rfind('"');
   while (at != block.npos && at > 1 && block[at - 1] == '"') at = block.rfind('"', at - 2);
-  return at != block.npos && (at == 0 || std::string_view(",;\n").contains(block[at - 1])) &&
-         std::ranges::count(block, '"') % 2 == 1;
+  if (at == block.npos || std::ranges::count(block, '"') % 2 == 0) return false;
+  if (at > 0 && block[at - 1] != '\n') return (block[at - 1] == ',' || block[at - 1] == ';') && block[at + 1] != ' ';
+  const std::size_t separator = first_line.find_first_of(",;");
+  return separator != block.npos && !std::string_view(" \n").contains(block[separator + 1]) &&
+         !first_line.contains(",\" ");
 }
 
 }  // namespace
@@ -115,20 +119,22 @@ std::uint64_t MappedProgram::new_group() {
 void MappedProgram::start(std::uint64_t group, data::Text input, std::function<void(Result)> done) {
   using data::Datum;
   if (unusable_) return done({.failure = unusable_});
-  const bool warns_of_cell = ends_in_quoted_cell(input.view()) && !has_cut_cell_.exchange(true);
+  // With a header, the cutter keeps such rows whole. Without one, blocks begin at offsets that any node can find.
+  if (command_.strictness != Strictness::never && ends_in_quoted_cell(input.view()))
+    return done({.failure = Fault{"the block ends inside a quoted CSV cell: pass `header: True`, which keeps rows "
+                                  "whole, or `strict: False` if this is not CSV",
+                                  ErrorKind::value_error, 0, settings.node}});
   Call call{.operation = "sh.map",
             .args = {Datum::of_text(std::move(input)), Datum::of_text(std::string_view(command_.text)),
                      Datum::of_bool(command_.in_jail), Datum::of_int(std::to_underlying(command_.strictness))},
             .sandbox = reader_.sandbox,
             .fibril = group,
             .program = command_.options};
-  driver_.call(std::move(call), [node = settings.node, warns_of_cell, done = std::move(done)](Reply reply) {
+  driver_.call(std::move(call), [node = settings.node, done = std::move(done)](Reply reply) {
     if (!reply) return done({.failure = Fault{reply.error().message, reply.error().kind, reply.error().code, node}});
     std::string errors(reply->items.at(1).text.view());
     if (const std::string_view warning = reply->items.at(2).text.view(); !warning.empty())
       errors.append(warning_prefix).append(warning).append("\n");
-    if (warns_of_cell)
-      errors.append(warning_prefix) += "a block ends inside a quoted CSV cell, so its row was split: use `sh.lines`\n";
     done({std::move(reply->items[0].text), std::move(errors)});
   });
 }

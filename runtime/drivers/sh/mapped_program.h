@@ -42,7 +42,6 @@ class MappedProgram final : public words::BlockProgram {
   const ShCommand command_;
   const Reader reader_;
   std::string encoded_;
-  std::atomic<bool> has_cut_cell_ = false;
   std::optional<Fault> unusable_;  // Its files could not be written.
 };
 
