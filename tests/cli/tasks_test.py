@@ -102,6 +102,15 @@ class TasksTest(shell.ShellTest):
         self.assertEqual(self.read("r/t") + self.read("r/more"), "two\nmine")
         self.assert_prints(task, "False")
 
+    def test_two_tasks_cannot_have_the_same_output_folder(self):
+        job = (r'for s in ["a", "a", "b"]: sh.task("mkdir -p qc; : > qc/$S", '
+               'writes: [%s], env: {S: s})')
+        for _ in range(2):
+            self.assert_fails(self.code(job % '"qc"'), "Conflict", "folder qc")
+            self.assertEqual(os.listdir(self.path("qc")), ["a"])
+        self.assert_ok(self.code(job % '"qc/" + s'))
+        self.assertEqual(sorted(os.listdir(self.path("qc"))), ["a", "b"])
+
     def test_a_failed_task_keeps_its_folder_until_it_succeeds(self):
         task = 'sh.task("echo why | tee log; %s", reads: ["in"], writes: ["o"]'
         for ending, options in [("exit 3", ")"), (":", ", jail: False)")]:

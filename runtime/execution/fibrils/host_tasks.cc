@@ -114,6 +114,18 @@ vm::HostStatus deferred_outputs_at(vm::HostCall& call) {
   return call.answer(vm::build(vm::heap_of(call.fibril), call.result_type, pairs));
 }
 
+// args: a path, and optionally the task that has made a folder there, or an empty string. Returns the earlier one.
+vm::HostStatus maker_of_folder(vm::HostCall& call) {
+  const std::string path(vm::text_of(call.args[0]));
+  const Cell& cell = *record_of(call.fibril).cell;
+  std::unique_lock lock(cell.folder_makers_mutex);
+  const std::string earlier = cell.folder_makers[path];
+  if (call.arg_count > 1) cell.folder_makers[path] = vm::text_of(call.args[1]);
+  if (cell.folder_makers[path].empty()) cell.folder_makers.erase(path);
+  lock.unlock();
+  return call.answer(vm::make_string(vm::heap_of(call.fibril), earlier));
+}
+
 }  // namespace
 
 vm::HostStatus task_operation(vm::HostCall& call, std::string_view name) {
@@ -124,6 +136,7 @@ vm::HostStatus task_operation(vm::HostCall& call, std::string_view name) {
   if (name == "task.isDry") return call.answer(DeferredOutputs::of_process().is_dry_run);
   if (name == "task.defer") return defer_outputs(call);
   if (name == "task.deferred") return deferred_outputs_at(call);
+  if (name == "task.maker") return maker_of_folder(call);
   if (name == "task.nodes")
     return call.answer(vm::build(heap, call.result_type, nodes_for_tasks(node_of(fibril), fibril.sandbox)));
   if (name == "task.token") {

@@ -53,6 +53,8 @@ struct Cell {
   mutable Guarded<std::pair<std::string, std::string>> failed_item;
   mutable Guarded<std::pair<std::string, std::string>> failed_row;  // See inspect/failed_row.h.
   mutable Guarded<std::weak_ptr<lineage::CellReads>> reads;
+  mutable std::mutex folder_makers_mutex;
+  mutable std::unordered_map<std::string, std::string> folder_makers;   // It has a hash of the task for each output folder.
 };
 
 // Why a session as a whole is ended: a limit, a deadlock.
