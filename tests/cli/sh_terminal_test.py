@@ -87,7 +87,7 @@ class OnATerminal(shell.ShellTest):
     def test_settings_come_back_however_it_ends(self):
         for end in "exit 0", "exit 3", "kill -9 $$":
             command = f"stty raw -echo </dev/tty; {end}"
-            terminal = self.run_code(f'sh.run("{command}", jail: False)\n'
+            terminal = self.run_code(f'_ = sh.run("{command}", jail: False)\n'
                                      'ask("next ")')
             before = termios.tcgetattr(terminal.fd)
             terminal.wait_for(b"next ")

@@ -3,10 +3,10 @@
 
 #include "kernel/checker/habits.h"
 #include "kernel/checker/infer/grouped_flows.h"
+#include "kernel/checker/infer/ignored_failures.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/own_operators.h"
 #include "kernel/checker/infer/read_once.h"
-#include "kernel/checker/infer/store_calls.h"
 #include "kernel/checker/infer/pattern_checker.h"
 #include "kernel/checker/infer/written_rows.h"
 #include "kernel/syntax/parser.h"
@@ -45,9 +45,8 @@ Expr* Inference::infer_block(const Node& node, const Type* expected, bool wanted
     const std::size_t writes = writes_.size();
     Expr* value = infer(statement, last ? expected : nullptr, value_wanted);
     call_statement_ = nullptr;
-    if (!value_wanted) warn_of_ignored_conflicts(*this, *inner, *value);
     if (!value_wanted) note_unused(*inner, value, last, writes != writes_.size());
-    parts.push_back(value);
+    parts.push_back(value_wanted ? value : raising_ignored_failure(*this, *inner, value));
     if (is_jump(statement) && !last) {
       std::string_view word = statement.is(Kind::return_) ? "return" : statement.is(Kind::raise) ? "raise" : statement.is(Kind::break_) ? "break" : "continue";
       Span span = node[i + 1].span;

@@ -162,14 +162,6 @@ class StoreCall {
 
 }  // namespace
 
-void warn_of_ignored_conflicts(Inference& in, const syntax::Node& statement, const Expr& call) {
-  if (call.op != Op::host || call.text != "fs.merge" || !in.reporter.is_users_text()) return;
-  if (call.kids[1]->op != Op::string || !call.kids[1]->text.empty()) return;
-  in.reporter.warn(statement.span, "the conflicts of this merge are ignored; if there are any, nothing is merged",
-                   "check the result, as in `assert isEmpty(" + in.reporter.source_text(statement.span) +
-                       ")`, or pass `prefer: \"trunk\"` or `prefer: \"branch\"`");
-}
-
 Expr* call_store_word(Inference& in, std::string_view name, std::vector<Arg>& args, const syntax::Node& node) {
   StoreCall call(in, args, node);
   if (name == "history") return call.history();

@@ -11,7 +11,4 @@ namespace m31::types {
 // Returns null if the call is none of these.
 Expr* call_store_word(Inference& in, std::string_view name, std::vector<Arg>& args, const syntax::Node& node);
 
-// For a statement whose value is not used.
-void warn_of_ignored_conflicts(Inference& in, const syntax::Node& statement, const Expr& call);
-
 }  // namespace m31::types
