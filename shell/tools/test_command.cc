@@ -102,12 +102,13 @@ class FileTests {
 
 Ran FileTests::eval(runtime::LocalSession& session, const std::string& name, const std::string& text) {
   Ran ran;
+  std::string lost_errors;
   ran.outcome = session.eval(name, text, [&](const Event& event) {
     switch (event.kind) {
       case Event::Kind::output: ran.output += event.text; break;
       case Event::Kind::value: ran.shown = data::show(event.type, event.value); break;
       case Event::Kind::error: ran.trouble += event.text; break;
-      case Event::Kind::lost_error: std::fputs(event.text.c_str(), stderr); break;   // a warning: what the test asks for may hold
+      case Event::Kind::lost_error: lost_errors += event.text; break;
       case Event::Kind::diagnostics:
         for (const syntax::Diagnostic& each : event.diagnostics)
           if (each.severity == syntax::Severity::error) ran.trouble += syntax::render(each, {});
@@ -123,6 +124,8 @@ Ran FileTests::eval(runtime::LocalSession& session, const std::string& name, con
       case Event::Kind::done: break;
     }
   });
+  if (!lost_errors.empty() && ran.outcome == Outcome::ok) ran.outcome = Outcome::failed;
+  ran.trouble += lost_errors;
   if (const auto status = session.exit_status()) {
     ran.outcome = Outcome::failed;
     ran.trouble += "the test exited with status " + std::to_string(*status) + "\n";

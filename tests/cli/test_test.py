@@ -97,6 +97,13 @@ class Test(shell.ShellTest):
         self.run_tests('fn sq(n: Int): n * n\ntest "gathers": assert sys.gather([spawn sq(i) for i in 0..4]) == [0, 1, 4, 9]\n', 0)
         self.assertIn("the test exited with status 3", self.run_tests('test "leaves": :exit 3\ntest "goes on": assert True\n'.replace(":exit 3", "shell.exit(3)"), 1).text)
 
+    def test_a_fibril_that_fails_makes_its_test_fail(self):
+        done = self.run_tests('fn worker(done: Sender[Int]): assert 1 + 1 == 3\ntest "lost":\n  s, r = chan(Int)\n  _, w = spawn worker(s)\n  while any(sys.fibrils(), f => "worker" in show(f)): sys.sleep(1ms)\n'
+                              'test "received":\n  s, r = chan(Int)\n  _, w = spawn worker(s)\n  try: w.recv()\n  catch (e: AssertionError): None\n', 1)
+        self.assertIn('FAILED test "lost"', done.text)
+        self.assertIn("left is 2, right is 3", done.text)
+        self.assertIn("1 passed, 1 failed", done.text)
+
     def test_prose_is_no_example(self):
         self.assertEqual(self.run_tests("## This gives the result that it gives.\n## It raises 3 hopes.\nfn f(x): x\n", 0).text, "0 passed, 0 failed\n")
 
