@@ -152,6 +152,22 @@ class TasksTest(shell.ShellTest):
             self.write("tool", self.read("tool") + "echo\n")
             self.assertEqual(self.reason(task), tool + " has changed")
 
+    def test_the_variables_and_absolute_files_of_a_command_are_inputs(self):
+        far = self.write("far", "")
+        self.environment.update(DATA=self.folder, SAMPLE="a")
+        for command in (f"cat {far}", f"cat < {far}", f"dd if={far} 2>&1",
+                        r'cat \"${DATA}/far\"'):
+            task = f'sh.task("{command} > out", writes: ["out"])'
+            self.reason(task)
+            self.assertEqual(self.reason(task), "")
+            self.write("far", command)
+            self.assertEqual(self.reason(task), far + " has changed")
+        for env, why in ("None", "$SAMPLE has changed"), ("{SAMPLE: 1}", ""):
+            task = f'sh.task("echo $SAMPLE > out", [], ["out"], env: {env})'
+            self.reason(task)
+            self.environment["SAMPLE"] += "b"
+            self.assertEqual(self.reason(task), why)
+
     def test_inputs_are_real_files_without_the_jail(self):
         os.mkdir(self.path("d"))
         task = ('sh.task("find d -type f -printf %s,%Ts; : > o", jail: False, '

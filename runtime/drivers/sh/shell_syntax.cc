@@ -221,7 +221,9 @@ class ShellParser {
     }
     take(sign);
     const bool is_copy = !take(">") && !take("|") && take("&");
-    if (const std::string target = word(); number == "2") stage.errors_go_to = (is_copy ? "&" : "") + target;
+    const std::string target = word();
+    if (number == "2") stage.errors_go_to = (is_copy ? "&" : "") + target;
+    if (sign == "<" && !is_copy) stage.input_files.push_back(target);
     return true;
   }
 

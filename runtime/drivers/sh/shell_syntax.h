@@ -14,6 +14,7 @@ struct ShellStage {
   // The words have no quotes, and lack assignments and redirections. One that has an expansion is empty.
   std::vector<std::string> words;
   std::vector<std::pair<std::size_t, std::size_t>> word_spans;  // Each word begins and ends at these offsets.
+  std::vector<std::string> input_files;                         // These words follow `<`.
   std::string defined_function;
   std::string errors_go_to;  // This is the word after `2>`, or "&1".
 };

@@ -109,6 +109,7 @@ auto TaskFiles::tools(NativeFibril& self, std::string_view command, std::string_
     file = {file.name, file.place, found->front().stamp, found->front().hash};
     if (settled.contains(file.stamp)) remember(file.stamp, file.hash);
   }
+  for (const auto& [name, hash] : variables_of(command)) files.push_back({.name = name, .place = name, .hash = hash});
   return files;
 }
 

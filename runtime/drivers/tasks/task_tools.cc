@@ -1,9 +1,11 @@
 #include "runtime/drivers/tasks/task_tools.h"
 
 #include <algorithm>
+#include <cctype>
 #include <ranges>
 #include <set>
 
+#include "kernel/syntax/fingerprint.h"
 #include "runtime/drivers/sh/checked_command.h"
 
 namespace m31::runtime {
@@ -14,20 +16,8 @@ namespace fs = std::filesystem;
 // The shell has its own versions of these.
 constexpr std::string_view shell_builtins[] = {"",     ":",      "[",   "cd",  "echo", "false",
                                                "kill", "printf", "pwd", "set", "test", "true"};
-constexpr std::string_view script_interpreters[] = {".",    "Rscript", "awk",    "bash", "java", "julia",
-                                                    "node", "perl",    "python", "ruby", "sh"};
-
-// Returns the script in a command such as `python3.11 -u /opt/tool.py` or `. /opt/settings`.
-std::string script_of(const ShellStage& stage) {
-  if (stage.words.empty() || stage.words[0].empty()) return "";
-  std::string name = fs::path(stage.words[0]).filename();
-  if (name != ".") name.erase(name.find_last_not_of("0123456789.") + 1);
-  const auto script = std::find_if(stage.words.begin() + 1, stage.words.end(),
-                                   [](const std::string& word) { return !word.starts_with('-'); });
-  return std::ranges::count(script_interpreters, name) && script != stage.words.end() && script->starts_with('/')
-             ? *script
-             : "";
-}
+// These differ from shell to shell or are set for the task. The programs that PATH leads to are counted themselves.
+constexpr std::string_view passing_variables[] = {"M31_CORES", "OLDPWD", "PATH", "PWD", "SHLVL", "TMPDIR", "_"};
 
 bool is_usable_file(const fs::path& path, int access) {
   std::error_code missing;
@@ -44,7 +34,35 @@ std::string find_program(const std::string& name, std::string_view search_path) 
   return "";
 }
 
+std::string_view variable_name_at(std::string_view text) {
+  const auto end = std::ranges::find_if(text, [](unsigned char c) { return !std::isalnum(c) && c != '_'; });
+  return text.empty() || std::isdigit(static_cast<unsigned char>(text[0])) ? "" : std::string_view(text.begin(), end);
+}
+
+// Returns the path in a word such as `/data/ref`, `--ref=/data/ref`, `~/ref` or `"$DATA/ref"`.
+std::string path_in_word(std::string word) {
+  std::erase_if(word, [](char c) { return c == '"' || c == '{' || c == '}'; });
+  if (!word.starts_with('/')) word.erase(0, word.find('=') + 1);
+  if (word.starts_with("~/")) word.replace(0, 1, "$HOME");
+  if (!word.starts_with('$')) return word;
+  const std::string name(variable_name_at(std::string_view(word).substr(1)));
+  const char* const value = std::ranges::count(passing_variables, name) > 0 ? nullptr : std::getenv(name.c_str());
+  return value ? word.replace(0, name.size() + 1, value) : "";
+}
+
 }  // namespace
+
+std::map<std::string, std::string> variables_of(std::string_view command) {
+  std::map<std::string, std::string> hashes;
+  for (std::size_t at = 0; (at = command.find('$', at)) != command.npos;) {
+    at = std::min(command.find_first_not_of("{#", at + 1), command.size());
+    const std::string name(variable_name_at(command.substr(at)));
+    if (name.empty() || std::ranges::count(passing_variables, name) > 0) continue;
+    const char* const value = std::getenv(name.c_str());
+    hashes["$" + name] = value ? syntax::hash_bytes(value).hex() : "unset";
+  }
+  return hashes;
+}
 
 std::vector<TaskInput> tools_of(std::string_view command, std::string_view search_path) {
   if (const char* const inherited = std::getenv("PATH"); search_path.empty())
@@ -54,13 +72,20 @@ std::vector<TaskInput> tools_of(std::string_view command, std::string_view searc
   const auto add_those_of = [&](const ShellStage& stage) {
     for (const std::string& name : programs_of(stage))
       if (seen.insert(name).second) tools.push_back({name, find_program(name, search_path)});
-    if (const std::string script = script_of(stage); is_usable_file(script, R_OK) && seen.insert(script).second)
-      tools.push_back({script, script});
+    std::vector<std::string> words = stage.input_files;
+    for (std::size_t i = 0; i < stage.words.size(); ++i) {
+      const auto [begin, end] = stage.word_spans[i];
+      words.emplace_back(stage.words[i].empty() ? command.substr(begin, end - begin) : std::string_view(stage.words[i]));
+    }
+    for (const std::string& word : words)
+      if (const std::string path = path_in_word(word); is_usable_file(path, R_OK) && seen.insert(path).second)
+        tools.push_back({path, path});
   };
   if (const auto pipelines = pipelines_in(command))
     for (const ShellPipeline& pipeline : *pipelines) std::ranges::for_each(pipeline.stages, add_those_of);
   std::erase_if(tools, [](const TaskInput& tool) {
-    return tool.place.empty() || tool.place.starts_with("/dev/") || tool.place.starts_with("/proc/");
+    return tool.place.empty() || tool.place.starts_with("/dev/") || tool.place.starts_with("/proc/") ||
+           tool.place.starts_with("/sys/");
   });
   return tools;
 }
