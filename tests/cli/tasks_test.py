@@ -57,6 +57,14 @@ class TasksTest(shell.ShellTest):
             self.assertEqual(self.reason(COPY.replace(old, new)), there)
             self.assertEqual(self.reason(), back or there)
 
+    def test_a_private_output_stays_private(self):
+        self.reason()
+        os.chmod(self.path("out"), 0o600)
+        self.write("in", "two\n")
+        self.assertEqual(self.reason(), "in has changed")
+        self.assertEqual(os.stat(self.path("out")).st_mode & 0o777, 0o600)
+        self.assertEqual(self.reason(), "")
+
     def test_a_large_file_is_not_read_again(self):
         self.write("in", "x" * 20_000_000)
         self.reason()

@@ -1,5 +1,7 @@
 #include "runtime/drivers/tasks/task_outputs.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <ranges>
 
@@ -16,6 +18,17 @@ bool is_folder_itself(const fs::path& path) {
   return fs::is_directory(fs::symlink_status(path, missing));
 }
 
+// A new output grants the group and others no more than the old one does. Who may read a file may also execute it.
+// The mode of a file with hard links stays, because it may be an input.
+int keep_restrictions(const fs::path& made, const fs::path& old) {
+  struct stat now {};
+  struct stat before {};
+  if (::lstat(made.c_str(), &now) != 0 || ::lstat(old.c_str(), &before) != 0) return 0;
+  if ((now.st_mode & S_IFMT) != (before.st_mode & S_IFMT) || (S_ISREG(now.st_mode) && now.st_nlink > 1)) return 0;
+  const mode_t refused = now.st_mode & 0077 & ~(before.st_mode | (before.st_mode & 0044) >> 2);
+  return refused == 0 || ::chmod(made.c_str(), now.st_mode & 07777 & ~refused) == 0 ? 0 : errno;
+}
+
 // Its functions return 0 or errno.
 class OutputMover {
  public:
@@ -25,6 +38,7 @@ class OutputMover {
 
   // Only a folder replaces a folder.
   int move(const PrivateFolder& folder, const fs::path& from) {
+    if (const int error = keep_restrictions(from, target_)) return error;
     if (::rename(from.c_str(), target_.c_str()) == 0) return 0;
     if (errno != ENOTEMPTY && errno != EEXIST) return errno;
     const auto old = entries_below(target_);
