@@ -148,6 +148,13 @@ std::expected<std::vector<std::string>, Failure> list_files(const std::string& p
     return std::vector<std::string>{pattern};
   }
   std::vector<std::string> paths;
+  // A name that a listing has returned must mean that file, whatever characters it has.
+  const std::string exact = with_home(pattern);
+  if (struct stat status{}; lstat(exact.c_str(), &status) == 0) {
+    if (stat(exact.c_str(), &status) != 0 || !S_ISDIR(status.st_mode)) return std::vector{exact};
+    if (left_out) left_out->push_back(exact.ends_with('/') ? exact : exact + "/");
+    return paths;
+  }
   std::size_t folders = 0;
   if (auto added = add_matches(pattern, paths, folders); !added) return std::unexpected(added.error());
   const auto is_folder = [](const std::string& path) { return path.ends_with('/'); };

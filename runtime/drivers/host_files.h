@@ -48,7 +48,8 @@ Failure scratch_failure(int error);   // It names that folder.
 std::expected<void, Failure> append_to(const std::string& path, std::string_view bytes);
 
 // Paths that match the pattern (* ? [..] {a,b} ~, and ** for any number of folders), but for folders, in the order of their bytes. One without such a
-// character is a path, which must exist. The folders that match are added to `left_out`, each with a slash at its end.
+// character is a path, which must exist. An existing path matches only itself.
+// The folders that match are added to `left_out`, each with a slash at its end.
 std::expected<std::vector<std::string>, Failure> list_files(const std::string& pattern, std::vector<std::string>* left_out = nullptr);
 
 // Where relative paths begin, and the name of the time zone that the machine says it is in ("UTC" when it does not say).

@@ -267,6 +267,11 @@ class Saves(BucketTest):
 class Requests(BucketTest):
     page_size = 20
 
+    def test_an_exact_key_comes_before_a_pattern(self):
+        self.objects = {"r[1]": b"a", "r1": b"b", "w?": b"c", "ws": b"d"}
+        self.assert_prints('http.files("s3://b/r[1]")', "a")
+        self.assert_prints('http.files("s3://b/w?")', "c")
+
     def test_only_the_folders_that_can_match_are_listed(self):
         keys = [f"t/{site}/d{day}/{name}" for site in ("e", "w", ".h", "[x]")
                 for day in range(100) for name in ("a", "b/c")]

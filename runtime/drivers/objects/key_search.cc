@@ -86,7 +86,7 @@ void KeySearch::add_page(std::vector<ListedObject> page) {
     has_hidden_match_ = has_hidden_match_ || (!is_match && pattern_.matches(key));
     if (!is_match && key != written_) continue;
     if (is_folder_ && !is_data_of_folder(key.substr(std::min(key.size(), written_.find_first_of(wildcards))))) continue;
-    (is_match ? matches_ : literal_).push_back(std::move(object));
+    (key == written_ ? literal_ : matches_).push_back(std::move(object));
     if (matches_.size() + literal_.size() > objects_max)
       throw Failure{ErrorKind::limit_exceeded,
                     fmt::format("more than {} objects match {}: use a narrower pattern", objects_max, place_.name)};
@@ -99,8 +99,8 @@ TableListing KeySearch::run(NativeFibril& self, IoThread& io) {
     const std::vector<Branch> level = std::exchange(branches_, {});
     side_by_side(self, io, level.size(), [&](NativeFibril& worker, std::size_t i) { search(worker, level[i]); });
   }
-  // As for files, brackets and braces are taken literally if nothing matches.
-  if (matches_.empty()) matches_ = std::move(literal_);
+  // As for files, an exact name comes before a pattern.
+  if (!literal_.empty()) matches_ = std::move(literal_);
   std::ranges::sort(matches_, {}, &ListedObject::key);
   for (const ListedObject& object : matches_) listing_.paths.push_back(object.key);
   return std::move(listing_);

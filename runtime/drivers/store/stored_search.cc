@@ -18,7 +18,7 @@ class StoredStorage final : public TableStorage {
     const PathPattern& pattern = search_.pattern;
     TableListing listing{.folder = std::string(folder_in(pattern.prefix())), .searched = {pattern.prefix()}};
     records = stored_or_throw(stored_matches(search_.files, pattern, &listing));
-    listing.is_single_file = pattern.is_plain() && !records.empty();
+    listing.is_single_file = records.size() == 1 && records[0].path() == pattern.literal();
     const std::string folder = pattern.literal() + "/";
     if (records.empty() && pattern.is_plain() && folder.size() < store::path_bytes_max &&
         search_.may_enter(pattern.literal())) {
@@ -67,15 +67,16 @@ class StoredStorage final : public TableStorage {
 
 store::Result<std::vector<store::FileRecord>> stored_matches(store::FileStore& files, const PathPattern& pattern,
                                                              TableListing* seen) {
-  auto found = files.list(pattern.prefix(), [&](std::string_view path) {
+  // A name that a listing has returned must mean that file, whatever characters it has.
+  if (!pattern.is_plain() && pattern.literal().size() <= store::path_bytes_max) {
+    auto exact = files.find(pattern.literal());
+    if (!exact) return std::unexpected(exact.error());
+    if (*exact) return std::vector{std::move(**exact)};
+  }
+  return files.list(pattern.prefix(), [&](std::string_view path) {
     if (seen) seen->note(path);
     return pattern.matches(path);
   });
-  const std::string& literal = pattern.literal();
-  if (!found || !found->empty() || literal.find_first_of("[{") == std::string::npos ||
-      literal.size() > store::path_bytes_max)
-    return found;
-  return files.list(literal, [&](std::string_view path) { return path == literal; });
 }
 
 FoundRecords find_stored_files(const StoredSearch& search) {
