@@ -11,6 +11,7 @@
 #include <algorithm>
 
 #include "kernel/calendar/zone.h"
+#include "runtime/base/addresses/path_pattern.h"
 #include "runtime/base/io/fd.h"
 
 namespace m31::runtime {
@@ -155,6 +156,9 @@ std::expected<std::vector<std::string>, Failure> list_files(const std::string& p
     if (left_out) left_out->push_back(exact.ends_with('/') ? exact : exact + "/");
     return paths;
   }
+  // glob expands all braces before it looks at any file.
+  if (const auto read = PathPattern::read(pattern); !read)
+    return std::unexpected(Failure{ErrorKind::value_error, "cannot look for " + pattern + ": " + read.error()});
   std::size_t folders = 0;
   if (auto added = add_matches(pattern, paths, folders); !added) return std::unexpected(added.error());
   const auto is_folder = [](const std::string& path) { return path.ends_with('/'); };

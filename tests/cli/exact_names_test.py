@@ -32,6 +32,11 @@ class ExactNames(shell.ShellTest):
         self.assert_prints(
             'print(files("d[1]") | count, files("e[1]/*") | count)', "1 2")
 
+    def test_too_many_alternatives_are_refused(self):
+        for function in "files", "host.list", "host.ls":
+            self.assert_fails(self.code(f'{function}("{"{a,b}" * 40}")'),
+                              "ValueError", "more than 1000 alternatives")
+
     def test_stored_files(self):
         self.assert_prints("""
 for p in host.list("*.txt"): fs.write("/in/" + p, host.read(p))
