@@ -61,10 +61,8 @@ NativeStatus read_at_once(NativeCall& call) {
 NativeStatus read(NativeCall& call) {
   if (resumed(call)) return read_long(call);
   if (is_encoded(vm::text_of(call.args[0]))) {
-    bool has_dropped_tail = false;
-    const auto whole = whole_text(counted_text(call.args[0]), std::min(json_bytes_max, vm::room_bytes(call.heap) / 2), &has_dropped_tail);
+    const auto whole = whole_text(counted_text(call.args[0]), std::min(json_bytes_max, vm::room_bytes(call.heap) / 2));
     if (!whole) return call.raise(ErrorKind::bad_data, "json: " + whole.error());
-    if (has_dropped_tail) vm::warn(call.fibril, dropped_tail_warning("json"));
     call.args[0] = vm::make_string(call.heap, whole->view());
   }
   const std::string_view text = vm::text_of(call.args[0]);

@@ -8,20 +8,9 @@
 #include "runtime/drivers/lineage/reads.h"
 #include "runtime/drivers/parse_client.h"
 #include "runtime/drivers/payload_items.h"
-#include "runtime/drivers/reply_warning.h"
 
 namespace m31::runtime {
 namespace {
-
-// The last byte of the payload is a flag (runtime/sidecars/parse/archive.h).
-Reply gunzip_reply(const data::Text& payload) {
-  const std::string_view all = payload.view();
-  if (all.empty()) return std::unexpected(Failure{ErrorKind::bad_data, "the parser's answer is damaged"});
-  payload.buffer()->retain();
-  data::Datum text = data::Datum::of_text(data::Text(payload.buffer(), all.substr(0, all.size() - 1)));
-  if (all.back() == 0) return text;
-  return with_warning(std::move(text), "jam.gunzip: the bytes after the gzip data are ignored; `gzip -dcf` outputs them too");
-}
 
 ParseClient::Done answer_with_payload(Answer answer) {
   return [answer = std::move(answer)](std::expected<data::Text, Failure> payload) {
@@ -79,7 +68,6 @@ class JamDriver final : public Driver {
       return answer(std::unexpected(Failure{ErrorKind::unknown, call.operation + " is not an operation of jam with these arguments"}));
     auto done = [task, answer = std::move(answer)](std::expected<data::Text, Failure> payload) {
       if (!payload) return answer(std::unexpected(std::move(payload.error())));
-      if (task == ParseTask::gunzip) return answer(gunzip_reply(*payload));
       if (task != ParseTask::files) return answer(data::Datum::of_text(std::move(*payload)));
       auto items = items_of(*payload);
       if (!items) return answer(std::unexpected(std::move(items.error())));

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Every reader warns about bytes after gzip data, unless they are padding."""
+"""Every reader refuses bytes after gzip data, unless they are padding."""
 import gzip
 import os
 import sys
@@ -9,7 +9,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import shell  # noqa: E402
 
 PACKED = gzip.compress(b"7\n")
-WARNING = "the bytes after the gzip data are ignored"
+FAULT = "gzip data is followed by unexpected bytes"
 READERS = [
     'files("a.gz") | last',
     "stdin | json | sum",
@@ -20,33 +20,29 @@ READERS = [
 
 
 class GzipTails(shell.ShellTest):
-    def check(self, data, warnings):
+    def outcomes(self, data):
         self.write("a.gz", data)
-        for code in READERS:
-            with self.subTest(code=code, data=data):
-                done = self.assert_ok(self.code(code, stdin=data))
-                self.assertEqual(done.text, "7\n")
-                self.assertEqual(done.complaint.count(WARNING), warnings)
+        return [self.code(code, stdin=data) for code in READERS]
 
-    def test_other_bytes_are_reported(self):
-        self.check(PACKED + b"8\n", 1)
-        self.check(PACKED + bytes(200_000) + b"\xff" * 200_000, 1)
+    def test_other_bytes_are_an_error(self):
+        for tail in (b"8\n", b"X" + PACKED[1:] + PACKED,
+                     bytes(200_000) + b"\xff" * 200_000):
+            for done in self.outcomes(PACKED + tail):
+                self.assert_fails(done, FAULT)
 
-    def test_padding_is_not_reported(self):
-        self.check(PACKED + bytes(512) + b"\r\n", 0)
+    def test_padding_is_skipped(self):
+        for data in (PACKED + bytes(512) + b"\r\n",
+                     gzip.compress(b"") + bytes(8) + b"\r\n" + PACKED):
+            for done in self.outcomes(data):
+                self.assertEqual(self.assert_ok(done).text, "7\n")
+                self.assertEqual(done.complaint, "")
 
-    def test_a_member_after_padding_is_read(self):
-        self.check(gzip.compress(b"") + bytes(8) + PACKED, 0)
-
-    def test_each_of_many_files_is_named(self):
+    def test_the_first_damaged_file_is_named(self):
         packed = gzip.compress(b"7\n" * 100_000)
         for i in range(40):
             self.write(f"{i}.gz", packed + (b"8\n" if i % 16 == 7 else b""))
-        done = self.assert_ok(self.code('files("*.gz") | count'))
-        self.assertEqual(done.text, "4000000\n")
-        self.assertEqual(done.complaint.count(WARNING), 3)
-        for i in (7, 23, 39):
-            self.assertIn(f"{i}.gz: {WARNING}", done.complaint)
+        self.assert_fails(self.code('files("*.gz") | count'),
+                          f"23.gz: its {FAULT}")
 
 
 if __name__ == "__main__":

@@ -66,11 +66,10 @@ class Responses(shell.ShellTest):
     def test_bytes_after_a_compressed_body_are_reported(self):
         for coding, body in [("gzip", gzip.compress(TEXT)),
                              ("deflate", zlib.compress(TEXT))]:
-            for tail, warnings in [(b"more\n", 1), (bytes(9), 0)]:
-                done = self.assert_ok(self.fetch(coding, body + tail))
-                self.assertEqual(done.text.strip(), LAST)
-                self.assertEqual(
-                    done.complaint.count("after the compressed"), warnings)
+            done = self.assert_ok(self.fetch(coding, body + bytes(9)))
+            self.assertEqual(done.text.strip(), LAST)
+            self.assert_fails(self.fetch(coding, body + b"more\n"),
+                              "HttpError", "followed by unexpected bytes")
 
     def test_an_error_omits_the_password(self):
         self.server.response = 404, {}, b""

@@ -86,16 +86,17 @@ print(sys.spawn(work, [host.readBytes("a.zip")])[1].recv())"""
         self.assertEqual(int(text), 3 * (100 * NOISE[:10_000].count("a") + 1))
         self.assertLess(sent, 200_000)
 
-    def test_results_errors_and_warnings_are_those_of_the_shell(self):
+    def test_results_and_errors_are_those_of_the_shell(self):
         self.agent()
         self.write("a.zip", zipped("one two"))
-        self.write("b.gz", gzip.compress(b"three") + b"tail")
+        self.write("b.gz", gzip.compress(b"three"))
         code = """fn work(a: Bytes, b: Bytes) -> String:
   page = http.Response("http://a.test/b/", 200, "text/html",
                        b"<a href='c'>c</a>")
   said = [jam.unzip(a), jam.read(a, "book.txt"),
           show(jam.members(a) | map(.size)), jam.gunzip(b), show(page.urls())]
-  for bad in [() => jam.unzip(b), () => jam.read(a, "none")]:
+  for bad in [() => jam.unzip(b), () => jam.read(a, "none"),
+              () => jam.gunzip(b + b"tail")]:
     try: said.append(bad())
     catch e: said.append(e.message)
   join(said, "\\n")
@@ -104,7 +105,7 @@ print(sys.spawn(work, [files[0], files[1]])[1].recv())"""
         here, there = self.code(code), self.on_agents(code)
         self.assertIn('three\n["http://a.test/b/c"]', here.text)
         self.assertEqual(there.text, here.text)
-        self.assertIn("bytes after the gzip data", there.complaint)
+        self.assertIn("followed by unexpected bytes", there.text)
 
     def test_a_stream_of_archives_outlasts_checkpoints(self):
         self.agent()

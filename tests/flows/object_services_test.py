@@ -100,8 +100,8 @@ class Responses(Bucket):
 
     def test_bytes_after_gzip_data_are_reported(self):
         self.serve({"a": gzip.compress(b"1\n") + b"2\n"})
-        self.assertIn("s3://b/a: the bytes after the gzip data",
-                      self.assert_ok(self.code(f"{ALL} | count")).complaint)
+        self.assert_fails(self.code(f"{ALL} | count"),
+                          "s3://b/a: its gzip data is followed by")
 
     def test_retry_after_may_be_a_date_on_the_clock_of_the_server(self):
         dates = ["Sun, 06 Nov 1994 08:49:38 GMT", "Sun Nov  6 08:49:38 1994"]

@@ -113,8 +113,8 @@ std::unique_ptr<Codec> make_codec() {
 }  // namespace
 
 // gzip itself ignores what follows the last member, with a warning.
-constinit const Compression gzip_compression{"gzip", make_codec<ZlibCodec<true>>, "\x1f", true};
-constinit const Compression deflate_compression{"deflate", make_codec<ZlibCodec<false>>, "", true};
+constinit const Compression gzip_compression{"gzip", make_codec<ZlibCodec<true>>, "\x1f"};
+constinit const Compression deflate_compression{"deflate", make_codec<ZlibCodec<false>>, ""};
 // The first byte of a skippable frame is one of sixteen.
 constinit const Compression zstd_compression{"zstd", make_codec<ZstdCodec>, "(PQRSTUVWXYZ[\\]^_"};
 constinit const Compression xz_compression{"xz", make_codec<XzCodec>, "\xfd"};

@@ -139,8 +139,7 @@ bool is_encoded(std::string_view bytes) {
   return compression_of(bytes) || bytes.starts_with(utf16_little) || bytes.starts_with(utf16_big);
 }
 
-std::expected<data::Text, std::string> whole_text(data::Text bytes, std::size_t text_bytes_max,
-                                                  bool* has_dropped_tail) {
+std::expected<data::Text, std::string> whole_text(data::Text bytes, std::size_t text_bytes_max) {
   TextDecoder decoder(TextDecoder::For::whole);
   data::Text text;
   std::string joined;
@@ -166,12 +165,7 @@ std::expected<data::Text, std::string> whole_text(data::Text bytes, std::size_t 
     return std::unexpected("it is larger than " + std::to_string(text_bytes_max >> 20) +
                            " MiB when it is unpacked; files(..) streams it");
   if (!decoder.fault().empty()) return std::unexpected(std::string(decoder.fault()));
-  if (has_dropped_tail) *has_dropped_tail = decoder.has_dropped_tail();
   return joined.empty() ? std::move(text) : data::Text(joined);
-}
-
-std::string dropped_tail_warning(std::string_view name) {
-  return std::string(name) + ": the bytes after the gzip data are ignored; `gzip -dcf` outputs them too";
 }
 
 }  // namespace m31::words

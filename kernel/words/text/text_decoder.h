@@ -38,7 +38,6 @@ class TextDecoder {
   data::Text next();  // never more than 64 KiB of what was packed
   // Why there is no more; empty: nothing is wrong.
   std::string_view fault() const { return fault_; }
-  bool has_dropped_tail() const { return unpacker_ && unpacker_->has_dropped_tail(); }  // See Unpacker.
 
  private:
   void unpack();
@@ -68,10 +67,6 @@ data::Text with_line_ends(data::Text text);
 
 // A file as one text; the bytes themselves where they are plain. The error says why there is none.
 bool is_encoded(std::string_view bytes);  // whether whole_text has anything to do
-std::expected<data::Text, std::string> whole_text(data::Text bytes, std::size_t text_bytes_max,
-                                                  bool* has_dropped_tail = nullptr);
-
-// Returns the warning for an input of this name for which has_dropped_tail is true.
-std::string dropped_tail_warning(std::string_view name);
+std::expected<data::Text, std::string> whole_text(data::Text bytes, std::size_t text_bytes_max);
 
 }  // namespace m31::words

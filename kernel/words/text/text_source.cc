@@ -17,7 +17,7 @@ std::string TextSource::name() const {
 }
 
 // Some text, as the decoder gives it; empty: the chunk is used up, or there is a fault.
-data::Text TextSource::next_piece(vm::Fibril& fibril) {
+data::Text TextSource::next_piece() {
   for (;;) {
     data::Text piece = decoder_.next();
     if (!piece.view().empty()) {
@@ -25,8 +25,6 @@ data::Text TextSource::next_piece(vm::Fibril& fibril) {
       return piece;
     }
     if (!decoder_.fault().empty()) return {};
-    if (decoder_.has_dropped_tail() && !std::exchange(has_warned_, true))
-      vm::warn(fibril, dropped_tail_warning(name()));
     const std::size_t size = chunk_.view().size();
     if (next_begin_ < begins_.size() && begins_[next_begin_].offset == at_) {
       if (has_text_ && !decoder_.has_ended()) {
@@ -38,7 +36,6 @@ data::Text TextSource::next_piece(vm::Fibril& fibril) {
       if (has_text_) {
         decoder_.begin();
         offset_ = 0;
-        has_warned_ = false;
       }
       text_ = begins_[next_begin_++].text;
       is_new_ = true;
@@ -70,7 +67,7 @@ bool TextSource::join(data::Text& piece) {
 
 vm::ChunkSource::State TextSource::decode(vm::Fibril& fibril, bool may_wait) {
   for (std::size_t taken_bytes = 0; !is_ready_;) {
-    if (piece_.view().empty()) piece_ = next_piece(fibril);
+    if (piece_.view().empty()) piece_ = next_piece();
     if (!piece_.view().empty()) {
       is_ready_ = !join(piece_);
     } else if (!text_given_.view().empty()) {

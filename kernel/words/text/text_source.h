@@ -62,7 +62,7 @@ class TextSource final : public vm::ChunkSource, private vm::InputSet {
 
   State decode(vm::Fibril& fibril, bool may_wait);
   std::string name() const;
-  data::Text next_piece(vm::Fibril& fibril);
+  data::Text next_piece();
   bool join(data::Text& piece);
 
   vm::ChunkSource* const source_;
@@ -80,7 +80,6 @@ class TextSource final : public vm::ChunkSource, private vm::InputSet {
   data::Text text_given_, piece_;  // to be taken, and what comes after it
   std::vector<TextBegin> new_begins_, given_begins_;
   bool is_ready_ = false;
-  bool has_warned_ = false;  // This refers to the current text.
   std::string fault_;
 };
 

@@ -49,16 +49,13 @@ void Unpacker::fail(std::string_view what) { fault_ = std::string(format_.name) 
 
 // Tape drives and xz pad with zeros, and a line end separates files that are read together.
 bool Unpacker::begin_member(std::string_view& data) {
-  while (!data.empty() && (data[0] == '\0' || data[0] == '\n')) data.remove_prefix(1);
+  data.remove_prefix(std::min(data.size(), data.find_first_not_of(std::string_view("\0\n\r\t ", 5))));
   if (data.empty()) return false;
-  if (!is_in_tail_ && format_.first_bytes.contains(data[0])) {
+  if (format_.first_bytes.contains(data[0])) {
     codec_ = format_.make();
     return true;
   }
-  if (!format_.ignores_tail) fail("is followed by unexpected bytes");
-  is_in_tail_ = true;
-  constexpr std::string_view padding("\0\n\r\t ", 5);
-  if (format_.ignores_tail && data.find_first_not_of(padding) != std::string_view::npos) has_dropped_tail_ = true;
+  fail("is followed by unexpected bytes");
   data = {};
   return false;
 }

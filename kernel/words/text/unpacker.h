@@ -25,7 +25,6 @@ struct Compression {
   std::string_view name;
   std::unique_ptr<Codec> (*make)();
   std::string_view first_bytes;  // A further member starts with one of these.
-  bool ignores_tail = false;     // Other bytes after a member are not an error.
 };
 extern const Compression gzip_compression, zstd_compression, xz_compression, bzip2_compression;
 // Accepts a zlib header or none, since HTTP servers send both as "deflate".
@@ -44,8 +43,6 @@ class Unpacker {
   std::size_t read(std::string_view& data, std::span<char> out);
   bool has_more() const { return has_more_; }  // Output is pending, even if no more data arrives.
   void end();                                  // No more data will arrive.
-  // Returns whether bytes other than padding followed the last member. They are ignored, so the reader should warn.
-  bool has_dropped_tail() const { return has_dropped_tail_; }
   // "gzip data is cut off"; empty if nothing is wrong.
   const std::string& fault() const { return fault_; }
 
@@ -56,7 +53,7 @@ class Unpacker {
   const Compression& format_;
   std::unique_ptr<Codec> codec_;  // It is null between members.
   std::string fault_;
-  bool has_more_ = false, is_in_tail_ = false, has_dropped_tail_ = false;
+  bool has_more_ = false;
 };
 
 }  // namespace m31::words

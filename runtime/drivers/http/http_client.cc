@@ -384,7 +384,6 @@ void HttpClient::finished(void* context, std::uint64_t request, const M31HttpRes
   transfer.response.status = result->status;
   transfer.response.content_type = media_type(result->content_type);
   transfer.response.header_lines = result->headers;
-  transfer.response.has_dropped_tail = result->has_dropped_tail != 0;
   transfer.reason = result->reason;
   transfer.redirect = result->redirect;
   if (transfer.outcome != M31_HTTP_OK) transfer.message = result->message;

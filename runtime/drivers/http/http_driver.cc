@@ -4,7 +4,6 @@
 #include "runtime/drivers/http/http_client.h"
 #include "runtime/drivers/parse_client.h"
 #include "runtime/drivers/payload_items.h"
-#include "runtime/drivers/reply_warning.h"
 
 namespace m31::runtime {
 namespace {
@@ -77,9 +76,7 @@ class HttpDriver final : public Driver {
     if (!is_plain) fields.push_back(map_of_headers(response->headers()));
     Datum result = Datum::of_items(std::move(fields));
     if (is_plain) result.text = response->attachment();
-    if (!response->has_dropped_tail) return result;
-    const auto url = parse_url(response->url, nullptr);
-    return with_warning(std::move(result), (url ? without_secrets(*url) : call.operation) + ": the bytes after the compressed body of the response are ignored");
+    return result;
   }
 
   void find_links(Call call, Answer answer) {

@@ -55,7 +55,6 @@ struct HttpResponse {
   std::string content_type;  // lower case, without parameters: "text/html"; "" when not sent
   std::string header_lines;
   data::Text body;
-  bool has_dropped_tail = false;  // Other bytes followed the compressed body.
 
   HttpHeaders headers() const;                            // names in lower case, each once
   std::string header(std::string_view lower_name) const;  // It is empty if there is none.

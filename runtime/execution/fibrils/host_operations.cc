@@ -20,7 +20,6 @@
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/json_loader.h"
 #include "runtime/drivers/objects/object_driver.h"
-#include "runtime/drivers/reply_warning.h"
 #include "runtime/drivers/store/authors.h"
 #include "runtime/drivers/store/fs_call.h"
 #include "runtime/drivers/store/fs_transaction.h"
@@ -360,9 +359,7 @@ void FibrilHost::ask_driver(Driver& driver, FibrilRecord& fibril, Call question)
       });
     };
   driver.call(std::move(question), [this, pending, asking](Reply reply) {
-    std::string warning = take_warning(reply);
-    pending->processor->deliver([this, pending, reply = std::move(reply), warning = std::move(warning)] {
-      if (!warning.empty() && pending->fibril) warn(*pending->fibril->vm, warning);
+    pending->processor->deliver([this, pending, reply = std::move(reply)] {
       pending->processor->on_reply(*pending, reply);
     });
   });

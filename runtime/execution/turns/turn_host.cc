@@ -7,7 +7,6 @@
 #include "runtime/base/concurrency/random.h"
 #include "runtime/cluster/wire/value_codec.h"
 #include "runtime/drivers/lineage/record.h"
-#include "runtime/drivers/reply_warning.h"
 #include "store/files/file_record.h"
 
 namespace m31::runtime {
@@ -94,7 +93,6 @@ std::optional<vm::Slot> TurnHost::ask_node(vm::HostCall& call, std::string_view 
   const auto question = turn_call_of(call, name, order_.node_calls);
   Reply reply = data::Datum();
   if (!question || !ValueReader(ask_node_(*question)).read(*reply)) return std::nullopt;
-  if (const std::string warning = take_warning(reply); !warning.empty()) warn(call.fibril, warning);
   if (question->kind == TurnCall::Kind::read_file || question->kind == TurnCall::Kind::fetch)
     note_read(call.fibril, *question, reply->text.view());
   return vm::build(vm::heap_of(call.fibril), call.result_type, *reply);

@@ -189,11 +189,9 @@ ParseResult gunzip(std::string_view gzip, Payload& to) {
     if (is_bomb(gzip.size(), bytes.size())) return std::unexpected(bomb(gzip.size(), bytes.size()));
     if (status == Z_STREAM_END) {
       // Another member may follow; padding before it is skipped, as `files` skips it.
-      left.remove_prefix(std::min(left.size(), left.find_first_not_of(std::string_view("\0\n", 2))));
-      if (!left.starts_with("\x1f\x8b")) {
-        bytes += static_cast<char>(left.find_first_not_of(std::string_view("\0\n\r\t ", 5)) != left.npos);
-        return to.overfull() ? std::unexpected(to.too_large()) : ParseResult();
-      }
+      left.remove_prefix(std::min(left.size(), left.find_first_not_of(std::string_view("\0\n\r\t ", 5))));
+      if (left.empty()) return {};
+      if (!left.starts_with("\x1f\x8b")) return std::unexpected(bad_data("the gzip data is followed by unexpected bytes"));
       if (inflateReset(&stream) != Z_OK) return std::unexpected(bad_data("out of memory"));
       continue;
     }

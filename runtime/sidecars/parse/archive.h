@@ -20,7 +20,7 @@ ParseResult unzip(std::string_view zip, std::uint64_t entries_max, Payload& text
 // Their names and bytes, as items. A name that stands twice is a refusal.
 ParseResult unzip_files(std::string_view zip, std::uint64_t entries_max, Payload& items);
 ParseResult unzip_file(std::string_view zip, std::uint64_t entries_max, const std::string& name, Payload& bytes);
-// All members of a gzip file, and one more byte: 1 if something other than padding followed them, and otherwise 0.
+// All members of a gzip file. Only padding may follow them.
 ParseResult gunzip(std::string_view gzip, Payload& bytes);
 
 }  // namespace m31::runtime

@@ -26,10 +26,8 @@ void write_document(std::string_view format, std::string_view bytes, DocumentWri
   if (bytes.size() > document_bytes_max)
     throw DocumentError(
         fmt::format("the input is larger than {} MiB: divide it into several files", document_bytes_max >> 20));
-  bool has_dropped_tail = false;
-  const auto decoded = words::whole_text(data::Text(bytes), document_bytes_max, &has_dropped_tail);
+  const auto decoded = words::whole_text(data::Text(bytes), document_bytes_max);
   if (!decoded) throw DocumentError(decoded.error());
-  if (has_dropped_tail) out.warn(words::dropped_tail_warning(format));
   std::string_view text = decoded->view();
   if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
   // Editors change the encoding of XML without changing its declaration. Other encodings are hardly ever valid UTF-8.

@@ -5,7 +5,7 @@
 //   request  | magic u32 | task u32 | limit_bytes u64 | entries_max u64 | base_bytes u64 | body_bytes u64 | base | body |
 //   reply    | magic u32 | verdict u32 | size_bytes u64 | payload |
 //   payload  text (unzip, gunzip, and the message of a refusal), or items: | size_bytes u64 | bytes | ...
-//            links: one item each; files: name, bytes, name, bytes, ...; gunzip: a flag follows the text (archive.h)
+//            links: one item each; files: name, bytes, name, bytes, ...
 //
 // A reply's payload is at most limit_bytes long, a refusal's at most refusal_bytes_max.
 #pragma once

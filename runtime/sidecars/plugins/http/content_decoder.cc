@@ -75,10 +75,6 @@ bool ContentDecoder::pass(std::size_t stages_left, std::string_view bytes, const
   return true;
 }
 
-bool ContentDecoder::has_dropped_tail() const {
-  return std::ranges::any_of(stages_, &words::Unpacker::has_dropped_tail);
-}
-
 void ContentDecoder::end() {
   for (words::Unpacker& stage : stages_) {
     stage.end();

@@ -21,7 +21,6 @@ class ContentDecoder {
   // Returns false if the sink did, or if there is a fault.
   bool add(std::string_view bytes, const Sink& sink) { return pass(stages_.size(), bytes, sink); }
   void end();
-  bool has_dropped_tail() const;  // See Unpacker.
   const std::string& fault() const { return fault_; }
 
  private:

@@ -16,7 +16,7 @@
 extern "C" {
 #endif
 
-#define M31_HTTP_ABI 6u
+#define M31_HTTP_ABI 7u
 
 enum M31HttpOutcome {
   M31_HTTP_OK = 0,         /* an answer came, whatever its status */
@@ -56,7 +56,6 @@ typedef struct M31HttpResult {
   const char* headers;     /* of the answer, "name:value\n" each */
   const char* reason;      /* "Not Found"; "" where HTTP has none */
   const char* message;     /* libcurl's words when outcome is not ok */
-  int has_dropped_tail;    /* Other bytes followed the compressed body, and were ignored. */
 } M31HttpResult;
 
 typedef struct M31HttpHost {

@@ -171,7 +171,6 @@ void report(M31Http* http) {
       result.outcome = M31_HTTP_BAD_ANSWER;
       result.message = request->decoder->fault().c_str();
     }
-    result.has_dropped_tail = request->decoder && request->decoder->has_dropped_tail();
     std::uint64_t id = request->id;
     http->host.finished(http->host.context, id, &result);
     drop(http, id);
