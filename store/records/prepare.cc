@@ -36,12 +36,14 @@ namespace {
 // Gives its size, or 0 where the record cannot be told from the command alone.
 std::size_t append_body(const KnownSpace& space, const Command& command, std::vector<const data::Datum*>& operands,
                         std::string& to) {
-  if (!command.replace || command.deletes || command.if_version || command.if_stamp || command.only_checks) return 0;
+  if (!command.replace && command.changes.size() < space.zeros.size()) return 0;
+  if (command.deletes || command.if_version || command.if_stamp || command.only_checks) return 0;
   operands.assign(space.zeros.size(), nullptr);
   for (const AttributeChange& change : command.changes) {
     if (change.operation != Operation::assign || change.operand.text.view().size() > body_bytes_max) return 0;
     operands[space.position_of(change.attribute)] = &change.operand;
   }
+  if (!command.replace && std::ranges::count(operands, nullptr) > 0) return 0;
   const std::size_t begin = to.size();
   data::encode(space.field_types[0], command.key, to);
   for (std::size_t i = 0; i < operands.size(); ++i) {

@@ -77,6 +77,44 @@ fs.put({log: "runs", n: len(rows)})
 print(fs.get({item: "tea"})?.sold, fs.get({log: "runs"})?.n)""",
                            '{item: "tea", price: 0, sold: 0} 0\nfree\n1 1')
 
+    def test_an_older_put_keeps_newer_attributes(self):
+        fill = ('fs.put({item: "tea", price: 5, sold: 3, note: "green"})')
+        get = 'print(fs.get({item: "tea"}))'
+        put = 'fs.put({item: "tea", price: 6}%s)'
+        version = ', version: fs.version({item: "tea"})'
+        for code, note in [
+                (OLD + put % "", "green"), (OLD + "_ = " + put % "", "green"),
+                (OLD + put % version, "green"),
+                (OLD + f"fs.atomic(() => {put % ''})", "green"),
+                (OLD + 'fs.invoke({item: "tea", sold: 9}); ' + put % "",
+                 "green"),
+                (OLD + 'fs.delete({item: "tea"}); ' + put % "", ""),
+                (OLD + ADD + put % "", ""), (put % "", ""),
+                ('r: Any = {item: "tea", price: 6}; fs.put(r); fs.put(r)',
+                 "")]:
+            with self.subTest(code):
+                self.assert_ok(self.code(OLD + ADD + fill))
+                self.assert_ok(self.code(code + "\nNone"))
+                self.assert_prints(get, '{item: "tea", price: 6, sold: 0, '
+                                   f'cost: 0.0, note: "{note}"}}')
+
+    def test_a_running_program_keeps_an_attribute_that_is_added(self):
+        running = self.start("-c", OLD + """
+for line in stdin: print(fs.put({item: "tea", price: 7}).price)""",
+                             stdin=subprocess.PIPE)
+        running.stdin.write(b"once\n")
+        running.stdin.flush()
+        self.assertEqual(running.stdout.readline(), b"7\n")
+        self.assert_ok(self.code(ADD + 'fs.invoke({item: "tea", note: "a"})'))
+        self.assertEqual(running.communicate(b"again\n")[0], b"7\n")
+        self.assert_prints('fs.get({item: "tea"})?.note', "a")
+
+    def test_an_older_put_may_leave_out_a_dropped_attribute(self):
+        self.assert_ok(self.code(DROP))
+        self.assert_prints(OLD + """
+fs.put({item: "tea", sold: 1}); fs.atomic(() => fs.put({item: "b", sold: 2}))
+fs.space("item") | sumBy(.sold)""", "3")
+
     def test_a_running_program_stops_writing_after_the_drop(self):
         running = self.start("-c", OLD + """
 for line in stdin:

@@ -75,6 +75,16 @@ void warn_of_misspelt_attribute(Inference& in, std::span<const Field> fields) {
   }
 }
 
+// A put names the attributes that it resets, so that it keeps those which are added after the program was written.
+void add_resets(Inference& in, const SpaceShape& space, std::span<const Field> fields, std::vector<Expr*>& kids, Span at) {
+  const auto is_given = [&](std::string_view name) { return std::ranges::count(fields, name, &Field::name) > 0; };
+  for (const std::string& attribute : space.attributes) {
+    const auto is_given_alias = [&](const auto& alias) { return alias.second == attribute && is_given(alias.first); };
+    if (is_given(attribute) || std::ranges::any_of(space.aliases, is_given_alias)) continue;
+    kids.insert(kids.end(), {in.string_const(attribute, at), in.int_const(2, at), in.int_const(0, at)});
+  }
+}
+
 // Int.incr, Int.incr(n), Int.decr: an addition that happens in the store.
 struct Addition {
   bool is = false;
@@ -337,6 +347,7 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
     if (writes) kids.push_back(int_const(0, field.span));
     kids.push_back(value);
   }
+  if (name == "put") add_resets(*this, space, fields, kids, node.span);
   const bool unused = writes && is_statement;
   Expr* call = call_with(kids, unused ? basic(TypeKind::none) : result_of(name, record), "");
   call->integer = unused && !has_version;

@@ -5,6 +5,7 @@
 #include "kernel/data/cell_text.h"
 #include "kernel/data/moment.h"
 #include "kernel/data/secret_text.h"
+#include "kernel/data/shape.h"
 #include "runtime/drivers/store/authors.h"
 #include "runtime/drivers/store/fs_labels.h"
 #include "runtime/drivers/store/fs_marks.h"
@@ -34,6 +35,10 @@ Failure no_attribute(const store::Space& space, std::string_view name) {
   for (const store::Attribute& attribute : space.attributes) names += ", " + attribute.name;
   const bool was_dropped = std::ranges::count(space.dropped, name) > 0;
   return {ErrorKind::store_error, "space " + space.name + " has no attribute " + std::string(name) + (was_dropped ? " any more, because it was dropped" : "") + "; it has " + names};
+}
+
+Datum default_of(const store::Attribute& attribute) {
+  return attribute.fallback ? *attribute.fallback : data::zero(attribute.type).value_or(Datum());
 }
 
 // The fields of a record, or of a map with String keys such as a JSON object.
@@ -425,7 +430,7 @@ bool is_write(std::string_view operation) {
 
 std::expected<store::Command, Failure> command_of(const std::vector<store::Space>& spaces, const Call& call) {
   store::Command command;
-  command.replace = call.operation.starts_with("fs.put");
+  command.replace = call.operation.starts_with("fs.put") && call.operation.ends_with("Any");   // Other puts name what they reset.
   command.deletes = call.operation.starts_with("fs.delete");
   std::size_t count = call.args.size();
   if (count > 1 && call.operation.contains("If")) {
@@ -446,6 +451,10 @@ std::expected<store::Command, Failure> command_of(const std::vector<store::Space
     std::uint32_t number = 0;
     std::string name(call.args[i].text.view());
     const store::Attribute* attribute = find_attribute(**space, name, number);
+    if (call.args[i + 1].integer == 2) {
+      if (attribute) command.changes.push_back({number, store::Operation::assign, default_of(*attribute)});
+      continue;
+    }
     if (!attribute || number == UINT32_MAX)
       return std::unexpected(no_attribute(**space, name));
     auto operand = convert(attribute->type, call.types[i + 2], call.args[i + 2], name);
@@ -459,7 +468,8 @@ std::expected<std::vector<store::Command>, Failure> commands_of(const std::vecto
   struct Target {
     const store::Space* space = nullptr;
     std::vector<std::uint32_t> numbers;
-    std::vector<const Type*> types;
+    std::vector<const Type*> types;   // It is null for the reset of an attribute that has been dropped.
+    std::vector<Datum> defaults;
   };
   std::vector<Target> targets;
   for (const Flush::Names& names : flush.spaces) {
@@ -468,10 +478,11 @@ std::expected<std::vector<store::Command>, Failure> commands_of(const std::vecto
     Target& target = targets.emplace_back();
     target.space = *space;
     for (const std::string& name : names.attributes) {
+      const bool resets = names.attribute_types[target.types.size()]->kind == TypeKind::none;
       const store::Attribute* attribute = find_attribute(**space, name, target.numbers.emplace_back());
-      if (!attribute || target.numbers.back() == UINT32_MAX)
-        return std::unexpected(no_attribute(**space, name));
-      target.types.push_back(attribute->type);
+      if (attribute ? target.numbers.back() == UINT32_MAX : !resets) return std::unexpected(no_attribute(**space, name));
+      target.types.push_back(attribute ? attribute->type : nullptr);
+      target.defaults.push_back(attribute && resets ? default_of(*attribute) : Datum());
     }
   }
   for (store::Command& command : flush.commands) {
@@ -484,10 +495,15 @@ std::expected<std::vector<store::Command>, Failure> commands_of(const std::vecto
       if (!key) return std::unexpected(key.error());
       command.key = std::move(*key);
     }
+    // A put names what it resets, and keeps the attributes that its program does not know, unless it follows a delete.
+    command.replace &= command.deletes || command.forgets_labels;
+    std::erase_if(command.changes, [&](const store::AttributeChange& change) { return !target.types[change.attribute]; });
     for (store::AttributeChange& change : command.changes) {
       const Type* from = names.attribute_types[change.attribute];
       const Type* to = target.types[change.attribute];
-      if (from != to && change.operation == store::Operation::assign) {
+      if (from->kind == TypeKind::none) {
+        change.operand = target.defaults[change.attribute];
+      } else if (from != to && change.operation == store::Operation::assign) {
         auto value = convert(to, from, change.operand, names.attributes[change.attribute]);
         if (!value) return std::unexpected(value.error());
         change.operand = std::move(*value);

@@ -2,7 +2,7 @@
 // store's answers to the Datum that the caller's static type asks for.
 // The checker (kernel/checker/infer/spaces.cc) gives them these arguments:
 //
-//   fs.invoke, fs.put, fs.delete     space, key, then for each change: attribute, operation (0 assign, 1 add), operand
+//   fs.invoke, fs.put, fs.delete     space, key, then for each change: attribute, operation (0 assign, 1 add, 2 reset), operand
 //   the same with `If` appended      and the version that the record must have
 //   fs.get, fs.version               space, key
 //   fs.search, fs.count, fs.explain, fs.records, fs.explainPages

@@ -303,8 +303,12 @@ void buffer_write(WriteBuffer& writes, const vm::HostCall& call, std::string_vie
   else if (operation == "fs.delete") writes.remove(space, key);
   else if (call.arg_count <= 2) writes.touch(space, key);
   for (std::uint32_t i = 2; i + 2 < call.arg_count; i += 3) {
-    const std::uint32_t attribute = writes.attribute(space, vm::text_of(call.args[i]), call.types[i + 2]);
-    if (call.args[i + 1] == 1)
+    const bool resets = call.args[i + 1] == 2;  // In the buffer, that is the assignment of a value of the type None.
+    const std::uint32_t attribute = writes.attribute(space, vm::text_of(call.args[i]),
+                                                     resets ? types::basic(types::TypeKind::none) : call.types[i + 2]);
+    if (resets)
+      writes.assign(space, key, attribute, {});
+    else if (call.args[i + 1] == 1)
       writes.add(space, key, attribute, static_cast<std::int64_t>(call.args[i + 2]));
     else
       writes.assign(space, key, attribute, vm::read(call.types[i + 2], call.args[i + 2]));

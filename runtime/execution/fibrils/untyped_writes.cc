@@ -57,6 +57,10 @@ void add_to_buffer(WriteBuffer& writes, CheckedWrite write) {
   const std::uint32_t space = writes.space(write.space->name, write.space->key.type);
   if (write.command.deletes) return writes.remove(space, write.key);
   write.command.replace ? writes.replace(space, write.key) : writes.touch(space, write.key);
+  for (const store::Attribute& each : write.space->attributes)
+    if (write.command.replace &&
+        std::ranges::count(write.command.changes, each.number, &store::AttributeChange::attribute) == 0)
+      writes.assign(space, write.key, writes.attribute(space, each.name, types::basic(types::TypeKind::none)), {});
   for (store::AttributeChange& change : write.command.changes) {
     const auto attribute = std::ranges::find(write.space->attributes, change.attribute, &store::Attribute::number);
     writes.assign(space, write.key, writes.attribute(space, attribute->name, attribute->type),
