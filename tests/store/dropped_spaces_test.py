@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """A dropped space leaves no data behind, and its name can be used again."""
+import subprocess
 import unittest
 
 from verify import shell
@@ -55,6 +56,20 @@ class DroppedSpaces(shell.ShellTest):
             "fn drop(name: String): fs.dropSpace(name)\n"
             'drop("order"); _ = fs.put({order: "a"})'),
             "there is no space order; there are other")
+
+    def test_a_loop_does_not_continue_in_a_successor(self):
+        fill = ('fs.addSpace({key: {id: Int}, value: {n: Int}})\n'
+                "for id in 0..60000: fs.put({id, n: 1})\n")
+        self.assert_ok(self.code(fill))
+        reader = self.start("-c", """
+for r in fs.space("id"):
+  if r.id == 10: (print("began"); _ = stdin | first)""",
+                            stdin=subprocess.PIPE)
+        self.assertEqual(reader.stdout.readline(), b"began\n")
+        self.assert_ok(self.code('_ = fs.dropSpace("id")\n' + fill))
+        self.assertRegex(reader.communicate(b"go\n")[1],
+                         b"id was dropped while|there is no space id")
+        self.assertEqual(reader.returncode, 1)
 
     def test_a_watcher_gets_an_error(self):
         self.assert_fails(

@@ -134,14 +134,30 @@ std::expected<store::Command, Failure> command_of_record(const std::vector<store
   return command;
 }
 
+// The position of the next page begins with the number of its space, because another space may take over the name.
+std::string position_prefix(const store::Space& space) { return std::to_string(space.id) + ":"; }
+
+Datum position_of_page(const store::Space& space, const std::string& next) {
+  return Datum::of_text(std::string_view(next.empty() ? next : position_prefix(space) + next));
+}
+
+std::expected<std::string, Failure> start_of_page(const store::Space& space, const Call& call) {
+  const std::string_view position = call.args.back().text.view();
+  if (position.empty()) return {};
+  if (const std::string prefix = position_prefix(space); position.starts_with(prefix)) return std::string(position.substr(prefix.size()));
+  return fail(ErrorKind::not_found, "the space " + space.name + " was dropped while it was being read");
+}
+
 // Returns the records of fs.page, and where the next page begins. Records of the type Any are left for their reader to box.
 Reply page_reply(store::Store& store, const Query& query, const Call& call) {
-  auto page = store.page(query.space->id, query.conditions, std::string(call.args.back().text.view()), call.view);
+  const auto start = start_of_page(*query.space, call);
+  if (!start) return std::unexpected(start.error());
+  auto page = store.page(query.space->id, query.conditions, *start, call.view);
   if (!page) return std::unexpected(failure_of(page.error()));
   const bool is_untyped = call.result_type && call.result_type == types::list_of(types::basic(TypeKind::any));
   auto records = is_untyped ? compact_list_of(std::move(page->records)) : RecordReplies(store, *query.space, call).records(std::move(page->records));
   if (!records) return records;
-  return Datum::of_items({std::move(*records), Datum::of_text(std::string_view(page->next))});
+  return Datum::of_items({std::move(*records), position_of_page(*query.space, page->next)});
 }
 
 Reply number_reply(const store::Result<std::uint64_t>& number) {
@@ -152,7 +168,9 @@ Reply number_reply(const store::Result<std::uint64_t>& number) {
 Reply history_reply(store::Store& store, const Query& query, const Call& call) {
   const auto key = key_of(query, "history");
   if (!key) return key;
-  auto page = store.history(query.space->id, *key, std::string(call.args.back().text.view()), call.view);
+  const auto start = start_of_page(*query.space, call);
+  if (!start) return std::unexpected(start.error());
+  auto page = store.history(query.space->id, *key, *start, call.view);
   if (!page) return std::unexpected(failure_of(page.error()));
   auto records = RecordReplies(store, *query.space, call).history(call.result_type->args[0]->args[2], *page);
   if (!records) return records;
@@ -161,7 +179,7 @@ Reply history_reply(store::Store& store, const Query& query, const Call& call) {
     rows.push_back(Datum::of_items({Datum::of_int(static_cast<std::int64_t>(each.version)), time_of_stamp(each.stamp), std::move(records->items[rows.size()])}));
   if (types::field_index(call.result_type->args[0], "node") >= 0)
     if (auto failure = add_authors(store, {query.space->id, *key, call.view}, *page, rows)) return std::unexpected(*failure);
-  return Datum::of_items({Datum::of_items(std::move(rows)), Datum::of_text(std::string_view(page->next))});
+  return Datum::of_items({Datum::of_items(std::move(rows)), position_of_page(*query.space, page->next)});
 }
 
 std::string state_of(const store::Space& space, const store::Redundancy& redundancy) {
