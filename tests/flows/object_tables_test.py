@@ -272,6 +272,11 @@ class Requests(BucketTest):
         self.assert_prints('http.files("s3://b/r[1]")', "a")
         self.assert_prints('http.files("s3://b/w?")', "c")
 
+    def test_an_empty_object_may_mark_a_folder(self):
+        self.objects = {"t": b"", "t/part-0.csv": b"n\n1\n2\n", "empty": b""}
+        self.assert_prints('http.files("s3://b/t") | csv | count', "2")
+        self.assert_prints('http.files("s3://b/empty") | csv | count', "0")
+
     def test_only_the_folders_that_can_match_are_listed(self):
         keys = [f"t/{site}/d{day}/{name}" for site in ("e", "w", ".h", "[x]")
                 for day in range(100) for name in ("a", "b/c")]

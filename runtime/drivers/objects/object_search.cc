@@ -151,12 +151,15 @@ Added add_from_bucket(NativeFibril& self, IoThread& io, ObjectSet& set, ParseCli
     return or_failure(add_listed);
   auto object = object_in(address.bucket, address.key);
   Added as_object = object ? add_probed(self, set, std::move(*object)) : std::unexpected(object.error());
-  if (as_object || as_object.error().kind != ErrorKind::not_found) return as_object;
+  // Some writers mark a folder with an empty object of its name.
+  if (as_object ? set.total_bytes > 0 : as_object.error().kind != ErrorKind::not_found) return as_object;
+  auto probed = std::exchange(set.objects, {});
   address.key += '/';
   Added as_folder = or_failure(add_listed);
-  const bool has_no_folder =
-      !as_folder && (as_folder.error().kind == ErrorKind::not_found || as_folder.error().kind == ErrorKind::denied);
-  return has_no_folder ? as_object : as_folder;
+  if (as_folder || (as_folder.error().kind != ErrorKind::not_found && as_folder.error().kind != ErrorKind::denied))
+    return as_folder;
+  set.objects = std::move(probed);
+  return as_object;
 }
 
 Added add_from_web(NativeFibril& self, ObjectSet& set, std::string_view address) {
