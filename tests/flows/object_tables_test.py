@@ -21,9 +21,10 @@ def save(version, options="parts: True", path="t.csv"):
             f' | http.save("s3://b/{path}", by: .k, {options})')
 
 
-def update(version, keys):
+def update(version, keys, replace=False):
     return (f"{keys} | map(k => {{k, v: {version}}})"
-            ' | http.save("s3://b/t.csv/rows.csv", by: .k)')
+            ' | http.save("s3://b/t.csv/rows.csv", by: .k,'
+            f" replace: {replace})")
 
 
 class Saves(BucketTest):
@@ -132,7 +133,7 @@ class Saves(BucketTest):
         self.assertEqual(len(self.objects), version + 1)
 
     def test_files_with_keys_are_refused_while_only_some_are_new(self):
-        code = save(2, "parts: False", "t.csv/rows.csv")
+        code = save(2, "replace: False", "t.csv/rows.csv")
         self.objects = self.states_during(code)[2]
         self.assertIn("only some of the files rows.csv", self.version())
         self.assert_ok(self.code(code))
@@ -144,6 +145,24 @@ class Saves(BucketTest):
         self.interrupt_at(4, lambda: self.code(code))
         self.assert_fails(self.code(code), "at the same time")
         self.assertTrue(any("_UPDATING_" in key for key in self.objects))
+
+    def test_other_keys_are_only_kept_or_removed_on_request(self):
+        save = ('[{k: 1, v: 1}] | http.save("s3://b/t.csv/rows.csv", by: .k%s)'
+                f"\n{READS[0]} | csv | sumBy(.v)")
+        self.assert_ok(self.code(update(3, [1, 2, 3])))
+        self.assert_fails(self.code(save % ""), "k=2/", "`replace: True`")
+        self.assertEqual(self.version(), 3)
+        self.assert_prints(save % ", replace: False", "7")
+        self.assert_prints(save % ", replace: True", "1")
+        self.assertEqual(list(self.objects), ["t.csv/k=1/rows.csv"])
+
+    def test_an_interrupted_removal_of_keys_is_no_mixture(self):
+        self.assert_ok(self.code(update(3, [1, 2, 3])))
+        for state in self.states_during(update(1, [1], replace=True)):
+            self.objects = state
+            self.assertRegex(str(self.version()), "^[13]$|only some of the")
+            self.assert_ok(self.code(update(1, [1], replace=True)))
+            self.assertEqual(self.version(), 1)
 
     def test_the_folder_that_minio_leaves_of_a_mark_is_ignored(self):
         mark, = {key for state in self.states_during(update(2, [1, 2]))

@@ -24,7 +24,8 @@ class Local(shell.ShellTest):
         self.assert_notices_later_saves("csv", ", parts: True")
 
     def test_files_with_keys_that_were_replaced_are_not_read(self):
-        self.assert_notices_later_saves("csv", "")
+        for rule in "False", "True":
+            self.assert_notices_later_saves("csv", f", replace: {rule}")
 
     @needs_duckdb
     def test_the_decoder_checks_the_files_that_it_opens(self):
@@ -46,7 +47,8 @@ class Local(shell.ShellTest):
     def test_only_a_save_of_all_its_keys_completes_a_failed_one(self):
         def save(keys):
             return self.code(f"{keys} | map(k => {{k, v: 1}})"
-                             ' | host.save("t/rows.csv", by: .k)')
+                             ' | host.save("t/rows.csv", by: .k,'
+                             " replace: False)")
         os.makedirs(self.path("t/k=3/rows.csv"))
         self.assert_fails(save([1, 2, 3]), "k=3")
         os.rmdir(self.path("t/k=3/rows.csv"))
@@ -59,7 +61,8 @@ class Local(shell.ShellTest):
 
     def test_saves_with_different_first_keys_take_turns(self):
         self.assert_prints("""fn save(v: Int):
-  ([v] + list(300..400)) | map(k => {k, v}) | host.save("t/r.csv", by: .k)
+  rows = ([v] + list(300..400)) | map(k => {k, v})
+  rows | host.save("t/r.csv", by: .k, replace: False)
 for _ in 0..10:
   _ = [1, 2] | parallel(save, jobs: 2)
   print(files("t/k=3*/*") | csv | countBy(.v) | len)""", "\n".join("1" * 10))

@@ -223,6 +223,30 @@ class Keys(Saving):
         self.assertEqual([(parts[0], len(parts)) for parts in made],
                          [("out", 3)] * len(KEYS))
 
+    def test_other_keys_are_only_kept_or_removed_on_request(self):
+        def save(keys, value, option=""):
+            return (f"[{{k, v: {value}}} for k in {keys}]"
+                    f' | {module}.save("out/t.csv", by: .k{option})\n')
+
+        for module in "host", "fs":
+            total = f'{module}.files("out/*/t.csv") | csv | sumBy(.v)'
+            other = f'[{{k: 5, v: 0}}] | {module}.save("out/u.csv", by: .k)\n'
+            self.assert_prints(
+                other + save([1, 2], 1) + save([1, 2, 3], 2) + total, "6")
+            for keys in [1], "0..0":
+                self.assert_fails(self.code(save(keys, 10)), "ValueError",
+                                  "`replace: True`", "`replace: False`")
+            self.assert_prints(total, "6")
+            self.assert_prints(save([1], 10, ", replace: False") + total, "14")
+            self.assert_prints(save([1], 20, ", replace: True") + total, "20")
+            self.assert_prints(
+                f'[{{v: 1}}] | {module}.save("out/t.csv", replace: True)\n'
+                f'len({module}.list("out/**"))', "3")
+            self.assert_fails(
+                self.code(save([1], 1, ", parts: True, replace: False")),
+                "requires `by` without `parts`")
+        self.assertFalse(os.path.exists(self.path("out/k=2")))
+
     def test_a_key_cannot_follow_a_link(self):
         os.makedirs(self.path("out"))
         os.makedirs(self.path("elsewhere"))

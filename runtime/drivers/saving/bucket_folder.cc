@@ -41,6 +41,16 @@ auto BucketFolder::list(const SaveContext& context) const -> Names {
   return names;
 }
 
+auto BucketFolder::list_key_folders(const SaveContext& context) const -> Names {
+  std::set<std::string> starts;
+  for (const std::string& name : listing("", BucketListing::Depth::one_level).all_names(context.self))
+    if (name.ends_with('/') && is_key_folder(name)) starts.insert(name.substr(0, name.find('=') + 1));
+  Names names;
+  for (const std::string& start : starts)
+    std::ranges::move(listing(start, BucketListing::Depth::all).all_names(context.self), std::back_inserter(names));
+  return names;
+}
+
 // It leaves out the mark of this save.
 auto BucketFolder::first_names(const SaveContext& context) const -> Names {
   Names names;

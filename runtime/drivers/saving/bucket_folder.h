@@ -23,6 +23,7 @@ class BucketFolder {
       : server_(std::move(server)), parsers_(parsers), address_(std::move(address)), save_(save) {}
 
   Names list(const SaveContext& context) const;
+  Names list_key_folders(const SaveContext& context) const;  // It leaves out all other folders, which may be large.
   bool is_also_an_object(const SaveContext& context) const;
   void require_no_versions_above(const SaveContext& context) const;
   void require_unused(const SaveContext& context) const;
@@ -42,6 +43,7 @@ class BucketFolder {
   void commit_version(const SaveContext& context) const;  // Once this is called, the parts must stay, even if it fails.
   void end_update(const SaveContext& context, std::string_view file, const UpdatedKeys& keys) const;
   void remove_mark(const SaveContext& context) const;
+  void remove(const SaveContext& context, const Names& names) const;
 
  private:
   S3Address address_of(std::string_view name) const { return {address_.bucket, address_.key + std::string(name)}; }
@@ -57,7 +59,6 @@ class BucketFolder {
   Names record_revoked(const SaveContext& context, std::string_view file, const UpdatedKeys& keys) const;
   void require_own_mark(const SaveContext& context) const;
   void touch(const SaveContext& context, std::string_view name) const;
-  void remove(const SaveContext& context, const Names& names) const;
 
   const std::shared_ptr<ObjectServer> server_;
   ParseClient& parsers_;

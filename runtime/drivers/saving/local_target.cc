@@ -4,14 +4,17 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <filesystem>
+#include <utility>
 
 #include "runtime/base/io/file_identity.h"
 #include "runtime/drivers/call_queue.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/saving/draft_folder.h"
 #include "runtime/drivers/tables/save_marks.h"
+#include "runtime/drivers/tables/table_folder.h"
 
 namespace m31::runtime {
 namespace {
@@ -49,7 +52,23 @@ class LocalTarget final : public SaveTarget {
   }
 
   void publish_all(const SaveContext& context, std::span<const std::unique_ptr<DraftFile>> drafts) override {
-    if (updated_keys().need_mark() && !lock_.is_open()) {
+    if (!std::exchange(has_begun_, true)) begin_update(context, drafts);
+    SaveTarget::publish_all(context, drafts);
+  }
+
+  void commit(const SaveContext& context) override {
+    if (!lock_.is_open()) return;
+    context.block([&] {
+      if (other_keys() == OtherKeys::remove) std::ranges::for_each(other_files(), [&](auto& file) { remove(file); });
+      remove_marks();
+    });
+  }
+
+ private:
+  void begin_update(const SaveContext& context, std::span<const std::unique_ptr<DraftFile>> drafts) {
+    bool has_changes = !drafts.empty();
+    if (other_keys() != OtherKeys::keep) context.block([&] { has_changes |= !other_files().empty(); });
+    if (has_changes && needs_update_mark()) {
       // What can fail is done first, because the mark stays after a failure.
       context.block([&] {
         for (const auto& draft : drafts) make_folders(draft->path());
@@ -62,14 +81,37 @@ class LocalTarget final : public SaveTarget {
       }
       context.block([&] { or_throw(write_whole(folder() + updated_keys().mark_for(path()), updated_keys().text())); });
     }
-    SaveTarget::publish_all(context, drafts);
   }
 
-  void commit(const SaveContext& context) override {
-    if (lock_.is_open()) context.block([&] { remove_marks(); });
+  // Only the folders of keys are entered, because the table may share its folder with much else.
+  std::vector<std::string> other_files() const {
+    std::vector<std::string> waiting{""}, files;
+    while (!waiting.empty()) {
+      const std::string keys = std::move(waiting.back());
+      waiting.pop_back();
+      std::error_code error, ignored;
+      for (std::filesystem::directory_iterator at(folder() + keys + ".", error), end; !error && at != end;
+           at.increment(error)) {
+        const std::string name = keys + at->path().filename().native();
+        if (!std::filesystem::is_directory(at->symlink_status(ignored)))
+          files.push_back(name);
+        else if (is_key_folder(name + "/"))
+          waiting.push_back(name + "/");
+      }
+      const bool is_missing = error.value() == ENOENT || error.value() == ENOTDIR;
+      if (error && !is_missing) throw file_failure("list", folder() + keys, error.value());
+    }
+    return files_to_remove(std::move(files));
   }
 
- private:
+  // The folders of its keys go too, unless they hold other files.
+  void remove(const std::string& file) const {
+    if (::unlink((folder() + file).c_str()) != 0 && errno != ENOENT)
+      throw file_failure("remove", folder() + file, errno);
+    for (std::string_view keys = folder_in(file); !keys.empty(); keys = parent_of_folder(keys))
+      ::rmdir((folder() + std::string(keys)).c_str());
+  }
+
   // Updates take turns. Returns false while another one has the lock.
   bool try_to_lock() {
     Fd lock(::open(lock_path_.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666));
@@ -91,7 +133,9 @@ class LocalTarget final : public SaveTarget {
       const std::string mark = folder() + at->path().filename().native();
       if (!mark.starts_with(lock_path_) || mark == lock_path_ || !at->is_regular_file(ignored)) continue;
       const auto text = or_failure([&] { return or_throw(read_whole(or_throw(open_to_read(mark)), mark)); });
-      if (text && updated_keys().overlap_with(text->view()) == UpdatedKeys::Overlap::all) ::unlink(mark.c_str());
+      if (other_keys() == OtherKeys::remove ||
+          (text && updated_keys().overlap_with(text->view()) == UpdatedKeys::Overlap::all))
+        ::unlink(mark.c_str());
     }
     ::unlink(lock_path_.c_str());
   }
@@ -116,6 +160,7 @@ class LocalTarget final : public SaveTarget {
   const bool has_keys_;
   const std::string lock_path_ = folder() + SaveMarks::updating(path());
   Fd lock_;
+  bool has_begun_ = false;
 };
 
 class LocalParts final : public SaveTarget {

@@ -79,7 +79,10 @@ class ObjectTarget final : public SaveTarget {
   }
 
   void commit(const SaveContext& context) override {
-    if (kind_ == SavedObjects::files) return folder_->end_update(context, path(), updated_keys());
+    if (kind_ == SavedObjects::files) {
+      if (other_keys() == OtherKeys::remove) folder_->remove(context, other_files(context));
+      return folder_->end_update(context, path(), updated_keys());
+    }
     if (kind_ == SavedObjects::new_parts) {
       has_success_ = true;
       folder_->write_success(context);
@@ -145,7 +148,16 @@ class ObjectTarget final : public SaveTarget {
     if (kind_ == SavedObjects::new_parts && attempt_.is_repeated) folder_->remove_earlier_attempt(context);
     if (kind_ == SavedObjects::new_parts) folder_->begin_first_version(context);
     if (kind_ == SavedObjects::replacing_parts) folder_->begin_next_version(context);
-    if (!has_parts() && updated_keys().need_mark()) folder_->begin_update(context, path(), updated_keys());
+    if (has_parts()) return;
+    if (other_keys() != OtherKeys::keep) other_files(context);
+    if (needs_update_mark()) folder_->begin_update(context, path(), updated_keys());
+  }
+
+  // A policy that only allows writing hides the other keys, so that such a writer can only add to a table.
+  BucketFolder::Names other_files(const SaveContext& context) const {
+    auto names = or_failure([&] { return folder_->list_key_folders(context); });
+    if (!names && names.error().kind == ErrorKind::denied && other_keys() == OtherKeys::refuse) return {};
+    return files_to_remove(or_throw(std::move(names)));
   }
 
   S3Address address_of(std::string file) const {

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/tables/save_marks.h"
 #include "runtime/drivers/tables/table_folder.h"
@@ -44,6 +46,19 @@ void SaveTarget::require_part(std::string_view file) const {
     throw Failure{ErrorKind::value_error, fmt::format("cannot replace the folder {}, because {} in it is not a part "
                                                       "that M31 has saved; remove that, or choose another folder",
                                                       folder(), file)};
+}
+
+std::vector<std::string> SaveTarget::files_to_remove(std::vector<std::string> files) const {
+  const std::vector<std::string> own = keys_.folders();
+  std::erase_if(files, [&](const std::string& file) {
+    return name_in(file) != name_in(path_) || folder_in(file).empty() || !table_folder_of(file).empty() ||
+           std::ranges::binary_search(own, folder_in(file));
+  });
+  if (files.empty() || other_keys_ == OtherKeys::remove) return files;
+  throw Failure{ErrorKind::value_error,
+                fmt::format("cannot write {}: the table already has keys that these rows lack, as in {}{}; pass "
+                            "`replace: True` to remove them, or `replace: False` to keep them",
+                            path_, folder(), std::ranges::min(files))};
 }
 
 void SaveTarget::refuse_file_as_folder() const {

@@ -4,12 +4,16 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "runtime/drivers/saving/draft_file.h"
 #include "runtime/drivers/saving/part_permit.h"
 #include "runtime/drivers/tables/save_marks.h"
 
 namespace m31::runtime {
+
+// What a save with keys does about files of its name in the folders of other keys (saving_words.m31).
+enum class OtherKeys : std::uint8_t { refuse, remove, keep };
 
 class SaveTarget {
  public:
@@ -24,6 +28,7 @@ class SaveTarget {
   // Returns the path of a file that has rows with these keys, such as "year=2026/". They may be empty.
   std::string path_of(const std::string& keys, std::size_t part) const;
 
+  void set_other_keys(OtherKeys rule) { other_keys_ = rule; }
   void announce(const std::string& keys) { keys_.add(keys); }  // All keys are announced before a file is published.
 
   virtual void check(const SaveContext& context) = 0;  // Fails if it is clear already that nothing can be written.
@@ -49,6 +54,12 @@ class SaveTarget {
   // Fails unless a save with parts could have written this file. Its path is relative to the folder.
   void require_part(std::string_view file) const;
   [[noreturn]] void refuse_file_as_folder() const;
+  OtherKeys other_keys() const { return other_keys_; }
+  // An interrupted replacement of a whole table leaves a mixture, even if it has only one key.
+  bool needs_update_mark() const { return keys_.need_mark() || other_keys_ == OtherKeys::remove; }
+  // Returns those of the files, which are relative to the folder, that belong to other keys of this table. Fails if
+  // there are any and they may not be removed. REQUIRES: they are not to be kept, and all keys have been announced.
+  std::vector<std::string> files_to_remove(std::vector<std::string> files) const;
 
  private:
   virtual void adopt_file(const SaveContext&, const std::string& /*file*/, const std::string& /*proof*/) {}
@@ -56,6 +67,7 @@ class SaveTarget {
   const std::string path_;
   const bool has_parts_;
   UpdatedKeys keys_;
+  OtherKeys other_keys_ = OtherKeys::keep;
 };
 
 }  // namespace m31::runtime

@@ -7,6 +7,7 @@
 #include "runtime/drivers/lineage/step_pool.h"
 #include "runtime/drivers/store/stored_driver.h"
 #include "runtime/drivers/store/stored_or_throw.h"
+#include "runtime/drivers/tables/table_folder.h"
 #include "store/files/file_writer.h"
 #include "store/files/shared_files.h"
 
@@ -43,7 +44,7 @@ class StoredTarget final : public SaveTarget {
         lineage::PartRecords records(lineage::StepPool(writer().files()).record_for(*origin_));
         writer().set_lineage([&](std::string_view path) { return records.next(path); });
       });
-    if (!has_parts()) return context.block([&] { stored_or_throw(writer().release({})); });
+    if (!has_parts()) return context.block([&] { stored_or_throw(writer().release(other_files())); });
     for (unsigned tries = 1; tries <= commit_tries_max; ++tries) {
       bool is_done = false;
       context.block([&] { is_done = replace_folder(); });
@@ -104,6 +105,19 @@ class StoredTarget final : public SaveTarget {
       std::ignore = files.remove({own});
       throw;
     }
+  }
+
+  std::vector<std::string> other_files() {
+    if (other_keys() == OtherKeys::keep) return {};
+    const std::string prefix(folder_in(stored_path(path())));
+    std::vector<std::string> files;
+    stored_or_throw(writer().files().list(prefix, [&](std::string_view file) {
+      if (name_in(file) == name_in(path())) files.emplace_back(file.substr(prefix.size()));
+      return false;
+    }));
+    files = files_to_remove(std::move(files));
+    for (std::string& file : files) file.insert(0, prefix);
+    return files;
   }
 
   // Returns those that no new part replaces.

@@ -49,8 +49,8 @@ vm::Slot list_with_handle(vm::Heap& heap, vm::HostObject* adopted) {
 }
 
 // args: a pattern of the files, which is what a sandbox has allowed; the path; a part; a list that is empty or has the
-// result of the last call; a SaveStep; whether the path is that of part files; for `http.save`, whether they replace a
-// table, and the BucketOptions.
+// result of the last call; a SaveStep; whether the path is that of part files; an OtherKeys; for `http.save`, the
+// BucketOptions.
 vm::HostStatus FibrilHost::save_part(vm::HostCall& call, std::string_view name) {
   if (flush_first(call)) return vm::HostStatus::blocked;
   FibrilRecord& fibril = record_of(call.fibril);
@@ -61,6 +61,7 @@ vm::HostStatus FibrilHost::save_part(vm::HostCall& call, std::string_view name) 
   if (const std::string why = is_stored ? refusal_to_write(fibril) : ""; !why.empty())
     return call.raise(ErrorKind::store_error, why);
   Journal* const journal = processor_.journal();
+  const auto other_keys = static_cast<OtherKeys>(call.args[rule_for_other_keys]);
   const auto make_target = [&] {
     const bool has_parts = call.args[saves_parts] != 0 && path.find('*', path.rfind('/')) != std::string::npos;
     if (is_stored)
@@ -69,7 +70,7 @@ vm::HostStatus FibrilHost::save_part(vm::HostCall& call, std::string_view name) 
     if (name == "http.save") {
       auto& objects = static_cast<ObjectDriver&>(*node.driver("objects"));
       const SavedObjects parts =
-          call.args[replaces_parts] != 0 ? SavedObjects::replacing_parts : SavedObjects::new_parts;
+          other_keys == OtherKeys::remove ? SavedObjects::replacing_parts : SavedObjects::new_parts;
       Call question = question_of(call, name);
       question.args.push_back(data::Datum::of_text(std::string_view(path)));
       for (std::uint32_t i = first_bucket_option; i < call.arg_count; ++i)
@@ -83,7 +84,9 @@ vm::HostStatus FibrilHost::save_part(vm::HostCall& call, std::string_view name) 
     return make_local_target(path, vm::text_of(call.args[saved_files]) != path, has_parts);
   };
   const auto means = [&] {
-    return SaveJob::Means{node.io(), &node.mapper_threads(), static_cast<ShDriver&>(*node.driver("sh")), make_target(),
+    const std::shared_ptr<SaveTarget> target = make_target();
+    target->set_other_keys(other_keys);
+    return SaveJob::Means{node.io(), &node.mapper_threads(), static_cast<ShDriver&>(*node.driver("sh")), target,
                           fibril.sandbox ? hold(*fibril.sandbox) : nullptr};
   };
   const std::shared_ptr<PendingCall> pending = processor_.open_call(fibril, FibrilState::calling);

@@ -25,7 +25,7 @@ enum SaveArgument : std::uint8_t {
   saved_job,
   save_step,
   saves_parts,
-  replaces_parts,
+  rule_for_other_keys,
   first_bucket_option
 };
 
