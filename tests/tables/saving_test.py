@@ -169,6 +169,7 @@ class Formats(Saving):
                 '[1] | host.save("o.parquet.gz")': "compressed inside",
                 '[1] | host.save("o.json", spreadsheet: True)': "only applies",
                 '[1] | host.save("no/o.csv")': "NotFound: cannot write no/o",
+                '[{a: 1}] | host.save("s3://b/x.csv", by: .a)': "`http.save`",
                 '[1] | host.save(".")': "the name of a file",
                 '[{a: [Float.nan]}] | host.save("o.csv")': "column `a`",
                 'json("[{}, 1]") | host.save("o.csv")': "others have none",
