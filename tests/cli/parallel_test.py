@@ -92,7 +92,8 @@ class Parallel(shell.ShellTest):
         self.assertEqual(self.begin(code).stdout.read(),
                          '["0", "1", "1", "2", "3", "4"]\n')
         self.assertEqual(self.begun(), [2, 3, 4])
-        self.assert_fails(self.code('[0] | parallel(n => [n], resume: "r")'),
+        self.assert_fails(self.code('[0] | parallel(n => [n], resume: "r", '
+                                    "keepOutdated: True)"),
                           "does not fit", 'fs.remove("/parallel/r/*")')
 
     def test_resume_returns_values_of_any_kind_as_they_were(self):
@@ -114,23 +115,45 @@ for _ in 0..2: [1] | parallel(n => print("once"), resume: "s")''',
                     f'resume: "r{n}")\nr == [{value}]')
             self.assert_prints(code, "ran\nTrue")
             self.assert_prints(code, "True")
-        self.assert_fails(self.code('[1] | parallel(n => n, resume: "r0")'),
+        self.assert_fails(self.code('[1] | parallel(n => n, resume: "r0", '
+                                    "keepOutdated: True)"),
                           "does not fit")
 
-    def test_resume_warns_if_the_results_may_be_outdated(self):
+    def test_resume_computes_outdated_results_again(self):
         os.mkdir(self.path("other"))
         code = """k = 1
-fn g(n): n + k + len(host.list("none*"))
-fn main(c): [1, 2] | parallel(n => g(n) * c, resume: "r")
+fn g(n): (print("ran"); n + k + len(host.list("none*")))
+fn main(c): [1] | parallel(n => g(n) * c, resume: "r")
 main(10)"""
-        for old, new, warnings in [
-                ("", "", 0), ("k = 1", "# Note.\nunused = 3; k = 1", 0),
-                ("n => g(n)", "m  =>  g(m)", 0), ("* c", "+ c", 1),
-                ("n + k", "n - k", 1), ("k = 1", "k = 2", 1),
-                ("(10)", "(11)", 1), ("k = 1", 'k = 1; shell.cd("other")', 1)]:
+        for old, new, output in [
+                ("", "", "20"), ("k = 1", "# Note.\nunused = 3; k = 1", "20"),
+                ("n => g(n)", "m  =>  g(m)", "20"), ("* c", "+ c", "ran 12"),
+                ("n + k", "n - k", "ran 0"), ("k = 1", "k = 2", "ran 30"),
+                ("(10)", "(11)", "ran 22"),
+                ("k = 1", 'k = 1; shell.cd("other")', "ran 20"),
+                ('* c, resume: "r"', '+ c, resume: "r", keepOutdated: True',
+                 "20")]:
+            self.assert_ok(self.code(code))
             done = self.assert_ok(self.code(code.replace(old, new)))
-            self.assertEqual(done.text, "20\n30\n")
-            self.assertEqual(done.complaint.count("outdated"), warnings, new)
+            self.assertEqual(done.text.split(), output.split(), new)
+
+    def test_resume_notices_the_files_of_each_call(self):
+        code = """fn f(p: String):
+  print(p)
+  if p == "/s": fs.read(p) elif p == "a": host.read(p) else: files(p) | last
+files("list") | parallel(f, jobs: 1, resume: "r") | join("")"""
+        self.write("list", "a\nb\n/s\n")
+        for change, output in [
+                ('host.write("a", "1"); host.write("b", "2"); '
+                 'fs.write("/s", "3")', "a b /s 123"), ("None", "123"),
+                ('host.write("a", "44")', "a 4423"),
+                ('host.write("b", "55")', "b 44553"),
+                ('fs.write("/s", "6")', "/s 44556"),
+                ('host.write("c", "7"); host.append("list", "c")',
+                 "c 445567")]:
+            self.assert_ok(self.code(change))
+            done = self.assert_ok(self.code(code))
+            self.assertEqual(done.text.split(), output.split(), change)
 
     def test_the_failed_item_is_named(self):
         for items in '["1", "lane"]', '["1", "lane"] | spread':

@@ -20,6 +20,16 @@ const Trail* owner_of(const Trail* trail, std::size_t frame) {
   return trail;
 }
 
+// `parallel` saves its results here, and computes one again if an input has changed (share/m31/resumed_calls.m31).
+constexpr std::string_view folder_of_resumed = "/parallel/";
+
+// Returns whether the worker, or a fibril that it has spawned, has read this for a call.
+bool is_read_by_call(const Site::Entry& entry, const Trail& worker) {
+  const Trail* reader = entry.reader.get();
+  while (reader && reader != &worker) reader = reader->parent.get();
+  return reader && !entry.read->asked.starts_with(folder_of_resumed);
+}
+
 std::shared_ptr<const Read> read_of_marker(Input marker) {
   return std::make_shared<const Read>(Read{.inputs = {std::move(marker)}});
 }
@@ -228,9 +238,17 @@ Origin WritePlan::origin_of(const Trail& writer, std::string_view file) {
     origin.reads.push_back(read_of_marker({.name = "values whose origin is not known"}));
   if (cell_.has_lost_sites_) origin.reads.push_back(read_of_marker(more_inputs()));
   Reads shared;  // Other writes at this site have these too.
-  for (const Relation& relation : relations_)
-    add_reads(relation, writer, relation.span == Relation::Span::since_last_write ? origin.reads : shared);
-  add_earlier_reads(shared);
+  if (file.starts_with(folder_of_resumed)) {
+    // The item and the variables are compared by value, so the reads that led to them do not count.
+    const auto written = writer.writes.find(&site_);
+    const Moment start = written == writer.writes.end() ? writer.born : written->second.back();
+    const auto counts = [&](const Site::Entry& entry) { return is_read_by_call(entry, writer); };
+    for (const std::shared_ptr<Site>& site : cell_.read_sites_) add_entries(*site, start, counts, origin.reads);
+  } else {
+    for (const Relation& relation : relations_)
+      add_reads(relation, writer, relation.span == Relation::Span::since_last_write ? origin.reads : shared);
+    add_earlier_reads(shared);
+  }
   if (is_repeated_ && has_several_inputs(shared)) origin.possible_count = shared.size();
   origin.reads.insert(origin.reads.end(), shared.begin(), shared.end());
 
