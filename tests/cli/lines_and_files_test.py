@@ -127,9 +127,10 @@ class Output(shell.ShellTest):
     def test_plain_text_under_the_name_of_compressed_data(self):
         jail.require()
         for code in ['host.write("a.gz", "x")', 'host.append("a.zst", "x")',
+                     'host.write("a.gz", 0..999999 | spread | map(show))',
                      'host.write("a.xz", ["x"])', 'fs.write("/a.bz2", "x")']:
-            self.assertIn("is not compressed",
-                          self.assert_ok(self.code(code)).complaint)
+            self.assert_fails(self.code(code), "ValueError", "not compressed")
+        self.assertFalse(os.path.exists(self.path("a.gz")))
         self.write("a.gz", gzip.compress(b"x"))
         done = self.code('host.write("b.gz", host.read("a.gz"))')
         self.assertEqual((done.err, self.read("b.gz")),

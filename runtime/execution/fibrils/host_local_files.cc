@@ -86,16 +86,15 @@ void look_at_path(Processor& here, const vm::HostCall& call, std::string_view op
                                     scheme, is_stored ? "in the store" : "on this machine"));
 }
 
-void warn_if_not_compressed(vm::Fibril& vm, std::string_view path, std::string_view contents) {
+std::string refusal_of_plain_text(std::string_view path, std::string_view contents) {
   constexpr std::pair<std::string_view, std::string_view> programs[] = {
       {".gz", "gzip"}, {".zst", "zstd"}, {".xz", "xz"}, {".bz2", "bzip2"}};
   const auto* const program =
       std::ranges::find_if(programs, [&](const auto& each) { return path.ends_with(each.first); });
   if (program == std::end(programs) || contents.empty() || contents.starts_with("BZh") || !words::is_valid(contents))
-    return;
-  vm::warn(vm, fmt::format("{}: the text is written as it is and is not compressed, despite the name; pass it through "
-                           "`sh(\"{}\")` first",
-                           path, program->second));
+    return {};
+  return fmt::format("cannot write {}: the text is not compressed, so {} could not read the file; `save` compresses it",
+                     path, program->second);
 }
 
 // args: a pattern, or a list of paths. The host driver finds the files, and the stream reads them one after the other.
@@ -177,7 +176,9 @@ vm::HostStatus FibrilHost::write_part(vm::HostCall& call) {
   if (path.contains('\0')) return call.raise(ErrorKind::not_found, "a path or name cannot contain a NUL byte");
   const data::Text part(vm::text_of(call.args[written_part]));
   const bool is_last = call.args[is_last_written] != 0;
-  if (vm::list_count(call.args[written_draft]) == 0) warn_if_not_compressed(call.fibril, path, part.view());
+  if (vm::list_count(call.args[written_draft]) == 0)
+    if (const std::string why = refusal_of_plain_text(path, part.view()); !why.empty())
+      return call.raise(ErrorKind::value_error, why);
   FibrilRecord& fibril = record_of(call.fibril);
   if (auto earlier = parts_to_begin_with(call.args[written_draft], fibril, processor_.journal()))
     call.args[written_draft] = list_with_handle(vm::heap_of(call.fibril), new Draft(std::move(*earlier)));

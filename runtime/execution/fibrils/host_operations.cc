@@ -387,7 +387,8 @@ HostStatus FibrilHost::call_driver(HostCall& call, std::string_view name, bool m
     question.secret_headers = std::move(*headers);
   }
   if (name == "host.write" || name == "host.append" || name == "stored.write")
-    warn_if_not_compressed(call.fibril, vm::text_of(call.args[0]), vm::text_of(call.args[1]));
+    if (const std::string why = refusal_of_plain_text(vm::text_of(call.args[0]), vm::text_of(call.args[1])); !why.empty())
+      return call.raise(ErrorKind::value_error, why);
   if (name == "fs.watch") record_of(call.fibril).extra().has_watched = true;
   if (name.starts_with("stdin.")) processor_.say(record_of(call.fibril), {.kind = Event::Kind::pause});
   if (runs_program) {

@@ -23,8 +23,8 @@ std::string refusal_to_read(vm::Fibril& vm, std::string_view capability);
 std::string refusal_to_read_live(vm::Fibril& vm, std::string_view capability);  // It is for followed files.
 // Prepares an operation on local or stored files. It warns if a path is really an address, and flushes the output before a device is written.
 void look_at_path(Processor& here, const vm::HostCall& call, std::string_view operation);
-// Warns if plain text is written to a file whose name, such as a.csv.gz, promises compressed data.
-void warn_if_not_compressed(vm::Fibril& vm, std::string_view path, std::string_view contents);
+// Returns why plain text cannot be written to a file whose name, such as a.csv.gz, promises compressed data, or "".
+std::string refusal_of_plain_text(std::string_view path, std::string_view contents);
 // Shows what a program wrote to standard error, unless the fibril's sandbox may not print that much.
 void show_errors(vm::Fibril& vm, std::string_view text);
 void show_errors(Processor& processor, const FibrilRecord& fibril, std::string text);
