@@ -29,7 +29,7 @@ std::expected<OpenFile, Failure> open_to_read(const std::string& path);
 std::expected<data::Text, Failure> read_whole(const OpenFile& file, const std::string& path);
 
 // Writes the file, a symbolic link's target if it is one: readers see the old bytes (or no file) or the new ones, and so does whoever comes after a
-// full disk or the end of this process. (What is no regular file, or has several names, is written in place.) In write_file.cc.
+// full disk or the end of this process. Other hard links keep the old bytes. A device or a pipe is written in place. In write_file.cc.
 std::expected<void, Failure> write_whole(const std::string& path, std::string_view bytes);
 // The same with the contents of the regular file `source`.
 std::expected<void, Failure> write_whole_from(const std::string& path, const Fd& source);

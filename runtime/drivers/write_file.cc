@@ -170,7 +170,7 @@ std::expected<void, Failure> replace_file(const std::string& given, const Fill& 
   int error = 0;
   if (const int fd = redirected_descriptor(given); fd >= 0)
     error = write_whole_to(fd, fill);
-  else if (is_there && (!S_ISREG(old.st_mode) || old.st_nlink > 1))
+  else if (is_there && !S_ISREG(old.st_mode))
     error = write_in_place(path, fill);
   else if (is_there && access(path.c_str(), W_OK) != 0)
     error = errno;

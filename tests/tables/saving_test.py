@@ -248,6 +248,14 @@ class Keys(Saving):
                 "requires `by` without `parts`")
         self.assertFalse(os.path.exists(self.path("out/k=2")))
 
+    def test_another_hard_link_keeps_the_old_contents(self):
+        for code in '["new"] | host.save("o")', 'host.write("o", "new\\n")':
+            os.link(self.write("o", "old\n"), self.path("backup"))
+            self.assert_ok(self.code(code))
+            self.assertEqual((self.read("o"), self.read("backup")),
+                             (b"new\n", b"old\n"))
+            os.remove(self.path("backup"))
+
     def test_a_key_cannot_follow_a_link(self):
         os.makedirs(self.path("out"))
         os.makedirs(self.path("elsewhere"))

@@ -97,7 +97,7 @@ TEST_CASE("a read that never ends is ended by cancel") {
   close(writer);
 }
 
-TEST_CASE("write replaces a file and keeps its mode; other names and links are written through") {
+TEST_CASE("write replaces a file and keeps its mode; symbolic links are written through, and hard links are not") {
   HostStage stage;
   std::string path = stage.at("f");
   CHECK(failure_of(stage.call("host.write", {path, "first"})) == "");
@@ -111,7 +111,8 @@ TEST_CASE("write replaces a file and keeps its mode; other names and links are w
   REQUIRE(symlink("f", stage.at("link").c_str()) == 0);
   REQUIRE(link(path.c_str(), stage.at("second").c_str()) == 0);
   CHECK(failure_of(stage.call("host.write", {stage.at("link"), "through"})) == "");
-  CHECK(stage.read(stage.at("second")) == "through");
+  CHECK(stage.read(path) == "through");
+  CHECK(stage.read(stage.at("second")) == "");
   CHECK(texts_of(stage.call("host.list", {stage.at("*")})).size() == 3);         // nothing left behind
 }
 
