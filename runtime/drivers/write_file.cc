@@ -35,6 +35,12 @@ int late_error(int fd) {
 
 int write_whole_to(int fd, const Fill& fill) { return fill(fd) ? late_error(fd) : errno; }
 
+// Otherwise a power failure could leave the name with neither the old contents nor the new ones.
+int write_replacement(int fd, const Fill& fill, const Status* old) {
+  const int error = write_whole_to(fd, fill);
+  return error == 0 && old && old->st_size > 0 && fdatasync(fd) != 0 && errno != EINVAL ? errno : error;
+}
+
 Fill with_bytes(std::string_view bytes) {
   return [bytes](int fd) { return write_all(fd, bytes); };
 }
@@ -88,7 +94,7 @@ int move_over(const std::string& aside, const std::string& path) {
 // `old`: of the file that is replaced, or null. Nothing: this file cannot be given a name there.
 std::optional<int> fill_and_name(const Fd& fd, const std::string& path, const Fill& fill, const Status* old) {
   if (old) take_after(fd.get(), *old);
-  if (const int error = write_whole_to(fd.get(), fill)) return error;
+  if (const int error = write_replacement(fd.get(), fill, old)) return error;
   int error = old ? EEXIST : name_file(fd.get(), path);
   // No file is replaced by one without a name: it has another for an instant.
   static std::atomic<unsigned> count{0};
@@ -132,7 +138,7 @@ int write_named(const std::string& path, const Fill& fill, const Status* old) {
   if (!fd.is_open()) return write_in_place(path, fill);  // a folder that is not ours: the file may be
   if (old) take_after(fd.get(), *old);
   // It stays locked meanwhile: another writer would take it for one that was left.
-  if (const int error = write_whole_to(fd.get(), fill)) {
+  if (const int error = write_replacement(fd.get(), fill, old)) {
     unlink(aside.c_str());
     return error;
   }
