@@ -19,12 +19,6 @@ class Ignored(shell.ShellTest):
 
     def test_each_is_named(self):
         for code, name in {
-            "sys.gather([sys.spawn(f, [1], {nonsense: 3})])": "`nonsense`",
-            'sys.gather([sys.spawn(f, [1], {on: "here", cpu: 2})])': "`cpu`",
-            "sys.gather([sys.spawn(f, [1], timeout: 1s)])": "`timeout`",
-            "sys.gather([sys.spawn(f, [1], 2)])": "this argument",
-            'sys.gather([sys.spawn(f, [1], on: "here", on: "b")])': "`on`",
-            'box.run(f, [1], on: "gpu")': "`on`",
             "box.run(() => g(y: 1), [])": "`y`",
             "b = sandbox({}, limits: {time: 1s}, limits: {})": "`limits`",
             "q = sys.quota(fibrils: 1, fibrils: 2)": "`fibrils`",
@@ -40,6 +34,19 @@ class Ignored(shell.ShellTest):
                 found = self.warnings(code)
                 self.assertEqual(len(found), 1, found)
                 self.assertIn(name, found[0])
+
+    def test_an_invalid_option_of_a_spawn_is_an_error(self):
+        for code, name in {
+            "sys.gather([sys.spawn(f, [1], {nonsense: 3})])": "`nonsense`",
+            'sys.gather([sys.spawn(f, [1], {on: "here", cpu: 2})])': "`cpu`",
+            "sys.gather([sys.spawn(f, [1], timeout: 1s)])": "`timeout`",
+            "sys.gather([sys.spawn(f, [1], 2)])": "this argument",
+            'sys.gather([sys.spawn(f, [1], on: "here", on: "b")])': "`on`",
+            'box.run(f, [1], on: "gpu")': "`on`",
+            "sys.spawn(f, [1], deadline: 5)": "must be a Duration",
+        }.items():
+            with self.subTest(code):
+                self.assert_refused(self.code(BEFORE + code), name)
 
     def test_options_that_are_used_cause_no_warning(self):
         self.assertEqual(self.warnings(

@@ -39,21 +39,23 @@ void SpawnOptions::add(Arg& option) {
 }
 
 void SpawnOptions::add(std::string_view name, Expr* value, const Arg& option) {
-  const auto warn = [&](const std::string& message, const std::string& advice) {
-    in_.reporter.warn(option.span, message, advice);
+  const auto refuse = [&](const std::string& message, const std::string& advice) {
+    in_.reporter.error(option.span, message, advice);
   };
   const std::string quoted = "`" + std::string(name) + "`";
-  if (name.empty()) return warn("this argument is ignored", "put the arguments of the function in the list: `[x, y]`");
+  if (name.empty())
+    return refuse("this argument is not an option of a spawn",
+                  "put the arguments of the function in the list: `[x, y]`");
   if (is_in_sandbox_ || !is_known(name) || std::ranges::count(names_, name) > 0)
-    return warn("the option " + quoted + " is ignored",
-                is_in_sandbox_
-                    ? "delete it; limits belong to the sandbox, as in `sandbox({}, limits: {time: 5s})`"
-                    : "delete it; the options are `on`, `near`, `memory`, `deadline` and `name`, each at most once");
+    return refuse("the option " + quoted + " cannot be used here",
+                  is_in_sandbox_
+                      ? "delete it; limits belong to the sandbox, as in `sandbox({}, limits: {time: 5s})`"
+                      : "delete it; the options are `on`, `near`, `memory`, `deadline` and `name`, each at most once");
   const KnownOption& known = *std::ranges::find(known_options, name, &KnownOption::name);
   const TypeKind kind = in_.vars.resolve(value->type)->kind;
   const bool is_channel = kind == TypeKind::sender || kind == TypeKind::receiver;
   if (kind != known.kind && !(name == "near" && is_channel))
-    return warn(quoted + " is ignored because it is not " + std::string(known.expected), std::string(known.advice));
+    return refuse("the option " + quoted + " must be " + std::string(known.expected), std::string(known.advice));
   names_.push_back(known.name);
   values_.push_back(name == "near" ? nodes_near(value, option) : value);
 }
