@@ -65,6 +65,16 @@ class Unconfined(program_lines.ProgramLines, shell.ShellTest):
             self.code(call.format('"\\(key)"')), "<secret KEY>"
         )
 
+    def test_forms_that_lose_data_are_errors(self):
+        for code, message in [
+            ('toCsv([1]) | host.write("a.csv")', "become the path"),
+            ('toCsv([1]) | host.append("a.csv")', "become the path"),
+            ('toCsv([1]) | fs.write("/a")', "become the path"),
+            ('"notes.txt" | host.write("x")', "become the path"),
+        ]:
+            with self.subTest(code):
+                self.assert_refused(self.code(code), message)
+
     def test_misleading_forms_cause_warnings(self):
         for code, advice in [
             ('stdin | sh("cat", timeout: 1s)', "sh.lines"),
@@ -74,13 +84,9 @@ class Unconfined(program_lines.ProgramLines, shell.ShellTest):
             ('sh("tail -f x") | lines | take(1)', "may never end"),
             ('["a"] | each(f => files(f) | sh("cat"))', "drops the stream"),
             ('["a"] | map(f => sh.lines(f))\n1', "never read"),
-            ('toCsv([1]) | host.write("a.csv")', "becomes the path"),
-            ('toCsv([1]) | host.append("a.csv")', "becomes the path"),
-            ('toCsv([1]) | fs.write("/a")', "becomes the path"),
             ('sh("cut -f 1 x") | lines | first', None),
             ('stdin | list | sh("cat", timeout: 1s)', None),
             ('stdin | each(f => files(f) | count)', None),
-            ('"a.txt" | host.write("text")', None),
         ]:
             with self.subTest(code):
                 done = self.assert_ok(

@@ -42,10 +42,6 @@ bool makes_stream(Inference& in, const Expr& expr) {
   return std::ranges::any_of(expr.kids, [&](const Expr* kid) { return makes_stream(in, *kid); });
 }
 
-bool may_be_path(const Expr& text) {
-  return text.op != Op::string || (text.text.find_first_of("./") != text.text.npos && !text.text.contains('\n'));
-}
-
 }  // namespace
 
 void warn_of_converted_input(Inference& in, const Type* input, syntax::Span at) {
@@ -77,9 +73,9 @@ void warn_of_misleading_call(Inference& in, const FnDef& def, const Expr& call, 
         at, "`each` drops the stream that this function returns, so its stages and programs do not run to their end",
         "read the stream inside the function, for example with `| stdout` or `| count`");
   } else if ((name == "write" || name == "append") && (module == "host" || module == "fs") &&
-             node.is(syntax::Kind::pipe) && may_be_path(*call.kids[1])) {
-    in.reporter.warn(
-        at, fmt::format("the piped value becomes the path of `{}.{}`, and not the contents", module, name),
+             node.is(syntax::Kind::pipe)) {
+    in.reporter.error(
+        at, fmt::format("the piped value would become the path of `{}.{}`, and not the contents", module, name),
         fmt::format("write `{0}.{1}(path, contents)`, or pipe rows or lines into `{0}.save(path)`", module, name));
   }
 }
