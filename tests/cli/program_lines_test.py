@@ -70,6 +70,8 @@ class Unconfined(program_lines.ProgramLines, shell.ShellTest):
             ('toCsv([1]) | host.write("a.csv")', "become the path"),
             ('toCsv([1]) | host.append("a.csv")', "become the path"),
             ('toCsv([1]) | fs.write("/a")', "become the path"),
+            ('["a"] | each(f => files(f) | sh("cat"))', "drops the stream"),
+            ('["a"] | map(f => sh.lines(f))\n1', "never read"),
             ('"notes.txt" | host.write("x")', "become the path"),
         ]:
             with self.subTest(code):
@@ -82,8 +84,6 @@ class Unconfined(program_lines.ProgramLines, shell.ShellTest):
             ('stdin | freq | sh("sort")', "only the keys"),
             ('sh("ls") | count', "characters"),
             ('sh("tail -f x") | lines | take(1)', "may never end"),
-            ('["a"] | each(f => files(f) | sh("cat"))', "drops the stream"),
-            ('["a"] | map(f => sh.lines(f))\n1', "never read"),
             ('sh("cut -f 1 x") | lines | first', None),
             ('stdin | list | sh("cat", timeout: 1s)', None),
             ('stdin | each(f => files(f) | count)', None),

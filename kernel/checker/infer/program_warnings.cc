@@ -69,7 +69,7 @@ void warn_of_misleading_call(Inference& in, const FnDef& def, const Expr& call, 
                      "`sh.lines(..)` returns the lines as they arrive");
   } else if (name == "each" && module == "collections" && call.callee && call.callee->body &&
              makes_stream(in, *call.callee->body)) {
-    in.reporter.warn(
+    in.reporter.error(
         at, "`each` drops the stream that this function returns, so its stages and programs do not run to their end",
         "read the stream inside the function, for example with `| stdout` or `| count`");
   } else if ((name == "write" || name == "append") && (module == "host" || module == "fs") &&
