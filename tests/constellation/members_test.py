@@ -16,6 +16,10 @@ import shell
 NAMES = 'sys.nodes() | map(n => sh("hostname", on: n.name).trim()) | join(" ")'
 WORK = """_ = sys.gather([spawn Int.incr(n, on: "{}") for n in 0..20])
 [n.name for n in sys.nodes() if n.turns > 0]"""
+WAITING = """waiting = [spawn Int.incr(n, on: "{}") for n in 0..20]
+while len(sys.fibrils() | filter(f => "run" not in f.state)) < 20: None
+print([n.name for n in sys.nodes() if n.turns > 0])
+exit()"""
 
 
 def on(member, code):
@@ -65,9 +69,9 @@ class Members(crawl.CrawlTest):
         self.machine("old").join(self.big)
         self.laptop.output("m31d", "drain", "old")
         self.assertRegex(self.big.output("m31d", "status"), "old +draining")
-        _, out, err = self.laptop.run(*on("big", WORK.format("old")))
-        self.assertNotIn("old", out)
-        self.assertEqual(err.count("`old` is accepting work"), 1)
+        _, out, err = self.laptop.run(*on("big", WAITING.format("old")))
+        self.assertEqual(out, "[]\n")
+        self.assertEqual(err.count("so its fibrils wait"), 1)
         self.big.output("m31d", "drain", "--undo", "old")
         self.assertEqual(self.laptop.output(*on("big", WORK.format("old"))),
                          "old")
@@ -150,7 +154,7 @@ sh("touch began; sleep 600", jail: False, on: "{each.name}")'''))
         lent, user = (self.machine(role).start_agent(
             "--join", self.big.invite("--only", role))
             for role in ("work", "run"))
-        self.assertEqual(lent.output(*on("big", WORK.format("big"))), "")
+        self.assertEqual(lent.output(*on("big", WAITING.format("big"))), "[]")
         self.assertEqual(user.output(*on("big", WORK.format("work"))), "work")
         self.assertNotIn("run", self.laptop.output(*on("big", "sys.nodes()")))
         self.assertIn("roles", lent.complaint("m31d", "remove", "big"))

@@ -150,6 +150,13 @@ print(sys.gather([sys.spawn(f, [], {memory: 1gb, name: "large"}),
         self.assertIn("may run the fibril has 900000 MB", done.complaint)
         self.assertIn("the wish `near` is ignored", done.complaint)
 
+    def test_on_an_unknown_node_is_an_error(self):
+        code = 'spawn Int.incr(1, on: "trusted")'
+        self.assert_fails(self.code(code), "NotFound", "`trusted`")
+        self.assert_steered(f"try: _ = {code}\n"
+                            'catch (e: errors.NotFound): print("refused")',
+                            "refused")
+
     def test_the_earliest_deadline_gets_a_slot_first(self):
         done = self.steer("""
 busy = [spawn spin(on: "a") for _ in 0..2]

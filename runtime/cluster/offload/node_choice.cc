@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <optional>
 
 #include "runtime/cluster/offload/slice.h"
 
@@ -43,6 +44,20 @@ NodeChoice choose_for_anchor(const NodeViews& nodes, const Steering& steering) {
   const NodeViews allowed = nodes_where(called, [&](const NodeView& node) { return may_take(node, steering); });
   if (allowed.empty() && !called.empty()) return {Rule::stays, {}, refusal_of_untrusted(steering.anchor)};
   return {Rule::anchored, workers_of(allowed), {}};
+}
+
+// Returns nothing unless `on` binds the fibril to nodes that cannot take it now. A slice without them overrides it.
+std::optional<NodeChoice> choose_for_unmet_on(const NodeViews& nodes, const Steering& steering) {
+  if (steering.on.empty() || steering.is_migrated) return std::nullopt;
+  const NodeViews called = nodes_called(nodes, steering.on);
+  if (steering.slice && called.empty()) return std::nullopt;
+  const NodeViews allowed = nodes_where(called, [&](const NodeView& node) { return may_take(node, steering); });
+  if (!workers_of(allowed).empty()) return std::nullopt;
+  if (allowed.empty() && !called.empty()) return NodeChoice{Rule::stays, {}, refusal_of_untrusted(steering.on)};
+  return NodeChoice{
+      Rule::anchored,
+      {},
+      "no node with the name or label `" + steering.on + "` is accepting work, so its fibrils wait: see `sys.nodes()`"};
 }
 
 class Narrowing {
@@ -113,7 +128,9 @@ NodeViews nodes_called(const NodeViews& nodes, std::string_view name_or_label) {
 NodeChoice choose_nodes(NodeViews nodes, const Steering& steering) {
   if (steering.stays_here()) return {Rule::stays, {}, {}};
   if (steering.slice) steering.slice->keep_members(nodes);
-  return steering.anchor.empty() ? Narrowing(nodes, steering).choice() : choose_for_anchor(nodes, steering);
+  if (!steering.anchor.empty()) return choose_for_anchor(nodes, steering);
+  if (auto choice = choose_for_unmet_on(nodes, steering)) return std::move(*choice);
+  return Narrowing(nodes, steering).choice();
 }
 
 }  // namespace m31::runtime

@@ -1,7 +1,7 @@
 // The choice of nodes: which agents may take a fibril's next turn. Pure.
 //
-// An anchor and a slice are binding. The wishes and then the plan of a policy each narrow what is left, unless nothing
-// would remain. Placement (placement.h) picks one of the chosen agents.
+// An anchor, a slice and `on` are binding. The wishes and then the plan of a policy each narrow what is left,
+// unless nothing would remain. Placement (placement.h) picks one of the chosen agents.
 #pragma once
 
 #include <compare>
@@ -39,6 +39,7 @@ struct Steering {
   std::string on;
   std::uint64_t memory_bytes = 0;
   std::vector<std::string> near, plan;
+  bool is_migrated = false;  // `on` comes from sys.migrate, and is only a wish.
   bool is_harmless = false;  // The fibril may run on untrusted agents (kernel/vm/verify.h).
 
   bool has_wishes() const { return !anchor.empty() || !on.empty() || memory_bytes > 0 || !near.empty(); }

@@ -57,6 +57,7 @@ struct Move {
     const bool leaves = !workers->empty();
     record.migration = std::make_unique<Migration>(action.caller(), node, std::move(*workers), record.wishes);
     (is_anchor ? record.wishes.anchor : record.wishes.on) = node;
+    record.wishes.is_migrated |= !is_anchor;
     record.stays_for_good = false;
     record.stays_for_ns = 0;
     record.loop_trips = {};

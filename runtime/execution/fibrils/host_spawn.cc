@@ -88,6 +88,9 @@ HostStatus FibrilHost::spawn(HostCall& call, const code::FnCode* code) {
     if (sandbox->is_revoked()) return call.raise(ErrorKind::denied, sandbox->refusal("sys"));
     if (const Sandbox* over = sandbox->over()) return call.raise(over->end_kind(), over->end_message());
   }
+  if (!options.find_node(parent))
+    return call.raise(ErrorKind::not_found,
+                      "no node has the name or label `" + printable(options.wishes.on) + "`: see `sys.nodes()`");
   if (const auto refused = admit_child(call, sandbox, *(code ? code : code_of(call.args[0]))->instance))
     return *refused;
 

@@ -49,6 +49,23 @@ SpawnOptions SpawnOptions::of(const FibrilRecord& original) {
           record ? record->deadline_ns : UINT64_MAX};
 }
 
+bool SpawnOptions::find_node(const FibrilRecord& parent) {
+  if (wishes.on.empty() || wishes.on == own_node_name) return true;
+  Node& node = node_of(parent);
+  // An agent only reports its name and its labels once it is connected.
+  const auto may_match = [&](const AgentInfo& agent) {
+    return agent.status.name == wishes.on || std::ranges::count(agent.labels, wishes.on) > 0 ||
+           agent.status.state == WorkerStatus::State::connecting;
+  };
+  if (Constellation* const agents = node.constellation())
+    if (!agents->choose({.anchor = wishes.on, .is_harmless = true}).among.empty() ||
+        std::ranges::any_of(agents->agents(), may_match))
+      return true;
+  if (wishes.on != node.options().name) return false;
+  wishes.on = own_node_name;
+  return true;
+}
+
 void SpawnOptions::inherit_from(const FibrilRecord& parent, const Sandbox* sandbox) {
   const OffloadRecord* const record = offload_if_any(parent);
   if (!record || record->wishes.anchor.empty() || wishes.on == own_node_name) return;

@@ -16,6 +16,8 @@ struct SpawnOptions {
   // The value is the String of `on:`, or a record (kernel/checker/infer/spawn_options.h).
   static SpawnOptions read(const types::Type* type, vm::Slot value);
   static SpawnOptions of(const FibrilRecord& original);  // These are for its clone.
+  // Returns false if `on` is neither the name nor a label of a node. The name of this node becomes "here".
+  bool find_node(const FibrilRecord& parent);
   // A child inherits the anchor, unless it asks to stay in the shell, or its sandbox has a slice without that node.
   void inherit_from(const FibrilRecord& parent, const Sandbox* sandbox);
   void give_to(FibrilRecord& fibril) const;
