@@ -41,13 +41,14 @@ constexpr std::string_view store_usage = R"(usage:
   --store STORE  local (the default, $XDG_DATA_HOME/m31/store), shared, a directory, or a backup file
   --replace      let backup overwrite a file, and restore overwrite a store
   --no-files     let a backup of the shared store leave out the bytes of the files that lie in blocks
+  --anywhere     let a restore to the shared store put files on members that the `on:` of their rule excludes
   --spread SPACE let a restore to the shared store spread that space over the members
   --whole SPACE  let it keep that space whole, although it was spread when the backup was made)";
 
 struct StoreRequest {
   std::string store;
   std::string operand;
-  bool may_replace = false, is_shared = false, omits_blocks = false;
+  bool may_replace = false, is_shared = false, omits_blocks = false, may_misplace = false;
   runtime::replication::SpreadChoice spread_choice;
   store::CompleteCopy complete_copy;
   std::vector<std::string> lost_files;  // complete_copy finds these.
@@ -210,7 +211,8 @@ int restore_shared_store(const StoreRequest& request) {
   if (const int status = check_contents({.store = request.operand}, absent)) return status;
   runtime::replication::Routes routes;
   runtime::warn_of_ending_sessions(routes.agents(), "m31sh", "a restore");
-  if (const int status = status_of(restore_shared(routes, request.operand, request.may_replace, request.spread_choice)))
+  if (const int status = status_of(
+          restore_shared(routes, request.operand, request.may_replace, request.spread_choice, request.may_misplace)))
     return status;
   put_line("restored to the shared store");
   return 0;
@@ -331,6 +333,8 @@ int run_store_verb(const Arguments& words, StoreRequest request) {
   request.store = chosen.store_directory.empty() ? runtime::default_store_directory() : chosen.store_directory;
   if (request.omits_blocks && !(request.is_shared && verb->run == back_up_store))
     return wrong_store_usage("--no-files is only for a backup of the shared store");
+  if (request.may_misplace && !(request.is_shared && verb->run == restore_store))
+    return wrong_store_usage("--anywhere is only for a restore to the shared store");
   if (request.store.empty())
     return wrong_store_usage("neither XDG_DATA_HOME nor HOME is set: name the store with --store");
   const auto& [spread, whole] = request.spread_choice;
@@ -371,6 +375,8 @@ int run_store(const Arguments& arguments) {
       return wrong_store_usage(*at + " needs the name of a space");
     else if (*at == "--spread")
       request.spread_choice.spread.push_back(*++at);
+    else if (*at == "--anywhere")
+      request.may_misplace = true;
     else if (*at == "--whole")
       request.spread_choice.whole.push_back(*++at);
     else if (*at == "--store=" || (*at == "--store" && at + 1 != arguments.end() && at[1].empty()))

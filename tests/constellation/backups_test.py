@@ -83,6 +83,17 @@ class Backups(HolderTest):
         self.assertEqual([path for path in a.home.rglob("*") if path.is_file()
                           and sample in path.read_bytes()], [])
 
+    def test_a_rule_that_no_member_fits_stops_a_restore(self):
+        a, *_ = self.create(LONG_GRACE_S, a="", b="", c="")
+        self.fill(a, 1)
+        a.output(*shared('fs.place("/corpus/**", {on: "vault"})'))
+        a.output(*store("backup", "all.mdb"))
+        self.assertRegex(
+            a.complaint(*store("restore", "--replace", "all.mdb")),
+            "(?s)nothing was restored.*/corpus/00.*--anywhere")
+        a.output(*store("restore", "--replace", "--anywhere", "all.mdb"))
+        a.assert_reads_corpus()
+
     def test_a_backup_continues_past_a_lost_file(self):
         a, *_ = self.create(LONG_GRACE_S, a="", b="", c="")
         self.fill(a, 1, "a-lost")

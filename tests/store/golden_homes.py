@@ -86,9 +86,9 @@ class HomesTest(durable.DurableTest):
                 f"{home}/.local/share/m31/shared/{home}/replica"))
             for home in "abc"}), 1, "the replicas differ")
 
-    def restore_to_new_shared_store(self, *agent_options):
+    def restore_to_new_shared_store(self, *agent_options, options=()):
         self.start_member("fresh", *agent_options)
         self.assertEqual(
             self.m31d("store", "init", **self.of("fresh")).returncode, 0)
-        self.m31sh("fresh", "store", "restore", "--store", "shared",
+        self.m31sh("fresh", "store", "restore", "--store", "shared", *options,
                    "backup.mdb")

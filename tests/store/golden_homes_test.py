@@ -60,7 +60,9 @@ class GoldenHomes(golden_homes.HomesTest):
         self.assert_whole("fresh", "local")
 
     def test_the_backup_is_restored_to_a_new_shared_store(self):
-        self.restore_to_new_shared_store("--label", "ssd")
+        # One of its rules names the member c.
+        self.restore_to_new_shared_store("--label", "ssd",
+                                         options=["--anywhere"])
         self.assert_whole("fresh", "shared")
 
 

@@ -145,14 +145,16 @@ store::Result<void> replace_state(Routes& routes, const Survey& seen, const std:
 }
 
 // The present store keeps all its files meanwhile.
-store::Result<void> send_blocks_ahead(BlockRestore& blocks) {
+store::Result<void> send_blocks_ahead(BlockRestore& blocks, bool may_misplace) {
+  if (!blocks.misplaced_files().empty() && !may_misplace)
+    return std::unexpected(store::Error{
+        store::ErrorCode::denied,
+        "no member that answers fits the `on:` of the rules of these files:" + listed_paths(blocks.misplaced_files()) +
+            "\ntry: start such a member, or pass --anywhere to let other members keep them"});
   if (const auto lost = blocks.files_without_copy(false); !lost.empty())
     warn_of_restore(
         "neither the backup nor a member that answers has the bytes of these files, so they will be unreadable:" +
         listed_paths(lost));
-  if (!blocks.misplaced_files().empty())
-    warn_of_restore("no member that answers fits the `on:` of the rules of these files, so other members get them:" +
-                    listed_paths(blocks.misplaced_files()));
   if (blocks.count_short_of_room() > 0)
     warn_of_restore(fmt::format("{} of the blocks will have too few copies, because the disks are too small",
                                 blocks.count_short_of_room()));
@@ -204,7 +206,7 @@ std::string listed_paths(const std::vector<std::string>& paths) {
 }
 
 store::Result<void> restore_shared(Routes& routes, const std::string& backup, bool may_replace,
-                                   const SpreadChoice& choice) {
+                                   const SpreadChoice& choice, bool may_misplace) {
   auto seen = survey_for_restore(routes, may_replace);
   if (!seen) return std::unexpected(seen.error());
   auto source = store::Snapshot::open(backup);
@@ -220,7 +222,8 @@ store::Result<void> restore_shared(Routes& routes, const std::string& backup, bo
   if (!blocks && !shards.has_spaces()) return replace_state(routes, *seen, backup, generation);
 
   auto sent = shards.has_spaces() ? shards.prepare(*seen) : store::Result<void>();
-  if (sent && blocks) sent = store::and_then(blocks->prepare(*seen), [&] { return send_blocks_ahead(*blocks); });
+  if (sent && blocks)
+    sent = store::and_then(blocks->prepare(*seen), [&] { return send_blocks_ahead(*blocks, may_misplace); });
   if (sent) sent = shards.send(generation);
   if (!sent) return with_preface(sent, "nothing was restored, because ");
   std::vector<store::Selection> selections;

@@ -7,7 +7,7 @@ namespace m31::runtime::replication {
 
 // Replaces the contents of the store, or creates it. REQUIRES: the backup is sound.
 store::Result<void> restore_shared(Routes& routes, const std::string& backup, bool may_replace,
-                                   const SpreadChoice& choice);
+                                   const SpreadChoice& choice, bool may_misplace);
 
 // Returns a line for each of the first paths, each after a newline.
 std::string listed_paths(const std::vector<std::string>& paths);
