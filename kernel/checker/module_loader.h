@@ -11,6 +11,7 @@ namespace m31::types {
 struct ModuleText {
   std::string path;                        // shown in messages
   std::string text;
+  bool is_too_large = false;               // Then the text is empty.
 };
 
 class ModuleLoader {

@@ -95,6 +95,10 @@ class Loading {
     std::optional<ModuleText> found = loader_.load(name, base);
     Module* known = program_.library.find(name);
     if (!found) return known != nullptr;
+    if (found->is_too_large) {
+      say(from, import.span, "the module " + found->path + " is larger than 16 MiB", "split it, or move its data to a file that it reads");
+      return true;
+    }
     done_.insert(name);
     under_way_.push_back(name);
     // The name of a module in a subfolder is relative to the same folder as the names of its neighbours.

@@ -14,13 +14,15 @@ namespace {
 
 constexpr off_t module_bytes_max = off_t{16} << 20;
 
-std::optional<std::string> read_file(const std::string& path) {
+std::optional<types::ModuleText> read_file(const std::string& path) {
   const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
   if (fd < 0) return std::nullopt;
-  std::optional<std::string> text;
+  std::optional<types::ModuleText> module;
   struct stat about {};
-  if (::fstat(fd, &about) == 0 && S_ISREG(about.st_mode) && about.st_size <= module_bytes_max) {
-    text.emplace(static_cast<std::size_t>(about.st_size), '\0');
+  if (::fstat(fd, &about) == 0 && S_ISREG(about.st_mode)) module = {path, "", about.st_size > module_bytes_max};
+  if (module && !module->is_too_large) {
+    std::string* const text = &module->text;
+    text->resize(static_cast<std::size_t>(about.st_size));
     std::size_t done = 0;
     while (done < text->size()) {
       const ssize_t n = ::read(fd, text->data() + done, text->size() - done);
@@ -31,7 +33,7 @@ std::optional<std::string> read_file(const std::string& path) {
     text->resize(done);
   }
   ::close(fd);
-  return text;
+  return module;
 }
 
 bool is_plain(std::string_view name) {
@@ -62,7 +64,7 @@ std::optional<types::ModuleText> ModuleFiles::load(std::string_view name, std::s
   }
   for (const std::string& folder : folders) {
     const std::string path = folder + file + ".m31";
-    if (std::optional<std::string> text = read_file(path)) return types::ModuleText{path, std::move(*text)};
+    if (std::optional<types::ModuleText> module = read_file(path)) return module;
   }
   if (!read_stored_ || is_file_only) return std::nullopt;
   const std::string stored = "/m31/" + file + ".m31";
