@@ -35,7 +35,7 @@ NativeStatus read_data(NativeCall& call) {
   const Type* const known = call.types[1]->args[0];
   const Type* const wanted = call.types[2]->args[0];
   auto found = data::read_text(text, known->args, wanted);
-  if (!found) return call.raise(text.size() > data::read_text_bytes_max ? ErrorKind::limit_exceeded : ErrorKind::bad_data, found.error());
+  if (!found) return call.raise(ErrorKind::bad_data, found.error());
   return done(call, vm::build(call.heap, wanted, found->value));
 }
 

@@ -15,6 +15,16 @@ class SizeLimits(shell.ShellTest):
         self.assert_refused(done, "big.m31 is larger than 16 MiB")
         self.assertNotIn("not known", done.complaint)
 
+    def test_a_json_value(self):
+        for before, line in ("", 1), ("1\n\n2\n", 4):
+            self.write("a.jsonl", before + '"' + "x" * (65 << 20) + '"\n')
+            self.assert_fails(self.code('files("a.jsonl") | json | count'),
+                              f"the value in line {line} is longer")
+
+    def test_a_string_for_data(self):
+        self.assert_fails(
+            self.code('s: String = data(show(repeat("x", 5mib)))'), "BadData")
+
 
 if __name__ == "__main__":
     unittest.main()

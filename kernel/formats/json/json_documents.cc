@@ -55,6 +55,7 @@ void JsonDocuments::take_over(const Memory& memory, const ReadCounts& counts) {
 JsonDocuments::Step JsonDocuments::next_line(vm::Fibril& fibril, std::int64_t& fuel) {
   const Step step = source_->next(fibril, ends_);
   if (step == Step::end) source_.reset();
+  if (step == Step::too_long && state_ != State::gathering) first_line_ = line_ + 1;
   if (step != Step::some) return step;
   ++line_;
   fuel -= static_cast<std::int64_t>(source_->record().size() / 16 + 1);
