@@ -91,7 +91,7 @@ Checked Program::Implementation::check_tree(std::shared_ptr<const syntax::Tree> 
   checked.undoes = environment.at_prompt && root.size() == 1 && root[0].is(Kind::command) && root[0].text == "undo" && root[0].size() == 0;
   if (checked.undoes && (undo_steps.empty() || !environment.may_undo)) {
     checked.diagnostics.push_back({.source = source, .span = root[0].span, .message = "there is nothing to undo",
-                                   .advice = "earlier values are kept only up to 64 MB, and only if they contain no channels; use `:forget name` to remove a name"});
+                                   .advice = "earlier values are kept only up to 64 MB, and only if they contain no channels or persisted tables; use `:forget name` to remove a name"});
     return checked;
   }
   if (checked.undoes) undo();

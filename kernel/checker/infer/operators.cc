@@ -294,6 +294,9 @@ Expr* Inference::binary(std::string_view op, Expr* left, Expr* right, const Node
     const std::string item = reporter.source_text(left->span), each = item.size() > 2 && item[0] == '[' ? item.substr(1, item.size() - 2) : "x";
     advice = "to repeat an element, write `[" + each + " for _ in 0.." + reporter.source_text(right->span) + "]`";
     if (each != "x" && each.find(',') == std::string::npos) edits.push_back({span, "[" + each + " for _ in 0.." + reporter.source_text(right->span) + "]"});
+  } else if (op == "+" && a->kind == TypeKind::list && b->kind == TypeKind::list && a->args[0]->kind != TypeKind::list) {
+    const Expr* const typed = b->args[0]->kind == TypeKind::any ? left : right;
+    advice = "the elements must have the same type; to mix them, first write `items: List[Any] = [x for x in " + reporter.source_text(typed->span) + "]`";
   } else if (op == "+" && a->kind == TypeKind::list) {
     advice = "only two lists can be concatenated: write `" + instead(right, "[", "]") + "`";
   } else if (op == "%" && a->kind == TypeKind::string) {

@@ -221,6 +221,7 @@ std::vector<AgentInfo> Constellation::agents() {
 std::expected<WorkerId, std::string> Constellation::find(std::string_view node) {
   const std::vector<WorkerId> found = directory_.matching(node);
   if (!found.empty()) return found.front();
+  if (node.empty()) return std::unexpected("no agent is connected");
   for (WorkerId worker = 0; worker < coordinator_.worker_count(); ++worker)
     if (const WorkerStatus& status = coordinator_.status(worker);
         status.name == node && status.why.ends_with(install_same_build))

@@ -8,6 +8,7 @@
 #include "runtime/drivers/store/fs_transaction.h"
 #include "runtime/drivers/store/increments.h"
 #include "store/entry.h"
+#include "store/records/catalogue.h"
 
 namespace m31::runtime {
 namespace {
@@ -65,6 +66,9 @@ Reply reply_to_write(store::Store& store, const std::vector<store::Space>& space
                      const Call& call, store::Result<store::BatchResult> verdict) {
   if (receipt.is_commit && (verdict || verdict.error().code == store::ErrorCode::outdated))
     return data::Datum::of_bool(verdict.has_value());
+  for (std::uint32_t id = 0; !verdict && id < spaces.size(); ++id)  // The store has forgotten the name.
+    if (verdict.error().message == store::no_such_space(id).message && !store::is_dropped(spaces[id]))
+      verdict.error().message = "the space " + spaces[id].name + " has been dropped";
   if (!verdict) return std::unexpected(failure_of(verdict.error()));
   if (!receipt.wants_last) return data::Datum();
   if (receipt.deletes) return data::Datum::of_bool(verdict->last.has_value());
