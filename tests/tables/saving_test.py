@@ -69,7 +69,7 @@ class Formats(Saving):
                          '"a,b"\n')
         self.assertEqual(self.saved('"ab\\nc"', "o.txt"), "ab\nc\n")
         self.assertEqual(self.saved("1..3", "o.txt"), "1\n2\n")
-        self.assertEqual(self.saved('["a": 1]', "o.csv"), "a,1\n")
+        self.assertEqual(self.saved('["a": 1]', "o.csv"), "key,value\na,1\n")
 
     def test_cells_keep_their_spelling(self):
         text = "a,b,c\n1.50,007,1E+03\n2.0,010,NA\n"

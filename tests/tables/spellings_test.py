@@ -117,11 +117,16 @@ print(a.floor("hour"), b.floor("minute"))""", "(1969, 1, 1, 2, 45, 7)\n" * 2
         done = self.code(LOAD + "t | count(r => r.sex != None)")
         self.assertIn("isMissing", self.assert_ok(done).complaint)
 
-    def test_a_saved_map_warns_and_its_table_has_a_header(self):
+    def test_a_saved_map_and_its_table_have_a_header(self):
         for source in "t", STREAM:
             means = f"{LOAD}{source} | meanBy(.species, .mass) | "
-            self.assertIn("toTable",
-                          self.code(means + 'host.save("o.csv")').complaint)
+            for path, option in (("o.csv", ""),
+                                 ("n=1/o.csv", ", by: p => {n: 1}")):
+                done = self.code(means + f'host.save("o.csv"{option})')
+                self.assertEqual(done.complaint, "")
+                saved = pandas.read_csv(self.path(path))
+                self.assertEqual((list(saved), len(saved)),
+                                 (["key", "value"], 3))
             for end in ('host.save("o.json")',
                         'toTable(["kind", "g"]) | host.save("o.csv")'):
                 self.assertEqual(self.code(means + end).complaint, "")

@@ -54,6 +54,15 @@ bool spells_workbook(const Arg& path_or_format) {
   return path_or_format.name == "format" ? end->text == "xlsx" : end->text.ends_with(".xlsx");
 }
 
+void mark_saved_map(Inference& in, std::vector<Arg>& args) {
+  const auto by =
+      args.size() > 2 && args[2].name.empty() ? args.begin() + 2 : std::ranges::find(args, "by", &Arg::name);
+  if (by != args.end()) return pass_through_function(in, *by, "_byOfMap");
+  Arg added{.value = in.call_word("_byOfMap", {}, args[0].span), .span = args[0].span};
+  added.name = "by";
+  args.push_back(added);
+}
+
 // The library cannot decide these at run time. A second use of its stream would keep every save from being split, and
 // the planner may pass it a stream of groups in place of a Map.
 void adapt_saving(Inference& in, TypeKind saved, std::vector<Arg>& args) {
@@ -64,8 +73,8 @@ void adapt_saving(Inference& in, TypeKind saved, std::vector<Arg>& args) {
   if (format == args.end()) format = args.begin() + 1;
   if (saved == TypeKind::record || (saved != TypeKind::named && spells_workbook(*format)))
     pass_through_function(in, args[0], "_workbook");
-  else if (saved == TypeKind::map && in.vars.resolve(format->value->type)->kind == TypeKind::string)
-    pass_through_function(in, *format, "_warnIfHeaderless");
+  else if (saved == TypeKind::map)
+    mark_saved_map(in, args);
 }
 
 }  // namespace

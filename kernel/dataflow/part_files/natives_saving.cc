@@ -26,7 +26,8 @@ enum SavingField : std::uint8_t {
   format_field,
   spreadsheet_field,
   keys_field,
-  parts_field
+  parts_field,
+  is_map_field
 };
 
 SaveFormat format_for(std::string_view path, std::string_view named, bool is_for_spreadsheet, const types::Type* row) {
@@ -57,6 +58,7 @@ NativeStatus start_saving(NativeCall& call) {
     RowEncoder encoder(format_for(vm::text_of(field(path_field)), vm::text_of(field(format_field)), is_for_spreadsheet,
                                   call.types[1]->args[0]),
                        is_for_spreadsheet, RowKeys(std::move(names), call.types[2]->args[0]));
+    if (field(is_map_field) != 0) encoder.name_entries();
     const bool is_in_mapper = dynamic_cast<Mapper*>(call.fibril.host) != nullptr;
     return done(call, vm::make_handle(call.heap, new Saver(name, is_in_mapper, std::move(encoder))));
   } catch (const UnsavableRow& refusal) {

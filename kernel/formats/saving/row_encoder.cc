@@ -44,10 +44,10 @@ bool has_items(const types::Type* row) {
 }
 
 struct EncoderState {
-  bool is_for_spreadsheet = false, has_narrow_rows = false;
+  bool is_for_spreadsheet = false, has_narrow_rows = false, has_entries = false;
   RowKeys keys;
   SavedPart part;
-  auto fields() { return std::tie(is_for_spreadsheet, has_narrow_rows, keys, part); }
+  auto fields() { return std::tie(is_for_spreadsheet, has_narrow_rows, has_entries, keys, part); }
 };
 
 }  // namespace
@@ -58,7 +58,7 @@ RowEncoder::RowEncoder(SaveFormat format, bool is_for_spreadsheet, RowKeys keys)
       part_{.format = format, .has_keys = !keys_.empty()} {}
 
 void RowEncoder::write_to(std::string& bytes) const {
-  EncoderState state{is_for_spreadsheet_, has_narrow_rows_, keys_, part_};
+  EncoderState state{is_for_spreadsheet_, has_narrow_rows_, has_entries_, keys_, part_};
   std::deque<std::string> batches;
   for (const auto& [name, folder] : folders_) {
     state.part.sections.push_back({name, folder.text});
@@ -75,7 +75,17 @@ std::optional<RowEncoder> RowEncoder::decode(std::string_view bytes) {
   RowEncoder encoder(state->part.format, state->is_for_spreadsheet, std::move(state->keys));
   encoder.add(state->part);
   encoder.has_narrow_rows_ = state->has_narrow_rows;
+  encoder.has_entries_ = state->has_entries;
   return encoder;
+}
+
+void RowEncoder::name_entries() {
+  if (!is_table_format(part_.format)) return;
+  has_entries_ = true;
+  note_rows(Rows::named);
+  for (const std::string_view name : {"key", "value"})
+    if (column_of(name) == is_key)
+      throw UnsavableRow{fmt::format("`{}` is a column of the saved Map; give the key of `by` another name", name)};
 }
 
 bool RowEncoder::is_full() const { return size_bytes_ >= (keys_.empty() ? saved_part_bytes : keyed_part_bytes); }
@@ -177,7 +187,7 @@ void RowEncoder::find_cells(vm::Held declared, vm::Held row) {
     return row.type->kind == types::TypeKind::map ? find_map_cells(row) : find_record_cells(row);
   }
   if (row.type->kind == types::TypeKind::none) return cells_.assign(part_.columns.size(), {nullptr, 0});
-  note_rows(Rows::positional);
+  if (!has_entries_) note_rows(Rows::positional);
   cells_.clear();
   if (has_items(row.type))
     each_item(row, [&](vm::Held item) { cells_.push_back(item); });

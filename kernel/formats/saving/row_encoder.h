@@ -26,6 +26,8 @@ class RowEncoder {
   void write_to(std::string& bytes) const;
   static std::optional<RowEncoder> decode(std::string_view bytes);
 
+  void name_entries();  // The rows are the entries of a Map, which get a header in CSV and TSV.
+
   void add(vm::Held declared, vm::Held key);
   void add(const SavedPart& part);  // A mapper has encoded it.
   // A typed loop can add rows like this one column by column instead, if this returns true. It then adds the same
@@ -79,6 +81,7 @@ class RowEncoder {
 
   std::map<std::string, Folder> folders_;
   std::size_t size_bytes_ = 0;
+  bool has_entries_ = false;
   bool has_narrow_rows_ = false;  // Some of the texts were written before the last column was known.
 };
 
