@@ -214,7 +214,7 @@ class TasksTest(shell.ShellTest):
         for name in names:
             self.write(name + ".in", name)
         self.assert_prints(
-            'host.list("*.in") | parallel(f => sh.task('
+            'host.list("?*.in") | parallel(f => sh.task('
             r'"gzip -k \(sh.path(f)); gunzip < \(sh.quote(f + ".gz")) > '
             r'\(sh.quote(f + ".out"))", reads: [f], writes: [f + ".out"]))'
             "| count(.ran)", str(len(names)))
