@@ -216,7 +216,8 @@ class FailedStepsTest(shell.ShellTest):
                 'files("t.csv") | sh.map("wc -c", block: 1, header: True)'
                 " | drop(1) | freq", f"{4 + len(row)}\t3")
         self.write("prose", '"Well, she said,\nit is late."\n')
-        self.assert_prints('files("prose") | sh.map("cat", block: 1) | len', "2")
+        self.assert_prints('files("prose") | sh.map("cat", block: 1) | len',
+                           "2")
 
     def test_each_function_checks_the_steps_of_a_pipe(self):
         cut = '"gzip -dc cut.gz | sort"'

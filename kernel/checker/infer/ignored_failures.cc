@@ -45,7 +45,8 @@ const ResultCheck* check_of_result(const Expr* value, const Type* type, const Ex
     return check_of_result(callee->body, type, nullptr, depth + 1);
   const std::string_view name = callee ? std::string_view(callee->name) : value->text;
   const auto* const found = std::ranges::find(result_checks, name, &ResultCheck::function);
-  return found == std::end(result_checks) || (callee && name == "sh.run" && is_given_ok(*value, block)) ? nullptr : found;
+  return found == std::end(result_checks) || (callee && name == "sh.run" && is_given_ok(*value, block)) ? nullptr
+                                                                                                        : found;
 }
 
 }  // namespace

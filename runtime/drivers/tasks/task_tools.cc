@@ -75,7 +75,8 @@ std::vector<TaskInput> tools_of(std::string_view command, std::string_view searc
     std::vector<std::string> words = stage.input_files;
     for (std::size_t i = 0; i < stage.words.size(); ++i) {
       const auto [begin, end] = stage.word_spans[i];
-      words.emplace_back(stage.words[i].empty() ? command.substr(begin, end - begin) : std::string_view(stage.words[i]));
+      words.emplace_back(stage.words[i].empty() ? command.substr(begin, end - begin)
+                                                : std::string_view(stage.words[i]));
     }
     for (const std::string& word : words)
       if (const std::string path = path_in_word(word); is_usable_file(path, R_OK) && seen.insert(path).second)
