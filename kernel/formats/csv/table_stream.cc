@@ -8,6 +8,7 @@
 #include "kernel/formats/csv/escaped_quotes.h"
 #include "kernel/formats/csv/table_spacing.h"
 #include "kernel/formats/csv/table_state.h"
+#include "kernel/words/streams/marked_source.h"
 
 namespace m31::words {
 namespace {
@@ -261,6 +262,11 @@ NativeStatus TableStream::read_held(NativeCall& call, bool& found) {
 }
 
 NativeStatus TableStream::read_record(NativeCall& call, std::string_view record, bool& found) {
+  // Each rotation of a followed file begins with the header. In a single column, it could also be a value.
+  if (header_.is_repeated_by(record) && header_.width() > 1 && is_followed(texts_->source())) {
+    found = false;
+    return NativeStatus::done;
+  }
   report_.count_row();
   if (!scanner_.read(call.fibril, record, ahead_, found)) return call.raise(ErrorKind::bad_data, report_.fault());
   if (header_.is_repeated_by(record))

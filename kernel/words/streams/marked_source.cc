@@ -14,6 +14,11 @@ const SavedSource* saved_source_of(const vm::ChunkSource& source) {
 
 }  // namespace
 
+bool is_followed(const vm::ChunkSource& source) {
+  const SavedSource* const files = saved_source_of(source);
+  return files && files->is_followed();
+}
+
 bool is_saved(const vm::ChunkSource& source) {
   const SavedSource* const files = saved_source_of(source);
   if (!files || !files->is_saved()) return false;
@@ -31,7 +36,7 @@ void before_flow(vm::NativeCall& call) {
 
 MarkedSource::MarkedSource(Counted<vm::ChunkSource> whole, StreamMark from)
     : whole_(std::move(whole)), text_(from.text), next_text_(from.text + 1), is_inside_text_(from.offset > 0) {
-  if (const SavedSource* const files = saved_source_of(*whole_); files && files->is_followed())
+  if (is_followed(*whole_))
     source_ = retained(*whole_);
   else
     source_.reset(whole_->inputs().open({from.text, from.text + 1, from.offset}, nullptr));

@@ -27,6 +27,7 @@ class SavedSource {
   ~SavedSource() = default;
 };
 bool is_saved(const vm::ChunkSource& source);
+bool is_followed(const vm::ChunkSource& source);
 // Returns whether a checkpoint may have to save how far this fibril has read it.
 bool needs_position(const vm::ChunkSource& source, const vm::Fibril& reader);
 void before_flow(vm::NativeCall& call);  // See vm::Host.

@@ -64,7 +64,7 @@ std::expected<bool, Failure> FollowedFiles::add(const std::string& path, std::op
     return std::unexpected(
         cannot_follow(path, "it is not a regular file; a pipe is read as it is written without `follow:`"));
   if (is_standard_output(status)) return std::unexpected(cannot_follow(path, "it is also the output of this program"));
-  const std::string absolute = path_from(working_folder().value_or("."), path);
+  const std::string absolute = path.starts_with('/') ? path : working_folder().value_or(".") + "/" + path;
   Path& added = add_path(path, absolute.substr(0, absolute.rfind('/') + 1));
   open_oldest(added);
   if (added.open.empty()) return false;
