@@ -5,6 +5,7 @@
 #include "kernel/types/core.h"
 #include "kernel/vm/look.h"
 #include "runtime/execution/inspect/survey.h"
+#include "runtime/isolation/recording/function_names.h"
 
 namespace m31::runtime {
 namespace {
@@ -21,8 +22,9 @@ struct AwaitedFibrils {
 bool waits_for_outside_event(const FibrilRecord& fibril) {
   if (fibril.state == FibrilState::selecting) return fibril.extra_->timer.is_set();
   if (fibril.state != FibrilState::sleeping && fibril.state != FibrilState::calling) return false;
-  constexpr std::string_view waits[] = {"sys.sleep", "fs.watch",     "net.next",     "net.requests", "net.select",
-                                        "net.wait",  "service.next", "service.take", "stdin.ask",    "stdin.secret"};
+  constexpr std::string_view waits[] = {"sys.sleep",    "fs.watch",  "net.next",    "net.requests",
+                                        "net.select",   "net.wait",  "net.keep",    "service.next",
+                                        "service.take", "stdin.ask", "stdin.secret"};
   return std::ranges::count(waits, vm::operation_of(*fibril.vm)) > 0;
 }
 
@@ -43,13 +45,16 @@ AwaitedFibrils awaited_fibrils_on(Processor& processor, SessionState& session) {
   return found;
 }
 
+bool is_work_of_program(const FibrilRecord& fibril) {
+  const auto is_visible = [](std::string_view effect) { return effect != "clock" && effect != "random"; };
+  return fibril.is_unwatched && std::ranges::any_of(fibril.instance->effects, is_visible) &&
+         fibril_name_for(*fibril.instance) != "<library>";
+}
+
 }  // namespace
 
 bool is_awaited_child(const FibrilRecord& child, const FibrilRecord& parent) {
-  constexpr std::string_view without_trace[] = {"clock", "random"};
-  const auto leaves_trace = [&](std::string_view effect) { return std::ranges::count(without_trace, effect) == 0; };
-  if (!parent.is_awaited && !(child.is_unwatched && std::ranges::any_of(child.instance->effects, leaves_trace)))
-    return false;
+  if (!parent.is_awaited && (parent.sandbox || !is_work_of_program(child))) return false;
   child.part->session->has_awaited_fibrils.store(true, std::memory_order_relaxed);
   return true;
 }

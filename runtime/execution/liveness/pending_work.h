@@ -1,9 +1,9 @@
 // PendingWork: does a script that has reached its end still have fibrils at work?
 //
-// A script awaits the fibrils that were spawned as a statement and have effects, and their descendants. Nothing else
-// could wait for those. One is given up as soon as it is found waiting for a timer, for live input or for a request,
-// since such a fibril usually loops for ever. One that waits at a channel is at rest, but another fibril may still wake
-// it.
+// A script awaits the fibrils that its own code has spawned as a statement, outside a sandbox, and that have effects,
+// and their descendants. Nothing else could wait for those. One is given up as soon as it is found waiting for a timer,
+// for live input or for a request, since such a fibril usually loops for ever. One that waits at a channel is at rest,
+// but another fibril may still wake it.
 //
 // Thread: the session's home.
 #pragma once
