@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""A stream starts again in each cell. Within one, it continues and says what is
-gone, or raises an error if it is used up."""
+"""A stream starts again in each cell. Within one, it continues and says what
+is gone, or raises an error if it is used up."""
 import os
 import sys
 import unittest
@@ -119,6 +119,27 @@ class ReadTwice(shell.ShellTest):
                      "print(count(a), count(b))"]:
             self.assert_is_used_up(code, "2" if "\nb" not in code else "",
                                    stdin=b"1\n2\n")
+
+    def test_a_reader_of_standard_input_continues_after_the_last_line(self):
+        text = "title\r\nn\n" + "".join(f"{n}\n" for n in range(400_000))
+        for code, printed in [
+                ("_ = stdin | first\nstdin | count", "400001"),
+                ("_ = stdin | lines | first\nstdin | csv | map(.n) | max",
+                 "399999"),
+                ('for line in stdin:\n  if line == "300000": break\n'
+                 "stdin | upper | count", "99999"),
+                ("sum([len(first(stdin)) for _ in 0..12])", "16"),
+                ("n = 0\nfor _ in stdin: (_ = first(stdin); n += 1)\nn",
+                 "200001")]:
+            with self.subTest(code):
+                done = self.code(code, stdin=text.encode())
+                self.assertEqual((done.text.strip(), done.complaint),
+                                 (printed, ""))
+        for code in ["_ = stdin | upper | first\nstdin | count",
+                     "_ = first(stdin)\nfn f(): count(stdin)\n"
+                     "(spawn f())[1].recv()"]:
+            self.assert_fails(self.code(code, stdin=text.encode()),
+                              "ValueError", "another reader")
 
     def test_one_reader_causes_no_warning(self):
         for code, printed in [

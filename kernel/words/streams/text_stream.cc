@@ -152,6 +152,7 @@ TextStream::Pull TextStream::pull_more(vm::Fibril& fibril, std::int64_t& fuel) {
       ended_ = step == ChunkReader::Step::end;
       continue;
     }
+    if (const auto* const shared = dynamic_cast<const SharedText*>(&source()->host_source())) shared->is_pulled_by(*this);
     const std::size_t used = feed(reader_.left_of_file());
     reader_.advance(used);
     fuel -= static_cast<std::int64_t>(used / 16 + 1);
@@ -192,6 +193,12 @@ TextStream::Pull TextStream::pull_text(vm::Fibril& fibril, data::Text& part) {
   if (source()->is_of_several()) part = separators_.remove_from_binary(std::move(part), source()->text_begins());
   was_pulled_as_text_ = true;
   return Pull::item;
+}
+
+std::optional<data::Text> TextStream::take_unread() {
+  if (stages_ != std::vector{Stage::lines} || is_in_line_ || next_piece_ != sizes_.size() || !source()->next_offset()) return std::nullopt;
+  reader_.go_back(std::exchange(lines_, {}).size());
+  return reader_.take_left();
 }
 
 void TextStream::queue(std::string_view piece) {

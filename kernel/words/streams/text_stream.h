@@ -29,6 +29,7 @@ namespace m31::words {
 
 class MarkedSource;
 class TextStage;
+class TextStream;
 
 // Owns one count of a HostObject.
 struct DropCount {
@@ -49,6 +50,15 @@ class FileOfChunk {
 
  protected:
   ~FileOfChunk() = default;
+};
+
+// A source of the host implements this if a later reader continues where its own has stopped.
+class SharedText {
+ public:
+  virtual void is_pulled_by(TextStream& reader) const = 0;
+
+ protected:
+  ~SharedText() = default;
 };
 
 // A source with the chunk that is being worked on. Owns a count of the source.
@@ -80,6 +90,7 @@ class ChunkReader {
 
   // Returns left() without a copy, and advances behind it.
   data::Text take_left();
+  void go_back(std::size_t bytes) { left_ = chunk_.view().substr(chunk_.view().size() - left_.size() - bytes); }
 
  private:
   vm::ChunkSource* source_;
@@ -171,6 +182,8 @@ class TextStream final : public NativeObject {
   std::string_view file_name() const { return source() ? reader_.file_name() : std::string_view(); }   // It is about item().
   vm::SourceFailure failure() const { return reader_.failure(); }
   vm::StreamUse& loop_use() { return loop_use_; }
+  // Gives up the bytes that it has taken from the host and not delivered. Returns nothing if a stage or a decoder holds some of them.
+  std::optional<data::Text> take_unread();
 
   // ---- for checkpoints (kernel/dataflow/splits/saved_streams.h)
   bool has_ended() const { return ended_ && !has_more_at_hand(); }

@@ -166,6 +166,12 @@ ChunkIntake::Next ChunkIntake::next(data::Text& chunk, const std::function<std::
   return Next::wait;
 }
 
+void ChunkIntake::put_back(data::Text rest) {
+  const std::lock_guard lock(mutex_);
+  given_bytes_ -= rest.view().size();
+  if (!rest.view().empty()) ready_.push_front(std::move(rest));
+}
+
 bool ChunkIntake::claim() {
   std::lock_guard lock(mutex_);
   if (reading_ || closed_ || state_ != State::running || ready_.size() >= chunks_ready_max) return false;

@@ -55,6 +55,7 @@ class ChunkIntake {
   // ---- consumer
   // Chunk: to be taken. Wait: `wake` (called for only then) will be called when that changes.
   Next next(data::Text& chunk, const std::function<std::function<void()>()>& wake);
+  void put_back(data::Text rest);            // It is the end of the last chunk, and is given again.
   // Whether a reader is to be started: there is room, and none reads. Gives it the claim.
   bool claim();
   void close();                              // the consumer is gone

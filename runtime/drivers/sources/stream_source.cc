@@ -21,6 +21,7 @@
 #include "runtime/base/io/fd.h"
 #include "kernel/words/streams/cached_files.h"
 #include "runtime/drivers/sources/cached_range.h"
+#include "runtime/drivers/sources/shared_input.h"
 #include "runtime/drivers/sources/text_pruning.h"
 #include "runtime/base/io/file_identity.h"
 #include "runtime/isolation/sandbox/charged_time.h"
@@ -290,7 +291,7 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
   bool is_new_file_ = false;             // of which nothing was read yet
 };
 
-class StreamSource final : public FlowSource, public words::CachedFiles, public vm::KeyedFiles, private vm::InputSet {
+class StreamSource final : public FlowSource, public words::CachedFiles, public vm::KeyedFiles, public words::SharedText, private vm::InputSet {
  public:
   StreamSource(std::shared_ptr<ChunkProducer> producer, std::shared_ptr<Flow> flow, MakeWake make_wake)
       : producer_(std::move(producer)), flow_(std::move(flow)), make_wake_(std::move(make_wake)), identity_(++identities_) {}
@@ -304,7 +305,13 @@ class StreamSource final : public FlowSource, public words::CachedFiles, public 
     delete this;
   }
   std::uint64_t identity() const override { return first_ ? first_->identity() : identity_; }
-  void follow(FlowSource& first) { (first_ = &first)->retain(); }
+  void follow(const std::shared_ptr<SharedInput>& input) {
+    (first_ = &input->source())->retain();
+    shared_ = input;
+  }
+  void is_pulled_by(words::TextStream& reader) const override {
+    if (const auto shared = shared_.lock()) shared->note_stream(identity_, reader);
+  }
   std::uint8_t role() const override { return static_cast<std::uint8_t>(vm::HandleRole::stream); }
 
   State poll(vm::Fibril& fibril) override { return next_chunk(fibril, true); }
@@ -349,7 +356,7 @@ class StreamSource final : public FlowSource, public words::CachedFiles, public 
   State next_chunk(vm::Fibril& fibril, bool may_wait) {
     if (refusal_ && !(refused_ = refusal_(fibril, capability_)).empty()) return State::failed;
     if (has_chunk_) return State::ready;
-    if (first_ && !std::exchange(has_asked_, true)) check_if_read_before(fibril);
+    if (first_) check_other_readers(fibril);
     if (!used_up_.empty()) return State::failed;
     if (may_wait && !is_all_there() && fibril.host && fibril.host->pauses_live_read(fibril)) {
       make_wake_(fibril);
@@ -367,16 +374,14 @@ class StreamSource final : public FlowSource, public words::CachedFiles, public 
     return has_chunk_ ? State::ready : State::wait;
   }
 
-  void check_if_read_before(vm::Fibril& fibril) {
-    const std::uint64_t gone = flow_->done.load(std::memory_order_relaxed);
-    if (gone == 0 || flow_->may_read_again) return;
-    if (flow_->has_ended) {
-      used_up_ = flow_->paths[0] + " has already been read to its end; write `xs = stdin | list` to read it more than once";
-      return;
-    }
-    if (flow_->has_warned.exchange(true)) return;
-    vm::warn(fibril, flow_->paths[0] + " was read before, so " + std::to_string(gone) + (gone == 1 ? " byte of it is" : " bytes of it are") +
-                         " gone; write `xs = stdin | list` to read it more than once");
+  void check_other_readers(const vm::Fibril& fibril) {
+    constexpr const char* advice = "; write `xs = stdin | list` to read it more than once";
+    const bool is_new = !has_asked_;
+    has_asked_ = true;
+    if (is_new && flow_->has_ended && flow_->done > 0 && !flow_->may_read_again)
+      used_up_ = flow_->paths[0] + " has already been read to its end" + advice;
+    else if (const auto shared = shared_.lock(); shared && !shared->take_turn(identity_, fibril))
+      used_up_ = "another reader holds a part of " + flow_->paths[0] + ", and only a reader of plain lines in the same fibril can hand that on" + advice;
   }
 
   // The reader of a range wants more than was expected, because of a long record or a file that is not plain text.
@@ -401,7 +406,7 @@ class StreamSource final : public FlowSource, public words::CachedFiles, public 
     return {producer_->intake.failure()};
   }
   bool gives_bytes() const override { return true; }
-  std::optional<std::uint64_t> next_offset() const override { return is_followed() ? std::optional(range_.offset) : std::nullopt; }
+  std::optional<std::uint64_t> next_offset() const override { return is_followed() || first_ ? std::optional(range_.offset) : std::nullopt; }
   bool is_all_there() const override { return producer_->is_all_there(); }
   std::span<const TextBegin> text_begins() const override {
     return extension_bytes_ > 0 ? std::span<const TextBegin>() : producer_->intake.text_begins();
@@ -436,6 +441,7 @@ class StreamSource final : public FlowSource, public words::CachedFiles, public 
   data::Text chunk_;
   bool has_chunk_ = false, has_asked_ = false;
   FlowSource* first_ = nullptr;          // It owns the input that this source shares with others.
+  std::weak_ptr<SharedInput> shared_;    // It is weak, because that keeps a stream over this source.
   bool is_part_ = false;                 // It reads some of the files of another source's flow.
   vm::TextRange range_;                  // This is that part. Its offset advances with what is taken.
   std::uint64_t extension_bytes_ = 0;
@@ -475,9 +481,9 @@ FlowSource* source_over(std::shared_ptr<Reader> reader, int fd, std::string show
 }
 }  // namespace
 
-FlowSource* make_next_reader(FlowSource& first, MakeWake make_wake) {
-  auto* const source = new StreamSource(first.producer(), first.flow(), std::move(make_wake));
-  source->follow(first);
+FlowSource* make_next_reader(const std::shared_ptr<SharedInput>& input, MakeWake make_wake) {
+  auto* const source = new StreamSource(input->source().producer(), input->source().flow(), std::move(make_wake));
+  source->follow(input);
   return source;
 }
 

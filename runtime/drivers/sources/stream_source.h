@@ -38,6 +38,7 @@
 namespace m31::runtime {
 
 class FlowLog;
+class SharedInput;
 
 // Called by poll, on the processor, when it is about to say `wait`: gives what wakes this fibril, which is then
 // called once, on the I/O thread or the pool, when a chunk, the end or a failure has come; perhaps before
@@ -73,7 +74,6 @@ struct Flow {
   std::atomic<std::uint64_t> done{0};
   std::atomic<bool> has_begun{false}, has_ended{false};
   std::atomic<bool> may_read_again{false};   // It is a terminal, where each reader gets what is typed next.
-  std::atomic<bool> has_warned{false};       // The user knows that a second reader has missed something.
   std::atomic<bool> is_saved{false};         // Its session is durable.
   std::once_flag folder_kinds_once;
   data::FolderKinds folder_kinds;
@@ -156,8 +156,8 @@ class FlowSource : public vm::ChunkSource, public words::SavedSource {
 // The results have one count, the caller's: drop() them.
 FlowSource* make_source(std::shared_ptr<ChunkProducer> producer, std::shared_ptr<Flow> flow, MakeWake make_wake);
 
-// Returns a source for another reader of the same input, which warns if an earlier reader has taken some of it.
-FlowSource* make_next_reader(FlowSource& first, MakeWake make_wake);
+// Returns a source for another reader of that input.
+FlowSource* make_next_reader(const std::shared_ptr<SharedInput>& input, MakeWake make_wake);
 
 // Reads `fd`, which stays the caller's (it is duplicated now; its flags are not changed).
 // `shown` names it in messages: "standard input".

@@ -26,6 +26,7 @@
 #include "runtime/drivers/store/record_pages.h"
 #include "runtime/drivers/store/store_write.h"
 #include "runtime/drivers/store/stored_driver.h"
+#include "runtime/drivers/sources/shared_input.h"
 #include "runtime/drivers/sources/stream_source.h"
 #include "runtime/execution/fibrils/fibril_host.h"
 #include "runtime/execution/fibrils/host_lineage.h"
@@ -67,6 +68,9 @@ std::string refusal_to_read_stdin(vm::Fibril& vm, std::string_view capability) {
   record_of(vm).is_awaited = false;
   return refusal_to_read(vm, capability);
 }
+
+// The cells of a session count as one fibril.
+std::uint64_t owner_of_reader(const vm::Fibril& vm) { return record_of(vm).is_root ? 0 : record_of(vm).id; }
 
 bool prints_directly(SessionState& session, const Processor& processor, std::string_view line) {
   if (session.home != &processor || !session.sink || !session.takes_line || !session.takes_line(line)) return false;
@@ -246,9 +250,9 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, Built
         FlowSource* const source = make_fd_source(node_of(record_of(call.fibril)).io(), fd, "standard input", make_wake);
         source->flow()->may_read_again = isatty(fd) == 1;
         session.watch(source->flow());
-        session.stdin_stream = source;
+        session.stdin_stream = std::make_shared<SharedInput>(source, owner_of_reader);
       }
-      FlowSource* const reader = make_next_reader(static_cast<FlowSource&>(*session.stdin_stream), make_wake);
+      FlowSource* const reader = make_next_reader(session.stdin_stream, make_wake);
       reader->ask(refusal_to_read_stdin, "stdin");
       return call.answer(vm::make_handle(vm::heap_of(call.fibril), reader));
     }

@@ -39,6 +39,7 @@ class CellReads;
 class CodeSource;
 class Node;
 class ResidentInbox;
+class SharedInput;
 class SpanRecorder;
 struct Flow;
 
@@ -112,7 +113,7 @@ struct SessionState {
   std::mutex face_mutex;                         // guards:
   std::vector<std::string> arguments;            // sys.args()
   std::string last_folder = ".";                 // for `cd -`
-  vm::HostObject* stdin_stream = nullptr;
+  std::shared_ptr<SharedInput> stdin_stream;
 
   std::mutex sandboxes_mutex;                    // guards:
   std::unordered_map<Sandbox*, std::shared_ptr<Sandbox>> sandboxes;   // with callbacks, which may hold the sandbox itself

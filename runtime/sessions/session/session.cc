@@ -135,7 +135,7 @@ class SessionImplementation final : public LocalSession, private KeptRoots {
     state_.forget_sandboxes();
     state_.policies.clear();
     state_.idle_decoders->take();
-    if (state_.stdin_stream) state_.stdin_stream->drop();
+    state_.stdin_stream.reset();
     if (node_->remote_calls()) node_->remote_calls()->forget(state_.id());
     if (Driver* net = node_->driver_if_made("net")) static_cast<publish::NetDriver*>(net)->retire(state_.id());
     // No fibril of ours will ever flush again.
@@ -158,7 +158,7 @@ class SessionImplementation final : public LocalSession, private KeptRoots {
     options_.stream_value = options.stream_value;
     const std::lock_guard lock(state_.face_mutex);
     state_.arguments = options.arguments;
-    if (state_.stdin_stream) std::exchange(state_.stdin_stream, nullptr)->drop();
+    state_.stdin_stream.reset();
   }
 
   void interrupt() noexcept override {
