@@ -69,6 +69,9 @@ class Programs(durable.DurableTest):
         if not programs_test.jail.is_here(shell.SHELL):
             programs = [each for each in programs
                         if not programs_test.jail.is_wanted(each[1])]
+        if "M31_WHOLE" not in os.environ:  # Others may end before a restart.
+            programs = [each for each in programs
+                        if each[1].count("# expect") > 2]
         programs = share_of(programs, len(programs) // 30, "programs")
         with concurrent.futures.ThreadPoolExecutor(2 * os.cpu_count()) as pool:
             runs = list(pool.map(self.run_program, range(len(programs)),
