@@ -6,7 +6,7 @@ set(release_quick constellation/local)
 # Every change has to pass these, so they must not need a downloaded server or a fast machine.
 set(release_distributed demo/demo_test constellation/sample_of_
     "constellation/(boundaries|earlier_cells|lineage|turns|turn_calls|groups|remote_calls|steering|slices|residents|agent_cuts|agent_programs|node_flows|store_kills|linearizable|persisted|secrets|services)_test$"
-    "constellation/(backups|durable_(names|kills|programs|streams|golden|jobs|tasks))_test$" "store/golden_(homes|retyped|services|spaces)")
+    "constellation/(backups|durable_(names|kills|logs|programs|streams|golden|jobs|tasks))_test$" "store/golden_(homes|retyped|services|spaces)")
 set(attached_sample "constellation/attached/cli/(ask|sh_terminal|pipes|scripts|modules|interrupt)_test")
 set(release_all "[^ ]*_long$" jupyter/notebook_test jupyter/lab_test serve/browser_test observe/outside_tools_test tables/pyarrow_test constellation/attached/)
 set(release_ci "[^ ]*(_full|_packed|/planted_test)$" lint/ architecture/headers constellation/ demo/kill editors/ kubernetes/ flows/minio tables/deltalake jupyter/tools jupyter/conformance packaging/ "python/(clusters|install|notebook|packages)" tables/older_duckdb_test serve/nginx_test "store/golden_shared_(services|spaces)")
@@ -14,7 +14,7 @@ set(release_ci "[^ ]*(_full|_packed|/planted_test)$" lint/ architecture/headers 
 # In the release build, these tests run with M31_SHORT=1, and with the number after the colon as M31_TEST_ROUNDS.
 # `ci` runs each without those settings, as NAME_full. These are whole names, not patterns.
 set(shortened
-    constellation/agent_cuts_test:24 constellation/backups_test constellation/boundaries_test:6 constellation/durable_kills_test constellation/persisted_test:1
+    constellation/agent_cuts_test:24 constellation/backups_test constellation/boundaries_test:6 constellation/durable_kills_test constellation/durable_logs_test:5 constellation/persisted_test:1
     cli/bombs_test cli/checker_bombs_test cli/http_test cli/long_session_test cli/memory_test cli/sealed_escapes_test cli/world_test
     architecture/build_test cli/streams_test cli/workflow_test:8 docs/examples_test
     flows/cuts_test:150 flows/objects_test flows/partitions_test:30 flows/resumed_summaries_test flows/scratch_test flows/sorting_test
@@ -49,7 +49,7 @@ set(serial kubernetes/ lint/lint architecture/headers "constellation/(exchange_s
 # These start first, so that no core is idle while the last of them runs.
 set(slow "[^ ]*_long$" lang/programs runtime/drivers/parse "cli/(bombs|streams|world)_test_full" "demo/(demo|kill)" store/golden_homes constellation/sliced_output tty/editor jupyter/)
 # These mostly wait, so that more of them can run at a time.
-set(waiting "constellation/(network|sessions|routes|many_members|slurm|launchers|spread_spaces|store_faults|store_repairs|stored_blocks|backups|maintenance|operator|services|shared_services|durable_(servers|jobs|moves|names|kills|streams))"
+set(waiting "constellation/(network|sessions|routes|many_members|slurm|launchers|spread_spaces|store_faults|store_repairs|stored_blocks|backups|maintenance|operator|services|shared_services|durable_(servers|jobs|logs|moves|names|kills|streams))"
     "cli/(program_signals|sh_limits|streams)" flows/object "jupyter/(sequences|widgets|xeus)" "observe/(exports|top)" serve/limits
     "store/golden_(homes|replicas|retyped|services|shared_services|spaces|shared_spaces)" "tty/(editor|prompt|resize|transcripts)")
 

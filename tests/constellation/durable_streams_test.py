@@ -41,9 +41,7 @@ class Streams(durable.DurableTest):
     def test_a_live_source_is_not_silently_read_again(self):
         for number, source in enumerate([
                 'sh.lines("yes", jail: False)',
-                '1..9999 | sh.lines("cat", jail: False)',
-                'files("plain.txt", follow: True)',
-                'files("plain.txt", follow: True) | chunk(10ms)']):
+                '1..9999 | sh.lines("cat", jail: False)']):
             done = self.cell(f"""fn read():
   for item in {source}: _ = sh("kill -9 $PPID", jail: False)
 read()""", name=f"work{number}")
@@ -63,6 +61,13 @@ read()""", name=f"work{number}")
         self.check('files("plain.txt") | words', 'files("utf16.txt") | upper',
                    'files("packed.gz") | lines', 'files("rows.json") | json',
                    'files("*.csv") | csv')
+
+    def test_followed_files(self):
+        self.check(*(f'files("{name}", follow: True){stage} | take({count})'
+                     for name, stage, count in [
+                         ("plain.txt", "", COUNT),
+                         ("rows.json", " | json", COUNT),
+                         ("plain.txt", " | words", 2 * COUNT)]))
 
     @unittest.skipUnless(shell.HAS_DUCKDB, "needs duckdb")
     def test_parquet(self):
