@@ -24,7 +24,7 @@ _m31sh() {
         --whole) return ;;
       esac
       ((cword == 2)) && names='check stats backup restore export upgrade'
-      flags='--store --replace --no-files --spread --whole --help' files=1 ;;
+      flags='--store --replace --no-files --anywhere --spread --whole --help' files=1 ;;
     'test '*)
       flags='--help' files=1 ;;
     'top '*)

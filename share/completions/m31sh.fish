@@ -46,6 +46,7 @@ complete -c m31sh -n '__fish_seen_subcommand_from store' -a 'check stats backup 
 complete -c m31sh -n '__fish_seen_subcommand_from store' -l store -x
 complete -c m31sh -n '__fish_seen_subcommand_from store' -l replace
 complete -c m31sh -n '__fish_seen_subcommand_from store' -l no-files
+complete -c m31sh -n '__fish_seen_subcommand_from store' -l anywhere
 complete -c m31sh -n '__fish_seen_subcommand_from store' -l spread -x
 complete -c m31sh -n '__fish_seen_subcommand_from store' -l whole -x
 complete -c m31sh -n '__fish_seen_subcommand_from store' -l help
