@@ -50,7 +50,10 @@ data::Text ChunkReader::take_left() {
 }
 
 TextStream* TextStream::behind(vm::Slot handle) {
-  if (auto* const stream = native_object<TextStream>(handle)) return stream;
+  if (auto* const stream = native_object<TextStream>(handle)) {
+    stream->has_handle_ = true;
+    return stream;
+  }
   if (auto* const items = native_object<NativeObject>(handle)) {
     std::optional<ChunkReader> lines = items->take_lines();
     if (!lines) return nullptr;
@@ -65,6 +68,7 @@ TextStream* TextStream::behind(vm::Slot handle) {
   const std::vector<Stage> stages = source->items() ? std::vector<Stage>{} : std::vector<Stage>{Stage::lines};
   auto* const stream = new TextStream(ChunkReader(source), stages);
   stream->is_plain_text_ = !source->items();
+  stream->has_handle_ = true;
   vm::as<vm::Handle>(handle)->object = stream;
   return stream;
 }
@@ -152,7 +156,7 @@ TextStream::Pull TextStream::pull_more(vm::Fibril& fibril, std::int64_t& fuel) {
       ended_ = step == ChunkReader::Step::end;
       continue;
     }
-    if (const auto* const shared = dynamic_cast<const SharedText*>(&source()->host_source())) shared->is_pulled_by(*this);
+    if (const auto* const shared = dynamic_cast<const SharedText*>(&source()->host_source()); shared && has_handle_) shared->is_pulled_by(*this);
     const std::size_t used = feed(reader_.left_of_file());
     reader_.advance(used);
     fuel -= static_cast<std::int64_t>(used / 16 + 1);

@@ -205,6 +205,7 @@ class TextStream final : public NativeObject {
   std::vector<Stage> stages_;
   bool used_ = false;
   bool is_plain_text_ = false;
+  bool has_handle_ = false;         // Otherwise it may be a member of another object, which nobody can retain.
 
   std::unique_ptr<Pipeline> each_;  // made by the first pull
   vm::StreamUse loop_use_;
