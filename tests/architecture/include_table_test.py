@@ -78,7 +78,7 @@ HOMES = [
     (r"utf8proc\.h", r"(kernel|shell|runtime/sidecars/parse)/.*\.cc"),
     (r"xxhash\.h", r"(kernel|store|runtime)/.*\.cc"),
     (r"md5\.h", r"runtime/drivers/objects/s3_checksum\.cc"),
-    (r"sodium/.*", r"(kernel/(data|words)|store/sessions|runtime/(cluster/(wire|constellation)|drivers/(lineage|objects|publish)|sidecars/serve|sessions/durable))/.*\.cc"),
+    (r"sodium/.*", r"(kernel/(data|words)|store/sessions|runtime/(cluster/(wire|constellation)|drivers/(lineage|objects|publish|sources)|sidecars/serve|sessions/durable))/.*\.cc"),
     (r"re2/re2\.h", r"kernel/words/regex/regex_cache\.h|(kernel/words/.*|runtime/sessions/session/typed_lines)\.cc"),
     (r"re2/stringpiece\.h", r"kernel/words/regex/regex_search\.h"),
     (r"CLI/.*", r"(shell|agent)/.*\.cc"),

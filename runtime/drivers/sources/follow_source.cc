@@ -1,7 +1,7 @@
 #include "runtime/drivers/sources/follow_source.h"
 
 #include <fmt/format.h>
-#include <sodium.h>
+#include <sodium/utils.h>
 #include <sys/epoll.h>
 
 #include <utility>

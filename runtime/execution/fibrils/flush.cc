@@ -10,7 +10,6 @@
 #include "kernel/vm/raise.h"
 #include "runtime/base/io/jobs.h"
 #include "runtime/execution/channels/message_copy.h"
-#include "runtime/execution/fault_injection/replay.h"
 #include "runtime/drivers/store/fs.h"
 #include "runtime/drivers/store/store_write.h"
 #include "runtime/execution/fibrils/fibril_host.h"
@@ -211,8 +210,6 @@ HostStatus FibrilHost::write(HostCall& call, std::string_view operation) {
 // True: its end waits for the verdict, and then terminate() or finish() is called again.
 bool Processor::flush_at_end(FibrilRecord& fibril, bool is_killed) {
   if (!has_writes(fibril)) return false;
-  // The store already has a flush with this token, and with more writes.
-  if (is_killed && fibril.extra_->log && fibril.extra_->log->is_replaying()) return false;
   cancel_commit_timer(fibril);
   const FibrilState state = fibril.state;
   const std::shared_ptr<PendingCall> call = open_call(fibril, FibrilState::ending);

@@ -8,7 +8,6 @@
 #include "runtime/execution/fibrils/spawn_options.h"
 #include "runtime/execution/inspect/error_report.h"
 #include "runtime/execution/inspect/tracing.h"
-#include "runtime/execution/liveness/pending_work.h"
 #include "runtime/execution/node/node.h"
 #include "runtime/execution/scheduler/processor.h"
 #include "runtime/execution/scheduler/sandbox_accounting.h"
@@ -127,7 +126,7 @@ void FibrilHost::start_child(HostCall& call, vm::Fibril* state, const Child& chi
   fibril.instance = child.function;
   fibril.is_unwatched = call.result_unused;
   fibril.is_hidden = parent.is_hidden;
-  fibril.is_awaited = is_awaited_child(fibril, parent);
+  decide_whether_awaited(fibril, parent);
   if (processor_.scheduler().long_running_functions().contains(child.function)) {
     fibril.is_long_running = true;
     fibril.long_steps = FibrilRecord::long_steps_expected;

@@ -1,6 +1,10 @@
 #include "runtime/execution/fibrils/new_fibril.h"
 
+#include <algorithm>
+
+#include "kernel/types/core.h"
 #include "runtime/execution/channels/message_copy.h"
+#include "runtime/isolation/recording/function_names.h"
 #include "runtime/isolation/sandbox/sandbox.h"
 #include "runtime/execution/scheduler/session_state.h"
 
@@ -11,6 +15,13 @@ Unborn::~Unborn() {
   if (vm) vm::destroy(vm);
   session_.fibrils.fetch_sub(1, std::memory_order_relaxed);   // never the last: who makes it lives
   if (sandbox_) sandbox_->refund(Resource::fibrils, 1);
+}
+
+void decide_whether_awaited(FibrilRecord& child, const FibrilRecord& parent) {
+  const auto is_visible = [](std::string_view effect) { return effect != "clock" && effect != "random"; };
+  child.is_awaited = parent.is_awaited || (child.is_unwatched && !parent.sandbox && std::ranges::any_of(child.instance->effects, is_visible) &&
+                                           fibril_name_for(*child.instance) != "<library>");
+  if (child.is_awaited) child.part->session->has_awaited_fibrils.store(true, std::memory_order_relaxed);
 }
 
 const code::FnCode* code_of(vm::Slot closure) { return static_cast<const code::FnCode*>(vm::as<vm::Closure>(closure)->code); }

@@ -29,6 +29,9 @@ class Unborn {
 void give_argument(vm::Fibril& child, std::uint32_t index, vm::Slot value, bool is_ref);
 // What `closure`, of some other heap, captured; behind the parameters.
 void give_captures(vm::Fibril& child, vm::Slot closure);
+// Decides whether a script waits for the child at its end (runtime/execution/liveness/pending_work.h).
+void decide_whether_awaited(FibrilRecord& child, const FibrilRecord& parent);
+
 const code::FnCode* code_of(vm::Slot closure);
 
 }  // namespace m31::runtime

@@ -4,9 +4,9 @@
 #include <array>
 
 #include "runtime/execution/fibrils/host_lineage.h"
+#include "runtime/execution/fibrils/new_fibril.h"
 #include "runtime/execution/fibrils/spawn_options.h"
 #include "runtime/execution/groups/group_turn.h"
-#include "runtime/execution/liveness/pending_work.h"
 #include "runtime/execution/scheduler/processor.h"
 #include "runtime/execution/scheduler/sandbox_accounting.h"
 #include "runtime/execution/scheduler/session_state.h"
@@ -80,7 +80,7 @@ FibrilRecord& GroupTurn::adopt(Processor& processor, const ReturnedFibril& row, 
   child.parent = row.parent;
   child.is_unwatched = returned.spawn->result_unused;
   child.is_hidden = founder.is_hidden;
-  child.is_awaited = is_awaited_child(child, founder);
+  decide_whether_awaited(child, founder);
   SpawnOptions options;
   options.inherit_from(founder, founder.sandbox);
   options.give_to(child);

@@ -2,10 +2,8 @@
 
 #include <algorithm>
 
-#include "kernel/types/core.h"
 #include "kernel/vm/look.h"
 #include "runtime/execution/inspect/survey.h"
-#include "runtime/isolation/recording/function_names.h"
 
 namespace m31::runtime {
 namespace {
@@ -45,19 +43,7 @@ AwaitedFibrils awaited_fibrils_on(Processor& processor, SessionState& session) {
   return found;
 }
 
-bool is_work_of_program(const FibrilRecord& fibril) {
-  const auto is_visible = [](std::string_view effect) { return effect != "clock" && effect != "random"; };
-  return fibril.is_unwatched && std::ranges::any_of(fibril.instance->effects, is_visible) &&
-         fibril_name_for(*fibril.instance) != "<library>";
-}
-
 }  // namespace
-
-bool is_awaited_child(const FibrilRecord& child, const FibrilRecord& parent) {
-  if (!parent.is_awaited && (parent.sandbox || !is_work_of_program(child))) return false;
-  child.part->session->has_awaited_fibrils.store(true, std::memory_order_relaxed);
-  return true;
-}
 
 bool PendingWork::look_if_due(SessionState& session) {
   if (session.home->now_ns() < findings_->next_look_ns) return false;

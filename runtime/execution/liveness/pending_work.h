@@ -15,10 +15,7 @@
 
 namespace m31::runtime {
 
-struct FibrilRecord;
 struct SessionState;
-
-bool is_awaited_child(const FibrilRecord& child, const FibrilRecord& parent);
 
 class PendingWork {
  public:

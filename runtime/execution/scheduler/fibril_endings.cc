@@ -167,7 +167,9 @@ void Processor::terminate(FibrilRecord& fibril) {
   const bool is_unheard = fibril.part->session->is_cancelled(fibril);
   const bool has_why = vm::is_killed(*fibril.vm) || (fibril.sandbox && fibril.sandbox->over());
   if (has_why && !has_run_to_end(fibril) && !is_unheard) return make_runnable(fibril);  // it says why
-  if (flush_at_end(fibril, true)) return;  // comes back when the verdict is in
+  // During a replay, the store may already have a flush with the same token and more writes.
+  const bool is_replaying = fibril.extra_ && fibril.extra_->log && fibril.extra_->log->is_replaying();
+  if (!is_replaying && flush_at_end(fibril, true)) return;  // comes back when the verdict is in
   // A session ends all its fibrils at once, and freeing a hundred heaps lasts: each is freed when it is the fibril's
   // turn.
   if (is_unheard && !fibril.is_root && !(fibril.extra_ && fibril.extra_->answers)) {
