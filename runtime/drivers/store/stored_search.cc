@@ -71,7 +71,7 @@ store::Result<std::vector<store::FileRecord>> stored_matches(store::FileStore& f
   if (!pattern.is_plain() && pattern.literal().size() <= store::path_bytes_max) {
     auto exact = files.find(pattern.literal());
     if (!exact) return std::unexpected(exact.error());
-    if (*exact) return std::vector{std::move(**exact)};
+    if (auto& file = *exact) return std::vector{std::move(*file)};
   }
   return files.list(pattern.prefix(), [&](std::string_view path) {
     if (seen) seen->note(path);
