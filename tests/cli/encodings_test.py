@@ -156,7 +156,8 @@ class Encodings(shell.ShellTest):
             self.write(name, name)
         for pattern, found in [("sales [2024].csv", "sales [2024].csv"),
                                ("{old}/*.csv", "{old}/a.csv"),
-                               ("b[1].csv", "b1.csv")]:
+                               ("b[1].csv", "b[1].csv"),
+                               ("b[12].csv", "b1.csv")]:
             self.assert_prints(f'files("{pattern}")', found)
         self.assert_prints('fs.write("/a [1]", "x"); fs.files("/a [1]")', "x")
 

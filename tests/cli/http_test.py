@@ -98,7 +98,7 @@ sys.sleep(1h)""")
         """It does not wait for a name that a request still waits for."""
         said = self.says("""
 fn fetch() -> Int: http.req("http://silent.test/").status
-spawn fetch()
+job = spawn fetch()
 sys.sleep(200ms)
 print("done")""")
         assert said == ["done"], said

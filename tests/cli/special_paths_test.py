@@ -54,9 +54,8 @@ class SpecialPaths(shell.ShellTest):
     def test_an_address_in_place_of_a_path_causes_a_warning(self):
         self.write("a.txt", "a")
         for call in [
-            *WRITERS,
+            *WRITERS[1:],
             'host.read("{}")',
-            '["c"] | fs.save("{}")',
             'fs.write("{}", "c")',
             'fs.import(files("a.txt"), "{}")',
         ]:
@@ -68,6 +67,13 @@ class SpecialPaths(shell.ShellTest):
             self.assert_ok(self.code('fs.write("/pages/http://a", "c")')).err,
             b"",
         )
+
+    def test_a_save_refuses_an_address(self):
+        for module in "host", "fs":
+            self.assert_fails(
+                self.code(f'["c"] | {module}.save("s3://bucket/out")'),
+                "ValueError", "not an address", "`http.save`",
+            )
 
     def test_import_names_the_real_obstacle(self):
         self.write("a.txt", "a")

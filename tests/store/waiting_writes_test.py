@@ -4,9 +4,11 @@ ends."""
 import os
 import signal
 import subprocess
+import sys
 import unittest
 
-import shell
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
+import shell  # noqa: E402
 
 PRELUDE = """fs.addSpace({key: "name", value: {n: Int}})
 fn note(name: String):

@@ -11,6 +11,7 @@
 #include <random>
 #include <thread>
 
+#include "kernel/vm/layout.h"
 #include "runtime/drivers/sources/chunk_intake.h"
 #include "tests/support/seed.h"
 #include "tests/support/waiting.h"
@@ -44,7 +45,7 @@ class Consumer {
   }
 
   bool step(vm::ChunkSource& source, std::string& all, std::string* failure = nullptr) {
-    auto& fibril = reinterpret_cast<vm::Fibril&>(*this);    // never looked into
+    vm::Fibril fibril;
     switch (source.poll(fibril)) {
       case vm::ChunkSource::State::ready: {
         data::Text chunk = source.take();
@@ -245,7 +246,7 @@ TEST_CASE("memory is bounded: buffers come back") {
   int fd = open("/dev/zero", O_RDONLY);
   Source source{make_fd_source(io, fd, "zeros", consumer.make_wake())};
   close(fd);
-  auto& fibril = reinterpret_cast<vm::Fibril&>(consumer);
+  vm::Fibril fibril;
   std::vector<const void*> seen;
   std::string all;
   for (std::size_t bytes = 0; bytes < 64 * chunk_bytes;) {
@@ -267,7 +268,7 @@ TEST_CASE("a chunk may be kept longer than its source and its thread") {
     IoThread io;
     Consumer consumer;
     Source source{make_files_source(io, {folder.write("1", "kept")}, consumer.make_wake())};
-    auto& fibril = reinterpret_cast<vm::Fibril&>(consumer);
+    vm::Fibril fibril;
     REQUIRE(m31::tests::eventually([&] { return (*source).poll(fibril) == vm::ChunkSource::State::ready; }));
     kept = (*source).take();
   }
@@ -282,7 +283,7 @@ TEST_CASE("a source dropped while it waits ends quietly") {
     Consumer consumer;
     std::string all;
     auto* source = make_fd_source(io, ends[0], "pipe", consumer.make_wake());
-    auto& fibril = reinterpret_cast<vm::Fibril&>(consumer);
+    vm::Fibril fibril;
     CHECK(source->poll(fibril) == vm::ChunkSource::State::wait);
     m31::tests::let_time_pass(2ms);
     source->drop();
@@ -300,7 +301,7 @@ TEST_CASE("a source dropped after its thread has stopped") {
   IoThread io;
   Consumer consumer;
   auto* source = make_fd_source(io, ends[0], "pipe", consumer.make_wake());
-  auto& fibril = reinterpret_cast<vm::Fibril&>(consumer);
+  vm::Fibril fibril;
   CHECK(source->poll(fibril) == vm::ChunkSource::State::wait);
   io.stop();
   source->drop();
