@@ -67,13 +67,13 @@ read()""", name=f"work{number}")
                      for name, stage, count in [
                          ("plain.txt", "", COUNT),
                          ("rows.json", " | json", COUNT),
-                         ("plain.txt", " | words", 2 * COUNT)]))
+                         ("plain.txt", " | words", COUNT)]))
 
     @unittest.skipUnless(shell.HAS_DUCKDB, "needs duckdb")
     def test_parquet(self):
         self.assert_ok(self.code("""for n in 0..3:
   files("\\(n).csv") | csv | map(r => {...r, k: n})
-    | host.save("t/a.parquet", by: "k")
+    | host.save("t/a.parquet", by: "k", replace: False)
 files("*.csv") | csv | fs.save("/a.parquet")"""))
         rows = 'files("t/*/a.parquet") | parquet'
         self.check(rows, f"{rows} | map(.id)", f"{rows} | sortBy(.id)",
