@@ -189,6 +189,11 @@ None""", "last")
         self.assert_fails(self.code(
             'spawn (() => [sh("sleep 0.1")][1])()\nNone'), "IndexError")
 
+    def test_a_message_for_a_closed_sender_fails_the_script(self):
+        self.assert_fails(self.code("""tx, rx = chan(Int, 1)
+spawn (() => (tx.close(); tx.send(1)))()
+None"""), "Closed")
+
     def test_a_late_exit_sets_the_status(self):
         self.assertEqual(self.code(
             'spawn (() => (_ = sh("sleep 0.1"); exit(7)))()\nNone').status, 7)

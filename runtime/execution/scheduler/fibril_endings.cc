@@ -34,6 +34,7 @@ bool was_ended(const FibrilRecord& fibril) {
   if (vm::is_killed(*fibril.vm)) return true;
   const vm::Slot error = vm::error(*fibril.vm);
   if (is_send_error(error, ended_channel_message)) return false;  // Its receiver did not leave, and misses the message.
+  if (is_send_error(error, closed_end_message)) return false;  // It had closed its own sender, so the message is lost.
   return vm::is_error_kind(error, ErrorKind::ended) || vm::is_error_kind(error, ErrorKind::closed) ||
          (fibril.sandbox && vm::is_error_kind(error, ErrorKind::limit_exceeded));
 }
@@ -57,10 +58,6 @@ void Processor::finish(FibrilRecord& fibril, bool failed) {
     session.root_state = failed ? SessionState::Root::trapped : SessionState::Root::done;
     return;
   }
-  if (is_ended && !is_heard && is_send_error(vm::error(*fibril.vm), closed_end_message))
-    host_.warn(*fibril.vm,
-               "a fibril ended with `Closed`, because it sent on a sender that was already closed; call `close` after "
-               "the last `send`");
   if (failed && !is_ended) note_failed_row(fibril);
   send_exit_message(fibril, failed, is_heard || is_ended);
   free_values(fibril);
