@@ -81,7 +81,7 @@ class Persisted(FlowAgentTest):
     def test_reflect_counts_the_gaps_of_all_rows(self):
         self.write("t.csv", self.text + "7,x,,Rome\n")
         prompt = self.loaded()
-        self.assertIn("persisted; the first", prompt.run("t?"))
+        self.assertIn("persisted on agents, or read again", prompt.run("t?"))
         self.assertEqual(prompt.run("reflect(t).columns[2].missing"), "1\n")
 
     def test_answers_survive_the_loss_of_each_agent(self):

@@ -99,8 +99,10 @@ std::string Outline::text() const {
   if (is_table)
     head = fmt::format("{}, {}, ", counted_noun(rows, "row", "rows"),
                        counted_noun(std::ranges::count(columns, false, &Column::is_nested), "column", "columns"));
-  head += examined_rows < rows ? fmt::format("persisted; the first {} rows are described", examined_rows)
-                               : data::size_text(memory_bytes) + " of memory";
+  head += examined_rows < rows
+              ? fmt::format("persisted on agents, or read again where they are lost; the first {} rows are described",
+                            examined_rows)
+              : data::size_text(memory_bytes) + " of memory";
   if (!columns.empty()) return fmt::format("  {}\n\n{}", head, outlined_columns_text(*this));
   return fmt::format("  {}\n{}", head, rows > 0 ? detail_line("shape", shape) : "");
 }
