@@ -169,6 +169,7 @@ class FlowLoop {
   const Expr* loop(const Expr* read_segment, const FnInstance& mapper, const Expr* merge_part,
                    const FlowJoins& joins) const {
     std::vector<const types::Type*> parameters;
+    parameters.reserve(mapper.parameter_count);
     for (std::uint32_t i = 0; i < mapper.parameter_count; ++i) parameters.push_back(mapper.locals[i].type);
     Expr* const closure = build_.make(Op::closure, types::fn_of(parameters, mapper.result, {}));
     closure->callee = &mapper;
