@@ -341,13 +341,13 @@ class Sentences(shell.ShellTest):
         self.assertIn("Closed: send: this channel has ended", done.complaint)
         self.assertIn("try: start all producers before", done.complaint)
 
-    def test_a_fibril_that_sends_after_closing_causes_a_warning(self):
+    def test_a_fibril_that_sends_after_closing_fails(self):
         done = self.code("tx, rx = chan(Int)\n"
                          "fn late(out: Sender[Int]):\n"
                          "  out.close()\n  out.send(1)\n"
                          "spawn late(tx)\nprint(rx | list)")
-        self.assertEqual((done.status, done.out), (0, b"[]\n"))
-        self.assertIn("warning: a fibril ended with `Closed`", done.complaint)
+        self.assertEqual((done.status, done.out), (1, b"[]\n"))
+        self.assertIn("error: Closed", done.complaint)
 
     def test_built_in_values_are_documented(self):
         for name, text in {"stdin": "Standard input",
