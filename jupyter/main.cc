@@ -94,7 +94,7 @@ int serve(const std::string& connection_file, const jupyter::Agents& agents) {
   }
   const char* said = std::getenv("M31_CELL_TEXT_BYTES");
   const std::size_t text_bytes = said && std::atoll(said) > 0 ? static_cast<std::size_t>(std::atoll(said)) : text_bytes_default;
-  jupyter::Publisher publisher(**wire, text_bytes);
+  jupyter::Publisher publisher(**wire, text_bytes, std::filesystem::absolute(connection_file).parent_path());
   jupyter::Questions questions(**wire);
   jupyter::Comms comms(publisher);
   auto history = std::make_unique<jupyter::CellHistory>(runtime::history_path());

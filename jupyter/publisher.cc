@@ -37,7 +37,10 @@ Publisher::Cell* Publisher::find(const std::string& name) {
   return found == cells_.end() || found->second.silent ? nullptr : &found->second;
 }
 
-void Publisher::send(const Cell& cell, Published message) { wire_.publish(cell.parent, std::move(message)); }
+void Publisher::send(const Cell& cell, Published message) {
+  tokens_.replace_tokens(message.content);
+  wire_.publish(cell.parent, std::move(message));
+}
 
 void Publisher::begin(const std::string& name, Json parent_header, bool silent) {
   const std::lock_guard lock(mutex_);

@@ -20,6 +20,7 @@
 #include <string>
 
 #include "jupyter/pending_text.h"
+#include "jupyter/token_files.h"
 #include "jupyter/wire.h"
 
 namespace m31::jupyter {
@@ -29,7 +30,8 @@ class Publisher {
   static constexpr std::size_t cells_max = 256, views_bytes_max = std::size_t{32} << 20, tail_bytes_max = std::size_t{16} << 10;
   static constexpr std::chrono::milliseconds flush_ms{40};
 
-  Publisher(Wire& wire, std::size_t text_bytes_max) : wire_(wire), text_bytes_max_(text_bytes_max) {}
+  Publisher(Wire& wire, std::size_t text_bytes_max, std::filesystem::path token_folder)
+      : wire_(wire), text_bytes_max_(text_bytes_max), tokens_(std::move(token_folder)) {}
 
   // A silent cell shows nothing at all.
   void begin(const std::string& cell, Json parent_header, bool silent);
@@ -76,6 +78,7 @@ class Publisher {
   Wire& wire_;
   const std::size_t text_bytes_max_;
   mutable std::mutex mutex_;                      // guards all below
+  TokenFiles tokens_;
   std::map<std::string, Cell> cells_;
   std::deque<std::string> order_;                 // oldest first
   std::string running_;

@@ -97,7 +97,7 @@ for line in stdin:
 class Authentication(serving.ServeTest):
     def test_nothing_is_served_without_the_token(self):
         served = self.serve("net.serve({answer: 42, fs, sys}).wait()")
-        self.assertRegex(served.token, "^[0-9a-f]{32}$")
+        self.assertRegex(served.token, "^m31t_[0-9a-f]{32}$")
         for target in ("/", "/answer", "/openapi.json", "/fs", "/node", "/x",
                        "/answer?token=", "/answer?token=" + served.token[1:]):
             for header in ("", "Bearer ", "Bearer x", served.token):

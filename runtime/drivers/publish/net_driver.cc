@@ -7,6 +7,7 @@
 
 #include "runtime/base/concurrency/random.h"
 #include "runtime/drivers/publish/server.h"
+#include "runtime/drivers/publish/token_form.h"
 
 namespace m31::runtime::publish {
 namespace {
@@ -30,9 +31,9 @@ std::optional<std::string> optional_text_in(const Datum& value) {
 }
 
 std::string random_token() {
-  std::array<std::uint64_t, 2> words{};
+  std::array<std::uint64_t, token_digits / 16> words{};
   randombytes_buf(words.data(), sizeof words);
-  return fmt::format("{:016x}{:016x}", words[0], words[1]);
+  return fmt::format("{}{:016x}{:016x}", token_prefix, words[0], words[1]);
 }
 
 // The arguments are the server, the kind, (name, doc, defaults, parameters, type), the value and the links.
@@ -160,10 +161,11 @@ void NetDriver::create(const Call& call, const Answer& answer) {
   const ServerOptions options{given[0].integer,  text_in(given[1]), given[2].integer != 0, given[3].integer != 0,
                               text_in(given[4]), text_in(given[5]), texts_in(given[6])};
   const ServerOrigin origin{text_in(given[7].items[0]), given[7].items[1].integer};
-  // A cell that is run again takes over the port of its earlier run.
+  // A cell that is run again takes over the port of its earlier run. Without a port, it ends all servers of that run.
   for (auto& [id, entry] : servers_)
     if (entry.session == call.session_high && !origin.cell.empty() && entry.origin.cell == origin.cell &&
-        entry.origin.run < origin.run && entry.server->process().options().port == options.port) {
+        entry.origin.run < origin.run &&
+        (options.port == 0 || entry.server->process().options().port == options.port)) {
       entry.server->await_stop([this, call, answer](const Reply&) { create(call, answer); });
       return stop(id);
     }
