@@ -24,12 +24,6 @@ Failure too_late(const std::string& where, const HttpRequest& request) {
   return {ErrorKind::timeout, where + " was not fetched within the timeout of " + std::to_string(request.timeout_ms) + " ms"};
 }
 
-// Errors end up in logs, so they must not contain what grants access.
-std::string shown(Url url, const HttpRequest& request) {
-  url.user = "";
-  return request.hides_query ? without_secrets(std::move(url)) : url.text();
-}
-
 // The program curl reads this variable, but libcurl does not. A name without a file would make every request fail.
 const char* trusted_file() {
   const char* const path = std::getenv("SSL_CERT_FILE");
@@ -132,11 +126,11 @@ std::expected<HttpResponse, Failure> HttpClient::fetch(NativeFibril& self, std::
   if (!url)
     return std::unexpected(Failure{ErrorKind::http_error, "'" + without_secrets(written).substr(0, 200) + "' cannot be fetched: " + why_invalid(written)});
   if (const std::string fault = request.fault(!allows); !fault.empty())
-    return std::unexpected(Failure{ErrorKind::value_error, "the request for " + shown(*url, request) + " cannot be sent: " + fault});
+    return std::unexpected(Failure{ErrorKind::value_error, "the request for " + without_secrets(*url) + " cannot be sent: " + fault});
   const SteadyTime deadline = request.timeout_ms ? deadline_after(std::chrono::milliseconds(request.timeout_ms)) : SteadyTime::max();
   if (auto loaded = load(self); !loaded) return std::unexpected(loaded.error());
   const Url origin = *url;
-  const std::string first = shown(*url, request);
+  const std::string first = without_secrets(*url);
   for (std::int32_t hops = 0;; ++hops) {
     std::string redirect;
     auto response = fetch_one(self, first, *url, request, deadline, redirect);
@@ -144,7 +138,7 @@ std::expected<HttpResponse, Failure> HttpClient::fetch(NativeFibril& self, std::
     if (!response || redirect.empty() || !request.follows_redirects) return response;
     auto next = parse_url(redirect, nullptr);
     if (!next) return std::unexpected(Failure{ErrorKind::http_error, first + " redirects to an address that cannot be fetched, " + without_secrets(redirect).substr(0, 300) + ": " + next.error()});
-    if (allows && !allows(*next)) return std::unexpected(Failure{ErrorKind::denied, first + " leads to " + shown(*next, request).substr(0, 300) + ", which the sandbox does not grant"});
+    if (allows && !allows(*next)) return std::unexpected(Failure{ErrorKind::denied, first + " leads to " + without_secrets(*next).substr(0, 300) + ", which the sandbox does not grant"});
     if (hops == limits_.redirects_max)
       return std::unexpected(Failure{ErrorKind::http_error, first + " redirects too often (at most " + std::to_string(limits_.redirects_max) + " times)"});
     // A name and password are for the server that they were written for.
@@ -234,7 +228,7 @@ std::expected<std::string, Failure> HttpClient::find_host(NativeFibril& self, co
 
 std::expected<HttpResponse, Failure> HttpClient::fetch_one(NativeFibril& self, const std::string& first, const Url& url, const HttpRequest& asked,
                                                 SteadyTime deadline, std::string& redirect) {
-  const std::string address = url.text(), here = shown(url, asked);
+  const std::string address = url.text(), here = without_secrets(url);
   const std::string where = here == first ? first : first + " (redirected to " + here.substr(0, 300) + ")";
   auto host = find_host(self, where, asked.avoids_proxy ? Peer() : peer_of(url), deadline);
   if (!host) return std::unexpected(std::move(host.error()));

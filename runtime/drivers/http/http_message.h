@@ -34,7 +34,6 @@ struct HttpRequest {
   std::int64_t timeout_ms = 0;  // for all of it, in the place of the limit for silence; 0: none
   bool checks_status = true;    // 400 and more is a failure
   BodySink sink;                // If it is null, the body is in the response.
-  bool hides_query = false;     // Errors leave out the query of a URL. They always leave out its password.
   std::string ca_bundle;        // This is the path of a file of trusted certificates, or empty.
   bool avoids_proxy = false;
   bool follows_redirects = true;

@@ -130,7 +130,6 @@ std::expected<HttpResponse, Failure> AwsKeyLookup::try_once(const std::string& u
   request.timeout_ms =
       std::max<std::int64_t>(1, (deadline - std::chrono::steady_clock::now()) / std::chrono::milliseconds(1));
   request.checks_status = request.follows_redirects = false;
-  request.hides_query = true;
   request.ca_bundle = settings_.ca_bundle;
   auto outcome = client_.fetch(self_, url, std::move(request), nullptr);
   if (body.size() > AwsCredentials::text_bytes_max)

@@ -103,7 +103,7 @@ std::expected<HttpResponse, Failure> ObjectServer::try_with_valid_keys(NativeFib
 }
 
 std::expected<HttpResponse, Failure> ObjectServer::try_once(NativeFibril& self, const Request& what) {
-  HttpRequest request{.method = what.method, .body = what.body, .checks_status = false, .hides_query = true};
+  HttpRequest request{.method = what.method, .body = what.body, .checks_status = false};
   if (what.sink)
     request.sink = [&what](const HttpResponse& head, std::string_view bytes) {
       return delivers_object(head.status) ? what.sink(head, bytes) : BodyWish::stop;
@@ -117,7 +117,7 @@ std::expected<HttpResponse, Failure> ObjectServer::try_once(NativeFibril& self, 
   if (!bucket_) return client_.fetch(self, what.target, std::move(request), allows_);
   const Url url = bucket_->url_of(what.target);
   if (allows_ && !allows_(url))
-    return std::unexpected(Failure{ErrorKind::denied, "the sandbox does not grant " + url.text()});
+    return std::unexpected(Failure{ErrorKind::denied, "the sandbox does not grant " + without_secrets(url)});
   bucket_->authorise(request, url, what.body_hash.empty() ? s3_body_hash(what.body.view()) : what.body_hash);
   if (what.method != "GET") return try_to_write(self, url, std::move(request));
   return client_.fetch(self, url.text(), std::move(request), allows_);
