@@ -18,10 +18,10 @@ struct ProgramOptions {
   bool may_clean_up = false;     // Otherwise it is killed at once when it is stopped, as it is in a sandbox.
   bool is_stream = false;        // It sees a closed pipe when its output is no longer read.
   bool has_live_errors = false;  // Its standard error is shown as it is written, and not at its end.
-  bool has_secrets = false;      // Some of its variables must not leave this machine.
 
   std::map<std::string, std::optional<std::string>, std::less<>> variables;  // A variable without a value is removed.
   std::string folder;                                                        // It is empty for the working folder.
+  std::map<std::string, std::string> secret_labels;  // These variables are secrets, and must not leave this machine.
   std::optional<std::vector<std::int64_t>> ok_statuses;
   std::chrono::nanoseconds time_limit{0};  // 0 means that there is none.
   std::optional<bool> is_strict;           // This is the argument `strict`. Tasks and `sh.map` pass it separately.

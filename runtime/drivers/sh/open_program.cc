@@ -23,7 +23,7 @@ Fd pipe_for_reader(const Fd& pipe) { return Fd(fcntl(pipe.get(), F_DUPFD_CLOEXEC
 
 OpenProgram::OpenProgram(IoThread& io, std::unique_ptr<ShProgram> program, ShCommand command, std::unique_ptr<CheckedCommand> checked)
     : io_(io), command_(std::move(command)), number_(++programs), output_(pipe_for_reader(program->output)),
-      errors_(pipe_for_reader(program->errors)), program_(std::move(program)), checked_(std::move(checked)) {}
+      errors_(pipe_for_reader(program->errors)), said_(command_.options), program_(std::move(program)), checked_(std::move(checked)) {}
 
 void OpenProgram::keep(std::function<void()> on_end) {
   if (program_->steps.is_open())

@@ -158,7 +158,7 @@ Reply ShDriver::perform(NativeFibril& self, const Call& call) {
   if (!status) return std::unexpected(status.error());
   const bool is_ok = command.options.is_ok(exit_status_of(*status));
   const auto fault = is_ok ? run->checked->fault(exit_status_of(*status), !run->said.empty() || run->errors.unshown_bytes() > 0) : std::nullopt;
-  if (gives_status && command.options.ok_statuses && (!is_ok || fault)) run->errors.append(run->said);
+  if (gives_status && command.options.ok_statuses && (!is_ok || fault)) (run->errors = {}).append(run->said);
   else if (gives_status)
     return Datum::of_items({Datum::of_int(fault ? fault->status : exit_status_of(*status)), Datum::of_text(text_of(run->taken)), Datum::of_text(data::Text(run->said))});
   if (fault) return std::unexpected(failure_of_step(command, *fault, run->errors.last(tail_bytes_max)));
@@ -197,7 +197,7 @@ std::expected<void, Failure> ShDriver::run_with_log(NativeFibril& self, ShComman
   constexpr std::size_t log_bytes_max = std::size_t{64} << 10;
   command.charges = std::make_shared<ProgramCharges>(std::move(sandbox), end_sandbox_);
   auto run = std::make_shared<Run>();
-  const ErrorOutput& output = run->log.emplace();
+  const ErrorOutput& output = run->log.emplace(command.options);
   ++logged_;
   const auto status = run_to_its_end(self, command, run, false);
   --logged_;
@@ -219,6 +219,7 @@ std::expected<int, Failure> ShDriver::run_to_its_end(NativeFibril& self, const S
   if (!started) return std::unexpected(started.error());
   run->program = std::move(*started);
   run->charges = command.charges;
+  run->errors = ErrorOutput(command.options);
   run->caller = &self;
   const auto has_room = [shown = shown_command(command.text)](Run& it, std::size_t kept_bytes, std::size_t more_bytes) {
     if (kept_bytes + more_bytes > output_bytes_max)
@@ -262,6 +263,8 @@ std::expected<int, Failure> ShDriver::run_to_its_end(NativeFibril& self, const S
   while (run->pumps > 0 && self.park() != Wake::cancelled) {
   }
   run->caller = nullptr;
+  run->errors.append({}, true);
+  if (!command.options.secret_labels.empty()) run->said = SecretMask(command.options).masked(run->said);
   // The caller does not wait while the program cleans up.
   if (!ended || early_status)
     io_.fibrils().start([this, run, ended](NativeFibril& cleaner) {

@@ -69,8 +69,8 @@ vm::HostStatus map_through_program(vm::HostCall& call, std::shared_ptr<Sandbox> 
 
   Node& node = node_of(record_of(call.fibril));
   words::BlockProgram::Settings settings{shape, static_cast<unsigned>(call.args[jobs])};
-  settings.may_leave =
-      node.constellation() && settings.copies == 0 && lets_programs_leave(sandbox.get()) && !given->has_secrets;
+  settings.may_leave = node.constellation() && settings.copies == 0 && lets_programs_leave(sandbox.get()) &&
+                       given->secret_labels.empty();
   settings.may_run_twice = call.args[jail] != 0;
   if (settings.copies == 0) settings.copies = node.mapper_threads().count();
   // Each copy may take all the memory that its sandbox has left, and waiting blocks are not charged to that.

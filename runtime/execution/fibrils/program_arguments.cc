@@ -50,7 +50,8 @@ std::expected<void, Failure> read_variables(const vm::HostCall& call, vm::Held e
     if (!result) return;
     std::optional<std::string>& setting = options.variables[std::string(name)];
     if (const vm::Held value = vm::held(declared.type, declared.value); value.type->kind != types::TypeKind::none) {
-      options.has_secrets = options.has_secrets || value.type->kind == types::TypeKind::secret;
+      if (value.type->kind == types::TypeKind::secret)
+        options.secret_labels[std::string(name)] = secret_behind(value.value).name();
       auto text = value_of_variable(call, name, value);
       if (!text) result = std::unexpected(text.error());
       setting = std::move(text).value_or("");
