@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "kernel/data/exchange.h"
 #include "kernel/data/width.h"
 
 namespace m31::shell {
@@ -14,12 +15,17 @@ using data::Typed;
 using types::Type;
 using types::TypeKind;
 
-void write_tsv_cell(Typed cell, Output& to) {
+void write_tsv_cell(Typed cell, Output& to, bool guards_formulas) {
   if (cell.type->kind != TypeKind::string && cell.type->kind != TypeKind::bytes) {
     to.write(data::one_line(cell));
     return;
   }
   std::string_view text = cell.value->text.view();
+  if (guards_formulas && data::is_formula_without_quotes(text)) {
+    std::string guarded;
+    data::CellWriter{data::Table::tsv, data::FormulaGuard::narrow, guarded}.write_text(text);
+    return to.write(guarded);
+  }
   for (;;) {
     const std::size_t special = text.find_first_of("\t\n\r\\");
     to.write(text.substr(0, special));
@@ -36,7 +42,7 @@ void write_tsv_cell(Typed cell, Output& to) {
 
 }  // namespace
 
-void render_tsv(const Type* type, const Datum& value, data::Columns& columns, Output& to) {
+void render_tsv(const Type* type, const Datum& value, data::Columns& columns, Output& to, bool guards_formulas) {
   const Typed whole = data::unboxed({type, &value});
   if (whole.type->kind == TypeKind::none) return;
   // A lone string is text: it goes out as it is, so that programs can write files.
@@ -49,7 +55,7 @@ void render_tsv(const Type* type, const Datum& value, data::Columns& columns, Ou
   data::each_row(whole, columns, [&](const std::vector<Typed>& cells, data::RowForm) {
     for (std::size_t i = 0; i < cells.size(); ++i) {
       if (i) to.put('\t');
-      if (cells[i].value) write_tsv_cell(cells[i], to);
+      if (cells[i].value) write_tsv_cell(cells[i], to, guards_formulas);
     }
     to.put('\n');
     return to.error() == 0;

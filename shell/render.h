@@ -13,7 +13,7 @@ namespace m31::shell {
 
 void render_tsv(const types::Type* type, const data::Datum& value, Output& to);
 // Of a stream, rows come one by one: its columns are kept between them, and a name that is new stands behind all others.
-void render_tsv(const types::Type* type, const data::Datum& value, data::Columns& columns, Output& to);
+void render_tsv(const types::Type* type, const data::Datum& value, data::Columns& columns, Output& to, bool guards_formulas = false);
 // Writes a list of strings as a stream of them is printed: unchanged, one on each line. For any other value it
 // returns false and writes nothing.
 bool render_lines(const types::Type* type, const data::Datum& value, Output& to);

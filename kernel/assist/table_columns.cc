@@ -4,6 +4,7 @@
 
 #include "kernel/assist/place.h"
 #include "kernel/base/utf8.h"
+#include "kernel/data/formula_guard.h"
 #include "kernel/data/rows.h"
 #include "kernel/formats/csv/table_cells.h"
 
@@ -179,7 +180,7 @@ KnownColumns columns_in_text(std::string_view text, std::string_view reader) {
   for (std::size_t at = 0; at <= row.size();) {
     std::string_view cell;
     if (!cells.take(row, at, true, cell)) return {};
-    cell = words::trim(cell);
+    cell = words::trim(data::without_formula_guard(cell));
     // The reader makes up names for these.
     if (cell.empty() || std::ranges::count(columns.names, cell))
       columns.are_all = false;

@@ -181,7 +181,7 @@ struct TableWriter {
   std::string fault;
   std::vector<Typed> cells;                // of the row that is written
 
-  CellWriter out() { return {form, head.is_for_spreadsheet, text}; }
+  CellWriter out() { return {form, head.guard, text}; }
   char separator() { return out().separator(); }
 
   bool write_cell(Part cell) {
@@ -246,12 +246,31 @@ bool may_need_escapes(std::string_view cell) {
   return std::ranges::any_of(cell, [](unsigned char c) { return c < 64 ? (special >> c & 1) != 0 : c == '\\'; });
 }
 
+bool gets_apostrophe(std::string_view cell, FormulaGuard guard) {
+  if (guard == FormulaGuard::wide) return may_be_formula(cell) || needs_formula_guard(cell);
+  // Most cells begin with a letter or a digit.
+  const auto first = static_cast<unsigned char>(cell.empty() ? 'a' : cell[0]);
+  return (first < '0' || first == '=' || first == '@') && guard == FormulaGuard::narrow && needs_formula_guard(cell);
+}
+
+// Where a semicolon or a tab is a separator, a spreadsheet would start a new cell after it.
+bool needs_csv_quotes(std::string_view cell, FormulaGuard guard) {
+  bool begins_cell = false;
+  for (const char c : cell) {
+    if (c == ',' || c == '"' || c == '\r' || c == '\n') return true;
+    if (begins_cell && (c == '=' || c == '+' || c == '-' || c == '@')) return true;
+    if (c != ' ') begins_cell = (c == ';' || c == '\t') && guard != FormulaGuard::off;
+    if (begins_cell && guard == FormulaGuard::wide) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 void CellWriter::write_text(std::string_view cell) {
-  if (is_for_spreadsheet && may_be_formula(cell)) [[unlikely]] return write_text("'" + std::string(cell));
-  // Where a semicolon or a tab is the separator, a spreadsheet would start a new cell after it.
-  if (!may_need_escapes(cell) || (form == Table::csv && cell.find_first_of(is_for_spreadsheet ? ",\"\r\n;\t" : ",\"\r\n") == std::string_view::npos)) {
+  std::string guarded;
+  if (gets_apostrophe(cell, guard)) [[unlikely]] cell = guarded.append(1, '\'').append(cell);
+  if (!may_need_escapes(cell) || (form == Table::csv && !needs_csv_quotes(cell, guard))) {
     text += cell;
     return;
   }
@@ -330,8 +349,8 @@ std::expected<std::string, std::string> to_json(const Type* type, const Datum& v
   return std::move(writer.text);
 }
 
-std::expected<std::string, std::string> to_table(const Type* type, const Datum& value, Table form, bool is_for_spreadsheet) {
-  TableHead head{.is_for_spreadsheet = is_for_spreadsheet};
+std::expected<std::string, std::string> to_table(const Type* type, const Datum& value, Table form, FormulaGuard guard) {
+  TableHead head{.guard = guard};
   head.columns.add_all({type, &value});
   return to_table(type, value, form, head);
 }

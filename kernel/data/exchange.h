@@ -7,12 +7,14 @@
 //         the separator, a quote or a line end is quoted; what is no scalar is written as JSON.
 //   TSV   the same with tabs, where tab, line ends and backslash are escaped (\t \n \r \\). Only a cell that begins with a quote, and an empty one
 //         that is the only one of its row, are quoted.
+// Both guard cells that a spreadsheet would evaluate (formula_guard.h).
 #pragma once
 
 #include <expected>
 #include <string>
 
 #include "kernel/data/columns.h"
+#include "kernel/data/formula_guard.h"
 
 namespace m31::data {
 
@@ -23,7 +25,7 @@ enum class Table { csv, tsv };
 // Appends the cells of a table to `text`.
 struct CellWriter {
   Table form;
-  bool is_for_spreadsheet;
+  FormulaGuard guard;
   std::string& text;
 
   char separator() const { return form == Table::csv ? ',' : '\t'; }
@@ -37,9 +39,9 @@ struct CellWriter {
 struct TableHead {
   Columns columns{true};                   // REQUIRES: has the names of all rows
   bool is_written = false;
-  bool is_for_spreadsheet = false;         // A cell that would be run as a formula gets an apostrophe before it.
+  FormulaGuard guard = FormulaGuard::narrow;
 };
-std::expected<std::string, std::string> to_table(const types::Type* type, const Datum& value, Table form, bool is_for_spreadsheet = false);
+std::expected<std::string, std::string> to_table(const types::Type* type, const Datum& value, Table form, FormulaGuard guard = FormulaGuard::narrow);
 std::expected<std::string, std::string> to_table(const types::Type* type, const Datum& value, Table form, TableHead& head);
 
 }  // namespace m31::data

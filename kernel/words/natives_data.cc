@@ -252,18 +252,19 @@ NativeStatus write_json(NativeCall& call) { return write_value(call, ",", data::
 template <data::Table form>
 NativeStatus write_table(NativeCall& call) {
   const Type* const type = call.types[0];
-  const bool is_for_spreadsheet = call.args[1] != 0;
+  const vm::Held spreadsheet = vm::held(call.types[1], call.args[1]);
+  const data::FormulaGuard guard = data::formula_guard_of(spreadsheet.type->kind == TypeKind::boolean, spreadsheet.value != 0);
   if (is_one_part(call, false)) {
     const vm::Held rows = vm::held(type, call.args[0]);
     const Type* const row = rows.type->kind == TypeKind::list && rows.type->args[0]->kind == TypeKind::any ? vm::row_type_of_empty(rows.value) : nullptr;
-    return wrote(call, data::to_table(row ? types::list_of(row) : type, row ? data::Datum::of_items({}) : vm::read(type, call.args[0]), form, is_for_spreadsheet));
+    return wrote(call, data::to_table(row ? types::list_of(row) : type, row ? data::Datum::of_items({}) : vm::read(type, call.args[0]), form, guard));
   }
   std::string fault;
   const NativeStatus status = run_text_job(call, [&](TextJob& job) {
     const vm::Held value = vm::held(type, first_argument(call));
     if (!job.more) job.more = std::make_shared<data::TableHead>();
     auto& head = *static_cast<data::TableHead*>(job.more.get());
-    head.is_for_spreadsheet = is_for_spreadsheet;
+    head.guard = guard;
     if (job.part == 0) {                         // the names of all rows come first
       if (value.type->kind == TypeKind::list && !add_all_names(head.columns, value, job.at, quantum_bytes)) return true;
       job.part = 1;

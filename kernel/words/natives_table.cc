@@ -2,6 +2,7 @@
 #include <memory>
 #include <string>
 
+#include "kernel/data/formula_guard.h"
 #include "kernel/data/grid.h"
 #include "kernel/data/text_table.h"
 #include "kernel/vm/cell_box.h"
@@ -138,6 +139,8 @@ vm::NativeStatus plain_row(vm::NativeCall& call) {
   const auto add = [&](const types::Type* type, vm::Slot cell) {
     if (type->kind == types::TypeKind::int_) return line += std::to_string(static_cast<std::int64_t>(cell)), true;
     if (type->kind != types::TypeKind::string || vm::text_of(cell).size() > cell_bytes_max) return false;
+    // Only the front end knows whether a formula has to be guarded.
+    if (data::is_formula_without_quotes(vm::text_of(cell))) return false;
     line += vm::text_of(cell);
     return std::ranges::all_of(vm::text_of(cell), [](unsigned char c) { return c >= ' ' && c != '\\'; });
   };

@@ -30,6 +30,11 @@ enum SavingField : std::uint8_t {
   is_map_field
 };
 
+data::FormulaGuard guard_of_saving(vm::Slot saving) {
+  const vm::Held given = vm::held(vm::field_slot(saving, spreadsheet_field));
+  return data::formula_guard_of(given.type->kind == types::TypeKind::boolean, given.value != 0);
+}
+
 SaveFormat format_for(std::string_view path, std::string_view named, bool is_for_spreadsheet, const types::Type* row) {
   const FileKind kind = FileKind::of(named.empty() ? path : "." + std::string(named));
   if (!named.empty() && named != "lines" && (kind.format == SaveFormat::lines || named.contains('.')))
@@ -54,10 +59,11 @@ NativeStatus start_saving(NativeCall& call) {
   std::vector<std::string> names(vm::list_count(field(keys_field)));
   for (std::size_t i = 0; i < names.size(); ++i) names[i] = vm::text_of(vm::list_at(field(keys_field), i));
   try {
-    const bool is_for_spreadsheet = field(spreadsheet_field) != 0;
+    const data::FormulaGuard guard = guard_of_saving(call.args[0]);
+    const bool is_for_spreadsheet = guard == data::FormulaGuard::wide;
     RowEncoder encoder(format_for(vm::text_of(field(path_field)), vm::text_of(field(format_field)), is_for_spreadsheet,
                                   call.types[1]->args[0]),
-                       is_for_spreadsheet, RowKeys(std::move(names), call.types[2]->args[0]));
+                       guard, RowKeys(std::move(names), call.types[2]->args[0]));
     if (field(is_map_field) != 0) encoder.name_entries();
     const bool is_in_mapper = dynamic_cast<Mapper*>(call.fibril.host) != nullptr;
     return done(call, vm::make_handle(call.heap, new Saver(name, is_in_mapper, std::move(encoder))));
@@ -183,8 +189,8 @@ NativeStatus saves_lines(NativeCall& call) {
   const auto field = [&](SavingField which) { return vm::field_slot(call.args[0], which); };
   const std::string_view named = vm::text_of(field(format_field));
   const bool is_parquet = FileKind::of(vm::text_of(field(path_field))).format == SaveFormat::parquet;
-  return done(call, named.empty() && !is_parquet && !field(spreadsheet_field) && !field(parts_field) &&
-                        vm::list_count(field(keys_field)) == 0);
+  return done(call, named.empty() && !is_parquet && guard_of_saving(call.args[0]) != data::FormulaGuard::wide &&
+                        !field(parts_field) && vm::list_count(field(keys_field)) == 0);
 }
 
 // args: a string. Returns a part that has exactly these bytes.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kernel/data/column_names.h"
+#include "kernel/data/formula_guard.h"
 #include "kernel/formats/csv/usual_cells.h"
 #include "kernel/vm/ops.h"
 #include "kernel/words/text/windows_1252.h"
@@ -110,7 +111,7 @@ template <class Read>
     std::string_view text = cutter_.marks()->cell(record, target.number);
     auto at = static_cast<std::size_t>(text.data() - record.data());
     if (!text.empty() && text[0] == '"' && !cutter_.take_quoted(record, at, text)) return false;
-    if (!read(*target.column, text, *target.cell)) return false;
+    if (!read(*target.column, data::without_formula_guard(text), *target.cell)) return false;
   }
   return true;
 }
@@ -249,7 +250,7 @@ bool RowScanner::read_cell_by_cell(vm::Fibril& fibril, std::string_view record, 
     }
     const Column& column = header_.shape().columns()[static_cast<std::size_t>(place)];
     Cell& cell = cells_[static_cast<std::size_t>(place)];
-    if (!put(column, text, cell)) return report_.fail(misfit(column, cell));
+    if (!put(column, data::without_formula_guard(text), cell)) return report_.fail(misfit(column, cell));
   }
   if (cutter_.has_odd_backslash()) [[unlikely]]
     report_.warn_at_line(fibril,
@@ -309,13 +310,15 @@ bool RowScanner::read_usual_to(std::string_view record, CellBlock& block) {
   const bool is_read = std::ranges::all_of(used_, [&](const Target& target) {
     Cell& cell = *next++;
     std::string_view text = marks.cell(record, target.number);
-    if (!text.starts_with('"'))
+    if (!text.starts_with('"')) {
+      text = data::without_formula_guard(text);
       return read_usual_cell(*target.column, record, text, cell) || read_cell(*target.column, text, cell);
+    }
     const char* const inside = text.data() + 1;
     auto at = static_cast<std::size_t>(text.data() - record.data());
     if (!cutter_.take_quoted(record, at, text)) return false;
     is_in_record &= text.data() == inside;
-    return read_cell(*target.column, text, cell);
+    return read_cell(*target.column, data::without_formula_guard(text), cell);
   });
   if (std::exchange(has_odd_cell_, false) || !is_read) return false;
   // The text lacks these columns.

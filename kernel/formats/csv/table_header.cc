@@ -5,6 +5,7 @@
 
 #include "kernel/base/utf8.h"
 #include "kernel/data/column_names.h"
+#include "kernel/data/formula_guard.h"
 #include "kernel/formats/csv/table_columns.h"
 #include "kernel/words/text/windows_1252.h"
 
@@ -21,7 +22,7 @@ std::expected<void, std::string> split_names(TableCells& cells, std::string_view
   for (std::size_t at = 0; at <= record.size();) {
     std::string_view cell;
     if (!cells.take(record, at, true, cell)) return std::unexpected(std::string(cells.fault()));
-    names.emplace_back(trim(cell));
+    names.emplace_back(trim(data::without_formula_guard(cell)));
     if (names.size() > columns_max)
       return std::unexpected("there are more than " + std::to_string(columns_max) + " columns");
   }

@@ -44,21 +44,20 @@ bool has_items(const types::Type* row) {
 }
 
 struct EncoderState {
-  bool is_for_spreadsheet = false, has_narrow_rows = false, has_entries = false;
+  data::FormulaGuard guard = data::FormulaGuard::narrow;
+  bool has_narrow_rows = false, has_entries = false;
   RowKeys keys;
   SavedPart part;
-  auto fields() { return std::tie(is_for_spreadsheet, has_narrow_rows, has_entries, keys, part); }
+  auto fields() { return std::tie(guard, has_narrow_rows, has_entries, keys, part); }
 };
 
 }  // namespace
 
-RowEncoder::RowEncoder(SaveFormat format, bool is_for_spreadsheet, RowKeys keys)
-    : is_for_spreadsheet_(is_for_spreadsheet),
-      keys_(std::move(keys)),
-      part_{.format = format, .has_keys = !keys_.empty()} {}
+RowEncoder::RowEncoder(SaveFormat format, data::FormulaGuard guard, RowKeys keys)
+    : guard_(guard), keys_(std::move(keys)), part_{.format = format, .has_keys = !keys_.empty()} {}
 
 void RowEncoder::write_to(std::string& bytes) const {
-  EncoderState state{is_for_spreadsheet_, has_narrow_rows_, has_entries_, keys_, part_};
+  EncoderState state{guard_, has_narrow_rows_, has_entries_, keys_, part_};
   std::deque<std::string> batches;
   for (const auto& [name, folder] : folders_) {
     state.part.sections.push_back({name, folder.text});
@@ -72,7 +71,7 @@ void RowEncoder::write_to(std::string& bytes) const {
 std::optional<RowEncoder> RowEncoder::decode(std::string_view bytes) {
   auto state = codec::decode<EncoderState>(bytes);
   if (!state) return std::nullopt;
-  RowEncoder encoder(state->part.format, state->is_for_spreadsheet, std::move(state->keys));
+  RowEncoder encoder(state->part.format, state->guard, std::move(state->keys));
   encoder.add(state->part);
   encoder.has_narrow_rows_ = state->has_narrow_rows;
   encoder.has_entries_ = state->has_entries;
@@ -217,7 +216,7 @@ void RowEncoder::write_line(vm::Held declared, vm::Held row, std::string& to) co
 }
 
 void RowEncoder::write_table_row(std::string& to) {
-  data::CellWriter writer{table_form_of(part_.format), is_for_spreadsheet_, to};
+  data::CellWriter writer{table_form_of(part_.format), guard_, to};
   const std::size_t begin = to.size();
   for (std::size_t i = 0; i < cells_.size(); ++i) {
     if (i > 0) to += writer.separator();
@@ -284,7 +283,7 @@ std::string RowEncoder::take_part() {
   if (is_table_format(part_.format)) {
     const data::Table form = table_form_of(part_.format);
     part_.header.clear();
-    data::CellWriter{form, is_for_spreadsheet_, part_.header}.write_names(part_.columns);
+    data::CellWriter{form, guard_, part_.header}.write_names(part_.columns);
     if (std::exchange(has_narrow_rows_, false))
       for (auto& [name, folder] : folders_)
         RowWidener(form, part_.columns.size()).add(std::exchange(folder.text, {}), folder.text);

@@ -14,6 +14,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "kernel/data/formula_guard.h"
 #include "kernel/formats/saving/row_keys.h"
 #include "kernel/formats/saving/saved_part.h"
 #include "kernel/words/streams/column_block.h"
@@ -22,7 +23,7 @@ namespace m31::words {
 
 class RowEncoder {
  public:
-  RowEncoder(SaveFormat format, bool is_for_spreadsheet, RowKeys keys);
+  RowEncoder(SaveFormat format, data::FormulaGuard guard, RowKeys keys);
   void write_to(std::string& bytes) const;
   static std::optional<RowEncoder> decode(std::string_view bytes);
 
@@ -71,7 +72,7 @@ class RowEncoder {
   void end_batch(Folder& folder) const;
   [[noreturn]] void refuse_cell(std::size_t column, const std::string& reason) const;
 
-  const bool is_for_spreadsheet_;
+  const data::FormulaGuard guard_;
   RowKeys keys_;
   SavedPart part_;  // It has no sections.
   std::unordered_map<std::string, std::uint32_t> by_name_;

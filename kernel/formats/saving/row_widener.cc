@@ -29,7 +29,7 @@ void RowWidener::add(std::string_view text, std::string& to) {
 }
 
 void RowWidener::write_row(std::string_view row, std::string& to) {
-  data::CellWriter writer{form_, false, to};
+  data::CellWriter writer{form_, data::FormulaGuard::off, to};
   row = without_row_quotes(row, writer.separator());
   cells_.assign(width_, {});
   bool is_quoted = false;

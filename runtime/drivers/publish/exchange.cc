@@ -32,7 +32,7 @@ Response response_with(const Asked& asked, data::Typed value, const std::optiona
             std::string(value.value->text.view())};
   const data::TextFormat format = asked.wanted_format().value_or(data::TextFormat::json);
   const bool is_download = format == data::TextFormat::csv && asked.is_of_browser();
-  Written text = value_text(value, format, is_download);
+  Written text = value_text(value, format);
   if (!text) return problem(request.id, 406, "WrongFormat", text.error() + "; try fmt=m31");
   const std::string query = next ? query_of_next_page(request, *next) : "";
   Response response =

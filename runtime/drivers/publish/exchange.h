@@ -17,7 +17,6 @@ struct Asked {
   bool is_file = false;                    // Bytes are sent as they are, as an attachment.
 
   std::optional<data::TextFormat> wanted_format() const { return format ? format : accepted_format(request.accept); }
-  // What a browser downloads is opened in a spreadsheet, whereas a program wants the cells unchanged.
   bool is_of_browser() const { return accepted_format(request.accept) == data::TextFormat::html; }
 };
 

@@ -63,13 +63,13 @@ std::string html_of(Typed value) {
 
 }  // namespace
 
-Written value_text(Typed value, TextFormat format, bool is_for_spreadsheet) {
+Written value_text(Typed value, TextFormat format) {
   value = data::unboxed(value);
   switch (format) {
     case TextFormat::json:
       return json_between("", value, "\n");
     case TextFormat::csv:
-      return data::to_table(value.type, *value.value, data::Table::csv, is_for_spreadsheet);
+      return data::to_table(value.type, *value.value, data::Table::csv);
     case TextFormat::ndjson:
       return json_lines(value);
     case TextFormat::m31:
@@ -120,7 +120,7 @@ Written ItemWriter::item(Typed value) {
 std::string ItemWriter::end(const types::Type* list) const {
   if (!format_) return "event: end\ndata: null\n\n";
   if (format_ == TextFormat::csv && !has_items_)
-    return data::to_table(list, data::Datum::of_items({}), data::Table::csv, head_.is_for_spreadsheet).value_or("");
+    return data::to_table(list, data::Datum::of_items({}), data::Table::csv).value_or("");
   return format_ != TextFormat::json ? "" : has_items_ ? "]\n" : "[]\n";
 }
 

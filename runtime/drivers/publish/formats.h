@@ -13,7 +13,7 @@ namespace m31::runtime::publish {
 using Written = std::expected<std::string, std::string>;
 
 // HTML is a table or a `pre` element, without the page around it.
-Written value_text(data::Typed value, data::TextFormat format, bool is_for_spreadsheet = false);
+Written value_text(data::Typed value, data::TextFormat format);
 std::string_view content_type_of(data::TextFormat format);
 
 // Returns about how many bytes the text of a value has. It stops counting above `enough`.
@@ -24,8 +24,7 @@ Written event_text(data::Typed value);  // a server-sent event
 class ItemWriter {
  public:
   // Without a format, it writes server-sent events.
-  ItemWriter(std::optional<data::TextFormat> format, bool is_for_spreadsheet)
-      : format_(format), head_{.is_for_spreadsheet = is_for_spreadsheet} {}
+  explicit ItemWriter(std::optional<data::TextFormat> format) : format_(format) {}
 
   bool writes_events() const { return !format_; }
   std::string_view content_type() const;

@@ -280,8 +280,7 @@ ItemWriter& Server::begin_items(Exchange& exchange) {
   const bool is_events = accepts_events(asked.request.accept);
   const data::TextFormat format = asked.wanted_format().value_or(data::TextFormat::ndjson);
   ItemWriter& items = exchange.items.emplace(
-      is_events ? std::nullopt : std::optional(format == data::TextFormat::html ? data::TextFormat::ndjson : format),
-      asked.is_of_browser());
+      is_events ? std::nullopt : std::optional(format == data::TextFormat::html ? data::TextFormat::ndjson : format));
   process_.send(is_events ? events_response(asked.request.id, 0)
                           : Response{asked.request.id,
                                      200,
@@ -311,7 +310,7 @@ void Server::emit(std::uint64_t id, data::Typed item) {
 void Server::finish(std::uint64_t id, const types::Type* list) {
   if (id < first_request_id) {
     routes_[id - 1].has_ended = true;
-    return process_.send(Piece{id, ItemWriter({}, false).end(list), Piece::End::complete});
+    return process_.send(Piece{id, ItemWriter(std::nullopt).end(list), Piece::End::complete});
   }
   if (Exchange* const exchange = exchange_of(id))
     process_.send(Piece{id, begin_items(*exchange).end(list), Piece::End::complete});

@@ -1,0 +1,30 @@
+// A spreadsheet evaluates some cells of CSV and TSV as formulas. Writers put an apostrophe before those, and readers
+// remove it. A cell that has apostrophes before a formula gets one more, so that each cell is read back unchanged.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+namespace m31::data {
+
+// These are the values of the argument `spreadsheet`: None, False and True.
+enum class FormulaGuard : std::uint8_t { narrow, off, wide, last = wide };
+constexpr FormulaGuard formula_guard_of(bool is_given, bool spreadsheet) {
+  return !is_given ? FormulaGuard::narrow : spreadsheet ? FormulaGuard::wide : FormulaGuard::off;
+}
+
+// Stored files depend on this rule, so it must not change.
+bool needs_formula_guard(std::string_view cell);
+
+// This is for text that is written without quoting, from which a spreadsheet would remove the quotes.
+inline bool is_formula_without_quotes(std::string_view cell) {
+  return needs_formula_guard(cell.substr(cell.starts_with('"') ? 1 : 0));
+}
+
+inline std::string_view without_formula_guard(std::string_view cell) {
+  if (cell.starts_with('\'') && needs_formula_guard(cell)) [[unlikely]]
+    cell.remove_prefix(1);
+  return cell;
+}
+
+}  // namespace m31::data
