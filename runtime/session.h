@@ -97,7 +97,7 @@ using Setting = std::variant<data::TableSettings, setting::Keymap, setting::Bind
 
 struct Event {
   enum class Kind {
-    output,      // text printed by print(): text
+    output,      // text printed by print(): text; done: 1 if it may control a terminal, as that of stdout() may
     value,       // value of the last expression, unless None: type, value; total: its rows, if it is abridged
     diagnostics, // refused before running, or warnings: diagnostics
     error,       // an error left the program: text (rendered with trace), diagnostics hold places

@@ -60,7 +60,10 @@ Face::Face(const Options& options, bool at_prompt)
       out_is_terminal_(::isatty(1) == 1),
       err_is_terminal_(::isatty(2) == 1),
       color_out_(may_color(out_is_terminal_)),
-      color_err_(may_color(err_is_terminal_)) {}
+      color_err_(may_color(err_is_terminal_)) {
+  if (out_is_terminal_) out_.filter_controls();
+  if (err_is_terminal_) err_.filter_controls();
+}
 
 void Face::report(const syntax::Diagnostic& diagnostic) {
   clear_progress();
@@ -70,7 +73,7 @@ void Face::report(const syntax::Diagnostic& diagnostic) {
 
 void Face::clear_progress() {
   if (!progress_shown_) return;
-  err_.write("\r\x1b[K");
+  err_.write_exactly("\r\x1b[K");
   err_.flush();
   progress_shown_ = false;
 }
@@ -89,7 +92,7 @@ void Face::exchanged(const std::expected<std::string, std::string>& text, std::s
 
 void Face::value(const runtime::Event& event) {
   switch (form_) {
-    case Form::tsv: return render_tsv(event.type, event.value, head_.columns, out_);
+    case Form::tsv: return render_tsv(event.type, event.value, head_.columns, out_, true);
     case Form::csv:
       head_.columns.add_all({event.type, &event.value});
       return exchanged(data::to_table(event.type, event.value, data::Table::csv, head_), "");
@@ -116,9 +119,9 @@ void Face::preview(const runtime::Event& event) {
   out_.flush();
 }
 
-void Face::print(std::string_view text, bool adds_newline) {
+void Face::print(std::string_view text, bool adds_newline, bool is_exact) {
   clear_progress();
-  out_.write(text);
+  is_exact ? out_.write_exactly(text) : out_.write(text);
   if (adds_newline) out_.put('\n');
   if (const std::uint64_t now = out_is_terminal_ ? 0 : now_ms();
       out_is_terminal_ || now - flushed_at_ms_ >= flush_interval_ms) {
@@ -131,7 +134,7 @@ void Face::print(std::string_view text, bool adds_newline) {
 void Face::on(const runtime::Event& event) {
   using Kind = runtime::Event::Kind;
   switch (event.kind) {
-    case Kind::output: return print(event.text, false);
+    case Kind::output: return print(event.text, false, event.done != 0);
     case Kind::value:                            // of a stream that is written as rows, one for each
       clear_progress();
       if (held_) {
@@ -190,7 +193,7 @@ void Face::on(const runtime::Event& event) {
     case Kind::progress:
       preview(event);
       if (event.type || !err_is_terminal_ || is_dumb() || !has_terminal()) break;
-      err_.write("\r" + data::cut_to_width(runtime::progress_bar(event.done, event.total) + data::without_controls(event.text), terminal_columns(2) - 1) + "\x1b[K");
+      err_.write_exactly("\r" + data::cut_to_width(runtime::progress_bar(event.done, event.total) + data::without_controls(event.text), terminal_columns(2) - 1) + "\x1b[K");
       err_.flush();
       progress_shown_ = true;
       break;
@@ -199,7 +202,10 @@ void Face::on(const runtime::Event& event) {
       preview_ = {};
       held_.reset();
       clear_progress();
+      out_.end_text();
       out_.flush();
+      err_.end_text();
+      err_.flush();
       break;
   }
   if (out_.error() != 0 && stop_) std::exchange(stop_, nullptr)();

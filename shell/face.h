@@ -21,7 +21,7 @@ class Face {
  public:
   Face(const Options& options, bool at_prompt);
   void on(const runtime::Event& event);
-  void print(std::string_view text, bool adds_newline);
+  void print(std::string_view text, bool adds_newline, bool is_exact = false);
   // Called once, when nothing can be written any more: a full disk. What goes on after that would go on for nobody.
   void on_write_error(std::function<void()> stop) { stop_ = std::move(stop); }
   bool finish();                        // flushes; reports a write error once; false when there was one, or a value had no such form

@@ -15,7 +15,22 @@ constexpr std::size_t buffer_bytes = 64 * 1024;
 }
 
 void Output::write(std::string_view text) {
+  if (filter_) filter_->add(text, buffer_);
+  else buffer_.append(text);
+  flush_if_full();
+}
+
+void Output::write_exactly(std::string_view text) {
+  end_text();
   buffer_.append(text);
+  flush_if_full();
+}
+
+void Output::end_text() {
+  if (filter_) filter_->add({}, buffer_, true);
+}
+
+void Output::flush_if_full() {
   if (buffer_.size() < buffer_bytes) return;
   flush();
   cancellation_point();                          // a long value is no longer written once it is interrupted

@@ -21,7 +21,7 @@ void LateEvents::post(runtime::Event event) {
   if (events_.empty()) ::eventfd_write(fd_, 1);
   const auto is_text = [](const runtime::Event& each) { return each.kind == runtime::Event::Kind::output; };
   bytes_ += is_text(event) ? event.text.size() : sizeof event;
-  if (is_text(event) && !events_.empty() && is_text(events_.back()))
+  if (is_text(event) && !events_.empty() && is_text(events_.back()) && events_.back().done == event.done)
     events_.back().text += event.text;
   else
     events_.push_back(std::move(event));

@@ -287,8 +287,10 @@ HostStatus FibrilHost::show(HostCall& call, std::string_view name) {
   Event event;
   if (name == "print.page")
     event = {.kind = Event::Kind::page, .text = std::string(vm::text_of(call.args[0]))};
-  else if (name == "print.write" || name == "print.error")
-    event = {.kind = name == "print.write" ? Event::Kind::output : Event::Kind::note, .text = std::string(vm::text_of(call.args[0]))};
+  else if (name == "print.write")  // A second argument marks the text as data.
+    event = {.kind = Event::Kind::output, .text = std::string(vm::text_of(call.args[0])), .done = call.arg_count == 1 && !record_of(call.fibril).sandbox};
+  else if (name == "print.error")
+    event = {.kind = Event::Kind::note, .text = std::string(vm::text_of(call.args[0]))};
   else if (name == "print.clear")
     event = {.kind = Event::Kind::clear, .done = call.args[0]};
   else if (name == "shell.setBinding")

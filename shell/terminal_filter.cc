@@ -1,0 +1,53 @@
+#include "shell/terminal_filter.h"
+
+#include <algorithm>
+#include <bit>
+#include <utility>
+
+#include "kernel/base/utf8.h"
+
+namespace m31::shell {
+namespace {
+
+constexpr std::size_t color_bytes_max = 64;
+
+// Returns how many bytes at the end are the beginning of a character.
+std::size_t incomplete_character_bytes(std::string_view text) {
+  for (std::size_t bytes = 1; bytes <= std::min<std::size_t>(text.size(), 3); ++bytes)
+    if (const auto ones = std::countl_one(static_cast<unsigned char>(text[text.size() - bytes])); ones != 1)
+      return std::cmp_less(bytes, ones) ? bytes : 0;
+  return 0;
+}
+
+}  // namespace
+
+void TerminalFilter::add(std::string_view text, std::string& to, bool is_last) {
+  const std::string joined = held_.empty() ? "" : std::exchange(held_, {}).append(text);
+  if (!joined.empty()) text = joined;
+  while (!text.empty()) {
+    std::size_t size = 1;
+    if (std::exchange(follows_return_, text[0] == '\r') && text[0] == '\n') {
+      // The line has already been ended.
+    } else if (text[0] == '\r') {
+      to += '\n';
+    } else if (text.starts_with("\x1b[K")) {
+      size = 3;  // GCC and grep write this after each colour.
+    } else if (text[0] == '\x1b') {
+      const std::string_view start = text.substr(0, color_bytes_max);
+      const std::size_t end = start.size() == 1 || start[1] == '[' ? start.find_first_not_of("0123456789;:", 2) : 0;
+      if (end == std::string_view::npos && text.size() < color_bytes_max && !is_last) break;
+      const bool is_color = end < start.size() && start[end] == 'm';
+      size = is_color ? end + 1 : 1;
+      to += is_color ? std::string(text.substr(0, size)) : words::escape_controls("\x1b");
+    } else {
+      size = std::ranges::find_if(text, [](char c) { return c == '\r' || c == '\x1b'; }) - text.begin();
+      if (size == text.size() && !is_last) size -= incomplete_character_bytes(text);
+      if (size == 0) break;
+      to += words::escape_controls(text.substr(0, size));
+    }
+    text.remove_prefix(size);
+  }
+  held_ = text;
+}
+
+}  // namespace m31::shell
