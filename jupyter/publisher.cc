@@ -143,6 +143,15 @@ void Publisher::view(const std::string& name, Json bundle, const std::string& pl
   send(*cell, {.type = "display_data", .content = display(std::move(bundle), place.empty() ? "" : place_id(cell->parent, place))});
 }
 
+void Publisher::badge(const std::string& name, Json bundle) {
+  const std::lock_guard lock(mutex_);
+  Cell* cell = find(name);
+  if (!cell) return;
+  flush(*cell);
+  cell->badge = std::move(bundle);
+  send(*cell, {.type = "display_data", .content = display(cell->badge, "")});
+}
+
 void Publisher::progress(const std::string& name, std::uint64_t done, std::uint64_t total, const std::string& text) {
   const std::string bar = total == 0 ? std::string() : fmt::format(R"(<progress value="{}" max="{}"></progress> )", done, total);
   std::string escaped;
@@ -188,6 +197,7 @@ void Publisher::clear(const std::string& name, bool wait) {
   cell->shown_bytes = cell->views_bytes = cell->left_out_bytes = cell->views_left_out = 0;
   cell->tail.clear();
   send(*cell, {.type = "clear_output", .content = {{"wait", wait}}});
+  if (!cell->badge.is_null()) send(*cell, {.type = "display_data", .content = display(cell->badge, "")});
 }
 
 void Publisher::message(const Json& parent, Published message) {

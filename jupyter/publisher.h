@@ -37,6 +37,7 @@ class Publisher {
   void begin(const std::string& cell, Json parent_header, bool silent);
   void text(const std::string& cell, const char* stream, std::string_view text);          // "stdout", "stderr"
   void view(const std::string& cell, Json bundle, const std::string& place);              // place: where to; may be empty
+  void badge(const std::string& cell, Json bundle);                                       // It is shown again after each `clear`.
   void result(const std::string& cell, int execution_count, Json bundle);
   void error(const std::string& cell, const Json& content);
   void clear(const std::string& cell, bool wait);
@@ -54,7 +55,7 @@ class Publisher {
  private:
   using Clock = std::chrono::steady_clock;
   struct Cell {
-    Json parent;
+    Json parent, badge;
     bool silent = false, shows_progress = false, shows_widget = false;
     PendingText pending;
     Clock::time_point flushed_at{}, pending_since{};

@@ -41,6 +41,38 @@ class Notebook(kernel_client.KernelCase):
         self.assertEqual(self.outputs(":leave"), ["[left the sandbox box]"])
         self.assertEqual(self.outputs("n"), ["2"])
 
+    def test_code_after_enter_is_refused(self):
+        self.outputs("box = sandbox({print}); n = 1")
+        for code in (":enter box\nn = 2", ":enter box; n = 2",
+                     "if n == 1:\n  :enter box\nn = 2"):
+            reply = self.kernel.run(code)[0]
+            self.assertIn("last statement", reply.get("evalue", ""), code)
+            self.assertEqual(self.outputs("n"), ["1"])
+        self.outputs("n = 3\n:enter box  # from here on\n# no code\n")
+        self.assertEqual(self.outputs("n"), ["[in the sandbox box]", "3"])
+
+    def test_leave_says_where_the_session_is(self):
+        self.outputs("box = sandbox({print})")
+        self.outputs(":enter box")
+        self.outputs(":enter box")
+        said = [each["content"].get("text")
+                for each in self.kernel.run(":leave")[1]]
+        self.assertIn("the session is still in the sandbox box\n", said)
+        self.assertEqual(self.outputs("# back\n:leave  # done"),
+                         ["[left the sandbox box]"])
+        self.assertEqual(self.outputs("1"), ["1"])
+
+    def test_the_badge_survives_clear(self):
+        self.outputs(":enter sandbox({print})")
+        shown = []
+        for each in self.kernel.run("clear()")[1]:
+            if "wait" in each["content"]:
+                shown = ["cleared"]
+            elif "data" in each["content"]:
+                shown.append(each["content"]["data"]["text/plain"])
+        self.assertEqual(shown,
+                         ["cleared", "[in the sandbox sandbox({print})]"])
+
     def test_hidden_variables(self):
         self.outputs("keys = [7]; get = () => keys; type P = {x: Int}\n"
                      "fn peek(): keys\nbox = sandbox({print, sys})")

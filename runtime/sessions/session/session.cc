@@ -47,6 +47,7 @@
 #include "runtime/sessions/session/root_driver.h"
 #include "runtime/sessions/session/session_code.h"
 #include "runtime/sessions/session/store_definitions.h"
+#include "runtime/sessions/session/typed_lines.h"
 #include "runtime/sessions/session/watchable.h"
 #include "kernel/vm/rows_lost.h"
 
@@ -78,14 +79,6 @@ bool unless_interrupted(const SessionState& session, Step step) {
 // Why a cell fails for which there is too little memory outside of its fibrils.
 Event lacks_memory(std::string_view for_what) {
   return {.kind = Event::Kind::error, .text = "error: LimitExceeded: there is not enough memory " + std::string(for_what) + "\n", .ok = false};
-}
-
-// Returns whether the whole cell is this command.
-bool is_command(std::string_view source, std::string_view command) {
-  const auto is_space = [](char c) { return c == ' ' || c == '\n' || c == '\r'; };
-  while (!source.empty() && is_space(source.back())) source.remove_suffix(1);
-  while (!source.empty() && is_space(source.front())) source.remove_prefix(1);
-  return source == command;
 }
 
 class SessionImplementation final : public LocalSession, private KeptRoots {
@@ -306,6 +299,7 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
   if (is_command(source, ":leave") || (!entered_.empty() && is_command(source, ":exit"))) {
     if (entered_.empty()) sink({.kind = Event::Kind::note, .text = "the session is not in a sandbox\n"});
     else entered_.pop_back();
+    if (!entered_.empty()) sink({.kind = Event::Kind::note, .text = "the session is still in the sandbox " + place() + "\n"});
     see_environment();
     sink({.kind = Event::Kind::done});
     return Outcome::ok;
@@ -332,6 +326,11 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
     return Outcome::ok;
   }
   const auto text = std::make_shared<const syntax::Source>(std::move(name), std::move(source));
+  if (auto refusal = options_.interactive ? refusal_of_code_after_enter(text) : std::nullopt) {
+    sink({.kind = Event::Kind::diagnostics, .diagnostics = {std::move(*refusal)}, .ok = false});
+    sink({.kind = Event::Kind::done, .ok = false});
+    return Outcome::ill_typed;
+  }
   if (!ask_to_import(text, sink)) {
     sink({.kind = Event::Kind::done, .ok = false});
     return state_.interrupted.load() ? Outcome::interrupted : Outcome::failed;

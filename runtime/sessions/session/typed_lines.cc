@@ -8,11 +8,31 @@
 #include "kernel/assist/source_question.h"
 #include "kernel/base/utf8.h"
 #include "kernel/checker/numbered_results.h"
+#include "kernel/syntax/parser.h"
 #include "runtime/sessions/session/programs.h"
 
 namespace m31::runtime {
 
 namespace {
+
+// Returns the text from its first character that is neither a space nor in a comment.
+std::string_view from_first_code(std::string_view text) {
+  for (;;) {
+    text.remove_prefix(std::min(text.find_first_not_of(" \t\r\n"), text.size()));
+    if (!text.starts_with('#')) return text;
+    text.remove_prefix(std::min(text.find('\n'), text.size()));
+  }
+}
+
+const syntax::Node* first_enter_command(const syntax::Node& root) {
+  for (std::vector waiting{&root}; !waiting.empty();) {
+    const syntax::Node* const node = waiting.back();
+    if (node->is(syntax::Kind::command) && node->text == "enter") return node;
+    waiting.pop_back();
+    waiting.insert(waiting.end(), node->kids.rbegin(), node->kids.rend());
+  }
+  return nullptr;
+}
 
 struct Habit {
   const char *pattern, *message, *instead;
@@ -74,6 +94,24 @@ std::string unquoted(std::string_view word) {
   std::string plain;
   for (std::size_t i = 0; i < word.size(); ++i) plain += word[i += word[i] == '\\' && i + 1 < word.size()];
   return plain;
+}
+
+bool is_command(std::string_view cell, std::string_view command) {
+  cell = from_first_code(cell);
+  return cell.starts_with(command) && from_first_code(cell.substr(command.size())).empty();
+}
+
+std::optional<syntax::Diagnostic> refusal_of_code_after_enter(const syntax::SourcePtr& cell) {
+  if (!cell->text().contains("enter")) return std::nullopt;
+  const syntax::Parsed parsed = syntax::parse(cell);
+  const syntax::Node* const enter = parsed.ok() ? first_enter_command(*parsed.tree->root) : nullptr;
+  if (!enter || from_first_code(cell->text().substr(enter->span.end)).empty()) return std::nullopt;
+  syntax::Diagnostic refusal;
+  refusal.source = cell;
+  refusal.span = enter->span;
+  refusal.message = "`:enter` must be the last statement in its cell, because the rest would run outside the sandbox";
+  refusal.advice = "move the code after it to the next cell";
+  return refusal;
 }
 
 std::string expand_line(Session& session, const std::string& text, bool has_terminal) {

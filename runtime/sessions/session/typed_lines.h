@@ -9,6 +9,12 @@ namespace m31::runtime {
 // The cell that a line stands for; any other text as it is. A name of the session comes first.
 std::string expand_line(Session& session, const std::string& text, bool has_terminal);
 
+// Returns whether the whole cell is this command, apart from comments.
+bool is_command(std::string_view cell, std::string_view command);
+
+// `:enter` takes effect when its cell has ended, so the code after it would run outside of the sandbox.
+std::optional<syntax::Diagnostic> refusal_of_code_after_enter(const syntax::SourcePtr& cell);
+
 // One word of a shell, without its quotes and backslashes.
 std::string unquoted(std::string_view word);
 
