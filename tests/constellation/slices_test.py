@@ -38,6 +38,31 @@ sys.slice(nodes: ["b", "c"]).run(outer)""", "agents")
         self.assertEqual(set(nodes_of(done.complaint, "outer")), {"b", "c"})
         self.assertEqual(set(nodes_of(done.complaint, "inner")), {"b"})
 
+    def test_the_limits_hold_for_calls_on_other_nodes(self):
+        done = self.steer("""
+fn forever():
+  while True: _ = 0
+fn hoard(): len([show(n) for n in 0..20_000_000])
+fn caught(f):
+  try: sys.on("b", f)
+  catch e: print("caught inside")
+fn chat():
+  for _ in 0..3: sys.on("b", () => print("x" * 39))
+fn busy(): sh("while :; do :; done", on: "b")
+print(sys.slice(nodes: "b", time: 1min).run(() => sys.on("b", () => 7)))
+print(refusal(() => sys.slice(nodes: "b", time: 300ms).run(
+  () => caught(forever))))
+print(refusal(() => sys.slice(nodes: "b", memory: 8mb).run(
+  () => caught(() => (_ = hoard(); None)))))
+print(refusal(() => sys.slice(nodes: "b", output: 100).run(chat)))
+print(refusal(() => sys.slice(nodes: "b", time: 300ms).run(busy)))
+print(sys.on("b", () => len([show(n) for n in 0..1_000_000])))""")
+        time = r".*LimitExceeded: .*300 ms of processor time.*\n"
+        self.assertRegex(
+            done.text, rf"^7\n{time}.*LimitExceeded: .*8 MB of memory.*\n"
+            rf"(x{{39}}\n){{2}}.*LimitExceeded: .* of output.*\n"
+            rf"({time}|.*no jail can be created.*\n)1000000\n$")
+
     def test_a_slice_without_agents_runs_here(self):
         done = self.assert_steered(
             WORK + 'print(sys.slice(nodes: 0).run(() => len(work("w"))))',

@@ -37,13 +37,20 @@ enum class CallFrame : char { message = 'm', end = 'e', pause = 'p', resume = 'r
 // The resident's process reads its frames at once, so the shell bounds how many messages it has to hold.
 inline constexpr std::size_t resident_messages_max = 64;
 
+// The call of a slice runs in a sandbox that has the same limits, and that has already used as much.
+struct SliceLimit {
+  std::int64_t limit = 0, used = 0;
+  auto fields() { return std::tie(limit, used); }
+};
+
 struct CallRequest {
   std::string code;   // that this process has not had
   std::string state;  // of a fibril that has not begun
   // The frames that follow are its standard input. The process then serves no other call.
   bool has_input = false;
   CallKind kind = CallKind::library;
-  auto fields() { return std::tie(code, state, has_input, kind); }
+  std::vector<SliceLimit> limits;  // It has one for each Resource, or none.
+  auto fields() { return std::tie(code, state, has_input, kind, limits); }
 };
 
 struct CallBatch {
@@ -55,9 +62,14 @@ struct CallBatch {
   bool is_first = false;       // A resident has started. Such a batch has nothing else.
   std::size_t taken = 0;       // A resident has taken so many more of its messages.
   bool is_stopped = false;     // The call has got a signal. `errors` has what its programs wrote while they cleaned up.
-  auto fields() { return std::tie(items, warnings, is_last, raised, output, errors, is_first, taken, is_stopped); }
+  std::vector<std::int64_t> spent;  // It has what was used up of each Resource since the last batch, or nothing.
+  std::string exceeded;             // A limit of the slice has ended the call, with this message.
+  auto fields() {
+    return std::tie(items, warnings, is_last, raised, output, errors, is_first, taken, is_stopped, spent, exceeded);
+  }
   bool is_empty() const {
-    return items.empty() && warnings.empty() && output.empty() && errors.empty() && !is_first && !is_last;
+    return items.empty() && warnings.empty() && output.empty() && errors.empty() && spent.empty() && !is_first &&
+           !is_last;
   }
 };
 
@@ -76,6 +88,7 @@ class RemoteCalls {
     CallKind kind = CallKind::library;
     const Cell* cell = nullptr;
     CallStore store = CallStore::none;
+    std::vector<SliceLimit> limits;
   };
   // Returns the name of the node with the fewest calls for its cores, and counts one more call there for `start`.
   std::string choose_node(std::span<const Constellation::Candidate> candidates);

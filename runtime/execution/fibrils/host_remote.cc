@@ -10,12 +10,42 @@
 #include "runtime/execution/fibrils/resident.h"
 #include "runtime/execution/node/node.h"
 #include "runtime/execution/scheduler/processor.h"
+#include "runtime/execution/scheduler/scheduler.h"
 #include "runtime/execution/scheduler/session_state.h"
 #include "runtime/isolation/sandbox/sandbox.h"
 
 namespace m31::runtime {
 
 namespace {
+
+std::vector<SliceLimit> limits_for_call(const Sandbox* slice) {
+  std::vector<SliceLimit> limits;
+  for (std::size_t i = 0; slice && i < resource_count; ++i) {
+    const auto resource = static_cast<Resource>(i);
+    const std::int64_t least = slice->least(resource);
+    // When the elapsed time is over, the caller ends, and the call with it.
+    const bool is_limited = least != INT64_MAX && resource != Resource::wall;
+    limits.push_back(is_limited ? SliceLimit{least, least - slice->left(resource)} : SliceLimit{no_limit, 0});
+  }
+  if (std::ranges::all_of(limits, [](const SliceLimit& each) { return each.limit == no_limit; })) limits.clear();
+  return limits;
+}
+
+// Returns the message of a limit that the call has exceeded, or an empty string.
+std::string charge_slice(Sandbox* slice, const CallBatch& batch, Scheduler& scheduler) {
+  if (!slice) return {};
+  std::string why = batch.exceeded;
+  for (std::size_t i = 0; i < std::min(batch.spent.size(), resource_count); ++i) {
+    const auto resource = static_cast<Resource>(i);
+    if (batch.spent[i] <= 0) continue;
+    slice->charge(resource, batch.spent[i]);
+    Sandbox* const used_up = slice->exceeded(resource);
+    if (!used_up) continue;
+    why = used_up->describe(resource);
+    if (resource == Resource::time) scheduler.end_sandbox(*used_up, ErrorKind::limit_exceeded, why);
+  }
+  return why;
+}
 
 class RemoteCallHandle final : public ProgramHandle {
  public:
@@ -66,6 +96,9 @@ class RemoteCallHandle final : public ProgramHandle {
 
   void on_batch(const std::shared_ptr<PendingCall>& pending, vm::Host& host, const RemoteCalls::Batch& batch) try {
     if (!batch) return fail(*pending, batch.error());
+    if (const std::string why = charge_slice(pending->fibril->sandbox, *batch, pending->processor->scheduler());
+        !why.empty())
+      return fail(*pending, {.kind = ErrorKind::limit_exceeded, .message = why, .ends_caller = true});
     if (batch->is_last) end_ = CallBatch{.is_last = true, .raised = batch->raised};
     for (const std::string& warning : batch->warnings) host.warn(*pending->fibril->vm, prefix_ + warning);
     if (!batch->output.empty())
@@ -151,7 +184,7 @@ vm::HostStatus start_remote_call(vm::HostCall& call, CallKind kind) {
   const bool has_input = call.arg_count > 3 && call.args[3] != 0;
   const auto id =
       calls.start(name, {fibril.part->session->id(), std::move(*state), std::chrono::nanoseconds(call.args[2]),
-                         has_input, kind, fibril.cell, store_at(node, name)});
+                         has_input, kind, fibril.cell, store_at(node, name), limits_for_call(fibril.sandbox)});
   return call.answer(vm::make_handle(vm::heap_of(call.fibril), new RemoteCallHandle(calls, id, name, kind)));
 }
 

@@ -9,11 +9,13 @@
 #include "kernel/shipping/received_code.h"
 #include "runtime/base/concurrency/random.h"
 #include "runtime/cluster/constellation/remote_calls.h"
+#include "runtime/cluster/offload/slice.h"
 #include "runtime/cluster/offload/turn_state.h"
 #include "runtime/cluster/wire/value_codec.h"
 #include "runtime/drivers/store/fs.h"
 #include "runtime/execution/node/free_memory.h"
 #include "runtime/execution/node/node.h"
+#include "runtime/execution/scheduler/sandbox_accounting.h"
 #include "runtime/execution/scheduler/session_state.h"
 #include "runtime/sessions/remote/call_answers.h"
 #include "runtime/sessions/remote/call_reader.h"
@@ -28,6 +30,18 @@ std::uint64_t earliest(std::initializer_list<std::uint64_t> times_ns) {
   for (const std::uint64_t time_ns : times_ns)
     if (time_ns != 0 && (first_ns == 0 || time_ns < first_ns)) first_ns = time_ns;
   return first_ns;
+}
+
+// Returns null unless the call comes from a slice that has limits.
+std::shared_ptr<Sandbox> sandbox_with(const std::vector<SliceLimit>& limits) {
+  if (limits.size() != resource_count) return nullptr;
+  std::array<std::int64_t, resource_count> amounts{};
+  std::ranges::transform(limits, amounts.begin(), &SliceLimit::limit);
+  const std::shared_ptr<Sandbox> sandbox(new Sandbox(nullptr, std::nullopt, amounts, monotonic_ns()),
+                                         [](Sandbox* made) { made->drop(); });
+  sandbox->set_slice(std::make_shared<Slice>(nullptr, std::size_t{0}));
+  for (std::size_t i = 0; i < resource_count; ++i) sandbox->charge(static_cast<Resource>(i), limits[i].used);
+  return sandbox;
 }
 
 class CallServer final : private CodeSource, private KeptRoots {
@@ -65,7 +79,7 @@ class CallServer final : private CodeSource, private KeptRoots {
       if (request->has_input) state_.stdin_fd = reader.input();
       state_.runs_program_of_login = request->kind != CallKind::library;
       if (request->kind == CallKind::resident) state_.inbox = &reader.inbox();
-      state_.interrupted ? vm::destroy(*restored) : run(*restored, request->kind);
+      state_.interrupted ? vm::destroy(*restored) : run(*restored, request->kind, sandbox_with(request->limits).get());
       state_.inbox = nullptr;
       if (request->has_input) reader.drop_input();
     }
@@ -88,15 +102,17 @@ class CallServer final : private CodeSource, private KeptRoots {
     return earliest({deadlocks_.next_look_ns(), state_.reclaim.next_look_ns(), state_.errors->next_ns()});
   }
 
-  void run(vm::Fibril* vm, CallKind kind) {
+  void run(vm::Fibril* vm, CallKind kind, Sandbox* sandbox) {
     Processor& processor = *state_.home;
     const bool is_of_program = kind != CallKind::library;
-    CallAnswers answers(socket_, kind, state_.inbox);
+    CallAnswers answers(socket_, kind, state_.inbox, sandbox);
     const EventSink sink = [&](const Event& event) { answers.add(event); };
     state_.sink = &sink;
     state_.lacks_store = is_of_program && !node_.options().uses_shared_store;
     cell_.generation = ++state_.generation;
-    processor.make_runnable(state_.make_root(vm, cell_));
+    FibrilRecord& root = state_.make_root(vm, cell_);
+    if (sandbox) SandboxAccounting(root).enter_as_root(*sandbox);
+    processor.make_runnable(root);
     const auto is_running = [this] { return state_.root_state == SessionState::Root::running; };
     for (processor.run_once(); is_running(); processor.run_once()) {
       if (state_.interrupted) state_.kill_running_cell();
@@ -105,11 +121,11 @@ class CallServer final : private CodeSource, private KeptRoots {
       if (is_running()) processor.idle(earliest({answers.due_ns(), look_ns}));
     }
     vm = state_.root->vm;
-    std::string raised = error_of_root(*vm);
+    std::string raised = error_of_root(*vm), exceeded = sandbox ? limit_that_ended(*vm, *sandbox) : "";
     state_.forget_root();
     if (is_of_program || state_.interrupted) end_other_fibrils();
     vm::destroy(vm);
-    if (!are_all_jobs_stopped()) answers.send_last(std::move(raised));
+    if (!are_all_jobs_stopped()) answers.send_last(std::move(raised), std::move(exceeded));
     state_.sink = nullptr;
   }
 
@@ -119,6 +135,17 @@ class CallServer final : private CodeSource, private KeptRoots {
     if (state_.root_state != SessionState::Root::unflushed) return {};
     const vm::Slot error = vm::make_error(vm::heap_of(vm), state_.trouble->kind, state_.trouble->message);
     return encode_value(vm::read(types::basic(types::TypeKind::any), error));
+  }
+
+  // Returns the message of that limit, or an empty string. The number of the sandbox would mean nothing to the shell.
+  std::string limit_that_ended(vm::Fibril& vm, const Sandbox& sandbox) const {
+    if (state_.root_state != SessionState::Root::trapped || !vm::is_killed(vm)) return {};
+    const data::Datum error = vm::error_datum(vm);
+    for (std::size_t i = 0; i < resource_count; ++i)
+      if (const std::string text = sandbox.describe(static_cast<Resource>(i));
+          error.items.at(0).items.at(0).text.view() == text)
+        return text.substr(0, text.find(" of the sandbox")) + " of the slice is used up";
+    return {};
   }
 
   void end_other_fibrils() {
