@@ -8,7 +8,6 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
-#include <filesystem>
 
 #include "kernel/data/codec.h"
 #include "runtime/drivers/call_queue.h"
@@ -21,6 +20,7 @@
 #include "runtime/drivers/deferred_outputs.h"
 #include "runtime/isolation/sandbox/attenuation.h"
 #include "runtime/isolation/sandbox/charged_time.h"
+#include "runtime/isolation/sandbox/file_guard.h"
 
 namespace m31::runtime {
 namespace {
@@ -41,8 +41,19 @@ std::optional<Failure> deleted_file_failure(const std::string& pattern) {
                                        "remove `intermediate: True` from its task to make it again, or read it in another task", ENOENT};
 }
 
+// A pattern may pass through a link, or reach a private folder.
+bool may_be_listed(const Sandbox* sandbox, std::string_view path) {
+  return !is_guarded(sandbox) || may_use_resolved(sandbox, resolved_path(std::string(path), false));
+}
+
+Reply table_of_files(const std::string& pattern, const Sandbox* sandbox) {
+  Reply rows = file_table(pattern);
+  if (rows) std::erase_if(rows->items, [&](const Datum& row) { return !may_be_listed(sandbox, row.items[0].text.view()); });
+  return rows;
+}
+
 // The result includes deleted intermediate files, so that a task which reads them gets the same inputs in each run.
-Reply listing_of(const std::string& pattern) {
+Reply listing_of(const std::string& pattern, const Sandbox* sandbox) {
   std::vector<std::string> paths = DeferredOutputs::of_process().deleted_matches(pattern);
   const auto present = list_files(pattern);
   if (!present && (paths.empty() || present.error().kind != ErrorKind::not_found)) return std::unexpected(present.error());
@@ -52,14 +63,17 @@ Reply listing_of(const std::string& pattern) {
   }
   paths.erase(std::ranges::unique(paths).begin(), paths.end());
   Datum items = Datum::of_items({});
-  for (const std::string& path : paths) items.items.push_back(Datum::of_text(std::string_view(path)));
+  for (const std::string& path : paths)
+    if (may_be_listed(sandbox, path)) items.items.push_back(Datum::of_text(std::string_view(path)));
   return items;
 }
 
 // A script that ends by removing its intermediate files finds them deleted in its next run.
-Reply removal_of(const std::string& path) {
+Reply removal_of(const std::string& path, const Sandbox* sandbox) {
+  const PinnedPath target(sandbox, path, false);
+  if (target.error()) return std::unexpected(file_failure("remove", path, target.error()));
   const bool was_deleted = DeferredOutputs::of_process().forget_deleted(path);
-  if (std::remove(path.c_str()) == 0 || (was_deleted && errno == ENOENT)) return Datum();
+  if (std::remove(target.path().c_str()) == 0 || (was_deleted && errno == ENOENT)) return Datum();
   return std::unexpected(file_failure("remove", path, errno));
 }
 
@@ -78,10 +92,12 @@ Reply renaming_of(const Call& call) {
   if (call.args.size() != 2 || call.args[0].items.size() != 2) return std::unexpected(Failure{ErrorKind::unknown, "host.rename requires two paths"});
   const std::string from = with_home(std::string(call.args[0].items[0].text.view())), to = with_home(std::string(call.args[0].items[1].text.view()));
   if ((from + to).contains('\0')) return std::unexpected(Failure{ErrorKind::not_found, "a path or name cannot contain a NUL byte"});
+  const PinnedPath source(call.sandbox.get(), from, false), target(call.sandbox.get(), to, false);
+  if (const int error = std::max(source.error(), target.error())) return std::unexpected(file_failure("rename", from + " to " + to, error));
   struct stat status{};
-  if (lstat(from.c_str(), &status) != 0) return std::unexpected(file_failure("rename", from, errno));
+  if (lstat(source.path().c_str(), &status) != 0) return std::unexpected(file_failure("rename", from, errno));
   if (call.operation == "host.rename" && !S_ISREG(status.st_mode)) return Datum::of_bool(false);
-  const int error = rename_path(from, to, call.args[1].integer != 0);
+  const int error = rename_path(source.path(), target.path(), call.args[1].integer != 0);
   if (error == 0) return Datum::of_bool(true);
   Failure failure = file_failure("rename", from + " to " + to, error);
   if (error == EXDEV) failure.message += "; use `host.copy` and `host.remove` between file systems";
@@ -98,7 +114,7 @@ Reply files_of(const Datum& wanted, const Sandbox* sandbox) {
   if (wanted.kind == DatumKind::text) names.emplace_back(wanted.text.view());
   for (const std::string& name : names)
     if (auto failure = deleted_file_failure(name)) return std::unexpected(std::move(*failure));
-  auto found = wanted.kind == DatumKind::text ? find_files(std::string(wanted.text.view()), may_enter) : find_each_file(names, may_enter);
+  auto found = wanted.kind == DatumKind::text ? find_files(std::string(wanted.text.view()), may_enter, sandbox) : find_each_file(names, may_enter, sandbox);
   if (!found) return std::unexpected(found.error());
   return Datum::of_text(std::string_view(codec::encode(*found)));
 }
@@ -152,26 +168,25 @@ class HostDriver {
       const char* value = is_hidden_variable(path) ? nullptr : std::getenv(path.c_str());
       return value ? Datum::of_text(std::string_view(value)) : call.args[1];
     }
-    if (operation == "ls") return on_pool(self, call, [&] { return file_table(path); });
+    if (operation == "ls") return on_pool(self, call, [&] { return table_of_files(path, call.sandbox.get()); });
     if (operation != "list" && operation != "sized") path = with_home(path);
     if (operation == "read" || operation == "readBytes") return read(self, path, call);
     Reply reply = std::unexpected(Failure{ErrorKind::unknown, call.operation + " is not an operation of host"});
     bool ran = run_charged(self, call, [&] {
       if (operation == "write" || operation == "append") {
-        auto written = (operation == "write" ? write_whole : append_to)(path, call.args[1].text.view());
+        auto written = (operation == "write" ? write_whole : append_to)(path, call.args[1].text.view(), call.sandbox.get());
         reply = written ? Reply(Datum()) : std::unexpected(written.error());
       } else if (operation == "mkdir") {
-        std::error_code error;
-        std::filesystem::create_directories(path, error);
-        reply = error ? std::unexpected(file_failure("make the folder", path, error.value())) : Reply(Datum());
+        const int error = make_granted_folders(call.sandbox.get(), path);
+        reply = error ? std::unexpected(file_failure("make the folder", path, error)) : Reply(Datum());
       } else if (operation == "remove") {
-        reply = removal_of(path);
+        reply = removal_of(path, call.sandbox.get());
       } else if (operation == "size" || operation == "mtime") {
         reply = status_of(path, operation == "size");
       } else if (operation == "exists") {
         reply = Datum::of_bool(access(path.c_str(), F_OK) == 0);
       } else if (operation == "list") {
-        reply = listing_of(path);
+        reply = listing_of(path, call.sandbox.get());
       } else if (operation == "sized") {
         reply = files_of(call.args[0], call.sandbox.get());
       }
@@ -193,7 +208,7 @@ class HostDriver {
     std::expected<OpenFile, Failure> file;
     std::expected<data::Text, Failure> text;
     bool ran = run_charged(self, call, [&] {
-      file = open_to_read(path);
+      file = open_to_read(path, call.sandbox.get());
       if (!file) file = std::unexpected(deleted_file_failure(path).value_or(file.error()));
       if (file && call.note_read) call.note_read(lineage::read_of_local_file(call.args[0].text.view()));
       if (file && !file->may_wait) text = read_whole(*file, path);

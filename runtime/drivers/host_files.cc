@@ -13,6 +13,7 @@
 #include "kernel/calendar/zone.h"
 #include "runtime/base/addresses/path_pattern.h"
 #include "runtime/base/io/fd.h"
+#include "runtime/isolation/sandbox/file_guard.h"
 
 namespace m31::runtime {
 namespace {
@@ -92,13 +93,13 @@ std::string with_home(const std::string& path) {
   return home + path.substr(user.size());
 }
 
-std::expected<OpenFile, Failure> open_to_read(const std::string& path) {
+std::expected<OpenFile, Failure> open_to_read(const std::string& path, const Sandbox* sandbox) {
   // O_NONBLOCK: a named pipe without a writer must not hold up the pool.
   OpenFile file;
   file.fd = open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
   if (file.fd < 0) return std::unexpected(file_failure("read", path, errno));
   struct stat status{};
-  int error = fstat(file.fd, &status) != 0 ? errno : S_ISDIR(status.st_mode) ? EISDIR : 0;
+  int error = !may_use_open(sandbox, file.fd) ? EACCES : fstat(file.fd, &status) != 0 ? errno : S_ISDIR(status.st_mode) ? EISDIR : 0;
   if (error) {
     close(file.fd);
     return std::unexpected(file_failure("read", path, error));

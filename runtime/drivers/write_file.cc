@@ -19,6 +19,7 @@
 
 #include "runtime/base/io/fd.h"
 #include "runtime/drivers/host_files.h"
+#include "runtime/isolation/sandbox/file_guard.h"
 
 namespace m31::runtime {
 namespace {
@@ -54,8 +55,10 @@ bool copy_all(int from, int to) {
   }
 }
 
-int write_in_place(const std::string& path, const Fill& fill) {
-  const Fd fd(open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOCTTY, 0666));
+int link_flag(const PinnedPath& target) { return target.is_pinned() ? O_NOFOLLOW : 0; }
+
+int write_in_place(const std::string& path, const Fill& fill, int flags) {
+  const Fd fd(open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOCTTY | flags, 0666));
   return fd.is_open() ? write_whole_to(fd.get(), fill) : errno;
 }
 
@@ -132,10 +135,10 @@ Fd open_aside(const std::string& path, std::string& aside) {
   return Fd();
 }
 
-int write_named(const std::string& path, const Fill& fill, const Status* old) {
+int write_named(const std::string& path, const Fill& fill, const Status* old, int flags) {
   std::string aside;
   Fd fd = open_aside(path, aside);
-  if (!fd.is_open()) return write_in_place(path, fill);  // a folder that is not ours: the file may be
+  if (!fd.is_open()) return write_in_place(path, fill, flags);  // a folder that is not ours: the file may be
   if (old) take_after(fd.get(), *old);
   // It stays locked meanwhile: another writer would take it for one that was left.
   if (const int error = write_replacement(fd.get(), fill, old)) {
@@ -169,21 +172,24 @@ int redirected_descriptor(std::string_view path) {
   return is_inherited_file && (fcntl(fd, F_GETFL) & O_ACCMODE) != O_RDONLY ? fd : -1;
 }
 
-std::expected<void, Failure> replace_file(const std::string& given, const Fill& fill, const Fd* draft = nullptr) {
-  const std::string path = followed(given);
+std::expected<void, Failure> replace_file(const std::string& given, const Fill& fill, const Sandbox* sandbox,
+                                          const Fd* draft = nullptr) {
+  const PinnedPath target(sandbox, given, true);
+  if (target.error()) return std::unexpected(file_failure("write", given, target.error()));
+  const std::string path = target.is_pinned() ? target.path() : followed(given);
   Status old{};
   const bool is_there = lstat(path.c_str(), &old) == 0;
   int error = 0;
   if (const int fd = redirected_descriptor(given); fd >= 0)
     error = write_whole_to(fd, fill);
   else if (is_there && !S_ISREG(old.st_mode))
-    error = write_in_place(path, fill);
+    error = write_in_place(path, fill, link_flag(target));
   else if (is_there && access(path.c_str(), W_OK) != 0)
     error = errno;
   else if (const auto done = write_nameless(path, fill, is_there ? &old : nullptr, draft))
     error = *done;
   else
-    error = write_named(path, fill, is_there ? &old : nullptr);
+    error = write_named(path, fill, is_there ? &old : nullptr, link_flag(target));
   if (error) return std::unexpected(file_failure("write", given, error));
   return {};
 }
@@ -203,22 +209,26 @@ std::string scratch_folder() {
 
 }  // namespace
 
-std::expected<void, Failure> append_to(const std::string& path, std::string_view bytes) {
-  if (redirected_descriptor(path) >= 0) return replace_file(path, with_bytes(bytes));
+std::expected<void, Failure> append_to(const std::string& path, std::string_view bytes, const Sandbox* sandbox) {
+  if (redirected_descriptor(path) >= 0) return replace_file(path, with_bytes(bytes), sandbox);
+  const PinnedPath target(sandbox, path, true);
+  if (target.error()) return std::unexpected(file_failure("append to", path, target.error()));
   // O_NONBLOCK: a pipe that nobody reads is an error, not a wait.
-  const Fd fd(open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOCTTY | O_NONBLOCK, 0666));
+  const Fd fd(open(target.path().c_str(),
+                   O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOCTTY | O_NONBLOCK | link_flag(target), 0666));
   const int error =
       fd.is_open() && fcntl(fd.get(), F_SETFL, O_APPEND) == 0 ? write_whole_to(fd.get(), with_bytes(bytes)) : errno;
   if (error) return std::unexpected(file_failure("append to", path, error));
   return {};
 }
 
-std::expected<void, Failure> write_whole(const std::string& path, std::string_view bytes) {
-  return replace_file(path, with_bytes(bytes));
+std::expected<void, Failure> write_whole(const std::string& path, std::string_view bytes, const Sandbox* sandbox) {
+  return replace_file(path, with_bytes(bytes), sandbox);
 }
 
-std::expected<void, Failure> write_whole_from(const std::string& path, const Fd& source) {
-  return replace_file(path, [&](int fd) { return copy_all(source.get(), fd); });
+std::expected<void, Failure> write_whole_from(const std::string& path, const Fd& source, const Sandbox* sandbox) {
+  return replace_file(
+      path, [&](int fd) { return copy_all(source.get(), fd); }, sandbox);
 }
 
 // The folder of the file comes first, because it must have room for the contents anyway.
@@ -241,9 +251,9 @@ std::expected<Fd, Failure> open_linkable_draft(const std::string& path) {
   return open_draft(path);
 }
 
-std::expected<void, Failure> publish_draft(const std::string& path, const Fd& draft) {
+std::expected<void, Failure> publish_draft(const std::string& path, const Fd& draft, const Sandbox* sandbox) {
   return replace_file(
-      path, [&](int fd) { return copy_all(draft.get(), fd); }, &draft);
+      path, [&](int fd) { return copy_all(draft.get(), fd); }, sandbox, &draft);
 }
 
 std::expected<Fd, Failure> open_scratch_file() {

@@ -11,6 +11,7 @@
 #include <cstdlib>
 
 #include "runtime/base/addresses/address.h"
+#include "runtime/base/io/own_folders.h"
 
 namespace m31::runtime {
 
@@ -56,9 +57,7 @@ Fd listen_in(const Fd& folder, const std::string& name) {
 }
 
 std::expected<std::string, std::string> sockets_folder() {
-  const char* runtime = std::getenv("XDG_RUNTIME_DIR");
-  std::string folder =
-      runtime && *runtime == '/' ? std::string(runtime) + "/m31" : "/tmp/m31-" + std::to_string(::geteuid());
+  std::string folder = runtime_directory();
   struct stat status {};
   if ((::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST) || ::lstat(folder.c_str(), &status) != 0)
     return std::unexpected(folder + ": " + system_message(errno) + ": set XDG_RUNTIME_DIR to a folder that you own");

@@ -8,13 +8,13 @@
 #include <filesystem>
 #include <fstream>
 
+#include "runtime/base/io/own_folders.h"
+
 namespace m31::runtime {
 
 std::string state_path(std::string_view name) {
-  const char *state = std::getenv("XDG_STATE_HOME"), *home = std::getenv("HOME");
-  const bool has_state = state && *state == '/';
-  if (!has_state && !(home && *home)) return {};
-  return (has_state ? state : std::string(home) + "/.local/state") + "/m31/constellation/" + std::string(name);
+  const std::string state = state_directory();
+  return state.empty() ? state : state + "/constellation/" + std::string(name);
 }
 
 std::expected<void, std::string> make_state_folder() {

@@ -47,7 +47,7 @@ class LocalTarget final : public SaveTarget {
   void publish(const SaveContext& context, const DraftFile& draft) override {
     context.block([&] {
       if (has_keys_) make_folders(draft.path());
-      or_throw(publish_draft(draft.path(), draft.file()));
+      or_throw(publish_draft(draft.path(), draft.file(), context.sandbox.get()));
     });
   }
 

@@ -1,5 +1,7 @@
 #include "runtime/drivers/sh/nested_script.h"
 
+#include <fcntl.h>
+
 #include <unistd.h>
 
 #include <algorithm>
@@ -11,6 +13,7 @@
 
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/sh/checked_command.h"
+#include "runtime/isolation/sandbox/file_guard.h"
 
 namespace m31::runtime {
 namespace {
@@ -88,8 +91,11 @@ bool is_installed_program(const fs::path& path) {
          fs::exists(path.parent_path().parent_path() / "conda-meta", missing);
 }
 
+// The text goes into the jail, so it must not be that of a file which is hidden there.
 std::optional<std::string> text_of_script(const fs::path& path) {
-  std::ifstream file(path);
+  const Fd found(::open(path.c_str(), O_PATH | O_CLOEXEC));
+  if (!found.is_open() || is_private_path(path_of_open(found.get()))) return std::nullopt;
+  std::ifstream file("/proc/self/fd/" + std::to_string(found.get()));
   if (!file) return std::nullopt;
   std::string text;
   for (char c = 0; text.size() < read_script_bytes_max && file.get(c) && c != '\0';) text += c;

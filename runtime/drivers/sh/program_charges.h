@@ -23,6 +23,7 @@ class ProgramCharges {
   ~ProgramCharges();  // what was held is given back
   ProgramCharges(const ProgramCharges&) = delete;
 
+  const Sandbox* sandbox() const { return sandbox_.get(); }
   // What its programs may take together; 0: nobody asks what they use up.
   std::uint64_t memory_bytes_max() const;
   bool limits_memory() const;

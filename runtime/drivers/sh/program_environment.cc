@@ -11,6 +11,13 @@ namespace {
 
 constexpr std::size_t variable_name_bytes_max = 255;
 
+bool is_basic_variable(std::string_view name) {
+  constexpr std::string_view basic[] = {
+      "HOME",       "LANG", "LANGUAGE", "LD_LIBRARY_PATH", "LOGNAME", "M31_DUCKDB", "OMP_NUM_THREADS", "PATH",
+      "PYTHONPATH", "TZ",   "USER",     "XDG_CACHE_HOME"};
+  return name.starts_with("LC_") || std::ranges::count(basic, name) > 0;
+}
+
 }  // namespace
 
 bool is_variable_name(std::string_view name) {
@@ -26,11 +33,12 @@ std::string about_variable_name(std::string_view wrong_name) {
 
 bool is_variable_value(std::string_view value) { return value.size() <= variable_bytes_max && !value.contains('\0'); }
 
-std::vector<std::string> environment_for(const ProgramOptions& options, bool is_for_jail) {
+std::vector<std::string> environment_for(const ProgramOptions& options, bool is_for_jail, bool is_in_sandbox) {
   std::vector<std::string> settings;
   for (const char* const each : visible_environment()) {
-    const std::string_view setting = each ? each : "";
-    if (each && !options.variables.contains(setting.substr(0, setting.find('=')))) settings.emplace_back(setting);
+    const std::string_view setting = each ? each : "", name = setting.substr(0, setting.find('='));
+    if (each && !options.variables.contains(name) && (!is_in_sandbox || is_basic_variable(name)))
+      settings.emplace_back(setting);
   }
   for (const auto& [name, value] : options.variables)
     if (value) settings.emplace_back(is_for_jail ? jail_variable_prefix : "").append(name).append("=").append(*value);

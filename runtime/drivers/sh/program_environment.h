@@ -17,7 +17,8 @@ bool is_variable_name(std::string_view name);
 std::string about_variable_name(std::string_view wrong_name);
 bool is_variable_value(std::string_view value);
 
-// Returns the visible variables of this process with the changes of `options`, each as NAME=VALUE.
-std::vector<std::string> environment_for(const ProgramOptions& options, bool is_for_jail);
+// Returns the visible variables of this process with the changes of `options`, each as NAME=VALUE. A program in a
+// sandbox only inherits those that it needs to find its files and to choose its language.
+std::vector<std::string> environment_for(const ProgramOptions& options, bool is_for_jail, bool is_in_sandbox);
 
 }  // namespace m31::runtime

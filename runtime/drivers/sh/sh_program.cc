@@ -22,6 +22,7 @@
 #include "runtime/drivers/sh/process_group.h"
 #include "runtime/drivers/sh/program_environment.h"
 #include "runtime/base/processes/spawn_process.h"
+#include "runtime/isolation/sandbox/file_guard.h"
 #include "runtime/sidecars/jail/jail_report.h"
 #include "runtime/drivers/decoder_environment.h"
 
@@ -92,8 +93,9 @@ std::expected<std::unique_ptr<ShProgram>, Failure> ShProgram::start(const ShComm
   if (error) return std::unexpected(Failure{ErrorKind::io_error, "cannot run /bin/sh: " + system_message(error), error});
 
   const std::string& folder = command.options.folder;
+  const bool is_in_sandbox = is_guarded(command.charges->sandbox());
   ProcessCommand process{"/bin/sh", shell_arguments(script), {{0, in.get()}, {1, out.get()}, {2, err.get()}, {jail_report_fd, report.get()}},
-                         environment_for(command.options, command.in_jail), command.in_jail ? "" : folder};
+                         environment_for(command.options, command.in_jail, is_in_sandbox), command.in_jail ? "" : folder};
   if (has_steps) process.descriptors[checked->report_fd()] = steps.get();
   if (command.in_jail) {
     const std::vector<std::string> words = script.size() < command_bytes_max ? command.words : process.arguments;
@@ -103,6 +105,7 @@ std::expected<std::unique_ptr<ShProgram>, Failure> ShProgram::start(const ShComm
     if (const ProgramOptions& task = command.options; !task.task_folder.empty())
       process.arguments.insert(process.arguments.begin() + 1, {jail_task_flag, task.task_folder, std::to_string(task.task_memory_bytes)});
     if (command.is_worker) process.arguments.insert(process.arguments.begin() + 1, jail_worker_flag);
+    for (const std::string& path : private_paths(is_in_sandbox)) process.arguments.insert(process.arguments.begin() + 1, {jail_hide_flag, path});
   } else if (!command.confined_words.empty()) {
     process.path = command.confined_words[0];
     process.arguments = command.confined_words;

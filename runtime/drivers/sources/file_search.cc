@@ -1,5 +1,6 @@
 #include "runtime/drivers/sources/file_search.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -11,6 +12,7 @@
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/or_throw.h"
 #include "runtime/drivers/tables/table_folder.h"
+#include "runtime/isolation/sandbox/file_guard.h"
 
 namespace m31::runtime {
 namespace {
@@ -81,10 +83,18 @@ void warn_of_unfinished_task(const std::string& pattern, const std::vector<std::
         as_literal(pattern), *copy));
 }
 
+// Returns a descriptor that only names the file, and that is closed if there is none.
+Fd granted_file(const Sandbox* sandbox, const std::string& path) {
+  Fd file(::open(path.c_str(), O_PATH | O_CLOEXEC));
+  if (file.is_open() && !may_use_open(sandbox, file.get()))
+    throw Failure{ErrorKind::denied, "cannot read " + path + ": " + not_granted_text};
+  return file;
+}
+
 class LocalStorage final : public TableStorage {
  public:
-  LocalStorage(const std::string& pattern, const MayEnter& may_enter)
-      : pattern_(pattern), path_(with_home(pattern)), may_enter_(may_enter) {}
+  LocalStorage(const std::string& pattern, const MayEnter& may_enter, const Sandbox* sandbox)
+      : pattern_(pattern), path_(with_home(pattern)), may_enter_(may_enter), sandbox_(sandbox) {}
 
   void add_to(FoundFiles& found) {
     ChosenFiles chosen = choose_files(*this);
@@ -140,7 +150,9 @@ class LocalStorage final : public TableStorage {
       const std::uintmax_t size = std::filesystem::file_size(path, error);  // It fails for a pipe, which could block.
       if (error) throw file_failure("read", path, error.value());
       count_read(total_bytes, size);
-      if (!std::ifstream(path).read(contents.emplace_back(size, '\0').data(), static_cast<std::streamsize>(size)))
+      const Fd granted = is_guarded(sandbox_) ? granted_file(sandbox_, path) : Fd();
+      std::ifstream file(is_guarded(sandbox_) ? "/proc/self/fd/" + std::to_string(granted.get()) : path);
+      if (!file.read(contents.emplace_back(size, '\0').data(), static_cast<std::streamsize>(size)))
         throw file_failure("read", path, errno);
     }
     return contents;
@@ -148,16 +160,20 @@ class LocalStorage final : public TableStorage {
 
   const std::string pattern_, path_;
   const MayEnter& may_enter_;
+  const Sandbox* const sandbox_;
   std::vector<std::string> paths_, folders_;  // The pattern has matched these.
   bool is_folder_ = false;
 };
 
 // The identities come first. If a file still has its identity when it is opened, its stamp is that of the same file.
-void add_stamps(FoundFiles& found) {
+// An agent only reads a file that has its stamp, so the stamp has to be of the very file that was checked.
+void add_stamps(FoundFiles& found, const Sandbox* sandbox) {
   found.identities = identities_of_parts(found.paths);
   for (const std::string& path : found.paths) {
     struct stat status {};
-    if (stat(path.c_str(), &status) != 0 || !S_ISREG(status.st_mode)) continue;
+    const int result =
+        is_guarded(sandbox) ? fstat(granted_file(sandbox, path).get(), &status) : stat(path.c_str(), &status);
+    if (result != 0 || !S_ISREG(status.st_mode)) continue;
     found.bytes += found.stamps.emplace_back(FileStamp::of(status)).size_bytes;
     if (status.st_size > 0 && is_standard_output(status))
       found.warnings.push_back(path + " is also the output of this program; only its present contents are read");
@@ -169,7 +185,7 @@ using Found = std::expected<FoundFiles, Failure>;
 
 // A save may replace a table between the listing of its parts and the look at their identities. So the parts are listed
 // again after that. If they are then opened with those identities, the second listing was of the same version.
-Found one_version_of(const std::function<FoundFiles()>& search) {
+Found one_version_of(const Sandbox* sandbox, const std::function<FoundFiles()>& search) {
   // The old version of a folder is removed, perhaps while it is being listed.
   const auto list = [&] {
     Found first = or_failure(search);
@@ -177,7 +193,8 @@ Found one_version_of(const std::function<FoundFiles()>& search) {
   };
   Found found = list();
   for (unsigned tries = 1; found; ++tries) {
-    add_stamps(*found);
+    if (const auto stamped = or_failure([&] { add_stamps(*found, sandbox); }); !stamped)
+      return std::unexpected(stamped.error());
     if (found->identities.empty() || found->tables.files.size() == found->paths.size()) break;
     Found again = list();
     const bool has_all = std::ranges::count(found->identities, identity_of_missing_file) == 0;
@@ -197,26 +214,26 @@ Found one_version_of(const std::function<FoundFiles()>& search) {
 
 }  // namespace
 
-Found find_files(const std::string& pattern, const MayEnter& may_enter) {
-  Found result = one_version_of([&] {
+Found find_files(const std::string& pattern, const MayEnter& may_enter, const Sandbox* sandbox) {
+  Found result = one_version_of(sandbox, [&] {
     FoundFiles found;
-    LocalStorage(pattern, may_enter).add_to(found);
+    LocalStorage(pattern, may_enter, sandbox).add_to(found);
     return found;
   });
   if (result && result->paths == std::vector{pattern}) result->identities.clear();  // It is not read as a table.
   return result;
 }
 
-Found find_each_file(std::span<const std::string> names, const MayEnter& may_enter) {
+Found find_each_file(std::span<const std::string> names, const MayEnter& may_enter, const Sandbox* sandbox) {
   if (names.empty()) return std::unexpected(Failure{ErrorKind::not_found, "files: the list of paths is empty"});
-  return one_version_of([&] {
+  return one_version_of(sandbox, [&] {
     FoundFiles found;
     for (const std::string& name : names) {
       if (name.contains('\0')) throw Failure{ErrorKind::not_found, "a path cannot contain a NUL byte"};
       if (access(name.c_str(), F_OK) == 0 && !is_folder_at(name))
         found.paths.push_back(name);
       else
-        LocalStorage(name, may_enter).add_to(found);
+        LocalStorage(name, may_enter, sandbox).add_to(found);
     }
     return found;
   });

@@ -27,8 +27,11 @@ struct FoundFiles {
 
 // The path of a folder stands for the files of a table below it.
 // Nothing to count would look like counting nothing, so it is an error if no file matches.
-std::expected<FoundFiles, Failure> find_files(const std::string& pattern, const MayEnter& may_enter);
+// It is also an error if a path leads to a file that the sandbox does not grant.
+std::expected<FoundFiles, Failure> find_files(const std::string& pattern, const MayEnter& may_enter,
+                                              const Sandbox* sandbox = nullptr);
 // Each name is the path of a file or, if there is no such file, a pattern. Their order is kept.
-std::expected<FoundFiles, Failure> find_each_file(std::span<const std::string> names, const MayEnter& may_enter);
+std::expected<FoundFiles, Failure> find_each_file(std::span<const std::string> names, const MayEnter& may_enter,
+                                                  const Sandbox* sandbox = nullptr);
 
 }  // namespace m31::runtime

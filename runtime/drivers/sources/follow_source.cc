@@ -101,6 +101,7 @@ class Follower final : public ChunkProducer, public std::enable_shared_from_this
 
   // It blocks, so it runs on the pool.
   std::expected<void, Failure> open(const FollowRequest& request) {
+    files_.restrict_to(request.sandbox);
     if (!request.written_position.empty()) {
       const auto position = position_written_as(request.written_position);
       if (!position) return std::unexpected(Failure{ErrorKind::value_error, "files: the position is malformed"});
@@ -109,7 +110,8 @@ class Follower final : public ChunkProducer, public std::enable_shared_from_this
     }
     std::vector<std::string> paths;
     for (const std::string& pattern : request.patterns) {
-      const auto found = find_each_file({&pattern, 1}, [](const std::string&) { return false; });
+      const auto found = find_each_file(
+          {&pattern, 1}, [](const std::string&) { return false; }, request.sandbox.get());
       const bool is_path =
           !pattern.empty() && pattern.find_first_of(std::string_view("*?[{\0", 5)) == std::string::npos;
       if (!found && !is_path) return std::unexpected(found.error());

@@ -14,6 +14,7 @@ struct FollowRequest {
   std::optional<std::uint64_t> last_lines;
   std::string written_position;           // Unless it is empty, it takes the place of the two fields above.
   std::function<void(std::string)> warn;  // It is only called before `opened`.
+  std::shared_ptr<Sandbox> sandbox;       // It may be null.
 };
 
 void open_followed_files(IoThread& io, FollowRequest request, const FlowOpened& opened);

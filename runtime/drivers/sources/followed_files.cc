@@ -13,6 +13,7 @@
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/sources/file_list.h"
 #include "runtime/drivers/sources/rotated_files.h"
+#include "runtime/isolation/sandbox/file_guard.h"
 
 namespace m31::runtime {
 namespace {
@@ -98,6 +99,14 @@ void FollowedFiles::take_events() {
   }
 }
 
+// The grant of a log includes its rotations, which lie beside it and whose names begin with its own.
+bool FollowedFiles::is_granted(const Path& path, int fd) const {
+  if (may_use_open(sandbox_.get(), fd)) return true;
+  const std::string real = path_of_open(fd), name = path.path.substr(path.path.rfind('/') + 1);
+  const std::string log = real.substr(0, real.rfind('/') + 1) + name;
+  return !real.empty() && real.starts_with(log) && !is_private_path(real) && may_use_resolved(sandbox_.get(), log);
+}
+
 // Returns whether there may be another file to open.
 bool FollowedFiles::open_oldest(Path& path) {
   const std::uint64_t version = path.unopened.version();
@@ -110,6 +119,7 @@ bool FollowedFiles::open_oldest(Path& path) {
   const bool exists = !path.unopened.oldest().empty() && ::stat(name.c_str(), &status) == 0;
   if (path.unopened.empty() && !is_new()) return false;
   Fd file(is_new() ? ::open(name.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY) : -1);
+  if (file.is_open() && !is_granted(path, file.get())) file.reset();
   take_events();
   if (path.unopened.version() != version) return true;
   const SteadyTime now = std::chrono::steady_clock::now();

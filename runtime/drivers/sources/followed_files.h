@@ -36,6 +36,8 @@ class FollowedFiles {
   // Each call of `read` reads at most so many bytes of a file.
   explicit FollowedFiles(std::size_t step_bytes);
 
+  // A file that the sandbox does not grant is treated as if it did not exist.
+  void restrict_to(std::shared_ptr<Sandbox> sandbox) { sandbox_ = std::move(sandbox); }
   Position position() const;
   // Takes the place of `add`. It also finds the files that have been rotated since, and warns of those that are gone.
   void resume(const Position& position, const std::function<void(std::string)>& warn);
@@ -63,12 +65,14 @@ class FollowedFiles {
   Path& add_path(const std::string& path, std::string folder);
   void watch(Path& path) const;
   void take_events();
+  bool is_granted(const Path& path, int fd) const;
   bool open_oldest(Path& path);
   std::expected<bool, Failure> read(Path& path, std::string& lines) const;
 
   const Fd events_;
   const std::size_t step_bytes_;
   std::uint64_t opened_until_ns_;
+  std::shared_ptr<Sandbox> sandbox_;
   std::deque<Path> paths_;
   std::size_t next_path_ = 0;
 };

@@ -25,6 +25,7 @@
 #include "runtime/drivers/sources/text_pruning.h"
 #include "runtime/base/io/file_identity.h"
 #include "runtime/isolation/sandbox/charged_time.h"
+#include "runtime/isolation/sandbox/file_guard.h"
 
 namespace m31::runtime {
 namespace {
@@ -206,6 +207,11 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
     if (fd_ < 0) {
       const std::string why = errno == ENOENT && pinned_identity(next_ - 1) != 0 ? std::string(table_was_replaced) : system_message(errno);
       intake.fail("cannot read " + shown_ + ": " + why);
+      return false;
+    }
+    if (!may_use_open(files_->sandbox().get(), fd_)) {
+      close(std::exchange(fd_, -1));
+      intake.fail("cannot read " + shown_ + ": " + not_granted_text);
       return false;
     }
     is_new_file_ = true;

@@ -2,8 +2,6 @@
 
 #include <unistd.h>
 
-#include <cstdlib>
-
 #include "store/files/files.h"
 
 namespace m31::runtime {
@@ -35,14 +33,6 @@ class LocalStoreSource final : public StoreSource {
 
 std::shared_ptr<StoreSource> local_store_source(const std::string& directory) {
   return std::make_shared<LocalStoreSource>(directory.empty() ? default_store_directory() : directory);
-}
-
-std::string data_directory() {
-  const char* data = std::getenv("XDG_DATA_HOME");
-  if (data && *data == '/') return std::string(data) + "/m31";
-  const char* home = std::getenv("HOME");
-  if (home && *home == '/') return std::string(home) + "/.local/share/m31";
-  return {};
 }
 
 std::string default_store_directory() {

@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 
+#include "runtime/base/io/own_folders.h"
 #include "store/files/file_store.h"
 #include "store/store.h"
 
@@ -22,8 +23,7 @@ class StoreSource {
 // An empty `directory` stands for the default one.
 std::shared_ptr<StoreSource> local_store_source(const std::string& directory);
 
-// These return $XDG_DATA_HOME/m31 and the folder `store` in it, or nothing if there is no home.
-std::string data_directory();
+// Returns $XDG_DATA_HOME/m31/store, or nothing if there is no home.
 std::string default_store_directory();
 
 }  // namespace m31::runtime

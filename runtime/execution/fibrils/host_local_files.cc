@@ -35,7 +35,7 @@ struct Draft final : words::NativeObject, LoggedParts {
     if (!write_all(file.get(), part)) throw file_failure("write", path, errno);
   }
 
-  void add(const std::string& path, std::string_view part, bool is_last) {
+  void add(const std::string& path, std::string_view part, bool is_last, const Sandbox* sandbox) {
     if (!file.is_open()) {
       file = or_throw(open_draft(path));
       std::string earlier;
@@ -43,7 +43,7 @@ struct Draft final : words::NativeObject, LoggedParts {
         append(path, earlier = log->read(offset, logged_bytes));
     }
     append(path, part);
-    if (is_last) return or_throw(write_whole_from(path, std::exchange(file, Fd())));
+    if (is_last) return or_throw(write_whole_from(path, std::exchange(file, Fd()), sandbox));
     if (log) log->write(logged_bytes, part);
   }
 };
@@ -141,6 +141,7 @@ std::string refusal_to_read_live(vm::Fibril& vm, std::string_view capability) {
 vm::HostStatus follow_files(Processor& here, vm::HostCall& call) {
   FibrilRecord& fibril = record_of(call.fibril);
   FollowRequest request;
+  if (fibril.sandbox) request.sandbox = hold(*fibril.sandbox);
   for (std::size_t i = 0; i < vm::list_count(call.args[0]); ++i)
     request.patterns.emplace_back(vm::text_of(vm::list_at(call.args[0], i)));
   if (static_cast<std::int64_t>(call.args[1]) >= 0) request.last_lines = call.args[1];
@@ -187,8 +188,9 @@ vm::HostStatus FibrilHost::write_part(vm::HostCall& call) {
   const std::shared_ptr<Draft> draft = words::retained(*begun);
   auto pending = processor_.open_call(fibril, FibrilState::calling);
   limit_call(fibril, pending);
-  node_of(fibril).io().pool().submit([pending, draft, path, is_last, part] {
-    const auto added = or_failure([&] { draft->add(with_home(path), part.view(), is_last); });
+  const auto sandbox = fibril.sandbox ? hold(*fibril.sandbox) : nullptr;
+  node_of(fibril).io().pool().submit([pending, draft, path, is_last, part, sandbox] {
+    const auto added = or_failure([&] { draft->add(with_home(path), part.view(), is_last, sandbox.get()); });
     pending->processor->deliver([pending, draft, added, is_last, bytes = SaveLog::bytes_for(part.view())] {
       draft->count_part(bytes, !added || is_last);
       if (!added) return pending->processor->on_reply(*pending, std::unexpected(added.error()));

@@ -1,13 +1,17 @@
 // Sandboxes as a running fibril sees them: making one, and being asked, at each use, whether one grants it.
 #include <algorithm>
+#include <filesystem>
 
 #include "kernel/base/ensure.h"
 #include "kernel/code/operations.h"
+#include "runtime/drivers/host_files.h"
+#include "runtime/drivers/store/write_buffer.h"
 #include "runtime/execution/fibrils/callback.h"
 #include "runtime/execution/fibrils/fibril_host.h"
 #include "runtime/execution/fibrils/untyped_writes.h"
 #include "runtime/execution/fibrils/host_steering.h"
 #include "runtime/isolation/sandbox/attenuation.h"
+#include "runtime/isolation/sandbox/file_guard.h"
 #include "runtime/isolation/sandbox/policy.h"
 #include "runtime/isolation/sandbox/sandbox_facts.h"
 #include "runtime/isolation/sandbox/sandbox.h"
@@ -48,6 +52,30 @@ std::string refusal_of(const Attenuation& restriction, const HostCall& call, std
   if (code::find_operation(operation)->subject != code::OperationSubject::files) return restriction.refusal(operation, subject_of(call, operation));
   for (std::size_t i = 0; i < vm::list_count(call.args[0]); ++i)
     if (std::string why = restriction.refusal(operation, vm::text_of(vm::list_at(call.args[0], i))); !why.empty()) return why;
+  return {};
+}
+
+// Returns why the sandbox may not use the local file to which a path leads, or an empty string.
+std::string refusal_of_target(const Sandbox& sandbox, std::string_view operation, std::string_view written) {
+  const bool renames = operation.starts_with("host.rename");
+  const std::string path = with_home(std::string(written));
+  const std::string real = resolved_path(path, !renames && operation != "host.remove" && operation != "host.ls");
+  const std::string shown = "`" + std::string(written.substr(0, 200)) + "`";
+  if (is_private_path(real) || (renames && has_private_path_below(real)))
+    return "no sandbox can use " + shown + ": the files of M31, ~/.ssh, ~/.aws, and the environment and memory of processes are private";
+  // The restrictions have already seen a path that has no link.
+  std::error_code ignored;
+  if (real == stored_path(std::filesystem::absolute(path, ignored).native()) || may_use_resolved(&sandbox, real)) return {};
+  return "the sandbox /sandbox/" + std::to_string(sandbox.identity()) + " does not grant the file to which a link in " + shown + " leads";
+}
+
+std::string refusal_of_targets(const Sandbox& sandbox, const HostCall& call, const code::HostOperation& operation) {
+  using Subject = code::OperationSubject;
+  if (operation.capability != "host" || !is_guarded(&sandbox)) return {};
+  if (operation.subject == Subject::file) return refusal_of_target(sandbox, operation.name, subject_of(call, operation.name));
+  const bool has_list = operation.subject == Subject::files || operation.name == "host.renameAny";
+  for (std::size_t i = 0; has_list && i < vm::list_count(call.args[0]); ++i)
+    if (std::string why = refusal_of_target(sandbox, operation.name, vm::text_of(vm::list_at(call.args[0], i))); !why.empty()) return why;
   return {};
 }
 
@@ -299,6 +327,7 @@ HostStatus FibrilHost::admit(HostCall& call, std::string_view operation, bool& i
   }
   if (operation.starts_with("env."))
     return call.raise(ErrorKind::denied, "`" + std::string(capability) + "` is a function of an environment, and no enclosing sandbox provides it any more");
+  if (std::string why = refusal_of_targets(*fibril.sandbox, call, declared); !why.empty()) return call.raise(ErrorKind::denied, why);
   is_done = false;
   return charge_all(nullptr);
 }

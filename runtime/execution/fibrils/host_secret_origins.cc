@@ -9,6 +9,7 @@
 #include "runtime/execution/node/node.h"
 #include "runtime/execution/scheduler/processor.h"
 #include "runtime/execution/scheduler/session_state.h"
+#include "runtime/isolation/sandbox/sandbox.h"
 
 namespace m31::runtime {
 namespace {
@@ -76,6 +77,7 @@ vm::HostStatus seal_reply(Processor& here, FibrilRecord& fibril, std::string_vie
        .args = {data::Datum::of_text(std::string_view(subject))},
        .types = {string},
        .result_type = string,
+       .sandbox = fibril.sandbox ? hold(*fibril.sandbox) : nullptr,
        .fibril = fibril.id},
       [&here, resume, asking](Reply reply) { here.deliver([resume, reply = std::move(reply)] { resume(reply); }); });
   return vm::HostStatus::blocked;

@@ -16,6 +16,7 @@
 #include "runtime/execution/node/free_memory.h"
 #include "runtime/execution/node/perf_map.h"
 #include "runtime/execution/scheduler/processor_lock.h"
+#include "runtime/isolation/sandbox/file_guard.h"
 #include "runtime/shared_store/client/remote_store.h"
 
 namespace m31::runtime {
@@ -116,6 +117,7 @@ SchedulerOptions Node::scheduler_options() {
 }
 
 Node::Node(NodeOptions options) : options_(std::move(options)), scheduler_(scheduler_options(), slabs_) {
+  if (!options_.store_directory.empty()) keep_private(options_.store_directory + "/data.mdb");
   if (!options_.connect.empty()) need_constellation();
   keep_memory_reserve();
   write_perf_map_if_asked();

@@ -1,7 +1,9 @@
 #include "runtime/isolation/sandbox/attenuation.h"
+#include "runtime/isolation/sandbox/file_guard.h"
 #include "runtime/isolation/sandbox/sandbox.h"
 
 #include <algorithm>
+#include <filesystem>
 
 #include "kernel/code/operations.h"
 
@@ -14,7 +16,28 @@ const data::Datum* field_of(const types::Type* type, const data::Datum& value, s
   return at < 0 || static_cast<std::size_t>(at) >= value.items.size() ? nullptr : &value.items[static_cast<std::size_t>(at)];
 }
 
-// On this machine a relative path begins elsewhere, `..` behind a link leads elsewhere, and `.*` finds `..`.
+// Returns the pattern with the links in its leading folders resolved, or in all of it if it is a plain path.
+std::string resolved_pattern(const std::string& written) {
+  const std::size_t special = written.find_first_of("*?[{\\");
+  const std::size_t end = special == std::string::npos ? written.size() : written.rfind('/', special);
+  std::string pattern;
+  for (const char c : resolved_path(written.substr(0, end) + "/")) {
+    if (std::string_view("*?[{\\").contains(c)) pattern += '\\';
+    pattern += c;
+  }
+  return stored_path(pattern + written.substr(end));
+}
+
+// A pattern that begins with `~`, a choice or an escape need not be relative, so it is returned as it is.
+std::string from_working_folder(std::string_view path) {
+  if (path.empty() || std::string_view("/~{\\").contains(path[0])) return std::string(path);
+  std::error_code error;
+  std::filesystem::path folder = std::filesystem::current_path(error);
+  for (; path.starts_with("../"); path.remove_prefix(3)) folder = folder.parent_path();
+  return folder.native() + "/" + std::string(path);
+}
+
+// On this machine `..` behind a link leads elsewhere, and `.*` finds `..`.
 bool is_whole_path(std::string_view operation, std::string_view path) {
   if (!operation.starts_with("host.")) return true;
   if (!path.starts_with('/') || (std::string(path) + "/").find("/../") != std::string::npos) return false;
@@ -65,6 +88,9 @@ std::expected<std::shared_ptr<const Attenuation>, std::string> Attenuation::read
         auto pattern = PathPattern::read(name.written);
         if (!pattern) return std::unexpected("`" + name.written + "` is not a valid file pattern: " + pattern.error());
         name.path.push_back(std::move(*pattern));
+        // The links in a grant count as they are now, so that changing one later cannot widen it.
+        name.resolved = capability == "host" ? resolved_pattern(name.written) : name.written;
+        if (auto real = PathPattern::read(name.resolved); real && name.resolved != name.written) name.path.push_back(std::move(*real));
       } else if (capability != "fs" || name.written.find('/') != std::string::npos) {
         return std::unexpected("`" + name.written + "` is not an absolute path: start it with `/`");
       }
@@ -87,17 +113,24 @@ bool Attenuation::names_file(std::string_view pattern, bool is_prefix) const {
   const std::string path = stored_path(pattern);
   auto asked = PathPattern::read(path);
   if (!asked) return false;
-  const auto covers = [&](const Name& name) {
-    if (name.path.empty()) return false;
-    if (!is_prefix && asked->is_plain()) return name.path[0].matches(path);
-    if (!is_prefix && stored_path(name.written) == path) return true;
+  const auto includes = [&](const std::string& whole) {
+    if (!is_prefix && whole == path) return true;
     // All below a folder: "/books/**" covers "/books/a*.txt".
-    const std::string whole = stored_path(name.written);
     if (!whole.ends_with("/**") || whole.find_first_of("*?[{\\") != whole.size() - 2) return false;
     const std::string_view folder(whole.data(), whole.size() - 2);
     if (!is_prefix) return std::string_view(asked->prefix()).starts_with(folder);
     return path.starts_with(folder) || (pattern.ends_with('/') && path + "/" == folder);
   };
+  const auto covers = [&](const Name& name) {
+    if (name.path.empty()) return false;
+    if (!is_prefix && asked->is_plain()) return name.path.front().matches(path) || name.path.back().matches(path);
+    return includes(stored_path(name.written)) || includes(stored_path(name.resolved));
+  };
+  return std::ranges::all_of(only_, [&](const std::vector<Name>& names) { return std::ranges::any_of(names, covers); });
+}
+
+bool Attenuation::allows_file(std::string_view real) const {
+  const auto covers = [&](const Name& name) { return !name.path.empty() && name.path.back().matches(real); };
   return std::ranges::all_of(only_, [&](const std::vector<Name>& names) { return std::ranges::any_of(names, covers); });
 }
 
@@ -132,7 +165,8 @@ std::string Attenuation::refusal(std::string_view operation, std::string_view su
       });
       if (fits) return {};
     } else if (declared.subject == Subject::file || declared.subject == Subject::files) {
-      if (is_whole_path(operation, subject) && names_file(subject, false)) return {};
+      const std::string path = declared.capability == "host" ? from_working_folder(subject) : std::string(subject);
+      if (is_whole_path(operation, path) && names_file(path, false)) return {};
     } else if (declared.subject == Subject::prefix) {
       if (names_file(subject, subject.find_first_of("*?[{") == std::string_view::npos)) return {};
     }

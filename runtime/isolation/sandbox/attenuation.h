@@ -32,17 +32,19 @@ class Attenuation {
   const data::Datum& value() const { return value_; }
   bool writes() const { return writes_; }
   std::vector<std::vector<std::string>> only() const;
+  bool has_only() const { return !only_.empty(); }
 
   // Empty, or why an operation is refused: a clause about what was asked for. `subject`: its first argument, when that is a text: a
   // space's name, a path or pattern, an address.
   std::string refusal(std::string_view operation, std::string_view subject) const;
   // Of a request, and of what it is redirected to.
   bool allows(const Url& url) const;
+  bool allows_file(std::string_view real) const;     // It takes the resolved path of a local file.
 
  private:
   struct Name {
-    std::string written;
-    std::vector<PathPattern> path;                   // of files: one
+    std::string written, resolved;
+    std::vector<PathPattern> path;                   // of files: as it is written, and then as it is resolved if that differs
     std::vector<Url> url;                            // of the web: one
   };
   bool names_file(std::string_view pattern, bool is_prefix) const;

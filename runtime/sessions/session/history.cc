@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "runtime/base/io/fd.h"
+#include "runtime/base/io/own_folders.h"
 
 namespace m31::runtime {
 
@@ -182,14 +183,8 @@ bool History::append(const std::string& line) {
 }
 
 std::string history_path() {
-  std::string directory;
-  if (const char* state = std::getenv("XDG_STATE_HOME"); state && *state == '/')
-    directory = state;
-  else if (const char* home = std::getenv("HOME"); home && *home)
-    directory = std::string(home) + "/.local/state";
-  else
-    return {};
-  directory += "/m31";
+  const std::string directory = state_directory();
+  if (directory.empty()) return {};
   std::error_code error;
   std::filesystem::create_directories(directory, error);
   return error ? std::string() : directory + "/history";

@@ -146,6 +146,8 @@ int print_apparmor_profile(const char* path) {
 int main(int argc, char** argv) {
   using namespace m31::runtime;
   if ((argc == 2 || argc == 3) && std::string_view(argv[1]) == "--apparmor-profile") return print_apparmor_profile(argv[2]);
+  std::vector<const char*> hidden;
+  for (; argc > 2 && std::string_view(argv[1]) == jail_hide_flag; argc -= 2, argv += 2) hidden.push_back(argv[2]);
   JailTask task;
   if (argc > 3 && std::string_view(argv[1]) == jail_task_flag) {
     task = {argv[2], m31::whole_number(argv[3]).value_or(0)};
@@ -154,6 +156,7 @@ int main(int argc, char** argv) {
     task.is_worker = true;
     --argc, ++argv;
   }
+  task.hidden = hidden;
   const auto parent_pid = m31::whole_number<int>(argc < 5 ? "" : argv[1]);
   const auto memory_bytes = m31::whole_number(argc < 5 ? "" : argv[2]);
   if (!parent_pid || !memory_bytes || fcntl(jail_report_fd, F_SETFD, FD_CLOEXEC) != 0) {

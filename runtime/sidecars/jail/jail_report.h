@@ -11,7 +11,7 @@
 //
 // It is started as `m31-jail PARENT MEMORY COMMAND FOLDER`: the process that starts it, how many bytes the programs may take together (0: nobody asks,
 // and nothing is measured), what /bin/sh is to run, and in which folder (empty: the present one). For a task, `--task FOLDER MEMORY` comes first,
-// and for a worker, `--worker`.
+// and for a worker, `--worker`. Before those, each `--hide PATH` names a file or folder that the programs cannot read.
 #pragma once
 
 #include <cstddef>
@@ -27,6 +27,7 @@ inline constexpr std::uint64_t jail_memory_unlimited = std::uint64_t{1} << 40;  
 // Where programs in a jail may write; TMPDIR says so.
 inline constexpr const char* jail_scratch = "/dev/shm";
 inline constexpr const char* jail_task_flag = "--task";
+inline constexpr const char* jail_hide_flag = "--hide";
 inline constexpr const char* jail_worker_flag = "--worker";
 // These lie in the folder of a task.
 inline constexpr const char *task_work_folder = "work", *task_scratch_folder = "tmp";

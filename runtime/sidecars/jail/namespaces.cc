@@ -80,6 +80,8 @@ std::optional<JailTrouble> make_files_read_only(std::uint64_t scratch_bytes, Jai
   write_file("/proc/sys/kernel/pid_max", std::to_string(processes_max));
   if (mount_setattr(AT_FDCWD, "/proc", 0, &read_only, sizeof read_only) != 0) return trouble("make /proc read-only");
   writable_folders = mount_private_layers(task);
+  // A layer would not show the covers below it, and the inputs of a task have to inherit them.
+  if (auto failed = hide_paths(task)) return failed;
   if (task_folder) writable_folders.emplace_back(task_folder);
   // Before this point, an input in /proc or /dev would be that of the machine.
   return task_folder ? mount_task_folder(writable, task_folder) : std::nullopt;

@@ -1,6 +1,6 @@
 // The restrictions of a jail: what a program in it sees of the machine, and what it may ask of the kernel.
 //
-//   files      all that its user may read; nothing can be written but the scratch directory, which is memory, bounded, and goes with the jail
+//   files      all that its user may read, except for the hidden paths; nothing can be written but the scratch directory, which is memory, bounded, and goes with the jail
 //   devices    null, zero, full, random, urandom, tty
 //   processes  its own
 //   network    a loopback interface of its own; Unix sockets only if Landlock can keep it from those of the machine
@@ -14,6 +14,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -29,6 +30,7 @@ struct JailTask {
   const char* folder = nullptr;        // It is null for any other program.
   std::uint64_t memory_bytes = 0;      // 0 means that there is no limit.
   bool is_worker = false;              // It has the limits of a task, but no folder.
+  std::span<const char* const> hidden; // These paths are absolute, and have no links.
 };
 
 std::optional<JailTrouble> leave_namespaces();
@@ -40,6 +42,7 @@ int refuse_calls_that_reach_out(bool counts_memory);      // counts_memory: also
 int refuse_writes_elsewhere(const std::vector<std::string>& writable_folders);
 // Returns whether refuse_writes_elsewhere also refuses the Unix sockets that were made outside of the jail.
 bool can_refuse_foreign_sockets();
+std::optional<JailTrouble> hide_paths(JailTask task);
 // `writable_mount` is a copy of the folder from before all mounts became read-only.
 std::optional<JailTrouble> mount_task_folder(int writable_mount, const char* folder);
 
