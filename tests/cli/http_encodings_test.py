@@ -75,7 +75,7 @@ class Responses(shell.ShellTest):
         self.server.response = 404, {}, b""
         self.write("url", self.url[1:-1].replace("//", "//me:hush@") + "?q=1")
         done = self.code('http.get(host.read("url"))')
-        self.assert_fails(done, "/?q=1 answered 404")
+        self.assert_fails(done, "/ answered 404")
         self.assertNotIn("hush", done.complaint)
 
     def test_an_unknown_encoding_is_named(self):

@@ -64,6 +64,13 @@ class Requests(ShellTest):
     def seen(self, call):
         return json.loads(self.assert_ok(self.code(call + ".text()")).text)
 
+    def test_errors_omit_the_query(self):
+        for path in "404?key=hush", "drop?key=hush", "302?/404?key=hush":
+            self.write("url", self.url + path)
+            done = self.code('http.get(host.read("url"))')
+            self.assert_fails(done, self.url + path.partition("?")[0])
+            self.assertNotIn("hush", done.complaint)
+
     def test_method_headers_and_body(self):
         self.assertEqual(
             self.seen('http.post("@200", {n: 1}, headers: {Key: 7})'),

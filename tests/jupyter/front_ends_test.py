@@ -1,6 +1,9 @@
 #!/usr/bin/python3
 """What JupyterLab and other front ends rely on beside the messages' order."""
 import datetime
+import os
+import pathlib
+import re
 import time
 import unittest
 
@@ -32,6 +35,26 @@ class FrontEnds(KernelCase):
         self.assertIn(port, self.run_cell("a", serve))
         self.assertEqual(self.run_cell(
             "c", 'print(json(text(http.req(s.url + "/n").body)))'), "2\n")
+
+    def test_a_cell_without_a_port_replaces_its_server(self):
+        self.run_cell("a", "s = net.serve({n: 1})")
+        self.run_cell("b", "old = s")
+        self.run_cell("a", "s = net.serve({n: 1})")
+        self.assertIn("this server has stopped",
+                      self.run_cell("c", 'old.token("x")'))
+
+    def test_outputs_hold_no_token(self):
+        for code in ("s = net.serve({n: 7})", 's.token("a")',
+                     '[{token: s.token("b")}]',
+                     'raise ValueError(s.token("c"))'):
+            outputs = self.kernel.run(code)[1]
+            path = re.search(r"\$\(cat (\S+)\)", text_in(outputs))[1]
+            self.assertEqual(os.stat(path).st_mode & 0o777, 0o600)
+            token = pathlib.Path(path).read_text().strip()
+            self.assertNotIn(token[-32:-16], str(outputs))
+            self.assertEqual(self.kernel.text_of(
+                f'print(http.req(s.url + "/n?token={token}").status)'),
+                "200\n")
 
     def test_fibrils_says_how_long_one_sleeps(self):
         self.kernel.run("_ = spawn (() => sys.sleep(300s))()\n"

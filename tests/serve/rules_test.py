@@ -230,9 +230,10 @@ net.serve({f, rows: [[text: text]], sums: [{cell: "=1+1"}], fs}).wait()''')
             ["<script>\"'&", None, "application/octet-stream", "nosniff",
              "attachment; filename*=UTF-8''a%22%0D%0AX%3A%20%3Cscript%3E.html"
              ])
-        self.assertEqual(
-            served.get("/sums?fmt=csv", Accept="text/html").text.split(),
-            ["cell", "'=1+1"])
+        for accept in "text/html", "*/*":
+            self.assertEqual(
+                served.get("/sums?fmt=csv", Accept=accept).text.split(),
+                ["cell", "'=1+1"])
 
 
 class Errors(serving.ServeTest):
