@@ -71,13 +71,13 @@ class Library {
                                                       "sorting_words", "order_words", "program_streams", "resumed_calls", "live_words", "typed_saving",
                                                       "group_partitions", "group_stages", "partitions", "join_partitions", "join_shards", "imports", "window_words",
                                                       "outgrown_streams", "buffered_tables", "line_words", "gap_words", "kept_tables",
-                                                      "document_words", "pattern_words"};
+                                                      "document_words", "pattern_words", "quoting"};
   // The words of the modules from here on came after the first release: whatever else a program means by such a name comes first.
   static constexpr std::size_t first_fallback = 17;
   static bool is_fallback(std::string_view module);
   static constexpr std::size_t open_count = std::size(open_names);
-  static constexpr std::string_view open_type_names[] = {"errors", "shown", "set_words", "heap_words", "service_words"};
-  static constexpr std::string_view by_type_names[] = {"range_words", "set_words", "heap_words"};   // nobody names these: their words are found by arguments
+  static constexpr std::string_view open_type_names[] = {"errors", "shown", "set_words", "heap_words", "service_words", "code_words"};
+  static constexpr std::string_view by_type_names[] = {"range_words", "set_words", "heap_words", "code_words"};   // nobody names these: their words are found by arguments
 
  private:
   static std::bitset<open_count> modules_holding(std::string_view name);

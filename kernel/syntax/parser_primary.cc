@@ -176,7 +176,9 @@ const Node* Parser::interpolation() {
       unexpected("`)` after the expression in the string");
       return none();
     }
-    parts.push_back(value);
+    // Among other parts, a literal in a hole needs a node of its own to differ from the text around it.
+    const bool is_alone = parts.empty() && token().kind == Tok::string_close && token().text.empty();
+    parts.push_back(value->is(Kind::string_lit) && !is_alone ? make(Kind::interpolation, value->span, {}, {value}) : value);
     stack_.pop_back();
     --bracket_depth_;
     if (token().kind == Tok::string_close) break;

@@ -374,7 +374,8 @@ void Printer::interpolation(const Node& node) {
     }
     text_before = false;
     out += "\\(";
-    expression(*part, pipe_level);
+    const bool is_marked_literal = node.size() > 1 && part->is(Kind::interpolation) && part->size() == 1 && (*part)[0].is(Kind::string_lit);
+    expression(is_marked_literal ? (*part)[0] : *part, pipe_level);
     out += ')';
   }
   --brackets_;

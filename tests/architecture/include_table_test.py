@@ -35,7 +35,7 @@ RUNTIME_LAYERS = {
 }
 # The folders of each part, as its README lists them: a file includes only its own folder and those before it. "" is the part's top.
 ORDER = {
-    "kernel": ["base", "syntax", "types", "calendar", "data", "code", "code/flows", "code/typed", "vm", "jit", "words/text", "words/streams", "words/regex",
+    "kernel": ["base", "syntax", "types", "calendar", "data", "quoting", "code", "code/flows", "code/typed", "vm", "jit", "words/text", "words/streams", "words/regex",
                "words/csv", "words/json", "formats/csv", "formats/json", "formats/saving", "formats/parquet", "formats/python", "formats/segments", "formats/records", "formats/columns", "formats",
                "dataflow/programs", "dataflow/splits", "dataflow/keyed", "dataflow/typed", "dataflow/exchange", "dataflow/sorting", "dataflow/sums", "dataflow/partitions",
                "dataflow/shards", "dataflow/part_files", "dataflow/kept", "words/outline", "words",

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kernel/checker/infer/code_values.h"
 #include "kernel/checker/infer/float_results.h"
 #include "kernel/checker/infer/part_conversions.h"
 
@@ -41,6 +42,8 @@ std::optional<Conversion> conversion_as_whole(Inference& in, const Expr& value, 
   if (in.is_row_argument(from, to)) return Conversion{How::row_argument};
   if (to->kind == TypeKind::any) return Conversion{How::into_any, score_any};
   if (from->kind == TypeKind::any) return Conversion{How::cast, score_cast};
+  if (is_code(to) && from->kind == TypeKind::string) return only_if(is_written_code(in, value), {How::into_code, score_literal});
+  if (is_code(from) && to->kind == TypeKind::string) return Conversion{How::code_to_string, score_literal};
   if (to->kind == TypeKind::float_ && from->kind == TypeKind::int_)
     return only_if(mixes || Inference::is_int_literal(&value), {How::int_to_float, score_literal});
   if (mixes && Inference::has_int_for_float(from, to)) return Conversion{How::union_to_float, score_union};
@@ -130,6 +133,10 @@ Expr* converted(Inference& in, Expr* value, const Type* to, Leniency leniency, S
       same->type = to;
       return same;
     }
+    case How::into_code:
+      return as_code(in, value);
+    case How::code_to_string:
+      return as_string(in, value);
     case How::by_parts:
       return convert_by_parts(in, value, to, span);
   }

@@ -31,6 +31,8 @@ struct Conversion {
     into_member,
     close_function,
     forget_grants,
+    into_code,
+    code_to_string,
     by_parts,
   } kind = Kind::same;
   int score = 0;                 // The lower it is, the better the value fits.

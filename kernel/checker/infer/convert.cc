@@ -2,6 +2,8 @@
 #include <algorithm>
 
 #include "kernel/checker/infer/carried.h"
+#include "kernel/checker/infer/code_arguments.h"
+#include "kernel/checker/infer/code_values.h"
 #include "kernel/checker/infer/conversion.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/secret_calls.h"
@@ -72,6 +74,7 @@ Expr* Inference::coerce(Expr* value, const Type* to, Span span, std::string_view
   to = vars.resolve(to);
   // The value that would have given the target its type is an error that has been reported.
   if (to->kind == TypeKind::never && (reporter.error_count() > 0 || reporter.is_wrong_below(0))) return poison(span);
+  if (is_code(to) && from->kind == TypeKind::string) return refuse_as_code(*this, *value, nullptr, span);
   std::string message = "expected " + show(to) + ", found " + show(from);
   if (!what.empty()) message = std::string(what) + ": " + message;
   for (const Type* side : {from, to})

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "kernel/checker/infer/carried.h"
+#include "kernel/checker/infer/code_arguments.h"
 #include "kernel/checker/infer/excerpt_calls.h"
 #include "kernel/checker/infer/flow_operators.h"
 #include "kernel/checker/infer/group_fusion.h"
@@ -51,6 +52,7 @@ Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const No
   const FnDef& def = *match.def;
   if (Expr* done = def.context.module->is_library ? call_with_secrets(*this, match, args, node, name_span) : nullptr)
     return done;
+  if (!prepare_code_arguments(*this, match, args)) return poison(node.span);
   if (Expr* done = def.context.module->is_library ? call_with_own_order(*this, match, args, node.span) : nullptr)
     return done;
   if (def.name == "step" && def.context.module->is_library && args[0].node) {

@@ -47,7 +47,7 @@ bool is_constant(const Node& node) {
 void collect_assigned(const Node& node, std::string_view name, std::vector<const Node*>& values) {
   if (node.is(Kind::assign) || node.is(Kind::typed_assign) || node.is(Kind::multi_assign))
     syntax::each_assigned_place(node, [&](const Node& target) {
-      if (target.is(Kind::name) && target.text == name) values.push_back(node.kids.back());
+      if (target.is(Kind::name) && target.text == name) values.push_back(node.is(Kind::assign) && node.text != "=" ? &node : node.kids.back());
     });
   if ((node.is(Kind::param) || node.is(Kind::pat_bind)) && node.text == name) values.push_back(&node);
   for (const Node* kid : node.kids) collect_assigned(*kid, name, values);

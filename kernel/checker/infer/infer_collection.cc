@@ -1,6 +1,7 @@
 // Tuples, lists, maps, records, ranges, comprehensions; texts with expressions in them.
 #include <algorithm>
 
+#include "kernel/checker/infer/code_values.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/iterables.h"
 
@@ -12,20 +13,22 @@ using syntax::Span;
 
 Expr* Inference::infer_interpolation(const Node& node) {
   std::vector<Expr*> values, parts;
+  std::vector<WrittenPart> written;
   for (const Node* part : node.kids) {
     values.push_back(infer(*part));
     parts.push_back(display(values.back(), part->span));
+    written.push_back({values.back(), part->is(Kind::string_lit) && node.size() > 1 ? nullptr : part, parts.back()});
   }
   // Among literals, Ints need no texts of their own.
   const auto is_int = [&](const Expr* part) { return part->op == Op::native && part->text == "display" && vars.resolve(part->kids[0]->type)->kind == TypeKind::int_; };
   const auto is_small = [&](const Expr* part) { return is_int(part) || (part->op == Op::string && part->text.size() <= 256); };
   if (parts.size() > 12 || std::ranges::none_of(parts, is_int) || !std::ranges::all_of(parts, is_small))
-    return make_with(Op::concat, basic(TypeKind::string), node.span, parts);
+    return with_written_parts(*this, make_with(Op::concat, basic(TypeKind::string), node.span, parts), std::move(written));
   for (std::size_t i = 0; i < parts.size(); ++i)
     if (is_int(parts[i]) && parts[i]->kids[0] == values[i]) parts[i] = values[i];
   Expr* call = make_with(Op::native, basic(TypeKind::string), node.span, parts);
   call->text = "text.interpolate";
-  return call;
+  return with_written_parts(*this, call, std::move(written));
 }
 
 Expr* Inference::infer_tuple(const Node& node, const Type* expected) {
@@ -99,6 +102,7 @@ bool Inference::settle_functions(std::vector<Expr*>& values) {
 const Type* Inference::join_all(std::vector<Expr*>& values, Span, bool mixes) {
   const Type* type = basic(TypeKind::never);
   if (!settle_functions(values)) return type;
+  match_strings_and_code(*this, values);
   std::vector<const Type*> types;
   for (const Expr* value : values) types.push_back(value->type);
   const Type* numbers = mixes ? mixed_numbers(types) : nullptr;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "kernel/base/strings.h"
+#include "kernel/checker/infer/code_values.h"
 #include "kernel/checker/infer/column_advice.h"
 #include "kernel/checker/infer/foreign_calls.h"
 #include "kernel/checker/infer/inference.h"
@@ -276,7 +277,7 @@ Expr* Inference::infer_safe(const Node& node) {
 Expr* Inference::infer_index(const Node& node) {
   if (const Type* type = type_of_expr(node)) return make(Op::type_const, unary_of(TypeKind::type_value, type), node.span);
   if (report_unknown_type(node)) return poison(node.span);
-  Expr* object = infer(node[0]);
+  Expr* object = as_string(*this, infer(node[0]));
   const Type* type = known(object->type, object->span);
   if (type->kind == TypeKind::never) {
     for (std::size_t i = 1; i < node.size(); ++i) infer(node[i]);
@@ -342,7 +343,7 @@ Expr* Inference::infer_index(const Node& node) {
 }
 
 Expr* Inference::infer_slice(const Node& node) {
-  Expr* object = infer(node[0]);
+  Expr* object = as_string(*this, infer(node[0]));
   const Type* type = known(object->type, object->span);
   const Type* integer = basic(TypeKind::int_);
   if (type->kind == TypeKind::never) return poison(node.span);

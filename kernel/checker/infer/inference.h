@@ -31,6 +31,7 @@ class Inference {
   void run_made(const std::function<Expr*(Inference&)>& body);
   bool learned = false;                    // a hint was added: another round
   std::map<std::string, Widening> widenings;   // that this round has found necessary
+  std::unordered_map<const Expr*, std::vector<WrittenPart>> written_parts;   // of strings, which may yet become Code (code_values.h)
   unsigned hidden_names = 0;               // so many locals that no program names were made
 
   using Node = syntax::Node;

@@ -55,6 +55,12 @@ struct Arg {
   syntax::Span span;
 };
 
+struct WrittenPart {  // a part of an interpolation, or an operand of `+` on strings
+  Expr* value = nullptr;
+  const syntax::Node* hole = nullptr;  // It is null for literal text and for an operand.
+  Expr* shown = nullptr;               // For a hole, this is the text of the value.
+};
+
 struct Callable {  // a set of overloads, level by level, innermost first
   std::string_view name;
   std::vector<std::vector<const FnDef*>> levels;

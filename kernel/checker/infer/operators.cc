@@ -3,6 +3,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "kernel/checker/infer/code_values.h"
 #include "kernel/checker/infer/conversion_advice.h"
 #include "kernel/checker/infer/float_results.h"
 #include "kernel/checker/infer/inference.h"
@@ -190,6 +191,13 @@ Expr* Inference::infer_binary(const Node& node) {
 }
 
 Expr* Inference::binary(std::string_view op, Expr* left, Expr* right, const Node& node, Span span) {
+  if (Expr* code = op == "+" ? joined_code(*this, left, right, span) : nullptr) return code;
+  // Beside anything else, Code is its text.
+  const auto has_parts = [&](const Expr* side) { return vars.resolve(side->type)->kind == TypeKind::list || vars.resolve(side->type)->kind == TypeKind::union_; };
+  if (!has_parts(left) && !has_parts(right)) {
+    left = as_string(*this, left);
+    right = as_string(*this, right);
+  }
   if (op == "==" || op == "!=") {
     if (Expr* declared = declared_equality(op, left, right, node, span)) return declared;
     return equality(op == "==", left, right, span);
@@ -233,7 +241,9 @@ Expr* Inference::binary(std::string_view op, Expr* left, Expr* right, const Node
       else
         parts.push_back(left);
       parts.push_back(right);
-      return make_with(Op::concat, a, span, parts);
+      Expr* sum = make_with(Op::concat, a, span, parts);
+      written_parts[sum] = {{.value = left}, {.value = right}};
+      return sum;
     }
     if (a->kind == TypeKind::list && b->kind == TypeKind::list) {
       if (has_floats_for_any(vars.zonk(a), vars.zonk(b))) left = coerce(left, b, span);

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "kernel/checker/habits.h"
+#include "kernel/checker/infer/code_arguments.h"
 #include "kernel/checker/infer/column_advice.h"
 #include "kernel/checker/infer/conversion.h"
 #include "kernel/checker/infer/inference.h"
@@ -240,6 +241,7 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
     return block_of(parts, node.span);
   }
   if (Expr* said = refuse_quoted_columns(*this, callable, args)) return said;
+  if (!convert_code_arguments(*this, callable, args)) return poison(node.span);
   adapt_table_arguments(*this, callable, args);
   if (!args.empty()) args[0].value = argument_read_once(*this, callable, args);
   if (!args.empty() && is_reducer(callable)) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kernel/checker/infer/code_values.h"
 #include "kernel/checker/infer/conversion.h"
 #include "kernel/checker/infer/rebuilt_values.h"
 
@@ -32,6 +33,7 @@ class PartFit {
   bool fits_in_parts(const Type* from, const Type* to) {
     if (from->kind == TypeKind::never || to->kind == TypeKind::any || is_subset(from, to)) return true;
     if (from->kind == TypeKind::int_ && to->kind == TypeKind::float_) return true;
+    if (is_code(from) && to->kind == TypeKind::string) return true;
     if (from->kind == TypeKind::union_)
       return are_distinct_at_run_time(from) &&
              std::ranges::all_of(from->args, [&](const Type* member) { return fits(member, to); });

@@ -27,7 +27,7 @@ bool is_part_of_output(Inference& in, const Expr& value, std::string_view functi
 bool seems_endless(const Expr& command) {
   constexpr std::string_view signs[] = {" -f ",   " -F ",    " --follow", " yes ",
                                         " ping ", " watch ", " while :",  " while true"};
-  if (command.op == Op::concat)
+  if (command.op == Op::make_record || command.op == Op::make_list)
     return std::ranges::any_of(command.kids, [](const Expr* part) { return seems_endless(*part); });
   const std::string text = command.op == Op::string ? fmt::format(" {} ", command.text) : "";
   const bool follows = text.contains("tail ") || text.contains("journalctl ") || text.contains(" logs ");

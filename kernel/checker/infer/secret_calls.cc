@@ -52,11 +52,9 @@ Expr* check_way_out(Inference& in, const WayOut& way, const Match& match, std::v
     const Arg& arg = args[static_cast<std::size_t>(match.arg_of_param[i])];
     const bool is_headers = way.module == "http" && way.function.empty() && match.def->params[i].name == "headers";
     if (const Expr* const part = way.refuses_interpolation ? interpolated_secret(in, *arg.value) : nullptr) {
-      const std::string name = name_of_secret(in, *part);
-      return in.error(part->span, "this would insert a text such as `<secret KEY>`, and not the secret's value",
-                      is_headers ? "build the whole value with `" + name +
-                                       R"x(.map(k => "Bearer " + k).allow(address, header: name)`, and pass that)x"
-                                 : advice_for_secret(in, {part}));
+      const std::string for_header = "build the whole value with `" + name_of_secret(in, *part) +
+                                     R"x(.map(k => "Bearer " + k).allow(address, header: name)`, and pass that)x";
+      return refuse_interpolated_secret(in, *part, is_headers ? for_header : "");
     }
     if (match.def->params[i].name == "env") continue;  // The runtime checks whether the owner has allowed it.
     if (is_headers) {
@@ -123,6 +121,11 @@ Expr* call_with_secrets(Inference& in, const Match& match, std::vector<Arg>& arg
     if (way.module == module && (way.function.empty() || way.function == function))
       return check_way_out(in, way, match, args, call, name_span);
   return nullptr;
+}
+
+Expr* refuse_interpolated_secret(Inference& in, const Expr& value, std::string advice) {
+  return in.error(value.span, "this would insert a text such as `<secret KEY>`, and not the secret's value",
+                  advice.empty() ? advice_for_secret(in, {&value}) : std::move(advice));
 }
 
 bool refuse_secret(Inference& in, const Expr& value, syntax::Span span, std::string_view use) {

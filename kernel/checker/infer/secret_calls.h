@@ -24,4 +24,6 @@ bool refuse_secret(Inference& in, const Expr& value, syntax::Span span, std::str
 // Returns what to write for the first of these values that holds a secret, or `otherwise` if none does.
 std::string advice_for_secret(Inference& in, std::initializer_list<const Expr*> values, std::string otherwise = {});
 
+Expr* refuse_interpolated_secret(Inference& in, const Expr& value, std::string advice = {});
+
 }  // namespace m31::types

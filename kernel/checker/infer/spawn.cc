@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "kernel/checker/infer/carried.h"
+#include "kernel/checker/infer/code_arguments.h"
 #include "kernel/checker/infer/confined_functions.h"
 #include "kernel/checker/infer/ignored_arguments.h"
 #include "kernel/checker/infer/inference.h"
@@ -157,7 +158,8 @@ Expr* Inference::spawn_value(Expr* callee, std::vector<Arg> args, const Node& no
       poisoned = true;
     }
   }
-  if (poisoned) return poison(node.span);
+  if (poisoned || !convert_for_spawn(*this, type, args)) return poison(node.span);
+  for (std::size_t i = 0; i < args.size(); ++i) values[i] = args[i].value;
   if (is_template(type) && !check_carried(*this, template_of(type)->captures, callee_span)) return poison(node.span);
   if (!is_callable(type)) return error(callee_span, "a value of type " + show(type) + " cannot be spawned", "sys.spawn takes a function");
 

@@ -48,10 +48,10 @@ const Type* plain(const Builtin& type) {
   return type.kind == TypeKind::sandbox ? unary_of(TypeKind::sandbox, basic(TypeKind::any)) : basic(type.kind);
 }
 
-// Heap and Service came after the first release, so whatever else a program means by these names comes first.
+// Heap, Service and Code came after the first release, so whatever else a program means by these names comes first.
 bool may_mean_type_of(Inference& in, std::string_view library, std::string_view name, const Context& where) {
-  if (library != "heap_words" && library != "service_words") return true;
-  if (name != (library == "heap_words" ? "Heap" : "Service")) return false;
+  if (library != "heap_words" && library != "service_words" && library != "code_words") return true;
+  if (name != (library == "heap_words" ? "Heap" : library == "code_words" ? "Code" : "Service")) return false;
   const Module& module = *where.module;
   if (module.is_library) return true;
   return !in.lookup(name) && !in.checker.globals.contains(name) && !module.constants.contains(name) &&

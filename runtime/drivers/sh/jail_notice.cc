@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "runtime/drivers/sh/shell_syntax.h"
+#include "kernel/quoting/shell_syntax.h"
 
 namespace m31::runtime {
 
@@ -18,8 +18,8 @@ std::string jail_notice(std::string_view command) {
   const auto is_program = [&](const std::string& word) {
     return std::ranges::count(wrappers, word) == 0 && !word.contains('=');
   };
-  for (const ShellPipeline& pipeline : pipelines_in(command).value_or(std::vector<ShellPipeline>()))
-    for (const ShellStage& stage : pipeline.stages) {
+  for (const quoting::ShellPipeline& pipeline : quoting::pipelines_in(command).value_or(std::vector<quoting::ShellPipeline>()))
+    for (const quoting::ShellStage& stage : pipeline.stages) {
       const auto program = std::ranges::find_if(stage.words, is_program);
       if (program == stage.words.end()) continue;
       if (const std::string name = program->substr(program->rfind('/') + 1); std::ranges::count(viewers, name) > 0)

@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <filesystem>
 #include <fstream>
 #include <ranges>
@@ -24,11 +23,6 @@ constexpr std::size_t read_script_bytes_max = std::size_t{128} << 10;
 
 bool mentions_any(std::string_view text, std::initializer_list<std::string_view> signs) {
   return std::ranges::any_of(signs, [&](std::string_view sign) { return text.contains(sign); });
-}
-
-bool is_shell_name(std::string_view path) {
-  constexpr std::array names = {"sh", "bash", "dash", "ksh", "zsh"};
-  return std::ranges::count(names, path.substr(path.rfind('/') + 1)) > 0;
 }
 
 std::string without_comment_lines(const std::string& text) {
@@ -105,13 +99,8 @@ std::optional<std::string> text_of_script(const fs::path& path) {
 // `first` is the index of the shell among the words.
 std::optional<NestedScript> script_of_shell(const ShellStage& stage, std::size_t first, std::string_view command,
                                             const ScriptSearch& search) {
-  NestedScript script{.word = first + 1, .shell = stage.words[first]};
-  for (bool is_value = false; script.word < stage.words.size(); ++script.word) {
-    const std::string& word = stage.words[script.word];
-    if (!is_value && !word.starts_with('-')) break;
-    script.shell += " " + word;
-    is_value = !is_value && word.ends_with('o');
-  }
+  NestedScript script{.word = quoting::operand_of_shell(stage, first), .shell = stage.words[first]};
+  for (std::size_t i = first + 1; i < script.word; ++i) script.shell += " " + stage.words[i];
   // Without an operand it reads standard input, unless the step is one such as `command -v sh` or `bash --version`.
   if (script.word == stage.words.size())
     return first > 0 || script.shell.contains("--") ? std::nullopt : std::optional(script);
@@ -151,7 +140,7 @@ std::optional<NestedScript> script_of_program(const std::string& name, const Scr
   }
   // A wrapper on the PATH ends with the status of the tool that it starts.
   const bool is_wrapper = !name.contains('/') && mentions_any(*text, {"\nexec ", " exec "});
-  if (!is_shell_name(interpreter) || is_wrapper) return std::nullopt;
+  if (!quoting::is_shell_name(interpreter) || is_wrapper) return std::nullopt;
   script.can_be_rewritten = name.contains('/');
   return script;
 }
@@ -177,12 +166,12 @@ std::string expansion_of(std::string word, std::string_view command, const Scrip
 std::optional<NestedScript> script_at_word(const ShellStage& stage, std::size_t index, std::string_view command,
                                            const ScriptSearch& search) {
   const std::string& name = stage.words[index];
-  if (is_shell_name(name)) return script_of_shell(stage, index, command, search);
+  if (quoting::is_shell_name(name)) return script_of_shell(stage, index, command, search);
   if (name.empty()) {
     const auto [begin, end] = stage.word_spans[index];
     const std::string written(command.substr(begin, end - begin)), program = expansion_of(written, command, search);
     // After a program such as `timeout`, most unknown words are arguments.
-    if (program.empty() ? index == 0 || written.ends_with(".sh") || written.ends_with(".sh\"") : is_shell_name(program))
+    if (program.empty() ? index == 0 || written.ends_with(".sh") || written.ends_with(".sh\"") : quoting::is_shell_name(program))
       return NestedScript();
     auto script = script_of_program(program, search);
     if (script) script->can_be_rewritten = false;

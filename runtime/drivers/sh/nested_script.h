@@ -7,9 +7,13 @@
 #include <cstdint>
 #include <functional>
 
-#include "runtime/drivers/sh/shell_syntax.h"
+#include "kernel/quoting/shell_syntax.h"
 
 namespace m31::runtime {
+
+using quoting::pipelines_in;
+using quoting::ShellPipeline;
+using quoting::ShellStage;
 
 struct ScriptSearch {
   std::vector<std::string> folders;  // These are the working folder, and those that the command may change to.

@@ -1,21 +1,21 @@
-#include "runtime/drivers/sh/shell_syntax.h"
+#include "kernel/quoting/shell_syntax.h"
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 #include <span>
 #include <utility>
 
-namespace m31::runtime {
+namespace m31::quoting {
 namespace {
 
 // The parser is recursive, and runs on the small stack of a native fibril.
 constexpr int shell_nesting_max = 24;
-constexpr std::string_view shell_word_ends = " \t\n;&|()<>";
 
 // After a mistake it sees no more text, so that all of its loops end.
 class ShellParser {
  public:
-  explicit ShellParser(std::string_view text) : text_(text) {}
+  ShellParser(std::string_view text, ShellHoles* holes) : text_(text), holes_(holes) {}
 
   std::optional<std::vector<ShellPipeline>> parse() {
     list();
@@ -24,6 +24,8 @@ class ShellParser {
   }
 
  private:
+  using Place = ShellHole::Place;
+
   struct HereDocument {
     std::string last_line;
     bool strips_tabs = false;
@@ -65,23 +67,44 @@ class ShellParser {
 
   // ---- words
 
-  std::string word() {
+  bool take_hole(Place place) {
+    if (!holes_ || unprotected_ > 0 || rest().empty()) return false;
+    const auto found = holes_->find(at_);
+    if (found == holes_->end()) return false;
+    ShellHole& hole = found->second;
+    const bool is_whole_fragment = place >= Place::single_quotes && hole.fragment_end > 0;
+    if (!is_whole_fragment && rest()[0] != '\0') return false;
+    hole.place = place;
+    at_ = is_whole_fragment ? hole.fragment_end : at_ + 1;
+    return true;
+  }
+
+  template <class Parse>
+  void without_protection(const Parse& parse) {
+    ++unprotected_;
+    parse();
+    --unprotected_;
+  }
+
+  std::string word(Place place = Place::name) {
     require(!next_word().empty());
     std::string plain;
     const std::size_t expansions_before = expansions_;
-    characters_until(shell_word_ends, false, plain);
+    characters_until(shell_word_ends, place, plain);
     return expansions_ == expansions_before ? plain : "";
   }
 
-  void characters_until(std::string_view ends, bool is_quoted, std::string& plain) {
+  void characters_until(std::string_view ends, Place place, std::string& plain) {
     require(++depth_ <= shell_nesting_max);
-    while (!rest().empty() && !ends.contains(rest()[0])) {
-      if (take("\\\n") || expansion(is_quoted)) continue;
+    const bool is_quoted = place == Place::double_quotes;
+    for (;;) {
+      while (take_hole(place)) plain += '\0';
+      if (rest().empty() || ends.contains(rest()[0])) break;
+      if (take("\\\n") || expansion(place)) continue;
       if (!is_quoted && take("'")) {
-        plain += take_until('\'');
-        require(take("'"));
+        single_quoted(plain);
       } else if (take("\"")) {
-        characters_until("\"", true, plain);
+        characters_until("\"", Place::double_quotes, plain);
         require(take("\""));
       } else {
         if (take("\\") && is_quoted && rest().find_first_of("\\`$\"") != 0) plain += '\\';
@@ -93,24 +116,39 @@ class ShellParser {
     --depth_;
   }
 
-  bool expansion(bool is_quoted) {
+  void single_quoted(std::string& plain) {
+    const bool has_escapes = text_.substr(0, at_).ends_with("$'");
+    for (;;) {
+      while (!has_escapes && take_hole(Place::single_quotes)) plain += '\0';
+      if (rest().empty() || rest()[0] == '\'') break;
+      plain += text_[at_++];
+    }
+    require(take("'"));
+  }
+
+  bool expansion(Place place) {
     std::string unused;
     // Shells differ on these, so a guess could put text inside of a string.
-    require(is_quoted || !(rest().starts_with("$'") && rest().substr(0, rest().find('\'', 2)).ends_with('\\')));
+    require(place == Place::double_quotes ||
+            !(rest().starts_with("$'") && rest().substr(0, rest().find('\'', 2)).ends_with('\\')));
     if (take("$((")) {
       for (int open = 2; open > 0 && !rest().empty(); open += take("(") ? 1 : -static_cast<int>(take(")")))
-        characters_until("()", true, unused);
+        without_protection([&] { characters_until("()", Place::double_quotes, unused); });
     } else if (take("$(")) {
       auto outer = std::exchange(documents_, {});
       list();
       require(take(")") && documents_.empty());
       documents_ = std::move(outer);
     } else if (take("${")) {
-      characters_until("}", is_quoted, unused);
+      without_protection([&] { characters_until("}", place, unused); });
       require(take("}"));
     } else if (take("`")) {
-      backquoted();
-    } else if (!take("$$") && !take("$")) {
+      without_protection([&] { backquoted(); });
+    } else if (take("$")) {
+      // A value here would name a variable. For bash, `$[` begins arithmetic, whose end is not looked for.
+      if (rest().starts_with('[')) ++unprotected_;
+      if (rest().starts_with('$') || rest().starts_with('\0')) ++at_;
+    } else {
       return false;
     }
     ++expansions_;
@@ -202,7 +240,7 @@ class ShellParser {
     const auto name_end = std::ranges::find_if(next, [](unsigned char c) { return !std::isalnum(c) && c != '_'; });
     const bool is_assignment = stage.words.empty() && name_end != next.end() && *name_end == '=';
     const std::size_t begin = at_;
-    std::string text = word();
+    std::string text = word(stage.words.empty() && !is_assignment ? Place::name : Place::argument);
     if (is_assignment) return true;
     stage.words.push_back(std::move(text));
     stage.word_spans.emplace_back(begin, at_);
@@ -215,13 +253,18 @@ class ShellParser {
     if (number.find_first_not_of("0123456789") != number.npos || (sign != "<" && sign != ">")) return false;
     take(number);
     if (const bool strips_tabs = take("<<-"); strips_tabs || take("<<")) {
-      documents_.push_back({word(), strips_tabs});
+      without_protection([&] { documents_.push_back({word(), strips_tabs}); });
       require(!documents_.back().last_line.empty());
       return true;
     }
     take(sign);
     const bool is_copy = !take(">") && !take("|") && take("&");
-    const std::string target = word();
+    std::string target;
+    // bash expands the word after `>&` twice.
+    if (is_copy)
+      without_protection([&] { target = word(); });
+    else
+      target = word(Place::file);
     if (number == "2") stage.errors_go_to = (is_copy ? "&" : "") + target;
     if (sign == "<" && !is_copy) stage.input_files.push_back(target);
     return true;
@@ -262,7 +305,7 @@ class ShellParser {
     word();
     skip_lines();
     if (take_word("in"))
-      while (!next_word().empty()) word();
+      while (!next_word().empty()) word(Place::argument);
     take_operator(";");
     skip_lines();
     require(take_word("do"));
@@ -284,8 +327,10 @@ class ShellParser {
   }
 
   std::string_view text_;
+  ShellHoles* holes_;
   std::size_t at_ = 0, expansions_ = 0;
   int depth_ = 0;
+  int unprotected_ = 0;  // So many of the enclosing constructs would evaluate even a quoted value.
   bool has_failed_ = false;
   std::vector<HereDocument> documents_;  // Their lines follow the next newline.
   std::vector<ShellPipeline> found_;
@@ -293,8 +338,23 @@ class ShellParser {
 
 }  // namespace
 
-std::optional<std::vector<ShellPipeline>> pipelines_in(std::string_view command) {
-  return ShellParser(command).parse();
+std::optional<std::vector<ShellPipeline>> pipelines_in(std::string_view command, ShellHoles* holes) {
+  return ShellParser(command, holes).parse();
 }
 
-}  // namespace m31::runtime
+bool is_shell_name(std::string_view path) {
+  constexpr std::array names = {"sh", "bash", "dash", "ksh", "zsh"};
+  return std::ranges::count(names, path.substr(path.rfind('/') + 1)) > 0;
+}
+
+std::size_t operand_of_shell(const ShellStage& stage, std::size_t shell) {
+  std::size_t at = shell + 1;
+  for (bool is_value = false; at < stage.words.size(); ++at) {
+    const std::string& word = stage.words[at];
+    if (!is_value && !word.starts_with('-') && !word.starts_with('+')) break;
+    is_value = !is_value && (word.ends_with('o') || word.ends_with('O'));
+  }
+  return at;
+}
+
+}  // namespace m31::quoting
