@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "shell/terminal_filter.h"
+#include "runtime/base/io/terminal_filter.h"
 
 namespace m31::shell {
 
@@ -30,7 +30,7 @@ class Output {
   int fd_;
   int error_ = 0;
   std::string buffer_;
-  std::optional<TerminalFilter> filter_;
+  std::optional<runtime::TerminalFilter> filter_;
 };
 
 // For what is written with stdio: closes standard output at the end of the program. `code`, or 1 with a message when some of it could not be written.

@@ -5,6 +5,7 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include "runtime/base/io/terminal_filter.h"
 #include "runtime/drivers/call_queue.h"
 #include "runtime/drivers/drivers.h"
 
@@ -38,8 +39,8 @@ struct AskDriver {
     const bool is_secret = call.operation == "stdin.secret";
     if (call.args.size() != 1 || call.args[0].kind != data::DatumKind::text || (!is_secret && call.operation != "stdin.ask"))
       return std::unexpected(Failure{ErrorKind::unknown, call.operation + " is not an operation of stdin with these arguments"});
-    const std::string_view question = call.args[0].text.view();
     const int to = ::isatty(1) == 1 ? 1 : 2;
+    const std::string question = filtered_for(to, call.args[0].text.view());
     if (!question.empty() && ::write(to, question.data(), question.size()) < 0)
       return std::unexpected(Failure{ErrorKind::io_error, "ask: cannot write the question", errno});
     if (!is_secret) return read_line(self);

@@ -14,6 +14,7 @@
 #include "kernel/checker/library.h"
 #include "kernel/data/datum.h"
 #include "kernel/syntax/parser.h"
+#include "runtime/base/io/terminal_filter.h"
 #include "runtime/session.h"
 #include "shell/face.h"
 #include "shell/text_file.h"
@@ -183,7 +184,7 @@ void FileTests::report(const std::string& place, const std::string& what, const 
   const auto lines = [](const std::string& text) {
     for (std::size_t at = 0; at < text.size();) {
       const std::size_t end = std::min(text.find('\n', at), text.size());
-      std::printf("  %s\n", text.substr(at, end - at).c_str());
+      std::printf("  %s\n", runtime::filtered_for(1, text.substr(at, end - at)).c_str());
       at = end + 1;
     }
   };

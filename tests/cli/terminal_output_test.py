@@ -44,6 +44,7 @@ class TerminalOutput(shell.ShellTest):
             [LINE + "sandbox({print}).run((s: String) => print(s), [line])"],
             [LINE + "sandbox({print}).run((s: String) => stdout(s + \"\\n\"),"
              " [line])"],
+            [LINE + 'try: _ = ask(line + "\\n")\ncatch e: None'],
             ['_ = sh("cat data >&2", jail: False)'],
             ['sh.lines("cat data >&2", jail: False)'],
             ["--csv", LINE + "[[line]]"],

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-namespace m31::shell {
+namespace m31::runtime {
 
 class TerminalFilter {
  public:
@@ -17,4 +17,7 @@ class TerminalFilter {
   bool follows_return_ = false;
 };
 
-}  // namespace m31::shell
+// Returns a whole text, which is filtered if this descriptor is a terminal.
+std::string filtered_for(int fd, std::string_view text);
+
+}  // namespace m31::runtime

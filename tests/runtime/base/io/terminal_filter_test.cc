@@ -1,4 +1,4 @@
-#include "shell/terminal_filter.h"
+#include "runtime/base/io/terminal_filter.h"
 
 #include <catch2/catch.hpp>
 
@@ -12,7 +12,7 @@ TEST_CASE("a terminal gets the same text however it is divided") {
   };
   for (const auto& [text, expected] : cases)
     for (std::size_t step = 1; step <= text.size(); ++step) {
-      m31::shell::TerminalFilter filter;
+      m31::runtime::TerminalFilter filter;
       std::string shown;
       for (std::size_t at = 0; at < text.size(); at += step) filter.add(text.substr(at, step), shown);
       filter.add({}, shown, true);

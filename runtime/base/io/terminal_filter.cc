@@ -1,4 +1,6 @@
-#include "shell/terminal_filter.h"
+#include "runtime/base/io/terminal_filter.h"
+
+#include <unistd.h>
 
 #include <algorithm>
 #include <bit>
@@ -6,7 +8,7 @@
 
 #include "kernel/base/utf8.h"
 
-namespace m31::shell {
+namespace m31::runtime {
 namespace {
 
 constexpr std::size_t color_bytes_max = 64;
@@ -50,4 +52,11 @@ void TerminalFilter::add(std::string_view text, std::string& to, bool is_last) {
   held_ = text;
 }
 
-}  // namespace m31::shell
+std::string filtered_for(int fd, std::string_view text) {
+  if (::isatty(fd) != 1) return std::string(text);
+  std::string filtered;
+  TerminalFilter().add(text, filtered, true);
+  return filtered;
+}
+
+}  // namespace m31::runtime
