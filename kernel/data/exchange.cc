@@ -284,7 +284,7 @@ void CellWriter::write_text(std::string_view cell) {
     return;
   }
   // Readers of tables take quotes that enclose a cell for none of it.
-  const bool is_quoted = cell.starts_with('"');
+  const bool is_quoted = cell.starts_with('"') || (guard != FormulaGuard::off && cell.find_first_of(",;") != std::string_view::npos && is_formula_without_quotes(cell));
   if (is_quoted) text += '"';
   for (char c : cell) {
     switch (c) {

@@ -5,8 +5,8 @@
 //         an object with "type", its constructor; Bytes in base64; a Duration as a program writes it, a time.Date or time.Time as ISO 8601 does. Ill-formed UTF-8 becomes U+FFFD.
 //   CSV   one row for each element of a List (or entry of a Map), the names of the columns first (columns.h); LF ends a line. A cell that holds
 //         the separator, a quote or a line end is quoted; what is no scalar is written as JSON.
-//   TSV   the same with tabs, where tab, line ends and backslash are escaped (\t \n \r \\). Only a cell that begins with a quote, and an empty one
-//         that is the only one of its row, are quoted.
+//   TSV   the same with tabs, where tab, line ends and backslash are escaped (\t \n \r \\). A cell is only quoted if it begins with a quote, is empty
+//         and alone in its row, or could be split into a formula.
 // Both guard cells that a spreadsheet would evaluate (formula_guard.h).
 #pragma once
 

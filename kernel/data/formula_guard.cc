@@ -17,4 +17,13 @@ bool needs_formula_guard(std::string_view cell) {
   return !is_telephone_number;
 }
 
+bool is_formula_without_quotes(std::string_view cell) {
+  if (needs_formula_guard(cell)) return true;
+  for (auto begin = cell.begin();; ++begin) {
+    const auto end = std::find_if(begin, cell.end(), [](char c) { return c == ',' || c == ';'; });
+    if (begin != end && needs_formula_guard({begin + (*begin == '"' ? 1 : 0), end})) return true;
+    if ((begin = end) == cell.end()) return false;
+  }
+}
+
 }  // namespace m31::data

@@ -16,10 +16,9 @@ constexpr FormulaGuard formula_guard_of(bool is_given, bool spreadsheet) {
 // Stored files depend on this rule, so it must not change.
 bool needs_formula_guard(std::string_view cell);
 
-// This is for text that is written without quoting, from which a spreadsheet would remove the quotes.
-inline bool is_formula_without_quotes(std::string_view cell) {
-  return needs_formula_guard(cell.substr(cell.starts_with('"') ? 1 : 0));
-}
+// Returns whether a spreadsheet may find a formula in a cell of TSV that is not quoted. It may also split the cell at
+// commas and semicolons, and remove the quotes around each part.
+bool is_formula_without_quotes(std::string_view cell);
 
 inline std::string_view without_formula_guard(std::string_view cell) {
   if (cell.starts_with('\'') && needs_formula_guard(cell)) [[unlikely]]

@@ -62,8 +62,10 @@ class FormulaGuard(shell.ShellTest):
     def test_other_separators_and_quotes_start_no_formula(self) -> None:
         self.assert_prints('toCsv([["a;=1", "a\\t =1", "a;b"]])',
                            '"a;=1","a\t =1",a;b')
-        done = self.run_shell("--tsv", "-c", r'[(1, "\"=1\"")] | spread')
-        self.assertEqual(done.text, '1\t"""=1"""\n')
+        row = r'[("a;=1", "a,=1", "a,-1", "\"=1\"")]'
+        for code in row + " | spread", row + " | toTsv":
+            self.assertEqual(self.run_shell("--tsv", "-c", code).text,
+                             '"a;=1"\t"a,=1"\ta,-1\t"""=1"""\n')
 
     def test_all_readers_return_the_saved_cells(self) -> None:
         chance = seeds.generator("formulas")
