@@ -147,6 +147,13 @@ class QueryWriter {
     return (previous_ == "(" || previous_ == ",") && !brackets_.empty() && brackets_.back().has_values;
   }
 
+  bool is_compared() const {
+    const std::string_view after = rest().substr(std::min(rest().find_first_not_of(" \t\n"), rest().size()));
+    const bool follows_comparison = previous_ == "=" || previous_ == "<" || previous_ == ">" || previous_ == "between";
+    return (follows_comparison || (is_among_values() && !brackets_.back().is_row)) && !after.starts_with('+') &&
+           (!after.starts_with('-') || after.starts_with("--"));
+  }
+
   void write_value(const Part& value) {
     if (value.kind != Part::Kind::list || !is_among_values()) return append(out_, literal(value));
     // DuckDB has no empty `in ()`.
@@ -166,7 +173,8 @@ class QueryWriter {
       case Part::Kind::date:
         return is_duckdb_ ? "(date " + string_literal(text) + ")" : string_literal(text);
       case Part::Kind::time:
-        return is_duckdb_ ? "(timestamptz " + string_literal(text) + ")" : string_literal(text);
+        // Without a type, it takes that of the column, and so means the same moment with and without a zone.
+        return is_duckdb_ && !is_compared() ? "(timestamp " + string_literal(text) + ")" : string_literal(text);
       case Part::Kind::word:
         throw Refusal{&value, "SQL has no literal for this value",
                       "convert it to a number, or write `'\\(value)'` for its text"};

@@ -130,6 +130,7 @@ const std::map<std::string_view, std::string_view> long_words = {
     {"hex.decode", "len(unhex(repeat(\"ab\", 1000000)))"},
     {"base64.encode", "len(base64(bytes(repeat(\"ab\", 1000000))))"},
     {"base64.decode", "len(unbase64(repeat(\"abcd\", 500000)))"},
+    {"code.render", "quotes = repeat(\"'\", 1000000)\nlen(_commandText(\"echo \\(quotes)\"))"},
     {"url.encode", "len(urlEncode(repeat(\"a \", 1000000)))"},
     {"url.decode", "len(urlDecode(repeat(\"a%20\", 500000)))"},
     {"hash.sha256", "sha256(bytes(repeat(\"ab\", 1000000)))"},
