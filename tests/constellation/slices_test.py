@@ -42,18 +42,18 @@ sys.slice(nodes: ["b", "c"]).run(outer)""", "agents")
         done = self.steer("""
 fn forever():
   while True: _ = 0
-fn hoard(): len([show(n) for n in 0..20_000_000])
+fn hoard(): print(sort([show(n) for n in 0..20_000_000])[0])
 fn caught(f):
   try: sys.on("b", f)
   catch e: print("caught inside")
 fn chat():
-  for _ in 0..3: sys.on("b", () => print("x" * 39))
+  for _ in 0..3: sys.on("b", () => print(repeat("x", 39)))
 fn busy(): sh("while :; do :; done", on: "b")
 print(sys.slice(nodes: "b", time: 1min).run(() => sys.on("b", () => 7)))
 print(refusal(() => sys.slice(nodes: "b", time: 300ms).run(
   () => caught(forever))))
 print(refusal(() => sys.slice(nodes: "b", memory: 8mb).run(
-  () => caught(() => (_ = hoard(); None)))))
+  () => caught(hoard))))
 print(refusal(() => sys.slice(nodes: "b", output: 100).run(chat)))
 print(refusal(() => sys.slice(nodes: "b", time: 300ms).run(busy)))
 print(sys.on("b", () => len([show(n) for n in 0..1_000_000])))""")
