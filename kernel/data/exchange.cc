@@ -247,10 +247,7 @@ bool may_need_escapes(std::string_view cell) {
 }
 
 bool gets_apostrophe(std::string_view cell, FormulaGuard guard) {
-  if (guard == FormulaGuard::wide) return may_be_formula(cell) || needs_formula_guard(cell);
-  // Most cells begin with a letter or a digit.
-  const auto first = static_cast<unsigned char>(cell.empty() ? 'a' : cell[0]);
-  return (first < '0' || first == '=' || first == '@') && guard == FormulaGuard::narrow && needs_formula_guard(cell);
+  return guard != FormulaGuard::off && (needs_formula_guard(cell) || (guard == FormulaGuard::wide && may_be_formula(cell)));
 }
 
 // Where a semicolon or a tab is a separator, a spreadsheet would start a new cell after it.
@@ -265,12 +262,11 @@ bool needs_csv_quotes(std::string_view cell, FormulaGuard guard) {
   return false;
 }
 
-}  // namespace
-
-void CellWriter::write_text(std::string_view cell) {
+// This is apart from CellWriter::write_text, so that the usual cells do not pay for it.
+[[gnu::noinline]] void write_unusual_cell(std::string_view cell, Table form, FormulaGuard guard, std::string& text) {
   std::string guarded;
-  if (gets_apostrophe(cell, guard)) [[unlikely]] cell = guarded.append(1, '\'').append(cell);
-  if (!may_need_escapes(cell) || (form == Table::csv && !needs_csv_quotes(cell, guard))) {
+  if (gets_apostrophe(cell, guard)) cell = guarded.append(1, '\'').append(cell);
+  if (form == Table::csv && !needs_csv_quotes(cell, guard)) {
     text += cell;
     return;
   }
@@ -297,6 +293,16 @@ void CellWriter::write_text(std::string_view cell) {
     }
   }
   if (is_quoted) text += '"';
+}
+
+}  // namespace
+
+void CellWriter::write_text(std::string_view cell) {
+  // Most cells begin with a letter or a digit.
+  const auto first = static_cast<unsigned char>(cell.empty() ? 'a' : cell[0]);
+  const bool may_be_guarded = first < '0' || first == '=' || first == '@' || guard == FormulaGuard::wide;
+  if ((may_be_guarded && gets_apostrophe(cell, guard)) || may_need_escapes(cell)) write_unusual_cell(cell, form, guard, text);
+  else text += cell;
 }
 
 std::expected<void, std::string> CellWriter::write_cell(const Type* declared, const Datum& whole) {

@@ -1,4 +1,5 @@
 // table(x): rows and columns as text. Rows are read from the heap a few at a time.
+#include <array>
 #include <memory>
 #include <string>
 
@@ -139,10 +140,17 @@ vm::NativeStatus plain_row(vm::NativeCall& call) {
   const auto add = [&](const types::Type* type, vm::Slot cell) {
     if (type->kind == types::TypeKind::int_) return line += std::to_string(static_cast<std::int64_t>(cell)), true;
     if (type->kind != types::TypeKind::string || vm::text_of(cell).size() > cell_bytes_max) return false;
-    // Only the front end knows whether a formula has to be guarded.
-    if (data::is_formula_without_quotes(vm::text_of(cell))) return false;
-    line += vm::text_of(cell);
-    return std::ranges::all_of(vm::text_of(cell), [](unsigned char c) { return c >= ' ' && c != '\\'; });
+    const std::string_view text = vm::text_of(cell);
+    line += text;
+    const auto is_unescaped = [](unsigned char c) { return c >= ' ' && c != '\\'; };
+    // Each formula has one of these four characters, and only the front end knows whether it has to be guarded.
+    static constexpr auto is_usual = [] {
+      std::array<bool, 256> all{};
+      for (unsigned c = 0; c < all.size(); ++c) all[c] = c >= ' ' && c != '\\' && c != '=' && c != '(' && c != '|' && c != '!';
+      return all;
+    }();
+    return std::ranges::all_of(text, [](unsigned char c) { return is_usual[c]; }) ||
+           (std::ranges::all_of(text, is_unescaped) && !data::is_formula_without_quotes(text));
   };
   const types::Type* const type = call.types[0];
   const bool is_tuple = type->kind == types::TypeKind::tuple;
