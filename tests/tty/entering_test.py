@@ -50,6 +50,7 @@ class Notebook(kernel_client.KernelCase):
             self.assertEqual(self.outputs("n"), ["1"])
         self.outputs("n = 3\n:enter box  # from here on\n# no code\n")
         self.assertEqual(self.outputs("n"), ["[in the sandbox box]", "3"])
+        self.outputs(":leave")
 
     def test_leave_says_where_the_session_is(self):
         self.outputs("box = sandbox({print})")
@@ -72,6 +73,7 @@ class Notebook(kernel_client.KernelCase):
                 shown.append(each["content"]["data"]["text/plain"])
         self.assertEqual(shown,
                          ["cleared", "[in the sandbox sandbox({print})]"])
+        self.outputs(":leave")
 
     def test_hidden_variables(self):
         self.outputs("keys = [7]; get = () => keys; type P = {x: Int}\n"
