@@ -55,8 +55,8 @@ NESTING = ["sh {file} a 'b c'", "bash {file}", "./{file} a", "sh -c {text}",
 RUN_ALL = """
 for i, command in enumerate(json(host.read("commands")) | list):
   try:
-    t = sh.task("touch o\\(i); \\(command)", reads: host.list("*.{gz,sh}"),
-                writes: ["o\\(i)"], %s)
+    t = sh.task("touch o\\(i); " + raw(command),
+                reads: host.list("*.{gz,sh}"), writes: ["o\\(i)"], %s)
     print(toJson([t.output, t.errors]))
   catch (e: ShellError): print("null")
 """
@@ -247,7 +247,7 @@ class FailedStepsTest(shell.ShellTest):
         self.write("commands", json.dumps(commands))
         done = self.assert_ok(self.code(
             'for c in json(host.read("commands")) | list:\n'
-            '  print(toJson([sh("\\(c)"), sh.lines("\\(c)") | count]))'))
+            '  print(toJson([sh(raw(c)), sh.lines(raw(c)) | count]))'))
         for command, line in zip(commands, done.text.splitlines(),
                                  strict=True):
             printed = subprocess.run(

@@ -178,7 +178,7 @@ sys.sleep(50ms)""")
     def test_a_program_never_runs_twice(self):
         process = self.start(*self.arguments("""fn work(first: Int):
   for n in first..first + 20:
-    try: sh("echo " + show(n) + " >> log; sleep 0.02", jail: False)
+    try: sh("echo \\(n) >> log; sleep 0.02", jail: False)
     catch (e: errors.Unknown): fs.write("/unknown/" + show(n), "")
 sys.gather([spawn work(20 * n) for n in 0..3])
 None"""))

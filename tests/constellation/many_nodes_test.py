@@ -163,7 +163,7 @@ host.exists("a/d/f")''', 'True 2 b"\\xffx"\nFalse')
 
     def test_spawn_warns_of_programs_that_stay_in_the_shell(self):
         done = self.assert_ok(self.code('''
-fn stays(): ["true"] | map(command => sh(command))
+fn stays(): ["true"] | map(command => sh(raw(command)))
 fn goes(node: String): sh("true", on: node) + sh.each("true")[0].output
 _ = sys.gather([spawn stays(on: "a")])
 _ = sys.gather([spawn goes("a", on: "a")])'''))

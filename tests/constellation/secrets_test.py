@@ -62,7 +62,7 @@ fn work():
     attempt(() => fs.put({entry: "a", held: value}))
     attempt(() => fs.write("/file", value))
     attempt(() => host.append("written.txt", value))
-    attempt(() => sh("echo $SEALED " + value, jail: False))
+    attempt(() => sh(raw("echo $SEALED " + value), jail: False))
     attempt(() => record(sandbox({})).run(() => value))
 fs.addSpace({key: "entry", value: {held: Any}, opts: {versioning: True}})
 work()

@@ -12,7 +12,7 @@ import slurm
 
 FILES = 100 // shell.SLOW
 JOB = r"""
-fn step(command, from, to):
+fn step(command: Code, from, to):
   sh.task("\(command) \(sh.path(from)) > \(sh.path(to))", reads: from,
           writes: [to], on: sys.agents())
 tasks = host.list("*.txt") | parallel(f => [

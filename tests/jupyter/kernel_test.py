@@ -401,7 +401,7 @@ class Trouble(KernelCase):
 
     def test_many_views_are_cut_and_that_is_said(self):
         count, size = (2000, 19_000) if SLOW == 1 else (40, 1_000_000)
-        _, outputs = self.kernel.run(f'for i in 0..{count}: view(html(repeat("y", {size})))', timeout_s=60 * shell.PATIENCE)
+        _, outputs = self.kernel.run(f'for i in 0..{count}: view(html(raw(repeat("y", {size}))))', timeout_s=60 * shell.PATIENCE)
         self.assertLess(len([each for each in outputs if each["msg_type"] == "display_data"]), count)
         self.assertTrue("further output is dropped" in text_in(outputs))
 

@@ -96,7 +96,7 @@ TEST_CASE("ill-formed text comes as U+FFFD") {
   CHECK(plain("text(b\"a\\xff\")") == "\"a\\xff\"");
   CHECK_THAT(plain("[(text(b\"\\xff\"), 1)]"), Catch::StartsWith("\xef\xbf\xbd  1"));
   CHECK_THAT(bundle_of("[(text(b\"\\xff\"), 1)]").at("text/html").get<std::string>(), Catch::Contains("\xef\xbf\xbd"));
-  CHECK(bundle_of("html(text(b\"\\xff\"))").at("text/html") == "\xef\xbf\xbd");
+  CHECK(bundle_of("html(raw(text(b\"\\xff\")))").at("text/html") == "\xef\xbf\xbd");
   CHECK_NOTHROW(bundle_of("bar([(text(b\"\\xff\\xf0\"), 1)], title: text(b\"\\xfe\"))").dump());
 }
 

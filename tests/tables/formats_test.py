@@ -230,7 +230,7 @@ class Sql(shell.ShellTest):
             r"""30.9.2025") | typed; b = [{zip: 10001}]
 for where in ["paid", "paid = 'true'", "day > '30.9.2025'", "zip = 10001",
               "zip in (select zip from b)"]:
-  print(len({a, b} | sql("select * from a where " + where)))""",
+  print(len({a, b} | sql("select * from a where " + raw(where))))""",
             "1\n1\n1\n1\n1")
 
     def test_localtime_is_that_of_the_session(self):

@@ -20,17 +20,25 @@ bool is_written_or_code(Inference& in, const Expr& value) {
   return has_code_type(in, value) || is_written_code(in, value);
 }
 
-bool collect_literals(const syntax::Node& value, std::vector<std::string_view>& literals) {
+// Long literals are often written in pieces.
+bool append_literal(const syntax::Node& value, std::string& text) {
+  if (value.is(syntax::Kind::binary) && value.text == "+")
+    return append_literal(value[0], text) && append_literal(value[1], text);
+  text += value.text;
+  return value.is(syntax::Kind::string_lit);
+}
+
+bool collect_literals(const syntax::Node& value, std::vector<std::string>& literals) {
   const auto collect = [&](const syntax::Node* part) { return collect_literals(*part, literals); };
-  if (value.is(syntax::Kind::string_lit)) return literals.push_back(value.text), true;
   if (value.is(syntax::Kind::if_)) return std::ranges::all_of(value.kids.subspan(1), collect);
-  return (value.is(syntax::Kind::block) || value.is(syntax::Kind::expr_stmt)) && value.size() == 1 &&
-         collect(value.kids[0]);
+  if ((value.is(syntax::Kind::block) || value.is(syntax::Kind::expr_stmt)) && value.size() == 1)
+    return collect(value.kids[0]);
+  return append_literal(value, literals.emplace_back());
 }
 
 // Returns the literals that are assigned to a variable, or none if anything else is.
-std::vector<std::string_view> literals_of_variable(Inference& in, const Expr& value) {
-  std::vector<std::string_view> literals;
+std::vector<std::string> literals_of_variable(Inference& in, const Expr& value) {
+  std::vector<std::string> literals;
   if (const std::string_view name = variable_read_by(in, value); !name.empty())
     for (const syntax::Node* assigned : in.values_assigned(name))
       if (!collect_literals(*assigned, literals)) return {};
