@@ -64,7 +64,11 @@ Reply listing_of(const std::string& pattern, const Sandbox* sandbox) {
   paths.erase(std::ranges::unique(paths).begin(), paths.end());
   Datum items = Datum::of_items({});
   for (const std::string& path : paths)
-    if (may_be_listed(sandbox, path)) items.items.push_back(Datum::of_text(std::string_view(path)));
+    if (may_be_listed(sandbox, path)) {
+      // A program would take such a name for an option.
+      const std::string name = path.starts_with('-') ? "./" + path : path;
+      items.items.push_back(Datum::of_text(std::string_view(name)));
+    }
   return items;
 }
 

@@ -71,7 +71,7 @@ class Unconfined(program_lines.ProgramLines, shell.ShellTest):
             ('toCsv([1]) | host.append("a.csv")', "become the path"),
             ('toCsv([1]) | fs.write("/a")', "become the path"),
             ('["a"] | each(f => files(f) | sh("cat"))', "drops the stream"),
-            ('["a"] | map(f => sh.lines(f))\n1', "never read"),
+            ('["a"] | map(f => sh.lines("cat \\(f)"))\n1', "never read"),
             ('"notes.txt" | host.write("x")', "become the path"),
         ]:
             with self.subTest(code):

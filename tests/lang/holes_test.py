@@ -114,6 +114,10 @@ class Holes(shell.ShellTest):
         found = self.results(lists, "sh(\"printf '%s\\\\0' first \\(v)\", jail: False)", kind="List[String]")
         self.assertEqual([each.split("\0")[1:-1] for each in found], lists)
 
+    def test_a_listed_file_is_not_an_option(self):
+        self.write("-n", "text")
+        self.assert_prints('sh("cat \\(host.list("*n"))", jail: False)', "text")
+
     def test_a_command_refuses_what_it_cannot_quote(self):
         self.assert_refused("sh(code, jail: False)", REFUSED_COMMANDS)
         self.assertIn("NUL", self.results(["a\0b"], 'sh("echo \\(v)", jail: False)')[0]["refused"])

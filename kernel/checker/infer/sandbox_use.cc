@@ -99,7 +99,8 @@ Expr* Inference::sandbox_on(Expr* box, std::vector<Arg>& args, const Node& node,
     const std::vector<FnDef*>* overloads = nullptr;
     for (const auto& [each, defs] : module ? module->fns : decltype(module->fns)()) {
       const auto is_ordinary = [](const FnDef* def) { return def->host.empty(); };
-      if (std::ranges::all_of(checker.library.fns_of(*module, each), is_ordinary)) continue;
+      const bool renders_code_first = module_name == "sh" && each == "run";
+      if (std::ranges::all_of(checker.library.fns_of(*module, each), is_ordinary) && !renders_code_first) continue;
       if (!each.starts_with('_')) candidates.push_back(module_name + "." + std::string(each));
       if (each == word) overloads = &module->fns[each];
     }
