@@ -42,7 +42,8 @@ std::optional<Conversion> conversion_as_whole(Inference& in, const Expr& value, 
   if (in.is_row_argument(from, to)) return Conversion{How::row_argument};
   if (to->kind == TypeKind::any) return Conversion{How::into_any, score_any};
   if (from->kind == TypeKind::any) return Conversion{How::cast, score_cast};
-  if (is_code(to) && from->kind == TypeKind::string) return only_if(is_written_code(in, value), {How::into_code, score_literal});
+  if (is_code(to) && from->kind == TypeKind::string)
+    return only_if(is_written_code(in, value), {How::into_code, score_literal});
   if (is_code(from) && to->kind == TypeKind::string) return Conversion{How::code_to_string, score_literal};
   if (to->kind == TypeKind::float_ && from->kind == TypeKind::int_)
     return only_if(mixes || Inference::is_int_literal(&value), {How::int_to_float, score_literal});

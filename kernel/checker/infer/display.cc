@@ -67,7 +67,8 @@ class Displayer {
 
   // Of the program's own. Days and times are known to the native word.
   bool holds_declared(const Type* type) {
-    if (TypeArgs type_args; const FnDef* def = declared_for(type, type_args)) return !def->context.module->is_library || is_code(type);
+    if (TypeArgs type_args; const FnDef* def = declared_for(type, type_args))
+      return !def->context.module->is_library || is_code(type);
     constexpr TypeKind opened[] = {TypeKind::list, TypeKind::map, TypeKind::tuple, TypeKind::record, TypeKind::union_};
     return std::ranges::count(opened, type->kind) &&
            std::ranges::any_of(type->args, [&](const Type* each) { return holds_declared(each); });

@@ -18,7 +18,8 @@ std::string jail_notice(std::string_view command) {
   const auto is_program = [&](const std::string& word) {
     return std::ranges::count(wrappers, word) == 0 && !word.contains('=');
   };
-  for (const quoting::ShellPipeline& pipeline : quoting::pipelines_in(command).value_or(std::vector<quoting::ShellPipeline>()))
+  for (const quoting::ShellPipeline& pipeline :
+       quoting::pipelines_in(command).value_or(std::vector<quoting::ShellPipeline>()))
     for (const quoting::ShellStage& stage : pipeline.stages) {
       const auto program = std::ranges::find_if(stage.words, is_program);
       if (program == stage.words.end()) continue;

@@ -171,7 +171,8 @@ std::optional<NestedScript> script_at_word(const ShellStage& stage, std::size_t 
     const auto [begin, end] = stage.word_spans[index];
     const std::string written(command.substr(begin, end - begin)), program = expansion_of(written, command, search);
     // After a program such as `timeout`, most unknown words are arguments.
-    if (program.empty() ? index == 0 || written.ends_with(".sh") || written.ends_with(".sh\"") : quoting::is_shell_name(program))
+    if (program.empty() ? index == 0 || written.ends_with(".sh") || written.ends_with(".sh\"")
+                        : quoting::is_shell_name(program))
       return NestedScript();
     auto script = script_of_program(program, search);
     if (script) script->can_be_rewritten = false;
