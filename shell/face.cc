@@ -71,6 +71,11 @@ void Face::report(const syntax::Diagnostic& diagnostic) {
   err_.flush();
 }
 
+void Face::clear_screen() {
+  err_.write_exactly("\x1b[H\x1b[2J");
+  err_.flush();
+}
+
 void Face::clear_progress() {
   if (!progress_shown_) return;
   err_.write_exactly("\r\x1b[K");

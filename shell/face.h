@@ -21,6 +21,7 @@ class Face {
  public:
   Face(const Options& options, bool at_prompt);
   void on(const runtime::Event& event);
+  void clear_screen();
   void print(std::string_view text, bool adds_newline, bool is_exact = false);
   // Called once, when nothing can be written any more: a full disk. What goes on after that would go on for nobody.
   void on_write_error(std::function<void()> stop) { stop_ = std::move(stop); }

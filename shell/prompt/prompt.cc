@@ -154,7 +154,7 @@ bool Prompt::run_command(const std::string& line) {
   } else if (name == ":edit") {
     operand.empty() ? edit_previous_cell() : tell("`:edit` takes no argument: it opens the previous cell\n");
   } else if (line == ":clear") {
-    if (is_editable()) tell("\x1b[H\x1b[2J");
+    if (is_editable()) face_.clear_screen();
   } else if (name == ":history") {
     show_history(operand);
   } else if (name == ":save") {

@@ -162,7 +162,8 @@ files("list") | parallel(f, jobs: 1, resume: "r") | join("")"""
         done = self.code(f"try: {code}\ncatch e: [0, 1][4]")
         self.assertNotIn("item 2", done.complaint)
         self.assert_fails(
-            self.code('sh(raw("false " + repeat("-a ", 99) + "z"), jail: False)'),
+            self.code('sh(raw("false " + repeat("-a ", 99) + "z"),'
+                      " jail: False)"),
             "-a z` ended")
 
     def test_retries(self):

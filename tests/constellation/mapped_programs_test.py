@@ -93,7 +93,7 @@ class MappedPrograms(flow_agents.FlowAgentTest):
     def test_a_secret_keeps_blocks_and_tasks_on_this_machine(self):
         self.local("a", WHO="a", XDG_CACHE_HOME=self.path("sent"))
         task = 'sh.task("echo ${WHO:-shell} | tee o", writes: ["o"]%s).output'
-        for value, node in {'sys.secret("s").allow(env: "K")': "shell",
+        for value, node in {'sys.secret("k7").allow(env: "K")': "shell",
                             "1": "a"}.items():
             env = f", env: {{K: {value}}}"
             self.assertEqual(self.runners(WHO % env), [node])

@@ -37,7 +37,7 @@ PIECES = [
     "%20",
 ]
 
-# In each template, @ is the hole. Its result must be the value between < and >.
+# In each template, @ is the hole. It must return the value between < and >.
 COMMANDS = [
     "printf '<%s>' @",
     "printf %s '<'@'>'",

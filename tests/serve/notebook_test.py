@@ -33,6 +33,9 @@ class Notebook(kernel_client.KernelCase):
         cell = pathlib.Path(self.home.path, "shop.m31").read_text()
         for _ in range(2):
             printed = self.kernel.text_of(cell.replace("8031", "0"))
+            printed = re.sub(
+                r"\$\(cat (\S+)\)",
+                lambda at: pathlib.Path(at[1]).read_text().strip(), printed)
             found = re.fullmatch(serving.ANNOUNCEMENT, printed)
             self.assertTrue(found, printed)
             self.assertEqual(self.kernel.text_of("stock = []; 1 + 1"), "2\n")

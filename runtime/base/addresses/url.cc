@@ -206,4 +206,18 @@ bool is_loopback(std::string_view host) {
   return parts == 4;
 }
 
+std::string without_secrets(Url url) {
+  url.user = url.query = "";
+  return url.text();
+}
+
+// An unescaped slash or question mark in a password is a common reason why a URL is invalid.
+std::string without_secrets(std::string_view written) {
+  std::string shown(written);
+  const std::size_t slashes = shown.find("//"), at = shown.rfind('@');
+  const std::size_t user = slashes < at ? slashes + 2 : 0;
+  if (at != std::string::npos) shown.erase(user, at + 1 - user);
+  return shown.substr(0, shown.find('?'));
+}
+
 }  // namespace m31::runtime

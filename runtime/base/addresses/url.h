@@ -28,6 +28,10 @@ std::expected<Url, std::string> parse_url(std::string_view text, const Url* base
 // As a program writes it: as above, and "//host/path" means https, or http on a loopback host.
 std::expected<Url, std::string> parse_request_url(std::string_view text);
 
+// These return a URL for a message, without its user name, password and query. The second takes an invalid one.
+std::string without_secrets(Url url);
+std::string without_secrets(std::string_view written);
+
 // 127.0.0.0/8, ::1, localhost and what ends in .localhost.
 bool is_loopback(std::string_view host);
 

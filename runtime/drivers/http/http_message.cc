@@ -106,20 +106,6 @@ data::Text HttpResponse::attachment(std::string_view content) const {
   return data::Text(std::string_view(all.append("\n").append(content.substr(0, content_bytes_max))));
 }
 
-std::string without_secrets(Url url) {
-  url.user = url.query = "";
-  return url.text();
-}
-
-// An unescaped slash or question mark in a password is a common reason why a URL is invalid.
-std::string without_secrets(std::string_view written) {
-  std::string shown(written);
-  const std::size_t slashes = shown.find("//"), at = shown.rfind('@');
-  const std::size_t user = slashes < at ? slashes + 2 : 0;
-  if (at != std::string::npos) shown.erase(user, at + 1 - user);
-  return shown.substr(0, shown.find('?'));
-}
-
 std::string why_invalid(std::string_view written) {
   const auto url = parse_request_url(without_secrets(written));
   return url ? "a special character in its user name or password must be percent-encoded" : url.error();

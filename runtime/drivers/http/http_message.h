@@ -61,9 +61,6 @@ struct HttpResponse {
   data::Text attachment(std::string_view content = {}) const;
 };
 
-// These return a URL for a message, without its user name, password and query. The second takes an invalid one.
-std::string without_secrets(Url url);
-std::string without_secrets(std::string_view written);
 // Returns why parse_request_url refuses a URL. Its own error may quote a part of the password.
 std::string why_invalid(std::string_view written);
 

@@ -175,7 +175,8 @@ std::string Attenuation::refusal(std::string_view operation, std::string_view su
   for (const std::vector<Name>& names : only_)
     for (const Name& name : names)
       if (all.size() < 8) all.push_back(name.written);
-  return "for " + (all.empty() ? "nothing" : listed(all)) + " only" + (subject.empty() ? "" : ", not for `" + std::string(subject.substr(0, 200)) + "`");
+  const std::string shown = is_http_ ? without_secrets(subject) : std::string(subject);
+  return "for " + (all.empty() ? "nothing" : listed(all)) + " only" + (shown.empty() ? "" : ", not for `" + shown.substr(0, 200) + "`");
 }
 
 bool may_read_below(const Sandbox* sandbox, bool is_stored, const std::string& folder) {

@@ -505,6 +505,7 @@ TEST_CASE("long tables are written in parts under one head") {
     vm::list_append(caller.heap(), rows, made);
     expected += std::to_string(i) + "\n";
   }
-  REQUIRE((vm::text_of(caller.with(types::list_of(row), rows.get()).run("csv.write", text_type)) == expected));
+  caller.with(types::list_of(row), rows.get()).with(types::basic(types::TypeKind::none), 0);
+  REQUIRE((vm::text_of(caller.run("csv.write", text_type)) == expected));
   REQUIRE(caller.again > 0);
 }
