@@ -179,7 +179,8 @@ std::expected<Checked, std::string> Program::import_cell(std::string_view export
   Reader reader{cell};
   const syntax::SourcePtr source = reader.source();
   std::vector<UserModule> modules;
-  const Environment environment = read_environment(reader, modules);
+  Environment environment = read_environment(reader, modules);
+  environment.is_stored = true;
   if (reader.bad || !reader.rest.empty()) return std::unexpected("the cell is malformed");
   Checked checked = implementation_->check(source, environment, std::move(modules));
   if (!checked.ok()) return std::unexpected("the cell does not type-check");

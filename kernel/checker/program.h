@@ -54,6 +54,9 @@ struct Environment {
   // A line that is nothing but a dotted name and `?`, or `help`, asks for help.
   bool at_prompt = false;
   bool is_last = false;                    // No cell follows it, as after a script.
+  // The cell has run before, perhaps in an older release, and its session has to open. So a mistake that the checker could let pass
+  // is not an error, or only one when the code runs again.
+  bool is_stored = false;
   bool may_undo = true;                    // the values that `:undo` would bring back are there
   std::string cell_id;                     // what a notebook calls the cell, the same when it is edited and run again; may be empty
   StreamValue stream_value = StreamValue::texts;

@@ -50,7 +50,7 @@ quoting::Language language_of(const FnDef& def) {
 bool check_holes(Inference& in, const Expr& code, quoting::Language language) {
   using PartKind = quoting::Part::Kind;
   const auto written = in.written_parts.find(&code);
-  if (written == in.written_parts.end()) return true;
+  if (written == in.written_parts.end() || in.checker.environment.is_stored) return true;
   std::vector<quoting::Part> parts;
   std::vector<Span> spans;
   const auto add_example = [&](PartKind kind) {
@@ -199,6 +199,8 @@ bool prepare_code_arguments(Inference& in, const Match& match, std::vector<Arg>&
 }
 
 Expr* refuse_as_code(Inference& in, const Expr& value, const Node* node, Span span) {
+  if (in.checker.environment.is_stored)
+    return in.call_word("_refusedAsCode", {const_cast<Expr*>(&value)}, span, "quoting");
   const std::string message =
       fmt::format("expected Code, found a computed {}, in which values cannot be quoted", in.show(value.type));
   const std::string text = in.reporter.source_text(span);

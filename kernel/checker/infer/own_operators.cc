@@ -42,7 +42,7 @@ void check_own_operator(Inference& in, const FnDef& def) {
     type = in.vars.zonk(type);
     shown.push_back(in.show(type));
   }
-  if (!is_built_in(in, def, operands)) return;
+  if (in.checker.environment.is_stored || !is_built_in(in, def, operands)) return;
   in.error(
       {def.node->span.begin, def.params.back().node->span.end},
       fmt::format("`{}` is built in for {}, so this definition would never be used", def.name,

@@ -57,7 +57,7 @@ void warn_of_converted_input(Inference& in, const Type* input, syntax::Span at) 
 
 void warn_of_misleading_call(Inference& in, const FnDef& def, const Expr& call, const syntax::Node& node,
                              syntax::Span at) {
-  if (!in.reporter.is_users_text() || call.kids.empty()) return;
+  if (!in.reporter.is_users_text() || call.kids.empty() || in.checker.environment.is_stored) return;
   const std::string_view module = def.context.module->name, name = def.name;
   const Expr& first = last_value(*call.kids[0]);
   if (name == "count" && def.params.size() == 1 && is_part_of_output(in, first, "chars")) {

@@ -40,7 +40,7 @@ void SpawnOptions::add(Arg& option) {
 
 void SpawnOptions::add(std::string_view name, Expr* value, const Arg& option) {
   const auto refuse = [&](const std::string& message, const std::string& advice) {
-    in_.reporter.error(option.span, message, advice);
+    if (!in_.checker.environment.is_stored) in_.reporter.error(option.span, message, advice);
   };
   const std::string quoted = "`" + std::string(name) + "`";
   if (name.empty())

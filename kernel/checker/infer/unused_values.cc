@@ -150,7 +150,8 @@ void Inference::check_unused_values() {
     } else if (is_stream && !is_bare) {
       reporter.warn(node.span, "this stream is never read, so its stages never run",
                     "consume it with `for` or `| each(..)`");
-      if (may_act(each.value)) instance.diagnostics.back().severity = syntax::Severity::error;
+      if (may_act(each.value) && !checker.environment.is_stored)
+        instance.diagnostics.back().severity = syntax::Severity::error;
     } else if (each.unchanged) {
       const std::string name = reporter.source_text(each.unchanged->span), assigns = name + " = ";
       reporter.warn(node.span, "this result is unused, and `" + name + "` is not modified",

@@ -107,7 +107,7 @@ void separate_var_arguments(Inference& in, const Match& match, std::vector<Arg>&
       const std::string message =
           fmt::format("the `var` arguments `{}` and `{}` of `{}` overlap, so one of the changes would be lost",
                       first.parameter, places[second].parameter, def.name);
-      if (steps->empty()) {
+      if (steps->empty() && !in.checker.environment.is_stored) {
         in.error(places[second].argument->node->span, message, "copy one of them to another variable, and pass that");
         continue;
       }

@@ -29,6 +29,23 @@ TEST_CASE("A long cell is stored compressed, and is checked to the same code") {
   CHECK(core::dump(*imported->cell) == core::dump(*checked.cell));
 }
 
+TEST_CASE("A stored cell opens although a new one with its mistake is refused") {
+  for (const std::string mistake :
+       {R"(name = upper("a"); sh("cat " + name))", R"(fn run(c: String): sh.lines(c, env: {A: 1}) | count)",
+        R"x(n = "a"; sh("cat <<E\n\(n)\nE"))x", R"(for row in json("[]"): print(sql([{a: 1}], row.query)))",
+        R"("a" | host.write("b"))", R"(["a"] | map(f => sh(f)); 1)", "fn +(a: List[Int], b: List[Int]): a",
+        "fn f(var a: Int, var b: Int): a = b\nx = 1; f(x, x)", "sys.spawn(() => 1, [], speed: 2)"}) {
+    INFO(mistake);
+    types::Program shell, later;
+    REQUIRE_FALSE(test::check(shell, mistake).ok());
+    const std::string placeholder(mistake.size(), '#');
+    REQUIRE(test::check(shell, placeholder).ok());
+    std::string stored = shell.export_last_cell();
+    stored.replace(stored.find(placeholder), placeholder.size(), mistake);
+    CHECK(later.import_cell(stored));
+  }
+}
+
 TEST_CASE("A compressed cell is refused if it is cut short, or claims a huge size") {
   types::Program shell, agent;
   REQUIRE(test::check(shell, source_with_many_functions()).ok());
