@@ -27,7 +27,7 @@ INTERNAL = {"any", "sys_exports", "sys_metrics", "sys_residents", "sys_rows",
 UNLISTED = {"python.input", "rows.Tally"}
 TYPE_MODULES = {"duration", "float", "int", "string"}
 TOPICS = {
-    "Strings": "text string regex coding path",
+    "Strings": "text string regex coding encodings path",
     "Collections and streams":
         "collections streams live_words flow_ends set_words heap_words "
         "range_words line_words",
@@ -39,7 +39,8 @@ TOPICS = {
     "Dates and times": "time duration clock",
     "Plots and notebooks": "drawing plot_words view shown comm",
     "Files, programs and the network":
-        "output script_words host sh python http net service_words fs",
+        "output script_words host sh code_words quoting python http net "
+        "service_words fs",
     "Concurrency and sandboxes": "parallel_words channels sys sandbox",
     "The language and the prompt": f"{BUILT_IN} errors shell",
 }

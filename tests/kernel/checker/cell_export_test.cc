@@ -38,10 +38,10 @@ TEST_CASE("A stored cell opens although a new one with its mistake is refused") 
     INFO(mistake);
     types::Program shell, later;
     REQUIRE_FALSE(test::check(shell, mistake).ok());
-    const std::string placeholder(mistake.size(), '#');
-    REQUIRE(test::check(shell, placeholder).ok());
+    const std::string comment = "#" + std::string(mistake.size() - 1, 'x');
+    REQUIRE(test::check(shell, comment).ok());
     std::string stored = shell.export_last_cell();
-    stored.replace(stored.find(placeholder), placeholder.size(), mistake);
+    stored.replace(stored.find(comment), comment.size(), mistake);
     CHECK(later.import_cell(stored));
   }
 }
