@@ -71,7 +71,7 @@ class Library {
                                                       "sorting_words", "order_words", "program_streams", "resumed_calls", "live_words", "typed_saving",
                                                       "group_partitions", "group_stages", "partitions", "join_partitions", "join_shards", "imports", "window_words",
                                                       "outgrown_streams", "buffered_tables", "line_words", "gap_words", "kept_tables",
-                                                      "document_words", "pattern_words", "quoting"};
+                                                      "document_words", "pattern_words", "quoting", "encodings"};
   // The words of the modules from here on came after the first release: whatever else a program means by such a name comes first.
   static constexpr std::size_t first_fallback = 17;
   static bool is_fallback(std::string_view module);

@@ -48,6 +48,14 @@ void continue_reading(Slot stream) {
   else if (auto* const text = native_object<TextStream>(stream)) text->loop_use().is_continued = true;
 }
 
+// args: a stream or a String, and the name of its encoding.
+NativeStatus decoded_lines(NativeCall& call) {
+  std::optional<ChunkReader> text = decoded_text(call, "`encoding:`", std::string(vm::text_of(call.args[1])));
+  if (!text) return NativeStatus::raised;
+  auto* const lines = new TextStream(std::move(*text), {Stage::lines});
+  return done(call, call.types[0]->kind == types::TypeKind::string ? vm::make_handle(call.heap, lines) : vm::make_stream_over(call.heap, call.args[0], lines));
+}
+
 // args: the stream that a loop is about to read.
 NativeStatus begin_loop(NativeCall& call) {
   if (vm::is_used_up(call.args[0])) return done(call, 0);
@@ -192,11 +200,28 @@ constexpr vm::NativeEntry stream_entries[] = {
     {"words.stream", recorded<staged<Stage::words>>}, {"split.stream", recorded<staged<Stage::split>>}, {"lines.stream", recorded<staged<Stage::lines>>},
     {"lower.stream", recorded<staged<Stage::lower>>}, {"upper.stream", recorded<staged<Stage::upper>>}, {"trim.stream", recorded<staged<Stage::trim>>},
     {"words.text", of_text<Stage::words>},  {"split.text", of_text<Stage::split>},  {"lines.text", of_text<Stage::lines>},
+    {"text.decoded", decoded_lines},
     {"stream.next", next},                  {"count.stream", count_stream},
     {"stream.begin", begin_loop},           {"stream.readOn", read_on},           {"stream.lines", next_bytes<&TextStream::pull_lines>},
 };
 
 }  // namespace
+
+std::optional<ChunkReader> decoded_text(NativeCall& call, std::string_view word, std::string encoding) {
+  if (!Transcoder::open(encoding)) {
+    call.raise(ErrorKind::value_error, "the encoding `" + encoding + "` is not known: `iconv -l` lists the names, such as windows-1252, cp932 or gbk");
+    return std::nullopt;
+  }
+  if (call.types[0]->kind == types::TypeKind::string) return ChunkReader(new TextSource(new OneText(counted_text(call.args[0])), std::move(encoding)));
+  TextStream* const stream = untouched_stream(call, word);
+  if (!stream) return std::nullopt;
+  if (!stream->source()->gives_bytes()) {
+    call.raise(ErrorKind::value_error, "these lines are already text: pass `encoding:` once, directly after the function that reads them");
+    return std::nullopt;
+  }
+  const ChunkReader bytes = stream->hand_on();
+  return ChunkReader(new TextSource(retained(*bytes.source()).release(), std::move(encoding)));
+}
 
 ChunkReader reader_of(data::Text text) {
   // What host.read gave of such a file are its bytes, which a program may as well copy or give to another.

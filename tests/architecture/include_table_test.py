@@ -100,7 +100,7 @@ HEADER_NEVER = re.compile(r"(regex|iostream|fmt/.*)")
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]+([<"])([^>"]+)[>"]', re.MULTILINE)
 SYSTEM = re.compile(
     r"[a-z0-9_]+|c?(assert|errno|limits|math|signal|stddef|stdint|stdio|stdlib|string|time)\.h|[a-z0-9]*intrin\.h|arm_neon\.h|cxxabi\.h|"
-    r"(dirent|dlfcn|endian|execinfo|fcntl|fnmatch|getopt|glob|grp|ifaddrs|langinfo|link|locale|malloc|netdb|poll|pthread|pwd|sched|"
+    r"(dirent|dlfcn|endian|execinfo|fcntl|fnmatch|getopt|glob|grp|iconv|ifaddrs|langinfo|link|locale|malloc|netdb|poll|pthread|pwd|sched|"
     r"spawn|strings|syslog|termios|ucontext|unistd|wchar|wctype)\.h|(sys|linux|net|netinet|arpa|sanitizer)/[a-z0-9_]+\.h")
 
 

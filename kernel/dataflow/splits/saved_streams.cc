@@ -51,6 +51,7 @@ struct StreamRecord {
   bool is_plain_text = false, is_pulled = false;
   std::uint64_t pulled = 0;
   vm::StreamUse use;
+  std::string encoding;  // It is an optional ending, since records without it are stored in checkpoints.
   auto fields() {
     return std::tie(reader, input, content, mark, stages, state, parquet_position, is_plain_text, is_pulled, pulled,
                     use.taken, use.is_at_item, use.has_ended, use.is_continued, use.reported_in, use.was_reported);
@@ -59,9 +60,21 @@ struct StreamRecord {
 using SavedReader = StreamRecord::Reader;
 using SavedInput = StreamRecord::Input;
 
+std::string encoded_record(const StreamRecord& record) {
+  return codec::encode(record) + (record.encoding.empty() ? "" : codec::encode(record.encoding));
+}
+
+std::optional<StreamRecord> decoded_record(std::string_view bytes) {
+  StreamRecord record;
+  const bool is_read = codec::read(bytes, record) && (bytes.empty() || codec::read(bytes, record.encoding));
+  return is_read && bytes.empty() ? std::optional(std::move(record)) : std::nullopt;
+}
+
 void describe_input(const vm::ChunkSource& source, bool is_unread, StreamOrigins& origins, StreamRecord& record) {
   const auto* const marked = dynamic_cast<const MarkedSource*>(&source);
   if (!marked && dynamic_cast<const CutSource*>(&source)) return;  // Mappers may have read some of it.
+  if (const auto* const decoded = dynamic_cast<const TextSource*>(marked ? &marked->whole() : &source))
+    record.encoding = decoded->encoding();
   if (const auto* const text = dynamic_cast<const OneText*>(&source.host_source())) {
     record.input = text == &source ? SavedInput::text : SavedInput::encoded_text;
     record.content = text->text();
@@ -117,7 +130,7 @@ Counted<vm::ChunkSource> open_input(StreamRecord& record, StreamOrigins& origins
   if (record.input == SavedInput::lost) return Source(new LostSource(input_is_lost));
   if (record.input != SavedInput::host) {
     auto* const text = new OneText(data::Text(std::string_view(record.content)));
-    return record.input == SavedInput::encoded_text ? Source(new TextSource(text)) : Source(text);
+    return record.input == SavedInput::encoded_text ? Source(new TextSource(text, record.encoding)) : Source(text);
   }
   auto source = origins.reopen(record.content, record.mark.value_or(StreamMark()));
   if (!source) {
@@ -125,8 +138,9 @@ Counted<vm::ChunkSource> open_input(StreamRecord& record, StreamOrigins& origins
     record.mark.reset();
     return Source(new LostSource(source.error()));
   }
-  if (!record.mark) return std::move(*source);
-  return Source(new MarkedSource(Source(new TextSource(source->release())), *record.mark));
+  if (!record.mark && record.encoding.empty()) return std::move(*source);
+  Source text(new TextSource(source->release(), record.encoding));
+  return record.mark ? Source(new MarkedSource(std::move(text), *record.mark)) : std::move(text);
 }
 
 // Returns whether the items that were taken have to be read again.
@@ -175,12 +189,12 @@ bool is_savable_stream(vm::HostObject& object) {
 std::optional<SavedStream> save_stream(vm::HostObject& object, StreamOrigins& origins) {
   const std::optional<StreamRecord> record = record_of_stream(object, origins);
   if (!record) return std::nullopt;
-  return SavedStream{codec::encode(*record), record->input != SavedInput::lost};
+  return SavedStream{encoded_record(*record), record->input != SavedInput::lost};
 }
 
 Counted<vm::HostObject> restore_stream(std::string_view bytes, StreamOrigins& origins) {
   using Object = Counted<vm::HostObject>;
-  auto record = codec::decode<StreamRecord>(bytes);
+  auto record = decoded_record(bytes);
   if (!record) return nullptr;
   if (record->reader == SavedReader::items) return Object(new LostItems);
   if (record->reader == SavedReader::lazy) {
@@ -207,7 +221,7 @@ Counted<vm::HostObject> copy_of_unread_stream(vm::HostObject& object, StreamOrig
   const std::optional<StreamRecord> record = record_of_stream(object, origins);
   if (!record || record->use.taken > 0 || record->mark || record->is_pulled || (!lazy && !is_read_again(*record)))
     return nullptr;
-  return restore_stream(codec::encode(*record), origins);
+  return restore_stream(encoded_record(*record), origins);
 }
 
 }  // namespace m31::words

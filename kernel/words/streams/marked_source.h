@@ -52,6 +52,7 @@ class MarkedSource final : public CutSource {
   Cut cut() const override { return front_.bytes.view().empty() ? cut_ : Cut::none; }
   void pass() override { cut_ = Cut::none; }
   void mark(std::uint64_t taken, std::string state = {}, const ReadCounts& counts = {});  // REQUIRES: it is at a cut
+  const vm::ChunkSource& whole() const { return *whole_; }
   const std::optional<StreamMark>& last_mark() const { return mark_; }
 
   State poll(vm::Fibril& fibril) override;

@@ -135,6 +135,7 @@ class RecordSource {
   std::string_view record() const { return record_; }
   std::string_view behind() const { return ended_ ? std::string_view() : reader_.left().substr(taken_); }   // what has come already
   bool is_between_records() const { return carried_.empty(); }   // after `again`
+  bool lacks_line_end() const { return ended_ && carried_given_; }   // It is about record().
   vm::SourceFailure failure() const { return reader_.failure(); }
 
  private:
@@ -151,6 +152,9 @@ class RecordSource {
 
 // The text of a stream whose lines nobody has touched; raises otherwise. Null: raised.
 TextStream* untouched_stream(NativeCall& call, std::string_view word);
+// Returns the text of such a stream or of a String, which is the first argument, decoded from the encoding that another one names.
+// Returns nothing if it has raised.
+std::optional<ChunkReader> decoded_text(NativeCall& call, std::string_view word, std::string encoding);
 // One text as a stream's source.
 ChunkReader reader_of(data::Text text);
 // A String of the heap, kept alive outside it.

@@ -35,8 +35,8 @@ constexpr BinaryFormat binary_formats[] = {
     {"\x04\x22\x4d\x18", "compressed with lz4 (`sh(\"lz4 -d\")` unpacks it)"},
     {"\x1f\x9d", "compressed with compress (`sh(\"gzip -d\")` unpacks it)"},
     {"\x5d\0\0"sv, "compressed with lzma (`sh(\"xz -d\")` unpacks it)"},
-    {"\xff\xfe\0\0"sv, "UTF-32 (`sh(\"iconv -f utf-32 -t utf-8\")` converts it)"},
-    {"\0\0\xfe\xff"sv, "UTF-32 (`sh(\"iconv -f utf-32 -t utf-8\")` converts it)"},
+    {"\xff\xfe\0\0"sv, "UTF-32 (`encoding: \"utf-32\"` reads it)"},
+    {"\0\0\xfe\xff"sv, "UTF-32 (`encoding: \"utf-32\"` reads it)"},
     {"ustar\0"sv, "a tar archive (`sh(\"tar -xO\")` unpacks it, and `jam.read` reads one file)", 257},
     {"ustar  \0"sv, "a tar archive (`sh(\"tar -xO\")` unpacks it, and `jam.read` reads one file)", 257},
 };

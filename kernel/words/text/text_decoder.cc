@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "kernel/base/utf8.h"
 #include "kernel/words/text/binary_formats.h"
 
 namespace m31::words {
@@ -25,7 +26,7 @@ data::Text with_lf_for_cr(std::string_view text) {
 
 }  // namespace
 
-void TextDecoder::begin() { *this = TextDecoder(for_); }
+void TextDecoder::begin() { *this = TextDecoder(for_, encoding_); }
 
 void TextDecoder::add(data::Text bytes, bool has_line_end) {
   if (!unpacker_) return take(std::move(bytes), has_line_end);
@@ -42,6 +43,7 @@ void TextDecoder::end() {
   }
   if (!fault_.empty()) return;
   if (utf16_) take_lines(data::Text(utf16_->end()), false);
+  if (transcoder_) take_transcoded(transcoder_->end());
   for (const data::Text& text : std::exchange(waiting_, {}))
     if (!text.view().empty()) give(with_lf_for_cr(text.view()));
 }
@@ -69,9 +71,16 @@ void TextDecoder::take(data::Text bytes, bool has_line_end) {
   if (!has_begun_ && !find_form(bytes, has_line_end)) return;
   if (utf16_) {
     take_lines(data::Text(utf16_->read(bytes.view())), false);
+  } else if (transcoder_) {
+    take_transcoded(transcoder_->read(bytes.view().substr(0, bytes.view().size() - has_line_end)));
   } else {
     take_lines(std::move(bytes), has_line_end);
   }
+}
+
+void TextDecoder::take_transcoded(const std::string& text) {
+  take_lines(data::Text(text), false);
+  fault_ = transcoder_->fault();
 }
 
 // Looks at how a text begins, and takes its mark away. False: more is needed, it has to be unpacked first, or it is
@@ -95,9 +104,16 @@ bool TextDecoder::find_form(data::Text& bytes, bool has_line_end) {
     return false;
   }
   has_begun_ = true;
-  if (const std::string_view format = binary_format_of(text); !format.empty()) {
+  const bool is_wide = lower(encoding_).starts_with("utf-32") || lower(encoding_).starts_with("utf-16");
+  if (const std::string_view format = is_wide ? "" : binary_format_of(text); !format.empty()) {
     fault_ = "it is not text, but " + std::string(format);
     return false;
+  }
+  const auto has_mark = [&](std::string_view mark) { return text.starts_with(mark); };
+  if (!encoding_.empty() && (lower(encoding_).starts_with("utf-32") || std::ranges::none_of(marks, has_mark))) {
+    transcoder_ = Transcoder::open(encoding_);
+    if (!transcoder_) fault_ = "this machine cannot convert the encoding " + encoding_;
+    return transcoder_ != nullptr;
   }
   if (text.starts_with(utf16_little) || text.starts_with(utf16_big)) {
     utf16_.emplace(text.starts_with(utf16_big) ? std::endian::big : std::endian::little);

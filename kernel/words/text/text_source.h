@@ -21,7 +21,11 @@ class TextSource final : public vm::ChunkSource, private vm::InputSet {
   explicit TextSource(vm::ChunkSource* adopted, std::uint64_t offset = 0) : source_(adopted), offset_(offset) {
     if (offset > 0) decoder_.assume_plain();
   }
+  // Only its own reader decodes it, because a confined mapper could not load a converter.
+  TextSource(vm::ChunkSource* adopted, std::string encoding)
+      : source_(adopted), offset_(0), decoder_(TextDecoder::For::lines, std::move(encoding)) {}
   TextSource(const TextSource&) = delete;
+  const std::string& encoding() const { return decoder_.encoding(); }  // It is empty unless the program has named one.
 
   void retain() override { count_.fetch_add(1, std::memory_order_relaxed); }
   void drop() override {
@@ -52,7 +56,7 @@ class TextSource final : public vm::ChunkSource, private vm::InputSet {
   ~TextSource() { source_->drop(); }
 
   // The inputs are those of the source, and are decoded when they are opened.
-  std::size_t count() const override { return source_->inputs().count(); }
+  std::size_t count() const override { return encoding().empty() ? source_->inputs().count() : 0; }
   std::string_view name_of(std::size_t text) const override { return source_->inputs().name_of(text); }
   std::uint64_t bytes_of(std::size_t text) const override { return source_->inputs().bytes_of(text); }
   bool can_seek(std::size_t text) const override { return source_->inputs().can_seek(text); }
@@ -75,7 +79,8 @@ class TextSource final : public vm::ChunkSource, private vm::InputSet {
   std::size_t text_ = 0;                 // the number of the text at hand
   bool is_new_ = false;                  // nothing of it was given yet
   bool has_text_ = false, has_ended_ = false;
-  char last_ = '\n';  // byte of the text
+  bool is_separated_ = false;  // The text before the one at hand has no line end of its own.
+  char last_ = '\n';           // byte of the text
 
   data::Text text_given_, piece_;  // to be taken, and what comes after it
   std::vector<TextBegin> new_begins_, given_begins_;

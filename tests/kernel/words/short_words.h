@@ -393,6 +393,7 @@ inline const std::set<std::string_view> short_words = {
     "regex.matchesLines",
     "regex.allLines",
     "regex.replaceLines",
+    "text.decoded",
     "csv.stream",
     "csv.text",
     "tsv.stream",
