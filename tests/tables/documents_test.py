@@ -108,10 +108,11 @@ print(toml("'é' = 3.10")["é"], toJson(yaml("on: !Ref x")), yaml(""))''',
 
     def test_files_are_not_merged(self):
         self.write("a.conf", "a: 1\n---\na: 2\n---\n")
-        self.write("b.conf", "a: 0\na: 3")
+        self.write("b.conf", "a: 3")
         done = self.code('print(files("*.conf") | yamlDocuments | map(.a))')
         self.assertEqual(done.text, "[1, 2, 3]\n")
-        self.assertIn("line 2: the key `a` is repeated", done.complaint)
+        self.assert_fails(self.code('yaml("a: 0\\na: 3")'),
+                          "the key `a` is repeated")
         self.write("a.toml", "[a]\n")
         self.write("b.toml", "b = 1\n")
         self.assert_fails(self.code('files("*.toml") | toml'), "has 2 files")

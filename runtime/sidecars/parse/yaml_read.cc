@@ -202,8 +202,7 @@ class YamlReader {
         continue;
       }
       if (!keys.insert(key.text).second)
-        out_.warn(fmt::format("yaml: line {}: the key `{:.80}` is repeated, and only its last value is kept",
-                              at.line + 1, key.text));
+        fail(at, fmt::format("the key `{:.80}` is repeated: delete or rename one of them", key.text));
       map.add(key);
       map.add(value);
     }
