@@ -107,7 +107,7 @@ class Workbooks(shell.ShellTest):
                            "1d 12h")
         self.assertIn("9999-12-31", self.code(READ).complaint)
 
-    def test_it_reports_what_it_skips_or_doubts(self):
+    def test_it_reports_the_titles_that_it_skips(self):
         names, rows = ["item", "n"], [["pen", 1], ["ink", 2]]
         for table, count, said in [
                 ([names] + rows, 2, ""),
@@ -116,19 +116,31 @@ class Workbooks(shell.ShellTest):
                 ([["Sales"], ["item", 2024, 2025]] + rows, 2, "in row 2"),
                 ([["item"], ["pen", 1, "x"], ["ink", 2, "y"]], 2, ""),
                 ([["n"], [1], [2, "checked", "Ada"], [3]], 3, ""),
-                (rows, 1, "looks like data"),
-                ([names] + rows + [["Total", 3]], 3, "totals"),
-                ([names] + rows + [[], ["Source: us"]], 3, "notes"),
-                ([names] + rows + [[]] + rows, 4, "such as row 4, are left"),
-                ([names] + rows + [names] + rows, 5, "again"),
-                ([names, ["pen", "=1+1"]], 1, "never calculated, such as "
-                 "the one in B2")]:
+                ([names] + rows + [[]] + rows, 4, ""),
+                ([names] + rows + [names] + rows, 4, "")]:
             with self.subTest(table):
                 self.save(table)
                 done = self.assert_ok(self.code(READ + " | count"))
                 self.assertEqual(int(done.text), count)
                 self.assertIn(said, done.complaint)
                 self.assertEqual(bool(said), bool(done.complaint))
+
+    def test_a_doubtful_sheet_names_an_option_that_works(self):
+        names, rows = ["item", "n"], [["pen", 1], ["ink", 2]]
+        for table, option in [
+                (rows, "header: False"),
+                ([names, [None, "kg"]] + rows, "units: True"),
+                ([names] + rows + [["Total", 3]], "footer: 1"),
+                ([names] + rows + [["Sum", 3], [], ["By us"]], "footer: 2"),
+                ([names] + rows + [[], ["Source: us"]], "footer: 1")]:
+            with self.subTest(table):
+                self.save(table)
+                self.assert_fails(self.code(READ), f"`{option}`")
+                self.assert_prints(
+                    f"print({READ}({option}) | map(r => toJson(values(r))))",
+                    r'["[\"pen\",1]", "[\"ink\",2]"]')
+        self.save([names, ["pen", "=1+1"]])
+        self.assert_fails(self.code(READ), "in B2 were never calculated")
 
     def test_of_other_writers(self):
         cells = ('<c t="inlineStr"><v>7</v><is><t>B-7</t></is></c>'

@@ -7,7 +7,7 @@
 
 namespace m31::runtime {
 
-// `which`: the number of rows above the names or -1, a blank, the name of the sheet or nothing.
+// `which` has the numbers of SheetOptions, each followed by a blank, and then the name of the sheet or nothing.
 ParseResult read_xlsx(std::string_view which, std::string_view book, std::uint64_t entries_max, Payload& table);
 // Needs temporary files.
 ParseResult write_xlsx(std::string_view tables, Payload& book);

@@ -138,7 +138,7 @@ class BookReader {
  public:
   BookReader(std::string_view book, std::uint64_t entries_max) : book_(book), entries_max_(entries_max) {}
 
-  ParseResult read(std::string_view wanted, int skip, Payload& table) {
+  ParseResult read(std::string_view wanted, SheetOptions options, Payload& table) {
     if (book_.starts_with("\xd0\xcf\x11\xe0"))
       return refused("xlsx: this is an old .xls, or has a password: save it as a plain .xlsx");
     if (book_.substr(0, 100).contains("vnd.oasis.opendocument"))
@@ -154,10 +154,10 @@ class BookReader {
     if (!result_) return result_;
     if (const bool is_narrow = sheet_.rows.empty() || sheet_.width - sheet_.first_column < 2;
         is_narrow && wanted.empty() && sheet_names_ != sheet_.name)
-      sheet_.warn("it is read because it comes first, but may hold no table; `xlsx(name)` reads one of " +
-                  sheet_names_.substr(0, 200));
-    warn_of_formulas();
-    return write_sheet_table(sheet_, skip, table);
+      return sheet_.refuse("it comes first, but may hold no table: pass the name of one of " +
+                           sheet_names_.substr(0, 200));
+    if (auto checked = check_formulas(); !checked) return checked;
+    return write_sheet_table(sheet_, options, table);
   }
 
  private:
@@ -286,16 +286,15 @@ class BookReader {
   }
 
   // Libraries write a formula without a value, or with a 0 and the request to calculate it.
-  void warn_of_formulas() {
+  ParseResult check_formulas() const {
     const bool are_zeros = formulas_ > 0 && zero_formulas_ == formulas_ && wants_calculation_;
-    if (missing_formulas_ == 0 && !are_zeros) return;
+    if (missing_formulas_ == 0 && !are_zeros) return {};
     std::string column;
     for (std::size_t n = odd_formula_.column % data::table_columns_max + 1; n > 0; n = (n - 1) / 26)
       column.insert(0, 1, static_cast<char>('A' + (n - 1) % 26));
-    sheet_.warn(
-        fmt::format("formulas that were never calculated, such as the one in {}{}, are read as {}; open the "
-                    "workbook in a spreadsheet and save it",
-                    column, odd_formula_.row + 1, are_zeros ? "0" : "None"));
+    return sheet_.refuse(fmt::format(
+        "formulas such as the one in {}{} were never calculated: open the workbook in a spreadsheet and save it",
+        column, odd_formula_.row + 1));
   }
 
   void read_cells(const std::string& path) {
@@ -345,7 +344,12 @@ class BookReader {
 }  // namespace
 
 ParseResult read_xlsx(std::string_view which, std::string_view book, std::uint64_t entries_max, Payload& table) {
-  return BookReader(book, entries_max).read(which.substr(which.find(' ') + 1), number_in(which, -1), table);
+  SheetOptions options;
+  for (int* const option : {&options.skip, &options.header, &options.units, &options.footer}) {
+    *option = number_in(which, -1);
+    which.remove_prefix(which.find(' ') + 1);
+  }
+  return BookReader(book, entries_max).read(which, options, table);
 }
 
 }  // namespace m31::runtime

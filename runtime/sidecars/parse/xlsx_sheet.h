@@ -41,9 +41,14 @@ struct Sheet {
   }
   ParseResult put(SheetPosition place, SheetCell cell);
   void warn(const std::string& what) { warnings.push_back("xlsx: sheet `" + name + "`: " + what); }
+  ParseResult refuse(const std::string& what) const { return refused("xlsx: sheet `" + name + "`: " + what); }
 };
 
-// `skip` is the number of rows above the names of the columns, or -1 to find them.
-ParseResult write_sheet_table(Sheet& sheet, int skip, Payload& table);
+// These are the options of `xlsx`. Each is -1 if the program has not given it, and a flag is otherwise 0 or 1.
+struct SheetOptions {
+  int skip = -1, header = -1, units = -1, footer = -1;
+};
+
+ParseResult write_sheet_table(Sheet& sheet, SheetOptions options, Payload& table);
 
 }  // namespace m31::runtime

@@ -7,6 +7,8 @@
 #include <span>
 
 #include "kernel/base/utf8.h"
+#include "kernel/data/cell_format.h"
+#include "kernel/data/figures.h"
 #include "kernel/data/moment.h"
 #include "kernel/formats/csv/table_form.h"
 #include "runtime/sidecars/parse/xlsx_sheet.h"
@@ -111,42 +113,69 @@ bool is_same_row(const Sheet& sheet, const SheetRow& a, const SheetRow& b) {
   });
 }
 
-void warn_of_names(Sheet& sheet, std::size_t head) {
+ParseResult check_names(Sheet& sheet, std::size_t head, SheetOptions options) {
   const std::size_t first = std::ranges::find_if(sheet.rows, filled_cells) - sheet.rows.begin();
-  if (head > first)
+  if (options.skip < 0 && head > first)
     sheet.warn(fmt::format("the names of the columns are in row {}, below `{}`; pass `skip: {}` if they are in row {}",
                            head + 1, first_text(sheet, sheet.rows[first]), first, first + 1));
-  else if (head < sheet.rows.size() && !could_be_names(sheet.rows[head]))
-    sheet.warn(fmt::format("row {} is read as the names of the columns, although it looks like data", head + 1));
+  else if (options.skip < 0 && options.header < 0 && head < sheet.rows.size() && !could_be_names(sheet.rows[head]))
+    return sheet.refuse(fmt::format(
+        "row {} looks like data: pass `header: False` if it is, or `header: True` if it names the columns", head + 1));
+  return {};
 }
 
-void warn_of_rows(Sheet& sheet, std::size_t head) {
-  if (head + 2 >= sheet.rows.size() || filled_cells(sheet.rows[head]) < 2) return;
-  for (std::size_t i = head + 1; i < sheet.rows.size(); ++i)
-    if (is_same_row(sheet, sheet.rows[i], sheet.rows[head])) {
-      sheet.warn(fmt::format("row {} has the names of the columns again, and is read as a row", i + 1));
-      break;
-    }
+// Units are short strings, and at least one is above a column of only numbers. A row of data has a first cell.
+bool holds_units(const Sheet& sheet, std::size_t row) {
+  const auto is_number = [](const SheetCell& cell) { return cell.kind == Kind::real || cell.kind == Kind::integer; };
+  std::size_t above_numbers = 0;
+  for (std::size_t column = 0; row < sheet.rows.size() && column < sheet.rows[row].size(); ++column) {
+    const SheetCell unit = sheet.rows[row][column];
+    if (unit.kind == Kind::none) continue;
+    const std::string_view text =
+        unit.kind == Kind::text ? sheet.texts[static_cast<std::size_t>(unit.number)] : std::string_view();
+    if (text.empty() || text.size() > 12 || data::is_figure(text)) return false;
+    std::size_t numbers = 0, others = 0;
+    for (std::size_t below = row + 1; below < sheet.rows.size(); ++below)
+      if (const SheetCell cell = sheet.at({below, column}); cell.kind != Kind::none)
+        ++(is_number(cell) ? numbers : others);
+    above_numbers += numbers > 0 && others == 0 && !data::is_missing(text) && !text.starts_with('#') ? 1 : 0;
+  }
+  return above_numbers > 1 || (above_numbers == 1 && sheet.at({row, sheet.first_column}).kind == Kind::none);
+}
+
+ParseResult check_last_rows(const Sheet& sheet, std::size_t head) {
+  if (head + 2 >= sheet.rows.size() || filled_cells(sheet.rows[head]) < 2) return {};
+  const auto refuse_from = [&](std::size_t row, std::string_view what) {
+    const auto count = std::ranges::count_if(std::span(sheet.rows).subspan(row), filled_cells);
+    return sheet.refuse(fmt::format(
+        "from row {} on, it seems to hold {}: pass `footer: {}` to leave that out, or `footer: 0` to read it as data",
+        row + 1, what, count));
+  };
   std::size_t last = sheet.rows.size() - 1;
   bool has_gap = false;
   for (; last > head + 1 && filled_cells(sheet.rows[last]) <= 1; --last)
     has_gap = has_gap || filled_cells(sheet.rows[last]) == 0;
-  if (has_gap && !first_text(sheet, sheet.rows.back()).empty())
-    sheet.warn(fmt::format("the rows after row {} seem to be notes below the table, and are read as rows", last + 1));
   const auto has_sum = [&](std::size_t row) { return std::ranges::any_of(sheet.rows[row], &SheetCell::is_sum); };
-  for (const std::size_t row : {sheet.rows.size() - 1, last})
+  for (const std::size_t row : {last, sheet.rows.size() - 1})
     if (words::is_total(first_text(sheet, sheet.rows[row]), {.separator = '\n'}) ||
         (row > head + 1 && has_sum(row) && !has_sum(head + 1)))
-      return sheet.warn(
-          fmt::format("the last row, {}, seems to hold the totals of those above it, and is read as one "
-                      "of them",
-                      row + 1));
+      return refuse_from(row, "totals");
+  return has_gap && !first_text(sheet, sheet.rows.back()).empty() ? refuse_from(last + 1, "notes") : ParseResult();
 }
 
+void drop_footer(Sheet& sheet, std::size_t first_row, int rows) {
+  while (sheet.rows.size() > first_row && (rows > 0 || filled_cells(sheet.rows.back()) == 0)) {
+    rows -= filled_cells(sheet.rows.back()) > 0 ? 1 : 0;
+    sheet.rows.pop_back();
+  }
+}
+
+// An amount is not repeated, because a sum would count it in each row.
 ParseResult fill_merged(Sheet& sheet) {
   for (const auto& [from, to] : sheet.merged) {
     const SheetCell cell = sheet.at(from);
-    if (cell.kind == Kind::none || from.column > to.column) continue;
+    const bool is_amount = cell.kind == Kind::real || cell.kind == Kind::integer || cell.kind == Kind::duration;
+    if (cell.kind == Kind::none || is_amount || from.column > to.column) continue;
     for (std::size_t row = from.row; row <= to.row && row < sheet.rows.size(); ++row)
       for (std::size_t column = from.column; column <= to.column && column < sheet.width; ++column)
         if (auto put = sheet.put({row, column}, cell); !put) return put;
@@ -170,15 +199,23 @@ ParseResult Sheet::put(SheetPosition place, SheetCell cell) {
   return {};
 }
 
-ParseResult write_sheet_table(Sheet& sheet, int skip, Payload& table) {
-  const std::size_t head = skip < 0 ? row_of_names(sheet) : skip;
-  if (skip < 0) warn_of_names(sheet, head);
-  warn_of_rows(sheet, head);
+ParseResult write_sheet_table(Sheet& sheet, SheetOptions options, Payload& table) {
+  const bool has_names = options.header != 0;
+  const std::size_t first = std::ranges::find_if(sheet.rows, filled_cells) - sheet.rows.begin();
+  const std::size_t head = options.skip >= 0 ? options.skip : has_names ? row_of_names(sheet) : first;
+  const std::size_t first_row = has_names ? head + 1 + (options.units == 1 ? 1 : 0) : head;
+  if (options.footer > 0) drop_footer(sheet, first_row, options.footer);
+  if (auto checked = check_names(sheet, head, options); !checked) return checked;
+  if (auto checked = options.footer < 0 ? check_last_rows(sheet, head) : ParseResult(); !checked) return checked;
+  if (has_names && options.units < 0 && holds_units(sheet, first_row))
+    return sheet.refuse(
+        "the row below the header seems to hold units: pass `units: True` to leave it out, or `units: False` to read "
+        "it as data");
   if (auto filled = fill_merged(sheet); !filled) return filled;
   std::vector<std::string> names;
   std::string room;
   for (std::size_t column = sheet.first_column; column < sheet.width; ++column) {
-    const SheetCell name = sheet.at({head, column});
+    const SheetCell name = has_names ? sheet.at({head, column}) : SheetCell();
     const PackedCell cell = packed_cell(sheet, name, false, room);
     names.push_back(name.has_text || cell.kind >= Kind::text || cell.kind == Kind::none
                         ? std::string(words::trim(cell.text))
@@ -186,17 +223,16 @@ ParseResult write_sheet_table(Sheet& sheet, int skip, Payload& table) {
   }
   if (sheet.rows.size() * names.size() > sheet_cells_max) return too_many_cells();
   std::vector<bool> has_times(sheet.width);
-  for (std::size_t row = head + 1; row < sheet.rows.size(); ++row)
+  for (std::size_t row = first_row; row < sheet.rows.size(); ++row)
     for (std::size_t column = 0; column < sheet.rows[row].size(); ++column)
       if (sheet.rows[row][column].kind == Kind::time) has_times[column] = true;
   // In a table of one column, an empty row is a missing value.
-  const auto is_left_out = [&](const SheetRow& row) { return names.size() > 1 && filled_cells(row) == 0; };
-  const auto data_rows = std::span(sheet.rows).subspan(std::min(head + 1, sheet.rows.size()));
-  if (const auto empty = std::ranges::find_if(data_rows, is_left_out); empty != data_rows.end())
-    sheet.warn(fmt::format("empty rows, such as row {}, are left out", &*empty - sheet.rows.data() + 1));
+  const auto is_left_out = [&](const SheetRow& row) {
+    return names.size() > 1 && (filled_cells(row) == 0 || (has_names && is_same_row(sheet, row, sheet.rows[head])));
+  };
   data::write_column_names(sheet.warnings, table.bytes());
   data::write_column_names(names, table.bytes());
-  for (std::size_t row = head + 1; row < sheet.rows.size(); ++row)
+  for (std::size_t row = first_row; row < sheet.rows.size(); ++row)
     for (std::size_t column = is_left_out(sheet.rows[row]) ? sheet.width : sheet.first_column; column < sheet.width;
          ++column) {
       packed_cell(sheet, sheet.at({row, column}), has_times[column], room).write(table.bytes());
