@@ -15,29 +15,33 @@ using data::Typed;
 using types::Type;
 using types::TypeKind;
 
+template <class Write>
+void write_escaped(std::string_view text, const Write& write) {
+  for (;;) {
+    const std::size_t special = text.find_first_of("\t\n\r\\");
+    write(text.substr(0, special));
+    if (special == std::string_view::npos) return;
+    switch (text[special]) {
+      case '\t': write("\\t"); break;
+      case '\n': write("\\n"); break;
+      case '\r': write("\\r"); break;
+      default: write("\\\\");
+    }
+    text.remove_prefix(special + 1);
+  }
+}
+
 void write_tsv_cell(Typed cell, Output& to, bool guards_formulas) {
   if (cell.type->kind != TypeKind::string && cell.type->kind != TypeKind::bytes) {
     to.write(data::one_line(cell));
     return;
   }
-  std::string_view text = cell.value->text.view();
-  if (guards_formulas && data::is_formula_without_quotes(text)) {
-    std::string guarded;
-    data::CellWriter{data::Table::tsv, data::FormulaGuard::narrow, guarded}.write_text(text);
-    return to.write(guarded);
-  }
-  for (;;) {
-    const std::size_t special = text.find_first_of("\t\n\r\\");
-    to.write(text.substr(0, special));
-    if (special == std::string_view::npos) return;
-    switch (text[special]) {
-      case '\t': to.write("\\t"); break;
-      case '\n': to.write("\\n"); break;
-      case '\r': to.write("\\r"); break;
-      default: to.write("\\\\");
-    }
-    text.remove_prefix(special + 1);
-  }
+  const std::string_view text = cell.value->text.view();
+  if (!guards_formulas || !data::is_formula_without_quotes(text)) return write_escaped(text, [&](std::string_view part) { to.write(part); });
+  std::string escaped, guarded;
+  write_escaped(text, [&](std::string_view part) { escaped += part; });
+  data::CellWriter{data::Table::tsv, data::FormulaGuard::narrow, guarded}.write_text(escaped);
+  to.write(guarded);
 }
 
 }  // namespace

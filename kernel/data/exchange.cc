@@ -262,37 +262,26 @@ bool needs_csv_quotes(std::string_view cell, FormulaGuard guard) {
   return false;
 }
 
+// Readers take quotes that enclose a cell for none of it, and may take an unquoted backslash for an escape.
+bool needs_tsv_quotes(std::string_view cell, FormulaGuard guard) {
+  return cell.starts_with('"') || cell.find_first_of("\t\n\r\\") != std::string_view::npos ||
+         (guard != FormulaGuard::off && cell.find_first_of(",;") != std::string_view::npos && is_formula_without_quotes(cell));
+}
+
 // This is apart from CellWriter::write_text, so that the usual cells do not pay for it.
 [[gnu::noinline]] void write_unusual_cell(std::string_view cell, Table form, FormulaGuard guard, std::string& text) {
   std::string guarded;
   if (gets_apostrophe(cell, guard)) cell = guarded.append(1, '\'').append(cell);
-  if (form == Table::csv && !needs_csv_quotes(cell, guard)) {
+  if (form == Table::csv ? !needs_csv_quotes(cell, guard) : !needs_tsv_quotes(cell, guard)) {
     text += cell;
     return;
   }
-  if (form == Table::csv) {
-    text += '"';
-    for (char c : cell) {
-      if (c == '"') text += '"';
-      text += c;
-    }
-    text += '"';
-    return;
-  }
-  // Readers of tables take quotes that enclose a cell for none of it.
-  const bool is_quoted = cell.starts_with('"') || (guard != FormulaGuard::off && cell.find_first_of(",;") != std::string_view::npos && is_formula_without_quotes(cell));
-  if (is_quoted) text += '"';
+  text += '"';
   for (char c : cell) {
-    switch (c) {
-      case '"': text.append(is_quoted ? 2 : 1, c); break;
-      case '\t': text += "\\t"; break;
-      case '\n': text += "\\n"; break;
-      case '\r': text += "\\r"; break;
-      case '\\': text += "\\\\"; break;
-      default: text += c;
-    }
+    if (c == '"') text += '"';
+    text += c;
   }
-  if (is_quoted) text += '"';
+  text += '"';
 }
 
 }  // namespace

@@ -40,7 +40,7 @@ FORMS = {
 WORDS = {
     "lines": TEXT,
     "words | upper": "KÖTTBULLAR\nSMÖRGÅS\n",
-    "csv | map(r => count(r))": "2\n2\n",
+    "csv(header: False) | map(r => count(r))": "2\n2\n2\n",
     "column(0) | count": "3\n",
     'matches(r"^€") | list': "€ 2,7\n",
     "count": "3\n",
@@ -61,7 +61,8 @@ class Encodings(shell.ShellTest):
         for name, data in FORMS.items():
             with self.subTest(name):
                 self.write(name, data)
-                self.assert_prints(f'host.read("{name}") | csv | count', "2")
+                self.assert_prints(
+                    f'host.read("{name}") | csv(header: False) | count', "3")
                 self.assert_prints(f'host.readBytes("{name}") | len',
                                    str(len(data)))
                 self.assert_ok(self.code(
@@ -83,8 +84,8 @@ class Encodings(shell.ShellTest):
                 self.write(name, data)
                 self.assert_ok(self.code(f'fs.import(files("{name}"))'))
                 self.assert_prints(f'fs.files("**/{name}") | count', "3")
-                code = f'fs.read(fs.list("**/{name}")[0]) | csv | count'
-                self.assert_prints(code, "2")
+                code = f'fs.read(fs.list("**/{name}")[0]) | csv(header: False)'
+                self.assert_prints(code + " | count", "3")
 
     def test_several_files_each_in_its_form(self):
         for name, data in FORMS.items():
@@ -106,7 +107,7 @@ class Encodings(shell.ShellTest):
             self.write("short", data[:-100])
             self.write("bad", data[:-3] + bytes([data[-3] ^ 255]) + data[-2:])
             for name, said in ("short", "cut off"), ("bad", "damaged"):
-                for words in "lines", "csv":
+                for words in "lines", "csv(header: False)":
                     with self.subTest(form=form, name=name, words=words):
                         self.assert_fails(
                             self.code(f'files("{name}") | {words} | count'),

@@ -107,6 +107,8 @@ class Exchange(shell.ShellTest):
                 rows = [{name: random_cell(self.rng).replace("0", "o") for name in names} for _ in range(50)]
                 rows.append({name: '"x"' for name in names})
                 code = f"stdin | join(\"\\n\") | json | to{form.capitalize()} | {form}"
+                # The lines of a random cell can look like whole rows.
+                code += "(quotes: True)" if form == "tsv" and len(names) > 1 else ""
                 done = self.assert_ok(self.run_shell("--json", "-c", code, stdin=json.dumps(rows).encode()))
                 self.assertEqual(json.loads(done.out), rows, self.say())
 

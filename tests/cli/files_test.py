@@ -40,7 +40,7 @@ class StoredFiles(shell.ShellTest):
 
     def test_each_table_of_several_has_its_header(self):
         self.write("corpus/a.csv", "city,n\nRome,1\ncity,n\n")
-        self.assert_prints('files("corpus/a.csv") | csv | toJson', '[{"city":"Rome","n":1},{"city":"city","n":"n"}]')
+        self.assert_prints('files("corpus/a.csv") | csv | toJson', '[{"city":"Rome","n":1}]')
         self.write("corpus/a.csv", "city,n\nRome,1")
         self.write("corpus/b.csv", "\ufeffcity,n\r\nOslo,2\r\n".encode())
         self.import_all("corpus/*.csv")

@@ -76,12 +76,15 @@ class FormulaGuard(shell.ShellTest):
         self.write_rows(cells)
         for form in "csv", "tsv":
             self.assert_ok(self.code(ROWS + f'rows | host.save("o.{form}")'))
-            table = f'files("o.{form}") | {form}'
+            # The lines of a random cell can look like whole rows.
+            more = "quotes: True" if form == "tsv" else ""
+            reader = f'files("o.{form}") | {form}'
+            table = f"{reader}({more})"
             for code in (f"{table} | list | map(.s)",
                          f"{table} | map(.s)",
-                         f"{table}({{s: String}}) | map(.s)",
+                         f"{reader}({{s: String}}, {more}) | map(.s)",
                          f"{table} | typed | map(.s)",
-                         f'{form}(host.read("o.{form}")) | map(.s)'):
+                         f'host.read("o.{form}") | {form}({more}) | map(.s)'):
                 with self.subTest(code):
                     done = self.assert_ok(self.run_shell("--json", "-c", code))
                     self.assertTrue(json.loads(done.text) == cells)

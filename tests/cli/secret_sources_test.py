@@ -32,7 +32,8 @@ a=geheim variable API_KEY""")
         self.assert_fails(self.code('sys.secretAsk()'), "Ended")
 
     def test_a_table_as_a_spreadsheet_saves_it_gives_no_warning(self):
-        self.write("p.csv", "\ufeffname;age\r\nAda;36\r\nBo;50\r\n")
+        self.write("p.csv",
+                   "\ufeffAges\r\n\r\nname;age\r\nAda;36\r\nBo;50\r\n")
         self.assertIn("warning", self.code('csv(host.read("p.csv"))')
                       .complaint)
         done = self.assert_ok(self.code("""

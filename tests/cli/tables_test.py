@@ -76,14 +76,11 @@ class Tables(shell.ShellTest):
                       done.complaint)
 
     def test_rows_that_may_be_names(self):
-        done = self.assert_ok(self.read_files(
-            {"a.csv": TREES, "b.csv": "Baum,Meter\nTanne,31\n"}))
-        self.assertEqual(len(json.loads(done.out)), 4)
-        self.assertIn("in/b.csv, line 1: this line names no column",
-                      done.complaint)
-        _, complaint = self.read(TREES + TREES)
-        self.assertIn("line 4: the header is repeated here",
-                      complaint)
+        done = self.read_files(
+            {"a.csv": TREES, "b.csv": "Baum,Meter\nTanne,31\n"})
+        self.assert_fails(done, "in/b.csv, line 1: this line names no column")
+        self.assertEqual(self.read(TREES + TREES),
+                         (self.read(TREES)[0] * 2, ""))
 
     def test_a_quote_that_no_file_closes(self):
         done = self.read_files(
@@ -94,7 +91,8 @@ class Tables(shell.ShellTest):
     def test_pieces_of_one_file(self):
         text = 'kind,note\nfir,"old\nand tall"\noak,x\nelm,"a\nb"\n'
         pieces = text.splitlines(keepends=True)
-        done = self.read_files({f"p{i}": p for i, p in enumerate(pieces)})
+        done = self.read_files({f"p{i}": p for i, p in enumerate(pieces)},
+                               "csv(continued: True) | list")
         whole = self.run_shell("--json", "-c", "stdin | csv | list",
                                stdin=text.encode())
         self.assertEqual(self.assert_ok(done).out, self.assert_ok(whole).out)
@@ -102,11 +100,10 @@ class Tables(shell.ShellTest):
     def test_separators_and_decimal_marks(self):
         rows = [{"kind": "fir", "m": 31.5}, {"kind": "oak", "m": 24.25}]
         for word, text, told in (
-                ("csv", "kind;m\nfir;31,5\noak;24,25\n",
-                 "separated by `;`, and a comma is the decimal mark"),
-                ("csv", "kind\tm\nfir\t31.5\noak\t24.25\n", "tabs"),
-                ("tsv", "kind,m\nfir,31.5\noak,24.25\n", "`,`"),
-                ("csv", "sep=;\nkind;m\nfir;31,5\noak;24,25\n", "comma"),
+                ("csv", "kind;m\nfir;31,5\noak;24,25\n", ""),
+                ("csv", "kind\tm\nfir\t31.5\noak\t24.25\n", ""),
+                ("tsv", "kind,m\nfir,31.5\noak,24.25\n", ""),
+                ("csv", "sep=;\nkind;m\nfir;31,5\noak;24,25\n", ""),
                 ("csv", "Trees of May\n\nkind,m\nfir,31.5\noak,24.25\n",
                  "in line 3, below `Trees of May`"),
                 ("csv", "# Trees, all\n# m\nkind,m\nfir,31.5\noak,24.25\n",
@@ -115,6 +112,7 @@ class Tables(shell.ShellTest):
                 found, complaint = self.read(text, word)
                 self.assertEqual(found, rows)
                 self.assertIn(told, complaint)
+                self.assertEqual(bool(told), bool(complaint))
 
     def test_numbers_that_may_be_two(self):
         found, complaint = self.read("a;b\n1,5;1.234\n2,5;7\n")
@@ -130,12 +128,8 @@ class Tables(shell.ShellTest):
     def test_another_table_among_files(self):
         self.write("a.csv", "kind;m\nfir;31\noak;24\n")
         self.write("b.csv", "name,age\nAda,36\nBo,41\n")
-        done = self.assert_ok(self.code('files("*.csv") | csv | list | toCsv'))
-        self.assertEqual(done.text, "kind,m\nfir,31\noak,24\n"
-                                    "name,age\nAda,36\nBo,41\n")
-        self.assertIn("b.csv, line 1: this line names no column of the"
-                      " earlier files",
-                      done.complaint)
+        self.assert_fails(self.code('files("*.csv") | csv | list | toCsv'),
+                          "b.csv, line 1: this line names no column of the")
 
     def test_days_are_no_such_numbers(self):
         found, complaint = self.read("day;m\n03.01.2026;1,5\n14.02.2026;2,5\n")
@@ -170,16 +164,6 @@ class Tables(shell.ShellTest):
         self.assertEqual(self.read("```csv\nm\n31\n24\n```\n")[0],
                          [{"m": 31}, {"m": 24}])
 
-    def test_windows_1252(self):
-        text = "who,pays\nJosé,5 €\nMüller,“x”\n"
-        found, complaint = self.read(text.encode("cp1252"))
-        self.assertEqual(found, [{"who": "José", "pays": "5 €"},
-                                 {"who": "Müller", "pays": "“x”"}])
-        self.assertIn("csv, line 2: the text is not UTF-8", complaint)
-        self.assertEqual(self.read(text), (found, ""))
-        _, complaint = self.read("a,b\n1,日本、東京\n".encode("shift-jis"))
-        self.assertIn("neither UTF-8 nor Windows-1252", complaint)
-
     def test_tsv_of_spreadsheets(self):
         text = 'a\tb\n1\t"say ""x"", twice"\n2\t"two\nlines"\n3\tE:\\new\n'
         self.assertEqual(self.read(text, "tsv"), ([
@@ -190,17 +174,12 @@ class Tables(shell.ShellTest):
             {"a": 1, "b": '"x" y'}, {"a": 2, "b": '"open'},
             {"a": 3, "b": "z"}], ""))
 
-    def test_a_short_row_is_told(self):
-        found, complaint = self.read("a,b\n1,2\n3\n")
-        self.assertEqual(found, [{"a": 1, "b": 2}, {"a": 3, "b": ""}])
-        self.assertIn("csv, line 3: the row has fewer cells", complaint)
-
     def test_the_same_is_told_once(self):
         done = self.assert_ok(self.code(
-            'for i in 0..50: csv("a;b\\n1;2\\n")'))
-        self.assertEqual(done.complaint.count("separated by"), 1)
+            'for i in 0..50: csv("Trees\\n\\na,b\\n1,2\\n")'))
+        self.assertEqual(done.complaint.count("below `Trees`"), 1)
         done = self.assert_ok(self.code(
-            'for i in 0..50: csv("a\\(i);b\\n1\\n")'))
+            'for i in 0..50: csv("Trees \\(i)\\n\\na,b\\n1,2\\n")'))
         self.assertLess(done.complaint.count("warning"), 30)
 
     def test_rows_come_at_once(self):

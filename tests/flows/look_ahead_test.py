@@ -31,15 +31,11 @@ class LookAhead(ShellTest):
     def test_a_code_beyond_it_does_not(self):
         self.check("csv", b"10002,2\n" * 8200 + b"01234,2\n", "10002")
 
-    def test_a_foreign_byte_within_reach_rules_out_windows_1252(self):
-        start, foreign = b"\xe9,2\n", b"\x81,2\n"
-        self.check("csv", start + b"x,2\n" * 17000 + foreign, '"\u00e9"')
-        self.check("csv", start + b"x,2\n" * 16000 + foreign, '"\\xe9"')
-
     def test_a_path_within_reach_rules_out_escapes(self):
         start, path = b"x\\ty\t2\n", b"C:\\data\t2\n"
-        self.check("tsv", start + b"x\t2\n" * 17000 + path, '"x\\ty"')
         self.check("tsv", start + b"x\t2\n" * 16000 + path, '"x\\\\ty"')
+        self.write("b.txt", b"a\tn\n" + start + b"x\t2\n" * 17000 + path)
+        self.assert_fails(self.code('files("b.txt") | tsv | count'), "escapes")
 
 
 if __name__ == "__main__":

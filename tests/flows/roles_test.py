@@ -15,7 +15,7 @@ NUMBERS = ROWS + " | map(.n)"
 # Each flow is split up to its last function.
 SPLIT = {
     "csv": ROWS + " | count",
-    "tsv": LINES + " | tsv | count",
+    "tsv": LINES + " | tsv(header: False) | count",
     "json": LINES + " | json | count",
     "column": LINES + " | column(1) | freq",
     "findAll": LINES + ' | findAll("a") | freq',

@@ -211,7 +211,7 @@ class Columns(Answers):
         for separator in ";\t|":
             self.write("a.csv", "Day;North;Closed\nMon;4;\nTue;5\nWed;6\n"
                        .replace(";", separator))
-            self.check(A + " | sumBy(.North)", "15", "separated by")
+            self.check(A + " | sumBy(.North)", "15")
 
 
 class Parquet(Answers, WithDuckDB):

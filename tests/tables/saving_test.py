@@ -56,7 +56,7 @@ class Formats(Saving):
         rows = '[{a: 1, b: "x,y"}, {a: 2, b: "t\\tt"}]'
         for name, text in {
                 "o.csv": 'a,b\n1,"x,y"\n2,t\tt\n',
-                "O.TSV": "a\tb\n1\tx,y\n2\tt\\tt\n",
+                "O.TSV": 'a\tb\n1\tx,y\n2\t"t\tt"\n',
                 "o.jsonl": '{"a":1,"b":"x,y"}\n{"a":2,"b":"t\\tt"}\n',
                 "o.json": '[\n{"a":1,"b":"x,y"},\n{"a":2,"b":"t\\tt"}\n]\n',
         }.items():

@@ -36,8 +36,7 @@ class Uneven(shell.ShellTest):
                 ("({Tip: Int?}) | count(r => r.Tip == None)", "180")]:
             for done in self.runs(ALL + ending):
                 self.assertEqual(self.assert_ok(done).text.strip(), printed)
-                self.assertIn("2023.csv, line 1: there is no column `Tip`",
-                              done.complaint)
+                self.assertNotIn("2023.csv", done.complaint)
 
     def test_a_column_that_no_file_has_is_an_error(self):
         self.write_years()

@@ -77,7 +77,7 @@ const code::FnCode* find_code_of_agents(void* agents, std::string_view identity,
 }
 
 SharedState decode_state(std::string_view bytes) {
-  if (bytes.starts_with(TableState::tag)) return TableState::decode(bytes);
+  if (bytes.starts_with(TableState::tag) || bytes.starts_with(TableState::short_tag)) return TableState::decode(bytes);
   if (bytes.starts_with(ParquetStream::state_tag)) return ParquetStream::decode_state(bytes);
   if (bytes.starts_with(TableScan::state_tag)) return TableScan::decode_state(bytes);
   if (bytes.starts_with(RecordReader::state_tag)) return RecordReader::only_state();

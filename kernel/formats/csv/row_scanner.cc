@@ -1,32 +1,28 @@
 #include "kernel/formats/csv/row_scanner.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <ranges>
+#include <utility>
 
 #include "kernel/data/column_names.h"
+#include "kernel/data/figures.h"
 #include "kernel/data/formula_guard.h"
 #include "kernel/formats/csv/usual_cells.h"
 #include "kernel/vm/ops.h"
-#include "kernel/words/text/windows_1252.h"
 
 namespace m31::words {
-namespace {
-
-bool is_utf8(std::string_view record) {
-  const std::size_t ascii = ascii_prefix(record);
-  return ascii == record.size() || decode(record.data() + ascii, record.data() + record.size()).well_formed;
-}
-
-}  // namespace
 
 void RowScanner::begin_text(const TableForm& form) {
   cutter_ = TableCells(form.without_preamble(), options_.is_tsv(form));
-  encoding_ = Encoding::utf8;
+  cutter_.set_dialect(options_.said.rows);
+  short_cells_ = 0;
 }
 
 void RowScanner::remember(const Memory& memory) {
   begin_text(memory.form);
   cutter_.remember(memory.cutter);
-  encoding_ = memory.encoding;
   is_for_typed_ = memory.is_for_typed;
   skipped_ = memory.skipped;
   has_blank_runs_ = false;
@@ -119,7 +115,7 @@ template <class Read>
 [[gnu::always_inline]] inline bool RowScanner::has_usual_form(std::string_view record) const {
   if (!cutter_.marks() || cutter_.marks()->cuts().size() + 1 != header_.width() || record.empty()) return false;
   if (record[0] == form().separator || record[0] == ' ' || header_.is_repeated_by(record)) return false;
-  return (cutter_.is_ascii() || is_utf8(record)) && !has_new_code(record);
+  return (cutter_.is_ascii() || is_valid(record)) && !has_new_code(record);
 }
 
 bool RowScanner::read_usual(std::string_view record) {
@@ -132,29 +128,10 @@ bool RowScanner::read_usual(std::string_view record) {
   return true;
 }
 
-bool RowScanner::looks_ahead(std::string_view record) const {
-  return (!cutter_.knows_backslashes() && record.contains('\\')) ||
-         (encoding_ == Encoding::utf8 && !cutter_.is_ascii() && !is_utf8(record));
-}
-
-std::string_view RowScanner::as_utf8(vm::Fibril& fibril, std::string_view record, std::string_view ahead) {
+bool RowScanner::check_encoding(std::string_view record) {
   is_cut_ = cutter_.marks() != nullptr;
-  if (cutter_.is_ascii() || encoding_ == Encoding::unknown || is_utf8(record)) return record;
-  if (encoding_ == Encoding::utf8) {
-    if (!is_windows_1252(record) || !is_windows_1252(ahead)) {
-      encoding_ = Encoding::unknown;
-      report_.warn_at_line(fibril,
-                           "the text is neither UTF-8 nor Windows-1252: invalid UTF-8 bytes are left unchanged "
-                           "(`iconv` converts other encodings)");
-      return record;
-    }
-    encoding_ = Encoding::windows_1252;
-    report_.warn_at_line(fibril, "the text is not UTF-8, and is read as Windows-1252");
-  }
-  is_cut_ = false;
-  decoded_.clear();
-  append_windows_1252(decoded_, record);
-  return decoded_;
+  return cutter_.is_ascii() || is_valid(record) ||
+         report_.fail("the text is not UTF-8: pass its encoding, such as `encoding: \"windows-1252\"`");
 }
 
 void RowScanner::begin_row(std::string_view record) {
@@ -215,9 +192,25 @@ bool RowScanner::read(vm::Fibril& fibril, std::string_view record, std::string_v
     return put(column, text, cell);
   };
   if (is_even && !has_spare && read_cut_row(record, targets_, put_cell)) return true;
-  if (!cutter_.knows_backslashes() && record.contains('\\'))
-    cutter_.look_at_backslashes(std::string(record) + '\n' + std::string(ahead));
+  if (cutter_.has_first_backslash(record) &&
+      !cutter_.take_backslashes_as_text(std::string(record) + '\n' + std::string(ahead)))
+    return report_.fail(
+        "the backslashes may be escapes: pass `escapes: True` to decode \\t, \\n, \\r and \\\\, or `escapes: False` to "
+        "keep them");
+  if (may_be_several_rows(record))
+    return report_.fail(
+        "these lines may be one row with a quoted cell, or several rows with quotes in their text: pass `quotes: True` "
+        "for one row, or `quotes: False` for several");
   return read_cell_by_cell(fibril, record, is_row);
+}
+
+// Many programs write TSV without quoting, so a quote at the start of a cell may just be text.
+bool RowScanner::may_be_several_rows(std::string_view record) const {
+  const auto is_whole_row = [&](auto line) {
+    return std::cmp_equal(std::ranges::count(line, '\t') + 1, header_.width());
+  };
+  return options_.is_tsv(form()) && !options_.said.rows.has_quotes && header_.width() > 1 && record.contains('\n') &&
+         std::ranges::all_of(std::views::split(record, '\n'), is_whole_row);
 }
 
 bool RowScanner::read_cell_by_cell(vm::Fibril& fibril, std::string_view record, bool& is_row) {
@@ -252,23 +245,46 @@ bool RowScanner::read_cell_by_cell(vm::Fibril& fibril, std::string_view record, 
     Cell& cell = cells_[static_cast<std::size_t>(place)];
     if (!put(column, data::without_formula_guard(text), cell)) return report_.fail(misfit(column, cell));
   }
-  if (cutter_.has_odd_backslash()) [[unlikely]]
-    report_.warn_at_line(fibril,
-                         "a backslash here does not begin \\t \\n \\r or \\\\, but earlier ones were read as escapes");
-  return number >= width || fill_short_row(fibril, record, number, is_row);
+  return number >= width || fill_short_row(record, number, is_row);
 }
 
-bool RowScanner::fill_short_row(vm::Fibril& fibril, std::string_view record, std::size_t count, bool& is_row) {
+// Returns a bit for each of the first cells, which is set if that is a number or a date.
+std::uint64_t RowScanner::figures_in(std::string_view record) const {
+  std::uint64_t figures = 0, bit = 1;
+  for (const auto cell : std::views::split(record, form().separator)) {
+    if (data::is_figure(trim(std::string_view(cell.begin(), cell.end())))) figures |= bit;
+    bit <<= 1;
+  }
+  return figures;
+}
+
+bool RowScanner::fill_short_row(std::string_view record, std::size_t count, bool& is_row) {
   is_row = !is_remark(record, form());
   if (!is_row) return true;
   for (const auto& [number, column, cell] : targets_) {
     if (column->kind == Column::Kind::any && cell->state == Cell::State::absent) read_cell(*column, {}, *cell);
     if (!accept(*column, *cell)) return refuse_count(record, count, is_row);
   }
-  if (report_.is_new(TableReport::Oddity::short_rows))
-    report_.warn_at_line(fibril,
-                         "the row has fewer cells than there are columns; such rows are padded with empty cells");
-  return true;
+  if (options_.said.rows.is_ragged) return true;
+  // Spreadsheets omit empty cells at the end of a row, but a line break without quotes makes short rows too.
+  // The second half of a broken row has its numbers in other places than the first.
+  const std::uint64_t figures = figures_in(record);
+  const std::uint64_t both = (std::uint64_t{1} << std::min({count, short_cells_, std::size_t{63}})) - 1;
+  const bool is_like_last = (figures & both) != 0 && (figures & both) == (short_figures_ & both);
+  const bool completes_last = short_cells_ > 0 && short_row_ + 1 == report_.row() &&
+                              short_cells_ + count == header_.width() + 1 && !is_like_last;
+  short_figures_ = figures;
+  short_row_ = report_.row();
+  short_cells_ = count;
+  if (completes_last)
+    return report_.fail(
+        "this line and the one before it seem to be one row, with a line break that is not quoted: "
+        "correct that, or pass `ragged: True` if both only lack their last cells");
+  if (count > 1 && !has_blank_runs_) return true;
+  return report_.fail(
+      fmt::format("it has {} of {} cells, so it may be part of a broken row, or a note: pass `ragged: True` "
+                  "if it only lacks its last cells, or `footer: 1` to leave out the last row",
+                  count, header_.width()));
 }
 
 bool RowScanner::refuse_count(std::string_view record, std::size_t count, bool& is_row) {

@@ -26,6 +26,7 @@ class RowScanner {
   RowScanner(const RowScanner&) = delete;
 
   void begin_text(const TableForm& form);
+  void end_text() { short_cells_ = 0; }
   void expect_blank_runs(bool expected) { has_blank_runs_ = expected; }
   // This has to follow each change of the header.
   void bind_columns();
@@ -44,13 +45,15 @@ class RowScanner {
   // Reads a row that the cutter has found last, if its cells are known, as many as the columns, in UTF-8, and right.
   // Otherwise it returns false, and `read` has to look at the row. REQUIRES: has_plain_cells.
   bool read_usual(std::string_view record);
-  // Returns whether as_utf8 or `read` will look at the text ahead of this row.
-  bool looks_ahead(std::string_view record) const;
-  // Tables of old programs are in Windows-1252, which begins no letter as UTF-8 does.
-  std::string_view as_utf8(vm::Fibril& fibril, std::string_view record, std::string_view ahead);
+  // Returns whether `read` will look at the text ahead of this row.
+  bool looks_ahead(std::string_view record) const { return cutter_.has_first_backslash(record); }
+  // This has to come before any other use of a record that read_usual has not read. Returns false if the report has a
+  // fault.
+  bool check_encoding(std::string_view record);
   // Returns false if the report has a fault. `is_row` is cleared for a line without cells, and for a comment.
   bool read(vm::Fibril& fibril, std::string_view record, std::string_view ahead, bool& is_row);
   bool read_empty_row();
+  bool was_short_row() const { return short_cells_ > 0 && short_row_ == report_.row(); }  // It is about the last one.
   // Reports what was odd about the cells of the row that was just read.
   void finish_row(vm::Fibril& fibril) {
     if (has_odd_cell_ || !doubtful_.empty()) [[unlikely]]
@@ -66,17 +69,16 @@ class RowScanner {
   bool read_usual_to(std::string_view record, CellBlock& block);
 
   // This is what it knows about the text at hand.
-  enum class Encoding : std::uint8_t { utf8, windows_1252, unknown, last = unknown };
   struct Memory {
     TableForm form;
     TableCells::Memory cutter;
-    Encoding encoding = Encoding::utf8;
+    std::uint8_t unused = 0;  // Checkpoints have this byte.
     bool is_for_typed = false;
     std::vector<std::string> skipped;  // TableState encodes it.
-    auto fields() { return std::tie(form, cutter.first, cutter.second, encoding, is_for_typed); }
+    auto fields() { return std::tie(form, cutter.first, cutter.second, unused, is_for_typed); }
     bool operator==(const Memory&) const = default;
   };
-  Memory memory() const { return {form(), cutter_.memory(), encoding_, is_for_typed_, skipped_}; }
+  Memory memory() const { return {form(), cutter_.memory(), 0, is_for_typed_, skipped_}; }
   void remember(const Memory& memory);  // REQUIRES: the header is known.
 
  private:
@@ -96,8 +98,10 @@ class RowScanner {
   void begin_row(std::string_view record);
   template <class Read>
   bool read_cut_row(std::string_view record, std::span<const Target> targets, Read read);
+  bool may_be_several_rows(std::string_view record) const;
   bool read_cell_by_cell(vm::Fibril& fibril, std::string_view record, bool& is_row);
-  bool fill_short_row(vm::Fibril& fibril, std::string_view record, std::size_t count, bool& is_row);
+  std::uint64_t figures_in(std::string_view record) const;
+  bool fill_short_row(std::string_view record, std::size_t count, bool& is_row);
   bool refuse_count(std::string_view record, std::size_t count, bool& is_row);
   bool put(const Column& column, std::string_view text, Cell& cell);
   // Reads a number with a decimal comma as if a point stood there, or one with marks between thousands.
@@ -113,7 +117,9 @@ class RowScanner {
   TableHeader& header_;
   TableReport& report_;
   TableCells cutter_{TableForm(), false};
-  Encoding encoding_ = Encoding::utf8;
+  std::uint64_t short_row_ = 0;  // This is the number of the last row that was padded, and of its cells.
+  std::size_t short_cells_ = 0;
+  std::uint64_t short_figures_ = 0;
   bool has_blank_runs_ = false;
   bool has_surveyed_ = false;  // find_kinds has seen a text.
   bool kinds_have_changed_ = false, is_for_typed_ = false;
@@ -132,7 +138,6 @@ class RowScanner {
   std::vector<Cell> cells_;
   bool is_cut_ = false, has_odd_cell_ = false;
   std::vector<std::string> origins_;
-  std::string decoded_;                // This is the row at hand, from Windows-1252.
   std::string numbers_, number_text_;  // These are cells with a decimal comma, written with a point.
   std::string_view doubtful_;          // This one of them may be either of two numbers.
 };

@@ -17,7 +17,6 @@ std::size_t TableCells::find(std::string_view text, std::size_t from) {
   if (encloses_) {
     const std::size_t size = from == 0 ? marks_.find(text) : 0;
     if (size == 0 || marks_.has_quoted_cells()) return find_enclosed(text, from);
-    has_several_ = has_several_ || !marks_.cuts().empty();
     at_ = At::plain;
     cut_ = !form_.is_padded && (backslash_ == Backslash::text || !std::memchr(text.data(), '\\', size));
     return size;
@@ -65,17 +64,9 @@ std::size_t TableCells::find(std::string_view text, std::size_t from) {
 
 // Where the quote at `at` is closed by one that ends the cell. None: it is text; or it is `open`, as more may come.
 std::size_t TableCells::closing_quote(std::string_view text, std::size_t at, bool ends, bool& open) const {
-  bool is_of_lines = false;
+  if (ignores_quotes_) return none;
   for (std::size_t i = at + 1;;) {
     const std::size_t quote = text.find('"', i);
-    std::string_view inside = text.substr(i, quote == none ? none : quote - i);
-    if (!is_of_lines) {
-      const std::size_t end = inside.find('\n');
-      is_of_lines = end != none;
-      inside = is_of_lines ? inside.substr(end) : std::string_view();
-    }
-    // A row has ended and another one has begun: cells with line ends hold no separators.
-    if (inside.find(form_.separator) != none) return none;
     const std::size_t next = quote + 1;
     if (quote == none || (next == text.size() && !ends)) {
       open = !ends && text.size() - at < enclosed_bytes_max;
@@ -86,7 +77,6 @@ std::size_t TableCells::closing_quote(std::string_view text, std::size_t at, boo
       continue;
     }
     const bool has_separator = next < text.size() && text[next] == form_.separator;
-    if (is_of_lines && !has_separator && at == 0 && !has_several_) return none;
     if (next == text.size() || has_separator || text[next] == '\n') return quote;
     if (text[next] != '\r') return none;
     if (next + 1 < text.size()) return text[next + 1] == '\n' ? quote : none;
@@ -105,7 +95,6 @@ std::size_t TableCells::end_of_row(std::string_view text, bool ends, bool& open)
     while (at < text.size() && text[at] != form_.separator && text[at] != '\n') ++at;
     if (at == text.size()) return ends ? at : none;
     if (text[at++] == '\n') return at;
-    has_several_ = true;
   }
 }
 
@@ -141,7 +130,7 @@ bool TableCells::take(std::string_view row, std::size_t& at, bool wanted, std::s
       }
       cell = std::string_view(scratch_).substr(kept);
       at = quote + 2;
-      if (wanted && backslash_ == Backslash::escape && cell.find('\\') != none) unescape(row, cell);
+      if (wanted && backslash_ == Backslash::escape && cell.contains('\\')) unescape(row, cell);
       return true;
     }
   }
@@ -191,17 +180,30 @@ bool TableCells::take_quoted(std::string_view row, std::size_t& at, std::string_
   }
 }
 
-void TableCells::look_at_backslashes(std::string_view text) {
-  backslash_ = Backslash::text;
-  for (std::size_t at = 0; (at = text.find('\\', at)) != none; at += 2) {
-    if (at + 1 == text.size()) break;  // what follows has not come
+void TableCells::set_dialect(const FormSaid::Rows& said) {
+  if (said.has_escapes) backslash_ = *said.has_escapes ? Backslash::escape : Backslash::text;
+  ignores_quotes_ = said.has_quotes == false;
+}
+
+std::size_t TableCells::next_backslash(std::string_view text, std::size_t at) const {
+  for (; (at = text.find_first_of("\\\"", at)) != none && text[at] == '"'; ++at) {
+    bool open = false;
+    if (at > 0 && text[at - 1] != form_.separator && text[at - 1] != '\n') continue;
+    if (const std::size_t quote = closing_quote(text, at, true, open); quote != none) at = quote;
+  }
+  return at;
+}
+
+bool TableCells::take_backslashes_as_text(std::string_view text) {
+  for (std::size_t at = 0; (at = next_backslash(text, at)) != none && at + 1 < text.size(); at += 2) {
     const char next = text[at + 1];
-    if (next != 't' && next != 'n' && next != 'r' && next != '\\') return;
     const bool is_of_drive = next != '\\' && at >= 2 && text[at - 1] == ':' &&
                              (at == 2 || text[at - 3] == form_.separator || text[at - 3] == '\n');
-    if (is_of_drive) return;
+    if (std::string_view("tnr\\").contains(next) && !is_of_drive) continue;
+    backslash_ = Backslash::text;
+    return true;
   }
-  backslash_ = Backslash::escape;
+  return false;
 }
 
 void TableCells::unescape(std::string_view row, std::string_view& cell) {
@@ -226,7 +228,6 @@ void TableCells::unescape(std::string_view row, std::string_view& cell) {
           ++i;
           break;
         default:
-          has_odd_backslash_ = true;
           break;
       }
     }

@@ -2,8 +2,7 @@
 //
 //   - CSV is RFC 4180: quoted cells may hold separators, line ends and doubled quotes.
 //   - In TSV a cell that quotes enclose is read as spreadsheets write it, with doubled quotes and line ends; any other
-//     quote is text. Where each backslash of the text begins one of \t \n \r \\, they stand for what they say (so
-//     m31sh writes them); elsewhere it is text, as in C:\temp.
+//     quote is text. A backslash is text too, unless the program says that \t \n \r and \\ are escapes.
 //
 // One is used for one text, by the processor on which its fibril runs.
 #pragma once
@@ -41,10 +40,7 @@ class TableCells final : public RecordEnds {
   bool is_ascii() const { return cut_ && !marks_.has_high_bytes(); }
 
   // ---- cells of a row, one after the other
-  void begin_row() {
-    scratch_.clear();
-    has_odd_backslash_ = false;
-  }
+  void begin_row() { scratch_.clear(); }
   // The cell at `at`, which advances behind its separator, past the end after the last. False: it is no cell, and
   // fault() says why. An escape is read only in one that is wanted.
   bool take(std::string_view row, std::size_t& at, bool wanted, std::string_view& cell);
@@ -52,17 +48,20 @@ class TableCells final : public RecordEnds {
   bool take_quoted(std::string_view row, std::size_t& at, std::string_view& cell);
   std::string_view fault() const { return fault_; }
 
-  // Of TSV: what backslashes mean is found when the first comes, in what has come of the text from there on.
-  bool knows_backslashes() const { return !encloses_ || backslash_ != Backslash::unknown; }
-  void look_at_backslashes(std::string_view text);
-  // Returns whether this row has a backslash that begins no escape, though those before it did.
-  bool has_odd_backslash() const { return has_odd_backslash_; }
+  // ---- TSV
+  void set_dialect(const FormSaid::Rows& said);
+  // Returns whether this row has the first backslash outside of quotes, and the program has not said what that means.
+  bool has_first_backslash(std::string_view row) const {
+    return encloses_ && backslash_ == Backslash::unknown && row.contains('\\') && next_backslash(row, 0) != row.npos;
+  }
+  // Looks at the text from that row on. Returns false if all of its backslashes could be escapes.
+  bool take_backslashes_as_text(std::string_view text);
 
   // This is what it has learnt from the rows so far.
   enum class Backslash : std::uint8_t { unknown, text, escape, last = escape };
-  using Memory = std::pair<Backslash, bool>;
-  Memory memory() const { return {backslash_, has_several_}; }
-  void remember(Memory memory) { std::tie(backslash_, has_several_) = memory; }
+  using Memory = std::pair<Backslash, bool>;  // The flag is not used, but checkpoints have it.
+  Memory memory() const { return {backslash_, false}; }
+  void remember(Memory memory) { backslash_ = memory.first; }
 
  private:
   enum class At : std::uint8_t { begin, plain, quoted, quote } at_ = At::begin;  // of a cell
@@ -70,6 +69,7 @@ class TableCells final : public RecordEnds {
   std::size_t find_enclosed(std::string_view text, std::size_t from);
   std::size_t end_of_row(std::string_view text, bool ends, bool& open);
   std::size_t closing_quote(std::string_view text, std::size_t at, bool ends, bool& open) const;
+  std::size_t next_backslash(std::string_view text, std::size_t at) const;  // It skips quoted cells.
   void unescape(std::string_view row, std::string_view& cell);
   // Where a cell of the row that stands otherwise in the text is put together, twice at most. It is never longer than
   // there, so the first makes room for all.
@@ -81,7 +81,7 @@ class TableCells final : public RecordEnds {
   TableForm form_;
   bool encloses_;
   CsvMarks marks_;
-  bool cut_ = false, has_several_ = false, has_odd_backslash_ = false;
+  bool cut_ = false, ignores_quotes_ = false;
   Backslash backslash_ = Backslash::unknown;
   std::string scratch_;  // cells that stand otherwise in the text
   std::string_view fault_;

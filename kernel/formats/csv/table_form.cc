@@ -258,15 +258,26 @@ bool has_commas_in_numbers_only(const Candidate& made, std::string_view text) {
   return true;
 }
 
-std::string named(char separator) {
-  switch (separator) {
-    case '\t':
-      return "tabs";
-    case ' ':
-      return "blanks";
-    default:
-      return std::string("`") + separator + "`";
-  }
+// A title has fewer cells than half of the header below it, unless a gap or a colon sets it apart.
+bool may_be_header_above(const Grid& grid, std::size_t names) {
+  if (names == 0 || std::ranges::count(grid.gaps, names) > 0) return false;
+  const Grid::Row& above = grid.rows[names - 1];
+  return !above.is_comment && above.filled > 1 && 2 * above.filled > grid.rows[names].filled &&
+         !grid.cells[above.cells].ends_with(':');
+}
+
+std::string doubt_about_header(const Candidate& made, const FormSaid& said, std::size_t line) {
+  const std::string number = std::to_string(line);
+  if (!said.skipped_lines && may_be_header_above(made.grid, made.names))
+    return "line " + number + " has more cells than the line above it, so either may be the header: pass `skip: " +
+           std::to_string(line - 1) + "` if it is line " + number + ", and otherwise correct that row";
+  if (!said.has_names && begins_with_data(made.grid, made.names))
+    return "line " + number +
+           " looks like data: pass `header: False` if it is, or `header: True` if it names the columns";
+  if (!said.rows.has_units && has_units_below(made.grid, made.names))
+    return "the row below the header seems to hold units: pass `units: True` to leave it out, or `units: False` to "
+           "read it as data";
+  return {};
 }
 
 // A table as most are: names and a row, with as many cells, separated as usual.
@@ -312,7 +323,6 @@ void find_decimal(const Candidate& made, bool is_said, TableForm& form) {
   if (!is_said && form.separator != ',' && commas + grouped_by_points > 0) {
     if (points + grouped_by_commas == 0) {
       form.decimal = ',';
-      form.told += form.told.empty() ? "a comma is the decimal mark" : ", and a comma is the decimal mark";
     } else {
       form.told +=
           std::string(form.told.empty() ? "" : "; ") +
@@ -351,9 +361,9 @@ bool is_padded(const Candidate& made, std::string_view text) {
 
 }  // namespace
 
-bool is_named_itself(std::string_view text, const TableForm& form) {
+bool could_be_header(std::string_view text, const TableForm& form) {
   const Grid grid = grid_of(text.substr(0, form_bytes_max), true, 0, 0, form.separator);
-  return !grid.rows.empty() && could_be_names(grid.of(grid.rows[0])) && stands_above_figures(grid, 0);
+  return !grid.rows.empty() && could_be_names(grid.of(grid.rows[0]));
 }
 
 bool is_remark(std::string_view line, const TableForm& form) {
@@ -437,11 +447,10 @@ std::optional<TableForm> form_of(std::string_view text, bool is_whole, char usua
   if (!is_all && (may_change || rows.size() < 2 || best.names + 1 == rows.size() || (rows.size() < 4 && is_doubtful)))
     return std::nullopt;
 
-  const auto tell = [&](std::string what) { form.told += (form.told.empty() ? "" : "; ") + std::move(what); };
-  if (best.separator != form.separator) tell("the cells are separated by " + named(best.separator));
   form.separator = best.separator;
   const bool has_table = best.names < rows.size();
   if (said.skipped_lines || !form.has_names || !has_table) {
+    if (said.skipped_lines) best.names = 0;
     form.skipped_lines = line;
     form.skipped_bytes = at;
   } else {
@@ -451,16 +460,10 @@ std::optional<TableForm> form_of(std::string_view text, bool is_whole, char usua
     if (best.names > 0) above = without_end(line_at(text, rows[0].begin));
   }
   if (!above.empty())
-    tell("the names of the columns are in line " + std::to_string(form.skipped_lines + 1) + ", below `" +
-         std::string(above.substr(0, 60)) + "`");
+    form.told = "the names of the columns are in line " + std::to_string(form.skipped_lines + 1) + ", below `" +
+                std::string(above.substr(0, 60)) + "`";
   if (has_table) find_decimal(best, said.decimal.has_value(), form);
-  if (has_table && form.has_names && !said.has_names) {
-    const std::string line_of_names = std::to_string(form.skipped_lines + 1);
-    if (begins_with_data(best.grid, best.names))
-      tell("line " + line_of_names + " is read as the names of the columns: add `header: False` if it is a data row");
-    else if (has_units_below(best.grid, best.names))
-      tell("the first row seems to hold units, but is read as a data row");
-  }
+  if (has_table && form.has_names) form.doubt = doubt_about_header(best, said, form.skipped_lines + 1);
   form.is_padded = has_table && form.separator != ' ' && is_padded(best, text);
   return form;
 }

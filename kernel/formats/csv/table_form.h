@@ -30,6 +30,17 @@ struct FormSaid {
   data::DayOrder order = data::DayOrder::unknown;
   std::vector<std::string> missing;  // These cells are None.
 
+  // This says what irregular rows mean. TableState encodes it.
+  struct Rows {
+    bool is_ragged = false;                       // A short row only lacks its last cells.
+    bool is_continued = false;                    // Later files have no header.
+    std::optional<bool> has_units;                // The row below the header is left out.
+    std::optional<std::size_t> footer;            // So many rows at the end of each file are left out.
+    std::optional<bool> has_escapes, has_quotes;  // These are for TSV.
+    auto fields() { return std::tie(is_ragged, is_continued, has_units, footer, has_escapes, has_quotes); }
+    std::size_t footer_rows() const { return footer.value_or(0); }
+  } rows;
+
   auto fields() {
     return std::tie(separator, decimal, has_names, skipped_lines, has_blank_runs, is_formatted, order, missing);
   }
@@ -45,7 +56,8 @@ struct TableForm {
   bool has_comments = false;                         // lines that begin with # and are no row
   bool is_fenced = false;                            // by ```, as it was copied from a README or a chat
   std::size_t skipped_lines = 0, skipped_bytes = 0;  // above the row with the names, or the first row
-  std::string told;  // of what was found against the usual: "the cells are separated by `;`"; empty: nothing
+  std::string told;                                  // This is a notice, such as of lines that are left out.
+  std::string doubt;                                 // This is an error: the first lines can be read in several ways.
 
   auto fields() {
     return std::tie(separator, decimal, has_groups, has_names, is_padded, has_comments, is_fenced, skipped_lines,
@@ -57,6 +69,7 @@ struct TableForm {
     TableForm form = *this;
     form.skipped_lines = form.skipped_bytes = 0;
     form.told.clear();
+    form.doubt.clear();
     return form;
   }
 };
@@ -65,8 +78,8 @@ struct TableForm {
 // tell.
 std::optional<TableForm> form_of(std::string_view text, bool is_whole, char usual, const FormSaid& said);
 
-// Does the first row hold words above figures, as one with names does?
-bool is_named_itself(std::string_view text, const TableForm& form);
+// Returns whether the first row has only distinct words, as a header does.
+bool could_be_header(std::string_view text, const TableForm& form);
 
 // Is a line that has not as many cells as the table none of its rows?
 bool is_remark(std::string_view line, const TableForm& form);

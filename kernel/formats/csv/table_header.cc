@@ -7,7 +7,6 @@
 #include "kernel/data/column_names.h"
 #include "kernel/data/formula_guard.h"
 #include "kernel/formats/csv/table_columns.h"
-#include "kernel/words/text/windows_1252.h"
 
 namespace m31::words {
 namespace {
@@ -59,12 +58,7 @@ bool TableHeader::has_columns(TableReport& report, std::span<const std::string> 
 bool TableHeader::has_names(std::string_view head, const TableForm& form, const TableOptions& options) {
   TableCells cells(form, options.is_tsv(form));
   const std::string_view text = head.substr(form.skipped_bytes);
-  std::string first(text.substr(0, cells.find(text, 0)));
-  if (!is_valid(first) && is_windows_1252(first)) {
-    std::string decoded;
-    append_windows_1252(decoded, first);
-    first = decoded;
-  }
+  const std::string_view first = text.substr(0, cells.find(text, 0));
   std::vector<std::string> names;
   const bool is_read = split_names(cells, first, names).has_value();
   first_width_ = names.size();
@@ -85,7 +79,7 @@ TableForm TableHeader::begin_text(std::string_view head, const TableForm& found,
 }
 
 bool TableHeader::seems_foreign(std::string_view head, const TableForm& form) const {
-  return begins_with_data_ && (first_width_ != first_places_.size() || is_named_itself(head, form));
+  return begins_with_data_ && (first_width_ != first_places_.size() || could_be_header(head, form));
 }
 
 bool TableHeader::read_first_row(vm::Fibril& fibril, TableReport& report, TableCells& cells, std::string_view record,
@@ -95,7 +89,7 @@ bool TableHeader::read_first_row(vm::Fibril& fibril, TableReport& report, TableC
   if (const auto split = split_names(cells, record, names); !split) return report.fail(split.error());
   if (!cells.form().has_names) {
     is_data = true;
-    return is_known() || read_nameless(fibril, report, names.size());
+    return is_known() || read_nameless(report, names.size());
   }
   if (begins_with_data_) {
     is_data = true;
@@ -106,7 +100,7 @@ bool TableHeader::read_first_row(vm::Fibril& fibril, TableReport& report, TableC
   }
   const std::size_t count = names.size();
   while (names.size() > 1 && names.back().empty()) names.pop_back();
-  if (!(is_known() ? read_later_names(fibril, report, std::move(names)) : read_names(fibril, report, std::move(names))))
+  if (!(is_known() ? read_later_names(fibril, report, std::move(names)) : read_names(report, std::move(names))))
     return false;
   spare_ = places_.size() < count && is_dynamic() ? places_.size() : 0;
   places_.resize(count, -1);
@@ -132,7 +126,7 @@ void TableHeader::name_spare(vm::Fibril& fibril, TableReport& report) {
 }
 
 // The columns stand in the order of the row type, or are numbered.
-bool TableHeader::read_nameless(vm::Fibril& fibril, TableReport& report, std::size_t count) {
+bool TableHeader::read_nameless(TableReport& report, std::size_t count) {
   std::vector<std::string> names;
   if (!is_dynamic()) {
     if (const auto shape = RowShape::of(row_))
@@ -142,7 +136,7 @@ bool TableHeader::read_nameless(vm::Fibril& fibril, TableReport& report, std::si
                          " columns are required");
   }
   names.resize(count);
-  if (!read_names(fibril, report, std::move(names))) return false;
+  if (!read_names(report, std::move(names))) return false;
   first_places_ = places_;
   return true;
 }
@@ -151,7 +145,7 @@ bool TableHeader::has_place(std::size_t column) const {
   return std::ranges::find(places_, static_cast<int>(column)) != places_.end();
 }
 
-bool TableHeader::read_names(vm::Fibril& fibril, TableReport& report, std::vector<std::string> names) {
+bool TableHeader::read_names(TableReport& report, std::vector<std::string> names) {
   const std::vector<std::string> written = names;
   data::make_names_distinct(names);
   std::vector<std::string> all = names;
@@ -172,7 +166,8 @@ bool TableHeader::read_names(vm::Fibril& fibril, TableReport& report, std::vecto
   places_ = match_columns(names, declared);
   for (std::size_t i = 0; i < names.size(); ++i)
     if (places_[i] < 0 && shape_.find(written[i]) >= 0)
-      report.warn_at_line(fibril, "two columns have the name `" + written[i] + "`: the first is read");
+      return report.fail("two columns have the name `" + written[i] + "`: declare the second as `" + names[i] +
+                         "` too");
   names_ = names;
   place_of_name_ = places_;
   for (std::size_t i = 0; i < shape_.columns().size(); ++i) {
@@ -180,7 +175,6 @@ bool TableHeader::read_names(vm::Fibril& fibril, TableReport& report, std::vecto
     const Column& column = shape_.columns()[i];
     const bool may_be_empty = column.kind == Column::Kind::any || column.optional;
     if (!awaited_ || !may_be_empty || !can_await(column.name, names)) return report.fail(no_column(column.name, names));
-    report.warn_at_line(fibril, no_column(column.name, names) + "; its cells are empty until a later file has it");
     awaited_->emplace_back(column.name);
     names_.emplace_back(column.name);
     place_of_name_.push_back(static_cast<int>(i));

@@ -35,7 +35,8 @@ class TableHeader {
   // Decides whether a later text, which starts with `head`, has no names and goes on with the rows of those before.
   // Returns the form in which to read it.
   TableForm begin_text(std::string_view head, const TableForm& found, bool had_names, const TableOptions& options);
-  // Returns whether such a text is likely to be another table all the same.
+  bool continues_earlier_text() const { return begins_with_data_; }
+  // Returns whether such a text may be another table all the same.
   bool seems_foreign(std::string_view head, const TableForm& form) const;
   // Returns false if `report` has a fault. Sets `is_data` if the row holds no names.
   bool read_first_row(vm::Fibril& fibril, TableReport& report, TableCells& cells, std::string_view record,
@@ -46,7 +47,10 @@ class TableHeader {
   // Returns the error about a column that the program uses and no text has had, or an empty string.
   std::string missing_column() const;
   bool has_columns(TableReport& report, std::span<const std::string> names) const;  // If not, `report` has a fault.
-  bool is_repeated_by(std::string_view record) const { return record == line_; }
+  bool is_repeated_by(std::string_view record) const {
+    return record == line_ ||
+           (record.size() == line_.size() + 3 && record.starts_with("\uFEFF") && record.ends_with(line_));
+  }
 
   // For each column of the text at hand this has the column of the shape, or -1.
   std::span<const int> places() const { return places_; }
@@ -58,8 +62,8 @@ class TableHeader {
 
  private:
   bool has_names(std::string_view head, const TableForm& form, const TableOptions& options);
-  bool read_nameless(vm::Fibril& fibril, TableReport& report, std::size_t count);
-  bool read_names(vm::Fibril& fibril, TableReport& report, std::vector<std::string> names);
+  bool read_nameless(TableReport& report, std::size_t count);
+  bool read_names(TableReport& report, std::vector<std::string> names);
   bool read_later_names(vm::Fibril& fibril, TableReport& report, std::vector<std::string> names);
   bool can_await(std::string_view column, std::span<const std::string> names) const;
   void make_dynamic_shape(const std::vector<std::string>& names);

@@ -47,7 +47,7 @@ class TableReport {
   void lose_count() { knows_lines_ = false; }  // It starts in the middle of a text.
 
   // These are reported once for each text.
-  enum class Oddity : std::uint8_t { long_rows = 1, short_rows = 2, doubtful_number = 4 };
+  enum class Oddity : std::uint8_t { long_rows = 1, doubtful_number = 4 };
   bool is_new(Oddity oddity) {
     const std::uint8_t before = std::exchange(reported_, reported_ | std::to_underlying(oddity));
     return before != reported_;
@@ -57,8 +57,9 @@ class TableReport {
   // Returns "sales.csv, line 3".
   std::string line_name();
 
-  // These keep a message for fault(), and return false. The first puts the place before it.
+  // These keep a message for fault(), and return false. The first two put the line or the file before it.
   bool fail(std::string_view what) { return fail_anywhere(where() + std::string(what)); }
+  bool fail_text(std::string_view what) { return fail_anywhere(name() + ": " + std::string(what)); }
   bool fail_anywhere(std::string message);
   const std::string& fault() const { return fault_; }
 

@@ -33,12 +33,14 @@ bool TableState::equals(const ReaderState& other, bool before_text) const {
 // The needed and the skipped columns are an optional ending, since states without them are stored in checkpoints.
 std::string TableState::encode() const {
   const std::string ending = options.needed ? codec::encode(options.needed) + codec::encode(scanner.skipped) : "";
-  return tag + codec::encode(*this) + ending;
+  return tag + codec::encode(options.said.rows) + codec::encode(*this) + ending;
 }
 
 SharedState TableState::decode(std::string_view bytes) {
   auto state = std::make_shared<TableState>(TableOptions(), TableHeader(nullptr));
+  const bool has_rows = bytes.starts_with(tag);
   bytes.remove_prefix(1);
+  if (has_rows && !codec::read(bytes, state->options.said.rows)) return nullptr;
   if (!codec::read(bytes, *state) || !state->options.row) return nullptr;
   if (bytes.empty()) return state;
   return codec::read(bytes, state->options.needed) && codec::read(bytes, state->scanner.skipped) ? state : nullptr;

@@ -62,6 +62,10 @@ NativeStatus TableStream::read_next(NativeCall& call, bool& found) {
     if (!held_record_.empty()) [[unlikely]] {
       if (const NativeStatus status = read_held(call, found); status != NativeStatus::done || found) return status;
     }
+    if (std::string_view record; !footer_.empty() && release_from_footer(record)) [[unlikely]] {
+      begin_unusual(record);
+      continue;
+    }
     if (!source_) [[unlikely]] {
       bool has_text = false;
       const NativeStatus status = begin_text(call, has_text);
@@ -83,7 +87,7 @@ NativeStatus TableStream::read_next(NativeCall& call, bool& found) {
         report_.fail("the row is longer than 64 MiB: perhaps a quote is missing at the end of a cell");
         return call.raise(ErrorKind::limit_exceeded, report_.fault());
       case RecordSource::Step::end:
-        end_text(call.fibril);
+        if (!end_text(call.fibril)) return call.raise(ErrorKind::bad_data, report_.fault());
         if (call.fuel < 0) return NativeStatus::again;
         continue;
     }
@@ -97,10 +101,39 @@ NativeStatus TableStream::read_next(NativeCall& call, bool& found) {
       return NativeStatus::done;
     }
     if (scanner_.cutter().is_open() && !close_row(record)) continue;
-    report_.begin_record(scanner_.cutter().inner_line_ends(record));
-    report_.forget_place();
-    unusual_ = record;
+    lacks_line_end_ = source_->lacks_line_end();
+    if (options_.said.rows.footer_rows() > 0 && !is_first_row_)
+      hold_for_footer(record);
+    else
+      begin_unusual(record);
   }
+}
+
+void TableStream::begin_unusual(std::string_view record) {
+  report_.begin_record(scanner_.cutter().inner_line_ends(record));
+  report_.forget_place();
+  unusual_ = record;
+}
+
+bool TableStream::is_filled(std::string_view record) const {
+  return std::ranges::any_of(record, [&](char c) { return c != scanner_.form().separator && c != ' ' && c != '\n'; });
+}
+
+void TableStream::hold_for_footer(std::string_view record) {
+  footer_.push_back(std::string(record) + '\n');
+  filled_footer_rows_ += is_filled(record) ? 1 : 0;
+}
+
+bool TableStream::release_from_footer(std::string_view& record) {
+  if (filled_footer_rows_ <= options_.said.rows.footer_rows()) return false;
+  released_row_ = std::move(footer_.front());
+  footer_.pop_front();
+  filled_footer_rows_ -= is_filled(released_row_) ? 1 : 0;
+  // The cutter only knows the cells of the row that it has found last.
+  scanner_.cutter().begin();
+  scanner_.cutter().find(released_row_, 0);
+  record = std::string_view(released_row_).substr(0, released_row_.size() - 1);
+  return true;
 }
 
 inline void TableStream::finish_row(vm::Fibril& fibril, std::string_view record) {
@@ -140,7 +173,8 @@ NativeStatus TableStream::next_block(NativeCall& call, ColumnBlock*& block) {
 NativeStatus TableStream::read_unusual(NativeCall& call, bool& found) {
   if (is_first_row_ || scanner_.looks_ahead(unusual_))
     if (const NativeStatus status = look_ahead(call); status != NativeStatus::done) return status;
-  const std::string_view record = scanner_.as_utf8(call.fibril, std::exchange(unusual_, {}), ahead_);
+  const std::string_view record = std::exchange(unusual_, {});
+  if (!scanner_.check_encoding(record)) return call.raise(ErrorKind::bad_data, report_.fault());
   const NativeStatus status = sort_record(call, record, found);
   is_regular_ = can_read_usual_rows();
   return status;
@@ -148,11 +182,12 @@ NativeStatus TableStream::read_unusual(NativeCall& call, bool& found) {
 
 bool TableStream::can_read_usual_rows() const {
   return scanner_.has_plain_cells() && !scanner_.form().is_fenced && header_.first_spare() == 0 && empty_rows_ == 0 &&
-         !report_.keeps_place();
+         !report_.keeps_place() && !is_at_units_ && options_.said.rows.footer_rows() == 0;
 }
 
 bool TableStream::holds_nothing_back() const {
-  return header_.is_known() && !wants_type_ && empty_rows_ == 0 && !is_total_ && !report_.keeps_place();
+  return header_.is_known() && !wants_type_ && empty_rows_ == 0 && !is_total_ && !report_.keeps_place() &&
+         !is_at_units_ && footer_.empty() && !scanner_.was_short_row();
 }
 
 // REQUIRES: look_ahead has been called for the first row of a text.
@@ -226,13 +261,17 @@ NativeStatus TableStream::sort_record(NativeCall& call, std::string_view record,
     scanner_.bind_columns();
     if (!is_read) return call.raise(ErrorKind::bad_data, report_.fault());
     if (is_first_text) warn_of_folder_keys(call.fibril);
-    scanner_.find_kinds(call.fibril, is_data ? record : std::string_view(), ahead_, has_seen_whole_table());
+    is_at_units_ = !is_data && options_.said.rows.has_units == true;
+    const std::size_t units_bytes = is_at_units_ ? ahead_.find('\n') + 1 : 0;
+    scanner_.find_kinds(call.fibril, is_data ? record : std::string_view(), ahead_.substr(units_bytes),
+                        has_seen_whole_table());
     if (!is_data) return NativeStatus::done;
     if (wants_type_) {
       held_record_ = record;
       return NativeStatus::done;
     }
   }
+  if (std::exchange(is_at_units_, false)) return NativeStatus::done;
   // Rows of separators alone are data only where others follow: spreadsheets leave them below a table.
   if (header_.width() > 1 && record.find_first_not_of(scanner_.form().separator) == std::string_view::npos) {
     ++empty_rows_;
@@ -262,15 +301,18 @@ NativeStatus TableStream::read_held(NativeCall& call, bool& found) {
 }
 
 NativeStatus TableStream::read_record(NativeCall& call, std::string_view record, bool& found) {
-  // Each rotation of a followed file begins with the header. In a single column, it could also be a value.
-  if (header_.is_repeated_by(record) && header_.width() > 1 && is_followed(texts_->source())) {
+  // Files that were joined, and each rotation of a followed file, begin with the header again.
+  if (header_.is_repeated_by(record) && header_.width() > 1) {
+    is_at_units_ = options_.said.rows.has_units == true;
     found = false;
     return NativeStatus::done;
   }
   report_.count_row();
+  if (header_.is_repeated_by(record) && !options_.said.has_names) {
+    report_.fail("this may be a value or the header again: pass `header: True` to read it as a value");
+    return call.raise(ErrorKind::bad_data, report_.fault());
+  }
   if (!scanner_.read(call.fibril, record, ahead_, found)) return call.raise(ErrorKind::bad_data, report_.fault());
-  if (header_.is_repeated_by(record))
-    report_.warn_at_line(call.fibril, "the header is repeated here, and is read as a data row");
   if (found) {
     finish_row(call.fibril, record);
   } else {
@@ -280,14 +322,25 @@ NativeStatus TableStream::read_record(NativeCall& call, std::string_view record,
   return NativeStatus::done;
 }
 
-void TableStream::end_text(vm::Fibril& fibril) {
+bool TableStream::end_text(vm::Fibril& fibril) {
   if (const std::uint64_t count = std::exchange(empty_rows_, 0))
     report_.warn_of_text(fibril, "below the table " +
                                      (count == 1 ? "is a row" : "are " + std::to_string(count) + " rows") +
                                      " of empty cells, which the reader skips");
-  if (std::exchange(is_total_, false))
-    report_.warn_at_line(fibril, "the last row seems to hold totals, but is read as a data row");
+  const bool has_totals = std::exchange(is_total_, false) && !options_.said.rows.footer;
+  const bool lacks_line_end = std::exchange(lacks_line_end_, false) || texts_->has_added_line_end();
+  const bool is_cut_off = scanner_.was_short_row() && lacks_line_end && footer_.empty();
   source_.reset();
+  scanner_.end_text();
+  footer_.clear();
+  filled_footer_rows_ = 0;
+  is_at_units_ = false;
+  if (has_totals)
+    return report_.fail(
+        "the last row seems to hold totals: pass `footer: 1` to leave it out, or `footer: 0` to read it as data");
+  return !is_cut_off || report_.fail(
+                            "the last row has too few cells and no line end, so the file may be cut off: pass `ragged: "
+                            "True` if it is complete");
 }
 
 // Returns `done` if the source is ready or has ended, or if the stream ends at a cut.
@@ -334,8 +387,7 @@ NativeStatus TableStream::find_form(NativeCall& call) {
       if (is_rewritten_) continue;
     }
     if (const std::optional<TableForm> found = form_of(texts_->head(), is_whole_, options_.usual, options_.said)) {
-      take_form(call.fibril, *found);
-      return NativeStatus::done;
+      return take_form(call.fibril, *found) ? NativeStatus::done : call.raise(ErrorKind::bad_data, report_.fault());
     }
     const State state = texts_->more(call.fibril);
     is_whole_ = state == State::end;
@@ -364,15 +416,20 @@ void TableStream::find_spacing() {
   }
 }
 
-void TableStream::take_form(vm::Fibril& fibril, const TableForm& found) {
+bool TableStream::take_form(vm::Fibril& fibril, const TableForm& found) {
   const TableForm form = header_.begin_text(texts_->head(), found, scanner_.form().has_names, options_);
   is_first_row_ = true;
   report_.begin_text(form.skipped_lines);
   scanner_.begin_text(form);
   texts_->skip(form.skipped_bytes);
+  if (!options_.said.rows.is_continued &&
+      header_.seems_foreign(texts_->head().substr(0, form_bytes_max - form.skipped_bytes), form))
+    return report_.fail(
+        "this line names no column of the earlier files: read different tables separately, or pass "
+        "`continued: True` if only the first file has a header");
+  if (!form.doubt.empty() && !header_.continues_earlier_text()) return report_.fail_text(form.doubt);
   if (!form.told.empty()) report_.warn_of_text(fibril, form.told);
-  if (header_.seems_foreign(texts_->head().substr(0, form_bytes_max - form.skipped_bytes), form))
-    report_.warn_at_line(fibril, "this line names no column of the earlier files, so it is read as a data row");
+  return true;
 }
 
 void TableStream::begin_records(bool is_at_start) {

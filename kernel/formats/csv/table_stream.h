@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <span>
 #include <string>
@@ -76,9 +77,13 @@ class TableStream final : public RowStream {
   NativeStatus find_form(NativeCall& call);
   void warn_of_folder_keys(vm::Fibril& fibril) const;
   void find_spacing();
-  void take_form(vm::Fibril& fibril, const TableForm& found);
+  bool take_form(vm::Fibril& fibril, const TableForm& found);  // Returns false if the report has a fault.
   void begin_records(bool is_at_start = true);
-  void end_text(vm::Fibril& fibril);
+  bool end_text(vm::Fibril& fibril);  // Returns false if the report has a fault.
+  bool is_filled(std::string_view record) const;
+  void hold_for_footer(std::string_view record);
+  bool release_from_footer(std::string_view& record);  // Returns false if all held rows may still be the footer.
+  void begin_unusual(std::string_view record);
   // A quote is open where the text ends. In CSV the row goes on in the next file; in TSV the quote was a letter, and
   // rows may follow. Returns false if there is no row yet.
   bool close_row(std::string_view& record);
@@ -99,16 +104,21 @@ class TableStream final : public RowStream {
 
   // These are for the beginning of a text.
   bool is_begun_ = false, is_whole_ = false, is_rewritten_ = false, is_first_row_ = false;
-  bool wants_type_ = false;  // read_type is asking, so no row is wanted yet.
-  bool is_regular_ = false;  // Rows may be given to read_usual.
-  bool is_total_ = false;    // The row that was read last looks like the sums of those above it.
+  bool wants_type_ = false;      // read_type is asking, so no row is wanted yet.
+  bool is_regular_ = false;      // Rows may be given to read_usual.
+  bool is_total_ = false;        // The row that was read last looks like the sums of those above it.
+  bool is_at_units_ = false;     // The next row is left out.
+  bool lacks_line_end_ = false;  // It is about the last record that read_usual has not read.
 
   // These hold what has been taken from the text and is not read yet.
-  std::string_view unusual_;      // This record may be waiting for the text ahead of it.
-  std::uint64_t empty_rows_ = 0;  // They only count once another row follows them.
-  std::string_view held_record_;  // This is that other row.
-  std::string open_row_;          // A CSV text ended inside this row, which goes on in the next.
-  std::string closed_row_;        // This is such a row of TSV, without the rows that follow it.
+  std::string_view unusual_;        // This record may be waiting for the text ahead of it.
+  std::uint64_t empty_rows_ = 0;    // They only count once another row follows them.
+  std::string_view held_record_;    // This is that other row.
+  std::string open_row_;            // A CSV text ended inside this row, which goes on in the next.
+  std::string closed_row_;          // This is such a row of TSV, without the rows that follow it.
+  std::deque<std::string> footer_;  // These are the last rows so far, with their line ends.
+  std::size_t filled_footer_rows_ = 0;
+  std::string released_row_;
   std::string_view ahead_;
   std::string joined_ahead_;
 

@@ -14,12 +14,22 @@ std::string_view without_row_quotes(std::string_view row, char separator) {
 
 }  // namespace
 
-// Only in CSV can a quoted cell contain a separator or a line end.
+// In TSV, a quote in a cell that does not begin with one is text.
+bool RowWidener::Quotes::are_open_after(char c, char separator) {
+  if (c == '"' && (is_open_ || may_open_)) {
+    is_open_ = !is_open_;
+    may_open_ = true;
+  } else {
+    may_open_ = c == separator || c == '\n';
+  }
+  return is_open_;
+}
+
 void RowWidener::add(std::string_view text, std::string& to) {
   std::size_t begin = 0;
+  const char separator = data::CellWriter{form_, data::FormulaGuard::off, to}.separator();
   for (std::size_t at = 0; at < text.size(); ++at) {
-    is_quoted_ ^= text[at] == '"' && form_ == data::Table::csv;
-    if (text[at] != '\n' || is_quoted_) continue;
+    if (quotes_.are_open_after(text[at], separator) || text[at] != '\n') continue;
     const std::string_view row = text.substr(begin, at - begin);
     write_row(open_row_.empty() ? row : open_row_.append(row), to);
     open_row_.clear();
@@ -32,10 +42,10 @@ void RowWidener::write_row(std::string_view row, std::string& to) {
   data::CellWriter writer{form_, data::FormulaGuard::off, to};
   row = without_row_quotes(row, writer.separator());
   cells_.assign(width_, {});
-  bool is_quoted = false;
+  Quotes quotes;
   for (std::size_t at = 0, begin = 0, number = 0; at <= row.size(); ++at) {
-    is_quoted ^= at < row.size() && row[at] == '"' && form_ == data::Table::csv;
-    if (at < row.size() && (row[at] != writer.separator() || is_quoted)) continue;
+    if (at < row.size() && (quotes.are_open_after(row[at], writer.separator()) || row[at] != writer.separator()))
+      continue;
     const std::size_t place = number < places_.size() ? places_[number] : number;
     if (place < width_ && at > begin) cells_[place] = row.substr(begin, at - begin);
     begin = at + 1;

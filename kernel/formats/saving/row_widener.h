@@ -22,13 +22,21 @@ class RowWidener {
   void add(std::string_view text, std::string& to);
 
  private:
+  class Quotes {
+   public:
+    bool are_open_after(char c, char separator);
+
+   private:
+    bool is_open_ = false, may_open_ = true;
+  };
+
   void write_row(std::string_view row, std::string& to);
 
   const data::Table form_;
   const std::size_t width_;
   const std::vector<std::uint32_t> places_;
   std::string open_row_;
-  bool is_quoted_ = false;
+  Quotes quotes_;
   std::vector<std::string_view> cells_;
 };
 

@@ -4,22 +4,22 @@
 
 using m31::words::TableCells;
 using m31::words::TableForm;
+using Dialect = m31::words::FormSaid::Rows;
 using Rows = std::vector<std::vector<std::string>>;
 
 namespace {
 
 // As a stream reads it that gets `step` bytes at a time.
-Rows rows_of(std::string_view text, char separator, std::size_t step) {
+Rows rows_of(std::string_view text, char separator, std::size_t step, const Dialect& said) {
   TableForm form;
   form.separator = separator;
   TableCells cells(form, separator == '\t');
+  cells.set_dialect(said);
   Rows rows;
-  const std::string_view whole = text;
   std::string left;
   const auto add = [&](std::string_view record) {
     while (record.ends_with('\n') || record.ends_with('\r')) record.remove_suffix(1);
     cells.begin_row();
-    if (!cells.knows_backslashes() && record.find('\\') != std::string_view::npos) cells.look_at_backslashes(whole);
     auto& row = rows.emplace_back();
     for (std::size_t at = 0; at <= record.size();) {
       std::string_view cell;
@@ -50,11 +50,11 @@ Rows rows_of(std::string_view text, char separator, std::size_t step) {
   return rows;
 }
 
-void check(std::string_view text, char separator, const Rows& expected) {
+void check(std::string_view text, char separator, const Rows& expected, const Dialect& said = {}) {
   INFO(text);
   for (const std::size_t step : {std::size_t{1}, std::size_t{2}, std::size_t{7}, text.size()}) {
     INFO("step " << step);
-    CHECK(rows_of(text, separator, step) == expected);
+    CHECK(rows_of(text, separator, step, said) == expected);
   }
 }
 
@@ -66,15 +66,27 @@ TEST_CASE("quotes enclose cells of TSV, or are text") {
   check("a\t\"x\ny\"\n\"1\"\t2\n", '\t', {{"a", "x\ny"}, {"1", "2"}});
   check("a\t\"say \"\"x\"\"\"\r\nb\t2\r\n", '\t', {{"a", "say \"x\""}, {"b", "2"}});
   check("a\t\"x\" and y\nb\t7\" nail\nc\t\"open\nd\tz\"\n", '\t',
-        {{"a", "\"x\" and y"}, {"b", "7\" nail"}, {"c", "\"open"}, {"d", "z\""}});
+        {{"a", "\"x\" and y"}, {"b", "7\" nail"}, {"c", "\"open"}, {"d", "z\""}}, {.has_quotes = false});
+  check("a\t\"x\" and y\nb\t7\" nail\n", '\t', {{"a", "\"x\" and y"}, {"b", "7\" nail"}});
+  check("\"a\nb\tc\"\n", '\t', {{"a\nb\tc"}});
   check("a\t\"open\nb\n", '\t', {{"a", "\"open"}, {"b"}});
   check("\"open\nb\nc\n", '\t', {{"\"open"}, {"b"}, {"c"}});
   check("a\t\"x\ny\"", '\t', {{"a", "x\ny"}});
 }
 
-TEST_CASE("backslashes of TSV are escapes where all of them can be") {
-  check("1\ta\\tb\n2\tc\\\\d\n", '\t', {{"1", "a\tb"}, {"2", "c\\d"}});
-  check("1\ta\\tb\n2\tc\\d\n", '\t', {{"1", "a\\tb"}, {"2", "c\\d"}});
-  check("1\t\"\"\"a\\tb\"\"\"\n", '\t', {{"1", "\"a\tb\""}});
-  check("1\tZ:\\new\n", '\t', {{"1", "Z:\\new"}});
+TEST_CASE("backslashes of TSV are escapes only if the program says so") {
+  check("1\ta\\tb\n2\tc\\\\d\n", '\t', {{"1", "a\tb"}, {"2", "c\\d"}}, {.has_escapes = true});
+  check("1\t\"\"\"a\\tb\"\"\"\n", '\t', {{"1", "\"a\tb\""}}, {.has_escapes = true});
+  check("1\ta\\tb\n", '\t', {{"1", "a\\tb"}});
+}
+
+TEST_CASE("backslashes of TSV are text unless all that are not quoted could be escapes") {
+  const auto are_text = [](std::string_view text) {
+    TableCells cells({.separator = '\t'}, true);
+    return !cells.has_first_backslash(text) || cells.take_backslashes_as_text(text);
+  };
+  CHECK(are_text("1\ta\\tb\n2\tc\\d\n"));
+  CHECK(are_text("1\tZ:\\new\n"));
+  CHECK(are_text("1\t\"a\\tb\"\n"));
+  CHECK_FALSE(are_text("1\ta\\tb\n2\t\"c\\d\"\n"));
 }

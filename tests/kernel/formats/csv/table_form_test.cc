@@ -48,7 +48,7 @@ TEST_CASE("the separator is the one that gives each row as many cells") {
   CHECK(form("name;kg\nIda;3,5\nBo;4,25\n").separator == ';');
   CHECK(form("name;kg, net;note\nIda;3,5;x\nBo;4,25;y\n").separator == ';');
   CHECK(form("name;kg\n").separator == ';');
-  CHECK(form("name;kg\nIda;3\n").told == "the cells are separated by `;`");
+  CHECK(form("name;kg\nIda;3\n").told.empty());
   // In the cells of a column they separate nothing.
   CHECK(form("id,tags\n1,a;b\n2,c;d\n").separator == ',');
   CHECK(form("remark\na;b\nc\nd;e;f\n").separator == ',');
@@ -80,12 +80,13 @@ TEST_CASE("a row is no title") {
   }
 }
 
-TEST_CASE("rows that are read and may not be meant so are told") {
-  CHECK(form("Ida,3\nBo,4\n").told.starts_with("line 1 is read as the names"));
-  CHECK(form("name,2023,2024\nIda,3,4\n").told.empty());
-  CHECK(form("name,2024\nIda,3\n").told.empty());
-  CHECK(form("name,m,kg\n,m,kg\nIda,3,4\n").told.starts_with("the first row seems to hold units"));
-  CHECK(form("name,m\nIda,unknown\nBo,4\n").told.empty());
+TEST_CASE("first rows that can be read in two ways are in doubt") {
+  CHECK(form("Ida,3\nBo,4\n").doubt.starts_with("line 1 looks like data"));
+  CHECK(form("name,2023,2024\nIda,3,4\n").doubt.empty());
+  CHECK(form("name,2024\nIda,3\n").doubt.empty());
+  CHECK(form("name,m,kg\n,m,kg\nIda,3,4\n").doubt.contains("seems to hold units"));
+  CHECK(form("kind,place\noak,north,west\nelm,south,7\nfir,east,8\n").doubt.contains("`skip: 1`"));
+  CHECK(form("name,m\nIda,unknown\nBo,4\n").doubt.empty());
 }
 
 TEST_CASE("a comma marks decimals where a number shows it") {
@@ -97,7 +98,7 @@ TEST_CASE("a comma marks decimals where a number shows it") {
   CHECK(form("name;kg\nIda;1.250,5\n").has_groups);
   CHECK(form("name,kg\nIda,\"1,250.5\"\nBo,\"2,500\"\n").has_groups);
   CHECK_FALSE(form("name,kg\nIda,\"1,250\"\nBo,\"2,500\"\n").has_groups);
-  CHECK(form("name;kg\nIda;3,5\n").told == "the cells are separated by `;`, and a comma is the decimal mark");
+  CHECK(form("name;kg\nIda;3,5\n").told.empty());
 
   CHECK(number("3,5") == "3.5");
   CHECK(number("-1.234.567,5") == "-1234567.5");
