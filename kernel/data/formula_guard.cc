@@ -22,7 +22,8 @@ bool is_formula_without_quotes(std::string_view cell) {
   for (auto begin = cell.begin();; ++begin) {
     const auto end = std::find_if(begin, cell.end(), [](char c) { return c == ',' || c == ';'; });
     if (begin != end && needs_formula_guard({begin + (*begin == '"' ? 1 : 0), end})) return true;
-    if ((begin = end) == cell.end()) return false;
+    if (end == cell.end()) return false;
+    begin = end;
   }
 }
 

@@ -79,7 +79,8 @@ class PageWriter {
       case State::comment:
         return (seen_ += c).ends_with("-->") ? enter(State::text) : void();
       case State::script:
-        if (!(seen_ += c).ends_with("</" + tag_)) return;
+        seen_ += c;
+        if (!seen_.ends_with("</" + tag_)) return;
         tag_.clear();
         return enter(State::tag);
     }

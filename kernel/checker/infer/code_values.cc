@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kernel/checker/infer/conversion.h"
 #include "kernel/checker/infer/secret_calls.h"
 #include "kernel/data/moment.h"
 
@@ -18,6 +19,18 @@ bool has_code_type(Inference& in, const Expr& value) { return is_code(in.vars.re
 
 bool is_written_or_code(Inference& in, const Expr& value) {
   return has_code_type(in, value) || is_written_code(in, value);
+}
+
+const Type* with_string_for_code(const Type* type) {
+  if (is_code(type)) return basic(TypeKind::string);
+  constexpr TypeKind copied[] = {TypeKind::list, TypeKind::map, TypeKind::tuple, TypeKind::record};
+  if (std::ranges::count(copied, type->kind) == 0) return type;
+  std::vector<const Type*> args;
+  for (const Type* each : type->args) args.push_back(with_string_for_code(each));
+  if (std::ranges::equal(args, type->args)) return type;
+  if (type->kind == TypeKind::list) return list_of(args[0]);
+  if (type->kind == TypeKind::map) return map_of(type->args[0], args[1]);
+  return type->kind == TypeKind::tuple ? tuple_of(args) : record_of(type->names, args);
 }
 
 // Long literals are often written in pieces.
@@ -181,7 +194,13 @@ Expr* as_code(Inference& in, Expr* text) {
 }
 
 Expr* as_string(Inference& in, Expr* value) {
-  return has_code_type(in, *value) ? in.display(value, value->span) : value;
+  return has_code_type(in, *value) ? in.call_word("display", {value}, value->span, "code_words") : value;
+}
+
+Expr* with_code_as_strings(Inference& in, Expr* value) {
+  const Type *const from = in.vars.zonk(value->type), *const to = with_string_for_code(from);
+  Expr* const copy = to == from ? nullptr : converted(in, value, to, Leniency::widening, value->span);
+  return copy ? copy : value;
 }
 
 Expr* with_written_parts(Inference& in, Expr* text, std::vector<WrittenPart> parts) {

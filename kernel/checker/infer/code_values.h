@@ -18,6 +18,9 @@ Expr* as_code(Inference& in, Expr* text);
 // Returns the text of a `Code`, and any other value unchanged.
 Expr* as_string(Inference& in, Expr* value);
 
+// Returns a copy of a list, Map, tuple or record in which each `Code` is its text, for what shows or exports values.
+Expr* with_code_as_strings(Inference& in, Expr* value);
+
 // Records the parts of an interpolation. Returns it as a `Code` if its holes are `Code`, and otherwise only numbers.
 Expr* with_written_parts(Inference& in, Expr* text, std::vector<WrittenPart> parts);
 

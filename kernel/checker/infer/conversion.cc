@@ -66,6 +66,7 @@ std::optional<Conversion> conversion_as_whole(Inference& in, const Expr& value, 
 
 Expr* into_any(Inference& in, Expr* value, Span span) {
   const Type* const any = basic(TypeKind::any);
+  value = with_code_as_strings(in, value);
   const Type* const from = in.vars.zonk(value->type);
   // What a sandbox grants is looked up when the program runs.
   if (from->kind == TypeKind::sandbox && from->args[0] != any)

@@ -7,6 +7,7 @@
 
 #include "kernel/checker/habits.h"
 #include "kernel/checker/infer/code_arguments.h"
+#include "kernel/checker/infer/code_values.h"
 #include "kernel/checker/infer/column_advice.h"
 #include "kernel/checker/infer/conversion.h"
 #include "kernel/checker/infer/inference.h"
@@ -246,7 +247,7 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
   if (!args.empty()) args[0].value = argument_read_once(*this, callable, args);
   if (!args.empty() && is_reducer(callable)) {
     args[0].value = as_flow(*this, args[0].value);
-    if (callable.name == "save") args[0].value = as_typed_later(*this, args[0].value);
+    if (callable.name == "save") args[0].value = as_typed_later(*this, with_code_as_strings(*this, args[0].value));
   }
   // Which collection an Any is, and so which `remove` changes it, is seen when it runs.
   if (callable.name == "remove" && args.size() == 2 && vars.resolve(args[0].value->type)->kind == TypeKind::any && total > 0 && callable.levels[0][0]->context.module->is_library &&

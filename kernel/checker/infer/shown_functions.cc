@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kernel/checker/infer/code_values.h"
 #include "kernel/checker/infer/rebuilt_values.h"
 
 namespace m31::types {
@@ -79,6 +80,7 @@ class FunctionReplacer {
 };
 
 Expr* replace_functions(Inference& in, Expr* value, const Type* stand_in_type) {
+  value = with_code_as_strings(in, value);
   if (!in.holds_template(value->type) || in.vars.is_open(value->type)) return value;
   return FunctionReplacer(in, value->span, stand_in_type).copy(value);
 }

@@ -15,7 +15,8 @@ constexpr std::size_t masked_piece_bytes_min = 8, masks_max = 256;
 // A shell that traces its commands escapes quotes and line ends, so the longer pieces between them are masked too.
 SecretMask::SecretMask(const ProgramOptions& options) {
   for (const auto& [variable, label] : options.secret_labels) {
-    const std::string_view value = words::trim(*options.variables.at(variable));
+    const std::string whole = options.variables.at(variable).value_or("");
+    const std::string_view value = words::trim(whole);
     const std::string mask = "<secret " + label + ">";
     if (!value.empty()) masks_.emplace_back(value, mask);
     for (std::size_t begin = 0, end = 0; begin < value.size() && masks_.size() < masks_max; begin = end + 1) {

@@ -132,7 +132,8 @@ int make_granted_folders(const Sandbox* sandbox, const std::string& path) {
   if (!names_its_files(sandbox)) return std::filesystem::create_directories(path, error), error.value();
   std::filesystem::path folder;
   for (const std::filesystem::path& part : std::filesystem::path(resolved_path(path))) {
-    if (std::filesystem::is_directory(folder /= part, error)) continue;
+    folder /= part;
+    if (std::filesystem::is_directory(folder, error)) continue;
     const PinnedPath pinned(sandbox, folder, false);
     if (pinned.error()) return pinned.error();
     if (std::filesystem::create_directory(pinned.path(), error); error) return error.value();
