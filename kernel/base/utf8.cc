@@ -1,5 +1,6 @@
 #include "kernel/base/utf8.h"
 
+#include <array>
 #include <cstring>
 
 #include "kernel/base/cancel.h"
@@ -131,19 +132,59 @@ size_t ascii_prefix(std::string_view text) {
   return i;
 }
 
+namespace {
+
+// The states of a validator are shifts: the entry of a byte has the next state of each state in the six bits at that
+// place. That needs no branch, which text with many short words of other scripts would often mispredict.
+enum Utf8State : std::uint8_t {
+  invalid = 0,
+  between_characters = 6,
+  needs_one = 12,
+  needs_two = 18,
+  needs_three = 24,
+  after_e0 = 30,
+  after_ed = 36,
+  after_f0 = 42,
+  after_f4 = 48,
+};
+
+constexpr std::array<std::uint64_t, 256> utf8_steps = [] {
+  std::array<std::uint64_t, 256> steps{};
+  const auto allow = [&](Utf8State from, unsigned first, unsigned last, Utf8State to) {
+    for (unsigned byte = first; byte <= last; ++byte) steps[byte] |= std::uint64_t{to} << from;
+  };
+  allow(between_characters, 0x00, 0x7f, between_characters);
+  allow(between_characters, 0xc2, 0xdf, needs_one);
+  allow(between_characters, 0xe0, 0xe0, after_e0);
+  allow(between_characters, 0xe1, 0xec, needs_two);
+  allow(between_characters, 0xed, 0xed, after_ed);
+  allow(between_characters, 0xee, 0xef, needs_two);
+  allow(between_characters, 0xf0, 0xf0, after_f0);
+  allow(between_characters, 0xf1, 0xf3, needs_three);
+  allow(between_characters, 0xf4, 0xf4, after_f4);
+  allow(needs_one, 0x80, 0xbf, between_characters);
+  allow(needs_two, 0x80, 0xbf, needs_one);
+  allow(needs_three, 0x80, 0xbf, needs_two);
+  allow(after_e0, 0xa0, 0xbf, needs_one);
+  allow(after_ed, 0x80, 0x9f, needs_one);
+  allow(after_f0, 0x90, 0xbf, needs_two);
+  allow(after_f4, 0x80, 0x8f, needs_two);
+  return steps;
+}();
+
+}  // namespace
+
 bool is_valid(std::string_view text) {
-  const char* p = text.data();
-  const char* const end = p + text.size();
-  while (p < end) {
-    if (byte_at(p) < 0x80) {
-      p += ascii_prefix({p, static_cast<size_t>(end - p)});
-      continue;
-    }
-    const Decoded d = decode_multibyte(p, end);
-    if (!d.well_formed) return false;
-    p += d.size;
+  constexpr size_t run_bytes = 64;
+  std::uint64_t state = between_characters;
+  while (!text.empty() && state != invalid) {
+    if (state == between_characters) text.remove_prefix(ascii_prefix(text));
+    const std::string_view run = text.substr(0, run_bytes);
+    for (const unsigned char byte : run) state = utf8_steps[byte] >> (state & 63);
+    state &= 63;
+    text.remove_prefix(run.size());
   }
-  return true;
+  return state == between_characters;
 }
 
 size_t count_code_points(std::string_view text) {

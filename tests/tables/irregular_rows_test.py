@@ -183,7 +183,7 @@ print(stdin | lines({option}) | count(l => endsWith(l, ",{word}")))""",
     def test_invalid_bytes_name_their_line(self):
         self.write("a.csv", "a,b\nü,1\nü,caf".encode() + b"\xe9\n")
         self.assert_error(
-            'files("a.csv") | csv | count', "a.csv, line 3", "`encoding: "
+            'files("a.csv") | csv | list', "a.csv, line 3", "`encoding: "
         )
         self.write("b.csv", b"a,b\n1,2\n\x81,3\n")
         self.assert_error(
