@@ -1,5 +1,6 @@
 #include "kernel/jit/driver.h"
 
+#include "kernel/code/call_site.h"
 #include "kernel/jit/jit.h"
 #include "kernel/jit/machine_code.h"
 #include "kernel/vm/frames.h"
@@ -58,7 +59,8 @@ const void* prepare_entry(Activation& activation, const MachineCode& machine) {
 void step_once(Activation& activation) {
   const vm::Fibril& f = *activation.stepper.fibril;
   const auto op = static_cast<Op>(f.pc->op);
-  const bool may_add_globals = op == Op::set_global || !f.code->brought.empty();
+  const bool may_add_globals = op == Op::set_global || !f.code->brought.empty() ||
+                               ((op == Op::native || op == Op::host) && sets_globals(f.code->call_sites[f.pc->b].name));
   const std::int64_t before = activation.fuel.left;
   activation.fuel.left = vm::step_for(op)(activation.stepper, f.pc, f.code, f.base, activation.fuel.left).fuel;
   activation.credited_at -= before - activation.fuel.left;  // no gain of machine code

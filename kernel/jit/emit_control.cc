@@ -220,7 +220,7 @@ void Emitter::try_fast_path(const Label& done) {
 
 void Emitter::step() {
   // These may move the table of globals, which only the slow path looks up again.
-  if (node_->op == Op::native && code_.call_sites[node_->b].name.starts_with("brought.")) {
+  if ((node_->op == Op::native || node_->op == Op::host) && sets_globals(code_.call_sites[node_->b].name)) {
     a_.jmp(slow());
     return;
   }

@@ -9,6 +9,11 @@ namespace m31::jit {
 
 inline constexpr std::size_t cell_globals_max = 64;
 
+// Returns whether this native function or host operation sets globals, so that their table may move.
+inline bool sets_globals(std::string_view call) {
+  return call.starts_with("brought.") || call == "ahead.begin" || call == "ahead.end" || call == "variable.keepStream";
+}
+
 struct MachineCode final : code::Compiled {
   struct Position {
     RegisterMap map;

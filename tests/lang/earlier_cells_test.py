@@ -48,6 +48,17 @@ class EarlierCells(shell.ShellTest):
             "print(total(old))")
         self.assertIn("rerun the cell that created it", errors)
 
+    def test_machine_code_reads_variables_after_a_stream_is_kept(self):
+        self.environment["M31_JIT"] = "now"
+        self.write("a.txt", "a b a\n")
+        # The table of variables grows at one of these sizes.
+        for count in range(20):
+            others = "".join(f"v{i} = {i}; " for i in range(count))
+            printed, _ = self.cells(
+                f'{others}n = 1; s = files("a.txt"); n += 1',
+                "print(n, count(s))")
+            self.assertEqual(printed, ["2", "1"])
+
     def test_a_refused_cell_changes_no_type(self):
         self.prints("2", ITEM % "Int", ORDER, "fn id(o: Order): o.id",
                     "old = Order(2, [])", ITEM % "Float" + "; unknown",
