@@ -98,7 +98,7 @@ class Moves(moving.MovingTest):
         self.assertEqual(crawl.returncode, 0, err)
         self.assertEqual(out.split()[-2:], ["pi", str(expected[b"pi"])])
         table = figure2.parse_table(self.laptop.start(
-            "m31sh", "--store", "shared", "--tsv", "-c", figure2.TABLE_CODE
+            "m31sh", "--store", "shared", "-c", figure2.TABLE_CODE
         ).stdout.buffer.read())
         self.assertEqual(figure2.differences(expected, table), [])
         self.await_voters()

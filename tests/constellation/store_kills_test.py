@@ -108,7 +108,7 @@ class Figure2(store_group.GroupTest):
         store_group.await_end([pid for each in wiped for pid in each.kill()])
         for each in wiped:
             shutil.rmtree(each.data)
-        read = self.start("--store", "shared", "--tsv", "-c",
+        read = self.start("--store", "shared", "-c",
                           figure2.TABLE_CODE)
         table = figure2.parse_table(read.communicate()[0])
         self.assertEqual(figure2.differences(expected, table), [])

@@ -164,7 +164,7 @@ def letter_counts(text, copies):
 
 def run_line(run, code, *options):
     """Returns the output and the errors of a program that has to succeed."""
-    done = subprocess.run([run.shell, *options, "--tsv", "-c", code], cwd=run.folder.name, env=run.environment,
+    done = subprocess.run([run.shell, *options, "-c", code], cwd=run.folder.name, env=run.environment,
                           stdin=subprocess.DEVNULL, capture_output=True, timeout=TIME_LIMIT_S, check=False)
     trace = done.stderr.decode("utf-8", "replace")
     if done.returncode != 0:

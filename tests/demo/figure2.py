@@ -38,7 +38,7 @@ class Run:
         return subprocess.Popen([self.shell, *arguments, self.program], env=self.environment, stdin=subprocess.DEVNULL, **options)
 
     def ask(self, code, timeout_s=300):
-        return subprocess.run([self.shell, "--tsv", "-c", code], env=self.environment, stdin=subprocess.DEVNULL,
+        return subprocess.run([self.shell, "-c", code], env=self.environment, stdin=subprocess.DEVNULL,
                               stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=timeout_s, check=False)
 
     def table(self):
