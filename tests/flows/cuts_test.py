@@ -50,10 +50,12 @@ def difference(number, program=shell.SHELL, scale=1, **environment):
         # A row that passes through a list is made with all of its fields.
         code = re.sub(r"\| (csv|tsv|json) \| (filter|map)",
                       r"| \1 | map(r => [r][0]) | \2", case.code)
-        # It lacks the columns of later files, so using one is an error.
-        if code == case.code or b"until a later file has it" in whole[2]:
+        if code == case.code:
             return None
         rows = run(folder, case._replace(code=code), 1)
+    # It lacks the columns of later files, so using one is an error.
+    if b"if only later files have this column" in rows[2]:
+        return None
     if b"there are more warnings" in rows[2]:
         whole, rows = [(status, out, b"") for status, out, _ in (whole, rows)]
     if messages_of(rows, case.code) != messages_of(whole, case.code):

@@ -112,17 +112,10 @@ template <class Read>
   return true;
 }
 
-// The bytes of a column that is not used cannot change an answer.
-bool RowScanner::has_valid_cells(std::string_view record) const {
-  if (unused_.empty()) return is_valid(record);
-  return std::ranges::all_of(
-      used_, [&](const Target& target) { return is_valid(cutter_.marks()->cell(record, target.number)); });
-}
-
 [[gnu::always_inline]] inline bool RowScanner::has_usual_form(std::string_view record) const {
   if (!cutter_.marks() || cutter_.marks()->cuts().size() + 1 != header_.width() || record.empty()) return false;
   if (record[0] == form().separator || record[0] == ' ' || header_.is_repeated_by(record)) return false;
-  return (cutter_.is_ascii() || has_valid_cells(record)) && !has_new_code(record);
+  return (cutter_.is_ascii() || is_valid(record)) && !has_new_code(record);
 }
 
 bool RowScanner::read_usual(std::string_view record) {

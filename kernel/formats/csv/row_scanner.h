@@ -93,7 +93,6 @@ class RowScanner {
   bool is_used(const Column& column) const;
   bool has_sparse_rows() const { return options_.filled || options_.needed; }
   void skip_silent_columns(std::span<const ColumnSurvey> surveys);
-  bool has_valid_cells(std::string_view record) const;
   bool has_usual_form(std::string_view record) const;
   bool has_new_code(std::string_view record) const;
   void begin_row(std::string_view record);

@@ -328,7 +328,8 @@ bool TableStream::end_text(vm::Fibril& fibril) {
                                      (count == 1 ? "is a row" : "are " + std::to_string(count) + " rows") +
                                      " of empty cells, which the reader skips");
   const bool has_totals = std::exchange(is_total_, false) && !options_.said.rows.footer;
-  const bool lacks_line_end = std::exchange(lacks_line_end_, false) || texts_->has_added_line_end();
+  // The source of several files ends each with a line end.
+  const bool lacks_line_end = std::exchange(lacks_line_end_, false) || !texts_->is_single();
   const bool is_cut_off = scanner_.was_short_row() && lacks_line_end && footer_.empty();
   source_.reset();
   scanner_.end_text();
@@ -339,7 +340,7 @@ bool TableStream::end_text(vm::Fibril& fibril) {
     return report_.fail(
         "the last row seems to hold totals: pass `footer: 1` to leave it out, or `footer: 0` to read it as data");
   return !is_cut_off || report_.fail(
-                            "the last row has too few cells and no line end, so the file may be cut off: pass `ragged: "
+                            "the last row has too few cells, so the file may be cut off: pass `ragged: "
                             "True` if it is complete");
 }
 

@@ -30,10 +30,6 @@ class EachText final : public CountedSource<> {
   void put_before(std::string_view text) { join(text); }  // head()
   // From here to the end of this text, head() included, its pieces pass through `rewriter`.
   void rewrite(std::function<std::string(std::string_view)> rewriter);
-  // After its end, returns whether the source has added the last line end of this text.
-  bool has_added_line_end() const {
-    return next_begin_ < begins_.size() && begins_[next_begin_].offset == at_ && begins_[next_begin_].is_separated;
-  }
   bool is_single() const { return !reader_.source()->is_of_several(); }
   std::string_view name() const { return reader_.source()->text_name(text_); }  // of a file; else empty
 

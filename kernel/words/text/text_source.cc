@@ -32,11 +32,7 @@ data::Text TextSource::next_piece() {
         continue;
       }
       // As between files that are plain text.
-      if (std::exchange(last_, '\n') != '\n') {
-        is_separated_ = true;
-        return data::Text("\n");
-      }
-      is_separated_ = is_separated_ || begins_[next_begin_].is_separated;
+      if (std::exchange(last_, '\n') != '\n') return data::Text("\n");
       if (has_text_) {
         decoder_.begin();
         offset_ = 0;
@@ -58,7 +54,7 @@ bool TextSource::join(data::Text& piece) {
   const std::string_view before = text_given_.view(), more = piece.view();
   if (!before.empty() && (piece.buffer() != text_given_.buffer() || before.data() + before.size() != more.data()))
     return false;
-  if (std::exchange(is_new_, false)) new_begins_.push_back({before.size(), text_, std::exchange(is_separated_, false)});
+  if (std::exchange(is_new_, false)) new_begins_.push_back({before.size(), text_, false});
   if (before.empty()) {
     text_given_ = std::move(piece);
   } else {

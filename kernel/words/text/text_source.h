@@ -79,8 +79,7 @@ class TextSource final : public vm::ChunkSource, private vm::InputSet {
   std::size_t text_ = 0;                 // the number of the text at hand
   bool is_new_ = false;                  // nothing of it was given yet
   bool has_text_ = false, has_ended_ = false;
-  bool is_separated_ = false;  // The text before the one at hand has no line end of its own.
-  char last_ = '\n';           // byte of the text
+  char last_ = '\n';  // byte of the text
 
   data::Text text_given_, piece_;  // to be taken, and what comes after it
   std::vector<TextBegin> new_begins_, given_begins_;
