@@ -5,6 +5,7 @@
 // Called on the processor that runs the fibril. Must not block. May allocate in the fibril's heap.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <string_view>
@@ -78,6 +79,8 @@ class Host {
   virtual bool may_pack(const Fibril&) { return false; }
   // Returns what wakes the fibril after a native function has returned `blocked`. REQUIRES: may_pack.
   virtual std::function<void()> wake_of(Fibril&) { return nullptr; }
+  // Wakes the fibril after this time, unless the source that it waits for does so first. Returns false if it cannot.
+  virtual bool wake_after(Fibril&, std::chrono::milliseconds) { return false; }
   // Returns null if this fibril has to sort in its heap.
   virtual std::shared_ptr<Scratch> scratch(Fibril&) { return nullptr; }
   // A fibril that has to stay savable still gets this one, for data that it could neither keep nor save otherwise.

@@ -20,6 +20,7 @@ class ReplayHost final : public vm::Host {
   vm::HostStatus operation(vm::HostCall& call, std::string_view name) override;
   bool is_to_end(const vm::Fibril& fibril) override { return real_.is_to_end(fibril); }
   bool pauses_live_read(vm::Fibril& fibril) override { return real_.pauses_live_read(fibril); }
+  bool wake_after(vm::Fibril& fibril, std::chrono::milliseconds delay) override { return real_.wake_after(fibril, delay); }
   void warn(const vm::Fibril& fibril, std::string_view message) override { real_.warn(fibril, message); }
   vm::ColumnSource* open_parquet(vm::Fibril& fibril, vm::ChunkSource& files) override { return real_.open_parquet(fibril, files); }
 

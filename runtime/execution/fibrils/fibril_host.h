@@ -55,6 +55,7 @@ class FibrilHost final : public vm::Host {
   std::shared_ptr<vm::MapperProxies> mapper_proxies(const vm::Fibril& fibril, const vm::ChunkSource& source) override;
   bool may_pack(const vm::Fibril& fibril) override { return any_flow_threads(fibril) != nullptr; }
   std::function<void()> wake_of(vm::Fibril& fibril) override;
+  bool wake_after(vm::Fibril& fibril, std::chrono::milliseconds delay) override;
   std::shared_ptr<vm::Scratch> scratch(vm::Fibril& fibril) override;
   bool pauses_live_read(vm::Fibril& fibril) override;
   vm::Insight insight(const vm::Fibril& fibril) override;

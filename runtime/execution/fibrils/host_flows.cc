@@ -44,6 +44,11 @@ vm::FlowThreads* FibrilHost::flow_threads(const vm::Fibril& vm) {
 
 std::function<void()> FibrilHost::wake_of(vm::Fibril& vm) { return make_wake(vm); }
 
+bool FibrilHost::wake_after(vm::Fibril& vm, std::chrono::milliseconds delay) {
+  node_of(record_of(vm)).io().after(delay, make_wake(vm));
+  return true;
+}
+
 std::shared_ptr<vm::MapperProxies> FibrilHost::mapper_proxies(const vm::Fibril& vm, const vm::ChunkSource& source) {
   const FibrilRecord& fibril = record_of(vm);
   Node& node = node_of(fibril);

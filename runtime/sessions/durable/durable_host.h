@@ -47,6 +47,9 @@ class DurableHost final : public vm::Host {
   void before_flow(vm::Fibril& fibril) override;
   bool may_pack(const vm::Fibril& fibril) override { return host_.may_pack(fibril) && !must_stay_savable(fibril); }
   std::function<void()> wake_of(vm::Fibril& fibril) override { return host_.wake_of(fibril); }
+  bool wake_after(vm::Fibril& fibril, std::chrono::milliseconds delay) override {
+    return host_.wake_after(fibril, delay);
+  }
   std::shared_ptr<vm::Scratch> scratch(vm::Fibril& fibril) override {
     return must_stay_savable(fibril) ? nullptr : host_.scratch(fibril);
   }
