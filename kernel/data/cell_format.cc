@@ -162,16 +162,16 @@ bool is_word_for_missing(std::string_view text) {
     case 2:
       return text == "NA";
     case 3:
-      return text == "N/A" || text == "n/a" || text == "NaN";
+      return text == "N/A" || text == "n/a" || text == "NaN" || text == "nan";
     case 4:
-      return text == "null";
+      return text == "null" || text == "NULL" || text == "#N/A";
     default:
       return false;
   }
 }
 
 bool may_mark_missing(std::string_view text) {
-  static constexpr std::string_view markers[] = {"?", "-", "--", ".", "..", "NULL", "None", "nan", "#N/A", "\\N"};
+  static constexpr std::string_view markers[] = {"?", "-", "--", ".", "..", "None", "\\N"};
   return std::ranges::find(markers, text) != std::end(markers);
 }
 

@@ -13,7 +13,8 @@ namespace m31::data {
 //   of a number  1-2 form: plain, with e, with E, its text is kept apart | 3-7 digits behind the point
 //                8 exponent with a plus | 9-10 digits of the exponent
 //                11 it is a label | 14 it was a DECIMAL in a Parquet file
-//   of a text    1 it stands for a missing number | 2 it is a code | 12 the code equals its number | 13 it is ambiguous
+//   of a text    1 it stands for a missing number | 2 it is a numeral | 12 the code equals its number | 13 it is in doubt,
+//                and 3-4 say why.
 //                If it is missing, 12 and 13 say what the rest of its column holds. 13 and 14 together mark an outlier.
 //   of a Bool, date or time: plain_cell, or kept_text if it is printed as it was spelt
 using CellFormat = std::uint16_t;
@@ -26,22 +27,32 @@ inline constexpr CellFormat missing_cell = 1 << 1 | 1;
 inline constexpr CellFormat missing_value_cell = 1 << 12 | missing_cell;
 // The same in a column of strings, where `typed` leaves it unchanged.
 inline constexpr CellFormat missing_string_cell = 1 << 13 | missing_cell;
-inline constexpr CellFormat code_cell = 1 << 2 | 1;
+// A string that spells a number in a column of text, such as 007, or 3.10 beside 3.9.2. It is ordered by its value.
+inline constexpr CellFormat numeral_cell = 1 << 2 | 1;
 // A number in a column that also holds other strings, as 3.10 beside 3.9.2. Another cell equals it only by its text.
 inline constexpr CellFormat label_cell = 1 << 11 | kept_text;
 // A code that has passed through `typed`, which reads cells by their values: 09 equals 9.
-inline constexpr CellFormat typed_code_cell = 1 << 12 | code_cell;
-// A string such as 1.250 in a table whose decimal mark is a comma. It may be either of two numbers, so it counts as
-// none.
-inline constexpr CellFormat ambiguous_cell = 1 << 13 | plain_cell;
+inline constexpr CellFormat typed_code_cell = 1 << 12 | numeral_cell;
+// A string of an undecided column. It can be printed, grouped and copied, but it has no order and no value.
+inline constexpr CellFormat doubtful_cell = 1 << 13 | plain_cell;
+enum class Doubt : std::uint8_t {
+  decimal,    // 1,200 may be either of two numbers.
+  day_order,  // 01/02/2025 may be either of two days.
+  signs,      // The amounts have different currencies, or only some are percentages.
+  strays,     // A few cells among dates are not dates.
+  last = strays
+};
 // A string for an integer or a time that is out of range (kernel/vm/outlier.h).
-inline constexpr CellFormat outlier_cell = 1 << 14 | ambiguous_cell;
+inline constexpr CellFormat outlier_cell = 1 << 14 | doubtful_cell;
 // This bit makes a number a DECIMAL again when it is saved as Parquet.
 inline constexpr CellFormat decimal_mark = 1 << 14;
 
 constexpr bool keeps_text(CellFormat format) { return (format & kept_text) == kept_text; }
 constexpr bool is_missing_format(CellFormat format) { return (format & ~(3 << 12)) == missing_cell; }
-constexpr bool is_code_cell(CellFormat format) { return format == code_cell || format == typed_code_cell; }
+constexpr bool is_numeral(CellFormat format) { return format == numeral_cell || format == typed_code_cell; }
+constexpr CellFormat in_doubt(Doubt doubt) { return doubtful_cell | static_cast<CellFormat>(doubt) << 3; }
+constexpr bool is_doubtful(CellFormat format) { return (format & ~(3 << 3)) == doubtful_cell; }
+constexpr Doubt doubt_of(CellFormat format) { return static_cast<Doubt>(format >> 3 & 3); }
 
 // Returns the format of a number that has a point and so many digits behind it, and nothing else.
 constexpr CellFormat with_decimals(std::size_t count) { return static_cast<CellFormat>(plain_cell | count << 3); }
@@ -71,13 +82,13 @@ bool code_equals(std::string_view text, double number);
 // Reads true or false in any letter case.
 std::optional<bool> read_bool(std::string_view text);
 
-// Does a cell stand for a missing number: "", NA, N/A, n/a, NaN, null.
+// Returns whether a cell is missing unless its column is text: "", NA, N/A, n/a, #N/A, NaN, nan, null or NULL.
 bool is_word_for_missing(std::string_view text);
 inline bool is_missing(std::string_view text) {
-  return text.empty() || ((text[0] | 0x20) == 'n' && is_word_for_missing(text));
+  return text.empty() || (((text[0] | 0x20) == 'n' || text[0] == '#') && is_word_for_missing(text));
 }
 
-// Returns whether it is one of the other markers that tables use for a missing value, such as ? or NULL. They are
+// Returns whether it is one of the other markers that tables use for a missing value, such as ? or None. They are
 // ordinary strings unless the program says otherwise.
 bool may_mark_missing(std::string_view text);
 

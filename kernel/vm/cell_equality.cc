@@ -150,7 +150,7 @@ void warn_if_never_equal(Fibril& fibril, Unboxed a, Unboxed b) {
   if (!is_like_cell(a, b)) std::swap(a, b);
   if (!is_like_cell(a, b)) return;
   const bool is_usual = a.type->kind == TypeKind::string
-                            ? !data::is_code_cell(cell_format(a.box))
+                            ? !data::is_numeral(cell_format(a.box))
                             : a.type->kind == TypeKind::int_ || a.type->kind == TypeKind::float_;
   if (is_usual && !has_text_form(b.type)) return;
   if (const std::string why = why_never_equal(a, b); !why.empty()) warn(fibril, why);

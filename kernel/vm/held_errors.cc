@@ -27,7 +27,7 @@ namespace {
 // Why a text is no number, and how to have it as one. "" where it says none.
 std::string why_no_number(std::string_view text, data::CellFormat format) {
   if (data::is_missing_format(format)) return "the cell " + quoted(text) + " marks a missing number: csv({<column name>: Float?}) reads it as None";
-  if (data::is_code_cell(format)) return "the cell " + quoted(text) + " is a code, so its column is read as strings: csv({<column name>: Int}) reads it as numbers";
+  if (data::is_numeral(format)) return "the cell " + quoted(text) + " is a code, so its column is read as strings: csv({<column name>: Int}) reads it as numbers";
   data::CellNumber number;
   if (!data::read_number(text, number)) {
     if (data::read_formatted(text, ',', number) && !data::read_formatted(text, '.', number))
@@ -36,7 +36,7 @@ std::string why_no_number(std::string_view text, data::CellFormat format) {
     return format && data::may_mark_missing(text) ? "`missing: [" + quoted(text) + "]` makes csv and typed read it as a missing value" : "";
   }
   if (!format) return quoted(text) + " is a string: Float.parse converts it to a number";
-  if (format == data::ambiguous_cell) return "the cell " + quoted(text) + " is ambiguous when the decimal mark is a comma: add `formatted: True`, or `decimal: \".\"`";
+  if (format == data::doubtful_cell) return "the cell " + quoted(text) + " is ambiguous when the decimal mark is a comma: add `formatted: True`, or `decimal: \".\"`";
   return "the cell " + quoted(text) + " is a string, because its column has codes like 01001: csv({<column name>: Int}) reads it as numbers";
 }
 

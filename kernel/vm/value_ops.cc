@@ -47,7 +47,7 @@ enum class Asked : std::uint8_t { equality, same_key, plain_order, nulls_last, n
 
 // If two boxes hold the same type, no rule applies unless one of them is missing, keeps its text, or is an outlier.
 bool may_need_rules(Slot a, Slot b) {
-  constexpr std::uint64_t bits = (data::missing_cell | data::ambiguous_cell) & ~data::plain_cell;
+  constexpr std::uint64_t bits = (data::missing_cell | data::doubtful_cell) & ~data::plain_cell;
   static_assert((data::kept_text & bits) != 0 && (data::outlier_cell & bits) != 0);
   return ((object(a)->header | object(b)->header) & bits << 16) != 0;
 }

@@ -65,7 +65,7 @@ class TextWord {
   static constexpr unsigned address_bits = 48, size_bits = 13;
   // Operators treat the strings of these formats alike.
   static constexpr std::array<data::CellFormat, 4> formats{0, data::plain_cell, data::missing_string_cell,
-                                                           data::code_cell};
+                                                           data::numeral_cell};
 };
 
 // How a part of a key is passed to a native function. A shape has four bits for each part, the first one lowest.

@@ -92,7 +92,7 @@ bool stays_text(vm::NativeCall& call, const vm::ColumnTable& cells) {
 TableColumn as_typed_text(const TableColumn& column) {
   const auto typed_format = [](CellForm form) {
     if (data::is_missing_format(form.format)) return data::missing_string_cell;
-    return form.format == data::code_cell ? data::typed_code_cell : form.format;
+    return form.format == data::numeral_cell ? data::typed_code_cell : form.format;
   };
   if (std::ranges::all_of(column.values->forms, [&](CellForm form) { return typed_format(form) == form.format; }))
     return column;

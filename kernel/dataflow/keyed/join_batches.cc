@@ -168,7 +168,7 @@ class BatchPacker {
     const TypeKind kind = vm::held(key).type->kind;
     batch().has_non_strings |= kind != TypeKind::string ? 1 : 0;
     batch().has_ints |= kind == TypeKind::int_ ? 1 : 0;
-    batch().has_codes |= data::is_code_cell(vm::cell_format(key)) ? 1 : 0;
+    batch().has_codes |= data::is_numeral(vm::cell_format(key)) ? 1 : 0;
     if (const std::uint64_t types = types_of_join_key(key); std::ranges::find(key_types_, types) == key_types_.end()) {
       key_types_.push_back(types);
       append(&JoinBatch::key_kinds, key);

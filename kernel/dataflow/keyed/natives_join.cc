@@ -186,7 +186,7 @@ Slot next_match(Slot join, Slot cursor) {
 // Returns whether the key may lack a match only because one table has codes where the other has Ints.
 Slot may_miss_code(Slot join, Slot key) {
   const JoinFacts& facts = *vm::as<JoinFacts>(vm::as<Join>(join)->facts);
-  return (facts.has_ints && data::is_code_cell(vm::cell_format(key))) ||
+  return (facts.has_ints && data::is_numeral(vm::cell_format(key))) ||
          (facts.has_codes && vm::held(key).type->kind == types::TypeKind::int_);
 }
 
@@ -266,7 +266,7 @@ vm::NativeStatus is_record_row(vm::NativeCall& call) {
   if (cursor != JoinIndex::no_row || shape >> code::key_part_bits != 0) return cursor;
   const JoinFacts& facts = *vm::as<JoinFacts>(join.facts);
   if (shape != std::to_underlying(code::KeyPart::text)) return facts.has_codes ? needs_look : cursor;
-  const bool may_be_int = facts.has_ints && data::is_code_cell(code::TextWord::format(*parts));
+  const bool may_be_int = facts.has_ints && data::is_numeral(code::TextWord::format(*parts));
   return may_be_int || !JoinIndex::has_string_keys(join.table) ? needs_look : cursor;
 }
 vm::NativeStatus probe_words(vm::NativeCall& call) {

@@ -32,7 +32,7 @@ void CellOrder::note(vm::Slot cell) {
   } else if (format == data::missing_value_cell) {
     seen_ |= null_cells;
   } else if (type->kind == TypeKind::string && format != data::outlier_cell) {
-    seen_ |= strings | (data::is_code_cell(format) ? codes : 0) |
+    seen_ |= strings | (data::is_numeral(format) ? codes : 0) |
              (data::is_missing_format(format) ? missing_strings : 0) |
              (format == data::missing_cell ? unplaced_nulls : 0);
   } else if (cell && !has(quantities)) {

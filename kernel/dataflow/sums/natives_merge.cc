@@ -175,7 +175,7 @@ NativeStatus order_kind(NativeCall& call) {
   return done(call, last.second);
 }
 
-NativeStatus is_code(NativeCall& call) { return done(call, data::is_code_cell(vm::cell_format(call.args[0]))); }
+NativeStatus is_code(NativeCall& call) { return done(call, data::is_numeral(vm::cell_format(call.args[0]))); }
 
 NativeStatus are_same_key(NativeCall& call) {
   return done(call, vm::is_same_key(call.types[0], call.args[0], call.args[1]));

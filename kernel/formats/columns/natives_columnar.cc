@@ -319,7 +319,7 @@ NativeStatus code_among_numbers(NativeCall& call) {
   std::unordered_map<Slot, Slot> by_number;
   for (const Slot key : codes) {
     cancellable_work(sizeof(vm::Box));
-    if (!data::is_code_cell(vm::cell_format(key))) continue;
+    if (!data::is_numeral(vm::cell_format(key))) continue;
     const std::string_view text = vm::text_of(vm::held(key).value);
     if (std::int64_t number = 0;
         std::from_chars(text.begin(), text.end(), number).ptr == text.end() && text.size() < 19)

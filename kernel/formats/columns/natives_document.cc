@@ -40,7 +40,7 @@ class DocumentBuilder {
     data::CellNumber number;
     if (!data::read_number(text, number))
       return vm::make_cell(call_.heap, string_, vm::make_string(call_.heap, text),
-                           data::is_code(text) ? data::code_cell : data::plain_cell);
+                           data::is_code(text) ? data::numeral_cell : data::plain_cell);
     if (!number.is_float)
       return vm::make_cell(call_.heap, types::basic(types::TypeKind::int_), static_cast<Slot>(number.integer),
                            number.format, text);

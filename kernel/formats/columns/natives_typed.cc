@@ -299,7 +299,7 @@ bool mark_mixed_cells(TypedColumn& column) {
                           real = types::basic(TypeKind::float_)->id](Slot cell) {
     return cell && (vm::as<vm::Box>(cell)->type_id == whole || vm::as<vm::Box>(cell)->type_id == real);
   };
-  const auto is_code = [](Slot cell) { return vm::cell_format(cell) == data::code_cell; };
+  const auto is_code = [](Slot cell) { return vm::cell_format(cell) == data::numeral_cell; };
   if (!column.has([&](Slot cell) { return is_number(cell) || is_code(cell); })) return false;
   const bool is_mixed = column.has(is_number) && column.has([](Slot cell) {
     return TypedColumn::is_string(cell) && !TypedColumn::is_gap(cell);
@@ -308,7 +308,7 @@ bool mark_mixed_cells(TypedColumn& column) {
   column.convert([&](Slot cell) {
     const data::CellFormat format = vm::cell_format(cell);
     const vm::Held x = vm::held(cell);
-    if (format == data::code_cell) return std::optional(column.make_cell(x.type, x.value, data::typed_code_cell));
+    if (format == data::numeral_cell) return std::optional(column.make_cell(x.type, x.value, data::typed_code_cell));
     if (format == 0 || format == data::label_cell || !TypedColumn::is_number(cell)) return std::optional(cell);
     return std::optional(column.make_cell(x.type, x.value, data::label_cell, TypedColumn::text(cell)));
   });

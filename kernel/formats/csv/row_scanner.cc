@@ -168,7 +168,7 @@ bool RowScanner::put_figure(const Column& column, std::string_view text, Cell& c
     return read_cell(column, text, cell);
   cell.text = text;
   cell.state = Cell::State::text;
-  cell.format = data::ambiguous_cell;
+  cell.format = data::doubtful_cell;
   doubtful_ = text;
   return column.kind == Column::Kind::any;
 }

@@ -105,8 +105,8 @@ void RowScanner::report_odd_cells(vm::Fibril& fibril) {
     if (column->kind != Column::Kind::any) continue;
     note_kind_of(fibril, *column, *cell);
     if (cell->state != Cell::State::text || is_expected_string(*column, *cell)) continue;
-    kinds_have_changed_ |= cell->format == data::code_cell && !column->is_code;
-    if (cell->format == data::code_cell && !std::exchange(column->is_code, true))
+    kinds_have_changed_ |= cell->format == data::numeral_cell && !column->is_code;
+    if (cell->format == data::numeral_cell && !std::exchange(column->is_code, true))
       report_.warn_at_line(fibril, "`" + std::string(cell->text.substr(0, 40)) + "` is a code: the cells of `" +
                                        std::string(column->name) + "` above it were read as numbers" +
                                        advice_on_codes(*column));

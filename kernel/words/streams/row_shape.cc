@@ -309,7 +309,7 @@ bool read_any_cell(const Column& column, std::string_view text, Cell& cell) {
   if (column.is_code | column.is_mixed | (column.holds == Column::Holds::nothing)) [[unlikely]] {
     if (column.holds == Column::Holds::nothing && column.met_odd_cell) *column.met_odd_cell = true;
     if (column.is_code) {
-      if (data::is_code(text)) cell.format = data::code_cell;
+      if (data::is_code(text)) cell.format = data::numeral_cell;
       return true;
     }
   } else if (read_short_number(text, cell)) {
@@ -321,8 +321,8 @@ bool read_any_cell(const Column& column, std::string_view text, Cell& cell) {
     if (column.is_mixed) cell.format = data::label_cell;
     return true;
   }
-  if (!is_like_date && data::is_code(text)) cell.format = data::code_cell;
-  if (column.met_odd_cell && (column.watched_strings || cell.format == data::code_cell)) *column.met_odd_cell = true;
+  if (!is_like_date && data::is_code(text)) cell.format = data::numeral_cell;
+  if (column.met_odd_cell && (column.watched_strings || cell.format == data::numeral_cell)) *column.met_odd_cell = true;
   return true;
 }
 
