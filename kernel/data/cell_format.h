@@ -13,8 +13,8 @@ namespace m31::data {
 //   of a number  1-2 form: plain, with e, with E, its text is kept apart | 3-7 digits behind the point
 //                8 exponent with a plus | 9-10 digits of the exponent
 //                11 it is a label | 14 it was a DECIMAL in a Parquet file
-//   of a text    1 it stands for a missing number | 2 it is a numeral | 12 the code equals its number | 13 it is in doubt,
-//                and 3-4 say why.
+//   of a text    1 it stands for a missing number | 2 it is a numeral | 12 the code equals its number
+//                13 it is in doubt, and 3-4 say why.
 //                If it is missing, 12 and 13 say what the rest of its column holds. 13 and 14 together mark an outlier.
 //   of a Bool, date or time: plain_cell, or kept_text if it is printed as it was spelt
 using CellFormat = std::uint16_t;

@@ -1,5 +1,7 @@
 #include "kernel/data/figures.h"
 
+#include <algorithm>
+#include <cmath>
 #include <cstring>
 
 #include "kernel/base/utf8.h"
@@ -20,8 +22,9 @@ std::size_t grouping_mark(std::string_view cell, std::size_t at, char decimal) {
   return 0;
 }
 
-constexpr std::string_view currencies[] = {"US$", "R$",  "$",   "€",   "£",   "¥",   "₹",   "₩",   "₽", "₺",
+constexpr std::string_view currencies[] = {"US$", "$",   "£",   "¥",   "₹",   "₩",   "R$",  "€",   "₽", "₺",
                                            "USD", "EUR", "GBP", "CHF", "JPY", "CNY", "INR", "CAD", "AUD", "BRL"};
+constexpr FigureSign currencies_with_point = 6;  // They come first.
 
 // Removes `mark`, and the blanks beside it, from the front or the end.
 bool take_mark(std::string_view& cell, std::string_view mark, bool at_end) {
@@ -34,18 +37,38 @@ bool take_minus(std::string_view& cell) { return take_mark(cell, "-", false) || 
 
 }  // namespace
 
-bool read_formatted(std::string_view cell, char decimal, CellNumber& number) {
+bool implies_point(FigureSign sign) { return sign > no_sign && sign <= currencies_with_point; }
+
+bool read_formatted(std::string_view cell, char decimal, CellNumber& number, FigureSign* sign) {
+  if (std::ranges::none_of(cell, [](char c) { return c >= '0' && c <= '9'; })) return false;
   cell = words::trim(cell);
-  bool is_negative = cell.ends_with(')') ? take_mark(cell, "(", false) && take_mark(cell, ")", true) : take_minus(cell);
-  for (const std::string_view currency : currencies)
-    if (take_mark(cell, currency, false) || take_mark(cell, currency, true)) break;
-  is_negative = is_negative || take_minus(cell) || take_mark(cell, "-", true);
+  const bool is_in_brackets = cell.ends_with(')') && take_mark(cell, "(", false) && take_mark(cell, ")", true);
+  bool is_negative = is_in_brackets || take_minus(cell);
+  FigureSign currency = no_sign;
+  for (FigureSign i = 0; i < std::size(currencies) && currency == no_sign; ++i) {
+    // R$ ends as $ does.
+    const bool is_longer = currencies[i] == "$" && cell.ends_with("R$");
+    if (!is_longer && (take_mark(cell, currencies[i], false) || take_mark(cell, currencies[i], true))) currency = i + 1;
+  }
+  is_negative = is_negative || take_minus(cell);
+  const bool ends_in_minus = !is_negative && take_mark(cell, "-", true);
   const bool is_percentage = take_mark(cell, "%", true);
   std::string digits;
   if (cell.starts_with('-') || read_figure(cell, decimal, digits) == Figure::none) return false;
   // Moving the point in the text avoids the rounding error of a division.
-  if (!read_number((is_negative ? "-" : "") + digits + (is_percentage ? "e-2" : ""), number)) return false;
+  if (!read_number((is_negative || ends_in_minus ? "-" : "") + digits + (is_percentage ? "e-2" : ""), number))
+    return false;
   number.format = kept_text;
+  const FigureSign other = is_percentage ? percent_sign : is_in_brackets || ends_in_minus ? any_sign : no_sign;
+  if (sign) *sign = currency != no_sign ? currency : other;
+  return true;
+}
+
+bool read_infinity(std::string_view cell, CellNumber& number) {
+  const bool is_negative = cell.starts_with('-');
+  cell.remove_prefix(is_negative || cell.starts_with('+') ? 1 : 0);
+  if (cell != "inf" && cell != "Inf" && cell != "Infinity") return false;
+  number = {.is_float = true, .format = kept_text, .real = is_negative ? -HUGE_VAL : HUGE_VAL};
   return true;
 }
 

@@ -45,6 +45,12 @@ struct SpeltMoment {
 class DayOrderVote {
  public:
   void add(const SpeltMoment& cell);
+  void merge(const DayOrderVote& other) {
+    needs_day_first_ |= other.needs_day_first_;
+    needs_month_first_ |= other.needs_month_first_;
+    has_dots_ |= other.has_dots_;
+    has_others_ |= other.has_others_;
+  }
   DayOrder order() const;
   bool is_split() const { return needs_day_first_ && needs_month_first_; }
 
