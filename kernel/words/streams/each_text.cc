@@ -2,12 +2,16 @@
 
 #include <utility>
 
+#include "kernel/vm/fibril.h"
+#include "kernel/vm/host.h"
+
 namespace m31::words {
 
 auto EachText::begin(vm::Fibril& fibril) -> State {
   if (has_piece_) return State::ready;
   has_begun_ = false;
   rewriter_ = nullptr;
+  patience_.reset();
   const State state = fetch(fibril);
   has_ended_ = state == State::end;
   return state;
@@ -55,6 +59,7 @@ auto EachText::fetch(vm::Fibril& fibril) -> State {
 }
 
 auto EachText::more(vm::Fibril& fibril) -> State {
+  if (!has_piece_) return fetch(fibril);
   join({});
   const State state = fetch(fibril);
   if (state != State::ready) return state;
@@ -66,11 +71,25 @@ auto EachText::more(vm::Fibril& fibril) -> State {
 
 auto EachText::look_ahead(vm::Fibril& fibril, std::size_t bytes) -> State {
   const auto is_at_next_text = [&] { return next_begin_ < begins_.size() && begins_[next_begin_].offset == at_; };
-  while (head().size() < bytes && reader_.source()->is_all_there() && !is_at_next_text()) {
+  constexpr std::chrono::milliseconds silence_max(100), wait_max(500);
+  has_all_in_head_ = false;
+  while (head().size() < bytes) {
+    has_all_in_head_ = is_at_next_text();
+    if (has_all_in_head_) break;
+    const bool is_live = !reader_.source()->is_all_there() && !items();
+    if (items() && !(has_item_at_hand && has_item_at_hand())) break;
+    const Clock::time_point now = is_live ? Clock::now() : Clock::time_point();
+    if (is_live && !patience_) patience_ = {now + silence_max, now + wait_max};
+    const auto left = is_live ? std::min(patience_->for_next_chunk, patience_->for_all) - now : Clock::duration::max();
+    if (left <= Clock::duration::zero()) break;
     const State state = more(fibril);
+    if (state == State::wait && is_live && fibril.host)
+      fibril.host->wake_after(fibril, std::chrono::ceil<std::chrono::milliseconds>(left));
     if (state == State::wait || state == State::again) return state;
+    has_all_in_head_ = state == State::end;
     // A failure is reported when the text before it has been read.
     if (state != State::ready) break;
+    if (is_live) patience_->for_next_chunk = now + silence_max;
   }
   return State::ready;
 }

@@ -6,7 +6,9 @@
 // Used by the processor on which its fibril runs.
 #pragma once
 
+#include <chrono>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,8 +26,12 @@ class EachText final : public CountedSource<> {
   State begin(vm::Fibril& fibril);
   std::string_view head() const { return is_joined_ ? std::string_view(joined_) : piece_.view(); }
   State more(vm::Fibril& fibril);  // adds to head(); end: it is the whole text
-  // Ready: head() has at least so many bytes, or all that this text has left. For a pipe it does not wait.
+  // Ready: head() has at least so many bytes, or all that this text has left. A pipe is only
+  // waited for until it falls silent, so that live rows still come at once.
   State look_ahead(vm::Fibril& fibril, std::size_t bytes);
+  bool has_all_in_head() const { return has_all_in_head_; }  // look_ahead has come to the end of this text.
+  // The wait for a computed item cannot be ended, so look_ahead only asks for one while this returns true.
+  std::function<bool()> has_item_at_hand;
   void skip(std::size_t bytes);                           // of head()
   void put_before(std::string_view text) { join(text); }  // head()
   // From here to the end of this text, head() included, its pieces pass through `rewriter`.
@@ -54,7 +60,11 @@ class EachText final : public CountedSource<> {
 
   // ---- as a source
   vm::ItemSource* items() override { return reader_.source()->items(); }
-  State poll(vm::Fibril& fibril) override { return has_piece_ ? State::ready : fetch(fibril); }
+  State poll(vm::Fibril& fibril) override {
+    if (has_piece_) return State::ready;
+    patience_.reset();
+    return fetch(fibril);
+  }
   data::Text take() override;
   vm::SourceFailure failure() const override { return reader_.failure(); }
 
@@ -64,7 +74,13 @@ class EachText final : public CountedSource<> {
   void join(std::string_view before);
   std::string rewritten(std::string_view piece);
 
+  using Clock = std::chrono::steady_clock;
+  struct Patience {
+    Clock::time_point for_next_chunk, for_all;
+  };
+
   ChunkReader reader_;
+  std::optional<Patience> patience_;  // It is set from the first look ahead in a pipe until the reader needs more.
   CutSource* cuts_ = nullptr;
   std::function<void()> at_cut_;
   std::function<std::string(std::string_view)> rewriter_;
@@ -75,7 +91,7 @@ class EachText final : public CountedSource<> {
   std::string joined_;                   // in its stead, when several were looked at
   std::size_t text_ = 0;                 // its number
   bool has_piece_ = false, is_joined_ = false, has_begun_ = false, is_item_ = false, is_at_cut_ = false;
-  bool has_ended_ = false;
+  bool has_ended_ = false, has_all_in_head_ = false;
 };
 
 }  // namespace m31::words
