@@ -126,12 +126,8 @@ NativeStatus need_fields(NativeCall& call) {
   auto* const rows = native_object<RowStream>(call.args[0]);
   if (!rows->begin_narrowing(call.fibril)) return done(call, call.args[0]);
   std::vector<std::string> names = fields_named_in(call);
-  if (auto* const table = native_object<TableStream>(call.args[0])) {
-    table->read_needed(std::move(names));
-  } else {
-    names.emplace_back(data::columns_with_warnings);
-    rows->read_sparse(std::move(names));
-  }
+  if (!native_object<TableStream>(call.args[0])) names.emplace_back(data::columns_with_warnings);
+  rows->read_sparse(std::move(names));
   return done(call, call.args[0]);
 }
 

@@ -1,6 +1,6 @@
 #include "kernel/vm/flat_cell.h"
 
-#include "kernel/data/moment.h"
+#include "kernel/data/moment_spelling.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/short_text.h"
@@ -14,6 +14,12 @@ constexpr types::TypeKind flat_type_kinds[] = {types::TypeKind::none,     types:
                                                types::TypeKind::int_,     types::TypeKind::float_,
                                                types::TypeKind::duration, types::TypeKind::string};
 
+// The note of such a time is its spelling, which also has its zone.
+std::string zone_spelt_by(std::string_view spelling) {
+  const auto spelt = data::SpeltMoment::of(spelling);
+  return spelt && spelt->offset_s ? data::iso_offset(*spelt->offset_s) : std::string(usual_zone);
+}
+
 bool read_flat_moment(Held moment, FlatCell& cell) {
   const auto part = [&](std::uint32_t i) { return static_cast<std::int64_t>(field_slot(moment.value, i)); };
   cell.form.moment_type = moment.type->id;
@@ -21,6 +27,7 @@ bool read_flat_moment(Held moment, FlatCell& cell) {
     cell.form.kind = CellForm::Kind::time;
     cell.word = part(0);
     if (text_of(part(1)) == usual_zone) return true;
+    if (data::keeps_text(cell.form.format)) return text_of(part(1)) == zone_spelt_by(cell.note);
     cell.note = text_of(part(1));
     return !std::exchange(cell.form.has_note, true);
   }
@@ -64,7 +71,9 @@ Slot FlatCell::make_value(Heap& heap) const {
     std::ranges::copy(std::array{day.year, day.month, day.day}, as<Fixed>(date)->slots);
     return date;
   }
-  const Root zone(heap, make_string(heap, form.has_note && !data::keeps_text(form.format) ? note : usual_zone));
+  const Root zone(heap,
+                  make_string(heap, data::keeps_text(form.format) ? zone_spelt_by(note)
+                                                                  : std::string(form.has_note ? note : usual_zone)));
   const Slot time = make_fixed(heap, 2, 0b10);
   std::ranges::copy(std::array{word, zone.get()}, as<Fixed>(time)->slots);
   return time;

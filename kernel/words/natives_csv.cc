@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "kernel/vm/held.h"
+#include "kernel/vm/lazy_stream.h"
 #include "kernel/formats/csv/table_stream.h"
 
 namespace m31::words {
@@ -31,10 +32,9 @@ bool means_blanks(std::string_view separator) { return separator.find_first_not_
 constexpr std::uint32_t csv_options = 12, tsv_options = 14;
 constexpr std::uint64_t footer_rows_max = 1000;
 
-// The last args: separator, decimal, header, skip and dayFirst are None where they are to be found; then missing, formatted, encoding,
+// The args from `first` on: separator, decimal, header, skip and dayFirst are None where they are to be found; then missing, formatted, encoding,
 // ragged, footer, units and continued; and for TSV, escapes and quotes.
-NativeStatus read_said(NativeCall& call, std::uint32_t option_count, FormSaid& said, std::optional<std::string>& encoding) {
-  const std::uint32_t first = call.arg_count - option_count;
+NativeStatus read_said(NativeCall& call, std::uint32_t first, std::uint32_t option_count, FormSaid& said, std::optional<std::string>& encoding) {
   const auto given = [&](std::uint32_t i) { return vm::held(call.types[first + i], call.args[first + i]); };
   said.has_blank_runs = given(0).type->kind == TypeKind::string && vm::text_of(given(0).value) == "blanks";
   if (said.has_blank_runs) said.separator = ' ';
@@ -68,19 +68,49 @@ NativeStatus read_said(NativeCall& call, std::uint32_t option_count, FormSaid& s
   return NativeStatus::done;
 }
 
-// args: the stream or text, the type of a row unless it is Any, and how the table stands there.
+// `{zip: String}` is either the Type of a record, or a record of Types.
+const Type* record_of_types(const Type* given) {
+  if (given->kind == TypeKind::type_value) return given->args[0];
+  std::vector<const Type*> fields;
+  for (const Type* const field : given->kind == TypeKind::record ? given->args : std::span<const Type* const>())
+    if (field->kind == TypeKind::type_value) fields.push_back(field->args[0]);
+  return !fields.empty() && fields.size() == given->args.size() ? types::record_of(given->names, fields) : nullptr;
+}
+
+// Returns a test of whether the source behind the stages of a computed stream has more, without waiting for it.
+std::function<bool()> test_for_items_at_hand(vm::Slot stream) {
+  while (const vm::Slot input = vm::stage_of(stream).input) stream = input;
+  if (auto* const rows = native_object<RowStream>(stream)) return [has = rows->texts().source().is_all_there()] { return has; };
+  if (vm::as<vm::Handle>(stream)->object->items()) return [has = !native_object<vm::LazyStream>(stream)] { return has; };
+  TextStream* const lines = TextStream::behind(stream);
+  if (!lines || (lines->source() && lines->source()->items())) return nullptr;
+  return [lines = std::shared_ptr<TextStream>(retained(*lines))] {
+    return lines->has_more_at_hand() || lines->has_ended() || (lines->source() && lines->source()->is_all_there());
+  };
+}
+
+// args: the stream or text, the type of a row, and how the table stands there. Rows that are Anys have no such type, and two more args: the
+// types of some columns, and an empty List[(time.Date, time.Time)].
 template <char separator, bool of_text>
 NativeStatus table(NativeCall& call) {
   constexpr std::uint32_t option_count = separator == ',' ? csv_options : tsv_options;
-  const Type* row = types::basic(TypeKind::any);
-  if (call.arg_count > option_count + 1) {
-    row = call.types[1]->args[0];
-    if (row->kind != TypeKind::any)
-      if (auto shape = RowShape::of(row); !shape) return call.raise(ErrorKind::type_error, shape.error());
+  const bool has_row = call.types[1]->kind == TypeKind::type_value;
+  TableOptions options{.usual = separator, .row = has_row ? call.types[1]->args[0] : types::basic(TypeKind::any), .is_of_text = of_text};
+  if (options.row->kind == TypeKind::any) {
+    const auto moments = call.types[call.arg_count - 1]->args[0]->args;
+    options.moments = {moments[0], moments[1]};
   }
-  FormSaid said;
+  if (const vm::Slot listed = has_row ? 0 : call.args[option_count + 1]) {
+    options.types = record_of_types(vm::held(listed).type);
+    if (!options.types || options.types->kind != TypeKind::record)
+      return call.raise(ErrorKind::type_error, "types must be a record of column types, such as {zip: String}");
+  }
+  if (const Type* const declared = options.types ? options.types : options.row; declared->kind != TypeKind::any)
+    if (auto shape = RowShape::of(declared); !shape) return call.raise(ErrorKind::type_error, shape.error());
   std::optional<std::string> encoding;
-  if (const NativeStatus status = read_said(call, option_count, said, encoding); status != NativeStatus::done) return status;
+  if (const NativeStatus status = read_said(call, has_row ? 2 : 1, option_count, options.said, encoding); status != NativeStatus::done) return status;
+  const bool is_computed = !of_text && native_object<vm::LazyStream>(call.args[0]);
+  std::function<bool()> has_item_at_hand = is_computed ? test_for_items_at_hand(call.args[0]) : nullptr;
   constexpr std::string_view word = separator == ',' ? "csv" : "tsv";
   const auto plain_text = [&]() -> std::optional<ChunkReader> {
     if (of_text) return reader_of(counted_text(call.args[0]));
@@ -89,11 +119,25 @@ NativeStatus table(NativeCall& call) {
   };
   std::optional<ChunkReader> text = encoding ? decoded_text(call, word, *encoding) : plain_text();
   if (!text) return NativeStatus::raised;
-  auto* const rows = new TableStream(std::move(*text), {separator, row, said, of_text});
+  auto* const rows = new TableStream(std::move(*text), std::move(options));
+  rows->texts().has_item_at_hand = std::move(has_item_at_hand);
   return done(call, of_text ? vm::make_handle(call.heap, rows) : vm::make_stream_over(call.heap, call.args[0], rows));
 }
 
+// These three get the head of a flow, which may be any stream (kernel/code/flows/second_attempt.h).
+template <bool (TableStream::*test)() const>
+NativeStatus test_table(NativeCall& call) {
+  const auto* const rows = native_object<TableStream>(call.args[0]);
+  return done(call, rows && (rows->*test)());
+}
+NativeStatus read_table_again(NativeCall& call) {
+  return done(call, vm::make_handle(call.heap, native_object<TableStream>(call.args[0])->read_again()));
+}
+
 constexpr vm::NativeEntry csv_entries[] = {
+    {"table.isUnread", test_table<&TableStream::is_unread>},
+    {"table.canReadAgain", test_table<&TableStream::can_read_again>},
+    {"table.readAgain", read_table_again},
     {"csv.stream", table<',', false>},
     {"csv.text", table<',', true>},
     {"tsv.stream", table<'\t', false>},

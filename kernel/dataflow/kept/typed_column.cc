@@ -1,7 +1,7 @@
 #include "kernel/dataflow/kept/typed_column.h"
 
 #include "kernel/code/typed/cell_words.h"
-#include "kernel/data/moment_spelling.h"
+#include "kernel/data/column_kind.h"
 #include "kernel/dataflow/kept/table_packer.h"
 #include "kernel/formats/columns/typed_cells.h"
 #include "kernel/vm/work.h"
@@ -37,7 +37,7 @@ void keep_only_own_values(vm::ColumnTable& cells) {
 bool has_one_type(const vm::CellStore& store) {
   unsigned kinds = 0;
   for (const CellForm& form : store.forms) {
-    if (form.kind == CellForm::Kind::text || form.format == data::label_cell) return false;
+    if (form.kind == CellForm::Kind::text || data::keeps_text(form.format)) return false;
     kinds |= 1U << std::to_underlying(form.kind) >> 1;
   }
   return std::popcount(kinds) <= 1;
@@ -46,61 +46,43 @@ bool has_one_type(const vm::CellStore& store) {
 std::optional<TableColumn> as_plain_numbers(const TableColumn& column) {
   const vm::CellStore& store = *column.values;
   const auto is_plain = [](CellForm form) {
-    return form.is_missing_number() || (form.is_number() && form.format != data::label_cell);
+    return form.kind == CellForm::Kind::none || (form.is_number() && !data::keeps_text(form.format));
   };
   if (!std::ranges::all_of(store.forms, is_plain)) return std::nullopt;
   const bool has_floats = std::ranges::count(store.forms, CellForm::Kind::real, &CellForm::kind) > 0;
   bool is_exact = true;
   const TableColumn converted = with_values(column, [&](std::uint32_t value) {
     const FlatCell cell = store.at(value);
-    if (!cell.form.is_number()) return is_exact &= data::is_missing(cell.text), FlatCell();
-    if (!has_floats || cell.form.kind == CellForm::Kind::real) return cell;
+    if (!has_floats || cell.form.kind != CellForm::Kind::integer) return cell;
     is_exact &= std::abs(cell.number()) < static_cast<double>(code::exact_int_max);
     return FlatCell{{CellForm::Kind::real}, vm::slot_of_float(cell.number())};
   });
   return is_exact ? std::optional(converted) : std::nullopt;
 }
 
-// Returns whether all strings were converted, or nothing after a warning. The call then has the cells.
-std::optional<bool> try_converting(vm::NativeCall& call, const vm::ColumnTable& cells) {
-  bool has_warning = false;
+// Returns whether all strings were converted. The call then has the cells.
+bool try_converting(vm::NativeCall& call, const vm::ColumnTable& cells) {
   call.args[0] = cells.make_list(call.heap);
-  convert_by_cells(call, &has_warning);
+  convert_by_cells(call);
   const auto is_string = [](vm::Slot cell) { return vm::held(cell).type->kind == types::TypeKind::string; };
-  if (has_warning) return std::nullopt;
   return std::none_of(vm::items_of(call.args[0]), vm::items_of(call.args[0]) + cells.row_count, is_string);
 }
 
-// One string that cannot be converted decides for all, and the search for dates ends after about a hundred others.
-bool stays_text(vm::NativeCall& call, const vm::ColumnTable& cells) {
-  constexpr std::size_t sampled_rows = 128;
+// Most columns of text show that in their first rows.
+bool stays_text(const vm::ColumnTable& cells) {
+  constexpr std::uint32_t sampled_rows = 128;
   const auto is_other = [](CellForm form) {
     return form.kind != CellForm::Kind::text && form.kind != CellForm::Kind::none;
   };
   if (std::ranges::any_of(cells.columns[0].values->forms, is_other)) return false;
-  vm::RowNumbers sample;
-  for (std::uint32_t row = 0; row < cells.row_count && sample.size() < sampled_rows; ++row) {
-    vm::note_cancellable_work(sizeof(vm::Slot));
+  data::ColumnSurvey survey;
+  for (std::uint32_t row = 0; row < std::min<std::size_t>(cells.row_count, sampled_rows); ++row) {
     const std::string_view text = cells.columns[0].at(row).text;
-    if (data::is_missing(text)) continue;
-    if (data::SpeltMoment::of(text)) return false;
-    sample.push_back(row);
+    if (!data::is_gap(text) && (data::readings_of(text) & data::as_moment) != 0) return false;
+    survey.add(text, false, {.separator = ';'});
   }
-  return try_converting(call, cells.select(std::move(sample))) == false;
-}
-
-TableColumn as_typed_text(const TableColumn& column) {
-  const auto typed_format = [](CellForm form) {
-    if (data::is_missing_format(form.format)) return data::missing_string_cell;
-    return form.format == data::numeral_cell ? data::typed_code_cell : form.format;
-  };
-  if (std::ranges::all_of(column.values->forms, [&](CellForm form) { return typed_format(form) == form.format; }))
-    return column;
-  return with_values(column, [&](std::uint32_t value) {
-    const FlatCell cell = column.values->at(value);
-    const data::CellFormat format = typed_format(cell.form);
-    return format == cell.form.format ? cell : FlatCell{{CellForm::Kind::text, false, format}, 0, cell.text};
-  });
+  const data::KindOfColumn kind = survey.kind({.separator = ';'});
+  return kind.of == data::KindOfColumn::Of::text && !kind.has_strays;
 }
 
 }  // namespace
@@ -110,10 +92,10 @@ std::optional<TableColumn> typed_column(vm::NativeCall& call, vm::ColumnTable ce
   const types::Type* const any = types::basic(types::TypeKind::any);
   const bool has_markers = vm::list_count(vm::field_slot(call.args[3], 0)) > 0;
   if (!has_markers && has_one_type(*column.values)) return column;
-  if (!has_markers && stays_text(call, cells)) return as_typed_text(column);
+  if (!has_markers && stays_text(cells)) return column;
   keep_only_own_values(cells);
   if (auto numbers = has_markers ? std::nullopt : as_plain_numbers(column)) return numbers;
-  if (column.codes && try_converting(call, {nullptr, true, column.values->size(), {{column.values}}}) == true)
+  if (column.codes && try_converting(call, {nullptr, true, column.values->size(), {{column.values}}}))
     if (const auto distinct = table_for(any, call.args[0]))
       return with_values(column, [&](std::uint32_t value) { return distinct->columns[0].at(value); });
   call.args[0] = cells.make_list(call.heap);

@@ -194,12 +194,11 @@ NativeStatus plain_columns(NativeCall& call) {
   return done(call, table.get());
 }
 
-// args: a stream, and whether `typed` gets its rows.
+// args: a stream.
 NativeStatus is_csv(NativeCall& call) {
   auto* const table = native_object<TableStream>(call.args[0]);
   if (table) table->begin_reading(call.fibril);
   if (table && !table->use.refusal.empty()) return call.raise(ErrorKind::value_error, table->use.refusal);
-  if (table && call.args[1]) table->expect_typed();
   return done(call, table != nullptr);
 }
 

@@ -6,8 +6,8 @@
 
 #include "kernel/vm/held.h"
 #include "kernel/vm/work.h"
+#include "kernel/words/streams/cell_reading.h"
 #include "kernel/words/streams/record_stream.h"
-#include "kernel/words/streams/row_shape.h"
 
 namespace m31::words {
 namespace {
@@ -93,10 +93,14 @@ class LineRowMaker {
 
   static Cell untyped_cell(std::string_view text) {
     if (data::CellNumber number; data::may_be_number(text) && data::read_number(text, number))
-      return {number.is_float ? Cell::State::real : Cell::State::integer, number.format, number.integer, number.real,
+      return {number.is_float ? Cell::State::real : Cell::State::integer,
+              number.format,
+              0,
+              number.integer,
+              number.real,
               text};
     return {.state = Cell::State::text,
-            .format = data::is_code(text) ? data::typed_code_cell : data::plain_cell,
+            .format = data::is_code(text) ? data::numeral_cell : data::plain_cell,
             .text = text};
   }
 

@@ -22,14 +22,14 @@ class TypedColumn {
  public:
   enum Argument : std::uint32_t { cells, name, sources, options, date_type, time_type, wanted, earlier_rows };
 
-  explicit TypedColumn(NativeCall& call, bool* has_warning = nullptr)
-      : call_(call), has_warning_(has_warning), count_(vm::list_count(call.args[cells])) {
+  explicit TypedColumn(NativeCall& call) : call_(call), count_(vm::list_count(call.args[cells])) {
     const auto option = [&](std::uint32_t i) { return vm::field_slot(call.args[options], i); };
     for (std::size_t i = 0; i < vm::list_count(option(0)); ++i)
       said_.missing.emplace_back(vm::text_of(vm::list_at(option(0), i)));
     if (option(1)) said_.order = vm::held(option(1)).value ? data::DayOrder::day_first : data::DayOrder::month_first;
     said_.is_formatted = option(2) != 0;
-    said_.decimal = vm::text_of(option(3)) == "," ? ',' : '.';
+    if (option(3)) said_.decimal = vm::text_of(vm::held(option(3)).value)[0];
+    if (reader() && !said_.decimal) said_.decimal = reader()->notation().decimal;
     if (!said_.missing.empty())
       convert(
           [&](Slot cell) { return std::optional(is_cell_or_string(cell) && said_.is_missing(text(cell)) ? 0 : cell); });
@@ -40,6 +40,10 @@ class TypedColumn {
   const FormSaid& said() const { return said_; }
   vm::Heap& heap() const { return call_.heap; }
   const Type* moment_type(bool is_time) const { return call_.types[is_time ? time_type : date_type]->args[0]; }
+  const TableStream* reader() const {
+    const Slot streams = call_.args[sources];
+    return vm::list_count(streams) ? native_object<TableStream>(vm::list_at(streams, 0)) : nullptr;
+  }
   std::size_t failed_row() const { return failed_row_; }
 
   static bool is_string(Slot cell) { return vm::held(cell).type->kind == TypeKind::string; }
@@ -48,7 +52,7 @@ class TypedColumn {
     return vm::held(cell).type->kind == TypeKind::int_ || vm::held(cell).type->kind == TypeKind::float_;
   }
   static bool is_gap(Slot cell) {
-    return !cell || (is_string(cell) && data::is_missing(vm::text_of(vm::held(cell).value)));
+    return !cell || (is_string(cell) && data::is_gap(vm::text_of(vm::held(cell).value)));
   }
   // The result is a copy, because the heap may move the original.
   static std::string text(Slot cell) {
@@ -100,19 +104,13 @@ class TypedColumn {
   // Returns "sales.csv, line 3, column `day`" or "row 2, column `day`".
   std::string place(std::size_t row) const {
     if (call_.arg_count > earlier_rows) row += call_.args[earlier_rows];
-    const Slot streams = call_.args[sources];
-    const auto* const table = vm::list_count(streams) ? native_object<TableStream>(vm::list_at(streams, 0)) : nullptr;
-    const std::string line = table ? table->places().of(row) : "";
+    const std::string line = reader() ? reader()->places().of(row) : "";
     return fmt::format("{}, column `{}`", line.empty() ? fmt::format("row {}", row + 1) : line,
                        vm::text_of(call_.args[name]));
   }
   std::string shown(std::size_t row) const {
     const Type* const any = types::basic(TypeKind::any);
     return data::show(any, vm::read(any, cell(row))).substr(0, 200);
-  }
-  void warn(std::size_t row, std::string_view what) const {
-    if (has_warning_) return void(*has_warning_ = true);
-    vm::warn(call_.fibril, fmt::format("typed: {}: {}", place(row), what));
   }
 
  private:
@@ -138,7 +136,6 @@ class TypedColumn {
   }
 
   NativeCall& call_;
-  bool* const has_warning_;
   const std::size_t count_;
   FormSaid said_;
   std::size_t failed_row_ = 0;
@@ -146,185 +143,98 @@ class TypedColumn {
 };
 
 // ---------------------------------------------------------------------------------- a type that all cells have
-bool is_number_of(const Type* type, Slot cell) {
-  return cell && vm::as<vm::Box>(cell)->type_id == type->id && vm::cell_format(cell) != data::label_cell;
+// Returns the format of a number without any signs or marks of its spelling.
+data::CellFormat standard_format(data::CellFormat format, std::string_view spelling) {
+  return data::keeps_text(format) && data::portable_number(spelling).empty() ? 0 : format;
 }
 
-// An Int that a Float cannot hold is not a Float.
+// An Int that a Float cannot hold is not a Float. REQUIRES: the cell is a number.
 std::optional<Slot> number_as(const TypedColumn& column, const Type* type, Slot cell) {
-  if (is_number_of(type, cell)) return cell;
-  if (TypedColumn::is_gap(cell)) return 0;
-  vm::Held x = vm::held(cell);
-  data::CellFormat format = vm::cell_format(cell);
-  std::string spelling;
-  if (x.type->kind == TypeKind::string || format == data::label_cell) {
-    spelling = TypedColumn::text(cell);
-    data::CellNumber number;
-    const char decimal = column.said().decimal.value_or('.');
-    const bool is_plain = (decimal == '.' || !spelling.contains('.')) && data::read_number(spelling, number);
-    if (!is_plain && !(column.said().is_formatted && data::read_formatted(spelling, decimal, number)))
-      return std::nullopt;
-    x = {types::basic(number.is_float ? TypeKind::float_ : TypeKind::int_),
-         number.is_float ? vm::slot_of_float(number.real) : static_cast<Slot>(number.integer)};
-    format = !is_plain || (format == data::label_cell && x.type == type) ? number.format : 0;
-  } else {
-    format = 0;
-  }
-  if (const auto whole = static_cast<std::int64_t>(x.value);
-      x.type->kind == TypeKind::int_ && type->kind == TypeKind::float_ && whole <= 1LL << 53 && whole >= -(1LL << 53))
-    x = {type, vm::slot_of_float(static_cast<double>(whole))};
-  return x.type == type ? std::optional(column.make_cell(type, x.value, format, spelling)) : std::nullopt;
+  const vm::Held x = vm::held(cell);
+  if (x.type == type) return cell;
+  const auto whole = static_cast<std::int64_t>(x.value);
+  if (type->kind != TypeKind::float_ || whole > 1LL << 53 || whole < -(1LL << 53)) return std::nullopt;
+  return column.make_cell(type, vm::slot_of_float(static_cast<double>(whole)), 0);
 }
 
-// Converts the strings of a column with `from_string`. Gaps become None, and cells of that type stay.
-template <class FromString>
-bool convert_strings(TypedColumn& column, const Type* type, FromString from_string) {
-  return column.convert([&](Slot cell) -> std::optional<Slot> {
-    if (vm::held(cell).type == type) return cell;
-    if (TypedColumn::is_gap(cell)) return 0;
-    return TypedColumn::is_string(cell) ? from_string(vm::text_of(vm::held(cell).value)) : std::nullopt;
-  });
+Slot without_spelling(const TypedColumn& column, Slot cell) {
+  const vm::Held x = vm::held(cell);
+  if (!data::keeps_text(vm::cell_format(cell))) return cell;
+  if (data::is_moment(x.type)) return column.make_cell(x.type, x.value, data::plain_cell);
+  const bool is_formatted =
+      TypedColumn::is_number(cell) && standard_format(data::kept_text, TypedColumn::text(cell)) == 0;
+  return is_formatted ? column.make_cell(x.type, x.value, 0) : cell;
 }
 
-bool as_iso_moments(TypedColumn& column, const Type* type) {
-  return convert_strings(column, type, [&](std::string_view text) -> std::optional<Slot> {
-    const auto moment = data::iso_moment_of(type, text);
-    if (!moment) return std::nullopt;
-    return column.make_cell(type, vm::build(column.heap(), type, *moment), data::plain_cell);
-  });
-}
-
-bool as_bools(TypedColumn& column) {
-  const Type* const type = types::basic(TypeKind::boolean);
-  return convert_strings(column, type, [&](std::string_view text) -> std::optional<Slot> {
-    const auto truth = data::read_bool(text);
-    if (!truth) return std::nullopt;
-    return column.make_cell(type, *truth, data::kept_text, std::string(text));
-  });
-}
-
-// What the strings of a column say about its dates.
-struct DateSurvey {
-  data::DayOrderVote vote;
-  std::size_t dates = 0, others = 0, first_other = 0;
-  std::optional<std::size_t> first_short;  // a date such as 30.09.25
-  bool has_times = false;
-
-  explicit DateSurvey(const TypedColumn& column) {
-    constexpr std::size_t others_enough = 100;
-    for (std::size_t i = 0; i < column.count() && others <= dates + others_enough; ++i) {
-      vm::note_cancellable_work(cell_work);
-      const Slot cell = column.cell(i);
-      if (TypedColumn::is_gap(cell)) continue;
-      if (const Type* const type = vm::held(cell).type; data::is_moment(type))
-        has_times = has_times || data::is_time(type);
-      else if (TypedColumn::is_string(cell) && add(vm::text_of(vm::held(cell).value), i))
-        ++dates;
-      else if (others++ == 0)
-        first_other = i;
+// The strings of a column are surveyed as a reader does it, and its other values have to be of the same kind.
+class ColumnContent {
+ public:
+  explicit ColumnContent(const TypedColumn& column)
+      : notation_(column.said().notation(column.reader() ? column.reader()->notation().separator : ',')) {
+    for (std::size_t i = 0; i < column.count(); ++i) {
+      vm::note_cancellable_work(sizeof(vm::Box));
+      if (const Slot cell = column.cell(i)) add(cell, !column.reader());
     }
+  }
+
+  bool has_strings() const { return has_strings_; }
+  bool has_numbers() const { return has_numbers_; }
+  data::KindOfColumn kind() const {
+    using Of = data::KindOfColumn::Of;
+    data::KindOfColumn kind = survey_.kind(notation_);
+    if (kind.of == Of::regular) kind.of = kind.has_bools() ? Of::boolean : Of::moment;
+    kind.has_time |= has_times_;
+    const int kinds_of_values = int{has_numbers_ || kind.of == Of::number} +
+                                int{has_moments_ || kind.of == Of::moment} + int{has_bools_ || kind.of == Of::boolean};
+    if (has_others_ || kinds_of_values > 1) kind.of = Of::text;
+    return kind;
   }
 
  private:
-  bool add(std::string_view text, std::size_t row) {
-    const auto spelt = data::SpeltMoment::of(text);
-    if (!spelt || !(spelt->civil_day(data::DayOrder::day_first) || spelt->civil_day(data::DayOrder::month_first)))
-      return false;
-    if (spelt->needs_request()) {
-      // Without its zeros, such a date is more likely a version.
-      if (spelt->form == data::SpeltMoment::Form::compact || text.size() < 8) return false;
-      if (!first_short) first_short = row;
+  void add(Slot cell, bool is_source_unknown) {
+    const vm::Held x = vm::held(cell);
+    if (x.type->kind == TypeKind::string) {
+      has_strings_ = true;
+      survey_.add(vm::text_of(x.value), false, notation_);
+      // It may have stood between semicolons, where nothing speaks for a point.
+      if (is_source_unknown && vm::cell_format(cell) == data::in_doubt(data::Doubt::decimal)) notation_.separator = ';';
+    } else if (TypedColumn::is_number(cell)) {
+      has_numbers_ = true;
+    } else {
+      (data::is_moment(x.type) ? has_moments_ : x.type->kind == TypeKind::boolean ? has_bools_ : has_others_) = true;
+      has_times_ |= data::is_time(x.type);
     }
-    vote.add(*spelt);
-    has_times = has_times || spelt->has_time;
-    return true;
   }
+
+  data::Notation notation_;
+  data::ColumnSurvey survey_;
+  bool has_strings_ = false, has_numbers_ = false, has_moments_ = false, has_times_ = false, has_bools_ = false;
+  bool has_others_ = false;
 };
 
-void warn_of_odd_date(const TypedColumn& column, std::size_t row) {
-  const std::string cell = column.shown(row);
-  column.warn(row, fmt::format("{} is not a date, so the column stays text and sorts as text; `typed(missing: [{}])` "
-                               "reads it as a missing value",
-                               cell, TypedColumn::is_string(column.cell(row)) ? cell : '"' + cell + '"'));
-}
-
-void warn_of_day_order(const TypedColumn& column, const DateSurvey& survey, std::size_t row) {
-  const char* const why =
-      column.said().order != data::DayOrder::unknown ? "is not a valid date in the order that `dayFirst` specifies"
-      : survey.vote.is_split() ? "is among dates of which some have the day first and others the month"
-                               : "may have the day or the month first";
-  const bool can_be_said = column.said().order == data::DayOrder::unknown && !survey.vote.is_split();
-  column.warn(row, fmt::format("{} {}, so the column stays text and sorts as text{}", column.shown(row), why,
-                               can_be_said ? "; write `typed(dayFirst: True)` or `typed(dayFirst: False)`" : ""));
-}
-
-// These cells keep their spelling, because a program may go on using them as strings.
-bool as_spelt_moments(TypedColumn& column) {
-  const DateSurvey survey(column);
-  if (survey.dates <= survey.others) return false;
-  const bool is_order_said = column.said().order != data::DayOrder::unknown;
-  if (survey.others > 0) {
-    if (!survey.first_short) warn_of_odd_date(column, survey.first_other);
-    return false;
-  }
-  if (survey.first_short && !is_order_said) return warn_of_day_order(column, survey, *survey.first_short), false;
-  const data::DayOrder order = is_order_said ? column.said().order : survey.vote.order();
-  std::string too_far;
-  const bool is_converted = column.convert([&](Slot cell) -> std::optional<Slot> {
-    if (!TypedColumn::is_string(cell) || TypedColumn::is_gap(cell)) return TypedColumn::is_gap(cell) ? 0 : cell;
+bool convert_strings(TypedColumn& column, const data::KindOfColumn& kind) {
+  const Column reading = column_of_kind(kind, {column.moment_type(false), column.moment_type(true)});
+  return column.convert([&](Slot cell) -> std::optional<Slot> {
+    if (!TypedColumn::is_string(cell) || vm::cell_format(cell) == data::outlier_cell) return cell;
+    if (TypedColumn::is_gap(cell)) return 0;
     const std::string text = TypedColumn::text(cell);
-    const auto spelt = data::SpeltMoment::of(text);
-    const Type* type = column.moment_type(survey.has_times);
-    auto moment = spelt ? spelt->as(type, order) : std::nullopt;
-    if (!moment && spelt) {
-      moment = spelt->day(order);
-      type = column.moment_type(false);
-      too_far = text;
-    }
-    if (!moment) return std::nullopt;
-    return column.make_cell(type, vm::build(column.heap(), type, *moment), data::kept_text, text);
+    Cell read;
+    if (!read_cell(reading, text, read)) return std::nullopt;
+    if (read.state == Cell::State::moment)
+      read.format = data::plain_cell;
+    else if (kind.of == data::KindOfColumn::Of::number)
+      read.format = vm::cell_format(cell) != 0 ? standard_format(read.format, text) : 0;
+    const Slot made = boxed_cell(column.heap(), read);
+    if (vm::held(made).type->is_ref) vm::share(vm::held(made).value);
+    return made;
   });
-  if (!is_converted) return warn_of_day_order(column, survey, column.failed_row()), false;
-  for (std::size_t i = 0; !too_far.empty() && i < column.count(); ++i)
-    if (column.cell(i) && TypedColumn::text(column.cell(i)) == too_far) {
-      column.warn(i, std::exchange(too_far, {}) + " lies outside the years 1677 to 2262, and is read as its date");
-    }
-  return true;
 }
 
-// In a column that has no single type, a number is a label, and a code equals its number.
-// Returns whether it has both numbers and strings.
-bool mark_mixed_cells(TypedColumn& column) {
-  const auto is_number = [whole = types::basic(TypeKind::int_)->id,
-                          real = types::basic(TypeKind::float_)->id](Slot cell) {
-    return cell && (vm::as<vm::Box>(cell)->type_id == whole || vm::as<vm::Box>(cell)->type_id == real);
-  };
-  const auto is_code = [](Slot cell) { return vm::cell_format(cell) == data::numeral_cell; };
-  if (!column.has([&](Slot cell) { return is_number(cell) || is_code(cell); })) return false;
-  const bool is_mixed = column.has(is_number) && column.has([](Slot cell) {
-    return TypedColumn::is_string(cell) && !TypedColumn::is_gap(cell);
-  });
-  if (!is_mixed && !column.has(is_code)) return false;
-  column.convert([&](Slot cell) {
-    const data::CellFormat format = vm::cell_format(cell);
-    const vm::Held x = vm::held(cell);
-    if (format == data::numeral_cell) return std::optional(column.make_cell(x.type, x.value, data::typed_code_cell));
-    if (format == 0 || format == data::label_cell || !TypedColumn::is_number(cell)) return std::optional(cell);
-    return std::optional(column.make_cell(x.type, x.value, data::label_cell, TypedColumn::text(cell)));
-  });
-  return is_mixed;
-}
-
-// The reader may have taken the column for one of numbers, because it had only seen its beginning.
-void mark_missing_strings(TypedColumn& column) {
-  const auto is_mistaken = [](Slot cell) {
-    return vm::is_missing_cell(cell) && vm::cell_format(cell) != data::missing_string_cell;
-  };
-  if (!column.has(is_mistaken)) return;
-  column.convert([&](Slot cell) {
-    if (!is_mistaken(cell)) return std::optional(cell);
-    return std::optional(column.make_cell(vm::held(cell).type, vm::held(cell).value, data::missing_string_cell));
-  });
+void unify_numbers(TypedColumn& column) {
+  const Type* const real = types::basic(TypeKind::float_);
+  const auto is_of = [](const Type* type) { return [type](Slot cell) { return vm::held(cell).type == type; }; };
+  if (column.has(is_of(real)) && column.has(is_of(types::basic(TypeKind::int_))))
+    column.convert([&](Slot cell) { return TypedColumn::is_number(cell) ? number_as(column, real, cell) : cell; });
 }
 
 // The first strings among numbers learn their place, so that the error of a sum can name it.
@@ -334,7 +244,7 @@ void give_origins(TypedColumn& column) {
   for (std::size_t i = 0; i < column.count() && given < origins_max; ++i) {
     vm::note_cancellable_work(sizeof(vm::Box));
     const Slot cell = column.cell(i);
-    if (!TypedColumn::is_string(cell) || TypedColumn::is_gap(cell)) continue;
+    if (!TypedColumn::is_string(cell) || TypedColumn::is_gap(cell) || data::is_numeral(vm::cell_format(cell))) continue;
     ++given;
     if (!vm::origin_of_cell(cell).empty()) continue;
     vm::share(vm::held(cell).value);
@@ -368,6 +278,8 @@ data::DayOrder first_day_order(Slot cells, bool& has_open) {
 class AskedType {
  public:
   AskedType(const TypedColumn& typed, const Column& column) : typed_(typed), column_(column) {
+    column_.cells.decimal = typed.said().decimal.value_or('.');
+    if (typed.said().is_formatted) column_.cells.sign = data::any_sign;
     column_.order = typed.said().order;
   }
 
@@ -380,23 +292,30 @@ class AskedType {
     const data::CellFormat format = column_.kind == Column::Kind::moment ? data::plain_cell : 0;
     if (x.type == column_.type && !TypedColumn::is_number(cell)) return typed_.make_cell(x.type, x.value, format);
     if (TypedColumn::is_number(cell) && column_.kind <= Column::Kind::real)
-      if (const auto number = number_as(typed_, column_.type, cell)) return number;
+      if (const auto number = number_as(typed_, column_.type, cell)) return without_spelling(typed_, *number);
+    if (vm::cell_format(cell) == data::in_doubt(data::Doubt::decimal) && !typed_.said().decimal && !may_assume_point())
+      return std::nullopt;
     const std::string text =
         data::is_moment(x.type) ? data::iso_of(x.type, vm::read(x.type, x.value)) : TypedColumn::text(cell);
     Cell read;
-    const bool is_formatted = typed_.said().is_formatted && !data::is_missing(text) &&
-                              read_formatted_cell(column_, text, typed_.said().decimal.value_or('.'), read);
-    if (!is_formatted && !read_cell(column_, text, read)) return std::nullopt;
+    if (!read_cell(column_, text, read)) return std::nullopt;
     if (read.state == Cell::State::none) return 0;
     return typed_.make_cell(column_.type, cell_value(typed_.heap(), column_, read), format);
   }
 
   std::string advice(Slot cell) const {
     if (TypedColumn::is_gap(cell)) return fmt::format("; {}? allows missing values", types::show(column_.type));
-    return cell_advice(column_, TypedColumn::text(cell));
+    Column as_read = column_;
+    if (vm::cell_format(cell) == data::in_doubt(data::Doubt::decimal))
+      as_read.cells.of = data::KindOfColumn::Of::doubtful;
+    return cell_advice(as_read, TypedColumn::text(cell));
   }
 
  private:
+  bool may_assume_point() const {
+    return typed_.said().is_formatted && typed_.reader() && typed_.reader()->notation().separator != ';';
+  }
+
   const TypedColumn& typed_;
   Column column_;
 };
@@ -432,10 +351,9 @@ NativeStatus typed_day_order(NativeCall& call) {
   return done(call, vm::make_string(call.heap, order == data::DayOrder::day_first ? "day" : "month"));
 }
 
-// args: a list of one stream, and the number of the row that it has just returned, or -1 before the first.
+// args: a list of one stream, and the number of the row that it has just returned.
 NativeStatus typed_note_place(NativeCall& call) {
-  if (auto* const table = native_object<TableStream>(vm::list_at(call.args[0], 0)))
-    static_cast<std::int64_t>(call.args[1]) < 0 ? table->expect_typed() : table->note_place(call.args[1]);
+  if (auto* const table = native_object<TableStream>(vm::list_at(call.args[0], 0))) table->note_place(call.args[1]);
   return done(call, 0);
 }
 
@@ -460,19 +378,17 @@ constexpr vm::NativeEntry typed_entries[] = {{"typed.byCells", typed_by_cells},
 
 }  // namespace
 
-void convert_by_cells(NativeCall& call, bool* has_warning) {
-  TypedColumn column(call, has_warning);
-  const auto as_numbers = [&](TypeKind kind) {
-    const Type* const type = types::basic(kind);
-    return !column.has([type](Slot cell) { return !is_number_of(type, cell); }) ||
-           column.convert([&](Slot cell) { return number_as(column, type, cell); });
-  };
-  if (!as_numbers(TypeKind::int_) && !as_numbers(TypeKind::float_) &&
-      !as_iso_moments(column, column.moment_type(false)) && !as_iso_moments(column, column.moment_type(true)) &&
-      !as_bools(column) && !as_spelt_moments(column)) {
-    mark_missing_strings(column);
-    if (mark_mixed_cells(column)) give_origins(column);
+void convert_by_cells(NativeCall& call) {
+  TypedColumn column(call);
+  const ColumnContent content(column);
+  const data::KindOfColumn kind = content.kind();
+  if (content.has_strings() && (kind.of == data::KindOfColumn::Of::text || !convert_strings(column, kind))) {
+    if (content.has_numbers() || kind.has_strays) give_origins(column);
+    return;
   }
+  if (column.has([](Slot cell) { return data::keeps_text(vm::cell_format(cell)); }))
+    column.convert([&](Slot cell) { return std::optional(without_spelling(column, cell)); });
+  unify_numbers(column);
 }
 
 }  // namespace m31::words

@@ -6,7 +6,7 @@
 namespace m31::words {
 
 // The call has the arguments of `_typedByCells` in share/m31/cell_words.m31. This replaces the first by the converted
-// cells. Unless `has_warning` is null, a warning only sets that.
-void convert_by_cells(vm::NativeCall& call, bool* has_warning = nullptr);
+// cells.
+void convert_by_cells(vm::NativeCall& call);
 
 }  // namespace m31::words

@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <ranges>
 #include <utility>
 
-#include "kernel/data/column_names.h"
 #include "kernel/data/figures.h"
 #include "kernel/data/formula_guard.h"
 #include "kernel/formats/csv/usual_cells.h"
@@ -23,80 +23,8 @@ void RowScanner::begin_text(const TableForm& form) {
 void RowScanner::remember(const Memory& memory) {
   begin_text(memory.form);
   cutter_.remember(memory.cutter);
-  is_for_typed_ = memory.is_for_typed;
-  skipped_ = memory.skipped;
   has_blank_runs_ = false;
-  has_surveyed_ = true;
   bind_columns();
-}
-
-void RowScanner::bind_columns() {
-  const std::span<Column> columns = header_.shape().columns();
-  const std::span<const int> places = header_.places();
-  cells_.resize(columns.size());
-  targets_.clear();
-  std::vector<bool> is_in_text(columns.size());
-  for (std::size_t i = 0; i < places.size(); ++i) {
-    if (places[i] < 0) continue;
-    const auto place = static_cast<std::size_t>(places[i]);
-    is_in_text[place] = true;
-    targets_.push_back({i, &columns[place], &cells_[place]});
-  }
-  for (std::size_t i = 0; i < columns.size(); ++i) {
-    columns[i].met_odd_cell = &has_odd_cell_;
-    if (!is_in_text[i]) read_cell(columns[i], {}, cells_[i]);
-  }
-  bind_used_columns();
-}
-
-// If a column is missing, rows are made whole, so that the error can list the columns that there are.
-void RowScanner::bind_used_columns() {
-  if (!options_.needed) skipped_.clear();
-  const RowShape& shape = header_.shape();
-  const auto exists = [&](const std::string& name) { return shape.find(name) >= 0; };
-  narrow_type_ = nullptr;
-  narrow_cells_.clear();
-  block_cells_.clear();
-  block_fields_.clear();
-  if (options_.only && std::ranges::all_of(*options_.only, exists)) {
-    narrow_type_ = RowShape::of_cells(*options_.only).type();
-    for (const std::string& name : *options_.only)
-      narrow_cells_.push_back(&cells_[static_cast<std::size_t>(shape.find(name))]);
-  }
-  filled_.clear();
-  for (std::uint32_t i = 0; has_sparse_rows() && i < shape.columns().size(); ++i)
-    if (is_used(shape.columns()[i])) filled_.push_back(i);
-  used_.clear();
-  unused_.clear();
-  for (const Target& target : targets_) (is_used(*target.column) ? used_ : unused_).push_back(target);
-  unused_bits_ = 0;
-  for (std::size_t i = 0; i < unused_.size() && unused_[i].number < unused_places_.size(); ++i) {
-    unused_bits_ |= std::uint64_t{1} << unused_[i].number;
-    unused_places_[unused_[i].number] = static_cast<std::uint8_t>(i);
-  }
-}
-
-bool RowScanner::is_used(const Column& column) const {
-  if (options_.filled) return data::may_be_used(column.name, *options_.filled);
-  if (options_.needed) return !std::ranges::binary_search(skipped_, column.name);
-  return !narrow_type_ || types::field_index(narrow_type_, column.name) >= 0;
-}
-
-// The first code of a column is reported, whether or not the program looks at it.
-inline bool RowScanner::has_new_code(std::string_view record) const {
-  const CsvMarks& marks = *cutter_.marks();
-  const auto is_new_code = [&](const Target& target) {
-    const std::string_view text = marks.cell(record, target.number);
-    // A code starts with a zero, or has too many digits for an Int. A sign, a blank or a quote may come before that.
-    if (text.size() < 2 || text[0] > '9' || (text[0] > '0' && text.size() + (text[0] == '9' ? 1 : 0) < 20) ||
-        target.column->is_code)
-      return false;
-    return data::is_code(text[0] == '"' ? text.substr(1, text.size() - 2) : text);
-  };
-  if (marks.possible_codes() == UINT64_MAX) return std::ranges::any_of(unused_, is_new_code);
-  for (std::uint64_t left = marks.possible_codes() & unused_bits_; left != 0; left &= left - 1)
-    if (is_new_code(unused_[unused_places_[std::countr_zero(left)]])) return true;
-  return false;
 }
 
 // Only the cells of `targets` are looked at. REQUIRES: the row has as many cuts as the text has columns.
@@ -106,8 +34,9 @@ template <class Read>
   for (const Target& target : targets) {
     std::string_view text = cutter_.marks()->cell(record, target.number);
     auto at = static_cast<std::size_t>(text.data() - record.data());
-    if (!text.empty() && text[0] == '"' && !cutter_.take_quoted(record, at, text)) return false;
-    if (!read(*target.column, data::without_formula_guard(text), *target.cell)) return false;
+    const bool is_quoted = text.starts_with('"');
+    if (is_quoted && !cutter_.take_quoted(record, at, text)) return false;
+    if (!read(*target.column, data::without_formula_guard(text), *target.cell, is_quoted)) return false;
   }
   return true;
 }
@@ -115,16 +44,30 @@ template <class Read>
 [[gnu::always_inline]] inline bool RowScanner::has_usual_form(std::string_view record) const {
   if (!cutter_.marks() || cutter_.marks()->cuts().size() + 1 != header_.width() || record.empty()) return false;
   if (record[0] == form().separator || record[0] == ' ' || header_.is_repeated_by(record)) return false;
-  return (cutter_.is_ascii() || is_valid(record)) && !has_new_code(record);
+  return cutter_.is_ascii() || is_valid(record);
 }
 
 bool RowScanner::read_usual(std::string_view record) {
   if (!has_usual_form(record)) return false;
   cutter_.begin_row();
-  if (!read_cut_row(record, used_, read_cell)) return false;
-  // report_odd_cells looks at all cells, and those that were not read still point into an earlier row.
-  if (has_odd_cell_) [[unlikely]]
-    for (const Target& target : unused_) target.cell->state = Cell::State::absent;
+  if (survey_) [[unlikely]]
+    return is_cut_ = true, survey_row(record);
+  return read_cut_row(record, used_, read_cell);
+}
+
+bool RowScanner::survey_row(std::string_view record) {
+  surveyed_bytes_ += record.size() + 1;
+  const bool is_even = is_cut_ && cutter_.marks()->cuts().size() + 1 == surveys_.size();
+  if (!is_even && is_short_remark(record)) return true;
+  const data::Notation notation = options_.said.notation(form().separator);
+  for (std::size_t number = 0, at = 0; number < surveys_.size() && at <= record.size(); ++number) {
+    std::string_view text = is_even ? cutter_.marks()->cell(record, number) : std::string_view();
+    const std::size_t begin = is_even ? static_cast<std::size_t>(text.data() - record.data()) : at;
+    const bool is_quoted = has_quote_at(record, begin);
+    if ((is_quoted || !is_even) && !cutter_.take(record, at = begin, true, text)) break;
+    if (has_blank_runs_ && number + 1 == surveys_.size() && at <= record.size()) text = record.substr(begin);
+    if (!options_.said.is_missing(text)) surveys_[number]->add(data::without_formula_guard(text), is_quoted, notation);
+  }
   return true;
 }
 
@@ -134,43 +77,17 @@ bool RowScanner::check_encoding(std::string_view record) {
          report_.fail("the text is not UTF-8: pass its encoding, such as `encoding: \"windows-1252\"`");
 }
 
-void RowScanner::begin_row(std::string_view record) {
-  cutter_.begin_row();
-  if (has_plain_numbers()) return;
-  doubtful_ = {};
-  numbers_.clear();
-  numbers_.reserve(record.size());
+// Only the columns that the program uses can contradict their kinds.
+bool RowScanner::put(const Column& column, std::string_view text, Cell& cell, bool is_quoted) const {
+  if (!options_.said.is_missing(text) && read_cell(column, text, cell, is_quoted)) return true;
+  if (!options_.said.is_missing(text) && is_used(column)) return false;
+  cell = {.state = Cell::State::none};
+  return accept(column, cell);
 }
 
-bool RowScanner::put(const Column& column, std::string_view text, Cell& cell) {
-  if (options_.said.is_missing(text)) {
-    cell = {.state = Cell::State::none};
-    return accept(column, cell);
-  }
-  if (options_.said.is_formatted && read_formatted_cell(column, text, form().decimal, cell)) return true;
-  return has_plain_numbers() ? read_cell(column, text, cell) : put_figure(column, text, cell);
-}
-
-bool RowScanner::put_figure(const Column& column, std::string_view text, Cell& cell) {
-  if (column.kind == Column::Kind::text || column.kind == Column::Kind::moment) return read_cell(column, text, cell);
-  if (with_point(text, form(), number_text_)) {
-    const std::size_t kept = numbers_.size();
-    numbers_ += number_text_;  // There is room, because it is never longer than the cell.
-    if (!read_cell(column, std::string_view(numbers_).substr(kept), cell)) return false;
-    if (form().decimal == '.' && cell.format != 0 && cell.state != Cell::State::text) {
-      cell.format = data::kept_text;
-      cell.text = text;
-    }
-    return true;
-  }
-  data::CellNumber with_a_point;
-  if (form().decimal == '.' || !text.contains('.') || !data::read_number(text, with_a_point))
-    return read_cell(column, text, cell);
-  cell.text = text;
-  cell.state = Cell::State::text;
-  cell.format = data::doubtful_cell;
-  doubtful_ = text;
-  return column.kind == Column::Kind::any;
+bool RowScanner::refuse_cell(const Column& column, const Cell& cell) {
+  misfit_ = &column;
+  return report_.fail(column.kind == Column::Kind::any ? contradiction(column, cell.text) : misfit(column, cell));
 }
 
 bool RowScanner::read_empty_row() {
@@ -182,15 +99,15 @@ bool RowScanner::read_empty_row() {
 bool RowScanner::read(vm::Fibril& fibril, std::string_view record, std::string_view ahead, bool& is_row) {
   is_row = record.find_first_not_of(' ') != std::string_view::npos && !(form().is_fenced && is_remark(record, form()));
   if (!is_row) return true;
-  begin_row(record);
+  misfit_ = nullptr;
+  cutter_.begin_row();
+  if (survey_) return survey_row(record);
   const std::size_t spare = header_.first_spare();
   const bool is_even = is_cut_ && cutter_.marks()->cuts().size() + 1 == header_.width();
   const bool has_spare =
       is_even && spare > 0 &&
       record.find_first_not_of(form().separator, cutter_.marks()->cuts()[spare - 1]) != std::string_view::npos;
-  const auto put_cell = [this](const Column& column, std::string_view text, Cell& cell) {
-    return put(column, text, cell);
-  };
+  const auto put_cell = std::bind_front(&RowScanner::put, this);
   if (is_even && !has_spare && read_cut_row(record, targets_, put_cell)) return true;
   if (cutter_.has_first_backslash(record) &&
       !cutter_.take_backslashes_as_text(std::string(record) + '\n' + std::string(ahead)))
@@ -214,7 +131,7 @@ bool RowScanner::may_be_several_rows(std::string_view record) const {
 }
 
 bool RowScanner::read_cell_by_cell(vm::Fibril& fibril, std::string_view record, bool& is_row) {
-  begin_row(record);
+  cutter_.begin_row();
   for (const Target& target : targets_) target.cell->state = Cell::State::absent;
   const std::size_t width = header_.width(), spare = header_.first_spare();
   std::size_t number = 0;
@@ -243,7 +160,8 @@ bool RowScanner::read_cell_by_cell(vm::Fibril& fibril, std::string_view record, 
     }
     const Column& column = header_.shape().columns()[static_cast<std::size_t>(place)];
     Cell& cell = cells_[static_cast<std::size_t>(place)];
-    if (!put(column, data::without_formula_guard(text), cell)) return report_.fail(misfit(column, cell));
+    if (!put(column, data::without_formula_guard(text), cell, has_quote_at(record, begin)))
+      return is_short_remark(record) ? refuse_count(record, 0, is_row) : refuse_cell(column, cell);
   }
   return number >= width || fill_short_row(record, number, is_row);
 }
@@ -318,7 +236,7 @@ void RowScanner::copy_cells_to(CellBlock& block) const {
 }
 
 bool RowScanner::read_usual_to(std::string_view record, CellBlock& block) {
-  if (has_odd_cell_ || !has_usual_form(record)) return false;
+  if (!watched_.empty() || !has_usual_form(record)) return false;
   cutter_.begin_row();
   Cell* next = block.next_cells();
   bool is_in_record = true;
@@ -334,9 +252,9 @@ bool RowScanner::read_usual_to(std::string_view record, CellBlock& block) {
     auto at = static_cast<std::size_t>(text.data() - record.data());
     if (!cutter_.take_quoted(record, at, text)) return false;
     is_in_record &= text.data() == inside;
-    return read_cell(*target.column, data::without_formula_guard(text), cell);
+    return read_cell(*target.column, data::without_formula_guard(text), cell, true);
   });
-  if (std::exchange(has_odd_cell_, false) || !is_read) return false;
+  if (!is_read) return false;
   // The text lacks these columns.
   for (std::size_t i = used_.size(); i < block_cells_.size(); ++i) *next++ = *block_cells_[i];
   if (!is_in_record || used_.size() < block_cells_.size()) block.keep_strings(record);
@@ -352,7 +270,7 @@ vm::Slot RowScanner::make_row(vm::Heap& heap) const {
     }
     return vm::make_box(heap, narrow_type_->id, narrow.get(), true);
   }
-  if (has_sparse_rows()) {
+  if (options_.filled) {
     const vm::Root sparse(heap, vm::make_row_record(heap, header_.shape().type()));
     for (const std::uint32_t i : filled_) {
       const vm::Slot cell = boxed_cell(heap, cells_[i]);

@@ -112,9 +112,7 @@ Fit fit_of(const Grid& grid, std::size_t first, std::size_t width) {
   return fit;
 }
 
-bool is_missing(std::string_view cell) {
-  return data::is_missing(cell) || cell == "-" || cell == "?" || cell == "NULL";
-}
+bool is_missing(std::string_view cell) { return data::is_missing(cell) || cell == "-" || cell == "?"; }
 
 bool could_be_names(std::span<const std::string_view> cells) {
   while (!cells.empty() && cells.back().empty()) cells = cells.first(cells.size() - 1);
@@ -306,44 +304,6 @@ bool is_usual(std::string_view text, char usual) {
   return above.find("\n\n") == std::string_view::npos && above.find("\n\r\n") == std::string_view::npos;
 }
 
-// `1,50` says that a comma marks decimals; `1,500` does not, and `1.50` says that none does.
-void find_decimal(const Candidate& made, bool is_said, TableForm& form) {
-  std::size_t commas = 0, points = 0, grouped_by_points = 0, grouped_by_commas = 0;
-  std::string number;
-  for (std::size_t i = made.names + 1; i < made.grid.rows.size(); ++i)
-    for (const std::string_view cell : made.grid.of(made.grid.rows[i])) {
-      if (!data::is_figure(cell) || cell.find_first_of(",.") == std::string_view::npos) continue;
-      const data::Figure with_comma = data::read_figure(cell, ',', number);
-      const data::Figure with_point = data::read_figure(cell, '.', number);
-      if (with_comma == data::Figure::grouped) ++grouped_by_points;
-      if (with_point == data::Figure::grouped) ++grouped_by_commas;
-      if (with_comma == data::Figure::plain && with_point == data::Figure::none) ++commas;
-      if (with_point == data::Figure::plain && with_comma == data::Figure::none) ++points;
-    }
-  if (!is_said && form.separator != ',' && commas + grouped_by_points > 0) {
-    if (points + grouped_by_commas == 0) {
-      form.decimal = ',';
-    } else {
-      form.told +=
-          std::string(form.told.empty() ? "" : "; ") +
-          "both `,` and `.` appear as decimal marks, and only cells with `.` are read as numbers: add `decimal: "
-          "\",\"` to read those with `,`";
-    }
-  }
-  form.has_groups = (form.decimal == ',' ? grouped_by_points : grouped_by_commas) > 0;
-}
-
-// A figure in quotes with a comma in it, as "1,250.40" of a CSV.
-bool has_quoted_figure(std::string_view text) {
-  for (std::size_t at = 0; (at = text.find('"', at)) != std::string_view::npos; ++at) {
-    std::size_t end = at + 1;
-    while (end < text.size() && (is_ascii_digit(text[end]) || text[end] == '-' || text[end] == '.' || text[end] == ','))
-      ++end;
-    if (end > at + 3 && end < text.size() && text[end] == '"') return true;
-  }
-  return false;
-}
-
 bool is_padded(const Candidate& made, std::string_view text) {
   std::size_t behind = 0;
   for (const Grid::Row& row : made.grid.rows) {
@@ -378,12 +338,6 @@ bool is_total(std::string_view row, const TableForm& form) {
   return std::ranges::find(totals, word) != std::end(totals);
 }
 
-bool with_point(std::string_view cell, const TableForm& form, std::string& number) {
-  const data::Figure figure = data::read_figure(cell, form.decimal, number);
-  return figure == data::Figure::grouped || (figure == data::Figure::plain && form.decimal == ',') ||
-         (figure == data::Figure::unknown && form.has_groups && cell.find(' ') == std::string_view::npos);
-}
-
 std::optional<TableForm> form_of(std::string_view text, bool is_whole, char usual, const FormSaid& said) {
   const bool is_all = is_whole || text.size() >= form_bytes_max;
   if (text.size() > form_bytes_max) {
@@ -393,11 +347,9 @@ std::optional<TableForm> form_of(std::string_view text, bool is_whole, char usua
   if (!is_all && std::ranges::count(text, '\n') < 2) return std::nullopt;
   TableForm form;
   form.separator = said.separator.value_or(usual);
-  form.decimal = said.decimal.value_or('.');
   form.has_names = said.has_names.value_or(true);
   const bool is_plain = is_usual(text, usual);
-  const bool is_told = said.separator || said.skipped_lines || said.decimal;
-  if (is_plain && usual == ',' && !is_told && !has_quoted_figure(text)) return form;
+  if (is_plain && usual == ',' && !said.separator && !said.skipped_lines) return form;
 
   std::size_t at = 0, line = 0;
   const auto pass = [&] {
@@ -462,7 +414,6 @@ std::optional<TableForm> form_of(std::string_view text, bool is_whole, char usua
   if (!above.empty())
     form.told = "the names of the columns are in line " + std::to_string(form.skipped_lines + 1) + ", below `" +
                 std::string(above.substr(0, 60)) + "`";
-  if (has_table) find_decimal(best, said.decimal.has_value(), form);
   if (has_table && form.has_names) form.doubt = doubt_about_header(best, said, form.skipped_lines + 1);
   form.is_padded = has_table && form.separator != ' ' && is_padded(best, text);
   return form;

@@ -1,7 +1,7 @@
-// TableForm: how a table stands in a text: what separates its cells, what marks decimals, and where the row with the
+// TableForm: how a table stands in a text: what separates its cells, and where the row with the
 // names of its columns is. Found by a look at the beginning of the text, as far as it is not said. Pure.
 //
-// People, devices and spreadsheets write them in many ways: with semicolons and decimal commas where a comma is the
+// People, devices and spreadsheets write them in many ways: with semicolons where a comma is the
 // decimal mark, with a title, notes or comments above the names, with a line `sep=;` for Excel. A usual table is known
 // by its first two lines.
 #pragma once
@@ -14,7 +14,7 @@
 #include <tuple>
 #include <vector>
 
-#include "kernel/data/moment_spelling.h"
+#include "kernel/data/column_kind.h"
 
 namespace m31::words {
 
@@ -44,13 +44,13 @@ struct FormSaid {
   auto fields() {
     return std::tie(separator, decimal, has_names, skipped_lines, has_blank_runs, is_formatted, order, missing);
   }
+  data::Notation notation(char in_text) const { return {in_text, decimal, order, is_formatted}; }
   bool is_missing(std::string_view cell) const { return std::ranges::find(missing, cell) != missing.end(); }
 };
 
 struct TableForm {
   char separator = ',';
-  char decimal = '.';
-  bool has_groups = false;  // thousands are marked: 1,234.50, or 1.234,50 where a comma marks decimals
+  std::pair<char, bool> unused;  // Checkpoints have these.
   bool has_names = true;
   bool is_padded = false;                            // a blank stands behind each separator
   bool has_comments = false;                         // lines that begin with # and are no row
@@ -60,8 +60,8 @@ struct TableForm {
   std::string doubt;                                 // This is an error: the first lines can be read in several ways.
 
   auto fields() {
-    return std::tie(separator, decimal, has_groups, has_names, is_padded, has_comments, is_fenced, skipped_lines,
-                    skipped_bytes, told);
+    return std::tie(separator, unused.first, unused.second, has_names, is_padded, has_comments, is_fenced,
+                    skipped_lines, skipped_bytes, told);
   }
   bool operator==(const TableForm&) const = default;
   // Returns the form of the rows alone, without what concerns the beginning of the text.
@@ -92,9 +92,5 @@ inline bool may_be_total(std::string_view row) {
   const char second = row.size() > 1 ? static_cast<char>(row[1] | 0x20) : ' ';
   return second == 'o' || second == 'u' || second == 'r' || second == 'e';
 }
-
-// A number with a decimal comma or marks between thousands as programs write it: 1.234,50 is 1234.50. False: it is
-// none, or needs no change, or nobody can tell (1.234).
-bool with_point(std::string_view cell, const TableForm& form, std::string& number);
 
 }  // namespace m31::words

@@ -44,7 +44,6 @@ std::string no_column(std::string_view name, std::span<const std::string> names)
 
 TableHeader TableHeader::between_texts() const {
   TableHeader header = *this;
-  for (Column& column : header.shape_.columns()) column.watched_gaps = column.watched_strings = 0;
   header.first_width_ = 0;
   header.begins_with_data_ = false;
   return header;

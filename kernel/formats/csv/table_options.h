@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "kernel/formats/csv/table_form.h"
-#include "kernel/types/type.h"
+#include "kernel/formats/csv/table_kinds.h"
+#include "kernel/words/streams/row_shape.h"
 
 namespace m31::words {
 
@@ -18,9 +18,13 @@ struct TableOptions {
   std::optional<std::vector<std::string>> only;  // The program looks at no other columns.
   // The same, but the rows keep all their columns. A name may also be one that `joinBy` makes, such as `id2` from `id`.
   std::optional<std::vector<std::string>> filled;
-  // This is like `filled`, but other columns are only skipped if they cannot cause a warning. TableState encodes it.
-  std::optional<std::vector<std::string>> needed;
+  const types::Type* types = nullptr;  // This record declares the types of some columns of rows that are Anys.
+  MomentTypes moments;
+  TableKinds kinds;
+  bool surveys_all = false;  // The first guess of the kinds has failed.
 
+  // Checkpoints have the first list, and the newer ones also the second.
+  auto more_fields() { return std::tie(said.rows, types, moments, kinds, surveys_all); }
   auto fields() { return std::tie(usual, row, said, is_of_text, only, filled); }
   bool is_tsv(const TableForm& form) const { return usual == '\t' && form.separator == '\t'; }
 };

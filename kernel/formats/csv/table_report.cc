@@ -35,11 +35,11 @@ std::string TableReport::where() const {
 }
 
 void TableReport::warn_of_text(vm::Fibril& fibril, std::string_view what) const {
-  vm::warn(fibril, name() + ": " + std::string(what));
+  if (!is_muted_) vm::warn(fibril, name() + ": " + std::string(what));
 }
 
 void TableReport::warn_at_line(vm::Fibril& fibril, std::string_view what) {
-  vm::warn(fibril, line_name() + ": " + std::string(what));
+  if (!is_muted_) vm::warn(fibril, line_name() + ": " + std::string(what));
 }
 
 bool TableReport::fail_anywhere(std::string message) {

@@ -47,11 +47,12 @@ class TableReport {
   void lose_count() { knows_lines_ = false; }  // It starts in the middle of a text.
 
   // These are reported once for each text.
-  enum class Oddity : std::uint8_t { long_rows = 1, doubtful_number = 4 };
+  enum class Oddity : std::uint8_t { long_rows = 1 };
   bool is_new(Oddity oddity) {
     const std::uint8_t before = std::exchange(reported_, reported_ | std::to_underlying(oddity));
     return before != reported_;
   }
+  void mute() { is_muted_ = true; }  // It gives no warnings.
   void warn_of_text(vm::Fibril& fibril, std::string_view what) const;
   void warn_at_line(vm::Fibril& fibril, std::string_view what);
   // Returns "sales.csv, line 3".
@@ -72,7 +73,7 @@ class TableReport {
   std::int64_t line_ = 0, next_line_ = 1;  // The row that was read last begins at line_.
   std::uint64_t row_ = 0;
   std::uint8_t reported_ = 0;
-  bool knows_lines_ = true, has_guessed_line_ = false;
+  bool knows_lines_ = true, has_guessed_line_ = false, is_muted_ = false;
   std::string open_at_, fault_;
 };
 

@@ -24,26 +24,28 @@ bool starts_with_sound_rows(CsvMarks& marks, std::string_view text, std::size_t 
 
 bool TableState::equals(const ReaderState& other, bool before_text) const {
   const auto& that = static_cast<const TableState&>(other);
+  if (options.kinds != that.options.kinds) return false;
   if (!before_text)
     return is_in_text == that.is_in_text && reported == that.reported && scanner == that.scanner &&
            header == that.header;
   return scanner.form.has_names == that.scanner.form.has_names && header.between_texts() == that.header.between_texts();
 }
 
-// The needed and the skipped columns are an optional ending, since states without them are stored in checkpoints.
 std::string TableState::encode() const {
-  const std::string ending = options.needed ? codec::encode(options.needed) + codec::encode(scanner.skipped) : "";
-  return tag + codec::encode(options.said.rows) + codec::encode(*this) + ending;
+  std::string bytes(1, tag);
+  TableOptions copy = options;
+  std::apply([&](const auto&... field) { (codec::write(field, bytes), ...); }, copy.more_fields());
+  return bytes + codec::encode(*this);
 }
 
+// A state with the second tag may end in lists of columns that could be skipped, which only saved time.
 SharedState TableState::decode(std::string_view bytes) {
   auto state = std::make_shared<TableState>(TableOptions(), TableHeader(nullptr));
-  const bool has_rows = bytes.starts_with(tag);
+  const bool has_more = bytes.starts_with(tag);
   bytes.remove_prefix(1);
-  if (has_rows && !codec::read(bytes, state->options.said.rows)) return nullptr;
-  if (!codec::read(bytes, *state) || !state->options.row) return nullptr;
-  if (bytes.empty()) return state;
-  return codec::read(bytes, state->options.needed) && codec::read(bytes, state->scanner.skipped) ? state : nullptr;
+  const auto read_all = [&](auto&... field) { return (codec::read(bytes, field) && ...); };
+  if (has_more && !std::apply(read_all, state->options.more_fields())) return nullptr;
+  return codec::read(bytes, *state) && state->options.row && (bytes.empty() || !has_more) ? state : nullptr;
 }
 
 RowStream* TableState::open(ChunkReader input) const {

@@ -14,7 +14,7 @@ struct TableState final : ReaderState {
   RowStream* open(ChunkReader input) const override;
   RowStream* open_at_start(ChunkReader input) const override;
   std::size_t guess_begin(std::string_view text) const override;
-  // A state with the second tag lacks FormSaid::Rows, and is only found in checkpoints.
+  // A state with the second tag lacks TableOptions::more_fields, and is only found in checkpoints.
   static constexpr char tag = 'T', short_tag = 't';
   std::string encode() const override;
   static SharedState decode(std::string_view bytes);  // Returns null if they are malformed.

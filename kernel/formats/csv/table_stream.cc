@@ -26,7 +26,7 @@ NativeStatus TableStream::next(NativeCall& call) {
 
 void TableStream::expect_columns(std::vector<std::string> names) {
   if (!header_.is_known() && options_.said.has_names != false)
-    survey_.emplace(texts_->source().inputs(), std::move(names));
+    header_survey_.emplace(texts_->source().inputs(), std::move(names));
 }
 
 void TableStream::read_sparse(std::vector<std::string> names) {
@@ -36,8 +36,8 @@ void TableStream::read_sparse(std::vector<std::string> names) {
 }
 
 void TableStream::read_all() {
-  options_.only = options_.filled = options_.needed = std::nullopt;
-  survey_.reset();
+  options_.only = options_.filled = std::nullopt;
+  header_survey_.reset();
   if (header_.is_known()) scanner_.bind_columns();
 }
 
@@ -61,6 +61,7 @@ NativeStatus TableStream::read_next(NativeCall& call, bool& found) {
     }
     if (!held_record_.empty()) [[unlikely]] {
       if (const NativeStatus status = read_held(call, found); status != NativeStatus::done || found) return status;
+      continue;
     }
     if (std::string_view record; !footer_.empty() && release_from_footer(record)) [[unlikely]] {
       begin_unusual(record);
@@ -96,12 +97,16 @@ NativeStatus TableStream::read_next(NativeCall& call, bool& found) {
     if (is_regular_ && scanner_.read_usual(record)) [[likely]] {
       report_.begin_record(scanner_.cutter().inner_line_ends(record));
       report_.count_row();
-      finish_row(call.fibril, record);
+      finish_row(record);
       found = true;
       return NativeStatus::done;
     }
     if (scanner_.cutter().is_open() && !close_row(record)) continue;
     lacks_line_end_ = source_->lacks_line_end();
+    if (record.empty() && header_.width() == 1 && header_.is_dynamic() && !is_first_row_ && footer_.empty()) {
+      ++empty_rows_;
+      is_regular_ = false;
+    }
     if (options_.said.rows.footer_rows() > 0 && !is_first_row_)
       hold_for_footer(record);
     else
@@ -136,9 +141,9 @@ bool TableStream::release_from_footer(std::string_view& record) {
   return true;
 }
 
-inline void TableStream::finish_row(vm::Fibril& fibril, std::string_view record) {
+inline void TableStream::finish_row(std::string_view record) {
   is_total_ = may_be_total(record) && header_.width() > 1 && is_total(record, scanner_.form());
-  scanner_.finish_row(fibril);
+  scanner_.finish_row();
 }
 
 // The first row may be of any kind. The others are the usual rows that follow it in the same chunk.
@@ -163,7 +168,7 @@ NativeStatus TableStream::next_block(NativeCall& call, ColumnBlock*& block) {
       break;
     }
     report_.count_row();
-    finish_row(call.fibril, record);
+    finish_row(record);
     if (!is_in_block) scanner_.copy_cells_to(block_);
     block_.add_row(report_.line());
   }
@@ -171,7 +176,7 @@ NativeStatus TableStream::next_block(NativeCall& call, ColumnBlock*& block) {
 }
 
 NativeStatus TableStream::read_unusual(NativeCall& call, bool& found) {
-  if (is_first_row_ || scanner_.looks_ahead(unusual_))
+  if (scanner_.looks_ahead(unusual_))
     if (const NativeStatus status = look_ahead(call); status != NativeStatus::done) return status;
   const std::string_view record = std::exchange(unusual_, {});
   if (!scanner_.check_encoding(record)) return call.raise(ErrorKind::bad_data, report_.fault());
@@ -188,12 +193,6 @@ bool TableStream::can_read_usual_rows() const {
 bool TableStream::holds_nothing_back() const {
   return header_.is_known() && !wants_type_ && empty_rows_ == 0 && !is_total_ && !report_.keeps_place() &&
          !is_at_units_ && footer_.empty() && !scanner_.was_short_row();
-}
-
-// REQUIRES: look_ahead has been called for the first row of a text.
-bool TableStream::has_seen_whole_table() const {
-  return ahead_.size() < form_bytes_max && texts_->is_single() &&
-         (options_.is_of_text || texts_->source().is_all_there());
 }
 
 // Returns `done` unless the input has ended inside a row, or without a column that the program uses.
@@ -225,6 +224,7 @@ SharedState TableStream::state() const {
 void TableStream::take_over(const ReaderState& state, const ReadCounts& counts) {
   const auto& table = static_cast<const TableState&>(state);
   header_ = table.header;
+  options_.kinds = table.options.kinds;
   scanner_.remember(table.scanner);
   report_.take_over(counts, table.reported);
   is_first_row_ = is_rewritten_ = false;
@@ -235,18 +235,32 @@ void TableStream::take_over(const ReaderState& state, const ReadCounts& counts) 
 
 void TableStream::start_in(const ReaderState& state) {
   take_over(state, {});
+  origin_.reset();
   report_.lose_count();
   texts_->stand_in(0, source_ != nullptr);
 }
 
 NativeStatus TableStream::look_ahead(NativeCall& call) {
   ahead_ = source_->behind().substr(0, form_bytes_max);
+  has_all_ahead_ = false;
   if (ahead_.size() == form_bytes_max) return NativeStatus::done;
   const std::size_t lacking = form_bytes_max - ahead_.size();
   const NativeStatus status = answer_to(call, texts_->look_ahead(call.fibril, lacking));
-  if (status != NativeStatus::done || texts_->head().empty()) return status;
-  ahead_ = joined_ahead_.assign(ahead_).append(texts_->head().substr(0, lacking));
+  if (status != NativeStatus::done) return status;
+  has_all_ahead_ = texts_->has_all_in_head() && texts_->head().size() <= lacking;
+  // An item is a line without its end.
+  const auto line_end = [&](std::string_view before) { return texts_->items() && !before.empty() ? "\n" : ""; };
+  const std::string_view head = texts_->head().substr(0, lacking);
+  joined_ahead_.assign(ahead_).append(line_end(ahead_)).append(head);
+  ahead_ = joined_ahead_.append(head.size() < lacking ? line_end(head) : "");
   return NativeStatus::done;
+}
+
+bool TableStream::has_named_columns() {
+  std::vector<std::string> names = required_;
+  if (options_.types && texts_->is_single())
+    names.insert(names.end(), options_.types->names.begin(), options_.types->names.end());
+  return header_.has_columns(report_, names);
 }
 
 // The record may hold names, be held back, or be a row.
@@ -255,16 +269,14 @@ NativeStatus TableStream::sort_record(NativeCall& call, std::string_view record,
     bool is_data = false;
     const bool is_first_text = !header_.is_known();
     if (is_first_text && !texts_->is_single())
-      header_.expect_later_texts(options_.only.value_or(survey_ && required_.empty() ? survey_->found() : required_));
+      header_.expect_later_texts(
+          options_.only.value_or(header_survey_ && required_.empty() ? header_survey_->found() : required_));
     const bool is_read = header_.read_first_row(call.fibril, report_, scanner_.cutter(), record, is_data) &&
-                         (!is_first_text || header_.has_columns(report_, required_));
+                         (!is_first_text || has_named_columns());
     scanner_.bind_columns();
     if (!is_read) return call.raise(ErrorKind::bad_data, report_.fault());
     if (is_first_text) warn_of_folder_keys(call.fibril);
     is_at_units_ = !is_data && options_.said.rows.has_units == true;
-    const std::size_t units_bytes = is_at_units_ ? ahead_.find('\n') + 1 : 0;
-    scanner_.find_kinds(call.fibril, is_data ? record : std::string_view(), ahead_.substr(units_bytes),
-                        has_seen_whole_table());
     if (!is_data) return NativeStatus::done;
     if (wants_type_) {
       held_record_ = record;
@@ -293,7 +305,16 @@ void TableStream::warn_of_folder_keys(vm::Fibril& fibril) const {
 }
 
 NativeStatus TableStream::read_held(NativeCall& call, bool& found) {
-  if (empty_rows_ == 0) return read_record(call, std::exchange(held_record_, {}), found);
+  if (wants_kinds_) {
+    if (const NativeStatus status = find_kinds(call); status != NativeStatus::done) return status;
+    wants_kinds_ = false;
+    is_surveyed_row_ = true;
+  }
+  if (empty_rows_ == 0) {
+    const NativeStatus status = read_record(call, std::exchange(held_record_, {}), found);
+    is_regular_ = can_read_usual_rows();
+    return status;
+  }
   --empty_rows_;
   report_.count_row();
   found = true;
@@ -312,18 +333,21 @@ NativeStatus TableStream::read_record(NativeCall& call, std::string_view record,
     report_.fail("this may be a value or the header again: pass `header: True` to read it as a value");
     return call.raise(ErrorKind::bad_data, report_.fault());
   }
-  if (!scanner_.read(call.fibril, record, ahead_, found)) return call.raise(ErrorKind::bad_data, report_.fault());
-  if (found) {
-    finish_row(call.fibril, record);
-  } else {
-    report_.uncount_row();
-    scanner_.finish_row(call.fibril);
+  const bool was_surveyed = std::exchange(is_surveyed_row_, false);
+  if (!scanner_.read(call.fibril, record, ahead_, found)) {
+    const Column* const misfit = scanner_.misfit_column();
+    is_contradicted_ = misfit && misfit->kind == Column::Kind::any && was_surveyed;
+    if (!misfit || was_surveyed) return call.raise(ErrorKind::bad_data, report_.fault());
+    held_record_ = record;
+    wants_kinds_ = true;
+    found = false;
   }
+  found ? finish_row(record) : report_.uncount_row();
   return NativeStatus::done;
 }
 
 bool TableStream::end_text(vm::Fibril& fibril) {
-  if (const std::uint64_t count = std::exchange(empty_rows_, 0))
+  if (const std::uint64_t count = std::exchange(empty_rows_, 0); count > 0 && header_.width() > 1)
     report_.warn_of_text(fibril, "below the table " +
                                      (count == 1 ? "is a row" : "are " + std::to_string(count) + " rows") +
                                      " of empty cells, which the reader skips");
@@ -354,7 +378,7 @@ NativeStatus TableStream::answer_to(NativeCall& call, vm::ChunkSource::State sta
 
 NativeStatus TableStream::begin_text(NativeCall& call, bool& has_text) {
   using State = vm::ChunkSource::State;
-  if (const State state = survey_ ? survey_->run(call.fibril) : State::ready; state != State::ready)
+  if (const State state = header_survey_ ? header_survey_->run(call.fibril) : State::ready; state != State::ready)
     return state == State::wait ? NativeStatus::blocked : NativeStatus::again;
   if (!is_begun_) {
     const State state = texts_->begin(call.fibril);

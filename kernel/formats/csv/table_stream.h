@@ -3,7 +3,9 @@
 // the cells, and a TableReport words the warnings and errors.
 //
 // Some decisions need the text that follows. For a file that is always the next 64 KiB, so that the result does not
-// depend on where buffers end. For a pipe it is as much of that as has arrived.
+// depend on where buffers end. For a pipe it is as much of that as arrives before a short silence.
+//
+// table_surveying.cc has the part that finds the kinds of the columns.
 #pragma once
 
 #include <cstdint>
@@ -25,20 +27,16 @@ namespace m31::words {
 class TableStream final : public RowStream {
  public:
   TableStream(ChunkReader reader, TableOptions options)
-      : texts_(new EachText(std::move(reader))), options_(std::move(options)) {}
+      : texts_(new EachText(std::move(reader))), origin_(retained(texts_->source())), options_(std::move(options)) {}
 
   NativeStatus next(NativeCall& call) override;
   NativeStatus read_type(NativeCall& call, const types::Type*& row, bool& may_grow) override;
   std::string_view file_name() const override { return texts_->name(); }
   std::int64_t line() const override { return report_.line(); }
-  void expect_typed() { scanner_.expect_typed(); }
   void expect_columns(std::vector<std::string> names);  // All rows get those of them that a later file has.
   void require_fields(std::vector<std::string> names) override { required_ = std::move(names); }
   void read_only(std::vector<std::string> names) override { options_.only = std::move(names); }
   void read_sparse(std::vector<std::string> names) override;
-  void read_needed(std::vector<std::string> names) {
-    if (!header_.is_known()) options_.needed = std::move(names);
-  }
   const std::vector<std::string>* sparse_fields() const override {
     return options_.filled ? &*options_.filled : nullptr;
   }
@@ -46,13 +44,18 @@ class TableStream final : public RowStream {
   SharedState state() const override;
   ReadCounts counts() const override {
     ReadCounts counts = report_.counts();
-    counts.kinds_have_changed = scanner_.kinds_have_changed();
+    counts.kinds_have_changed = kinds_have_changed_;
     return counts;
   }
   void take_over(const ReaderState& state, const ReadCounts& counts) override;
   bool has_blocks() const override { return header_.is_dynamic() && scanner_.has_plain_cells(); }
   NativeStatus next_block(NativeCall& call, ColumnBlock*& block) override;
   void start_in(const ReaderState& state);  // It is new, and reads a split for another reader.
+
+  // A flow without effects can start again if a row has contradicted the guess of the kinds.
+  bool is_unread() const { return use.taken == 0 && report_.row() == 0; }
+  bool can_read_again() const { return is_contradicted_ && !options_.surveys_all && can_reopen(); }
+  TableStream* read_again();  // Returns a new reader that surveys everything first. REQUIRES: can_read_again.
 
   // Reads the cells of the next row. `found` stays false if there is none, or if read_type is asking.
   NativeStatus read_next(NativeCall& call, bool& found);
@@ -64,13 +67,21 @@ class TableStream final : public RowStream {
     mapped_places.for_each(counts().lines,
                            [&](std::string_view file, std::int64_t at) { places_.add(row++, file, at); });
   }
+  data::Notation notation() const { return options_.said.notation(scanner_.form().separator); }
   const RowPlaces& places() const { return places_; }
 
  private:
+  struct Surveying {
+    explicit Surveying(const FormSaid& said) : survey(said) {}
+    TableSurvey survey;
+    Counted<TableStream> reader;
+    bool is_of_all = false;                 // The reader has begun at the start of the input.
+    std::uint64_t next_check = UINT64_MAX;  // After so many bytes, it stops unless a column is undecided.
+  };
+
   void read_all() override;
   NativeStatus answer_to(NativeCall& call, vm::ChunkSource::State state, bool can_stop = false);
   bool holds_nothing_back() const;
-  bool has_seen_whole_table() const;
   NativeStatus refuse_end(NativeCall& call);
   bool can_read_usual_rows() const;
   NativeStatus begin_text(NativeCall& call, bool& has_text);
@@ -89,14 +100,25 @@ class TableStream final : public RowStream {
   bool close_row(std::string_view& record);
   NativeStatus read_unusual(NativeCall& call, bool& found);
   NativeStatus look_ahead(NativeCall& call);
+  bool has_named_columns();  // If not, the report has a fault.
   NativeStatus sort_record(NativeCall& call, std::string_view record, bool& found);
   NativeStatus read_held(NativeCall& call, bool& found);
   NativeStatus read_record(NativeCall& call, std::string_view record, bool& found);
-  void finish_row(vm::Fibril& fibril, std::string_view record);
+  void finish_row(std::string_view record);
+
+  NativeStatus find_kinds(NativeCall& call);
+  bool can_reopen() const;
+  std::string sample() const;
+  bool has_undecided_column() const;
+  std::optional<std::uint64_t> bytes_to_survey() const;
+  void begin_survey(ChunkReader input);
+  NativeStatus run_survey(NativeCall& call);
 
   Counted<EachText> texts_;
+  Counted<vm::ChunkSource> origin_;  // It is null if this reader has started in the middle of its input.
   TableOptions options_;
-  std::optional<HeaderSurvey> survey_;
+  std::optional<HeaderSurvey> header_survey_;
+  std::unique_ptr<Surveying> surveying_;
   TableReport report_{*texts_, options_};
   TableHeader header_{options_.row};
   RowScanner scanner_{options_, header_, report_};
@@ -109,11 +131,13 @@ class TableStream final : public RowStream {
   bool is_total_ = false;        // The row that was read last looks like the sums of those above it.
   bool is_at_units_ = false;     // The next row is left out.
   bool lacks_line_end_ = false;  // It is about the last record that read_usual has not read.
+  bool wants_kinds_ = false;     // The held record does not fit the kinds.
+  bool is_surveyed_row_ = false, is_contradicted_ = false, kinds_have_changed_ = false;
 
   // These hold what has been taken from the text and is not read yet.
   std::string_view unusual_;        // This record may be waiting for the text ahead of it.
   std::uint64_t empty_rows_ = 0;    // They only count once another row follows them.
-  std::string_view held_record_;    // This is that other row.
+  std::string_view held_record_;    // This is that other row, or one that waits for a survey.
   std::string open_row_;            // A CSV text ended inside this row, which goes on in the next.
   std::string closed_row_;          // This is such a row of TSV, without the rows that follow it.
   std::deque<std::string> footer_;  // These are the last rows so far, with their line ends.
@@ -121,6 +145,7 @@ class TableStream final : public RowStream {
   std::string released_row_;
   std::string_view ahead_;
   std::string joined_ahead_;
+  bool has_all_ahead_ = false;  // The text ends with it.
 
   std::vector<std::string> required_;
   CellBlock block_;

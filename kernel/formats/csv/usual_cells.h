@@ -6,7 +6,7 @@
 #include <cstring>
 #include <string_view>
 
-#include "kernel/words/streams/row_shape.h"
+#include "kernel/words/streams/cell_reading.h"
 
 namespace m31::words {
 
@@ -39,20 +39,20 @@ namespace m31::words {
   return true;
 }
 
-// Returns false if read_cell has to decide. REQUIRES: `text` lies in `record`.
+// Returns false if read_cell has to decide. REQUIRES: `text` lies in `record`, and has no quotes.
 [[gnu::always_inline]] inline bool read_usual_cell(const Column& column, std::string_view record, std::string_view text,
                                                    Cell& cell) {
-  if (column.kind != Column::Kind::any || column.optional || column.holds == Column::Holds::nothing || text.empty())
-    return false;
+  using Of = data::KindOfColumn::Of;
+  const data::KindOfColumn& kind = column.cells;
+  if (column.kind != Column::Kind::any || text.empty()) return false;
   cell.text = text;
-  if (column.holds == Column::Holds::numbers)
-    return !column.is_code && !column.is_mixed && text.size() <= 8 && record.size() >= 8 &&
+  if (kind.of == Of::number)
+    return kind.decimal == '.' && kind.sign == data::no_sign && text.size() <= 8 && record.size() >= 8 &&
            read_eight_digits(record, text, cell);
   cell.state = Cell::State::text;
   cell.format = data::plain_cell;
-  if (column.watched_strings != 0) return false;
-  if (text[0] > '9') return text.size() - 2 > 2 || (text[0] | 0x20) != 'n';  // It may be NA or null.
-  return text.size() > 4 && text[4] == '-' && text[3] >= '0' && text[3] <= '9';
+  if (kind.of == Of::text) return text[0] > '9' && !kind.is_quoted;
+  return kind.of == Of::regular && data::layout_of(text) == kind.layout;
 }
 
 }  // namespace m31::words

@@ -7,6 +7,7 @@
 
 #include "kernel/base/utf8.h"
 #include "kernel/data/query_text.h"
+#include "kernel/words/streams/cell_reading.h"
 
 namespace m31::words {
 namespace {
@@ -54,12 +55,12 @@ data::FolderKinds folder_kinds_of(std::span<const std::string> paths) {
 
 Cell cell_of_key(const data::FolderKey& key, const data::FolderKinds* kinds) {
   if (!key.value) return {.state = Cell::State::none};
-  Column column;
-  column.is_code = kinds && std::ranges::binary_search(kinds->with_codes, key.name);
-  column.is_mixed = kinds && std::ranges::binary_search(kinds->with_strings, key.name);
-  if (column.is_mixed) column.holds = Column::Holds::strings;
+  using Of = data::KindOfColumn::Of;
+  const bool is_text = kinds && (std::ranges::binary_search(kinds->with_codes, key.name) ||
+                                 std::ranges::binary_search(kinds->with_strings, key.name));
   Cell cell;
-  read_cell(column, *key.value, cell);
+  if (is_text || !read_cell(column_of_kind({.of = Of::number}), *key.value, cell, true))
+    read_cell(column_of_kind({.of = Of::text}), *key.value, cell, true);
   return cell;
 }
 

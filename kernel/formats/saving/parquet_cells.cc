@@ -187,7 +187,7 @@ bool ParquetType::add_scalar(vm::Held x, vm::Slot box, BatchBuilder::Place to) {
     case TypeKind::int_:
     case TypeKind::float_:
       if (vm::CellText room; format == data::label_cell) return add_text(vm::text_of_cell(box, room), 0, to);
-      return add({x.type->kind == TypeKind::int_ ? Cell::State::integer : Cell::State::real, format, whole,
+      return add({x.type->kind == TypeKind::int_ ? Cell::State::integer : Cell::State::real, format, 0, whole,
                   vm::float_of(x.value)},
                  to);
     case TypeKind::duration:  // Parquet's INTERVAL has no sign, and no part of a millisecond, so it is saved as

@@ -53,7 +53,6 @@ std::size_t CsvMarks::find(std::string_view text) {
 
 [[gnu::noinline]] std::size_t CsvMarks::find_by_marks(std::string_view text) {
   cut_count_ = 0;
-  possible_codes_ = UINT64_MAX;
   has_quoted_cells_ = false;
   std::uint32_t high = 0;
   std::size_t cell = 0;            // where the cell under way begins

@@ -27,8 +27,6 @@ class CsvMarks {
     const std::uint32_t begin = borders_[number] + 1;
     return {row.data() + begin, std::min<std::size_t>(borders_[number + 1], row.size()) - begin};
   }
-  // Has a bit for each of the first 64 cells that may be a code (kernel/data/cell_format.h). Most others lack it.
-  std::uint64_t possible_codes() const { return possible_codes_; }
   bool has_high_bytes() const { return high_ != 0; }                 // behind it, perhaps
   bool has_quoted_cells() const { return has_quoted_cells_; }
   std::size_t inner_line_ends() const { return inner_line_ends_; }   // of quoted cells of that row
@@ -46,7 +44,6 @@ class CsvMarks {
   bool looks_widely_ = can_look_widely();
   std::vector<std::uint32_t> borders_{UINT32_MAX, UINT32_MAX};   // The cuts lie between these two.
   std::size_t cut_count_ = 0;
-  std::uint64_t possible_codes_ = 0;
   std::size_t inner_line_ends_ = 0;
   std::uint32_t high_ = 0;
   bool has_quoted_cells_ = false;

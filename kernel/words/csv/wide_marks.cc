@@ -30,26 +30,6 @@ std::uint64_t between_quotes(std::uint64_t quotes) {
   return quotes;
 }
 
-M31_WIDE_MARKS __m256i digits_in(__m256i bytes) {
-  return _mm256_cmpgt_epi8(_mm256_set1_epi8(-128 + 10), _mm256_add_epi8(bytes, _mm256_set1_epi8(128 - '0')));
-}
-
-// A code has digits after a zero, or at least 19 digits. A quote, blanks and a sign may come before them.
-M31_WIDE_MARKS std::uint64_t starts_of_codes(__m256i first, __m256i second, __m256i beyond) {
-  using Bits = unsigned __int128;
-  const Bits digits = top_bits_of(digits_in(first), digits_in(second)) |
-                      Bits{static_cast<std::uint32_t>(_mm256_movemask_epi8(digits_in(beyond)))} << 64;
-  Bits sixteen = digits;
-  for (unsigned shift = 1; shift < 16; shift *= 2) sixteen &= sixteen >> shift;
-  const auto codes = (bytes_equal_to('0', first, second) & static_cast<std::uint64_t>(digits >> 1)) |
-                     static_cast<std::uint64_t>(sixteen);
-  const __m256i after_quote = _mm256_set1_epi8('"' + 1);
-  const std::uint64_t prefixes =
-      top_bits_of(_mm256_cmpgt_epi8(after_quote, first), _mm256_cmpgt_epi8(after_quote, second)) |
-      bytes_equal_to('-', first, second);
-  return codes | (prefixes & ((codes | prefixes) >> 1 | std::uint64_t{1} << 63));
-}
-
 }  // namespace
 
 bool CsvMarks::can_look_widely() { return __builtin_cpu_supports("avx2") && __builtin_cpu_supports("bmi2"); }
@@ -57,9 +37,9 @@ bool CsvMarks::can_look_widely() { return __builtin_cpu_supports("avx2") && __bu
 M31_WIDE_MARKS std::size_t CsvMarks::find_widely(std::string_view text) {
   // These three say whether the last byte of the previous block was such a one.
   std::uint64_t was_inside = 0, was_separator = 1, was_closing = 0;
-  std::uint64_t all_quotes = 0, all_high = 0, codes = 0;
+  std::uint64_t all_quotes = 0, all_high = 0;
   std::size_t count = 0;
-  for (std::size_t block = 0; block + 96 <= text.size(); block += 64) {
+  for (std::size_t block = 0; block + 64 <= text.size(); block += 64) {
     const auto* const bytes = reinterpret_cast<const __m256i*>(text.data() + block);
     __builtin_prefetch(text.data() + std::min(block + 1024, text.size()));
     const __m256i first = _mm256_loadu_si256(bytes), second = _mm256_loadu_si256(bytes + 1);
@@ -78,11 +58,6 @@ M31_WIDE_MARKS std::size_t CsvMarks::find_widely(std::string_view text) {
       was_closing = closing >> 63;
       all_quotes |= quotes;
     }
-    // The first of these cells has the number `count` only if it begins with the block.
-    const std::uint64_t starts = separators << 1 | was_separator;
-    if (const std::uint64_t found = starts & starts_of_codes(first, second, _mm256_loadu_si256(bytes + 2));
-        found != 0 && count < 63)
-      codes |= _pext_u64(found, starts) << (count + 1 - was_separator);
     was_separator = separators >> 63;
     all_high |= top_bits_of(first, second) & in_row;
     std::uint32_t* next = room_for_cuts(count, 64);
@@ -94,7 +69,6 @@ M31_WIDE_MARKS std::size_t CsvMarks::find_widely(std::string_view text) {
     } while (separators != 0);
     if (ends == 0) continue;
     cut_count_ = count;
-    possible_codes_ = count < 63 ? codes : UINT64_MAX;
     high_ = all_high != 0 ? 1 : 0;
     has_quoted_cells_ = all_quotes != 0;
     return block + _tzcnt_u64(ends) + 1;

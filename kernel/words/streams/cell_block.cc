@@ -82,9 +82,14 @@ vm::Slot CellBlock::make_cell(vm::Heap& heap, std::size_t field, std::size_t row
   return boxed_cell(heap, at(field, row));
 }
 
+const Cell* CellBlock::find_cell(std::size_t field, std::size_t row, Cell&) const {
+  const Cell& cell = at(field, row);
+  return cell.state == Cell::State::moment ? nullptr : &cell;
+}
+
 bool CellBlock::is_small(std::size_t field, std::size_t row) const {
   const Cell& cell = at(field, row);
-  return cell.format < cell_with_origin && cell.text.size() <= small_text_bytes;
+  return cell.state != Cell::State::moment && cell.format < cell_with_origin && cell.text.size() <= small_text_bytes;
 }
 
 }  // namespace m31::words

@@ -27,7 +27,7 @@ class CellBlock final : public ColumnBlock {
   void write_words(std::size_t field, ColumnGuess wanted, vm::Slot* to) const override;
   vm::Slot make_row(vm::Heap& heap, std::size_t row) const override;
   vm::Slot make_cell(vm::Heap& heap, std::size_t field, std::size_t row) const override;
-  const Cell* find_cell(std::size_t field, std::size_t row, Cell&) const override { return &at(field, row); }
+  const Cell* find_cell(std::size_t field, std::size_t row, Cell&) const override;
   bool is_small(std::size_t field, std::size_t row) const override;
 
  private:

@@ -1,15 +1,15 @@
 #include "kernel/words/streams/row_shape.h"
 
 #include <algorithm>
-#include <charconv>
+#include <cmath>
 
-#include "kernel/base/strings.h"
 #include "kernel/data/codec.h"
 #include "kernel/data/datum.h"
 #include "kernel/data/figures.h"
 #include "kernel/data/moment.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/fibril.h"
+#include "kernel/vm/flat_cell.h"
 #include "kernel/vm/ops.h"
 #include "kernel/vm/short_text.h"
 
@@ -37,68 +37,8 @@ vm::Slot boxed(vm::Heap& heap, TypeKind kind, vm::Slot value) {
   return vm::make_box(heap, types::basic(kind)->id, value, kind == TypeKind::string);
 }
 
-constexpr double tens[] = {1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15};
-
-// The usual number, in line: up to 15 characters, no sign, no leading zero. It is what data::read_number would make of it.
-inline bool read_short_number(std::string_view text, Cell& cell) {
-  if (text.size() > 15 || (text[0] == '0' && text.size() > 1 && text[1] != '.')) return false;
-  std::int64_t digits = 0;
-  std::size_t point = 0;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (const auto digit = static_cast<unsigned char>(text[i] - '0'); digit <= 9) digits = 10 * digits + digit;
-    else if (text[i] == '.' && point == 0 && i > 0 && i + 1 < text.size()) point = i;
-    else return false;
-  }
-  cell.integer = digits;
-  cell.state = point ? Cell::State::real : Cell::State::integer;
-  if (!point) return true;
-  const std::size_t decimals = text.size() - point - 1;
-  cell.real = static_cast<double>(digits) / tens[decimals];
-  cell.format = data::with_decimals(decimals);
-  return true;
-}
-
-bool parse_int(std::string_view text, std::int64_t& value) {
-  text = without_blanks(text);
-  if (text.size() > 1 && text[0] == '+' && text[1] != '-') text.remove_prefix(1);
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  return !text.empty() && error == std::errc() && end == text.data() + text.size();
-}
-
-// Short decimals exactly, without the general algorithm: at most 15 digits and a power of ten up to 22.
-bool parse_short_float(std::string_view text, double& value) {
-  const bool negative = !text.empty() && text[0] == '-';
-  std::uint64_t digits = 0;
-  std::size_t count = 0, behind = 0;
-  bool point = false;
-  for (char c : text.substr(negative)) {
-    if (c == '.' && !point) {
-      point = true;
-      continue;
-    }
-    const auto digit = static_cast<unsigned char>(c - '0');
-    if (digit > 9) return false;
-    digits = 10 * digits + digit;
-    ++count;
-    behind += point;
-  }
-  if (count == 0 || count > 15) return false;
-  value = static_cast<double>(digits) / tens[behind];
-  if (negative) value = -value;
-  return true;
-}
-
-bool parse_float(std::string_view text, double& value) {
-  if (parse_short_float(text, value)) return true;
-  data::CellNumber number;
-  if (data::may_be_number(text) && data::read_number(text, number)) {
-    value = number.is_float ? number.real : static_cast<double>(number.integer);
-    return true;
-  }
-  if (text.size() > 1 && text[0] == '+' && text[1] != '-') text.remove_prefix(1);
-  auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  return !text.empty() && error == std::errc() && end == text.data() + text.size();
-}
+// Checkpoints have these bytes before the two numbers of each column.
+constexpr std::size_t unused_column_bytes = 4;
 
 }  // namespace
 
@@ -133,7 +73,11 @@ std::expected<RowShape, std::string> RowShape::of(const Type* row) {
 
 void RowShape::write_to(std::string& bytes) const {
   codec::write(type_, bytes);
-  for (const Column& column : columns_) codec::write(column, bytes);
+  for (const Column& column : columns_) {
+    bytes.append(unused_column_bytes, '\0');
+    codec::write(column.origins_given, bytes);
+    codec::write(column.order, bytes);
+  }
 }
 
 bool RowShape::read_from(std::string_view& bytes) {
@@ -141,7 +85,10 @@ bool RowShape::read_from(std::string_view& bytes) {
   if (!type_) return true;
   auto shape = of(type_);
   if (shape) *this = std::move(*shape);
-  return shape && std::ranges::all_of(columns_, [&](Column& column) { return codec::read(bytes, column); });
+  return shape && std::ranges::all_of(columns_, [&](Column& column) {
+    bytes.remove_prefix(std::min(unused_column_bytes, bytes.size()));
+    return codec::read(bytes, column.origins_given) && codec::read(bytes, column.order);
+  });
 }
 
 RowShape RowShape::of_cells(std::span<const std::string> names) {
@@ -157,6 +104,13 @@ int RowShape::find(std::string_view name) const {
 
 namespace {
 
+vm::Slot moment_of_cell(vm::Heap& heap, const Cell& cell) {
+  using enum vm::CellForm::Kind;
+  const std::string zone = std::isnan(cell.real) ? "" : data::iso_offset(static_cast<std::int64_t>(cell.real));
+  const vm::CellForm form{data::is_time(types::by_id(cell.moment_type)) ? time : date, !zone.empty()};
+  return vm::FlatCell{form, static_cast<vm::Slot>(cell.integer), {}, zone}.make_value(heap);
+}
+
 vm::Slot plain_cell(vm::Heap& heap, const Cell& cell) {
   switch (cell.state) {
     case Cell::State::absent:
@@ -165,6 +119,7 @@ vm::Slot plain_cell(vm::Heap& heap, const Cell& cell) {
     case Cell::State::boolean: return static_cast<vm::Slot>(cell.integer);
     case Cell::State::real: return vm::slot_of_float(cell.real);
     case Cell::State::text: return vm::make_string(heap, cell.text);
+    case Cell::State::moment: return moment_of_cell(heap, cell);
   }
   return 0;
 }
@@ -179,6 +134,7 @@ TypeKind kind_of(const Cell& cell) {
     case Cell::State::boolean: return TypeKind::boolean;
     case Cell::State::real: return TypeKind::float_;
     case Cell::State::text: return TypeKind::string;
+    case Cell::State::moment: return TypeKind::named;
   }
   return TypeKind::none;
 }
@@ -190,6 +146,8 @@ vm::Slot boxed_cell(vm::Heap& heap, const Cell& cell) {
   if (is_usual && kind == TypeKind::string && vm::ShortText::fits(cell.text.size()))
     return vm::make_short_cell(heap, vm::ShortText::of(cell.text), cell.format);
   const vm::Slot value = plain_cell(heap, cell);
+  if (kind == TypeKind::named) [[unlikely]]
+    return vm::make_cell(heap, types::by_id(cell.moment_type), value, cell.format, cell.text);
   if (is_usual && kind != TypeKind::string) {
     auto* const box = static_cast<vm::Box*>(vm::allocate(heap, sizeof(vm::Box)));
     *box = {{vm::header_of(vm::ObjectKind::box, 0, cell.format)}, types::basic(kind)->id, value};
@@ -201,7 +159,7 @@ vm::Slot boxed_cell(vm::Heap& heap, const Cell& cell) {
 }
 
 vm::Slot cell_value(vm::Heap& heap, const Column& column, const Cell& cell) {
-  if (column.kind != Column::Kind::moment) return plain_cell(heap, cell);
+  if (column.kind != Column::Kind::moment || cell.state == Cell::State::moment) return plain_cell(heap, cell);
   return vm::build(heap, column.type, *data::read_moment(column.type, cell.text, column.order));
 }
 
@@ -219,9 +177,10 @@ bool accepts_moment(const Column& column, std::string_view text) {
   return spelt->as(column.type, column.order).has_value();
 }
 
-// A day or a time stays a text until the row is made.
+// A day or a time of JSON stays a text until the row is made.
 vm::Slot moment_cell(vm::Heap& heap, const Column& column, const Cell& cell) {
-  if (cell.state != Cell::State::text) return 0;
+  if (cell.state == Cell::State::moment && column.optional) return boxed_cell(heap, cell);
+  if (cell.state < Cell::State::text) return 0;
   const vm::Slot made = cell_value(heap, column, cell);
   return column.optional ? vm::make_box(heap, column.type->id, made, true) : made;
 }
@@ -248,7 +207,7 @@ bool accept(const Column& column, Cell& cell) {
     case Column::Kind::integer: return cell.state == State::integer;
     case Column::Kind::text: return cell.state == State::text;
     case Column::Kind::boolean: return cell.state == State::boolean;
-    case Column::Kind::moment: return cell.state == State::text && accepts_moment(column, cell.text);
+    case Column::Kind::moment: return cell.state == State::moment || (cell.state == State::text && accepts_moment(column, cell.text));
     case Column::Kind::real:
       if (cell.state == State::integer) {
         cell.real = static_cast<double>(cell.integer);
@@ -267,6 +226,7 @@ std::string misfit(const Column& column, const Cell& cell) {
     case Cell::State::integer: found = std::to_string(cell.integer); break;
     case Cell::State::boolean: found = cell.integer ? "True" : "False"; break;
     case Cell::State::real: found = data::show(types::basic(TypeKind::float_), data::Datum::of_float(cell.real)); break;
+    case Cell::State::moment:
     case Cell::State::text: found = data::show(types::basic(TypeKind::string), data::Datum::of_text(cell.text.substr(0, 60))); break;
   }
   return "column `" + std::string(column.name) + "`: expected " + types::show(column.type) + (column.optional ? "?" : "") + ", found " + found +
@@ -278,93 +238,11 @@ std::string cell_advice(const Column& column, std::string_view text) {
     return "; with the type " + types::show(column.type) + "?, `missing: [" + data::show(types::basic(TypeKind::string), data::Datum::of_text(text)) + "]` reads it as None";
   if (column.kind == Column::Kind::moment) return data::moment_advice(column.type, text, column.order);
   data::CellNumber number;
+  if (column.kind <= Column::Kind::real && column.cells.of == data::KindOfColumn::Of::doubtful && column.cells.doubt == data::Doubt::decimal)
+    return "; the column does not show its decimal mark: add `decimal: \".\"` or `decimal: \",\"`";
   if (column.kind > Column::Kind::real || data::read_number(text, number)) return {};
   if (data::read_formatted(text, '.', number)) return "; `formatted: True` reads it as a number";
   return data::read_formatted(text, ',', number) ? "; `formatted: True, decimal: \",\"` reads it as a number" : "";
-}
-
-namespace {
-
-void set_number(Cell& cell, const data::CellNumber& number) {
-  cell.format = number.format;
-  cell.integer = number.integer;
-  cell.real = number.real;
-  cell.state = number.is_float ? Cell::State::real : Cell::State::integer;
-}
-
-data::CellFormat format_of_missing(const Column& column) {
-  if (column.holds == Column::Holds::nothing) return data::missing_cell;
-  return column.holds == Column::Holds::strings ? data::missing_string_cell : data::missing_value_cell;
-}
-
-// Always fits.
-bool read_any_cell(const Column& column, std::string_view text, Cell& cell) {
-  if (text.empty() || text[0] > '9') {
-    const bool is_missing = data::is_missing(text);
-    cell.format = is_missing ? format_of_missing(column) : data::plain_cell;
-    if (is_missing ? column.watched_gaps : column.watched_strings) [[unlikely]] *column.met_odd_cell = true;
-    return true;
-  }
-  cell.format = data::plain_cell;
-  if (column.is_code | column.is_mixed | (column.holds == Column::Holds::nothing)) [[unlikely]] {
-    if (column.holds == Column::Holds::nothing && column.met_odd_cell) *column.met_odd_cell = true;
-    if (column.is_code) {
-      if (data::is_code(text)) cell.format = data::numeral_cell;
-      return true;
-    }
-  } else if (read_short_number(text, cell)) {
-    return true;
-  }
-  const bool is_like_date = text.size() > 4 && text[4] == '-' && static_cast<unsigned char>(text[3] - '0') <= 9;
-  if (data::CellNumber number; !is_like_date && data::may_be_number(text) && data::read_number(text, number)) {
-    set_number(cell, number);
-    if (column.is_mixed) cell.format = data::label_cell;
-    return true;
-  }
-  if (!is_like_date && data::is_code(text)) cell.format = data::numeral_cell;
-  if (column.met_odd_cell && (column.watched_strings || cell.format == data::numeral_cell)) *column.met_odd_cell = true;
-  return true;
-}
-
-}  // namespace
-
-bool read_formatted_cell(const Column& column, std::string_view text, char decimal, Cell& cell) {
-  data::CellNumber number;
-  const bool holds_numbers = column.kind <= Column::Kind::real || (column.kind == Column::Kind::any && !column.is_code);
-  if (!holds_numbers || (decimal == '.' && data::read_number(text, number)) || !data::read_formatted(text, decimal, number)) return false;
-  cell.text = text;
-  set_number(cell, number);
-  if (column.kind != Column::Kind::any) cell.format = 0;
-  return accept(column, cell);
-}
-
-bool read_cell(const Column& column, std::string_view text, Cell& cell) {
-  using State = Cell::State;
-  cell.text = text;
-  cell.state = State::text;
-  if (column.optional && (text.empty() || (column.kind != Column::Kind::text && data::is_missing(text)))) {
-    cell.state = State::none;
-    return true;
-  }
-  switch (column.kind) {
-    case Column::Kind::text: return true;
-    case Column::Kind::moment: return accepts_moment(column, text);
-    case Column::Kind::integer:
-      if (!parse_int(text, cell.integer)) return false;
-      cell.state = State::integer;
-      return true;
-    case Column::Kind::real:
-      if (!parse_float(text, cell.real)) return false;
-      cell.state = State::real;
-      return true;
-    case Column::Kind::boolean:
-      if (const auto truth = data::read_bool(text)) cell.integer = *truth;
-      else return false;
-      cell.state = State::boolean;
-      return true;
-    case Column::Kind::any: return read_any_cell(column, text, cell);
-  }
-  return false;
 }
 
 }  // namespace m31::words

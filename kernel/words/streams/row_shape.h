@@ -13,17 +13,24 @@
 #include <vector>
 
 #include "kernel/data/cell_format.h"
-#include "kernel/data/moment_spelling.h"
+#include "kernel/data/column_kind.h"
 #include "kernel/types/type.h"
 #include "kernel/vm/heap.h"
 
 namespace m31::words {
 
+struct MomentTypes {
+  const types::Type *date = nullptr, *time = nullptr;
+  const types::Type* set = nullptr;  // This is Set[Any]. Without it, a set becomes a list.
+  auto fields() { return std::tie(date, time); }
+};
+
 struct Cell {
-  enum class State : std::uint8_t { absent, none, integer, real, boolean, text } state = State::absent;
+  enum class State : std::uint8_t { absent, none, integer, real, boolean, text, moment } state = State::absent;
   data::CellFormat format = 0;             // in an Any column of a table
-  std::int64_t integer = 0;                // boolean too
-  double real = 0;
+  std::uint32_t moment_type = 0;           // This is the id of time.Date or time.Time.
+  std::int64_t integer = 0;                // A Bool is here too, as are the days of a date and the nanoseconds of a time.
+  double real = 0;                         // A time has its UTC offset in seconds here, or NaN.
   std::string_view text;
   const std::string* origin = nullptr;     // It is valid if the format has `cell_with_origin`.
 };
@@ -33,23 +40,14 @@ inline constexpr data::CellFormat cell_with_origin = 1 << 15;
 struct Column {
   enum class Kind : std::uint8_t { integer, real, text, boolean, moment, any } kind = Kind::any;
   bool optional = false;                   // T?
-  bool is_code = false;                    // Any: all cells are texts, as there are some that look like numbers and are none (01001)
-  bool is_mixed = false;                   // Any: it holds strings, so its numbers are labels (cell_format.h).
-  // Any: this is what its cells hold, apart from missing ones. It decides whether those count as None.
-  enum class Holds : std::uint8_t { nothing, numbers, moments, booleans, strings, last = strings } holds = Holds::nothing;
-  // Any: the reader still wants to hear of so many missing cells and strings among its numbers.
-  std::uint8_t watched_gaps = 0, watched_strings = 0;
-  mutable data::DayOrder order = data::DayOrder::unknown;   // The first date that has only one order settles it.
-  bool* met_odd_cell = nullptr;            // It is set for such a cell, for the first value, and for a code where is_code is not set.
+  data::KindOfColumn cells;                  // An Any is read by this. A declared number only takes its notation.
+  std::uint8_t origins_given = 0;          // So many strings among numbers have learnt where they were read.
+  mutable data::DayOrder order = data::DayOrder::unknown;   // The first declared date that has only one order settles it.
   std::string_view name;
-  const types::Type* type = nullptr;       // of the value that is boxed when it is optional
+  const types::Type* type = nullptr;       // of the value that is boxed when it is optional. An Any may have that of its moments.
 
-  auto fields() { return std::tie(is_code, is_mixed, holds, watched_gaps, watched_strings, order); }   // The row's type gives the others.
-  // Returns whether they read cells alike.
-  bool operator==(const Column& other) const {
-    const auto what_matters = [](const Column& c) { return std::tie(c.name, c.type, c.optional, c.is_code, c.is_mixed, c.holds, c.watched_gaps, c.watched_strings, c.order); };
-    return what_matters(*this) == what_matters(other);
-  }
+  // The row's type and the options of the reader give the others.
+  bool operator==(const Column& other) const { return name == other.name && origins_given == other.origins_given && order == other.order; }
 };
 
 class RowShape {
@@ -88,11 +86,5 @@ std::string misfit(const Column& column, const Cell& cell);
 std::string cell_advice(const Column& column, std::string_view text);
 // Returns the value of a cell that the column has accepted, without a box. May collect.
 vm::Slot cell_value(vm::Heap& heap, const Column& column, const Cell& cell);
-
-// Text of a table as a cell of the column: numbers, True/False, text; what stands for a missing one is None where that is allowed. In an Any column
-// the cell knows how it was written.
-bool read_cell(const Column& column, std::string_view text, Cell& cell);
-// The same for a number such as $1,250 or 12%. Returns false for anything else.
-bool read_formatted_cell(const Column& column, std::string_view text, char decimal, Cell& cell);
 
 }  // namespace m31::words
