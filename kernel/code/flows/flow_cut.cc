@@ -6,6 +6,7 @@
 #include "kernel/code/flows/followed_streams.h"
 #include "kernel/code/flows/plan_text.h"
 #include "kernel/code/flows/row_conditions.h"
+#include "kernel/code/flows/second_attempt.h"
 #include "kernel/code/flows/used_fields.h"
 
 namespace m31::code {
@@ -53,12 +54,18 @@ class Cutter {
     const Expr& call = *plan.consumer;
     const FlowChain chain = with_probes(plan.chain, function_, arena_);
     const FnInstance& end = *functions_.with_middle(*call.callee, chain);
-    const ExprBuilder::Kids values = head_and_arguments(chain);
-    const Expr* const first = values.size() == 1 ? values[0] : build.make(Op::make_tuple, end.locals[0].type, values);
-    Expr* const made =
-        build.with_kids(call, [&](const Expr& kid) { return &kid == call.kids[0] ? first : visit(kid, {}); });
-    made->callee = &end;
-    return made;
+    ExprBuilder::Kids operands = head_and_arguments(chain);
+    const auto in_flow = static_cast<std::ptrdiff_t>(operands.size());
+    for (const Expr* const kid : call.kids.subspan(1)) operands.push_back(visit(*kid, {}));
+    const auto apply = [&](const ExprBuilder::Kids& all) {
+      const ExprBuilder::Kids values(all.begin(), all.begin() + in_flow);
+      const Expr* const first = in_flow == 1 ? all[0] : build.make(Op::make_tuple, end.locals[0].type, values);
+      auto next = all.begin() + in_flow;
+      Expr* const made = build.with_kids(call, [&](const Expr& kid) { return &kid == call.kids[0] ? first : *next++; });
+      made->callee = &end;
+      return made;
+    };
+    return has_second_attempt(plan) ? with_second_attempt(build, operands, apply) : apply(operands);
   }
 
   const Expr* call_in_order(const ExprBuilder& build, const Plan& plan) {

@@ -1,0 +1,72 @@
+#include "kernel/code/flows/second_attempt.h"
+
+#include <algorithm>
+
+#include "kernel/code/flows/flow_joins.h"
+#include "kernel/code/flows/used_fields.h"
+#include "kernel/code/purity.h"
+
+namespace m31::code {
+namespace {
+
+using core::Expr;
+
+bool may_be_table(const Expr& head) {
+  const Expr& value = value_of(head);
+  if (is_narrowing(value)) return may_be_table(*value.kids[0]);
+  if (is_reader(value) && !is_table_reader(value)) return false;
+  return head.type->args[0]->kind == types::TypeKind::any;
+}
+
+bool can_be_made_again(const Expr& table) {
+  const Expr& value = value_of(table);
+  if (is_stream(value)) return is_fresh_source(*FlowChain::of(value).head);
+  return value.op == core::Op::local || value.op == core::Op::global || is_pure(value) ||
+         (is_split_call(value) && can_be_made_again(*value.kids[0]));
+}
+
+bool starts_join(const Expr& operand) { return is_library_call(operand) && operand.callee->name == "_startJoin"; }
+
+}  // namespace
+
+// A function that only leads to an end gets its own plan, but by then its joins have been made.
+bool has_second_attempt(const Plan& plan) {
+  const core::FnInstance& end = *plan.consumer->callee;
+  if (!may_be_table(*plan.chain.head) || std::ranges::count(end.effects, "print") > 0) return false;
+  bool has_join = false;
+  for (const Expr* const stage : plan.chain.middle) {
+    if (is_probe(*stage) || (is_join(*stage) && !can_be_made_again(*stage->kids[1]))) return false;
+    has_join |= is_join(*stage);
+  }
+  return has_join || is_end(end);
+}
+
+const Expr* with_second_attempt(const ExprBuilder& build, ExprBuilder::Kids operands,
+                                const std::function<const Expr*(const ExprBuilder::Kids&)>& call) {
+  const types::Type* const bool_type = types::basic(types::TypeKind::boolean);
+  ExprBuilder::Kids statements;
+  const auto keep = [&](const Expr* value) {
+    const std::uint32_t local = build.add_local(value->type);
+    statements.push_back(build.set(local, value));
+    return build.read(local);
+  };
+  for (const Expr*& operand : operands)
+    if (operand->op != core::Op::none && operand->op != core::Op::string && !starts_join(*operand))
+      operand = keep(operand);
+  ExprBuilder::Kids again;
+  for (const Expr* const operand : operands) again.push_back(build.copy_of(*operand));
+  const auto ask = [&](std::string_view name, const types::Type* type) {
+    return build.native(name, type, {build.copy_of(*operands[0])});
+  };
+  again[0] = ask("table.readAgain", operands[0]->type);
+
+  const Expr* const was_unread = keep(ask("table.isUnread", bool_type));
+  const Expr* const may_repeat = build.if_else(was_unread, ask("table.canReadAgain", bool_type), build.boolean(false));
+  const std::uint32_t error = build.add_local(types::basic(types::TypeKind::any));
+  const Expr* const handler = build.if_else(
+      may_repeat, call(again), build.make(core::Op::raise, types::basic(types::TypeKind::never), {build.read(error)}));
+  statements.push_back(build.make(core::Op::try_, handler->type, {call(operands), handler}, error));
+  return build.block(statements);
+}
+
+}  // namespace m31::code
