@@ -12,10 +12,11 @@
 #include "kernel/checker/infer/conversion.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/iterables.h"
+#include "kernel/checker/infer/missing_strings.h"
 #include "kernel/checker/infer/part_conversions.h"
 #include "kernel/checker/infer/python_calls.h"
-#include "kernel/checker/infer/secret_calls.h"
 #include "kernel/checker/infer/read_once.h"
+#include "kernel/checker/infer/secret_calls.h"
 #include "kernel/checker/infer/table_calls.h"
 #include "kernel/checker/infer/widening.h"
 #include "kernel/checker/infer/written_rows.h"
@@ -289,8 +290,12 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
     if (callable.name == "filter" && fits[0].def->context.module->is_library) note_space_filter(args, node);
     return with_summary_axes(*this, call_match(fits[0], args, node, name_span));
   };
-  for (const auto& level : callable.levels)
-    if (Expr* done = call_best(level, false)) return done;
+  const auto call_innermost = [&]() -> Expr* {
+    for (const auto& level : callable.levels)
+      if (Expr* done = call_best(level, false)) return done;
+    return nullptr;
+  };
+  if (Expr* done = call_unless_missing(*this, callable, args, node.span, call_innermost)) return done;
   if (Expr* done = call_with_lists(callable, args, node, name_span)) return done;
   // In an Any, a lambda would not get the parameter types that are declared here. The program's own overloads are still chosen at run time.
   const bool has_lambda_inside = std::ranges::any_of(args, [&](const Arg& arg) { return holds_any(vars.zonk(arg.value->type)) && holds_template(arg.value->type); });
