@@ -5,8 +5,10 @@
 #include "kernel/data/moment.h"
 #include "kernel/data/moment_spelling.h"
 #include "kernel/vm/cell_box.h"
+#include "kernel/vm/held_errors.h"
 #include "kernel/vm/key_rules.h"
 #include "kernel/vm/map_ops.h"
+#include "kernel/vm/raise.h"
 #include "kernel/vm/value_ops.h"
 
 namespace m31::vm {
@@ -54,14 +56,6 @@ std::string why_never_equal(Unboxed cell, Unboxed other) {
   const std::string pair =
       fmt::format("a cell of type {} never equals a value of type {}", types::show(cell.type), types::show(other.type));
   if (cell.type->kind == TypeKind::string) {
-    if (is_number &&
-        data::code_equals(text_of(cell.value), other.type->kind == TypeKind::int_
-                                                   ? static_cast<double>(static_cast<std::int64_t>(other.value))
-                                                   : float_of(other.value)))
-      return fmt::format(
-          "the cell {} is a code, which is a string, and does not equal {}; add `| typed`, or compare it "
-          "with a string",
-          shown(cell), shown(other));
     const std::string_view text = text_of(cell.value);
     if (!has_text_form(other.type) || (kind == TypeKind::boolean ? data::read_bool(text).has_value()
                                                                  : data::read_moment(other.type, text).has_value()))
@@ -71,8 +65,7 @@ std::string why_never_equal(Unboxed cell, Unboxed other) {
   if (!has_text_form(cell.type)) return has_text_form(other.type) ? pair : "";
   if (kind != TypeKind::string) {
     if (!is_number && !has_text_form(other.type)) return {};
-    return data::is_moment(cell.type) && data::is_moment(other.type) ? pair + "; `t.date()` is the day of a time"
-                                                                     : pair;
+    return pair;
   }
   const std::string_view text = text_of(other.value);
   const auto spelt = data::SpeltMoment::of(text);
@@ -82,6 +75,37 @@ std::string why_never_equal(Unboxed cell, Unboxed other) {
   return fmt::format("a cell of type {} never equals the string {}", types::show(cell.type), shown(other));
 }
 
+// Returns "" unless comparing the two is an error.
+std::string why_refused(Unboxed a, Unboxed b) {
+  const auto is_number = [](Unboxed x) { return x.type->kind == TypeKind::int_ || x.type->kind == TypeKind::float_; };
+  if (is_doubtful(a.box)) return is_number(b) || data::is_moment(b.type) ? why_in_doubt(a.box) : "";
+  if (!data::is_moment(a.type) || !(cell_format(a.box) || cell_format(b.box))) return {};
+  if (is_number(b)) return fmt::format("a value of type {} never equals a number", types::show(a.type));
+  if (data::is_time(a.type)) return {};
+  const bool is_cell = b.type->kind == TypeKind::string && cell_format(b.box) == data::plain_cell;
+  const auto spelt = is_cell && text_of(b.value).contains(':') ? data::SpeltMoment::of(text_of(b.value)) : std::nullopt;
+  const bool is_time = data::is_time(b.type) || (spelt && spelt->has_time);
+  return is_time ? "a time never equals a date; `t.date()` is the day of a time" : "";
+}
+
+void warn_if_never_equal(Fibril& fibril, Unboxed a, Unboxed b) {
+  if (b.type->kind == TypeKind::none) std::swap(a, b);
+  if (a.type->kind == TypeKind::none) {
+    if (b.type->kind == TypeKind::string && !cell_format(b.box) && text_of(b.value).empty())
+      warn(fibril, "an empty cell is None, which does not equal \"\"; write `== None`, or use `isMissing`");
+    if (is_missing_cell(b.box) && cell_format(b.box) != data::missing_string_cell)
+      warn(fibril, "a missing cell does not equal a value that is None; write `== None`, or add `| typed`");
+    return;
+  }
+  const auto is_like_cell = [](Unboxed x, Unboxed other) {
+    return cell_format(x.box) ||
+           (x.box && data::is_moment(x.type) && other.type->kind == TypeKind::string && !cell_format(other.box));
+  };
+  if (!is_like_cell(a, b)) std::swap(a, b);
+  if (!is_like_cell(a, b) || (!has_text_form(a.type) && !has_text_form(b.type))) return;
+  if (const std::string why = why_never_equal(a, b); !why.empty()) warn(fibril, why);
+}
+
 }  // namespace
 
 bool has_text_form(const Type* type) { return type->kind == TypeKind::boolean || data::is_moment(type); }
@@ -89,7 +113,7 @@ bool has_text_form(const Type* type) { return type->kind == TypeKind::boolean ||
 bool equals_text(Unboxed other, Unboxed text) {
   // A date from Parquet, or one that was computed from a cell, has no format.
   const bool has_cell = cell_format(other.box) || cell_format(text.box);
-  if (!data::is_moment(other.type) && !(has_cell && has_text_form(other.type))) return false;
+  if (is_doubtful(text.box) || (!data::is_moment(other.type) && !(has_cell && has_text_form(other.type)))) return false;
   const std::string_view spelling = text_of(text.value);
   const bool has_own_text = data::keeps_text(cell_format(other.box));
   CellText room;
@@ -133,27 +157,15 @@ bool counts_as_none(Fibril& fibril, Slot boxed) {
   return is_null(boxed);
 }
 
-void warn_if_never_equal(Fibril& fibril, Unboxed a, Unboxed b) {
-  if (const Slot cell = a.box ? a.box : b.box;
-      (a.type->kind == TypeKind::none || b.type->kind == TypeKind::none) && is_missing_cell(cell)) {
-    if (cell_format(cell) != data::missing_string_cell)
-      warn(fibril, "a missing cell does not equal a value that is None; write `== None`, or add `| typed`");
-    return;
-  }
+bool check_unequal(Fibril& fibril, Unboxed a, Unboxed b) {
   if (a.type == b.type ||
       (!a.type->is_ref && !b.type->is_ref && a.type->kind != TypeKind::boolean && b.type->kind != TypeKind::boolean))
-    return;
-  const auto is_like_cell = [](Unboxed x, Unboxed other) {
-    return cell_format(x.box) ||
-           (x.box && data::is_moment(x.type) && other.type->kind == TypeKind::string && !cell_format(other.box));
-  };
-  if (!is_like_cell(a, b)) std::swap(a, b);
-  if (!is_like_cell(a, b)) return;
-  const bool is_usual = a.type->kind == TypeKind::string
-                            ? !data::is_numeral(cell_format(a.box))
-                            : a.type->kind == TypeKind::int_ || a.type->kind == TypeKind::float_;
-  if (is_usual && !has_text_form(b.type)) return;
-  if (const std::string why = why_never_equal(a, b); !why.empty()) warn(fibril, why);
+    return true;
+  for (const auto& [one, other] : {std::pair(a, b), std::pair(b, a)})
+    if (const std::string why = why_refused(one, other); !why.empty())
+      return raise_error(fibril, ErrorKind::type_error, why);
+  warn_if_never_equal(fibril, a, b);
+  return true;
 }
 
 }  // namespace m31::vm

@@ -36,7 +36,8 @@ std::array<std::uint64_t, 3> hashes_in_other_form(Slot sample, Slot boxed_key);
 // column of such a cell, it counts as None, with a warning.
 bool counts_as_none(Fibril& fibril, Slot boxed);
 
-// Called after `==` was False. It warns if a cell was compared with a value that no cell of its kind can equal.
-void warn_if_never_equal(Fibril& fibril, Unboxed a, Unboxed b);
+// Called after `==` was False. It warns if a cell was compared with a value that no cell of its kind can equal. Returns
+// false after raising an error, if the two may be meant to be equal, as a time and its date. May collect then.
+[[nodiscard]] bool check_unequal(Fibril& fibril, Unboxed a, Unboxed b);
 
 }  // namespace m31::vm

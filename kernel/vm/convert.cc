@@ -92,6 +92,8 @@ class Fitting {
         return fits(types::basic(TypeKind::string), Datum::of_text(data::cell_text(from, value)), to, result, level + 1) || fail(from, value, to);
     }
     if (from->kind == TypeKind::string && data::is_moment(to)) {
+      if (casting != Casting::reading && data::is_doubtful(data::format_of_cell(from, value)))
+        return fail(from, value, to);
       const bool takes_spellings = casting == Casting::reading || (casting == Casting::lenient && value.tag);
       std::optional<Datum> moment = takes_spellings ? data::read_moment(to, value.text.view()) : data::moment_of(to, value.text.view());
       if (moment) return result = std::move(*moment), true;

@@ -7,7 +7,6 @@
 #include "kernel/vm/held.h"
 #include "kernel/vm/key_rules.h"
 #include "kernel/vm/map_probe.h"
-#include "kernel/vm/outlier.h"
 
 namespace m31::vm {
 namespace {
@@ -175,8 +174,8 @@ std::int64_t fast_binary(Stepper& stepper, Slot& result, Slot name, Slot left, S
   Slot value = 0;
   if (op[0] == '<' || op[0] == '>') {
     if (!are_numbers) {
-      if (a.type->kind != TypeKind::string || b.type != a.type || !ShortText::is_one(a.value) || is_outlier(left) ||
-          is_outlier(right) || is_unordered(left) || is_unordered(right))
+      if (a.type->kind != TypeKind::string || b.type != a.type || !ShortText::is_one(a.value) ||
+          (cell_format(left) | cell_format(right)) > data::plain_cell)
         return 0;
       x = text_of(a.value).compare(text_of(b.value));
       y = 0;

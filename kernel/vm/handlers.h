@@ -51,12 +51,11 @@ inline std::int64_t mod_positive(std::int64_t a, std::int64_t by) {
 
 inline bool holds(Slot boxed, const types::Type* type) { return boxed && as<Box>(boxed)->type_id == type->id; }
 
-// `==` as a program writes it, which also reports a comparison that cannot succeed.
-inline bool operator_equal(Fibril& f, const types::Type* type, Slot a, Slot b) {
-  if (equal(type, a, b)) return true;
-  if (type->kind == types::TypeKind::any && (!a || !b || as<Box>(a)->type_id != as<Box>(b)->type_id)) [[unlikely]]
-    note_unequal_cells(f, type, a, b);
-  return false;
+// `==` as a program writes it also reports a comparison that cannot succeed. Returns false if it has raised an error.
+inline bool may_be_unequal(Fibril& f, const types::Type* type, Slot a, Slot b) {
+  if (type->kind != types::TypeKind::any || (a && b && as<Box>(a)->type_id == as<Box>(b)->type_id)) [[likely]]
+    return true;
+  return op_check_unequal(f, type, a, b);
 }
 
 }  // namespace m31::vm

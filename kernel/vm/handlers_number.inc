@@ -173,8 +173,19 @@ do_float_mod:
     PAY();                                            \
     GO(2);                                            \
   }
-  BY_TYPE(equal, operator_equal(f, type, a, b))
-  BY_TYPE(not_equal, !operator_equal(f, type, a, b))
+#define EQUALITY(name, if_equal)                                                  \
+  do_##name : {                                                                   \
+    const types::Type* type = code->types[EXTRA()];                               \
+    f.pc = ip;                                                                    \
+    const bool is_equal = equal(type, r[ins.b], r[ins.c]);                        \
+    if (!is_equal && !may_be_unequal(f, type, r[ins.b], r[ins.c])) goto raised;   \
+    r[ins.a] = is_equal == (if_equal);                                            \
+    PAY();                                                                        \
+    GO(2);                                                                        \
+  }
+  EQUALITY(equal, true)
+  EQUALITY(not_equal, false)
+#undef EQUALITY
   BY_TYPE(less, compare(type, a, b) < 0)
   BY_TYPE(less_equal, compare(type, a, b) <= 0)
 #undef BY_TYPE

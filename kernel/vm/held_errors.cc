@@ -8,7 +8,9 @@
 #include "kernel/data/figures.h"
 #include "kernel/data/moment.h"
 #include "kernel/vm/cell_box.h"
+#include "kernel/vm/key_rules.h"
 #include "kernel/vm/map_ops.h"
+#include "kernel/vm/spelt_number.h"
 #include "kernel/vm/value_ops.h"
 
 namespace m31::vm {
@@ -24,10 +26,23 @@ std::string quoted(std::string_view text) {
 
 namespace {
 
+std::string about_doubt(std::string_view text, data::CellFormat format) {
+  constexpr const char* reasons[] = {
+      "may be either of two numbers: add `decimal: \".\"` or `decimal: \",\"` to specify the decimal mark",
+      "may have the day or the month first: add `dayFirst: True` or `dayFirst: False`",
+      "is in a column with different currencies or percent signs: add `formatted: True` to ignore them",
+      "is in a column of dates in which some cells are not dates: list those in `missing: [..]`"};
+  static_assert(std::size(reasons) == std::to_underlying(data::Doubt::last) + 1);
+  return fmt::format("the cell {} {}", quoted(text), reasons[std::to_underlying(data::doubt_of(format))]);
+}
+
 // Why a text is no number, and how to have it as one. "" where it says none.
 std::string why_no_number(std::string_view text, data::CellFormat format) {
   if (data::is_missing_format(format)) return "the cell " + quoted(text) + " marks a missing number: csv({<column name>: Float?}) reads it as None";
-  if (data::is_numeral(format)) return "the cell " + quoted(text) + " is a code, so its column is read as strings: csv({<column name>: Int}) reads it as numbers";
+  if (data::is_doubtful(format)) return about_doubt(text, format);
+  if (data::is_numeral(format) && !spelt_number(text, format))
+    return "the cell " + quoted(text) + " has too many digits for an Int: Float.parse converts it to the nearest Float";
+  if (data::is_numeral(format)) return "the cell " + quoted(text) + " is in a column of text";
   data::CellNumber number;
   if (!data::read_number(text, number)) {
     if (data::read_formatted(text, ',', number) && !data::read_formatted(text, '.', number))
@@ -36,7 +51,6 @@ std::string why_no_number(std::string_view text, data::CellFormat format) {
     return format && data::may_mark_missing(text) ? "`missing: [" + quoted(text) + "]` makes csv and typed read it as a missing value" : "";
   }
   if (!format) return quoted(text) + " is a string: Float.parse converts it to a number";
-  if (format == data::doubtful_cell) return "the cell " + quoted(text) + " is ambiguous when the decimal mark is a comma: add `formatted: True`, or `decimal: \".\"`";
   return "the cell " + quoted(text) + " is a string, because its column has codes like 01001: csv({<column name>: Int}) reads it as numbers";
 }
 
@@ -66,13 +80,29 @@ std::string about_text(Slot boxed) {
   return names_it ? about : "; " + quoted(text_of(x.value)) + " is a string" + about;
 }
 
+std::string why_in_doubt(Slot boxed) {
+  return is_doubtful(boxed) ? about_doubt(text_of(held(boxed).value), cell_format(boxed)) + about_origin(boxed) : "";
+}
+
+std::string why_not_comparable(Slot a, Slot b) {
+  if (is_doubtful(a) || is_doubtful(b)) return why_in_doubt(is_doubtful(a) ? a : b);
+  if (is_numeral(b)) std::swap(a, b);
+  if (!is_numeral(a) || !is_non_numeric_text(b)) return {};
+  return fmt::format(
+      "the cells {} and {}{} have no order, because only the first is a number: write `missing: [{}]` if it marks a "
+      "missing value, "
+      "or `types: {{column: String}}` to order them as text",
+      quoted(text_of(held(a).value)), quoted(text_of(held(b).value)), about_origin(b), quoted(text_of(held(b).value)));
+}
+
 std::string refused_in_sum(Slot boxed) {
   const std::string_view text = text_of(held(boxed).value);
   const std::string why = why_no_number(text, cell_format(boxed));
   return "only numbers can be summed" + (why.empty() ? ", but found the string " + quoted(text) + about_origin(boxed) : about_origin(boxed) + "; " + why);
 }
 
-NativeStatus refuse_field(NativeCall& call, Held x, std::string_view name) {
+NativeStatus refuse_field(NativeCall& call, Slot boxed, std::string_view name) {
+  const Held x = held(boxed);
   constexpr std::size_t keys_max = 8;
   std::vector<std::string> keys;
   if (x.type->kind == types::TypeKind::map && x.type->args[0]->kind == types::TypeKind::string)
@@ -84,6 +114,9 @@ NativeStatus refuse_field(NativeCall& call, Held x, std::string_view name) {
   for (const std::string_view field : types::field_names(x.type))
     if (words::lower(field) == words::lower(name))
       return call.raise(ErrorKind::type_error, fmt::format("a value of type {} has no field {}; it has {}, and letter case matters", types::show(x.type), name, field));
+  if (is_doubtful(boxed))
+    return call.raise(ErrorKind::type_error,
+                      fmt::format("a value of type String has no field {}; {}", name, why_in_doubt(boxed)));
   if (x.type->kind == types::TypeKind::string && (name == "year" || name == "month" || name == "day" || name == "hour"))
     return call.raise(ErrorKind::type_error, fmt::format("a value of type String has no field {}; `typed` converts a column of dates or times", name));
   if (data::is_moment(x.type) && name == "strftime")

@@ -59,11 +59,10 @@ bool number_equals_string(Unboxed number, Unboxed string) {
   const std::string_view text = text_of(string.value);
   const data::CellFormat format = cell_format(number.box);
   const bool is_int = number.type->kind == TypeKind::int_;
+  if (is_doubtful(string.box)) return false;
   if (CellText room; format && text_of_cell(number.box, room) == text) return true;
-  if (cell_format(string.box) == data::typed_code_cell)
-    return !format && data::code_equals(text, is_int ? static_cast<double>(static_cast<std::int64_t>(number.value))
-                                                     : float_of(number.value));
-  const auto spelt = cell_format(string.box) && format != data::label_cell ? number_spelt_by(text) : std::nullopt;
+  if (format == data::label_cell || !data::may_be_number(text)) return false;
+  const auto spelt = spelt_number(text, cell_format(string.box));
   if (!spelt) return false;
   if (number.type != spelt->type) return compare_int_with_float(number, *spelt) == 0;
   return is_int ? number.value == spelt->value : float_of(number.value) == float_of(spelt->value);
@@ -117,6 +116,11 @@ bool equals_string(Unboxed other, Unboxed string, bool as_keys) {
   if (!is_int_or_float(other)) return !as_keys && equals_text(other, string);
   return number_equals_string(other, string) &&
          (!as_keys || hashed_bits_of_text(text_of(string.value)) == hashed_bits_of_scalar(other));
+}
+
+bool is_non_numeric_text(Slot boxed) {
+  return cell_format(boxed) == data::plain_cell && held(boxed).type->kind == TypeKind::string &&
+         !number_spelt_by(text_of(held(boxed).value));
 }
 
 KeyOrder key_order_for(const types::Type* type, bool is_key, bool is_mirrored) {

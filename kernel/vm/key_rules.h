@@ -44,6 +44,13 @@ bool equals_string(Unboxed other, Unboxed string, bool as_keys);
 
 // ---- ordered
 
+inline bool is_numeral(Slot boxed) { return data::is_numeral(cell_format(boxed)); }
+inline bool is_doubtful(Slot boxed) { return data::is_doubtful(cell_format(boxed)); }
+// Numerals (spelt_number.h) and outliers (outlier.h) are strings, but they are ordered among numbers or times.
+inline bool is_ordered_by_value(Slot boxed) { return is_numeral(boxed) || cell_format(boxed) == data::outlier_cell; }
+// Returns whether it is a cell of a text column that is neither a number nor missing.
+bool is_non_numeric_text(Slot boxed);
+
 // `<` and its like are False for such a cell, whatever the other operand is.
 inline bool is_unordered(Slot boxed) { return !boxed || cell_format(boxed) == data::missing_value_cell; }
 
@@ -58,8 +65,7 @@ KeyOrder key_order_for(const types::Type* type, bool is_key, bool is_mirrored);
 enum class KeyRank : std::uint8_t { value, string, null };
 inline KeyRank rank_of(Unboxed x) {
   if (is_null(x)) return KeyRank::null;
-  return x.type->kind == types::TypeKind::string && cell_format(x.box) != data::outlier_cell ? KeyRank::string
-                                                                                             : KeyRank::value;
+  return x.type->kind == types::TypeKind::string && !is_ordered_by_value(x.box) ? KeyRank::string : KeyRank::value;
 }
 // Returns nothing if the plain order decides. REQUIRES: `order` is not plain.
 std::optional<int> compare_ranked(Unboxed a, Unboxed b, KeyOrder order);

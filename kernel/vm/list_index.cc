@@ -43,7 +43,7 @@ class SearchKey {
     if (kind == TypeKind::string) {
       own = hash_of_spelling(text_of(x.value));
       if (!is_missing_cell(x.box)) forms |= string_form << shift;
-      if (cell_format(x.box) == data::typed_code_cell) rivals |= number_form << shift;
+      if (is_numeral(x.box) && !hashed_bits_of_text(text_of(x.value))) rivals |= number_form << shift;
     } else if (kind == TypeKind::int_ || kind == TypeKind::float_ || kind == TypeKind::duration) {
       own = hash_scalar(hashed_bits_of_scalar(x));
       forms |= number_form << shift;

@@ -117,6 +117,35 @@ const MapEntry* entry_at(Held map, Slot boxed_key) {
   return map_find_across(map.value, key_type, hash_value(any, boxed_key), any, boxed_key);
 }
 
+// A String cell that spells a date or a time.
+struct MomentCell {
+  data::CivilDay day;
+  data::SpeltMoment spelt;
+
+  static std::optional<MomentCell> in(Slot boxed) {
+    if (cell_format(boxed) != data::plain_cell || held(boxed).type->kind != TypeKind::string) return std::nullopt;
+    const auto spelt = data::SpeltMoment::of(text_of(held(boxed).value));
+    const auto day = spelt && !spelt->needs_request() ? spelt->civil_day(data::DayOrder::unknown) : std::nullopt;
+    return day ? std::optional(MomentCell{*day, *spelt}) : std::nullopt;
+  }
+  __int128 utc_nanoseconds() const {
+    return __int128{day.number() * data::seconds_per_day + spelt.second_of_day - spelt.offset_s.value_or(0)} *
+               1'000'000'000 +
+           spelt.nanosecond;
+  }
+  std::optional<std::int64_t> part(std::string_view name) const {
+    const std::pair<std::string_view, std::int64_t> parts[] = {{"year", day.year},
+                                                               {"month", day.month},
+                                                               {"day", day.day},
+                                                               {"hour", spelt.second_of_day / 3600},
+                                                               {"minute", spelt.second_of_day / 60 % 60},
+                                                               {"second", spelt.second_of_day % 60}};
+    for (const auto& [each, value] : std::span(parts).first(spelt.has_time ? 6 : 3))
+      if (each == name) return value;
+    return std::nullopt;
+  }
+};
+
 NativeStatus field(NativeCall& call) {
   Held x = held(call.args[0]);
   std::string_view name = text_of(call.args[1]);
@@ -129,8 +158,10 @@ NativeStatus field(NativeCall& call) {
     if (const MapEntry* entry = map_find_text(x.value, name))
       return done(call, boxed_part(call.heap, x.type->args[1], entry->value));
   if (const Type* part = data::reply_part_type(x.type, name)) return done(call, boxed_part(call.heap, part, make_reply_part(call.heap, x.type, x.value, part)));
-  if (const auto part = part_of_time(x, name)) return done(call, boxed_part(call.heap, types::basic(TypeKind::int_), static_cast<Slot>(*part)));
-  return refuse_field(call, x, name);
+  const auto cell = MomentCell::in(call.args[0]);
+  if (const auto part = cell ? cell->part(name) : part_of_time(x, name))
+    return done(call, boxed_part(call.heap, types::basic(TypeKind::int_), static_cast<Slot>(*part)));
+  return refuse_field(call, call.args[0], name);
 }
 
 // x.headers or x.body, where the type of x is known to carry an HTTP reply.
@@ -140,6 +171,7 @@ NativeStatus reply_part(NativeCall& call) { return done(call, make_reply_part(ca
 NativeStatus method_field(NativeCall& call) {
   const Held x = held(call.args[0]);
   if (x.type->kind != TypeKind::string && !data::is_moment(x.type)) return field(call);
+  if (is_doubtful(call.args[0])) return call.raise(ErrorKind::type_error, why_in_doubt(call.args[0]));
   const std::string what = x.type->kind == TypeKind::string ? "the string " + data::show(x.type, read(x.type, x.value)).substr(0, 80) : "a value of type " + types::show(x.type);
   const char* const advice = x.type->kind == TypeKind::string ? "`typed` converts a column of dates" : "`d.at()` is the midnight of a date, and `t.date()` the day of a time";
   return call.raise(ErrorKind::type_error, fmt::format("`{}` does not take {} with these arguments; {}", text_of(call.args[1]), what, advice));
@@ -190,7 +222,7 @@ NativeStatus with_part(NativeCall& call) {
   const bool is_record = !types::field_names(x.type).empty() && key.type->kind == TypeKind::string;
   if (!is_map && !is_list && !is_record) return cannot(call, x.type, fmt::format("cannot be updated at a key of type {}", types::show(key.type)));
   const int at = is_record ? types::field_index(x.type, text_of(key.value)) : 0;
-  if (at < 0) return refuse_field(call, x, text_of(key.value));
+  if (at < 0) return refuse_field(call, call.args[0], text_of(key.value));
   share(x.value);
   Root copy(call.heap, own(call.heap, x.value));
   Slot scalars[2] = {};
@@ -279,7 +311,8 @@ NativeStatus count(NativeCall& call) {
     }
     default:
       if (CellText room; data::keeps_text(cell_format(call.args[0]))) return done(call, words::count_code_points(text_of_cell(call.args[0], room)));
-      return cannot(call, x.type, "has no length");
+      return cannot(call, x.type,
+                    call.args[0] ? "has no length" : "has no length; if it is an empty cell, write `len(x ?? \"\")`");
   }
 }
 
@@ -361,8 +394,10 @@ NativeStatus membership(NativeCall& call, Slot item, Held in) {
         found = wanted.type == item_type ? equal(item_type, list_at(in.value, i), wanted.value)
                                          : equal(item_type, list_at(in.value, i), wanted.type, wanted.value);
       }
-      if (!found && list_count(in.value) > 0)
-        warn_if_never_equal(call.fibril, unboxed(types::basic(TypeKind::any), item), unboxed(item_type, list_at(in.value, 0)));
+      if (!found && list_count(in.value) > 0 &&
+          !check_unequal(call.fibril, unboxed(types::basic(TypeKind::any), item),
+                         unboxed(item_type, list_at(in.value, 0))))
+        return NativeStatus::raised;
       break;
     }
     case TypeKind::map: found = entry_at(in, item) != nullptr; break;
@@ -395,7 +430,26 @@ bool has_replaced_operands(NativeCall& call) {
   return replace_with_number(call.heap, call.args[2]) || first;
 }
 
+// Computes `a - b` where String cells spell dates or times. Two dates differ by a number of days.
+std::optional<NativeStatus> difference_of_moment_cells(NativeCall& call) {
+  __int128 difference = 0;
+  bool has_time = false;
+  for (const Slot operand : {call.args[2], call.args[1]}) {
+    const auto cell = MomentCell::in(operand);
+    if (!cell && !data::is_moment(held(operand).type)) return std::nullopt;
+    has_time |= cell ? cell->spelt.has_time : data::is_time(held(operand).type);
+    difference = (cell ? cell->utc_nanoseconds() : utc_nanoseconds(held(operand))) - difference;
+  }
+  if (!has_time) difference /= data::seconds_per_day * 1'000'000'000;
+  if (difference != static_cast<std::int64_t>(difference))
+    return call.raise(ErrorKind::overflow, "the duration is too long");
+  return result_of(call, types::basic(has_time ? TypeKind::duration : TypeKind::int_), static_cast<Slot>(difference));
+}
+
 NativeStatus no_such(NativeCall& call, std::string_view op, Held a, Held b) {
+  for (const Slot operand : {call.args[1], call.args[2]})
+    if (is_doubtful(operand)) return call.raise(ErrorKind::type_error, why_in_doubt(operand));
+  if (const auto difference = op == "-" ? difference_of_moment_cells(call) : std::nullopt) return *difference;
   if (has_replaced_operands(call)) return any_binary(call);
   for (const Held operand : {a, b})
     if (operand.type->kind == TypeKind::secret)
@@ -468,13 +522,23 @@ std::optional<int> order_against_spelt_time(const data::Datum& date, std::string
   return time->second_of_day > 0 || time->nanosecond > 0 ? -1 : 0;
 }
 
+// Returns whether it is like "2026", "2026-01" or "2026-01-31T09".
+bool is_start_of_iso_moment(std::string_view text) {
+  constexpr std::string_view layout = "0000-00-00T00:";
+  return text.size() >= 4 && std::ranges::equal(text, layout.substr(0, text.size()), {},
+                                                [](char c) { return c >= '0' && c <= '9' ? '0' : c; });
+}
+
 // A date or time is ordered against a string by the date or time that the string spells, since their texts sort wrongly.
 std::optional<int> order_against_text(Slot cell, Slot text) {
   const Held x = held(cell), y = held(text);
-  // A string that is not a cell is only ordered against a cell that keeps its spelling.
-  if (!data::is_moment(x.type) || (!data::keeps_text(cell_format(cell)) && !cell_format(text)) || y.type->kind != TypeKind::string) return std::nullopt;
+  // A string that is not a cell is only ordered against a cell.
+  if (!data::is_moment(x.type) || (!cell_format(cell) && !cell_format(text)) || y.type->kind != TypeKind::string)
+    return std::nullopt;
   const auto moment = data::read_moment(x.type, text_of(y.value));
   data::Datum own = read(x.type, x.value);
+  if (!moment && !cell_format(text) && is_start_of_iso_moment(text_of(y.value)))
+    return data::iso_of(x.type, own).compare(text_of(y.value));
   if (!moment) return data::is_time(x.type) ? std::nullopt : order_against_spelt_time(own, text_of(y.value));
   if (data::is_time(x.type)) own.items[1] = moment->items[1];
   return data::compare(own, *moment);
@@ -485,8 +549,7 @@ std::optional<int> order_across(Slot a, Slot b) {
   if (data::is_moment(held(a).type) && data::is_moment(held(b).type)) return compare_moments(held(a), held(b));
   if (const auto order = order_against_text(a, b)) return order;
   if (const auto order = order_against_text(b, a)) return -*order;
-  for (const Slot side : {a, b})
-    if (data::is_moment(held(side).type) && !data::keeps_text(cell_format(side))) return std::nullopt;
+  if (data::is_moment(held(a).type) || data::is_moment(held(b).type)) return std::nullopt;
   Texts texts;
   return texts.of(a, b) ? std::optional(texts.a.compare(texts.b)) : std::nullopt;
 }
@@ -514,7 +577,9 @@ NativeStatus binary(NativeCall& call) {
   if (op[0] == '<' || op[0] == '>') {
     int order;
     if (is_unordered(call.args[1]) || is_unordered(call.args[2]) || (numbers && (is_nan(a) || is_nan(b)))) return result_of(call, types::basic(TypeKind::boolean), false);
-    const bool has_outlier = is_outlier(call.args[1]) || is_outlier(call.args[2]);
+    if (const std::string why = why_not_comparable(call.args[1], call.args[2]); !why.empty())
+      return call.raise(ErrorKind::type_error, why);
+    const bool has_outlier = is_ordered_by_value(call.args[1]) || is_ordered_by_value(call.args[2]);
     if (has_outlier && (is_missing_number(call.args[1]) || is_missing_number(call.args[2]) || is_nan(a) || is_nan(b))) return result_of(call, types::basic(TypeKind::boolean), false);
     if (const auto by_value = has_outlier ? compare_outlier_values({a, call.args[1]}, {b, call.args[2]}) : std::nullopt) order = *by_value;
     else if (a.type == b.type) order = compare(a.type, a.value, b.value);
@@ -543,9 +608,13 @@ NativeStatus binary(NativeCall& call) {
     }
     return joined_lists(call, of_any);
   }
-  if (op == "+" && spelt_number(call.args[1]) && spelt_number(call.args[2]))
-    warn(call.fibril, "`+` joins two cells that look like numbers, because their columns were read as strings; "
+  const auto may_spell_number = [](Slot cell) { return is_numeral(cell) || is_doubtful(cell) || spelt_number(cell); };
+  if (op == "+" && may_spell_number(call.args[1]) && may_spell_number(call.args[2])) {
+    if (is_doubtful(call.args[1]) || is_doubtful(call.args[2])) return no_such(call, op, a, b);
+    return call.raise(ErrorKind::type_error,
+                      "`+` could add or join two cells of text columns that spell numbers; "
                       "write `Float.parse(a) + Float.parse(b)` to add them, or `\"\\(a)\\(b)\"` to join them");
+  }
   if (op == "+" && texts.of(call.args[1], call.args[2])) {
     // The operands become the texts themselves; at most one is the number of a cell.
     const Type* const string = types::basic(TypeKind::string);

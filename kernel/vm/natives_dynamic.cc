@@ -35,7 +35,9 @@ NativeStatus any_fits_leniently(NativeCall& call) {
   const Held x = held(call.args[0]);
   if (fits(call, call.args[0], to, nullptr)) return done(call, true);
   if (to->kind == TypeKind::string) return done(call, cell_format(call.args[0]) != 0);
-  if (x.type->kind != TypeKind::string || !cell_format(call.args[0]) || !data::is_moment(to)) return done(call, false);
+  if (x.type->kind != TypeKind::string || !cell_format(call.args[0]) || is_doubtful(call.args[0]) ||
+      !data::is_moment(to))
+    return done(call, false);
   const auto spelt = data::SpeltMoment::of(text_of(x.value));
   return done(call, spelt && spelt->has_time == data::is_time(to) && !spelt->needs_request() && data::read_moment(to, text_of(x.value)));
 }

@@ -31,14 +31,15 @@ bool range_has(Slot range, std::int64_t number) {
 }
 
 // The cell does not have the type of the items, so only `==` can find it.
-bool has_equal_item(NativeCall& call, const types::Type* item) {
+NativeStatus has_equal_item(NativeCall& call, const types::Type* item) {
   const types::Type* const any = call.types[1];
   if (call.types[0]->kind == TypeKind::map)
-    return map_find_across(call.args[0], item, hash_value(any, call.args[1]), any, call.args[1]) != nullptr;
-  if (list_has(call, any, call.args[1])) return true;
-  if (list_count(call.args[0]) > 0)
-    warn_if_never_equal(call.fibril, unboxed(any, call.args[1]), unboxed(item, list_at(call.args[0], 0)));
-  return false;
+    return done(call, map_find_across(call.args[0], item, hash_value(any, call.args[1]), any, call.args[1]) != nullptr);
+  const bool is_found = list_has(call, any, call.args[1]);
+  if (!is_found && list_count(call.args[0]) > 0 &&
+      !check_unequal(call.fibril, unboxed(any, call.args[1]), unboxed(item, list_at(call.args[0], 0))))
+    return NativeStatus::raised;
+  return done(call, is_found);
 }
 
 // args: a List, Map or Range whose items have a known type, and an Any. A cell that is missing is in none of them,
@@ -51,10 +52,11 @@ NativeStatus contains_cell(NativeCall& call) {
   Slot scalar = 0;
   Slot& wanted = item->is_ref ? call.args[1] : scalar;
   if (!op_cast(call.fibril, item, call.args + 1, &wanted)) {
-    if (kind == TypeKind::range || !is_error_kind(call.fibril.error, ErrorKind::type_error))
+    if (kind == TypeKind::range || is_doubtful(call.args[1]) ||
+        !is_error_kind(call.fibril.error, ErrorKind::type_error))
       return NativeStatus::raised;
     call.fibril.error = 0;
-    return done(call, has_equal_item(call, item));
+    return has_equal_item(call, item);
   }
   if (kind == TypeKind::range) return done(call, range_has(call.args[0], static_cast<std::int64_t>(wanted)));
   return done(call,

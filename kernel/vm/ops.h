@@ -36,7 +36,7 @@ void op_list_append(Fibril& f, Slot* list, Slot item);
 bool op_map_get(Fibril& f, const types::Type* key_type, Slot map, Slot key, Slot* result);
 void op_map_set(Fibril& f, const types::Type* key_type, Slot* map, Slot key, Slot value);
 bool op_own_entry(Fibril& f, const types::Type* key_type, const Slot* map, Slot key, Slot* result);
-void note_unequal_cells(Fibril& f, const types::Type* type, Slot a, Slot b);   // See warn_if_never_equal.
+bool op_check_unequal(Fibril& f, const types::Type* type, Slot a, Slot b);  // See check_unequal.
 bool op_cast(Fibril& f, const types::Type* type, const Slot* boxed, Slot* result);
 
 // Globals.

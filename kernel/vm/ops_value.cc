@@ -206,7 +206,9 @@ static std::string held_type(Slot boxed) {
   return boxed ? types::show(types::by_id(static_cast<std::uint32_t>(as<Box>(boxed)->type_id))) : "None";
 }
 
-void note_unequal_cells(Fibril& f, const Type* type, Slot a, Slot b) { warn_if_never_equal(f, unboxed(type, a), unboxed(type, b)); }
+bool op_check_unequal(Fibril& f, const Type* type, Slot a, Slot b) {
+  return check_unequal(f, unboxed(type, a), unboxed(type, b));
+}
 
 bool op_cast(Fibril& f, const Type* type, const Slot* boxed, Slot* result) {
   Slot value = *boxed;

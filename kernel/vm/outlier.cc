@@ -5,7 +5,9 @@
 #include <string>
 
 #include "kernel/data/moment.h"
+#include "kernel/vm/key_rules.h"
 #include "kernel/vm/moment_ops.h"
+#include "kernel/vm/spelt_number.h"
 #include "kernel/vm/value_ops.h"
 
 namespace m31::vm {
@@ -55,6 +57,15 @@ std::optional<int> order_against(Outlier a, Unboxed b) {
   return std::fabs(real) < 0x1p127 ? order_of_wide(a.value, static_cast<__int128>(real)) : real < 0 ? 1 : -1;
 }
 
+std::optional<NumberKey> number_key_of(Unboxed x) {
+  if (is_numeral(x.box)) return NumberKey::of_numeral(text_of(x.value));
+  if (const auto whole = exact_whole(x.box)) return NumberKey::of_integer(*whole);
+  if (const auto outlier = Outlier::in(x.box); outlier && !outlier->is_moment)
+    return NumberKey::of_integer(outlier->value);
+  if (x.type->kind == types::TypeKind::int_) return NumberKey::of_integer(static_cast<std::int64_t>(x.value));
+  return x.type->kind == types::TypeKind::float_ ? std::optional(NumberKey{float_of(x.value)}) : std::nullopt;
+}
+
 }  // namespace
 
 std::optional<Outlier> Outlier::read(std::string_view text) {
@@ -70,6 +81,11 @@ std::optional<Outlier> Outlier::in(Slot boxed) {
 }
 
 std::optional<int> compare_outlier_values(Unboxed a, Unboxed b) {
+  if (is_numeral(a.box) && is_numeral(b.box)) return compare_numerals(text_of(a.value), text_of(b.value));
+  if (is_numeral(a.box) || is_numeral(b.box)) {
+    const auto x = number_key_of(a), y = number_key_of(b);
+    return x && y ? std::optional(x->compare(*y)) : std::nullopt;
+  }
   if (const auto first = Outlier::in(a.box)) return order_against(*first, b);
   const auto second = Outlier::in(b.box);
   const auto order = second ? order_against(*second, a) : std::nullopt;
@@ -77,9 +93,10 @@ std::optional<int> compare_outlier_values(Unboxed a, Unboxed b) {
 }
 
 std::optional<int> compare_outliers(Unboxed a, Unboxed b) {
-  if (const auto order = compare_outlier_values(a, b)) return order;
+  if (const auto order = compare_outlier_values(a, b))
+    return *order != 0 ? *order : int{is_numeral(a.box)} - int{is_numeral(b.box)};
   const auto kind_of = [](Unboxed x) {
-    const auto outlier = Outlier::in(x.box);
+    const auto outlier = is_numeral(x.box) ? Outlier() : Outlier::in(x.box);
     return outlier                                 ? std::string(outlier->order_text())
            : x.type->kind == types::TypeKind::none ? ""
                                                    : order_text(x.type);

@@ -22,9 +22,10 @@ struct Outlier {
   std::string_view order_text() const { return is_moment ? "time.Date" : "Int"; }  // See vm::order_text.
 };
 
-// Returns the order of an outlier and another number or moment, whichever comes first. It returns nothing otherwise.
+// Returns the order of the values of an outlier or numeral and another number or moment, whichever comes first. It
+// returns nothing otherwise. Two numerals with the same value are ordered by their spellings.
 std::optional<int> compare_outlier_values(Unboxed a, Unboxed b);
-// This also orders an outlier against values of other kinds, as `compare` does.
+// This also orders them against values of other kinds, as `compare` does. A numeral follows the number that it spells.
 std::optional<int> compare_outliers(Unboxed a, Unboxed b);
 
 }  // namespace m31::vm

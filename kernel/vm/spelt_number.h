@@ -1,5 +1,5 @@
-// In a column that has a code such as 007, every cell is a string. A cell that spells a plain number still counts as
-// that number wherever a string would be an error. These functions are for those places, and no usual path calls them.
+// In a column of text, every cell is a string. A cell that spells a number, such as 10 or 007, is a numeral. It counts
+// as that number wherever a string would be an error, and it is ordered by its value.
 #pragma once
 
 #include <optional>
@@ -10,7 +10,8 @@
 
 namespace m31::vm {
 
-// Returns the Int or Float that a String cell spells. A code, and a string that was never a cell, spell none.
+// Returns the Int or Float that a String cell spells. Returns nothing for digits beyond Int, for an undecided cell, and
+// for a string that was never a cell.
 std::optional<Held> spelt_number(std::string_view text, data::CellFormat format);
 std::optional<Held> spelt_number(Slot boxed);
 
@@ -20,5 +21,18 @@ inline Held held_as_number(Slot boxed) { return spelt_number(boxed).value_or(hel
 // Replaces a cell that spells a number with that number, and returns whether it did. `boxed` must be a root. May
 // collect.
 bool replace_with_number(Heap& heap, Slot& boxed);
+
+// A number of any type in a form that can be compared exactly.
+struct NumberKey {
+  double below = 0;   // the largest Float that is not above the number
+  __int128 rest = 0;  // what a large integer has beyond that
+
+  static NumberKey of_integer(__int128 whole);
+  static NumberKey of_numeral(std::string_view text);
+  int compare(const NumberKey& other) const;  // NaN comes last.
+};
+
+// Orders two numerals by value, and then by spelling.
+int compare_numerals(std::string_view a, std::string_view b);
 
 }  // namespace m31::vm

@@ -37,7 +37,8 @@ enum class Asked : std::uint8_t { equality, same_key, plain_order, nulls_last, n
 [[gnu::noinline]] std::optional<int> compare_by_rules(Unboxed a, Unboxed b, Asked asked) {
   if (asked > Asked::plain_order)
     if (const auto order = compare_ranked(a, b, asked == Asked::nulls_last ? KeyOrder::nulls_last : KeyOrder::nulls_first)) return order;
-  if (asked >= Asked::plain_order) return is_outlier(a.box) || is_outlier(b.box) ? compare_outliers(a, b) : std::nullopt;
+  if (asked >= Asked::plain_order)
+    return is_ordered_by_value(a.box) || is_ordered_by_value(b.box) ? compare_outliers(a, b) : std::nullopt;
   if (asked == Asked::same_key && is_null(a) && is_null(b)) return 0;
   if (a.type->kind == TypeKind::string) std::swap(a, b);
   if (b.type->kind == TypeKind::string && a.type != b.type) return !equals_string(a, b, asked == Asked::same_key);
@@ -270,7 +271,7 @@ constexpr int small_parts = 16, is_not_small = 2;
 int small_order(const Type* type, Slot a, Slot b, Asked asked, int& parts_left) {
   if (is_boxed(type)) {
     if (!a || !b || as<Box>(a)->type_id != as<Box>(b)->type_id) return is_not_small;
-    if (may_need_rules(a, b)) [[unlikely]]
+    if (may_need_rules(a, b) || (asked >= Asked::plain_order && (is_numeral(a) || is_numeral(b)))) [[unlikely]]
       if (const auto order = compare_by_rules({held(a), a}, {held(b), b}, asked)) return three_way(*order, 0);
     type = held(a).type, a = as<Box>(a)->value, b = as<Box>(b)->value;
   }

@@ -33,18 +33,20 @@ std::span<const std::string_view> names_of(const Type* record) { return record->
 Held plain(Held x) { return x.type->kind == TypeKind::any || x.type->kind == TypeKind::union_ ? held(x.value) : x; }
 
 // A record within the example is one again: its type says how deep that goes.
-bool is_like(vm::Fibril& fibril, Held row, Held example) {
+// Returns nothing if it has raised an error.
+std::optional<bool> is_like(vm::Fibril& fibril, Held row, Held example) {
   const auto names = names_of(example.type);
   for (std::uint32_t i = 0; i < names.size(); ++i) {
     const Held field = field_of(row, names[i]);
     if (!field.type) return false;
     const Held wanted = plain({example.type->args[i], vm::field_slot(example.value, i)});
     if (wanted.type->kind == TypeKind::none && vm::is_boxed(field.type) && vm::counts_as_none(fibril, field.value)) continue;
-    const bool like = wanted.type->kind == TypeKind::record ? is_like(fibril, plain(field), wanted)
-                                                            : vm::equal(field.type, field.value, wanted.type, wanted.value);
-    if (like) continue;
-    vm::warn_if_never_equal(fibril, vm::unboxed(field.type, field.value), {wanted, 0});
-    return false;
+    if (wanted.type->kind == TypeKind::record) {
+      if (const auto like = is_like(fibril, plain(field), wanted); like != true) return like;
+    } else if (!vm::equal(field.type, field.value, wanted.type, wanted.value)) {
+      return vm::check_unequal(fibril, vm::unboxed(field.type, field.value), {wanted, 0}) ? std::optional(false)
+                                                                                          : std::nullopt;
+    }
   }
   return true;
 }
@@ -59,7 +61,8 @@ Held example_in(const NativeCall& call, std::size_t argument) {
 NativeStatus row_is_like(NativeCall& call) {
   const Held row = held(call.args[0]);
   if (row.type->kind == TypeKind::list) vm::warn(call.fibril, "count: a list is read as one value; use `json | flatten` to get its items");
-  return done(call, is_like(call.fibril, row, example_in(call, 1)));
+  const std::optional<bool> like = is_like(call.fibril, row, example_in(call, 1));
+  return like ? done(call, *like) : NativeStatus::raised;
 }
 
 NativeStatus names_in_example(NativeCall& call) {

@@ -86,6 +86,13 @@ const Expr* compared(LoopBuilder& build, std::string_view name, const LoopValue&
     if (!a.has_word() && !b.has_word()) return nullptr;
     if (name == "in" && !b.has_word()) return nullptr;
     const Word x = word_of_text(build, a), y = word_of_text(build, b);
+    if (name != "in" && !is_equality && !a.is_delayed(Op::box) && !b.is_delayed(Op::box)) {
+      const Expr* const found = build.native("word.orderCells", LoopBuilder::int_type(), {build.use(x), build.use(y)});
+      const Word order{
+          build.fixed(LoopValue::of(build.if_else(build.are_usual({x, y}), found, build.odd(CellKind::integer)))).expr};
+      return build.if_else(build.are_usual({order}),
+                           apply_to_words(build, name, truth, build.use(order), build.integer(0)), ordinary);
+    }
     const std::string_view native = name == "in" ? "word.isIn" : is_equality ? "word.differs" : "word.order";
     const Expr* const result = build.native(native, LoopBuilder::int_type(), {build.use(x), build.use(y)});
     return build.if_else(build.are_usual({x, y}),

@@ -81,6 +81,12 @@ constexpr vm::NativeEntry entry_on_texts(std::string_view name) {
           }};
 }
 
+// The order of two cells is odd if one is a numeral. The ordinary operator then decides.
+Slot order_of_cells(Slot a, Slot b) {
+  if (data::is_numeral(TextWord::format(a)) || data::is_numeral(TextWord::format(b))) return code::odd_word;
+  return on_texts<order_of_texts, false, false>(a, b);
+}
+
 Slot string_of_word(vm::Heap& heap, Slot word) { return vm::make_string(heap, TextWord::text(word)); }
 
 Slot date_of_word(vm::Heap& heap, Slot word) {
@@ -107,10 +113,10 @@ constexpr vm::NativeEntry making_entry(std::string_view name) {
 }
 
 constexpr vm::NativeEntry cell_word_entries[] = {
-    vm::quick_entry<word_of_any>("word.of"),       vm::quick_entry<word_of_day_in>("word.speltDay"),
-    entry_on_texts<order_of_texts>("word.order"),  entry_on_texts<texts_differ>("word.differs"),
-    entry_on_texts<text_is_in>("word.isIn"),       making_entry<string_of_word, true>("word.string"),
-    making_entry<date_of_word, false>("word.date")};
+    vm::quick_entry<word_of_any>("word.of"),        vm::quick_entry<word_of_day_in>("word.speltDay"),
+    entry_on_texts<order_of_texts>("word.order"),   entry_on_texts<texts_differ>("word.differs"),
+    entry_on_texts<text_is_in>("word.isIn"),        making_entry<string_of_word, true>("word.string"),
+    making_entry<date_of_word, false>("word.date"), vm::quick_entry<order_of_cells>("word.orderCells")};
 
 }  // namespace
 }  // namespace m31::words
