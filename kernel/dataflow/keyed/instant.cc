@@ -22,6 +22,7 @@ Instant instant_at(const data::CivilDay& day, std::int64_t second, std::int64_t 
 }
 
 Instant instant_of_text(vm::Slot boxed, std::string_view text) {
+  if (vm::is_doubtful(boxed)) return {InstantKind::unfit};
   const auto spelt = data::SpeltMoment::of(text);
   if (!spelt || spelt->needs_request()) {
     const auto number = vm::spelt_number(boxed);

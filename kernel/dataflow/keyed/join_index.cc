@@ -8,6 +8,7 @@
 #include "kernel/dataflow/keyed/instant.h"
 #include "kernel/vm/cell_equality.h"
 #include "kernel/vm/fast_paths.h"
+#include "kernel/vm/raise.h"
 #include "kernel/vm/short_text.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
@@ -234,25 +235,28 @@ template <class HasKey>
   }
 }
 
-JoinIndex::Cursor JoinIndex::find(const Slot& boxed_key) {
+std::optional<JoinIndex::Cursor> JoinIndex::find(const Slot& boxed_key) {
   PackedKey packed;
   const std::uint64_t hash = hash_of(boxed_key, packed);
-  const char* warning = nullptr;
+  std::string fault;
   const Cursor found = find_hashed(table_, hash, packed.words(), [&](Slot row) {
     const Slot known = RowReader(*this, row).cells.next_any();
     if (do_keys_match(known, boxed_key, fields().kinds)) return true;
-    if (!warning) warning = about_near_miss(known, boxed_key);
+    if (fault.empty()) fault = about_near_miss(known, boxed_key);
     return false;
   });
   KeyKinds kinds = fields().kinds;
   if (fields().mixes_spellings) kinds.spelt |= parts_with_labels(boxed_key);
-  if (found == no_row) kinds.parsed |= parts_to_parse(boxed_key, fields().sample);
+  kinds.parsed |= parts_to_parse(boxed_key, fields().sample, found != no_row);
   if (kinds != fields().kinds) [[unlikely]] {
     index_again(kinds);
     return find(boxed_key);
   }
-  if (found == no_row && warning) vm::warn(vm::fibril_of(heap_), warning);
-  return found;
+  if (found != no_row) return found;
+  if (std::string doubt = about_undecided_key(boxed_key, fields().sample); !doubt.empty()) fault = std::move(doubt);
+  if (fault.empty()) return no_row;
+  vm::raise_error(vm::fibril_of(heap_), ErrorKind::value_error, "joinBy: " + fault);
+  return std::nullopt;
 }
 
 std::optional<JoinIndex::Cursor> JoinIndex::find_quickly(Slot table, Slot boxed_key) {

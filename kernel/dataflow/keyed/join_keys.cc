@@ -5,7 +5,9 @@
 
 #include "kernel/base/strings.h"
 #include "kernel/data/moment_spelling.h"
+#include "kernel/vm/held_errors.h"
 #include "kernel/vm/moment_ops.h"
+#include "kernel/vm/spelt_number.h"
 #include "kernel/vm/value_ops.h"
 
 namespace m31::words {
@@ -97,12 +99,21 @@ bool do_spell_same_value(std::string_view a, std::string_view b) {
   return instant && instant == nanoseconds_spelt_by(b, data::DayOrder::unknown);
 }
 
+// In a join, a string may equal a value that is not the same key in a group, as 007 equals 7.
+bool does_string_match(Unboxed string, Unboxed other, bool is_parsed) {
+  if (is_number_part(other)) return vm::is_numeral(string.box) && vm::equals_string(other, string, false);
+  if (!is_parsed || !is_string_part(other)) return false;
+  const std::string_view a = vm::text_of(string.value), b = vm::text_of(other.value);
+  if (!vm::spelt_number(string.box) || !vm::spelt_number(other.box)) return do_spell_same_value(a, b);
+  return vm::NumberKey::of_numeral(a).compare(vm::NumberKey::of_numeral(b)) == 0;
+}
+
 bool do_parts_match(Unboxed a, Unboxed b, bool is_spelt, bool is_parsed) {
   if (is_gap_part(a) || is_gap_part(b)) return false;
   const auto boxed = [](Unboxed x) { return x.box ? vm::Held{types::basic(TypeKind::any), x.box} : vm::Held(x); };
   if (!vm::is_same_key(boxed(a).type, boxed(a).value, boxed(b).type, boxed(b).value))
-    return is_parsed && is_string_part(a) && is_string_part(b) &&
-           do_spell_same_value(vm::text_of(a.value), vm::text_of(b.value));
+    return is_string_part(a) ? does_string_match(a, b, is_parsed)
+                             : is_string_part(b) && does_string_match(b, a, is_parsed);
   if (!is_spelt || !is_number_part(a) || !is_number_part(b) || !vm::cell_format(a.box) || !vm::cell_format(b.box))
     return true;
   vm::CellText of_a, of_b;
@@ -127,8 +138,8 @@ Slot bits_of_instant(__int128 ns) {
 std::optional<Slot> bits_of_spelling(std::string_view text) {
   constexpr std::size_t date_bytes_min = 6, date_bytes_max = 64;
   if (const auto bits = vm::hashed_bits_of_text(text)) return without_day_order(*bits);
-  if (const auto code = text.starts_with('0') ? whole_number<Slot>(text) : std::nullopt)
-    return without_day_order(*code);
+  if (const auto number = data::may_be_number(text) ? vm::spelt_number(text, data::numeral_cell) : std::nullopt)
+    return without_day_order(vm::hashed_bits_of_scalar({*number, 0}));
   if (text.size() < date_bytes_min) return data::read_bool(text);
   const auto instant =
       text.size() <= date_bytes_max ? nanoseconds_spelt_by(text, data::DayOrder::day_first) : std::nullopt;
@@ -149,11 +160,13 @@ std::uint32_t parts_with_labels(Slot key) {
       key, [](Unboxed x) { return vm::cell_format(x.box) == data::label_cell || is_number_in_quotes(x); });
 }
 
-std::uint32_t parts_to_parse(Slot key, Slot other_key) {
+std::uint32_t parts_to_parse(Slot key, Slot other_key, bool has_match) {
   std::uint32_t found = 0;
   each_key_part(key, other_key, [&](Unboxed a, Unboxed b, std::uint32_t bit) {
     if (is_string_part(b)) std::swap(a, b);
-    if (is_string_part(a) && !vm::is_missing_cell(a.box) && vm::has_text_form(b.type)) found |= bit;
+    if (!is_string_part(a) || vm::is_missing_cell(a.box)) return;
+    const bool is_text_cell = vm::is_numeral(a.box) || vm::cell_format(a.box) == data::plain_cell;
+    if (is_number_part(b) ? is_text_cell : !has_match && vm::has_text_form(b.type)) found |= bit;
   });
   return found;
 }
@@ -180,28 +193,34 @@ bool are_comparable_keys(Slot a, Slot b) {
     if (x.type == y.type || (is_number_part(x) && is_number_part(y))) return;
     if (is_string_part(y)) std::swap(x, y);
     const std::string_view text = is_string_part(x) ? vm::text_of(x.value) : "";
+    if (is_number_part(y) && vm::is_numeral(x.box)) return;
     are_comparable &= data::is_moment(y.type) ? nanoseconds_spelt_by(text, data::DayOrder::unknown).has_value()
                                               : y.type->kind == TypeKind::boolean && data::read_bool(text).has_value();
   });
   return are_comparable;
 }
 
-const char* about_near_miss(Slot a, Slot b) {
-  const char* warning = nullptr;
+std::string about_near_miss(Slot a, Slot b) {
+  std::string fault;
   each_key_part(a, b, [&](Unboxed x, Unboxed y, std::uint32_t) {
     if (is_string_part(y)) std::swap(x, y);
-    if (!is_string_part(x) || hash_of_key_part(x) != hash_of_key_part(y)) return;
-    if (is_number_part(y) && !vm::cell_format(y.box) && is_number_in_quotes(x))
-      warning =
-          "joinBy: a key is a string in one table and a number in the other, and those do not match; convert its "
-          "column with `typed`";
-    if (data::is_moment(y.type) && !data::keeps_text(vm::cell_format(y.box)) &&
-        !nanoseconds_spelt_by(vm::text_of(x.value), data::DayOrder::unknown))
-      warning =
-          "joinBy: a key such as 01/02/2025 may have the day or the month first, so it matches no date; convert its "
-          "column with `typed`";
+    if (!is_string_part(x) || hash_of_key_part(x) != hash_of_key_part(y) || do_parts_match(x, y, false, false)) return;
+    const std::string text(vm::text_of(x.value));
+    if (is_number_part(y) && is_number_in_quotes(x) && vm::hashed_bits_of_text(text) == vm::hashed_bits_of_scalar(y))
+      fault = "the key \"" + text + "\" is a string in one table and a number in the other";
+    if (data::is_moment(y.type) && !nanoseconds_spelt_by(text, data::DayOrder::unknown))
+      fault = "the key \"" + text + "\" may have the day or the month first, so it matches no date";
   });
-  return warning;
+  return fault.empty() ? fault : fault + "; convert its column with `typed`";
+}
+
+std::string about_undecided_key(Slot a, Slot b) {
+  std::string fault;
+  each_key_part(a, b, [&](Unboxed x, Unboxed y, std::uint32_t) {
+    if (is_string_part(y)) std::swap(x, y);
+    if (vm::is_doubtful(x.box) && (is_number_part(y) || data::is_moment(y.type))) fault = vm::why_in_doubt(x.box);
+  });
+  return fault;
 }
 
 std::uint64_t hash_of_join_key(Slot key) {

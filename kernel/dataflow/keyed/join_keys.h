@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 #include "kernel/vm/key_rules.h"
 
@@ -11,11 +12,12 @@ namespace m31::words {
 // How the parts of keys are compared, once both tables are known. Each part has a bit.
 struct KeyKinds {
   std::uint32_t spelt = 0;   // One table has labels, so 3.1 and 3.10 are different in both.
-  std::uint32_t parsed = 0;  // One table has dates, times or Bools, so the strings of the other one count as those.
+  std::uint32_t parsed = 0;  // One table has other values than strings, so the strings of the other one count as those.
   bool operator==(const KeyKinds&) const = default;
 };
 std::uint32_t parts_with_labels(vm::Slot key);
-std::uint32_t parts_to_parse(vm::Slot key, vm::Slot other_key);
+// Only numbers count if the key has a match, because a numeral such as 007 may be another one.
+std::uint32_t parts_to_parse(vm::Slot key, vm::Slot other_key, bool has_match);
 bool has_part_with_text_form(vm::Slot key);
 
 // Returns whether a part is missing, so that the key matches nothing. NA may be a code until its column has a value.
@@ -23,10 +25,12 @@ bool is_gap_key(vm::Slot key);
 bool do_keys_match(vm::Slot a, vm::Slot b, KeyKinds kinds);
 // Returns whether keys like these could match, as a date and a string that spells another date could.
 bool are_comparable_keys(vm::Slot a, vm::Slot b);
-// Returns a warning if two keys that do not match are probably meant to, and otherwise null.
-const char* about_near_miss(vm::Slot a, vm::Slot b);
+// These return the message of an error, or "". Two keys may not match although they are probably meant to, or an
+// undecided cell may meet a number or a date.
+std::string about_near_miss(vm::Slot a, vm::Slot b);
+std::string about_undecided_key(vm::Slot a, vm::Slot b);
 
-// Keys that may match have the same hash, whatever their kinds. So do 7 and the code 007, for the sake of a warning.
+// Keys that may match have the same hash, whatever their kinds.
 std::uint64_t hash_of_join_key(vm::Slot key);
 // Keys with the same result have the same types in the same places.
 std::uint64_t types_of_join_key(vm::Slot key);

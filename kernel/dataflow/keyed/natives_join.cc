@@ -12,6 +12,7 @@
 #include "kernel/dataflow/keyed/key_batch.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/fast_paths.h"
+#include "kernel/vm/held_errors.h"
 #include "kernel/vm/ops.h"
 #include "kernel/vm/reachable_bytes.h"
 #include "kernel/vm/value_ops.h"
@@ -110,6 +111,8 @@ vm::NativeStatus number_of_instant(vm::NativeCall& call) {
   if (instant.kind == InstantKind::missing) return done(call, 0);
   if (instant.kind != InstantKind::unfit && (wanted == InstantKind::missing || wanted == instant.kind))
     return done(call, vm::make_box(call.heap, instant.number.type->id, instant.number.value, false));
+  if (vm::is_doubtful(call.args[0]))
+    return call.raise(ErrorKind::type_error, "joinBy: " + vm::why_in_doubt(call.args[0]));
   const vm::Held time = vm::held(call.args[0]);
   const char* const kind = wanted == InstantKind::number     ? "a number, as in the second table"
                            : wanted == InstantKind::moment   ? "a date or a time, as in the second table"
@@ -177,17 +180,11 @@ vm::NativeStatus latest_match(vm::NativeCall& call) {
 }
 
 vm::NativeStatus first_match(vm::NativeCall& call) {
-  return done(call, static_cast<Slot>(TableOfJoin(call)->find(call.args[1])));
+  const auto cursor = TableOfJoin(call)->find(call.args[1]);
+  return cursor ? done(call, static_cast<Slot>(*cursor)) : vm::NativeStatus::raised;
 }
 Slot next_match(Slot join, Slot cursor) {
   return static_cast<Slot>(JoinIndex::after(vm::as<Join>(join)->table, static_cast<JoinIndex::Cursor>(cursor)));
-}
-
-// Returns whether the key may lack a match only because one table has codes where the other has Ints.
-Slot may_miss_code(Slot join, Slot key) {
-  const JoinFacts& facts = *vm::as<JoinFacts>(vm::as<Join>(join)->facts);
-  return (facts.has_ints && data::is_numeral(vm::cell_format(key))) ||
-         (facts.has_codes && vm::held(key).type->kind == types::TypeKind::int_);
 }
 
 Slot join_knows_row(Slot join, Slot row) {
@@ -197,17 +194,14 @@ Slot join_knows_row(Slot join, Slot row) {
 
 // args: a join, a key, its row. Returns the first cursor, or -2 if the library has to look at the row or at the key.
 vm::NativeStatus probe_join(vm::NativeCall& call) {
-  JoinIndex::Cursor cursor = needs_look;
-  if (is_join_steady(call.args[0], 0) && join_knows_row(call.args[0], call.args[2]))
-    cursor = TableOfJoin(call)->find(call.args[1]);
-  if (cursor == JoinIndex::no_row && may_miss_code(call.args[0], call.args[1])) cursor = needs_look;
-  return done(call, static_cast<Slot>(cursor));
+  if (is_join_steady(call.args[0], 0) && join_knows_row(call.args[0], call.args[2])) return first_match(call);
+  return done(call, static_cast<Slot>(needs_look));
 }
 
 std::int64_t fast_probe_join(vm::Stepper&, Slot& result, Slot join, Slot key, Slot row) noexcept {
   if (!is_join_steady(join, 0) || !join_knows_row(join, row)) return 0;
   const std::optional<JoinIndex::Cursor> cursor = JoinIndex::find_quickly(vm::as<Join>(join)->table, key);
-  if (!cursor || (cursor == JoinIndex::no_row && may_miss_code(join, key))) return 0;
+  if (!cursor) return 0;
   result = static_cast<Slot>(*cursor);
   return 1;
 }
@@ -377,8 +371,7 @@ constexpr vm::NativeEntry join_entries[] = {{"join.pack", pack_join_rows, 0, 1},
                                             {"join.probeWords", probe_words, 0, 0, fast_path_of_probe_words},
                                             {"join.probeBatch", probe_join_batch, 0, 1},
                                             {"join.columnOf", column_of_join},
-                                            {"join.cell", cell_of_join, 0, 0, vm::for_all_types<fast_cell_of_join>},
-                                            quick_entry<may_miss_code>("join.mayMissCode")};
+                                            {"join.cell", cell_of_join, 0, 0, vm::for_all_types<fast_cell_of_join>}};
 
 }  // namespace
 }  // namespace m31::words

@@ -3,8 +3,6 @@
 #include <fmt/format.h>
 
 #include <array>
-#include <charconv>
-#include <unordered_map>
 
 #include "kernel/base/memory.h"
 #include "kernel/data/packed_table.h"
@@ -309,30 +307,6 @@ NativeStatus shared_field(NativeCall& call) {
   return done(call, 0);
 }
 
-// args: two lists of keys. Returns a code of the first, such as 09, whose number is in the second, or None.
-NativeStatus code_among_numbers(NativeCall& call) {
-  const std::span codes(vm::items_of(call.args[0]), vm::list_count(call.args[0]));
-  const std::span numbers(vm::items_of(call.args[1]), vm::list_count(call.args[1]));
-  const auto first = std::ranges::find_if(numbers, [](Slot key) { return key && !vm::is_missing_cell(key); });
-  if (first == numbers.end() || vm::held(*first).type->kind != TypeKind::int_) return done(call, 0);
-  std::unordered_map<Slot, Slot> by_number;
-  for (const Slot key : codes) {
-    cancellable_work(sizeof(vm::Box));
-    if (!data::is_numeral(vm::cell_format(key))) continue;
-    const std::string_view text = vm::text_of(vm::held(key).value);
-    if (std::int64_t number = 0;
-        std::from_chars(text.begin(), text.end(), number).ptr == text.end() && text.size() < 19)
-      by_number.emplace(number, key);
-  }
-  for (std::size_t i = 0; i < numbers.size() && !by_number.empty(); ++i) {
-    cancellable_work(sizeof(vm::Box));
-    const Held key = vm::held(numbers[i]);
-    if (const auto found = by_number.find(key.value); found != by_number.end() && key.type->kind == TypeKind::int_)
-      return vm::share(found->second), done(call, found->second);
-  }
-  return done(call, 0);
-}
-
 // args: the message.
 NativeStatus warn_of_table(NativeCall& call) {
   vm::warn(call.fibril, std::string(vm::text_of(call.args[0])));
@@ -356,7 +330,6 @@ constexpr vm::NativeEntry columns_entries[] = {{"columns.split", split_rows},
                                                {"columns.reshape", reshape_row},
                                                {"columns.isReshapedBy", is_reshaped_by},
                                                {"columns.sharedField", shared_field},
-                                               {"columns.codeAmong", code_among_numbers},
                                                {"columns.note", note_on_table},
                                                {"columns.warn", warn_of_table}};
 
