@@ -4,13 +4,15 @@
 #include <set>
 
 #include "kernel/base/cancel.h"
+#include "kernel/dataflow/sorting/order_check.h"
+#include "kernel/dataflow/sorting/radix_order.h"
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/held.h"
+#include "kernel/vm/held_errors.h"
 #include "kernel/vm/map_ops.h"
-#include "kernel/dataflow/sorting/order_warnings.h"
-#include "kernel/dataflow/sorting/radix_order.h"
-#include "kernel/words/slot_order.h"
+#include "kernel/vm/raise.h"
 #include "kernel/vm/work.h"
+#include "kernel/words/slot_order.h"
 
 namespace m31::words {
 namespace {
@@ -41,10 +43,33 @@ bool is_missing_first(const NativeCall& call, std::uint32_t arg) { return call.a
 
 std::span<Slot> slots_of(Slot list) { return {items_of(list), vm::list_count(list)}; }
 
+// These two return false after raising an error.
+bool can_sort(NativeCall& call, std::uint32_t keys) {
+  return resumed(call) || OrderCheck::accepts(call.fibril, call.types[keys]->args[0], slots_of(call.args[keys]));
+}
+
+// A sort puts other text after numerals, but neither of them is the larger one.
+bool can_rank(NativeCall& call, const types::Type* type, std::span<const Slot> keys) {
+  const auto find = [&](bool (*test)(Slot)) {
+    for (const Slot key : keys) {
+      cancellable_work(sizeof(vm::Box));
+      if (test(key)) return key;
+    }
+    return Slot{0};
+  };
+  const Slot numeral = type->kind == types::TypeKind::any ? find(vm::is_numeral) : 0,
+             text = numeral ? find(vm::is_non_numeric_text) : 0;
+  return !text || vm::raise_error(call.fibril, ErrorKind::type_error, vm::why_not_comparable(numeral, text));
+}
+
+// args: the keys of `topBy`.
+NativeStatus check_ranks(NativeCall& call) {
+  return can_rank(call, call.types[0]->args[0], slots_of(call.args[0])) ? done(call, 0) : NativeStatus::raised;
+}
+
 // Returns the order for the list in argument `keys`. A call that is resumed has it in its job.
 CellOrder order_of_list(NativeCall& call, std::uint32_t keys, CellOrder::Of what, bool is_mirrored) {
   if (resumed(call)) return native_object<CellJob>(state_slot(call, 1))->cells;
-  if (what != CellOrder::Of::plain_values) OrderWarnings().check_all(call.fibril, call.types[keys]->args[0], slots_of(call.args[keys]));
   return {call.types[keys]->args[0], what, is_mirrored, slots_of(call.args[keys])};
 }
 
@@ -64,6 +89,7 @@ NativeStatus sort_by_list(NativeCall& call, std::uint32_t keys, const CellOrder&
 // args: the list, whether what stands for a missing number comes first.
 NativeStatus sort_items(NativeCall& call, CellOrder::Of what) {
   if (!resumed(call) && vm::list_count(call.args[0]) == 0) return done(call, picked(call, {}, 0));
+  if (what != CellOrder::Of::plain_values && !can_sort(call, 0)) return NativeStatus::raised;
   const CellOrder cells = order_of_list(call, 0, what, is_missing_first(call, 1));
   if (resumed(call) || vm::list_count(call.args[0]) > quantum_items) return sort_by_list(call, 0, cells);
   const Slot list = vm::own(call.heap, call.args[0]);
@@ -78,6 +104,7 @@ NativeStatus sort_plainly(NativeCall& call) { return sort_items(call, CellOrder:
 NativeStatus sort_keys(NativeCall& call) {
   if (vm::list_count(call.args[1]) != vm::list_count(first_argument(call)))
     return call.raise(ErrorKind::value_error, "the number of keys must equal the number of items");
+  if (!can_sort(call, 1)) return NativeStatus::raised;
   return sort_by_list(call, 1, order_of_list(call, 1, CellOrder::Of::keys, is_missing_first(call, 2)));
 }
 
@@ -181,6 +208,8 @@ NativeStatus top_list(NativeCall& call) {
   const std::size_t limit = limit_of(call.args[1]);
   const std::size_t count = vm::list_count(first_argument(call));
   const types::Type* const type = call.types[0]->args[0];
+  if (!can_sort(call, 0) || (!resumed(call) && !can_rank(call, type, slots_of(call.args[0]))))
+    return NativeStatus::raised;
   // Between two calls the first argument may have moved: what the comparison reads is fetched by it each time.
   const CellOrder cells = order_of_list(call, 0, CellOrder::Of::items, true);
   const auto* const order = with_less(type, cells, [&](auto less) {
@@ -194,12 +223,11 @@ NativeStatus top_list(NativeCall& call) {
   return done(call, picked(call, *order, std::min(order->size(), limit)));
 }
 
-CellOrder order_of_values(const types::Type* type, Slot map) {
-  if (type->kind != types::TypeKind::any) return {type, CellOrder::Of::items, true};
+std::vector<Slot> values_of_map(Slot map) {
   std::vector<Slot> values;
   for (const vm::MapEntry& entry : vm::entries_of(map))
     if (entry.hash) values.push_back(entry.value);
-  return {type, CellOrder::Of::items, true, values};
+  return values;
 }
 
 // args: the map, n. Pairs of key and value, the largest values first, then by key.
@@ -208,7 +236,12 @@ NativeStatus top_map(NativeCall& call) {
   const types::Type* const value_type = call.types[0]->args[1];
   const std::size_t limit = limit_of(call.args[1]);
   const std::size_t count = vm::entries_of(first_argument(call)).size();
-  const CellOrder cells = resumed(call) ? native_object<CellJob>(state_slot(call, 1))->cells : order_of_values(value_type, call.args[0]);
+  const auto values =
+      !resumed(call) && value_type->kind == types::TypeKind::any ? values_of_map(call.args[0]) : std::vector<Slot>();
+  if (!OrderCheck::accepts(call.fibril, value_type, values) || !can_rank(call, value_type, values))
+    return NativeStatus::raised;
+  const CellOrder cells = resumed(call) ? native_object<CellJob>(state_slot(call, 1))->cells
+                                        : CellOrder(value_type, CellOrder::Of::items, true, values);
   const bool has_text_keys = vm::key_kind(key_type) == vm::KeyKind::text;
   const auto* const order = with_less(value_type, cells, [&](auto value_less) {
     return first_by(call, count, limit, cells, [&, value_less](std::uint32_t a, std::uint32_t b) {
@@ -269,9 +302,14 @@ NativeStatus uniq_list(NativeCall& call) {
 }
 
 constexpr vm::NativeEntry order_entries[] = {
-    {"sort.list", sort_list, 1}, {"sort.keys", sort_keys}, {"top.list", top_list},
-    {"top.map", top_map},        {"uniq.list", uniq_list}, {"sort.plain", sort_plainly, 1},
+    {"sort.list", sort_list, 1},
+    {"sort.keys", sort_keys},
+    {"top.list", top_list},
+    {"top.map", top_map},
+    {"uniq.list", uniq_list},
+    {"sort.plain", sort_plainly, 1},
     {"sort.quantiles", select_quantiles, 1},
+    {"top.check", check_ranks},
 };
 
 }  // namespace

@@ -4,20 +4,20 @@
 #include <cmath>
 #include <string>
 
-#include "kernel/data/moment.h"
 #include "kernel/base/cancel.h"
+#include "kernel/data/moment.h"
+#include "kernel/dataflow/sorting/order_check.h"
 #include "kernel/vm/cell_box.h"
-#include "kernel/vm/list_index.h"
-#include "kernel/vm/outlier.h"
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/held_errors.h"
+#include "kernel/vm/list_index.h"
+#include "kernel/vm/outlier.h"
+#include "kernel/vm/packed_list.h"
 #include "kernel/vm/spelt_number.h"
 #include "kernel/vm/value_ops.h"
-#include "kernel/dataflow/sorting/order_warnings.h"
 #include "kernel/words/slot_order.h"
 #include "kernel/words/streams/native_state.h"
-#include "kernel/vm/packed_list.h"
 
 namespace m31::words {
 namespace {
@@ -80,8 +80,11 @@ struct Search {
     if (vm::is_boxed(type) && (!x || !best)) return x != 0;
     if (type->kind == types::TypeKind::any) {
       const vm::Held a = vm::held(x), b = vm::held(best);
-      if (vm::is_outlier(x) || vm::is_outlier(best)) [[unlikely]]
+      if (vm::is_ordered_by_value(x) || vm::is_ordered_by_value(best) || vm::is_doubtful(x) || vm::is_doubtful(best))
+          [[unlikely]] {
         if (const auto order = vm::compare_outlier_values({a, x}, {b, best})) return sign * *order > 0;
+        if (!vm::why_not_comparable(x, best).empty()) return refuse_pair(x, best);
+      }
       if (a.type != b.type && !(is_number(a) && is_number(b)) && !(data::is_moment(a.type) && data::is_moment(b.type))) return prefers_across(x, best);
       if (a.type->kind == types::TypeKind::string && is_skipped(x) != is_skipped(best)) return is_skipped(best);
     }
@@ -101,16 +104,19 @@ struct Search {
     if (is_quantity(a) && vm::is_missing_cell(best)) return true;
     if (is_quantity(b) && vm::is_missing_cell(x)) return false;
     met_spelt_number = (is_number(vm::held(x)) && vm::spelt_number(best)) || (is_number(vm::held(best)) && vm::spelt_number(x));
-    if (met_spelt_number || !only_cells || (vm::cell_format(x) && vm::cell_format(best))) {
-      refused[0] = x;
-      refused[1] = best;
-      return false;
-    }
+    if (met_spelt_number || !only_cells || (vm::cell_format(x) && vm::cell_format(best))) return refuse_pair(x, best);
     if (is_quantity(a) && b->kind == types::TypeKind::string) return true;
     if (is_quantity(b) && a->kind == types::TypeKind::string) return false;
     return sign * vm::compare(type, x, best) > 0;
   }
+  bool refuse_pair(Slot x, Slot best) {
+    refused[0] = x;
+    refused[1] = best;
+    return false;
+  }
   NativeStatus refuse(NativeCall& call) const {
+    if (const std::string why = vm::why_not_comparable(refused[1], refused[0]); !why.empty())
+      return call.raise(ErrorKind::type_error, why);
     const vm::Held a = vm::held(refused[0]), b = vm::held(refused[1]);
     return call.raise(ErrorKind::type_error, types::show(a.type) + " and " + types::show(b.type) + " have no order" + vm::about_text(refused[is_quantity(a.type)]));
   }
@@ -141,7 +147,10 @@ NativeStatus extreme(NativeCall& call, int sign, bool only_place) {
   if (vm::list_count(first_argument(call)) == 0)
     return call.raise(ErrorKind::value_error, sign > 0 ? "max of an empty list" : "min of an empty list");
   Search search{call.types[0]->args[0], sign, !only_place};
-  if (!resumed(call)) OrderWarnings().check_all(call.fibril, search.type, {items_of(call.args[0]), vm::list_count(call.args[0])});
+  if (!resumed(call) && !OrderCheck::accepts(call.fibril, search.type,
+                                             {items_of(call.args[0]),
+                                              std::min<std::size_t>(vm::list_count(call.args[0]), items_at_once)}))
+    return NativeStatus::raised;
   Slot best = 0;
   const bool pause = walk(call, best, [&](const Slot* items, std::size_t from, std::size_t to) {
     for (std::size_t i = std::max<std::size_t>(from, 1); i < to && !search.failed(); ++i)

@@ -8,7 +8,7 @@
 
 #include "kernel/code/typed/cell_words.h"
 #include "kernel/dataflow/kept/local_table.h"
-#include "kernel/dataflow/sorting/order_warnings.h"
+#include "kernel/dataflow/sorting/order_check.h"
 #include "kernel/dataflow/sorting/radix_order.h"
 #include "kernel/vm/packed_list.h"
 #include "kernel/vm/value_ops.h"
@@ -50,6 +50,19 @@ CellForm::Kind tidy_kind_of(const vm::CellStore& store) {
   return common.kind;
 }
 
+bool has_numerals(const vm::CellStore& store) {
+  return std::ranges::any_of(store.forms, data::is_numeral, &CellForm::format);
+}
+
+// The rules for lists decide if the order may be an error, or if numerals make NA a missing value.
+bool needs_list_order(const vm::CellStore& store, bool is_top) {
+  const bool is_numeric = has_numerals(store);
+  return std::ranges::any_of(store.forms, [&](const CellForm& form) {
+    if (form.is_unordered() || data::is_numeral(form.format)) return false;
+    return data::is_doubtful(form.format) || (is_numeric && (is_top || form.is_missing_number()));
+  });
+}
+
 // Returns a word that sorts as the cell does, or 0 if there is none. REQUIRES: it is neither a string nor missing.
 inline std::uint64_t order_word_of(const FlatCell& cell, CellForm::Kind kind) {
   if (kind != CellForm::Kind::real) return cell.word ^ code::odd_word;
@@ -68,7 +81,11 @@ OrderWords order_words_of(const ColumnTable& table, std::size_t field, bool is_d
   const bool is_by_value = store.size() <= table.row_count;
   OrderWords words(table.row_count), ranks(kind == CellForm::Kind::text ? std::min(store.size(), table.row_count) : 0);
   for (std::size_t i = 0; i < ranks.size(); ++i) ranks[i] = is_by_value ? i : column.value_number(i);
-  if (!ranks.empty()) rank_texts(ranks, [&](std::uint64_t value) { return store.at(value).text; });
+  const auto text_of = [&](std::uint64_t value) {
+    const FlatCell cell = store.at(value);
+    return RankedText{cell.text, data::is_numeral(cell.form.format)};
+  };
+  if (!ranks.empty()) rank_texts(ranks, text_of, is_descending);
   std::uint64_t largest = 0;
   bool is_valid = true, has_gaps = false;
   for_each_value(table, field, [&](std::size_t row, std::uint32_t value) {
@@ -99,11 +116,14 @@ std::vector<std::uint32_t> keep_candidates(std::vector<OrderWords>& parts, std::
 }
 
 // A descending sort looks at its last keys.
-void warn_of_order(NativeCall& call, const ColumnTable& keys, bool is_descending) {
-  OrderWarnings warnings;
-  for (std::size_t i = 0; i < keys.row_count && warnings.wants_more(); ++i)
-    warnings.check(call.fibril,
-                   {call.types[0]->args[0], keys.make_item(call.heap, is_descending ? keys.row_count - 1 - i : i)});
+bool can_order_keys(NativeCall& call, const ColumnTable& keys, bool is_descending) {
+  constexpr std::size_t keys_max = 1024;
+  OrderCheck check;
+  for (std::size_t i = 0; i < std::min(keys.row_count, keys_max); ++i) {
+    const Slot key = keys.make_item(call.heap, is_descending ? keys.row_count - 1 - i : i);
+    if (!check.add(call.fibril, {call.types[0]->args[0], key})) return false;
+  }
+  return check.finish(call.fibril);
 }
 
 template <class Number>
@@ -115,17 +135,20 @@ Slot list_of_numbers(vm::Heap& heap, std::size_t count, Number number) {
 }
 NativeStatus no_numbers(NativeCall& call) { return done(call, vm::make_list(call.heap, false, 0)); }
 
-// args: the keys, whether the largest comes first, a positive limit. Returns so many rows, in a stable order.
+// args: the keys, whether the largest comes first, a positive limit, whether this is for `topBy`. Returns so many rows,
+// in a stable order.
 NativeStatus order_of_keys(NativeCall& call) {
   if (!vm::is_packed(call.args[0])) return no_numbers(call);
   const ColumnTable& keys = vm::table_of(call.args[0]);
   if (keys.row_type && keys.is_boxed) return no_numbers(call);
+  for (const vm::TableColumn& column : keys.columns)
+    if (needs_list_order(*column.values, call.args[3] != 0 && !keys.row_type)) return no_numbers(call);
   std::vector<OrderWords> parts(keys.columns.size());
   LentCores(call.fibril, keys.row_count).run(parts.size(), [&](std::size_t field) {
     parts[field] = order_words_of(keys, field, call.args[1] != 0);
   });
   if (std::ranges::any_of(parts, &OrderWords::empty)) return no_numbers(call);
-  warn_of_order(call, keys, call.args[1] != 0);
+  if (!can_order_keys(call, keys, call.args[1] != 0)) return NativeStatus::raised;
   const std::size_t limit = std::min(call.args[2], keys.row_count);
   const auto rows = limit < keys.row_count / 8 ? keep_candidates(parts, limit) : std::vector<std::uint32_t>();
   const auto order = radix_order_of_parts(std::vector<std::span<const std::uint64_t>>(parts.begin(), parts.end()),
@@ -231,7 +254,7 @@ struct Extremes {
     const CellForm::Kind kind = tidy_kind_of(store);
     std::vector<char> is_seen(cells.columns[0].repeats_in(cells.row_count) ? store.size() : 0);
     std::pair<std::uint64_t, std::string_view> low, high;
-    is_valid = kind != CellForm::Kind::none;
+    is_valid = kind != CellForm::Kind::none && !has_numerals(store);
     for_each_value(cells, 0, [&](std::size_t row, std::uint32_t value) {
       const FlatCell cell = store.at(value);
       if (cell.form.is_unordered() || (kind == CellForm::Kind::text && cell.text.empty())) return;

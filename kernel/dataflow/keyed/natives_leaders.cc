@@ -18,7 +18,7 @@ using types::TypeKind;
 using vm::Slot;
 
 // Marks of one kind have a total order, on which min, minBy and topBy agree. The first two are as in `_commonKind`.
-enum class MarkKind : std::int8_t { unordered = -1, missing, number, string, duration, date, time, tuple };
+enum class MarkKind : std::int8_t { unordered = -1, missing, number, string, duration, date, time, tuple, numeral };
 // The library passes these as Ints.
 enum class Wanted : std::uint8_t { smallest, largest, top };
 
@@ -40,7 +40,8 @@ struct Leaders : vm::Object {
     case TypeKind::int_:
       return MarkKind::number;
     case TypeKind::string:
-      return MarkKind::string;
+      if (!vm::is_boxed(type)) return MarkKind::string;
+      return vm::is_doubtful(mark) ? MarkKind::unordered : vm::is_numeral(mark) ? MarkKind::numeral : MarkKind::string;
     case TypeKind::duration:
       return MarkKind::duration;
     case TypeKind::tuple:

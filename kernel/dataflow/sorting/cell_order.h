@@ -1,6 +1,6 @@
 // CellOrder: the order of one column of keys, in memory or on disk. It adds those rules to kernel/vm/key_rules.h that
 // depend on the whole column. Strings only follow the other values, and NA among strings is only missing, if the column
-// has quantities. Beside a code, numbers are ordered by their spellings.
+// has quantities. Numerals count as quantities.
 #pragma once
 
 #include <span>
@@ -31,22 +31,20 @@ class CellOrder {
     std::optional<vm::KeyOrder> within;
   };
   Place guess_place(vm::Slot cell) const;  // It does not depend on the other cells.
-  bool may_go_by_texts() const { return !has(non_cells); }
 
   // The rest requires that all cells have been noted.
   Place place(vm::Slot cell) const;
   bool was_guess_right() const;
-  bool goes_by_texts() const { return has(numbers) && has(codes) && !has(non_cells); }
   // Returns whether vm::compare_keys has the same order, at least if all cells that are not null have one type.
-  bool follows_key_order() const { return !has(unplaced_nulls) && (what_ == Of::keys || !has(null_cells)); }
+  bool follows_key_order() const;
   // A date equals its string, and 7 equals 7.0, but these lie apart among values of both kinds.
-  bool keeps_equals_together() const { return !has(non_strings) || (has(quantities) && !has(strings)); }
+  bool keeps_equals_together() const;
   bool less(vm::Slot a, vm::Slot b) const;
 
  private:
   static constexpr unsigned numbers = 1 << 0, quantities = 1 << 1, strings = 1 << 2, non_strings = 1 << 3,
-                            codes = 1 << 4, non_cells = 1 << 5, null_cells = 1 << 6, missing_strings = 1 << 7,
-                            unplaced_nulls = 1 << 8;  // They were read before any value of their column.
+                            numerals = 1 << 4, null_cells = 1 << 5, missing_strings = 1 << 6,
+                            unplaced_nulls = 1 << 7;  // They were read before any value of their column.
   bool has(unsigned kinds) const { return (seen_ & kinds) != 0; }
   Place place_by(vm::Slot cell, bool do_strings_follow, bool are_words_missing) const;
 

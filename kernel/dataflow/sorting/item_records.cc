@@ -76,21 +76,17 @@ void ItemRecords::append_placed(vm::Slot key, CellOrder::Place place) {
   if (place.within) key_bytes_.append({key_type_, key}, key_, *place.within);
 }
 
-// A cell is only compared with others that it keeps its order with if the guess of the places proves wrong. A code in
-// a later row would have numbers from a text file ordered by their spellings, so they have to lose in both orders.
+// A cell is only compared with others that it keeps its order with if the guess of the places proves wrong.
 bool ItemRecords::may_lead(vm::Slot key, std::size_t count) {
-  enum Rivals : std::uint8_t { values, strings, spellings, rivals_count };
+  enum Rivals : std::uint8_t { values, strings, rivals_count };
   if (count == 0 || count > LeadingKeys::count_max) return true;
   if (leaders_.empty()) leaders_.assign(rivals_count, {count, is_descending_});
   const std::string_view bytes = key_of(key);
   if (!guesses_places()) return leaders_[values].admit(bytes);
   const data::CellFormat format = vm::cell_format(key);
   if (vm::is_missing_number(key) || vm::is_unordered(key) || format == data::outlier_cell) return true;
-  if (vm::held(key).type->kind == types::TypeKind::string) return leaders_[strings].admit(bytes);
-  const bool leads_by_value = leaders_[values].admit(bytes);
-  if (!places_.may_go_by_texts()) return leads_by_value;
-  vm::CellText room;
-  return leaders_[spellings].admit(vm::text_of_cell(key, room)) || leads_by_value;
+  const bool is_text = vm::held(key).type->kind == types::TypeKind::string && !data::is_numeral(format);
+  return leaders_[is_text ? strings : values].admit(bytes);
 }
 
 // A new key is made from the value. Only cells, strings and None can get another place, so other keys are not kept.
@@ -138,13 +134,12 @@ void ItemRecords::append_with_new_key(SortRecord numbered, vm::Heap& heap, const
   std::string_view cell = value;
   take_item(cell, heap, kept);
   key_.clear();
-  vm::CellText room;
-  if (cell.empty())
+  if (cell.empty()) {
     key_.add_text(numbered.key);
-  else if (const vm::Slot key = read_flat(heap, key_type_, types_, cell); places_.goes_by_texts())
-    append_key_text(vm::text_of_cell(key, room), key_);
-  else
+  } else {
+    const vm::Slot key = read_flat(heap, key_type_, types_, cell);
     append_placed(key, places_.place(key));
+  }
   for (const char byte : numbered.value.substr(value.size()))
     key_.add(order() == SortOrder::descending ? static_cast<char>(~byte) : byte);
   SortRecord{key_.view(), value}.append_to(block);

@@ -9,6 +9,7 @@
 #include "kernel/data/moment.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/outlier.h"
+#include "kernel/vm/spelt_number.h"
 #include "kernel/vm/value_ops.h"
 
 namespace m31::words {
@@ -38,24 +39,19 @@ void append_key_float(double number, RecordBytes& to) {
   append_big_endian(std::isnan(number) ? ~std::uint64_t{0} : (bits & sign) != 0 ? ~bits : bits | sign, sizeof bits, to);
 }
 
-// Integers and Floats are compared by their exact values. So a large number is the Float below it, and what remains.
-void append_key_parts(double below, __int128 rest, RecordBytes& to) {
-  append_key_float(below, to);
-  if (std::fabs(below) >= 0x1p63) append_big_endian(static_cast<std::uint64_t>(rest >> 16), 8, to);
-  if (std::fabs(below) >= exact_integer_max) append_big_endian(static_cast<std::uint16_t>(rest), 2, to);
-}
-
-template <class Integer>
-void append_key_integer(Integer whole, RecordBytes& to) {
-  constexpr double end_of_range = sizeof whole == 8 ? 0x1p63 : 0x1p127;
-  auto below = static_cast<double>(whole);
-  if (below >= end_of_range || static_cast<Integer>(below) > whole) below = std::nextafter(below, -HUGE_VAL);
-  append_key_parts(below, whole - static_cast<Integer>(below), to);
+// Integers and Floats are compared by their exact values. The last byte puts a numeral after the number that it spells.
+void append_key_parts(const vm::NumberKey& number, RecordBytes& to, bool is_numeral = false) {
+  append_key_float(number.below, to);
+  if (std::fabs(number.below) >= 0x1p63) append_big_endian(static_cast<std::uint64_t>(number.rest >> 16), 8, to);
+  if (std::fabs(number.below) >= exact_integer_max) append_big_endian(static_cast<std::uint16_t>(number.rest), 2, to);
+  to.add_byte(is_numeral);
 }
 
 void append_key_number(vm::Held x, RecordBytes& to) {
-  x.type->kind == TypeKind::int_ ? append_key_integer(static_cast<std::int64_t>(x.value), to)
-                                 : append_key_parts(vm::float_of(x.value), 0, to);
+  const auto whole = static_cast<std::int64_t>(x.value);
+  const double real = x.type->kind == TypeKind::int_ ? static_cast<double>(whole) : vm::float_of(x.value);
+  const bool is_rounded = x.type->kind == TypeKind::int_ && std::fabs(real) >= exact_integer_max;
+  append_key_parts(is_rounded ? vm::NumberKey::of_integer(whole) : vm::NumberKey{real}, to);
 }
 
 // A date comes before the times of its day in UTC.
@@ -94,7 +90,7 @@ RecordBytes kind_bytes_of(const Type* type) {
 
 void append_key_outlier(const vm::Outlier& x, RecordBytes& to) {
   to.add_text(kind_bytes_of(x.order_text()).view());
-  x.is_moment ? append_key_time(x.value, to) : append_key_integer(x.value, to);
+  x.is_moment ? append_key_time(x.value, to) : append_key_parts(vm::NumberKey::of_integer(x.value), to);
 }
 
 }  // namespace
@@ -169,6 +165,11 @@ void KeyBytes::append_outermost(vm::Held declared, bool is_in_any, RecordBytes& 
     if (const auto outlier = vm::Outlier::in(declared.value)) return append_key_outlier(*outlier, to);
   is_in_any |= vm::is_boxed(declared.type);
   const vm::Unboxed x = vm::unboxed(declared.type, declared.value);
+  if (vm::is_numeral(x.box)) {
+    append_kind(types::basic(TypeKind::int_), to);
+    append_key_parts(vm::NumberKey::of_numeral(vm::text_of(x.value)), to, true);
+    return append_key_text(vm::text_of(x.value), to);
+  }
   if (is_in_any && order_ != vm::KeyOrder::plain && append_ranked(x, to)) return;
   if (is_in_any) append_kind(x.type, to);
   switch (x.type->kind) {

@@ -59,7 +59,7 @@ NativeStatus add_to_sorter(NativeCall& call) {
 
 // args: the sorter, a key, and the number of items that will be read.
 NativeStatus may_lead_sort(NativeCall& call) {
-  return done(call, sorter_in(call.args[0]).may_lead(call.fibril, call.args[1], call.args[2]));
+  return sorter_in(call.args[0]).may_lead(call, call.args[1], call.args[2]);
 }
 
 // The list is empty if the items are sorted in the heap.
@@ -104,7 +104,7 @@ NativeStatus keeps_equals(NativeCall& call) { return done(call, sorter_in(call.a
 
 // args: a key. Returns Bytes that have the opposite order.
 NativeStatus descending_key(NativeCall& call) {
-  OrderWarnings().check(call.fibril, {call.types[0], call.args[0]});
+  if (!OrderCheck::accepts(call.fibril, call.types[0], {call.args, 1})) return NativeStatus::raised;
   RecordBytes ascending;
   KeyBytes().append({call.types[0], call.args[0]}, ascending, vm::key_order_for(call.types[0], true, true));
   std::string bytes(ascending.view());

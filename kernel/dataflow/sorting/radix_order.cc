@@ -9,6 +9,7 @@
 #include "kernel/base/memory.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/outlier.h"
+#include "kernel/vm/spelt_number.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
 
@@ -40,34 +41,39 @@ std::uint64_t ordered_bits(double real) {
   return std::isnan(real) ? UINT64_MAX : bits & sign_bit ? ~bits : bits | sign_bit;
 }
 
-void rank_texts(std::span<std::uint64_t> words, const std::function<std::string_view(std::uint64_t)>& text_of) {
+void rank_texts(std::span<std::uint64_t> words, const std::function<RankedText(std::uint64_t)>& text_of,
+                bool are_numerals_last) {
   struct Distinct {
     std::uint64_t prefix;
     std::string_view text;
     std::uint32_t number;
+    bool is_numeral;
   };
   std::vector<Distinct> all;
   std::vector<std::uint32_t> recent(1 << 16);  // by hash; one that is not found here stands in `all` twice
   for (std::uint64_t& each : words) {
-    const std::string_view text = text_of(each);
+    const auto [text, is_numeral] = text_of(each);
     cancellable_work(text.size() + sizeof(Distinct));
     std::uint32_t& known = recent[vm::hash_text(text) >> 48];
-    if (all.empty() || all[known].text != text) {
+    if (all.empty() || all[known].text != text || all[known].is_numeral != is_numeral) {
       std::uint64_t prefix = 0;
       text.copy(reinterpret_cast<char*>(&prefix), sizeof prefix);
+      prefix = is_numeral ? ordered_bits(vm::NumberKey::of_numeral(text).below) : std::byteswap(prefix);
       known = all.size();
-      all.push_back({std::byteswap(prefix), text, known});
+      all.push_back({prefix, text, known, is_numeral});
     }
     each = known;
   }
-  std::ranges::sort(all, [](const Distinct& a, const Distinct& b) {
+  const auto less = [=](const Distinct& a, const Distinct& b) {
     cancellable_work(a.text.size() + 1);
-    return a.prefix != b.prefix ? a.prefix < b.prefix : a.text < b.text;
-  });
+    if (a.is_numeral != b.is_numeral) return a.is_numeral != are_numerals_last;
+    if (a.prefix != b.prefix) return a.prefix < b.prefix;
+    return a.is_numeral ? a.text != b.text && vm::compare_numerals(a.text, b.text) < 0 : a.text < b.text;
+  };
+  std::ranges::sort(all, less);
   std::vector<std::uint32_t> ranks(all.size());
   for (std::size_t i = 1; i < all.size(); ++i)
-    ranks[all[i].number] =
-        ranks[all[i - 1].number] + (all[i].prefix != all[i - 1].prefix || all[i].text != all[i - 1].text);
+    ranks[all[i].number] = ranks[all[i - 1].number] + less(all[i - 1], all[i]);
   for (std::uint64_t& each : words) each = ranks[each];
 }
 
@@ -109,7 +115,7 @@ class RadixSort {
         break;
       case TypeKind::string:
       case TypeKind::bytes:
-        rank_texts(values, vm::text_of);
+        rank_texts(values, [](Slot string) { return RankedText{vm::text_of(string)}; });
         break;
       default:
         return false;
@@ -154,19 +160,29 @@ class RadixSort {
     const auto first = std::ranges::find_if_not(values, is_null);
     if (first == values.end()) return true;
     const vm::Box some = *vm::as<vm::Box>(*first);
+    const bool has_strings = vm::held(*first).type->kind == TypeKind::string;
+    const Slot placeholder = has_strings ? *first : some.value;
     Words is_last;
     for (std::size_t i = 0; i < values.size(); ++i) {
       const Slot cell = values[i];
       if (is_null(cell)) {
         is_last.resize(values.size(), !is_null_last);
         is_last[i] = is_null_last;
-        values[i] = some.value;
+        values[i] = placeholder;
         continue;
       }
       if (vm::as<vm::Box>(cell)->type_id != some.type_id || vm::is_outlier(cell) || vm::exact_whole(cell)) return false;
-      values[i] = vm::as<vm::Box>(cell)->value;
+      if (!has_strings) values[i] = vm::as<vm::Box>(cell)->value;
     }
-    if (!add(types::by_id(some.type_id), std::move(values))) return false;
+    if (has_strings) {
+      const auto text_of = [](Slot cell) {
+        return RankedText{vm::text_of(vm::held(cell).value), vm::is_numeral(cell)};
+      };
+      rank_texts(values, text_of, order_ == vm::KeyOrder::nulls_first);
+      add_numbers(values);
+    } else if (!add(types::by_id(some.type_id), std::move(values))) {
+      return false;
+    }
     if (!is_last.empty()) add_numbers(is_last);
     return true;
   }

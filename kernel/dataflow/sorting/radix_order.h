@@ -20,8 +20,13 @@ std::optional<std::vector<std::uint32_t>> radix_order(const types::Type* type, s
 
 // These are its steps, for keys that are not in a heap.
 std::uint64_t ordered_bits(double real);
-// Replaces each word by the rank of its text among the different ones.
-void rank_texts(std::span<std::uint64_t> words, const std::function<std::string_view(std::uint64_t)>& text_of);
+struct RankedText {
+  std::string_view text;
+  bool is_numeral = false;
+};
+// Replaces each word by the rank of its text among the different ones. Numerals are ranked by their values.
+void rank_texts(std::span<std::uint64_t> words, const std::function<RankedText(std::uint64_t)>& text_of,
+                bool are_numerals_last = false);
 // Each part has a number for each key, and the first part decides first.
 std::vector<std::uint32_t> radix_order_of_parts(std::span<const std::span<const std::uint64_t>> parts,
                                                 const LentCores& cores);

@@ -88,14 +88,13 @@ NativeStatus StreamSorter::pass_block_on(NativeCall& call) {
   return NativeStatus::done;
 }
 
-bool StreamSorter::may_lead(vm::Fibril& fibril, Slot key, std::size_t count) {
-  if (records_.may_lead(key, count)) return true;
-  warnings_.check(fibril, records_.sorted_by(0, key));
-  return false;
+NativeStatus StreamSorter::may_lead(NativeCall& call, Slot key, std::size_t count) {
+  if (records_.may_lead(key, count)) return done(call, 1);
+  return check_.add(call.fibril, records_.sorted_by(0, key)) ? done(call, 0) : NativeStatus::raised;
 }
 
 NativeStatus StreamSorter::add(NativeCall& call, Slot& kept, Slot item, Slot key) {
-  warnings_.check(call.fibril, records_.sorted_by(item, key));
+  if (!check_.add(call.fibril, records_.sorted_by(item, key))) return NativeStatus::raised;
   if (!is_in_mapper_ && is_block_full())
     if (const NativeStatus status = pass_block_on(call); status != NativeStatus::done) return status;
   const std::size_t before = block_.size();
@@ -130,6 +129,7 @@ NativeStatus StreamSorter::add_part(NativeCall& call, const data::Text& part) {
 }
 
 NativeStatus StreamSorter::end_input(NativeCall& call) {
+  if (!check_.finish(call.fibril)) return NativeStatus::raised;
   if (sort_ && !block_.empty())
     if (const NativeStatus status = pass_block_on(call); status != NativeStatus::done) return status;
   early_parts_.drop();

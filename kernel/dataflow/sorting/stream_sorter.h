@@ -12,7 +12,7 @@
 #include "kernel/dataflow/exchange/early_parts.h"
 #include "kernel/dataflow/sorting/external_sort.h"
 #include "kernel/dataflow/sorting/item_records.h"
-#include "kernel/dataflow/sorting/order_warnings.h"
+#include "kernel/dataflow/sorting/order_check.h"
 #include "kernel/words/streams/native_state.h"
 
 namespace m31::words {
@@ -23,7 +23,7 @@ class StreamSorter final : public NativeObject {
 
   // `kept` is a register of the call. The result says whether this was the first item.
   NativeStatus add(NativeCall& call, Slot& kept, Slot item, Slot key);
-  bool may_lead(vm::Fibril& fibril, Slot key, std::size_t count);  // Otherwise the item is not added.
+  NativeStatus may_lead(NativeCall& call, Slot key, std::size_t count);  // Otherwise the item is not added.
   bool keeps_equals_together() const { return records_.keeps_equals_together(); }
   std::string take_part();
   NativeStatus add_part(NativeCall& call, const data::Text& part);
@@ -52,7 +52,7 @@ class StreamSorter final : public NativeObject {
   bool is_block_full() const;
 
   ItemRecords records_;
-  OrderWarnings warnings_;
+  OrderCheck check_;
   const bool is_in_mapper_;
   std::string block_;  // These records have not been passed on yet.
   std::size_t block_count_ = 0;

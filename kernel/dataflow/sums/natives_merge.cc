@@ -106,11 +106,10 @@ NativeStatus sort_counts(NativeCall& call) {
   std::vector<Slot> keys;
   for (const vm::MapEntry& entry : entries) {
     vm::note_cancellable_work(sizeof(vm::Box));
-    const vm::Held key = vm::held(key_type, entry.key);
-    if (key.type->kind != types::TypeKind::string) return done(call, 0);
-    keys.push_back(key.value);
+    if (vm::held(key_type, entry.key).type->kind != types::TypeKind::string) return done(call, 0);
+    keys.push_back(entry.key);
   }
-  const auto order = radix_order(types::basic(types::TypeKind::string), keys);
+  const auto order = radix_order(key_type, keys);
   if (!order) return done(call, 0);
   const std::vector<vm::MapEntry> before(entries.begin(), entries.end());
   for (std::size_t i = 0; i < entries.size(); ++i) entries[i] = before[(*order)[i]];
@@ -165,6 +164,8 @@ NativeStatus merge_sums(NativeCall& call) {
 NativeStatus order_kind(NativeCall& call) {
   const Slot x = call.args[0];
   if (vm::is_missing_number(x)) return done(call, 0);
+  constexpr Slot numeral_kind = 256;  // No TypeKind is so large.
+  if (vm::is_numeral(x)) return done(call, numeral_kind);
   const types::Type* const type = vm::held(x).type;
   if (!type->is_ref || type->kind == types::TypeKind::string)
     return done(call,
@@ -175,16 +176,14 @@ NativeStatus order_kind(NativeCall& call) {
   return done(call, last.second);
 }
 
-NativeStatus is_code(NativeCall& call) { return done(call, data::is_numeral(vm::cell_format(call.args[0]))); }
-
 NativeStatus are_same_key(NativeCall& call) {
   return done(call, vm::is_same_key(call.types[0], call.args[0], call.args[1]));
 }
 
-constexpr vm::NativeEntry merge_entries[] = {
-    {"keys.areSame", are_same_key},       {"counts.add", count_one, 0, 1},    {"map.merge", merge_latest, 0, 1},
-    {"counts.merge", merge_counts, 0, 1}, {"counts.sort", sort_counts, 0, 1}, {"sum.merge", merge_sum, 0, 1},
-    {"sum.mergeAll", merge_sums, 0, 1},   {"any.orderKind", order_kind},      {"keys.isCode", is_code}};
+constexpr vm::NativeEntry merge_entries[] = {{"keys.areSame", are_same_key},     {"counts.add", count_one, 0, 1},
+                                             {"map.merge", merge_latest, 0, 1},  {"counts.merge", merge_counts, 0, 1},
+                                             {"counts.sort", sort_counts, 0, 1}, {"sum.merge", merge_sum, 0, 1},
+                                             {"sum.mergeAll", merge_sums, 0, 1}, {"any.orderKind", order_kind}};
 
 }  // namespace
 }  // namespace m31::words

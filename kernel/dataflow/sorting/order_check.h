@@ -1,0 +1,44 @@
+// OrderCheck: looks at the keys of a sort for cells that have no order, or whose order is not the one that is meant.
+// These are undecided cells, and dates that would be ordered by their spellings.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "kernel/vm/held.h"
+
+namespace m31::words {
+
+class OrderCheck {
+ public:
+  // A column of strings counts as dates if so many of its first strings are dates.
+  static constexpr std::size_t sampled_keys = 16;
+
+  // These return false after raising a TypeError. They may collect then.
+  [[nodiscard]] bool add(vm::Fibril& fibril, vm::Held key) { return !key.type->is_ref || add_key(fibril, key); }
+  [[nodiscard]] bool finish(vm::Fibril& fibril) const;
+  [[nodiscard]] static bool accepts(vm::Fibril& fibril, const types::Type* type, std::span<const vm::Slot> keys);
+
+ private:
+  // A key, or one field of it.
+  struct Part {
+    std::size_t date_count = 0;
+    bool has_other_strings = false, has_moments = false;
+    std::optional<int> offset_s;  // of the first time
+    std::string zone;             // how that time ends, if it has an offset
+    std::string example;          // the first date
+    bool is_misordered = false;
+
+    void add_string(std::string_view text, bool is_cell);
+    bool check(vm::Fibril& fibril) const;
+  };
+
+  bool add_key(vm::Fibril& fibril, vm::Held key);
+  bool add_cell(vm::Fibril& fibril, vm::Slot cell, std::size_t place);
+
+  std::vector<Part> parts_;
+};
+
+}  // namespace m31::words
