@@ -13,7 +13,7 @@
 #include "kernel/dataflow/sorting/key_bytes.h"
 #include "kernel/dataflow/sorting/radix_order.h"
 #include "kernel/vm/value_ops.h"
-#include "kernel/words/streams/row_shape.h"
+#include "kernel/words/streams/cell_reading.h"
 #include "tests/kernel/vm/core_builder.h"
 #include "tests/support/seed.h"
 
@@ -37,11 +37,8 @@ class Keys {
            std::to_string(vm::cell_format((*this)[i]));
   }
 
-  void add_cells(words::Column::Holds holds, std::initializer_list<std::string_view> texts, bool has_codes = false) {
-    words::Column column;
-    column.holds = holds;
-    column.is_code = has_codes;
-    column.is_mixed = holds == words::Column::Holds::strings;
+  void add_cells(data::KindOfColumn::Of kind, std::initializer_list<std::string_view> texts) {
+    const words::Column column = words::column_of_kind({.of = kind});
     for (const std::string_view text : texts) {
       words::Cell cell;
       REQUIRE(words::read_cell(column, text, cell));
@@ -49,7 +46,7 @@ class Keys {
     }
   }
   void add_numbers() {
-    add_cells(words::Column::Holds::numbers,
+    add_cells(data::KindOfColumn::Of::number,
               {"", "NA", "0", "-0.0", "1", "1.0", "3.1", "3.10", "1e2", "100", "9007199254740993",
                "202600000000000000.00", "202600000000000001.00", "202600000000000001", "-202600000000000001.00",
                "100000000000000000000001.0", "100000000000000000000002.0"});
@@ -58,9 +55,9 @@ class Keys {
     for (const Slot whole : {0, 1, 7}) add(vm::make_box(heap(), t_int()->id, whole, false));
   }
   void add_labels() {
-    add_cells(words::Column::Holds::strings, {"", "NA", "3.1", "3.10", "3.10", "3.9.2", "1", "Oslo"});
+    add_cells(data::KindOfColumn::Of::text, {"", "NA", "3.1", "3.10", "3.10", "3.9.2", "1", "Oslo"});
   }
-  void add_codes() { add_cells(words::Column::Holds::strings, {"", "007", "07", "7", "7", "3.10"}, true); }
+  void add_codes() { add_cells(data::KindOfColumn::Of::text, {"", "007", "07", "7", "7", "3.10"}); }
   void add_others() {
     for (const std::string_view text : {"", "NA", "7", "3.10", "Oslo", "no", "202600000000000001.00"})
       add_string(text, 0);
@@ -158,7 +155,7 @@ TEST_CASE("The bytes of a key sort as the key does") {
 
 TEST_CASE("The radix sort has the order of keys with gaps") {
   Keys keys;
-  keys.add_cells(words::Column::Holds::numbers, {"", "NA", "2", "-1", "7"});
+  keys.add_cells(data::KindOfColumn::Of::number, {"", "NA", "2", "-1", "7"});
   const std::size_t first = keys.count();
   keys.add_pairs(600, false);
   std::vector<Slot> pairs;
@@ -196,7 +193,7 @@ TEST_CASE("Being the same key is an equivalence in each kind of column") {
 TEST_CASE("Once a join knows of labels, matching is transitive over both tables") {
   Keys keys;
   keys.add_labels();
-  keys.add_cells(words::Column::Holds::numbers, {"", "3.1", "3.10", "3.100", "1", "1.0"});
+  keys.add_cells(data::KindOfColumn::Of::number, {"", "3.1", "3.10", "3.100", "1", "1.0"});
   keys.add_pairs(200, false);
   keys.check_transitive([](Slot a, Slot b) { return words::do_keys_match(a, b, {.spelt = 0b11}); });
 }
