@@ -91,17 +91,16 @@ class LineRowMaker {
     return (column.kind == Column::Kind::text || !is_listed_as_missing(call, text)) && read_cell(column, text, cell);
   }
 
+  // Programs print an exponent with a sign or after a point, so 1e3 is taken for an identifier.
   static Cell untyped_cell(std::string_view text) {
-    if (data::CellNumber number; data::may_be_number(text) && data::read_number(text, number))
-      return {number.is_float ? Cell::State::real : Cell::State::integer,
-              number.format,
-              0,
-              number.integer,
-              number.real,
-              text};
-    return {.state = Cell::State::text,
-            .format = data::is_code(text) ? data::numeral_cell : data::plain_cell,
-            .text = text};
+    using Of = data::KindOfColumn::Of;
+    const bool is_like_hex =
+        text.find_first_of("eE") != std::string_view::npos && text.find_first_of("+-.") == std::string_view::npos;
+    static const Column numbers = column_of_kind({.of = Of::number}), texts = column_of_kind({.of = Of::text});
+    Cell cell;
+    if (is_like_hex || !data::may_be_number(text) || data::is_gap(text) || !read_cell(numbers, text, cell))
+      read_cell(texts, text, cell);
+    return cell;
   }
 
   static NativeStatus refuse(NativeCall& call, const Column& column, std::string_view text) {
