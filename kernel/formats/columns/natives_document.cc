@@ -1,6 +1,5 @@
 // Builds the value of a YAML, TOML or XML document from the parse helper's reply (kernel/data/packed_document.h). The
 // helper has read untrusted input, so its reply is checked.
-#include <cmath>
 
 #include "kernel/data/packed_document.h"
 #include "kernel/formats/columns/column_lists.h"
@@ -41,13 +40,9 @@ class DocumentBuilder {
     if (!data::read_number(text, number))
       return vm::make_cell(call_.heap, string_, vm::make_string(call_.heap, text),
                            data::is_code(text) ? data::numeral_cell : data::plain_cell);
-    if (!number.is_float)
-      return vm::make_cell(call_.heap, types::basic(types::TypeKind::int_), static_cast<Slot>(number.integer),
-                           number.format, text);
-    // As a label, the version 3.10 differs from 3.1. A whole number such as 1.0 still equals 1.
-    const bool may_be_version = text.ends_with('0') && number.real != std::trunc(number.real);
-    return vm::make_cell(call_.heap, types::basic(types::TypeKind::float_), vm::slot_of_float(number.real),
-                         may_be_version ? data::label_cell : number.format, text);
+    return vm::make_cell(call_.heap, types::basic(number.is_float ? types::TypeKind::float_ : types::TypeKind::int_),
+                         number.is_float ? vm::slot_of_float(number.real) : static_cast<Slot>(number.integer),
+                         number.format, text);
   }
 
   std::optional<Slot> list(unsigned level) {

@@ -164,27 +164,32 @@ NativeStatus unpack_table(NativeCall& call) {
   return done(call, table.get());
 }
 
-// args: the columns of a sheet, which no program has seen. Among numbers or dates, NA and its like become missing
-// cells, as in CSV.
-NativeStatus mark_missing_words(NativeCall& call) {
+// args: the columns of a sheet, which no program has seen. As in CSV, NA and its like become None unless the column is
+// text, and a string that spells a number is ordered by its value.
+NativeStatus mark_sheet_cells(NativeCall& call) {
   for (const vm::MapEntry& column : vm::entries_of(call.args[0])) {
     vm::note_cancellable_work(sizeof(vm::Box) * vm::list_count(column.value));
     const std::span cells(vm::items_of(column.value), vm::list_count(column.value));
     const auto is_string = [](Slot cell) { return vm::held(cell).type->kind == TypeKind::string; };
-    const auto is_word = [&](Slot cell) {
-      return is_string(cell) && data::is_missing(vm::text_of(vm::held(cell).value));
-    };
-    if (std::ranges::all_of(cells, [&](Slot cell) { return !cell || is_string(cell); })) continue;
-    const bool has_strings = std::ranges::any_of(cells, [&](Slot cell) { return is_string(cell) && !is_word(cell); });
-    for (const Slot cell : cells)
-      if (is_word(cell))
-        vm::object(cell)->header |= Slot{has_strings ? data::missing_string_cell : data::missing_value_cell} << 16;
+    const auto text_in = [](Slot cell) { return vm::text_of(vm::held(cell).value); };
+    bool has_values = false, has_text = false;
+    for (const Slot cell : cells) {
+      data::CellNumber number;
+      has_values |= cell && !is_string(cell);
+      if (!is_string(cell) || data::is_missing(text_in(cell))) continue;
+      if (data::read_number(text_in(cell), number) || data::is_code(text_in(cell)))
+        vm::object(cell)->header |= Slot{data::numeral_cell} << 16;
+      else
+        has_text = true;
+    }
+    for (Slot& cell : has_values && !has_text ? cells : std::span<Slot>())
+      if (is_string(cell) && data::is_missing(text_in(cell))) cell = 0;
   }
   return done(call, call.args[0]);
 }
 
 constexpr vm::NativeEntry packed_entries[] = {
-    {"columns.markMissing", mark_missing_words, 1}, {"columns.pack", pack_tables}, {"columns.unpack", unpack_table}};
+    {"columns.markMissing", mark_sheet_cells, 1}, {"columns.pack", pack_tables}, {"columns.unpack", unpack_table}};
 
 }  // namespace
 
