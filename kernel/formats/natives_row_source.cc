@@ -86,7 +86,6 @@ NativeStatus source_file(NativeCall& call) {
   if (const auto* const lines = native_object<TextStream>(call.args[0]))
     return done(call, vm::make_string(call.heap, lines->file_name()));
   auto* const rows = native_object<RowStream>(call.args[0]);
-  if (rows) rows->was_asked_for_file = true;
   return done(call, vm::make_string(call.heap, rows ? rows->file_name() : std::string_view()));
 }
 

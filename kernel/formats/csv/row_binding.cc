@@ -3,6 +3,7 @@
 
 #include "kernel/data/column_names.h"
 #include "kernel/formats/csv/row_scanner.h"
+#include "kernel/formats/saving/folder_keys.h"
 
 namespace m31::words {
 namespace {
@@ -74,6 +75,15 @@ void RowScanner::bind_columns() {
   }
   bind_used_columns();
   if (survey_) bind_surveys();
+  has_keys_bound_ = false;
+}
+
+void RowScanner::fill_key_cells(const vm::ChunkSource& source) {
+  keys_ = data::folder_keys_of(header_.is_dynamic() ? report_.file() : "");
+  for (const data::FolderKey& key : keys_)
+    if (const int place = header_.shape().find(key.name);
+        place >= 0 && std::ranges::count(header_.places(), place) == 0)
+      cells_[static_cast<std::size_t>(place)] = cell_of_key(key, source.folder_kinds());
 }
 
 // If a column is missing, rows are made whole, so that the error can list the columns that there are.

@@ -29,6 +29,10 @@ class RowScanner {
   bool has_blank_runs() const { return has_blank_runs_; }
   // This has to follow each change of the header or of the kinds.
   void bind_columns();
+  // This has to follow that before a row is read. It fills the columns that are keys of the folders of the text.
+  void bind_keys(const vm::ChunkSource& source) {
+    if (!std::exchange(has_keys_bound_, true)) fill_key_cells(source);
+  }
   bool is_used(const Column& column) const;
   // From now on, the cells are only added to this survey, and the rows are empty. REQUIRES: nothing is bound.
   void survey_into(TableSurvey& survey) { survey_ = &survey; }
@@ -83,6 +87,7 @@ class RowScanner {
 
   void bind_kind(Column& column) const;
   void bind_surveys();
+  void fill_key_cells(const vm::ChunkSource& source);
   void bind_used_columns();
   bool has_usual_form(std::string_view record) const;
   bool has_quote_at(std::string_view record, std::size_t at) const {
@@ -127,7 +132,8 @@ class RowScanner {
   std::vector<const Cell*> block_cells_;  // A block gets these. Those of `used_` come first.
   std::vector<std::uint32_t> block_fields_;
   std::vector<Cell> cells_;
-  bool is_cut_ = false;
+  bool is_cut_ = false, has_keys_bound_ = false;
+  std::vector<data::FolderKey> keys_;  // Their cells point into them.
   std::vector<std::string> origins_;
 };
 

@@ -83,6 +83,27 @@ bool TableHeader::seems_foreign(std::string_view head, const TableForm& form) co
 
 bool TableHeader::read_first_row(vm::Fibril& fibril, TableReport& report, TableCells& cells, std::string_view record,
                                  bool& is_data) {
+  for (data::FolderKey& key : data::folder_keys_of(is_dynamic() ? report.file() : ""))
+    keys_.push_back(std::move(key.name));
+  const bool is_read = read_row_of_names(fibril, report, cells, record, is_data);
+  if (is_read) add_key_columns();
+  keys_.clear();
+  return is_read;
+}
+
+void TableHeader::add_key_columns() {
+  const std::size_t known = names_.size();
+  for (const std::string& key : keys_) {
+    if (awaited_) std::erase(*awaited_, key);
+    if (std::ranges::count(names_, key) > 0) continue;
+    place_of_name_.push_back(static_cast<int>(names_.size()));
+    names_.push_back(key);
+  }
+  if (names_.size() > known) make_dynamic_shape(names_);
+}
+
+bool TableHeader::read_row_of_names(vm::Fibril& fibril, TableReport& report, TableCells& cells, std::string_view record,
+                                    bool& is_data) {
   if (is_known() && !line_.empty() && record == line_) return true;
   std::vector<std::string> names;
   if (const auto split = split_names(cells, record, names); !split) return report.fail(split.error());
@@ -224,7 +245,8 @@ bool TableHeader::read_later_names(vm::Fibril& fibril, TableReport& report, std:
   std::string missing;
   for (std::size_t i = 0; i < columns.size(); ++i) {
     if (awaited_ && has_place(i)) std::erase(*awaited_, columns[i].name);
-    if (has_place(i) || (awaited_ && std::ranges::count(*awaited_, columns[i].name) > 0)) continue;
+    if (has_place(i) || is_key(columns[i].name) || (awaited_ && std::ranges::count(*awaited_, columns[i].name) > 0))
+      continue;
     if (columns[i].kind != Column::Kind::any && !columns[i].optional)
       return report.fail(no_column(columns[i].name, names));
     missing += (missing.empty() ? "`" : ", `") + std::string(columns[i].name) + "`";

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "kernel/data/folder_names.h"
 #include "kernel/formats/csv/table_cells.h"
 #include "kernel/formats/csv/table_report.h"
 #include "kernel/words/streams/row_shape.h"
@@ -38,7 +39,8 @@ class TableHeader {
   bool continues_earlier_text() const { return begins_with_data_; }
   // Returns whether such a text may be another table all the same.
   bool seems_foreign(std::string_view head, const TableForm& form) const;
-  // Returns false if `report` has a fault. Sets `is_data` if the row holds no names.
+  // Returns false if `report` has a fault. Sets `is_data` if the row holds no names. Rows that are Anys also get a
+  // column for each key of the folders of the text.
   bool read_first_row(vm::Fibril& fibril, TableReport& report, TableCells& cells, std::string_view record,
                       bool& is_data);
   // Later texts follow, which may have columns that the first lacks. The program looks at the columns `used`, in
@@ -61,10 +63,14 @@ class TableHeader {
   void name_spare(vm::Fibril& fibril, TableReport& report);
 
  private:
+  bool read_row_of_names(vm::Fibril& fibril, TableReport& report, TableCells& cells, std::string_view record,
+                         bool& is_data);
   bool has_names(std::string_view head, const TableForm& form, const TableOptions& options);
   bool read_nameless(TableReport& report, std::size_t count);
   bool read_names(TableReport& report, std::vector<std::string> names);
   bool read_later_names(vm::Fibril& fibril, TableReport& report, std::vector<std::string> names);
+  bool is_key(std::string_view column) const { return std::ranges::count(keys_, column) > 0; }
+  void add_key_columns();
   bool can_await(std::string_view column, std::span<const std::string> names) const;
   void make_dynamic_shape(const std::vector<std::string>& names);
   bool has_place(std::size_t column) const;
@@ -75,6 +81,7 @@ class TableHeader {
   std::vector<int> place_of_name_;  // For each of them this has the column of the shape, or -1.
   std::vector<int> places_, first_places_;
   std::size_t spare_ = 0, first_spare_ = 0;
+  std::vector<std::string> keys_;  // It is empty except while a first row is read.
   TableForm first_form_;
   std::string line_;             // The names stood in this line.
   std::size_t first_width_ = 0;  // The first row of a later text has so many cells.

@@ -4,7 +4,6 @@
 #include <optional>
 #include <utility>
 
-#include "kernel/data/folder_names.h"
 #include "kernel/formats/csv/escaped_quotes.h"
 #include "kernel/formats/csv/table_spacing.h"
 #include "kernel/formats/csv/table_state.h"
@@ -56,8 +55,8 @@ NativeStatus TableStream::read_next(NativeCall& call, bool& found) {
     if (const NativeStatus status = skip_rows(call); status != NativeStatus::done) return status;
   for (;;) {
     if (!unusual_.empty()) [[unlikely]] {
-      const NativeStatus status = read_unusual(call, found);
-      if (status != NativeStatus::done || found || (wants_type_ && header_.is_known())) return status;
+      const NativeStatus status = read_unusual(call);
+      if (status != NativeStatus::done || (wants_type_ && header_.is_known())) return status;
     }
     if (!held_record_.empty()) [[unlikely]] {
       if (const NativeStatus status = read_held(call, found); status != NativeStatus::done || found) return status;
@@ -175,14 +174,13 @@ NativeStatus TableStream::next_block(NativeCall& call, ColumnBlock*& block) {
   return NativeStatus::done;
 }
 
-NativeStatus TableStream::read_unusual(NativeCall& call, bool& found) {
+NativeStatus TableStream::read_unusual(NativeCall& call) {
   if (scanner_.looks_ahead(unusual_))
     if (const NativeStatus status = look_ahead(call); status != NativeStatus::done) return status;
   const std::string_view record = std::exchange(unusual_, {});
   if (!scanner_.check_encoding(record)) return call.raise(ErrorKind::bad_data, report_.fault());
-  const NativeStatus status = sort_record(call, record, found);
-  is_regular_ = can_read_usual_rows();
-  return status;
+  is_regular_ = false;
+  return sort_record(call, record);
 }
 
 bool TableStream::can_read_usual_rows() const {
@@ -227,8 +225,7 @@ void TableStream::take_over(const ReaderState& state, const ReadCounts& counts) 
   options_.kinds = table.options.kinds;
   scanner_.remember(table.scanner);
   report_.take_over(counts, table.reported);
-  is_first_row_ = is_rewritten_ = false;
-  is_regular_ = can_read_usual_rows();
+  is_first_row_ = is_rewritten_ = is_regular_ = false;
   source_.reset();
   if (table.is_in_text) begin_records(false);
 }
@@ -263,8 +260,8 @@ bool TableStream::has_named_columns() {
   return header_.has_columns(report_, names);
 }
 
-// The record may hold names, be held back, or be a row.
-NativeStatus TableStream::sort_record(NativeCall& call, std::string_view record, bool& found) {
+// The record may hold names, be left out, or be held for read_held.
+NativeStatus TableStream::sort_record(NativeCall& call, std::string_view record) {
   if (std::exchange(is_first_row_, false)) {
     bool is_data = false;
     const bool is_first_text = !header_.is_known();
@@ -275,13 +272,8 @@ NativeStatus TableStream::sort_record(NativeCall& call, std::string_view record,
                          (!is_first_text || has_named_columns());
     scanner_.bind_columns();
     if (!is_read) return call.raise(ErrorKind::bad_data, report_.fault());
-    if (is_first_text) warn_of_folder_keys(call.fibril);
     is_at_units_ = !is_data && options_.said.rows.has_units == true;
     if (!is_data) return NativeStatus::done;
-    if (wants_type_) {
-      held_record_ = record;
-      return NativeStatus::done;
-    }
   }
   if (std::exchange(is_at_units_, false)) return NativeStatus::done;
   // Rows of separators alone are data only where others follow: spreadsheets leave them below a table.
@@ -289,19 +281,8 @@ NativeStatus TableStream::sort_record(NativeCall& call, std::string_view record,
     ++empty_rows_;
     return NativeStatus::done;
   }
-  if (empty_rows_ == 0) return read_record(call, record, found);
   held_record_ = record;
   return NativeStatus::done;
-}
-
-// A program that only reads some fields gets an error if one of them is a key. One that names a single file knows its
-// key.
-void TableStream::warn_of_folder_keys(vm::Fibril& fibril) const {
-  if (was_asked_for_file || texts_->is_single() || !header_.is_dynamic() || options_.only || options_.filled) return;
-  for (const data::FolderKey& key : data::folder_keys_of(file_name()))
-    if (header_.shape().find(key.name) < 0)
-      return report_.warn_of_text(
-          fibril, "the rows lack the key `" + key.name + "` of their folders; add `| withKeys` to make it a column");
 }
 
 NativeStatus TableStream::read_held(NativeCall& call, bool& found) {
@@ -310,6 +291,7 @@ NativeStatus TableStream::read_held(NativeCall& call, bool& found) {
     wants_kinds_ = false;
     is_surveyed_row_ = true;
   }
+  scanner_.bind_keys(texts_->source());
   if (empty_rows_ == 0) {
     const NativeStatus status = read_record(call, std::exchange(held_record_, {}), found);
     is_regular_ = can_read_usual_rows();

@@ -86,7 +86,6 @@ class TableStream final : public RowStream {
   bool can_read_usual_rows() const;
   NativeStatus begin_text(NativeCall& call, bool& has_text);
   NativeStatus find_form(NativeCall& call);
-  void warn_of_folder_keys(vm::Fibril& fibril) const;
   void find_spacing();
   bool take_form(vm::Fibril& fibril, const TableForm& found);  // Returns false if the report has a fault.
   void begin_records(bool is_at_start = true);
@@ -98,10 +97,10 @@ class TableStream final : public RowStream {
   // A quote is open where the text ends. In CSV the row goes on in the next file; in TSV the quote was a letter, and
   // rows may follow. Returns false if there is no row yet.
   bool close_row(std::string_view& record);
-  NativeStatus read_unusual(NativeCall& call, bool& found);
+  NativeStatus read_unusual(NativeCall& call);
   NativeStatus look_ahead(NativeCall& call);
   bool has_named_columns();  // If not, the report has a fault.
-  NativeStatus sort_record(NativeCall& call, std::string_view record, bool& found);
+  NativeStatus sort_record(NativeCall& call, std::string_view record);
   NativeStatus read_held(NativeCall& call, bool& found);
   NativeStatus read_record(NativeCall& call, std::string_view record, bool& found);
   void finish_row(std::string_view record);
@@ -137,7 +136,7 @@ class TableStream final : public RowStream {
   // These hold what has been taken from the text and is not read yet.
   std::string_view unusual_;        // This record may be waiting for the text ahead of it.
   std::uint64_t empty_rows_ = 0;    // They only count once another row follows them.
-  std::string_view held_record_;    // This is that other row, or one that waits for a survey.
+  std::string_view held_record_;    // This row comes after those, and perhaps after a survey.
   std::string open_row_;            // A CSV text ended inside this row, which goes on in the next.
   std::string closed_row_;          // This is such a row of TSV, without the rows that follow it.
   std::deque<std::string> footer_;  // These are the last rows so far, with their line ends.

@@ -5,7 +5,10 @@
 #include <utility>
 
 #include "kernel/data/codec.h"
+#include "kernel/formats/saving/folder_keys.h"
 #include "kernel/vm/convert.h"
+#include "kernel/vm/held.h"
+#include "kernel/vm/map_ops.h"
 #include "kernel/vm/ops.h"
 
 namespace m31::words {
@@ -324,6 +327,21 @@ NativeStatus JsonLines::give_nested_fields(NativeCall& call, Tokens tokens) {
   return done(call, vm::make_box(call.heap, shape_.type()->id, row, true));
 }
 
+// An object gets those keys of the folders of its file that it lacks. May collect.
+Slot JsonLines::with_folder_keys(vm::Heap& heap, Slot value) {
+  if (std::exchange(text_of_keys_, texts().number()) != texts().number()) keys_ = data::folder_keys_of(file_name());
+  const vm::Held object = vm::held(value);
+  if (keys_.empty() || object.type->kind != types::TypeKind::map) return value;
+  vm::Root map(heap, vm::own(heap, object.value));
+  for (const data::FolderKey& key : keys_) {
+    if (vm::map_find_text(map.get(), key.name)) continue;
+    const vm::Root name(heap, vm::make_string(heap, key.name));
+    const Slot cell = boxed_cell(heap, cell_of_key(key, texts().source().folder_kinds()));
+    vm::map_set(heap, map, object.type->args[0], name.get(), cell);
+  }
+  return vm::make_box(heap, object.type->id, map.get(), true);
+}
+
 JsonLines::Answer JsonLines::give_whole(NativeCall& call) {
   begins_.clear();
   HeapJson events(call.heap, vm::make_list(call.heap, true, 16), begins_, exact_);
@@ -340,7 +358,7 @@ JsonLines::Answer JsonLines::give_whole(NativeCall& call) {
     error_ = std::move(read.error());
     return refuse(call, events.name());
   }
-  if (item_ == any_type()) return done(call, events.value());
+  if (item_ == any_type()) return done(call, with_folder_keys(call.heap, events.value()));
   data::Datum converted;
   std::string misfit;
   if (!vm::convert(any_type(), vm::read(any_type(), events.value()), item_, converted, &misfit, vm::Casting::reading))

@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "kernel/data/folder_names.h"
 #include "kernel/data/json_plugin.h"
 #include "kernel/formats/json/json_documents.h"
 #include "kernel/formats/json/row_json.h"
@@ -68,6 +69,7 @@ class JsonLines final : public RowStream {
   Answer give_narrow_row(NativeCall& call);
   NativeStatus give_nested_fields(NativeCall& call, Tokens tokens);
   Answer give_whole(NativeCall& call);
+  Slot with_folder_keys(vm::Heap& heap, Slot value);
 
   JsonDocuments documents_;
   const types::Type* item_;
@@ -82,6 +84,8 @@ class JsonLines final : public RowStream {
   std::unique_ptr<data::JsonParser, Destroy> quick_parser_;
   std::size_t bytes_before_quick_ = std::size_t{256} << 10;  // Loading it takes as long as reading that much slowly.
   bool has_asked_for_quick_ = false;
+  std::vector<data::FolderKey> keys_;
+  std::size_t text_of_keys_ = SIZE_MAX;
   CellBlock block_;
   std::string text_;
   std::vector<std::size_t> begins_;

@@ -61,7 +61,6 @@ class RowStream : public ItemStream {
   void end_loan() { is_loan_over_ = true; }
   void restore_fields(vm::Fibril& fibril);   // Each reader calls this first.
   virtual std::string_view file_name() const = 0;   // Returns the file of the row that was read last, or an empty string.
-  bool was_asked_for_file = false;                  // A later stage adds the file, or the keys of its folders.
   virtual std::int64_t line() const = 0;            // That row begins in this line.
   // In a durable session, it also starts to note where a restored reader can resume. No flow can split the stream afterwards.
   void begin_reading(vm::Fibril& fibril) final;
