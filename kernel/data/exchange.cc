@@ -291,7 +291,7 @@ void CellWriter::write_text(std::string_view cell) {
   const auto first = static_cast<unsigned char>(cell.empty() ? 'a' : cell[0]);
   const bool may_be_guarded = first < '0' || first == '=' || first == '@' || guard == FormulaGuard::wide;
   if ((may_be_guarded && gets_apostrophe(cell, guard)) || may_need_escapes(cell)) write_unusual_cell(cell, form, guard, text);
-  else text += cell;
+  else text += cell.empty() && form == Table::csv ? "\"\"" : cell;   // Without quotes it would be None.
 }
 
 std::expected<void, std::string> CellWriter::write_cell(const Type* declared, const Datum& whole) {
@@ -323,7 +323,7 @@ std::expected<void, std::string> CellWriter::write_cell(const Type* declared, co
 }
 
 void CellWriter::write_names(const std::vector<std::string>& names) {
-  if (names.size() == 1 && names[0].empty()) text += "\"\"";         // an empty line is no row
+  if (names.size() == 1 && names[0].empty() && form != Table::csv) text += "\"\"";         // an empty line is no row
   for (std::size_t i = 0; i < names.size(); ++i) {
     if (i) text += separator();
     write_text(names[i]);
