@@ -24,6 +24,7 @@
 #include "runtime/execution/depots/agent/reducer_process.h"
 #include "runtime/execution/mappers/agent/split_server.h"
 #include "runtime/execution/turns/turn_server.h"
+#include "runtime/isolation/sandbox/file_guard.h"
 #include "runtime/sessions/remote/login_process.h"
 
 namespace {
@@ -179,6 +180,10 @@ int serve(Arguments arguments) {
     options.local = std::move(*local);
     options.member_lock = std::exchange(member_lock, {});
     if (const int status = status_of(choose_data_directory(arguments, options))) return status;
+    // The folder may also hold files of the user.
+    if (!options.data_directory.empty())
+      for (const char* const name : {"/replica", "/blocks", "/shards", "/replaced-*"})
+        m31::runtime::keep_private(options.data_directory + name);
   }
   if (all.size() > 1) return serve_several(std::move(all));
   const auto listen = parse_host_and_port(arguments.listen);

@@ -4,6 +4,9 @@
 // file also checks the descriptor that it has opened. Any thread may call these functions.
 #pragma once
 
+#include <fcntl.h>
+#include <sys/stat.h>
+
 #include <string>
 #include <vector>
 
@@ -16,7 +19,8 @@ class Sandbox;
 // Returns the absolute path without links. Its end need not exist.
 std::string resolved_path(const std::string& path, bool follows_last = true);
 
-// Hides one more file from jails and sandboxes, such as that of a store outside of the usual folder.
+// Hides a store outside the usual folder from jails and sandboxes, also from those of the user's other processes. A
+// final `*` matches the rest of a name.
 void keep_private(const std::string& path);
 // Returns M31's own folders and files, resolved. `with_credentials` adds ~/.ssh and ~/.aws.
 std::vector<std::string> private_paths(bool with_credentials);
@@ -26,6 +30,7 @@ bool has_private_path_below(const std::string& real);
 
 // Returns false for null, and for slices and quotas, which have the rights of their session.
 bool is_guarded(const Sandbox* sandbox);
+bool names_its_files(const Sandbox* sandbox);  // Returns whether `host.only` applies.
 
 inline constexpr const char* not_granted_text = "it leads to a file that the sandbox does not grant";
 
@@ -34,6 +39,15 @@ bool may_use_resolved(const Sandbox* sandbox, const std::string& real);
 bool may_use_open(const Sandbox* sandbox, int fd);
 std::string path_of_open(int fd);  // It is empty if Linux does not tell.
 
+// Like stat or lstat, for a file that the sandbox grants. Returns 0 or the error number.
+int granted_status(const Sandbox* sandbox, const std::string& path, bool follows_last, struct stat& status);
+// Removes the results of a listing that are not in a granted place. Returns whether there were any.
+bool erase_not_granted(const Sandbox* sandbox, std::vector<std::string>& paths);
+
+std::string link_to_descriptor(int fd);  // Returns a path that leads to the open file, whatever is renamed later.
+// Opens a folder, and optionally creates it and its parents. It fails at any link on the way, and sets errno.
+Fd open_folder_without_links(const std::string& path, bool creates, int from = AT_FDCWD);
+
 // A name in a folder that is held open, so that no link on the way can be changed after the check.
 class PinnedPath {
  public:
@@ -41,6 +55,8 @@ class PinnedPath {
   PinnedPath(const Sandbox* sandbox, const std::string& path, bool follows_last);
 
   const std::string& path() const { return path_; }
+  // The result is empty, or ends in a slash.
+  std::string folder() const { return path_.substr(0, path_.rfind('/') + 1); }
   bool is_pinned() const { return folder_.is_open(); }  // Then a link at the end of the path must not be followed.
   int error() const { return error_; }                  // Unless it is 0, the path must not be used.
 
@@ -52,5 +68,7 @@ class PinnedPath {
 
 // Like create_directories, but it makes no folder that the sandbox does not grant. Returns 0 or the error number.
 int make_granted_folders(const Sandbox* sandbox, const std::string& path);
+// Creates the folders that contain a file, if the sandbox grants that file. Returns 0 or the error number.
+int make_folders_for(const Sandbox* sandbox, const std::string& file);
 
 }  // namespace m31::runtime
