@@ -41,21 +41,13 @@ std::optional<Failure> deleted_file_failure(const std::string& pattern) {
                                        "remove `intermediate: True` from its task to make it again, or read it in another task", ENOENT};
 }
 
-// A pattern may pass through a link, or reach a private folder.
-bool may_be_listed(const Sandbox* sandbox, std::string_view path) {
-  return !is_guarded(sandbox) || may_use_resolved(sandbox, resolved_path(std::string(path), false));
-}
-
-Reply table_of_files(const std::string& pattern, const Sandbox* sandbox) {
-  Reply rows = file_table(pattern);
-  if (rows) std::erase_if(rows->items, [&](const Datum& row) { return !may_be_listed(sandbox, row.items[0].text.view()); });
-  return rows;
-}
-
 // The result includes deleted intermediate files, so that a task which reads them gets the same inputs in each run.
 Reply listing_of(const std::string& pattern, const Sandbox* sandbox) {
   std::vector<std::string> paths = DeferredOutputs::of_process().deleted_matches(pattern);
-  const auto present = list_files(pattern);
+  std::erase_if(paths, [&](const std::string& path) { return is_guarded(sandbox) && !may_use_resolved(sandbox, resolved_path(path, false)); });
+  auto present = list_files(pattern);
+  if (present && erase_not_granted(sandbox, *present) && present->empty() && pattern.find_first_of("*?[{~") == std::string::npos)
+    present = std::unexpected(file_failure("find", pattern, ENOENT));
   if (!present && (paths.empty() || present.error().kind != ErrorKind::not_found)) return std::unexpected(present.error());
   if (present) {
     const auto middle = paths.insert(paths.end(), present->begin(), present->end());
@@ -63,12 +55,11 @@ Reply listing_of(const std::string& pattern, const Sandbox* sandbox) {
   }
   paths.erase(std::ranges::unique(paths).begin(), paths.end());
   Datum items = Datum::of_items({});
-  for (const std::string& path : paths)
-    if (may_be_listed(sandbox, path)) {
-      // A program would take such a name for an option.
-      const std::string name = path.starts_with('-') ? "./" + path : path;
-      items.items.push_back(Datum::of_text(std::string_view(name)));
-    }
+  for (const std::string& path : paths) {
+    // A program would take such a name for an option.
+    const std::string name = path.starts_with('-') ? "./" + path : path;
+    items.items.push_back(Datum::of_text(std::string_view(name)));
+  }
   return items;
 }
 
@@ -124,9 +115,9 @@ Reply files_of(const Datum& wanted, const Sandbox* sandbox) {
 }
 
 // Its size, or when it was written as a time.Time.
-Reply status_of(const std::string& path, bool wants_size) {
+Reply status_of(const std::string& path, bool wants_size, const Sandbox* sandbox) {
   struct stat status{};
-  if (stat(path.c_str(), &status) != 0) return std::unexpected(file_failure("find", path, errno));
+  if (const int error = granted_status(sandbox, path, true, status)) return std::unexpected(file_failure("find", path, error));
   if (wants_size) return Datum::of_int(status.st_size);
   std::int64_t at_ns = 0;
   if (__builtin_mul_overflow(status.st_mtim.tv_sec, 1'000'000'000, &at_ns) || __builtin_add_overflow(at_ns, status.st_mtim.tv_nsec, &at_ns))
@@ -172,7 +163,7 @@ class HostDriver {
       const char* value = is_hidden_variable(path) ? nullptr : std::getenv(path.c_str());
       return value ? Datum::of_text(std::string_view(value)) : call.args[1];
     }
-    if (operation == "ls") return on_pool(self, call, [&] { return table_of_files(path, call.sandbox.get()); });
+    if (operation == "ls") return on_pool(self, call, [&] { return file_table(path, call.sandbox.get()); });
     if (operation != "list" && operation != "sized") path = with_home(path);
     if (operation == "read" || operation == "readBytes") return read(self, path, call);
     Reply reply = std::unexpected(Failure{ErrorKind::unknown, call.operation + " is not an operation of host"});
@@ -186,9 +177,10 @@ class HostDriver {
       } else if (operation == "remove") {
         reply = removal_of(path, call.sandbox.get());
       } else if (operation == "size" || operation == "mtime") {
-        reply = status_of(path, operation == "size");
+        reply = status_of(path, operation == "size", call.sandbox.get());
       } else if (operation == "exists") {
-        reply = Datum::of_bool(access(path.c_str(), F_OK) == 0);
+        struct stat status{};
+        reply = Datum::of_bool(granted_status(call.sandbox.get(), path, true, status) == 0);
       } else if (operation == "list") {
         reply = listing_of(path, call.sandbox.get());
       } else if (operation == "sized") {

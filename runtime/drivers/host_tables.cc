@@ -15,6 +15,7 @@
 #include <sstream>
 
 #include "runtime/drivers/host_files.h"
+#include "runtime/isolation/sandbox/file_guard.h"
 
 namespace m31::runtime {
 namespace {
@@ -122,13 +123,15 @@ std::string user_name(uid_t user) {
   return found ? found->pw_name : std::to_string(user);
 }
 
-Reply file_table(const std::string& pattern) {
+Reply file_table(const std::string& pattern, const Sandbox* sandbox) {
   std::vector<std::string> paths;
   struct stat status {};
   if (pattern.find_first_of("*?[{") == std::string::npos) {
     const std::string& path = paths.emplace_back(with_home(pattern));
+    if (const int error = granted_status(sandbox, path, false, status))
+      return std::unexpected(file_failure("list", path, error));
     // A folder that cannot be read would otherwise seem to be empty.
-    if (::lstat(path.c_str(), &status) != 0 || (S_ISDIR(status.st_mode) && ::access(path.c_str(), R_OK | X_OK) != 0))
+    if (S_ISDIR(status.st_mode) && ::access(path.c_str(), R_OK | X_OK) != 0)
       return std::unexpected(file_failure("list", path, errno));
   } else {
     const auto files = list_files(pattern, &paths);
@@ -143,9 +146,10 @@ Reply file_table(const std::string& pattern) {
   UserNames users;
   Datum rows = Datum::of_items({});
   for (const std::string& path : paths) {
-    if (::lstat(path.c_str(), &status) != 0) {
-      if (errno == ENOENT) continue;  // It has been removed since it was listed.
-      return std::unexpected(file_failure("examine", path, errno));
+    if (const int error = granted_status(sandbox, path, false, status)) {
+      // It has been removed since it was listed, or the sandbox must not learn its name.
+      if (error == ENOENT || is_guarded(sandbox)) continue;
+      return std::unexpected(file_failure("examine", path, error));
     }
     rows.items.push_back(
         Datum::of_items({string_cell(path), string_cell(kind_of_file(status.st_mode)), Datum::of_int(status.st_size),

@@ -9,7 +9,7 @@
 
 namespace m31::runtime {
 
-Reply file_table(const std::string& pattern);
+Reply file_table(const std::string& pattern, const Sandbox* sandbox);  // It omits what the sandbox does not grant.
 Reply process_table();
 std::string user_name(uid_t user);  // Returns the number if the user has no name.
 

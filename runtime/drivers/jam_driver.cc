@@ -8,6 +8,7 @@
 #include "runtime/drivers/lineage/reads.h"
 #include "runtime/drivers/parse_client.h"
 #include "runtime/drivers/payload_items.h"
+#include "runtime/isolation/sandbox/file_guard.h"
 
 namespace m31::runtime {
 namespace {
@@ -47,7 +48,10 @@ class JamDriver final : public Driver {
     if (call.note_read) call.note_read(lineage::read_of_local_file(call.args[0].text.view()));
     std::error_code ignored;
     // The helper may have started in another folder; and SQLite takes no absolute path for a URI.
-    const std::string path = is_of_file ? std::filesystem::absolute(with_home(std::string(call.args[0].text.view())), ignored).native() : "";
+    std::string path = is_of_file ? std::filesystem::absolute(with_home(std::string(call.args[0].text.view())), ignored).native() : "";
+    // For a sandbox, the helper follows no link, so it opens the file that is checked here.
+    if (is_of_file && call.sandbox && !may_use_resolved(call.sandbox.get(), path = resolved_path(path)))
+      return answer(std::unexpected(Failure{ErrorKind::denied, "cannot read " + std::string(call.args[0].text.view()) + ": " + not_granted_text}));
     data::Text base = task == ParseTask::sql ? data::Text((call.sandbox ? "" : time_zone()) + "\n" + path)
                       : task == ParseTask::read_xlsx ? call.args[0].text : data::Text();
     auto done = answer_with_payload(std::move(answer));

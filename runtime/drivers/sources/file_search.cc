@@ -115,6 +115,16 @@ class LocalStorage final : public TableStorage {
            (folders_.empty() ? "" : ": " + about_folders(pattern_, folders_));
   }
 
+  // The error does not name the file, because the sandbox may not list its folder either.
+  void require_granted(Names& paths) const {
+    std::erase_if(paths, [&](const std::string& path) {
+      struct stat status {};
+      const int error = granted_status(sandbox_, path, false, status);
+      if (error == EACCES) throw Failure{ErrorKind::denied, "cannot read " + pattern_ + ": " + not_granted_text};
+      return error != 0;
+    });
+  }
+
   TableListing list() override {
     folders_.clear();
     TableListing listing{or_throw(list_files(pattern_, &folders_)),
@@ -123,6 +133,8 @@ class LocalStorage final : public TableStorage {
     if (is_folder_) listing = list_folder(path_, may_enter_);
     // With `**` the files in the folders are matched as well.
     if (is_folder_ || pattern_.ends_with("**") || pattern_.ends_with("**/*")) folders_.clear();
+    if (is_guarded(sandbox_)) require_granted(listing.paths);
+    erase_not_granted(sandbox_, folders_);
     paths_ = listing.paths;
     listing.is_single_file = paths_ == Names{path_};
     return listing;
@@ -151,7 +163,7 @@ class LocalStorage final : public TableStorage {
       if (error) throw file_failure("read", path, error.value());
       count_read(total_bytes, size);
       const Fd granted = is_guarded(sandbox_) ? granted_file(sandbox_, path) : Fd();
-      std::ifstream file(is_guarded(sandbox_) ? "/proc/self/fd/" + std::to_string(granted.get()) : path);
+      std::ifstream file(is_guarded(sandbox_) ? link_to_descriptor(granted.get()) : path);
       if (!file.read(contents.emplace_back(size, '\0').data(), static_cast<std::streamsize>(size)))
         throw file_failure("read", path, errno);
     }

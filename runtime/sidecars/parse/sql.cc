@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <climits>
+#include <filesystem>
 #include <optional>
 
 #include "kernel/base/utf8.h"
@@ -74,13 +75,44 @@ bool is_meant_as_string(std::string_view query, std::string_view name) {
   return true;
 }
 
+// While it lives, SQLite follows no symbolic link to this database or its journals. SQLITE_OPEN_NOFOLLOW is not enough,
+// because it examines the folders before the file is opened.
+class WithoutLinks {
+ public:
+  explicit WithoutLinks(std::string path) {
+    database_ = std::move(path);
+    vfs_->xSetSystemCall(vfs_, "open", reinterpret_cast<sqlite3_syscall_ptr>(&open_file));
+  }
+  WithoutLinks(const WithoutLinks&) = delete;
+  ~WithoutLinks() { vfs_->xSetSystemCall(vfs_, "open", nullptr); }
+
+ private:
+  static int open_file(const char* name, int flags, int mode) {
+    if (!std::string_view(name).starts_with(database_)) return ::open(name, flags, mode);
+    const std::filesystem::path path(name);
+    const int folder = ::open(path.parent_path().c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC);
+    if (folder < 0) return -1;
+    std::error_code ignored;
+    const bool is_same =
+        std::filesystem::read_symlink(fmt::format("/proc/self/fd/{}", folder), ignored) == path.parent_path();
+    const int file = is_same ? ::openat(folder, path.filename().c_str(), flags | O_NOFOLLOW, mode) : -1;
+    const int error = is_same ? errno : ELOOP;
+    ::close(folder);
+    errno = error;
+    return file;
+  }
+
+  static inline std::string database_;  // The callback has no argument for it.
+  sqlite3_vfs* const vfs_ = sqlite3_vfs_find(nullptr);
+};
+
 class Query {
  public:
   // `file` is a URI, or empty for tables.
   ParseResult run(const std::string& file, std::string_view tables, Payload& table) {
     constexpr int busy_ms = 5000;
-    const int flags =
-        (file.empty() ? SQLITE_OPEN_READWRITE : SQLITE_OPEN_READONLY | SQLITE_OPEN_URI) | SQLITE_OPEN_NOMUTEX;
+    const int flags = (file.empty() ? SQLITE_OPEN_READWRITE : SQLITE_OPEN_READONLY | SQLITE_OPEN_URI) |
+                      SQLITE_OPEN_NOMUTEX | (follows_links ? 0 : SQLITE_OPEN_NOFOLLOW);
     const int opened = sqlite3_open_v2(file.empty() ? ":memory:" : file.c_str(), &database_, flags, nullptr);
     const std::unique_ptr<sqlite3, decltype(&sqlite3_close)> closes(database_, sqlite3_close);
     if (opened != SQLITE_OK) return refused(std::string("sql: ") + sqlite3_errmsg(database_));
@@ -100,6 +132,7 @@ class Query {
     return answer(loaded, !file.empty(), cells, table);
   }
 
+  bool follows_links = true;
   std::vector<std::string> warnings;
 
  private:
@@ -168,6 +201,8 @@ std::optional<std::string> state_of_closed_wal_database(const std::string& path)
 // A reader of a database in WAL mode creates -wal and -shm files, and cannot remove them. So one that nobody has open
 // is read as immutable, and read again in the usual way if somebody has opened or changed it meanwhile.
 ParseResult query_file(Query& query, const std::string& path, std::string_view request, Payload& table) {
+  std::optional<WithoutLinks> guard;
+  if (!query.follows_links) guard.emplace(path);
   if (const auto before = state_of_closed_wal_database(path)) {
     ParseResult result = query.run(file_uri(path) + "?immutable=1", request, table);
     if (state_of_closed_wal_database(path) == before) return result;
@@ -183,6 +218,7 @@ ParseResult run_sql(std::string_view where, std::string_view tables, Payload& ta
   const std::string path(where.substr(std::min(zone.size() + 1, where.size())));
   set_local_zone(zone);
   Query query;
+  query.follows_links = !zone.empty();  // A sandbox passes no zone, and a path that it has resolved and checked.
   if (auto result = path.empty() ? query.run("", tables, table) : query_file(query, path, tables, table); !result)
     return result;
   if (zone.empty() && was_local_zone_used()) query.warnings.emplace_back("sql: in a sandbox, 'localtime' is UTC");
