@@ -77,8 +77,9 @@ class Follower final : public ChunkProducer, public std::enable_shared_from_this
   }
 
   // It blocks.
-  void resume(const FollowedFiles::Position& position, std::string lines,
+  void resume(const FollowedFiles::Position& position, std::string lines, std::shared_ptr<Sandbox> sandbox,
               const std::function<void(std::string)>& warn) {
+    files_.restrict_to(std::move(sandbox));
     raise_descriptor_limit(4 * position.paths.size());
     files_.resume(position, warn);
     begin_with(std::move(lines));
@@ -105,7 +106,7 @@ class Follower final : public ChunkProducer, public std::enable_shared_from_this
     if (!request.written_position.empty()) {
       const auto position = position_written_as(request.written_position);
       if (!position) return std::unexpected(Failure{ErrorKind::value_error, "files: the position is malformed"});
-      resume(*position, {}, request.warn);
+      resume(*position, {}, request.sandbox, request.warn);
       return {};
     }
     std::vector<std::string> paths;
@@ -240,11 +241,12 @@ void open_followed_files(IoThread& io, FollowRequest request, const FlowOpened& 
 }
 
 std::optional<OpenedFlow> resume_followed_files(IoThread& io, std::string_view position,
+                                                std::shared_ptr<Sandbox> sandbox,
                                                 const std::function<void(std::string)>& warn) {
   auto kept = codec::decode<KeptPosition>(position);
   if (!kept) return std::nullopt;
   const auto follower = std::make_shared<Follower>(io, Positions::kept, std::move(kept->shown));
-  follower->resume(kept->files, std::move(kept->unmarked), warn);
+  follower->resume(kept->files, std::move(kept->unmarked), std::move(sandbox), warn);
   io.post([&io, follower] { io.fibrils().start([follower](NativeFibril& self) { follower->run(self); }); });
   return follower->opened_flow();
 }

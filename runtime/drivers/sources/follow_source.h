@@ -20,6 +20,7 @@ struct FollowRequest {
 void open_followed_files(IoThread& io, FollowRequest request, const FlowOpened& opened);
 // Continues at a position that was kept. It blocks, and returns nothing if the position is malformed.
 std::optional<OpenedFlow> resume_followed_files(IoThread& io, std::string_view position,
+                                                std::shared_ptr<Sandbox> sandbox,
                                                 const std::function<void(std::string)>& warn);
 
 }  // namespace m31::runtime

@@ -52,6 +52,7 @@ void FollowedFiles::resume(const Position& position, const std::function<void(st
   for (const PathPosition& saved : position.paths) {
     Path& path = add_path(saved.path, saved.folder);
     RotatedFiles found = find_rotated_files(saved.folder, path.unopened.oldest(), saved.open, position.time_ns);
+    std::erase_if(found.files, [&](const GrowingFile& file) { return !is_granted(path, file.descriptor()); });
     for (GrowingFile& file : found.files) path.open.push_back({std::move(file), std::chrono::steady_clock::now()});
     if (!found.has_all)
       warn(saved.path + " was truncated, compressed or removed while the session was down, so lines may be missing");

@@ -29,6 +29,7 @@ class GrowingFile {
   }
 
   bool is(const struct stat& status) const { return status.st_dev == device_ && status.st_ino == at_.inode; }
+  int descriptor() const { return file_.get(); }
   const Position& position() const { return at_; }
   // Continues at a position of this file, or of the file that it is a copy of. Returns false if it has other bytes
   // there.

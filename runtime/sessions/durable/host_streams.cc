@@ -12,6 +12,7 @@
 #include "runtime/execution/fibrils/host_streams.h"
 #include "runtime/execution/node/node.h"
 #include "runtime/execution/scheduler/session_state.h"
+#include "runtime/isolation/sandbox/sandbox.h"
 
 namespace m31::runtime {
 namespace {
@@ -91,6 +92,7 @@ std::expected<words::Counted<vm::ChunkSource>, std::string> HostStreams::reopen(
   } else {
     auto files = std::make_shared<FileList>(saved.paths, saved.stamps);
     files->set_folder(saved.folder);
+    if (sandbox_) files->charge_to(hold(*sandbox_));
     for (std::string& path : saved.paths) path = path_from(saved.folder, path);
     files->pin(identities_of_parts(saved.paths));
     source.reset(make_files_source(node.io(), std::move(files), make_wake, bytes_of_first(saved, count)));
@@ -107,9 +109,10 @@ std::expected<words::Counted<vm::ChunkSource>, std::string> HostStreams::reopen(
 }
 
 std::expected<words::Counted<vm::ChunkSource>, std::string> HostStreams::resume_following(std::string_view position) {
-  const auto opened = resume_followed_files(session_.node->io(), position, [this](const std::string& warning) {
+  const auto warn = [this](const std::string& warning) {
     session_.emit({.kind = Event::Kind::note, .text = "warning: " + data::without_controls(warning) + "\n"});
-  });
+  };
+  const auto opened = resume_followed_files(session_.node->io(), position, sandbox_ ? hold(*sandbox_) : nullptr, warn);
   if (!opened) return std::unexpected("its position is malformed");
   words::Counted<FlowSource> source(make_source(opened->producer, opened->flow, make_wake));
   source->ask(refusal_to_read_live, "host");

@@ -18,7 +18,7 @@ class HostStreams final : public words::StreamOrigins {
   std::expected<words::Counted<vm::ChunkSource>, std::string> reopen(std::string_view description,
                                                                      const words::StreamMark& from) override;
   words::Counted<vm::ColumnSource> open_parquet(vm::ChunkSource& reopened) override;
-  void set_sandbox(Sandbox* sandbox) { sandbox_ = sandbox; }  // It pays for the decoders that are opened next.
+  void set_sandbox(Sandbox* sandbox) { sandbox_ = sandbox; }  // It limits and pays for what is opened next.
 
   // Returns nothing unless it is a stream of the store that only its own fibril reads.
   static std::optional<std::string> save_records(vm::HostObject& stream);
