@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/file.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
 
 #include <cerrno>
@@ -13,6 +14,7 @@
 #include "runtime/base/concurrency/random.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/saving/save_context.h"
+#include "runtime/isolation/sandbox/file_guard.h"
 
 namespace m31::runtime {
 namespace {
@@ -25,6 +27,22 @@ void make_all_folders(const std::filesystem::path& path) {
   std::error_code error;
   std::filesystem::create_directories(path, error);
   if (error) throw file_failure("make the folder", path.native(), error.value());
+}
+
+Fd make_folders_without_links(const std::filesystem::path& path, int from = AT_FDCWD) {
+  Fd folder = open_folder_without_links(path, true, from);
+  if (!folder.is_open()) throw file_failure("make the folder", path.native(), errno);
+  return folder;
+}
+
+// Unlike publish_draft, it fails if the name exists, and so never follows a link. Returns 0 or the error number.
+int add_new_file(const Fd& folder, const std::filesystem::path& name, const Fd& draft) {
+  const std::string source = link_to_descriptor(draft.get());
+  if (::linkat(AT_FDCWD, source.c_str(), folder.get(), name.c_str(), AT_SYMLINK_FOLLOW) == 0) return 0;
+  const Fd file(::openat(folder.get(), name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666));
+  ssize_t sent = file.is_open() ? 1 : -1;
+  for (off_t offset = 0; sent > 0;) sent = ::sendfile(file.get(), draft.get(), &offset, std::size_t{1} << 30);
+  return sent == 0 ? 0 : errno;
 }
 
 // This command waits until its standard input closes, which also happens if this process is killed. An agent may still
@@ -50,18 +68,22 @@ std::string DraftFolder::hidden_prefix() const {
 }
 
 std::filesystem::path DraftFolder::new_hidden_path() const {
-  return target_.parent_path() / fmt::format("{}{:016x}", hidden_prefix(), random_word());
+  return place_.parent_path() / fmt::format("{}{:016x}", hidden_prefix(), random_word());
 }
 
-DraftFolder::DraftFolder(std::filesystem::path target) : target_(std::move(target)), path_(new_hidden_path()) {
-  remover_socket_ = remover_.start({removal_of(path_), STDIN_FILENO}).value_or(Fd());
+DraftFolder::DraftFolder(std::filesystem::path target, bool is_pinned)
+    : target_(std::move(target)),
+      parent_(is_pinned ? make_folders_without_links(target_.parent_path()) : Fd()),
+      place_(is_pinned ? link_to_descriptor(parent_.get()) / target_.filename() : target_),
+      path_(new_hidden_path()) {
+  remover_socket_ = remover_.start({removal_of(target_.parent_path() / path_.filename()), STDIN_FILENO}).value_or(Fd());
   // Until the folder is locked, another save may remove it as a leftover.
   do {
     make_all_folders(path_);
     lock_ = open_real_folder(path_);
     ::flock(lock_.get(), LOCK_EX);
   } while (::access(path_.c_str(), F_OK) != 0 && errno == ENOENT);
-  if (struct stat old{}; ::stat(target_.c_str(), &old) == 0) {
+  if (struct stat old{}; ::lstat(place_.c_str(), &old) == 0 && S_ISDIR(old.st_mode)) {
     std::ignore = ::fchown(lock_.get(), ::geteuid() == 0 ? old.st_uid : ::geteuid(), old.st_gid);
     ::fchmod(lock_.get(), old.st_mode & ALLPERMS);
   }
@@ -74,8 +96,14 @@ DraftFolder::~DraftFolder() {
 
 void DraftFolder::add(const std::string& relative_path, const Fd& draft) {
   const std::filesystem::path file = path_ / relative_path;
-  make_all_folders(file.parent_path());
-  or_throw(publish_draft(file, draft));
+  if (parent_.is_open()) {
+    const Fd folder = make_folders_without_links(std::filesystem::path(relative_path).parent_path(), lock_.get());
+    if (const int error = add_new_file(folder, file.filename(), draft))
+      throw file_failure("write", (target_ / relative_path).native(), error);
+  } else {
+    make_all_folders(file.parent_path());
+    or_throw(publish_draft(file, draft));
+  }
   ++file_count_;
 }
 
@@ -89,21 +117,21 @@ void DraftFolder::move_in(const std::string& relative_path, const std::filesyste
 
 // Returns 0 or an errno. NFS cannot exchange two folders, so there the target is missing for a moment.
 int DraftFolder::take_place() const {
-  if (::rename(path_.c_str(), target_.c_str()) == 0) return 0;
+  if (::rename(path_.c_str(), place_.c_str()) == 0) return 0;
   if (errno != ENOTEMPTY && errno != EEXIST) return errno;
-  if (::renameat2(AT_FDCWD, path_.c_str(), AT_FDCWD, target_.c_str(), RENAME_EXCHANGE) == 0) return 0;
+  if (::renameat2(AT_FDCWD, path_.c_str(), AT_FDCWD, place_.c_str(), RENAME_EXCHANGE) == 0) return 0;
   const std::filesystem::path aside = new_hidden_path();
-  if (::rename(target_.c_str(), aside.c_str()) != 0) return errno;
-  if (::rename(path_.c_str(), target_.c_str()) == 0) return 0;
+  if (::rename(place_.c_str(), aside.c_str()) != 0) return errno;
+  if (::rename(path_.c_str(), place_.c_str()) == 0) return 0;
   const int error = errno;
-  ::rename(aside.c_str(), target_.c_str());
+  ::rename(aside.c_str(), place_.c_str());
   return error;
 }
 
 void DraftFolder::remove_leftovers() const {
   const std::string prefix = hidden_prefix();
   std::error_code error, ignored;
-  for (std::filesystem::directory_iterator each(target_.parent_path(), error), end; !error && each != end;
+  for (std::filesystem::directory_iterator each(place_.parent_path(), error), end; !error && each != end;
        each.increment(error)) {
     const Fd draft = each->path().filename().string().starts_with(prefix) ? open_real_folder(*each) : Fd();
     if (draft.is_open() && (::flock(draft.get(), LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK))
@@ -124,7 +152,7 @@ void DraftFolder::commit() {
                   "cannot write " + target_.string() + ": another program has saved to it at the same time"};
   for (const std::filesystem::path& folder : folders) ::fsync(open_real_folder(folder).get());
   if (const int error = take_place()) throw file_failure("replace the folder", target_.native(), error);
-  ::fsync(open_real_folder(target_.parent_path()).get());
+  ::fsync(open_real_folder(place_.parent_path() / ".").get());
   remove_leftovers();
 }
 

@@ -16,7 +16,9 @@ void each_file_below(const std::filesystem::path& folder, const std::function<vo
 
 class DraftFolder {
  public:
-  explicit DraftFolder(std::filesystem::path target);  // REQUIRES: it is absolute, and has no symbolic link.
+  // REQUIRES: the target is absolute, and has no symbolic link. If `is_pinned`, no link that appears later is followed,
+  // and other processes cannot use `path`.
+  explicit DraftFolder(std::filesystem::path target, bool is_pinned = false);
   ~DraftFolder();
   DraftFolder(const DraftFolder&) = delete;
 
@@ -32,7 +34,9 @@ class DraftFolder {
   int take_place() const;
   void remove_leftovers() const;
 
-  const std::filesystem::path target_, path_;
+  const std::filesystem::path target_;
+  const Fd parent_;                           // It is open if the folder is pinned.
+  const std::filesystem::path place_, path_;  // the target and the draft, through `parent_` if that is open
   ChildProcess remover_;
   Fd remover_socket_;
   Fd lock_;  // It shows other programs that this draft is in use.

@@ -15,6 +15,7 @@
 #include "runtime/drivers/saving/draft_folder.h"
 #include "runtime/drivers/tables/save_marks.h"
 #include "runtime/drivers/tables/table_folder.h"
+#include "runtime/isolation/sandbox/file_guard.h"
 
 namespace m31::runtime {
 namespace {
@@ -28,7 +29,8 @@ std::string nearest_existing(std::string folder) {
 
 class LocalTarget final : public SaveTarget {
  public:
-  LocalTarget(const std::string& path, bool has_keys) : SaveTarget(with_home(path), false), has_keys_(has_keys) {}
+  LocalTarget(const std::string& path, bool has_keys, std::shared_ptr<Sandbox> sandbox)
+      : SaveTarget(with_home(path), false), has_keys_(has_keys), sandbox_(std::move(sandbox)) {}
 
   void check(const SaveContext& context) override {
     context.block([&] {
@@ -79,8 +81,22 @@ class LocalTarget final : public SaveTarget {
         if (context.self.sleep_until(deadline_after(std::chrono::milliseconds(10))) == Wake::cancelled)
           throw call_was_cancelled();
       }
-      context.block([&] { or_throw(write_whole(folder() + updated_keys().mark_for(path()), updated_keys().text())); });
+      context.block([&] {
+        or_throw(write_whole(folder() + updated_keys().mark_for(path()), updated_keys().text(), sandbox_.get()));
+      });
     }
+  }
+
+  // The folder of these keys may be used if the table's file in it is granted.
+  PinnedPath file_of_keys(std::string_view keys) const {
+    return {sandbox_.get(), fmt::format("{}{}{}", folder(), keys, name_in(path())), false};
+  }
+
+  // Returns 0 or the error number.
+  int unlink_granted(const std::string& file) const {
+    const PinnedPath pinned(sandbox_.get(), file, false);
+    if (pinned.error()) return pinned.error();
+    return ::unlink(pinned.path().c_str()) == 0 ? 0 : errno;
   }
 
   // Only the folders of keys are entered, because the table may share its folder with much else.
@@ -89,8 +105,10 @@ class LocalTarget final : public SaveTarget {
     while (!waiting.empty()) {
       const std::string keys = std::move(waiting.back());
       waiting.pop_back();
-      std::error_code error, ignored;
-      for (std::filesystem::directory_iterator at(folder() + keys + ".", error), end; !error && at != end;
+      const PinnedPath pinned = file_of_keys(keys);
+      std::error_code error(pinned.error(), std::generic_category()), ignored;
+      using Entries = std::filesystem::directory_iterator;
+      for (auto at = error ? Entries() : Entries(pinned.folder() + ".", error); !error && at != Entries();
            at.increment(error)) {
         const std::string name = keys + at->path().filename().native();
         if (!std::filesystem::is_directory(at->symlink_status(ignored)))
@@ -106,38 +124,47 @@ class LocalTarget final : public SaveTarget {
 
   // The folders of its keys go too, unless they hold other files.
   void remove(const std::string& file) const {
-    if (::unlink((folder() + file).c_str()) != 0 && errno != ENOENT)
-      throw file_failure("remove", folder() + file, errno);
-    for (std::string_view keys = folder_in(file); !keys.empty(); keys = parent_of_folder(keys))
-      ::rmdir((folder() + std::string(keys)).c_str());
+    if (const int error = unlink_granted(folder() + file); error != 0 && error != ENOENT)
+      throw file_failure("remove", folder() + file, error);
+    for (std::string_view keys = folder_in(file); !keys.empty(); keys = parent_of_folder(keys)) {
+      const std::string_view outer = parent_of_folder(keys);
+      if (const PinnedPath pinned = file_of_keys(outer); !pinned.error())
+        ::rmdir(pinned.folder().append(keys.substr(outer.size())).c_str());
+    }
   }
 
   // Updates take turns. Returns false while another one has the lock.
   bool try_to_lock() {
-    Fd lock(::open(lock_path_.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666));
+    const PinnedPath pinned(sandbox_.get(), lock_path_, false);
+    if (pinned.error()) throw file_failure("write", lock_path_, pinned.error());
+    Fd lock(::open(pinned.path().c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666));
     // The file of another user can still be locked, except on NFS.
     if (!lock.is_open() && errno == EACCES)
-      lock.reset(::open(lock_path_.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+      lock.reset(::open(pinned.path().c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
     if (!lock.is_open()) throw file_failure("write", lock_path_, errno);
     if (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) return false;
-    if (file_identity(lock.get(), "", true) == file_identity(AT_FDCWD, lock_path_.c_str(), true))
+    if (file_identity(lock.get(), "", true) == file_identity(AT_FDCWD, pinned.path().c_str(), true))
       lock_ = std::move(lock);
     return lock_.is_open();
   }
 
   // This also removes the marks of interrupted updates whose files have now all been replaced.
   void remove_marks() const {
-    ::unlink((folder() + updated_keys().mark_for(path())).c_str());
+    unlink_granted(folder() + updated_keys().mark_for(path()));
     std::error_code error, ignored;
     for (std::filesystem::directory_iterator at(folder() + ".", error), end; !error && at != end; at.increment(error)) {
       const std::string mark = folder() + at->path().filename().native();
       if (!mark.starts_with(lock_path_) || mark == lock_path_ || !at->is_regular_file(ignored)) continue;
-      const auto text = or_failure([&] { return or_throw(read_whole(or_throw(open_to_read(mark)), mark)); });
+      const auto text = or_failure([&] {
+        const OpenFile file = or_throw(open_to_read(mark, sandbox_.get()));
+        const Fd closes(file.fd);
+        return or_throw(read_whole(file, mark));
+      });
       if (other_keys() == OtherKeys::remove ||
           (text && updated_keys().overlap_with(text->view()) == UpdatedKeys::Overlap::all))
-        ::unlink(mark.c_str());
+        unlink_granted(mark);
     }
-    ::unlink(lock_path_.c_str());
+    unlink_granted(lock_path_);
   }
 
   std::string draft_folder() const { return has_keys_ ? nearest_existing(folder()) : folder(); }
@@ -153,11 +180,11 @@ class LocalTarget final : public SaveTarget {
             ErrorKind::denied,
             fmt::format("cannot write {}: {} is a symbolic link, which could lead out of the folder", file, part)};
     }
-    std::filesystem::create_directories(innermost, error);
-    if (error) throw file_failure("make the folder", innermost, error.value());
+    if (const int code = make_folders_for(sandbox_.get(), file)) throw file_failure("make the folder", innermost, code);
   }
 
   const bool has_keys_;
+  const std::shared_ptr<Sandbox> sandbox_;
   const std::string lock_path_ = folder() + SaveMarks::updating(path());
   Fd lock_;
   bool has_begun_ = false;
@@ -165,7 +192,8 @@ class LocalTarget final : public SaveTarget {
 
 class LocalParts final : public SaveTarget {
  public:
-  explicit LocalParts(const std::string& path) : SaveTarget(with_home(path), true) {}
+  LocalParts(const std::string& path, std::shared_ptr<Sandbox> sandbox)
+      : SaveTarget(with_home(path), true), sandbox_(std::move(sandbox)) {}
 
   void check(const SaveContext& context) override {
     context.block([&] {
@@ -188,7 +216,8 @@ class LocalParts final : public SaveTarget {
     });
   }
 
-  bool gives_permits(const SaveContext&, bool) override { return true; }
+  // An agent writes by path, so a link could redirect it.
+  bool gives_permits(const SaveContext&, bool) override { return !is_pinned(); }
 
   // An agent that was given up may still write, so it must not know the folder that becomes the result.
   PartPermit::Place permit(const SaveContext& context, const std::string&, std::uint64_t) override {
@@ -208,10 +237,13 @@ class LocalParts final : public SaveTarget {
     std::filesystem::path real = std::filesystem::absolute(path(), error).parent_path();
     if (!error) real = std::filesystem::weakly_canonical(real, error);
     if (error) throw file_failure("write", folder(), error.value());
+    if (!may_use_resolved(sandbox_.get(), real / name_in(path())))
+      throw Failure{ErrorKind::denied, "cannot write " + folder() + ": " + not_granted_text};
     return real;
   }
+  bool is_pinned() const { return names_its_files(sandbox_.get()); }
   std::string draft_folder() const { return nearest_existing(real_folder().remove_filename()); }
-  DraftFolder& hidden() { return hidden_ ? *hidden_ : hidden_.emplace(real_folder()); }
+  DraftFolder& hidden() { return hidden_ ? *hidden_ : hidden_.emplace(real_folder(), is_pinned()); }
 
   void require_only_parts() const {
     const std::filesystem::path real = real_folder();
@@ -219,23 +251,28 @@ class LocalParts final : public SaveTarget {
     if (::lstat(real.c_str(), &status) != 0) return;
     if (!S_ISDIR(status.st_mode)) refuse_file_as_folder();
     const std::uint64_t before = file_identity(AT_FDCWD, real.c_str(), true);
+    const Fd pinned = is_pinned() ? open_folder_without_links(real, false) : Fd();
     try {
-      each_file_below(real, [&](const std::string& file) { require_part(file); });
+      if (is_pinned() && !pinned.is_open()) throw file_failure("list", folder(), errno);
+      each_file_below(is_pinned() ? link_to_descriptor(pinned.get()) : real.native(),
+                      [&](const std::string& file) { require_part(file); });
     } catch (const Failure&) {
       // If another save has replaced the folder meanwhile, it now holds only parts.
       if (file_identity(AT_FDCWD, real.c_str(), true) == before) throw;
     }
   }
 
+  const std::shared_ptr<Sandbox> sandbox_;
   std::optional<DraftFolder> hidden_;
   std::unique_ptr<DraftFolder> inbox_;
 };
 
 }  // namespace
 
-std::shared_ptr<SaveTarget> make_local_target(const std::string& path, bool has_keys, bool has_parts) {
-  if (has_parts) return std::make_shared<LocalParts>(path);
-  return std::make_shared<LocalTarget>(path, has_keys);
+std::shared_ptr<SaveTarget> make_local_target(const std::string& path, bool has_keys, bool has_parts,
+                                              std::shared_ptr<Sandbox> sandbox) {
+  if (has_parts) return std::make_shared<LocalParts>(path, std::move(sandbox));
+  return std::make_shared<LocalTarget>(path, has_keys, std::move(sandbox));
 }
 
 }  // namespace m31::runtime

@@ -211,7 +211,7 @@ class TaskDriver final : public Driver {
   // the files that were set aside.
   Reply collect(NativeFibril& self, Task& task, const Call& call) {
     const std::vector<std::string> own = names_in(call.args.at(2));
-    Replacement replacement{{own.begin(), own.end()}};
+    Replacement replacement{{own.begin(), own.end()}, call.sandbox.get()};
     Reply files =
         files_as_reply(files_.collect(self, *task.folder, outputs_in(call.args[0]), task.is_on_agent, replacement));
     task.has_succeeded = files.has_value();

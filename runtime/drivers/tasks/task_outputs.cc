@@ -7,6 +7,7 @@
 
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/tasks/tree_copies.h"
+#include "runtime/isolation/sandbox/file_guard.h"
 
 namespace m31::runtime {
 namespace {
@@ -32,8 +33,9 @@ int keep_restrictions(const fs::path& made, const fs::path& old) {
 // Its functions return 0 or errno.
 class OutputMover {
  public:
-  OutputMover(fs::path project, const fs::path& name, Replacement& replacement)
-      : project_(std::move(project)), target_(project_ / name), replacement_(replacement) {}
+  // `target` is the path of `name` in the project, and may be pinned.
+  OutputMover(fs::path project, fs::path name, fs::path target, Replacement& replacement)
+      : project_(std::move(project)), name_(std::move(name)), target_(std::move(target)), replacement_(replacement) {}
   const fs::path& target() const { return target_; }
 
   // Only a folder replaces a folder.
@@ -44,10 +46,11 @@ class OutputMover {
     const auto old = entries_below(target_);
     if (!old) return EACCES;
     const auto is_own = [&](const FileTree::Entry& entry) {
-      return replacement_.own.contains(entry.path.lexically_relative(project_));
+      return replacement_.own.contains(name_ / entry.path.lexically_relative(target_));
     };
     const auto inner = std::span(*old).subspan(1);
     if (std::ranges::all_of(inner, is_own)) return exchange(folder, from);
+    if (names_its_files(replacement_.sandbox)) return ENOTEMPTY;
     for (const FileTree::Entry& entry : inner | std::views::reverse)
       if (is_own(entry) && std::remove(entry.path.c_str()) != 0 && errno != ENOTEMPTY) return errno;
     return merge(from);
@@ -91,7 +94,7 @@ class OutputMover {
     return error.value();
   }
 
-  const fs::path project_, target_;
+  const fs::path project_, name_, target_;
   Replacement& replacement_;
   std::string aside_;
 };
@@ -112,14 +115,23 @@ std::expected<std::string, Failure> copy_to_other_disk(const fs::path& from, Out
 
 std::expected<std::string, Failure> publish_output(const PrivateFolder& folder, const std::string& name,
                                                    Replacement& replacement) {
-  const fs::path from = work_folder_of(folder) / name;
-  OutputMover mover(folder.path().parent_path(), name, replacement);
-  std::error_code ignored;
-  fs::create_directories(mover.target().parent_path(), ignored);
+  const fs::path project = folder.path().parent_path(), place = project / name;
+  fs::path from = work_folder_of(folder) / name;
+  make_folders_for(replacement.sandbox, place);
+  const PinnedPath target(replacement.sandbox, place, false);
+  if (target.error()) return std::unexpected(file_failure("write", name, target.error()));
+  const Fd source = target.is_pinned() ? open_folder_without_links(from.parent_path(), false) : Fd();
+  if (target.is_pinned()) from = link_to_descriptor(source.get()) / from.filename();
+  OutputMover mover(project, name, target.path(), replacement);
   const int error = mover.move(folder, from);
+  // Only a rename is safe from a link that another process plants meanwhile.
+  if (target.is_pinned() && (error == EXDEV || error == ENOTEMPTY))
+    return std::unexpected(Failure{
+        ErrorKind::denied, "cannot write " + name + ": with `host.only`, an output must be replaced as a whole, but " +
+                               (error == EXDEV ? "it is on another file system" : "its folder also has other files")});
   if (error == EXDEV) return copy_to_other_disk(from, mover);
   if (error != 0) return std::unexpected(file_failure("write", name, error));
-  return mover.target();
+  return place;
 }
 
 }  // namespace m31::runtime

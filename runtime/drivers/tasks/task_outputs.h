@@ -11,6 +11,7 @@ namespace m31::runtime {
 
 struct Replacement {
   std::set<std::filesystem::path> own;  // The task may remove these entries of its old folders. They are relative.
+  const Sandbox* sandbox = nullptr;     // It has to grant the outputs.
   std::vector<std::string> set_aside;   // These are the new places of other files that were in the way.
 };
 

@@ -403,7 +403,7 @@ HostStatus FibrilHost::call_driver(HostCall& call, std::string_view name, bool m
     question.program = std::move(*options);
     question.sandbox = sandbox_for_program(call);
   }
-  if (Sandbox* around = record_of(call.fibril).sandbox; around && (driver->name() == "jam" || driver->name() == "host"))
+  if (Sandbox* around = record_of(call.fibril).sandbox; around && (driver->name() == "jam" || driver->name() == "host" || name == "task.collect"))
     question.sandbox = hold(*around);
   if (name == "net.bind") question.sandbox = hold(*static_cast<Sandbox*>(vm::as<vm::Handle>(call.args[2])->object));
   if (Journal* const journal = processor_.journal(); journal && is_write(name))

@@ -81,7 +81,8 @@ vm::HostStatus FibrilHost::save_part(vm::HostCall& call, std::string_view name) 
       return make_object_target(path, has_parts ? parts : SavedObjects::files, objects.access_for(question),
                                 objects.parsers(), attempt);
     }
-    return make_local_target(path, vm::text_of(call.args[saved_files]) != path, has_parts);
+    return make_local_target(path, vm::text_of(call.args[saved_files]) != path, has_parts,
+                             fibril.sandbox ? hold(*fibril.sandbox) : nullptr);
   };
   const auto means = [&] {
     const std::shared_ptr<SaveTarget> target = make_target();
