@@ -8,6 +8,7 @@
 #include "runtime/base/concurrency/random.h"
 #include "runtime/drivers/publish/server.h"
 #include "runtime/drivers/publish/token_form.h"
+#include "runtime/drivers/sh/secret_mask.h"
 
 namespace m31::runtime::publish {
 namespace {
@@ -214,6 +215,7 @@ void NetDriver::control(Entry& entry, Call& call, Answer answer) {
       return answer(std::unexpected(Failure{ErrorKind::value_error, "this server is public, so it has no tokens"}));
     if (operation == "net.revoke") return answer(Datum::of_bool(server.process().set_token(text_in(call.args[1]), {})));
     const std::string token = optional_text_in(call.args[2]).value_or(random_token());
+    remember_token(token);
     server.process().set_token(text_in(call.args[1]), token);
     return answer(Datum::of_text(token));
   }

@@ -2,15 +2,41 @@
 
 #include <algorithm>
 #include <functional>
+#include <mutex>
 
 #include "kernel/base/utf8.h"
 
 namespace m31::runtime {
 namespace {
 
-constexpr std::size_t masked_piece_bytes_min = 8, masks_max = 256;
+constexpr std::size_t masked_piece_bytes_min = 8, masks_max = 256, tokens_max = 256;
+
+struct Tokens {
+  std::mutex mutex;
+  std::vector<std::string> latest;
+};
+
+// It is never destroyed, because other threads may still use it while the process exits.
+Tokens& tokens_of_process() {
+  static auto* const tokens = new Tokens;
+  return *tokens;
+}
 
 }  // namespace
+
+void remember_token(const std::string& token) {
+  auto& [mutex, latest] = tokens_of_process();
+  const std::lock_guard lock(mutex);
+  std::erase(latest, token);
+  if (latest.size() == tokens_max) latest.erase(latest.begin());
+  if (!token.empty()) latest.push_back(token);
+}
+
+std::vector<std::string> remembered_tokens() {
+  auto& [mutex, latest] = tokens_of_process();
+  const std::lock_guard lock(mutex);
+  return latest;
+}
 
 // A shell that traces its commands escapes quotes and line ends, so the longer pieces between them are masked too.
 SecretMask::SecretMask(const ProgramOptions& options) {
@@ -25,6 +51,7 @@ SecretMask::SecretMask(const ProgramOptions& options) {
         masks_.emplace_back(value.substr(begin, end - begin), mask);
     }
   }
+  for (std::string& token : remembered_tokens()) masks_.emplace_back(std::move(token), "<secret token>");
   std::ranges::stable_sort(masks_, std::greater(), [](const auto& each) { return each.first.size(); });
 }
 

@@ -264,7 +264,7 @@ std::expected<int, Failure> ShDriver::run_to_its_end(NativeFibril& self, const S
   }
   run->caller = nullptr;
   run->errors.append({}, true);
-  if (!command.options.secret_labels.empty()) run->said = SecretMask(command.options).masked(run->said);
+  if (const SecretMask mask(command.options); !mask.is_empty()) run->said = mask.masked(run->said);
   // The caller does not wait while the program cleans up.
   if (!ended || early_status)
     io_.fibrils().start([this, run, ended](NativeFibril& cleaner) {

@@ -22,6 +22,7 @@
 #include "runtime/drivers/sh/process_group.h"
 #include "runtime/drivers/sh/program_environment.h"
 #include "runtime/base/processes/spawn_process.h"
+#include "runtime/drivers/sh/secret_mask.h"
 #include "runtime/isolation/sandbox/file_guard.h"
 #include "runtime/sidecars/jail/jail_report.h"
 #include "runtime/drivers/decoder_environment.h"
@@ -322,12 +323,13 @@ std::expected<int, Failure> ShProgram::finish(NativeFibril& self, IoThread& io) 
 // The end of a long command is kept, because it usually names the file.
 std::string shown_command(const std::string& command) {
   constexpr std::size_t part_bytes = 57;
-  if (command.size() <= 2 * part_bytes + 6) return command;
+  std::string text = SecretMask(ProgramOptions()).masked(command);
+  if (text.size() <= 2 * part_bytes + 6) return text;
   const auto at_character = [&](std::size_t at) {
-    for (int steps = 0; steps < 3 && (command[at] & 0xc0) == 0x80; ++steps) --at;
+    for (int steps = 0; steps < 3 && (text[at] & 0xc0) == 0x80; ++steps) --at;
     return at;
   };
-  return command.substr(0, at_character(part_bytes)) + "..." + command.substr(at_character(command.size() - part_bytes));
+  return text.substr(0, at_character(part_bytes)) + "..." + text.substr(at_character(text.size() - part_bytes));
 }
 
 Failure stopped_failure(const std::string& command) { return {ErrorKind::killed, "`" + shown_command(command) + "` was stopped before the end of its output"}; }

@@ -1,6 +1,7 @@
 // Programs of the machine that run on while fibrils speak with them (share/m31/sh.m31), as those fibrils see them: behind a handle.
 #include "kernel/base/ensure.h"
 #include "kernel/vm/lazy_stream.h"
+#include "runtime/drivers/sh/masked_source.h"
 #include "runtime/drivers/sh/open_program.h"
 #include "runtime/drivers/sh/program_flow.h"
 #include "runtime/drivers/sh/sh_driver.h"
@@ -128,8 +129,10 @@ HostStatus FibrilHost::stop_program(HostCall& call) {
 
 // args: handle, whether of standard error. Result: a stream of what it writes there.
 HostStatus FibrilHost::lines_of_program(HostCall& call) {
-  FlowSource* const source = program_of(call).read_output(call.args[1] != 0, make_wake, refusal_to_read);
+  const bool is_errors = call.args[1] != 0;
+  vm::ChunkSource* source = program_of(call).read_output(is_errors, make_wake, refusal_to_read);
   if (!source) return call.raise(ErrorKind::value_error, "sh: the output of a program can be read only once");
+  if (SecretMask mask(program_of(call).options()); is_errors && !mask.is_empty()) source = new MaskedSource(source, std::move(mask));
   return call.answer(vm::make_handle(vm::heap_of(call.fibril), source));
 }
 
