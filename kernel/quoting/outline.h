@@ -19,7 +19,7 @@ inline bool is_harmless(const Part& value) { return std::string_view("ifbdm").co
 struct Outline {
   struct Hole {
     const Part* value = nullptr;
-    const Part* fragment = nullptr;  // Of those that begin here, this is the outermost one that is not empty.
+    const Part* fragment = nullptr;  // the outermost non-empty fragment that begins at this offset
     std::size_t fragment_end = 0;
   };
   explicit Outline(Parts parts);

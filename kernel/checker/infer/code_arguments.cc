@@ -106,7 +106,97 @@ bool has_values_to_encode(Inference& in, const Expr& url) {
   return found;
 }
 
+// Returns the expression at the beginning of a sum or an interpolation.
+const Node& first_piece(const Node& text) {
+  const bool has_pieces = text.is(Kind::interpolation) || (text.is(Kind::binary) && text.text == "+");
+  if (!has_pieces) return text;
+  const bool begins_empty = text.size() > 1 && text[0].is(Kind::string_lit) && text[0].text.empty();
+  return first_piece(text[begins_empty ? 1 : 0]);
+}
+
+// Returns the URL of a call of `http` or `net.get`, or null for any other node.
+const Node* url_in_call(const Node& node) {
+  const Node& call = node.is(Kind::pipe) ? node[1] : node;
+  if ((!call.is(Kind::method_call) && !call.is(Kind::member)) || !call[0].is(Kind::name)) return nullptr;
+  constexpr std::string_view functions[] = {"get", "post", "req", "send", "files", "save"};
+  if (call[0].text == "http" ? std::ranges::count(functions, call.text) == 0
+                             : call[0].text != "net" || call.text != "get")
+    return nullptr;
+  std::vector<const Node*> args(call.kids.begin() + 1, call.kids.end());
+  if (node.is(Kind::pipe)) args.insert(args.begin(), &node[0]);
+  for (const Node* arg : args)
+    if (arg->is(Kind::named_arg) && (arg->text == "url" || arg->text == "address")) return &(*arg)[0];
+  const std::size_t at = call.text == "save" ? 1 : 0;
+  return at < args.size() ? args[at] : nullptr;
+}
+
+bool binds(const Node& node, std::string_view name) {
+  const bool is_assignment = node.is(Kind::assign) || node.is(Kind::typed_assign);
+  if (is_assignment ? node[0].is(Kind::name) && node[0].text == name : node.is(Kind::param) && node.text == name)
+    return true;
+  return std::ranges::any_of(node.kids, [&](const Node* kid) { return binds(*kid, name); });
+}
+
+// Returns whether the variable is a URL in a call, or the beginning of one, directly or through other variables.
+bool is_used_as_url(const Node& root, const Node& node, std::string_view name, int variables = 3) {
+  const auto begins_with_it = [&](const Node& text) {
+    return first_piece(text).is(Kind::name) && first_piece(text).text == name;
+  };
+  if (const Node* const url = url_in_call(node); url && begins_with_it(*url)) return true;
+  if ((node.is(Kind::assign) || node.is(Kind::typed_assign)) && variables > 0 && node[0].text != name &&
+      begins_with_it(*node.kids.back()) && is_used_as_url(root, root, node[0].text, variables - 1))
+    return true;
+  // The call after a pipe has already been examined, together with its first argument.
+  const bool is_piped_call = node.is(Kind::pipe) && node[1].is(Kind::method_call);
+  const auto is_used_in = [&](const Node* part) { return is_used_as_url(root, *part, name, variables); };
+  if (is_piped_call ? !is_used_in(&node[0]) && std::ranges::none_of(node[1].kids, is_used_in)
+                    : std::ranges::none_of(node.kids, is_used_in))
+    return false;
+  return &node == &root || !node.is(Kind::fn) || !binds(node, name);
+}
+
+// Returns whether a hole in the path or the query may need encoding. Only the types of top-level names are known.
+bool has_unencoded_hole(Inference& in, const Node& text, bool& is_in_path) {
+  if (text.is(Kind::string_lit)) {
+    const std::size_t host = text.text.find("//");
+    is_in_path |= text.text.find_first_of("/?", host == std::string_view::npos ? 0 : host + 2) != text.text.npos;
+  }
+  const bool is_sum = (text.is(Kind::binary) && text.text == "+") || (text.is(Kind::assign) && text.text == "+=");
+  if (!is_sum && !text.is(Kind::interpolation)) return false;
+  is_in_path |= text.is(Kind::assign);
+  return std::ranges::any_of(text.kids, [&](const Node* part) {
+    if (is_sum || part->is(Kind::string_lit)) return has_unencoded_hole(in, *part, is_in_path);
+    const auto global = part->is(Kind::name) ? in.checker.globals.find(part->text) : in.checker.globals.end();
+    const bool is_int =
+        part->is(Kind::int_lit) || (global != in.checker.globals.end() && global->second.type->kind == TypeKind::int_);
+    const bool is_raw = part->is(Kind::call) && (*part)[0].text == "raw";
+    return is_in_path && !is_int && !is_raw && !calls_url_encode(in, *part);
+  });
+}
+
+// An earlier cell has already joined the text and the values, so they cannot be encoded any more.
+bool refuse_earlier_url(Inference& in, const Arg& url) {
+  if (!url.node || !first_piece(*url.node).is(Kind::name) || in.checker.environment.is_stored) return false;
+  const std::string_view name = first_piece(*url.node).text;
+  const auto global = in.checker.globals.find(name);
+  if (const Var* const var = in.lookup(name); global == in.checker.globals.end() || (var && !var->is_global))
+    return false;
+  const Node* const cell = global->second.cell;
+  if (!cell || global->second.type->kind != TypeKind::string || is_used_as_url(*cell, *cell, name)) return false;
+  const auto has_hole = [&](const Node* statement) {
+    if ((!statement->is(Kind::assign) && !statement->is(Kind::typed_assign)) || (*statement)[0].text != name)
+      return false;
+    bool is_in_path = false;
+    return has_unencoded_hole(in, statement->text == "+=" ? *statement : *statement->kids.back(), is_in_path);
+  };
+  if (std::ranges::none_of(cell->kids, has_hole)) return false;
+  in.error(span_of_argument(url), fmt::format("the values in `{}` were not encoded for a URL when it was set", name),
+           fmt::format("set it again as `{0}: Code = ..`, or write `raw({0})` if you trust all of its text", name));
+  return true;
+}
+
 bool encode_url(Inference& in, Arg& url) {
+  if (refuse_earlier_url(in, url)) return false;
   if (is_code(in.vars.resolve(url.value->type)) || has_values_to_encode(in, *url.value))
     url.value = in.call_word("_urlText", {as_code(in, url.value)}, url.value->span, "quoting");
   return !Inference::is_poison(url.value);
@@ -196,6 +286,22 @@ bool prepare_code_arguments(Inference& in, const Match& match, std::vector<Arg>&
     }
   }
   return true;
+}
+
+Expr* with_encoded_url(Inference& in, std::string_view variable, Expr* value, const Type* declared) {
+  const Node* const root = in.context.root;
+  if (!root || in.context.module->is_library || !in.written_parts.contains(value) ||
+      in.vars.resolve(value->type)->kind != TypeKind::string)
+    return value;
+  const Var* const var = in.lookup(variable);
+  if (const Type* const type = declared ? declared : var ? var->type : nullptr; type && is_code(in.vars.resolve(type)))
+    return value;
+  // Searching the text is much faster than searching the tree, and most programs make no request.
+  const std::string_view text = in.context.source ? std::string_view(in.context.source->text()) : "";
+  if ((!text.contains("http.") && !text.contains("net.get")) || !is_used_as_url(*root, *root, variable)) return value;
+  Arg url{.value = value};
+  encode_url(in, url);
+  return url.value;
 }
 
 Expr* refuse_as_code(Inference& in, const Expr& value, const Node* node, Span span) {

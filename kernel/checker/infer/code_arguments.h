@@ -16,6 +16,9 @@ bool convert_for_spawn(Inference& in, const Type* function, std::vector<Arg>& ar
 // URL. Returns false if it has reported an error.
 bool prepare_code_arguments(Inference& in, const Match& match, std::vector<Arg>& args);
 
+// Encodes the values in a string that is assigned to a variable, if the same function or cell uses that as a URL.
+Expr* with_encoded_url(Inference& in, std::string_view variable, Expr* value, const Type* declared);
+
 // Reports that a computed value is not `Code`. Its `node` may be null.
 Expr* refuse_as_code(Inference& in, const Expr& value, const syntax::Node* node, syntax::Span span);
 

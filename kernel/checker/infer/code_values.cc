@@ -199,6 +199,8 @@ Expr* as_string(Inference& in, Expr* value) {
 
 Expr* with_code_as_strings(Inference& in, Expr* value) {
   const Type *const from = in.vars.zonk(value->type), *const to = with_string_for_code(from);
+  if (from->kind == TypeKind::stream && with_string_for_code(from->args[0]) != from->args[0])
+    return in.call_word("_withCodeAsText", {value}, value->span, "quoting");
   Expr* const copy = to == from ? nullptr : converted(in, value, to, Leniency::widening, value->span);
   return copy ? copy : value;
 }

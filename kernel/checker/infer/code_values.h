@@ -12,13 +12,13 @@ bool is_code(const Type* type);
 // Returns whether a String is made of literals, interpolations, and variables that only hold literals.
 bool is_written_code(Inference& in, const Expr& text);
 
-// Of any other String, the parts that are not written out become text, as with `raw`.
+// Converts a String to `Code`. Its holes become values, and any computed part becomes unquoted text, as with `raw`.
 Expr* as_code(Inference& in, Expr* text);
 
 // Returns the text of a `Code`, and any other value unchanged.
 Expr* as_string(Inference& in, Expr* value);
 
-// Returns a copy of a list, Map, tuple or record in which each `Code` is its text, for what shows or exports values.
+// Returns a list, Map, tuple, record or stream with each `Code` replaced by its text, for display or export.
 Expr* with_code_as_strings(Inference& in, Expr* value);
 
 // Records the parts of an interpolation. Returns it as a `Code` if its holes are `Code`, and otherwise only numbers.

@@ -1,6 +1,7 @@
 // Assignments to names.
 #include <algorithm>
 
+#include "kernel/checker/infer/code_arguments.h"
 #include "kernel/checker/infer/destructure.h"
 #include "kernel/checker/infer/earlier_variables.h"
 #include "kernel/checker/infer/foreign_calls.h"
@@ -71,6 +72,7 @@ Expr* Inference::assign_name(std::string_view name, Span span, Expr* value, cons
   if (is_capability(name) && is_cell_ && !lookup(name) &&
       (name == "print" || name == "stdin" || name == "fs" || name == "sys" || name == "http"))
     error(span, "`" + std::string(name) + "` is a capability and cannot be assigned to", "use a different name");
+  value = with_encoded_url(*this, name, value, declared);
   const Type* type = vars.resolve(declared ? declared : value->type);
   Var* var = lookup(name);
   bool is_new = !var;

@@ -243,6 +243,7 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
     return block_of(parts, node.span);
   }
   if (Expr* said = refuse_quoted_columns(*this, callable, args)) return said;
+  if (callable.name == "_codeAsText" && args.size() == 1) return with_code_as_strings(*this, as_string(*this, args[0].value));
   if (!convert_code_arguments(*this, callable, args)) return poison(node.span);
   adapt_table_arguments(*this, callable, args);
   if (!args.empty()) args[0].value = argument_read_once(*this, callable, args);
