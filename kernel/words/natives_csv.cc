@@ -5,6 +5,7 @@
 #include "kernel/vm/held.h"
 #include "kernel/vm/lazy_stream.h"
 #include "kernel/formats/csv/table_stream.h"
+#include "kernel/words/streams/one_text.h"
 
 namespace m31::words {
 namespace {
@@ -80,13 +81,14 @@ const Type* record_of_types(const Type* given) {
 // Returns a test of whether the source behind the stages of a computed stream has more, without waiting for it.
 std::function<bool()> test_for_items_at_hand(vm::Slot stream) {
   while (const vm::Slot input = vm::stage_of(stream).input) stream = input;
-  if (auto* const rows = native_object<RowStream>(stream)) return [has = rows->texts().source().is_all_there()] { return has; };
+  const auto is_finite = [](const vm::ChunkSource& source) {
+    return source.host_source().inputs().count() > 0 || dynamic_cast<const OneText*>(&source.host_source());
+  };
+  if (auto* const rows = native_object<RowStream>(stream)) return [has = is_finite(rows->texts().source())] { return has; };
   if (vm::as<vm::Handle>(stream)->object->items()) return [has = !native_object<vm::LazyStream>(stream)] { return has; };
   TextStream* const lines = TextStream::behind(stream);
-  if (!lines || (lines->source() && lines->source()->items())) return nullptr;
-  return [lines = std::shared_ptr<TextStream>(retained(*lines))] {
-    return lines->has_more_at_hand() || lines->has_ended() || (lines->source() && lines->source()->is_all_there());
-  };
+  if (!lines || !lines->source() || lines->source()->items()) return nullptr;
+  return [has = is_finite(*lines->source()), lines = std::shared_ptr<TextStream>(retained(*lines))] { return has || lines->has_more_at_hand(); };
 }
 
 // args: the stream or text, the type of a row, and how the table stands there. Rows that are Anys have no such type, and two more args: the

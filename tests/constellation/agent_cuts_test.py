@@ -9,13 +9,24 @@ import flow_agents
 import shell
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "flows"))
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "tables"))
 import cuts_test  # noqa: E402
+import shuffled_tables  # noqa: E402
 
 ROUNDS = int(os.environ.get("M31_TEST_ROUNDS")
              or (250 if shell.RELEASE else 12))
 
 
 class AgentCuts(flow_agents.FlowAgentTest):
+    def test_agents_read_columns_by_the_same_kinds(self):
+        self.local("a")
+        found = [shuffled_tables.difference(
+            number, M31_CONSTELLATION="local:a", M31_PLACE="agents",
+            XDG_RUNTIME_DIR=self.folder,
+            XDG_STATE_HOME=self.environment["XDG_STATE_HOME"])
+            for number in range(ROUNDS // 12)]
+        self.assertEqual([each for each in found if each], [])
+
     def test_agents_change_nothing(self):
         for name in ("a", "b"):
             self.local(name)
