@@ -10,6 +10,8 @@
 #include "kernel/formats/columns/column_lists.h"
 #include "kernel/formats/columns/unpacked_cell.h"
 #include "kernel/vm/cell_box.h"
+#include "kernel/vm/spelt_number.h"
+#include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
 #include "kernel/words/streams/record_stream.h"
 
@@ -29,27 +31,24 @@ class ColumnPacker {
       const Slot cell = vm::list_at(column, i);
       const types::Type* const type = vm::held(cell).type;
       has_values_ = has_values_ || (cell && type->kind != TypeKind::string);
-      if (vm::cell_format(cell) == data::label_cell) note_label(cell);
-      if (type->kind == TypeKind::string) note_string(vm::text_of(vm::held(cell).value));
+      if (vm::cell_format(cell) == data::label_cell || data::is_numeral(vm::cell_format(cell)))
+        note_numeral(cell);
+      else if (type->kind == TypeKind::string)
+        note_string(vm::text_of(vm::held(cell).value));
       if (vm::cell_format(cell) != data::kept_text) continue;
       // A query that compares with the string 'true' was written for a column of strings.
       if (type->kind == TypeKind::boolean) keeps_texts_ = query.contains("'true'") || query.contains("'false'");
-      if (data::is_moment(type) && !has_spelt_dates_) {
-        vm::CellText room;
-        has_spelt_dates_ = vm::text_of_cell(cell, room) != data::iso_of(type, vm::read(type, vm::held(cell).value));
-      }
     }
-    keeps_texts_ = keeps_texts_ || (has_versions_ && !labels_.empty());
+    keeps_texts_ = keeps_texts_ || (has_versions_ && !numerals_.empty());
   }
-
-  bool has_spelt_dates() const { return has_spelt_dates_; }
 
   Packed pack(std::size_t row, std::string& room) const {
     const Slot cell = row < vm::list_count(column_) ? vm::list_at(column_, row) : 0;
     if (!cell || (has_values_ && vm::is_missing_cell(cell))) return {};
     if (vm::CellText unused; keeps_texts_ && data::keeps_text(vm::cell_format(cell)))
       return {Packed::Kind::text, 0, vm::text_of_cell(cell, unused)};
-    const auto [type, value] = vm::held(cell);
+    const bool is_number = !keeps_texts_ && data::is_numeral(vm::cell_format(cell));
+    const auto [type, value] = is_number ? vm::held_as_number(cell) : vm::held(cell);
     switch (type->kind) {
       case TypeKind::int_:
         return {Packed::Kind::integer, value};
@@ -73,13 +72,14 @@ class ColumnPacker {
   }
 
  private:
-  // Labels go as numbers, so that prices beside "sold out" can be added, unless that would merge 3.1 and 3.10.
-  void note_label(Slot cell) {
+  // These go as numbers, so that prices beside "sold out" can be compared, unless that would merge 3.1 and 3.10, or
+  // drop the zeros of a code.
+  void note_numeral(Slot cell) {
     if (keeps_texts_) return;
     vm::CellText unused;
     const std::string_view text = vm::text_of_cell(cell, unused);
-    const auto [known, is_new] = labels_.try_emplace(vm::hash_value(types::basic(TypeKind::any), cell), text);
-    keeps_texts_ = !is_new && known->second != text;
+    const auto [known, is_new] = numerals_.try_emplace(vm::hash_value(types::basic(TypeKind::any), cell), text);
+    keeps_texts_ = data::is_code(text) || (!is_new && known->second != text);
   }
   void note_string(std::string_view text) {
     has_versions_ =
@@ -88,14 +88,13 @@ class ColumnPacker {
   }
 
   const Slot column_;
-  std::unordered_map<std::uint64_t, std::string_view> labels_;
-  bool has_values_ = false, has_versions_ = false, keeps_texts_ = false, has_spelt_dates_ = false;
+  std::unordered_map<std::uint64_t, std::string_view> numerals_;
+  bool has_values_ = false, has_versions_ = false, keeps_texts_ = false;
 };
 
 // args: a Map of tables by their names, and the query that reads them. Each becomes a sized name and a sized table.
 NativeStatus pack_tables(NativeCall& call) {
   const std::string query = lower(vm::text_of(call.args[1]));
-  const bool cuts_strings = query.contains("substr") || query.contains(" like ") || query.contains(" glob ");
   std::string all, room;
   for (const vm::MapEntry& table : vm::entries_of(call.args[0])) {
     if (!table.hash) continue;
@@ -106,12 +105,7 @@ NativeStatus pack_tables(NativeCall& call) {
       if (!column.hash) continue;
       names.push_back(vm::text_of(column.key));
       rows = std::max<std::size_t>(rows, vm::list_count(column.value));
-      if (columns.emplace_back(column.value, query).has_spelt_dates() && cuts_strings &&
-          query.contains(lower(names.back())))
-        vm::warn(call.fibril,
-                 fmt::format("sql: `{}` holds dates, which the query sees as 2026-01-31, however they were "
-                             "spelt; `typed({{{}: String}})` keeps them as they were",
-                             names.back(), names.back()));
+      columns.emplace_back(column.value, query);
     }
     std::string bytes;
     data::write_column_names(names, bytes);
