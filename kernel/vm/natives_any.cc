@@ -311,8 +311,7 @@ NativeStatus count(NativeCall& call) {
     }
     default:
       if (CellText room; data::keeps_text(cell_format(call.args[0]))) return done(call, words::count_code_points(text_of_cell(call.args[0], room)));
-      return cannot(call, x.type,
-                    call.args[0] ? "has no length" : "has no length; if it is an empty cell, write `len(x ?? \"\")`");
+      return cannot(call, x.type, "has no length");
   }
 }
 

@@ -42,10 +42,11 @@ void OrderCheck::Part::add_string(std::string_view text, bool is_cell) {
   }
   if (date_count++ == 0) {
     example = text;
-    offset_s = spelt->offset_s;
-    if (offset_s) zone = text.substr(text.size() - (text.ends_with('Z') ? 1 : sizeof "01:00"));
+    offset_s = spelt->offset_s.value_or(0);
+    if (spelt->offset_s || text.ends_with('Z'))
+      zone = text.substr(text.size() - (text.ends_with('Z') ? 1 : sizeof "01:00"));
   }
-  const bool has_other_offset = offset_s && spelt->offset_s && offset_s != spelt->offset_s;
+  const bool has_other_offset = spelt->has_time && offset_s != spelt->offset_s.value_or(0);
   is_misordered |= !is_cell && (has_other_offset || !begins_with_padded_year_and_month(text));
 }
 
