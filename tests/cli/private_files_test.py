@@ -1,7 +1,9 @@
 #!/usr/bin/python3
 """The jail and sandboxes cannot use M31's own files, and links do not lead
 out of `host.only`."""
+import contextlib
 import os
+import sqlite3
 import sys
 import threading
 import unittest
@@ -122,7 +124,8 @@ sandbox({{host: {self.grant}, print}}).run(work)""", '["one two"] []')
             f'print(sandbox({{host: host.only("{grant}/**")}}).run(() => '
             'files(["alias/file", "shared/f*"]) | list))', '["open", "open"]')
 
-    def test_a_link_that_changes_meanwhile(self) -> None:
+    def switch_link(self) -> None:
+        """Keeps changing shared/door between a granted folder and another."""
         os.mkdir(self.path("shared/inner"))
         self.write("shared/inner/file", "open\n")
         self.link("shared/door", "inner")
@@ -137,19 +140,83 @@ sandbox({{host: {self.grant}, print}}).run(work)""", '["one two"] []')
         switcher.start()
         self.addCleanup(switcher.join)
         self.addCleanup(is_over.set)
-        done = self.assert_ok(self.code(f"""
-fn attempt(f):
-  try: f()
-  catch e: None
-fn work():
-  for _ in 0..1000:
-    attempt(() => print(host.read("shared/door/file")))
-    attempt(() => print(files("shared/door/file") | list))
-    attempt(() => host.write("shared/door/new", ""))
-    attempt(() => host.append("shared/door/log", ""))
-sandbox({{host: {self.grant}, print}}).run(work)"""))
-        self.assertNotIn("marker", done.text)
+
+    def outcomes(self, rounds: int, *calls: str) -> set[str]:
+        """Returns the different results and errors of the calls."""
+        attempts = "".join(f"    try: print({call})\n    catch e: print(e)\n"
+                           for call in calls)
+        done = self.assert_ok(self.code(
+            f"fn work():\n  for i in 0..{rounds}:\n{attempts}"
+            f"sandbox({{host: {self.grant}, print, sh, fs}}).run(work)"))
+        return set(done.text.splitlines())
+
+    def test_a_link_that_changes_meanwhile(self) -> None:
+        self.switch_link()
+        self.assertNotIn("marker", str(self.outcomes(
+            1000, 'host.read("shared/door/file")',
+            'files("shared/door/file") | list',
+            'host.write("shared/door/new", "")',
+            'host.append("shared/door/log", "")')))
         self.assertEqual(os.listdir(self.path("outside")), ["file"])
+
+    def test_listings_while_a_link_changes(self) -> None:
+        self.write("outside/marker", "")
+        os.utime(self.path("outside/file"), (0, 0))
+        self.switch_link()
+        found = self.outcomes(
+            1000, 'host.list("shared/door/*")', 'files("shared/*/m*") | count',
+            'host.ls("shared/door/*") | map(.size)',
+            'host.size("shared/door/file")', 'host.mtime("shared/door/file")',
+            'host.exists("shared/door/" + "marker")')
+        self.assertFalse(found & {"7", "[7]", "[7, 0]", "True"})
+        self.assertEqual([line for line in found if "1970" in line
+                          or ("marker" in line and "`" not in line)], [])
+
+    def test_a_query_while_a_link_changes(self) -> None:
+        self.switch_link()
+        for folder, value in ("outside", "marker"), ("shared/inner", "open"):
+            path = self.path(folder + "/db")
+            with contextlib.closing(sqlite3.connect(path)) as database:
+                database.execute(f"create table t as select '{value}' as v")
+        query = 'host.sql("shared/%s/db", "select v from t")[0].v'
+        self.assertEqual(self.outcomes(1, query % "inner"), {"open"})
+        self.assertNotIn("marker", self.outcomes(1000, query % "door"))
+
+    def test_saves_while_a_link_changes(self) -> None:
+        os.makedirs(self.path("outside/t/k=old"))
+        self.write("outside/t/k=old/a.csv", "marker\n")
+        before = sorted(os.walk(self.path("outside")))
+        self.switch_link()
+        saves = ['[{k: i, n: 1}] | host.save("shared/%s/t/a.csv", by: .k, '
+                 "replace: True)",
+                 '[{n: i}] | host.save("shared/%s/p.csv", parts: True)']
+        self.outcomes(200, *(save % "door" for save in saves))
+        self.assertEqual(sorted(os.walk(self.path("outside"))), before)
+        self.assertEqual(
+            self.outcomes(2, *(save % "inner" for save in saves)), {"None"})
+        self.assert_prints('host.list("shared/inner/t/*/*")',
+                           "shared/inner/t/k=1/a.csv")
+        self.assert_prints('files("shared/inner/p.csv") | csv', "1")
+
+    def test_a_task_while_a_link_changes(self) -> None:
+        jail.require()
+        self.switch_link()
+        task = ('sh.task("echo \\(i) > shared/%s/d/o", '
+                'writes: ["shared/%s/d/o"]).ran')
+        self.outcomes(200, task.replace("%s", "door"))
+        self.assertEqual(os.listdir(self.path("outside")), ["file"])
+        self.assertEqual(self.outcomes(2, task.replace("%s", "new")), {"True"})
+
+    def test_a_task_replaces_a_folder_only_as_a_whole(self) -> None:
+        jail.require()
+        task = ('sh.task("mkdir shared/d; touch shared/d/%d", '
+                'writes: ["shared/d"]).ran')
+        for name in 0, 1:
+            self.assertEqual(self.outcomes(1, task % name), {"True"})
+        self.write("shared/d/other", "")
+        self.assertIn("also has other files", str(self.outcomes(1, task % 2)))
+        self.assertEqual(sorted(os.listdir(self.path("shared/d"))),
+                         ["1", "other"])
 
 
 class Jail(FilesTest):
@@ -193,6 +260,15 @@ print(sh.task("cat shared/file > o", reads: ["shared"], writes: ["o"]).output)
 sandbox({host}).run(() => host.readBytes("data.mdb"))""")
         self.assert_fails(done, "Denied", "private")
         self.assertEqual(done.text.split(), ["open"])
+
+    def test_the_stores_of_other_sessions(self) -> None:
+        write = 'fs.write("/note", "marker")'
+        self.assert_ok(self.run_shell("--store", "./one", "-c", write))
+        self.assert_ok(self.code(write, M31_STORE=self.path("two")))
+        grep = 'sh("grep -ls marker */data.mdb || true", jail: %s) | lines'
+        self.assert_prints(f"print({grep % True} | count, "
+                           f"{grep % False} | count)", "0 2")
+        self.assert_denied("host", READS, ["one/data.mdb", "two/data.mdb"])
 
     def test_a_sandbox_has_a_minimal_environment(self) -> None:
         self.assert_prints("""

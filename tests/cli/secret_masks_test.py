@@ -30,6 +30,23 @@ class SecretMasks(shell.ShellTest):
                     self.assertIn("plain <secret KEY>", done.complaint)
                     self.assertNotIn(VALUE, done.text + done.complaint)
 
+    def test_the_errors_of_a_started_program(self) -> None:
+        # The value comes in two writes, and the output ends like its start.
+        command = ("printf 'a %.4s' $T >&2; echo $T; read x; "
+                   "printf '%s b\\nmade' ${T#????} >&2")
+        self.assert_prints(
+            SECRET + f'p = sh.start("{command}", {OPTIONS})\n'
+            'print(p.output.recv()); p.input.send("")\nprint(list(p.errors))',
+            VALUE + '\n["a <secret KEY> b", "made"]', KEY=VALUE)
+
+    def test_the_tokens_of_servers(self) -> None:
+        for token in 'host.env("KEY")', 's.token("guest")':
+            done = self.code(
+                's = net.serve({n: 1}, token: host.env("KEY"))\n'
+                f'sh("echo \\({token}) >&2; exit 1", jail: False)', KEY=VALUE)
+            self.assert_fails(done, "ShellError", "echo <secret token>")
+            self.assertNotRegex(done.complaint, VALUE + "|m31t_")
+
     def test_output_is_exact(self) -> None:
         self.assert_prints(SECRET + f'sh("echo $T", {OPTIONS})', VALUE,
                            KEY=VALUE)

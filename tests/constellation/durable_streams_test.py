@@ -2,6 +2,7 @@
 """A loop over a stream goes on at its item after a restart."""
 import gzip
 import json
+import os
 import unittest
 
 import durable
@@ -61,6 +62,37 @@ read()""", name=f"work{number}")
         self.check('files("plain.txt") | words', 'files("utf16.txt") | upper',
                    'files("packed.gz") | lines', 'files("rows.json") | json',
                    'files("*.csv") | csv')
+
+    def test_a_restored_stream_stays_in_its_sandbox(self):
+        os.mkdir(self.path("shared"))
+        self.write("shared/a", "line\n" * 2_000_000)
+        self.output(f"""sender, receiver = chan(Int, 1)
+fn read(gate: Receiver[Int]):
+  n = 0
+  for line in files("shared/a"):
+    if n == 0: (PARENT.send("begun"); _ = gate.recv())
+    n += 1
+  PARENT.send("all")
+fn guest(gate: Receiver[Int]):
+  try: read(gate)
+  catch e: PARENT.send(show(e))
+box = sandbox({{host: host.only("{self.folder}/shared/**")}})
+_, back = box.spawn(guest, [receiver]); back.recv()""")
+        # The file keeps its identity, but leaves the granted folder.
+        os.rename(self.path("shared/a"), self.path("a"))
+        os.symlink(self.path("a"), self.path("shared/a"))
+        self.kill_session()
+        self.assertIn("does not grant",
+                      self.output("sender.send(1); back.recv()"))
+
+    def test_the_folder_of_an_agent_is_private(self):
+        self.agent("--local", "1", "--data", self.path("disk"))
+        read = 'sandbox({host}).run(() => host.exists("%s"))'
+        with open(self.path("state/m31/stores")) as file:
+            folder = os.path.dirname(file.read().split("\0")[0])
+        for name in "replica/data.mdb", "blocks", "shards", "replaced-3/a":
+            self.assert_fails(self.code(read % f"{folder}/{name}"), "private")
+        self.assert_prints(read % f"{folder}/notes", "False")
 
     def test_followed_files(self):
         self.check(*(f'files("{name}", follow: True){stage} | take({count})'

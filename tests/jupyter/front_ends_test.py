@@ -56,6 +56,14 @@ class FrontEnds(KernelCase):
                 f'print(http.req(s.url + "/n?token={token}").status)'),
                 "200\n")
 
+    def test_outputs_hold_no_chosen_token(self):
+        self.run_cell("a", 't = "made-up" + "made-up"\n'
+                      's = net.serve({n: 7}, token: t)')
+        for code in "t", "[{t}]", "raise ValueError(t)":
+            outputs = str(self.kernel.run(code)[1])
+            self.assertIn("(a token)", outputs)
+            self.assertNotIn("made-upmade-up", outputs)
+
     def test_fibrils_says_how_long_one_sleeps(self):
         self.kernel.run("_ = spawn (() => sys.sleep(300s))()\n"
                         "while not any(fibrils(), f => \"sleeps\" in f.state):"

@@ -386,6 +386,45 @@ class Holes(shell.ShellTest):
             ]["refused"],
         )
 
+    def test_a_url_in_a_variable_is_encoded(self):
+        start = self.serve() + '\nv = "a &b#"\n'
+        for code in [
+            'u = "\\(base)/?q=\\(v)"; http.get(u)',
+            'u: String = base + "/?q=\\(v)"; u | http.get',
+            'u = "\\(base)/"; u += "?q=\\(v)"; http.get(u)',
+            'u = "\\(base)/?q=\\(urlEncode(v))"; http.get(u)',
+            'u = "\\(base)/?q=\\(v)"; w = u; http.get(w)',
+            'u = "\\(base)/?q=\\(v)"; u = http.get(u).url; http.get(u)',
+            'u = "\\(base)/?q=\\(v)"\nfn f(): http.get(u)\nf()',
+            'fn f():\n  u = "\\(base)/?q=\\(v)"\n  http.get(u)\nf()',
+            'u: Code = ""; u = "\\(base)/?q=\\(v)"; http.get(u)',
+        ]:
+            with self.subTest(code):
+                self.assert_prints(start + code + " | text", "/?q=a%20%26b%23")
+        self.assert_prints(
+            start + 'u = "x/\\(v)"\nfn f(u): http.get(u)\nu', "x/a &b#"
+        )
+
+    def test_a_url_of_an_earlier_cell_is_refused(self):
+        done = self.run_shell(
+            "-i",
+            stdin=(
+                self.serve() + '\nv = "a&b"; n = 5\nu = "\\(base)/?q=\\(v)"\n'
+                'w = "\\(base)/?n=\\(n)"\nhttp.get(u)\nhttp.get(w).text()\n'
+            ).encode(),
+        )
+        self.assertIn("`u: Code = ..`", done.complaint)
+        self.assertIn("/?n=5", done.text)
+
+    def test_a_stream_of_rows_saves_code_as_text(self):
+        for name in "a.csv", "a.jsonl":
+            self.assert_prints(
+                '"x" | lines | map(v => {c: raw(v), n: 1})'
+                f' | host.save("{name}")\nprint(files("{name}")'
+                f" | {name[2:6]} | map(.c) | list)",
+                '["x"]',
+            )
+
     def test_the_quick_fix_makes_a_command_safe(self):
         for code in [
             'sh("printf %s " + name, jail: False)',
