@@ -114,6 +114,11 @@ std::optional<bool> are_equal_by_digits(Unboxed a, Unboxed b) {
 
 bool equals_string(Unboxed other, Unboxed string, bool as_keys) {
   if (!is_int_or_float(other)) return !as_keys && equals_text(other, string);
+  // The identifier 1e3 is not the key 1000.
+  if (as_keys && text_of(string.value).find_first_of("eE") != std::string_view::npos) {
+    CellText room;
+    return cell_format(other.box) && text_of_cell(other.box, room) == text_of(string.value);
+  }
   return number_equals_string(other, string) &&
          (!as_keys || hashed_bits_of_text(text_of(string.value)) == hashed_bits_of_scalar(other));
 }
