@@ -238,7 +238,7 @@ KindOfColumn ColumnSurvey::moment_kind(const Notation& notation) const {
 
 KindOfColumn ColumnSurvey::kind(const Notation& notation, char of_table) const {
   const char decimal = notation.decimal.value_or(of_table != 0 ? of_table : notation.separator == ';' ? 0 : '.');
-  KindOfColumn kind{.of = Of::text, .decimal = decimal, .has_strays = 2 * numerals_ > values_};
+  KindOfColumn kind{.of = Of::text, .decimal = decimal, .has_strays = 2 * numerals_ >= values_};
   if (!has_values_)
     kind = {.of = Of::empty};
   else if ((readings_ & as_number) != 0)

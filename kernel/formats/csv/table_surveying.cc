@@ -3,6 +3,7 @@
 // meaning. If the row still does not fit, that is a contradiction.
 #include "kernel/formats/csv/table_stream.h"
 #include "kernel/vm/fibril.h"
+#include "kernel/words/streams/one_text.h"
 #include "kernel/words/text/text_source.h"
 
 namespace m31::words {
@@ -21,15 +22,25 @@ const vm::InputSet& rereadable_inputs(const vm::ChunkSource& source) {
   return transcoded(source) ? source.host_source().inputs() : source.inputs();
 }
 
+const OneText* string_behind(const vm::ChunkSource& source) {
+  return dynamic_cast<const OneText*>(&source.host_source());
+}
+
 ChunkReader reopened(const vm::ChunkSource& source) {
+  const std::string encoding = transcoded(source) ? transcoded(source)->encoding() : "";
+  if (const OneText* const string = string_behind(source))
+    return ChunkReader(string == &source ? static_cast<vm::ChunkSource*>(string->copy())
+                                         : new TextSource(string->copy(), encoding));
   const vm::InputSet& inputs = rereadable_inputs(source);
   vm::ChunkSource* const again = inputs.open({0, inputs.count()}, nullptr);
-  return ChunkReader(transcoded(source) ? new TextSource(again, transcoded(source)->encoding()) : again);
+  return ChunkReader(encoding.empty() ? again : new TextSource(again, encoding));
 }
 
 }  // namespace
 
-bool TableStream::can_reopen() const { return origin_ && rereadable_inputs(*origin_).count() > 0; }
+bool TableStream::can_reopen() const {
+  return origin_ && (string_behind(*origin_) || rereadable_inputs(*origin_).count() > 0);
+}
 
 TableStream* TableStream::read_again() {
   TableOptions options = options_;
@@ -61,7 +72,7 @@ bool TableStream::has_undecided_column() const {
 // Returns how many bytes to survey from the start of the input, before it may stop at columns that are all decided.
 std::optional<std::uint64_t> TableStream::bytes_to_survey() const {
   if (!can_reopen() || options_.kinds.is_complete) return std::nullopt;
-  if (options_.surveys_all) return UINT64_MAX;
+  if (options_.surveys_all || string_behind(*origin_)) return UINT64_MAX;
   if (options_.kinds.is_empty() && origin_->size_bytes() <= always_surveyed_bytes) return always_surveyed_bytes;
   return has_undecided_column() ? std::optional(0) : std::nullopt;
 }

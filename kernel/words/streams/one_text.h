@@ -18,6 +18,7 @@ class OneText final : public CountedSource<> {
   }
   vm::SourceFailure failure() const override { return {}; }
   std::string plan() const override { return "a text of " + std::to_string(text_.view().size()) + " bytes"; }
+  OneText* copy() const { return new OneText(text_); }  // It has one count, and has not been read.
   std::string_view text() const { return text_.view(); }
 
  private:
