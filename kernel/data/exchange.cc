@@ -9,6 +9,7 @@
 #include "kernel/base/utf8.h"
 #include "kernel/data/cell_format.h"
 #include "kernel/data/cell_text.h"
+#include "kernel/data/column_kind.h"
 #include "kernel/data/markup.h"
 #include "kernel/data/moment.h"
 #include "kernel/data/secret_text.h"
@@ -291,7 +292,8 @@ void CellWriter::write_text(std::string_view cell) {
   const auto first = static_cast<unsigned char>(cell.empty() ? 'a' : cell[0]);
   const bool may_be_guarded = first < '0' || first == '=' || first == '@' || guard == FormulaGuard::wide;
   if ((may_be_guarded && gets_apostrophe(cell, guard)) || may_need_escapes(cell)) write_unusual_cell(cell, form, guard, text);
-  else text += cell.empty() && form == Table::csv ? "\"\"" : cell;   // Without quotes it would be None.
+  else if (form == Table::csv && is_gap(cell)) ((text += '"') += cell) += '"';   // Without quotes it may be read as None.
+  else text += cell;
 }
 
 std::expected<void, std::string> CellWriter::write_cell(const Type* declared, const Datum& whole) {
@@ -333,6 +335,10 @@ void CellWriter::write_names(const std::vector<std::string>& names) {
 
 // A line without anything, or with separators alone, is taken for none of the table, and so is one of blanks.
 void CellWriter::end_row(std::size_t begin) {
+  // A row that is widened later cannot tell these quotes from an empty string that is its only value.
+  if (const std::size_t at = text.find_first_not_of(separator(), begin);
+      at != std::string::npos && text[at] == '"' && text.compare(at, 2, "\"\"") == 0 && text.find_first_not_of(separator(), at + 2) == std::string::npos)
+    text.erase(at, 2);
   if (text.find_first_not_of(separator(), begin) == std::string::npos) text.insert(begin, "\"\"");
   else if (text[begin] == ' ' && text.find_first_not_of(' ', begin) == std::string::npos) text.insert(begin, 1, '"') += '"';
   text += '\n';
