@@ -2,7 +2,7 @@
 // surveys the text ahead, and perhaps all of the input. The kinds are only widened, so no earlier cell changes its
 // meaning. If the row still does not fit, that is a contradiction.
 #include "kernel/formats/csv/table_stream.h"
-#include "kernel/vm/fibril.h"
+#include "kernel/vm/layout.h"
 #include "kernel/words/streams/one_text.h"
 #include "kernel/words/text/text_source.h"
 

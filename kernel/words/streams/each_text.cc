@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "kernel/vm/fibril.h"
 #include "kernel/vm/host.h"
+#include "kernel/vm/layout.h"
 
 namespace m31::words {
 
