@@ -212,6 +212,13 @@ class ColumnContent {
   bool has_others_ = false;
 };
 
+// Equal cells of a column share their box.
+Slot shared_cell(vm::Heap& heap, const Cell& cell) {
+  const Slot made = boxed_cell(heap, cell);
+  if (vm::held(made).type->is_ref) vm::share(vm::held(made).value);
+  return made;
+}
+
 bool convert_strings(TypedColumn& column, const data::KindOfColumn& kind) {
   const Column reading = column_of_kind(kind, {column.moment_type(false), column.moment_type(true)});
   return column.convert([&](Slot cell) -> std::optional<Slot> {
@@ -224,9 +231,7 @@ bool convert_strings(TypedColumn& column, const data::KindOfColumn& kind) {
       read.format = data::plain_cell;
     else if (kind.of == data::KindOfColumn::Of::number)
       read.format = vm::cell_format(cell) != 0 ? standard_format(read.format, text) : 0;
-    const Slot made = boxed_cell(column.heap(), read);
-    if (vm::held(made).type->is_ref) vm::share(vm::held(made).value);
-    return made;
+    return shared_cell(column.heap(), read);
   });
 }
 
@@ -255,6 +260,26 @@ void give_origins(TypedColumn& column) {
 
 NativeStatus typed_by_cells(NativeCall& call) {
   convert_by_cells(call);
+  vm::share(call.args[TypedColumn::cells]);
+  return done(call, call.args[TypedColumn::cells]);
+}
+
+// It has the same arguments. Cells that were read one by one are read again, as those of one column of a CSV file.
+NativeStatus typed_as_one_kind(NativeCall& call) {
+  TypedColumn column(call);
+  if (!column.has([](Slot cell) { return cell && !vm::cell_format(cell); })) {
+    data::ColumnSurvey survey;
+    for (std::size_t i = 0; i < column.count(); ++i) {
+      vm::note_cancellable_work(cell_work);
+      if (column.cell(i)) survey.add(TypedColumn::text(column.cell(i)), false, {});
+    }
+    const Column reading = column_of_kind(survey.kind({}), {column.moment_type(false), column.moment_type(true)});
+    column.convert([&](Slot cell) -> std::optional<Slot> {
+      const std::string text = cell ? TypedColumn::text(cell) : "";
+      Cell read;
+      return read_cell(reading, text, read) ? std::optional(shared_cell(column.heap(), read)) : std::nullopt;
+    });
+  }
   vm::share(call.args[TypedColumn::cells]);
   return done(call, call.args[TypedColumn::cells]);
 }
@@ -370,11 +395,9 @@ NativeStatus typed_field_names(NativeCall& call) {
   return done(call, made.get());
 }
 
-constexpr vm::NativeEntry typed_entries[] = {{"typed.byCells", typed_by_cells},
-                                             {"typed.asAsked", typed_as_asked},
-                                             {"typed.names", typed_field_names},
-                                             {"typed.dayOrder", typed_day_order},
-                                             {"typed.notePlace", typed_note_place}};
+constexpr vm::NativeEntry typed_entries[] = {
+    {"typed.byCells", typed_by_cells},  {"typed.asOneKind", typed_as_one_kind}, {"typed.asAsked", typed_as_asked},
+    {"typed.names", typed_field_names}, {"typed.dayOrder", typed_day_order},    {"typed.notePlace", typed_note_place}};
 
 }  // namespace
 

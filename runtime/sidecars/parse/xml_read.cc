@@ -153,18 +153,27 @@ void append_inner_text(const XmlElement& element, std::string& text) {
   }
 }
 
+// XML Schema marks a missing value with xsi:nil="true".
+bool is_nil_mark(std::string_view attribute) { return attribute.ends_with(":nil") || attribute == "xmlns:xsi"; }
+bool is_nil(const XmlElement& element) {
+  return std::ranges::any_of(element.attributes, [](const auto& attribute) {
+    return attribute.first.ends_with(":nil") && (attribute.second == "true" || attribute.second == "1");
+  });
+}
+
 // What the elements at one path have in common. It gives a column the same form in all rows, so that a book with one
 // author has a list of authors if another book has two.
 class XmlColumn {
  public:
   void survey(const XmlElement& element) {
     has_text_ = has_text_ || !words::trim(element.text).empty();
-    for (const auto& attribute : element.attributes) part("@" + attribute.first);
+    for (const auto& attribute : element.attributes)
+      if (!is_nil_mark(attribute.first)) part("@" + attribute.first);
     for (const XmlElement& child : element.children) {
       has_text_ = has_text_ || !words::trim(child.tail).empty();
       XmlColumn& column = part(child.tag);
       if (std::exchange(column.last_parent_, &element) == &element) column.is_list_ = true;
-      column.survey(child);
+      if (!is_nil(child)) column.survey(child);
     }
   }
 
@@ -172,7 +181,8 @@ class XmlColumn {
     std::vector<std::vector<const XmlElement*>> children(parts_.size());
     std::vector<std::string_view> attributes(parts_.size());
     for (const XmlElement& child : element.children) children[places_.at(child.tag)].push_back(&child);
-    for (const auto& [name, value] : element.attributes) attributes[places_.at("@" + name)] = value;
+    for (const auto& [name, value] : element.attributes)
+      if (!is_nil_mark(name)) attributes[places_.at("@" + name)] = value;
     out.mark(DocumentMark::map);
     for (std::size_t i = 0; i < parts_.size(); ++i) {
       const std::string& name = parts_[i].name_;
@@ -209,7 +219,7 @@ class XmlColumn {
     if (!is_list_ && elements.empty()) return out.scalar({});
     if (is_list_) out.mark(DocumentMark::list);
     for (const XmlElement* const element : elements)
-      parts_.empty() ? write_text(*element, out) : write_row(*element, out);
+      is_nil(*element) ? out.scalar({}) : parts_.empty() ? write_text(*element, out) : write_row(*element, out);
     if (is_list_) out.mark(DocumentMark::end);
   }
 
