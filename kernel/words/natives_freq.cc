@@ -300,7 +300,8 @@ NativeStatus freq_items(NativeCall& call) {
   for (std::size_t i = 0; i < order.size();) {
     std::size_t end = i + 1;
     while (end < order.size() && vm::is_same_key(type, item(i), item(end))) ++end;
-    add(item(i), end - i);
+    // Equal keys may be spelt differently, and the first one counts, as in a stream.
+    add(vm::list_at(list.get(), std::ranges::min(std::span(order).subspan(i, end - i))), end - i);
     i = end;
   }
   return done(call, counts.get());

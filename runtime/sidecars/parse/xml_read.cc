@@ -8,6 +8,7 @@
 #include <memory>
 #include <set>
 #include <unordered_map>
+#include <utility>
 
 #include "kernel/base/utf8.h"
 #include "kernel/words/text/windows_1252.h"

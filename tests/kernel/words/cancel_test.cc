@@ -42,6 +42,9 @@ const std::map<std::string_view, std::string_view> long_words = {
     {"columns.zip", "len(columns([{a: i} for i in 0..50000], t => t))"},
     {"columns.consume", "len(typed([{a: i} for i in 0..50000]))"},
     {"typed.byCells", "len(typed([{a: \"1\"} for i in 0..50000]))"},
+    {"typed.asOneKind",
+     "len(_asOneKind(map(csv(\"a\\n\" + repeat(\"1\\n\", 50000)), .a), \"a\", [], ([], None, False, None), time.Date, "
+     "time.Time))"},
     {"typed.dayOrder", "len(typed([{a: \"2026-01-01\"} for i in 0..50000], {a: time.Date}))"},
     {"typed.asAsked", "len(typed([{a: \"1\"} for i in 0..50000], {a: Int}))"},
     {"columns.areWordsMissing", "_areWordsMissing(_cells([\"a\" for _ in 0..200000]))"},
