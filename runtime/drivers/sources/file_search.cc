@@ -75,12 +75,12 @@ TableListing list_folder(const std::string& folder, const MayEnter& may_enter) {
 }
 
 // `parquet` leaves such files out by itself.
-void warn_of_unfinished_task(const std::string& pattern, const std::vector<std::string>& paths, FoundFiles& found) {
+void refuse_unfinished_task(const std::string& pattern, const std::vector<std::string>& paths) {
   const auto copy = std::ranges::find_if(paths, is_of_unfinished_task);
   if (copy != paths.end() && !copy->ends_with(".parquet") && !is_of_unfinished_task(pattern))
-    found.warnings.push_back(fmt::format(
-        "files({}) also reads {}, which an unfinished task has left; pass the table's folder itself to skip such files",
-        as_literal(pattern), *copy));
+    throw Failure{ErrorKind::value_error, fmt::format("files({}) also matches {}, which an unfinished task has left; "
+                                                      "pass the table's folder itself to skip such files",
+                                                      as_literal(pattern), *copy)};
 }
 
 // Returns a descriptor that only names the file, and that is closed if there is none.
@@ -102,7 +102,7 @@ class LocalStorage final : public TableStorage {
     if (chosen.is_nothing()) throw Failure{ErrorKind::not_found, why_nothing_matches()};
     if (!folders_.empty() && (std::ranges::any_of(folders_, is_partition) || std::ranges::all_of(paths, is_marker)))
       found.warnings.push_back("files(" + as_literal(pattern_) + "): " + about_folders(pattern_, folders_));
-    warn_of_unfinished_task(pattern_, paths, found);
+    refuse_unfinished_task(pattern_, paths);
     found.warnings.insert(found.warnings.end(), chosen.warnings.begin(), chosen.warnings.end());
     found.tables.append(std::move(chosen.tables), found.paths.size());
     found.paths.insert(found.paths.end(), paths.begin(), paths.end());
