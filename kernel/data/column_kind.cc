@@ -9,11 +9,12 @@ using Of = KindOfColumn::Of;
 
 // Once a column is known to be text, this many more other cells end the search for dates and numbers in it.
 constexpr std::uint64_t other_cells_max = 1000;
+constexpr std::size_t whole_digits_max = 18;  // An Int holds any number with so many.
 constexpr std::uint16_t bool_layouts = 0x80;
 
 bool is_small_whole_number(std::string_view cell) {
-  constexpr std::size_t digits_max = 18;
-  return cell.size() <= digits_max && (cell[0] != '0' || cell.size() == 1) && std::ranges::all_of(cell, is_ascii_digit);
+  return cell.size() <= whole_digits_max && (cell[0] != '0' || cell.size() == 1) &&
+         std::ranges::all_of(cell, is_ascii_digit);
 }
 
 bool has_valid_iso_day(std::string_view cell) {
@@ -48,13 +49,18 @@ std::uint16_t layout_of_time_or_bool(std::string_view cell) {
   if (cell.size() < minute_end || cell.size() > bytes_max || cell[4] != '-' || cell[7] != '-' || cell[13] != ':' ||
       (cell[10] != ' ' && cell[10] != 'T'))
     return 0;
+  constexpr std::size_t second_end = 19;
+  const int separator = cell[10] == 'T' ? 2 : 3;
+  if (cell.size() == second_end && cell[minute_end] == ':') return static_cast<std::uint16_t>(separator);
+  // A Z is larger than a digit, so it has to be in the same place.
+  if (cell.back() == 'Z') return static_cast<std::uint16_t>(separator | cell.size() << 8);
   std::size_t end = minute_end;
   while (end < cell.size() && (is_ascii_digit(cell[end]) || cell[end] == ':' || cell[end] == '.')) ++end;
-  // Other offsets change with daylight saving time. A Z is larger than a digit, so it has to be in the same place.
-  constexpr std::string_view zones[] = {"", "Z", "+00:00", "+00", " UTC"};
+  // Other offsets change with daylight saving time.
+  constexpr std::string_view zones[] = {"", "+00:00", "+00", " UTC"};
   const auto* const zone = std::ranges::find(zones, cell.substr(end));
   if (zone == std::end(zones)) return 0;
-  return static_cast<std::uint16_t>((cell[10] == 'T' ? 2 : 3) | (zone - zones) << 2 | (*zone == "Z" ? end << 8 : 0));
+  return static_cast<std::uint16_t>(separator | (zone - zones) << 2);
 }
 
 Readings readings_of(std::string_view cell) {
@@ -119,6 +125,14 @@ void ColumnSurvey::add(std::string_view cell, bool is_quoted, const Notation& no
   }
   has_bare_values_ |= !is_quoted;
   if (readings_ == 0 && values_ > 2 * std::max(dates_, numerals_) + other_cells_max) return;
+  if ((cell[0] == '0' || cell.size() > whole_digits_max) && is_code(cell)) {
+    if (wanted_ != 0) return;
+    has_values_ = true;
+    readings_ = 0;
+    ++values_;
+    ++numerals_;
+    return;
+  }
   Readings found = add_number(cell, notation);
   if (found == 0) found = add_moment(cell, notation);
   if (found == 0 && read_bool(cell)) {
@@ -139,7 +153,7 @@ Readings ColumnSurvey::add_number(std::string_view cell, const Notation& notatio
   CellNumber number;
   if (is_small_whole_number(cell)) {
     // This is the usual case.
-  } else if (cell.size() > 4 && cell[4] == '-' && is_ascii_digit(cell[3]) && is_ascii_digit(cell.back())) {
+  } else if (cell.size() > 6 && cell[4] == '-' && is_ascii_digit(cell[3]) && is_ascii_digit(cell[5])) {
     return 0;
   } else if (read_number(cell, number) || read_infinity(cell, number)) {
     if (const std::size_t point = cell.find('.'); point != std::string_view::npos) {
@@ -238,7 +252,7 @@ KindOfColumn ColumnSurvey::moment_kind(const Notation& notation) const {
 
 KindOfColumn ColumnSurvey::kind(const Notation& notation, char of_table) const {
   const char decimal = notation.decimal.value_or(of_table != 0 ? of_table : notation.separator == ';' ? 0 : '.');
-  KindOfColumn kind{.of = Of::text, .decimal = decimal, .has_strays = 2 * numerals_ >= values_};
+  KindOfColumn kind{.of = Of::text, .decimal = decimal, .has_strays = numerals_ < values_ && 2 * numerals_ >= values_};
   if (!has_values_)
     kind = {.of = Of::empty};
   else if ((readings_ & as_number) != 0)

@@ -45,7 +45,8 @@ bool read_formatted(std::string_view cell, char decimal, CellNumber& number, Fig
   const bool is_in_brackets = cell.ends_with(')') && take_mark(cell, "(", false) && take_mark(cell, ")", true);
   bool is_negative = is_in_brackets || take_minus(cell);
   FigureSign currency = no_sign;
-  for (FigureSign i = 0; i < std::size(currencies) && currency == no_sign; ++i) {
+  const bool has_sign = !is_digit_at(cell, 0) || !is_digit_at(cell, cell.size() - 1);
+  for (FigureSign i = 0; has_sign && i < std::size(currencies) && currency == no_sign; ++i) {
     // R$ ends as $ does.
     const bool is_longer = currencies[i] == "$" && cell.ends_with("R$");
     if (!is_longer && (take_mark(cell, currencies[i], false) || take_mark(cell, currencies[i], true))) currency = i + 1;

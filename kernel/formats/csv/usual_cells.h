@@ -44,8 +44,9 @@ namespace m31::words {
                                                    Cell& cell) {
   using Of = data::KindOfColumn::Of;
   const data::KindOfColumn& kind = column.cells;
-  if (column.kind != Column::Kind::any || text.empty()) return false;
+  if (column.kind != Column::Kind::any) return false;
   cell.text = text;
+  if (text.empty()) return cell.state = Cell::State::none, true;
   if (kind.of == Of::number)
     return kind.decimal == '.' && kind.sign == data::no_sign && text.size() <= 8 && record.size() >= 8 &&
            read_eight_digits(record, text, cell);

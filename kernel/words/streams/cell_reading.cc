@@ -136,6 +136,7 @@ bool read_moment_cell(const types::Type* type, data::DayOrder order, std::string
 }
 
 data::CellFormat format_in_text(const KindOfColumn& kind, std::string_view text) {
+  if (!text.empty() && std::ranges::all_of(text, is_ascii_digit)) return data::numeral_cell;
   data::CellNumber number;
   if (!data::may_be_number(text) || (!data::read_number(text, number) && !data::is_code(text))) return data::plain_cell;
   const bool may_have_groups = kind.decimal != '.' && text.contains('.') && data::readings_of(text) == data::as_number;
