@@ -393,7 +393,10 @@ NativeStatus TableStream::find_form(NativeCall& call) {
       find_spacing();
       if (is_rewritten_) continue;
     }
-    if (const std::optional<TableForm> found = form_of(texts_->head(), is_whole_, options_.usual, options_.said)) {
+    // An item is a line without its end.
+    const std::string lines = texts_->items() ? std::string(texts_->head()) + '\n' : "";
+    if (const std::optional<TableForm> found =
+            form_of(lines.empty() ? texts_->head() : lines, is_whole_, options_.usual, options_.said)) {
       return take_form(call.fibril, *found) ? NativeStatus::done : call.raise(ErrorKind::bad_data, report_.fault());
     }
     const State state = texts_->more(call.fibril);
