@@ -8,7 +8,8 @@ namespace {
 // Undoes what CellWriter::end_row does to a row that would not look like one.
 std::string_view without_row_quotes(std::string_view row, char separator) {
   if (row.starts_with("\"\"") && row.find_first_not_of(separator, 2) == std::string_view::npos) return row.substr(2);
-  const bool is_blank = row.size() > 2 && row[0] == '"' && row.find_first_not_of(' ', 1) == row.size() - 1;
+  const bool is_blank =
+      separator != ',' && row.size() > 2 && row[0] == '"' && row.find_first_not_of(' ', 1) == row.size() - 1;
   return is_blank ? row.substr(1, row.size() - 2) : row;
 }
 
