@@ -164,8 +164,10 @@ std::uint64_t hash_of_key_part(Unboxed x) {
 }  // namespace
 
 std::uint32_t parts_with_labels(Slot key) {
-  return key_parts_where(
-      key, [](Unboxed x) { return vm::cell_format(x.box) == data::label_cell || is_number_in_quotes(x); });
+  return key_parts_where(key, [](Unboxed x) {
+    const bool may_be_version = vm::is_numeral(x.box) && vm::text_of(x.value).contains('.');
+    return may_be_version || vm::cell_format(x.box) == data::label_cell || is_number_in_quotes(x);
+  });
 }
 
 std::uint32_t parts_to_parse(Slot key, Slot other_key, bool has_match) {
