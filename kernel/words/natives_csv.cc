@@ -91,17 +91,13 @@ std::function<bool()> test_for_items_at_hand(vm::Slot stream) {
   return [has = is_finite(*lines->source()), lines = std::shared_ptr<TextStream>(retained(*lines))] { return has || lines->has_more_at_hand(); };
 }
 
-// args: the stream or text, the type of a row, and how the table stands there. Rows that are Anys have no such type, and two more args: the
-// types of some columns, and an empty List[(time.Date, time.Time)].
+// args: the stream or text, the type of a row, and how the table stands there. Rows that are Anys have no such type, and one more arg: the
+// types of some columns.
 template <char separator, bool of_text>
 NativeStatus table(NativeCall& call) {
   constexpr std::uint32_t option_count = separator == ',' ? csv_options : tsv_options;
   const bool has_row = call.types[1]->kind == TypeKind::type_value;
   TableOptions options{.usual = separator, .row = has_row ? call.types[1]->args[0] : types::basic(TypeKind::any), .is_of_text = of_text};
-  if (options.row->kind == TypeKind::any) {
-    const auto moments = call.types[call.arg_count - 1]->args[0]->args;
-    options.moments = {moments[0], moments[1]};
-  }
   if (const vm::Slot listed = has_row ? 0 : call.args[option_count + 1]) {
     options.types = record_of_types(vm::held(listed).type);
     if (!options.types || options.types->kind != TypeKind::record)

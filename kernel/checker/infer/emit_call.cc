@@ -246,13 +246,8 @@ Expr* Inference::emit_call(const FnDef& def, const std::vector<Expr*>& values, c
     }
     if (def.native == "data.read") return read_data(values[0], call->type, node.span);
     // The reader makes dates and times, whose types are declared in the library.
-    const bool reads_cells = def.native.ends_with("sv.stream") || def.native.ends_with("sv.text");
-    if (def.native == "parquet.stream" || (reads_cells && call->type->args[0]->kind == TypeKind::any)) {
-      std::vector<const Expr*> all(values.begin(), values.end());
-      all.push_back(call_word("_noMoments", {}, node.span));
-      call->kids = checker.arena.copy(all);
-      return call;
-    }
+    if (def.native == "parquet.stream")
+      return native(def.native, call->type, node.span, {values[0], call_word("_noMoments", {}, node.span)});
     if (def.native == "stream.give") return give(values[0], node.span);
     return fuse(call);
   }

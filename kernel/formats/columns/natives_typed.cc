@@ -39,7 +39,6 @@ class TypedColumn {
   std::size_t count() const { return count_; }
   const FormSaid& said() const { return said_; }
   vm::Heap& heap() const { return call_.heap; }
-  const Type* moment_type(bool is_time) const { return call_.types[is_time ? time_type : date_type]->args[0]; }
   const TableStream* reader() const {
     const Slot streams = call_.args[sources];
     return vm::list_count(streams) ? native_object<TableStream>(vm::list_at(streams, 0)) : nullptr;
@@ -220,7 +219,7 @@ Slot shared_cell(vm::Heap& heap, const Cell& cell) {
 }
 
 bool convert_strings(TypedColumn& column, const data::KindOfColumn& kind) {
-  const Column reading = column_of_kind(kind, {column.moment_type(false), column.moment_type(true)});
+  const Column reading = column_of_kind(kind);
   return column.convert([&](Slot cell) -> std::optional<Slot> {
     if (!TypedColumn::is_string(cell) || vm::cell_format(cell) == data::outlier_cell) return cell;
     if (TypedColumn::is_gap(cell)) return 0;
@@ -273,7 +272,7 @@ NativeStatus typed_as_one_kind(NativeCall& call) {
       vm::note_cancellable_work(cell_work);
       if (column.cell(i)) survey.add(TypedColumn::text(column.cell(i)), false, {});
     }
-    const Column reading = column_of_kind(survey.kind({}), {column.moment_type(false), column.moment_type(true)});
+    const Column reading = column_of_kind(survey.kind({}));
     column.convert([&](Slot cell) -> std::optional<Slot> {
       const std::string text = cell ? TypedColumn::text(cell) : "";
       Cell read;

@@ -31,7 +31,7 @@ void RowScanner::bind_kind(Column& column) const {
     std::tie(column.kind, column.type, column.optional) = std::tuple(wanted.kind, wanted.type, true);
   }
   if (column.kind == Column::Kind::any) {
-    const Column surveyed = column_of_kind(kind, options_.moments);
+    const Column surveyed = column_of_kind(kind);
     std::tie(column.cells, column.type) = std::tie(surveyed.cells, surveyed.type);
   } else if (column.kind == Column::Kind::text) {
     column.cells.of = is_listed ? Of::text : Of::unknown;

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "kernel/formats/csv/table_kinds.h"
-#include "kernel/words/streams/row_shape.h"
+#include "kernel/types/type.h"
 
 namespace m31::words {
 
@@ -19,12 +19,11 @@ struct TableOptions {
   // The same, but the rows keep all their columns. A name may also be one that `joinBy` makes, such as `id2` from `id`.
   std::optional<std::vector<std::string>> filled;
   const types::Type* types = nullptr;  // This record declares the types of some columns of rows that are Anys.
-  MomentTypes moments;
   TableKinds kinds;
   bool surveys_all = false;  // The first guess of the kinds has failed.
 
   // Checkpoints have the first list, and the newer ones also the second.
-  auto more_fields() { return std::tie(said.rows, types, moments, kinds, surveys_all); }
+  auto more_fields() { return std::tie(said.rows, types, kinds, surveys_all); }
   auto fields() { return std::tie(usual, row, said, is_of_text, only, filled); }
   bool is_tsv(const TableForm& form) const { return usual == '\t' && form.separator == '\t'; }
 };

@@ -15,6 +15,12 @@
 
 namespace m31::words {
 
+struct MomentTypes {
+  const types::Type *date = nullptr, *time = nullptr;
+  const types::Type* set = nullptr;  // This is Set[Any]. Without it, a set becomes a list.
+  auto fields() { return std::tie(date, time); }
+};
+
 class BatchColumn {
  public:
   // Takes a column with so many rows off the front of `bytes`, into which it then points. Returns false if they are

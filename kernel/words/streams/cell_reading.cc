@@ -8,6 +8,7 @@
 
 #include "kernel/base/strings.h"
 #include "kernel/data/moment.h"
+#include "kernel/data/moment_types.h"
 #include "kernel/vm/outlier.h"
 
 namespace m31::words {
@@ -261,10 +262,8 @@ std::string contradiction(const Column& column, std::string_view text) {
                      quoted(text), above, advice);
 }
 
-Column column_of_kind(const KindOfColumn& kind, const MomentTypes& moments) {
-  Column column{.cells = kind, .type = kind.has_time ? moments.time : moments.date};
-  if (kind.of == KindOfColumn::Of::moment && !column.type) column.cells = {.of = KindOfColumn::Of::text};
-  return column;
+Column column_of_kind(const KindOfColumn& kind) {
+  return {.cells = kind, .type = kind.of == KindOfColumn::Of::moment ? data::moment_type(kind.has_time) : nullptr};
 }
 
 }  // namespace m31::words

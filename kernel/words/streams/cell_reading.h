@@ -16,7 +16,6 @@ bool read_cell(const Column& column, std::string_view text, Cell& cell, bool is_
 // Says why this cell does not fit a column of Anys whose earlier cells did, and what to declare.
 std::string contradiction(const Column& column, std::string_view text);
 
-// Returns a column of Anys. Without the types of moments, dates are read as text.
-Column column_of_kind(const data::KindOfColumn& kind, const MomentTypes& moments = {});
+Column column_of_kind(const data::KindOfColumn& kind);  // Returns a column of Anys.
 
 }  // namespace m31::words

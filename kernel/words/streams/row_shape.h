@@ -19,12 +19,6 @@
 
 namespace m31::words {
 
-struct MomentTypes {
-  const types::Type *date = nullptr, *time = nullptr;
-  const types::Type* set = nullptr;  // This is Set[Any]. Without it, a set becomes a list.
-  auto fields() { return std::tie(date, time); }
-};
-
 struct Cell {
   enum class State : std::uint8_t { absent, none, integer, real, boolean, text, moment } state = State::absent;
   data::CellFormat format = 0;             // in an Any column of a table
