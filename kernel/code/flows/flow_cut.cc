@@ -24,6 +24,15 @@ const Expr* first_followed_flow(const Expr& expr) {
   return expr.op == Op::call && expects_streams(*expr.callee) ? &expr : nullptr;
 }
 
+bool has_part(const Expr& expr, const Expr& part) {
+  return &expr == &part || std::ranges::any_of(expr.kids, [&](const Expr* kid) { return has_part(*kid, part); });
+}
+
+const Expr* with_other_part(const ExprBuilder& build, const Expr& expr, const Expr& part, const Expr& other) {
+  if (&expr == &part) return build.copy_of(other);
+  return build.with_kids(expr, [&](const Expr& kid) { return with_other_part(build, kid, part, other); });
+}
+
 class Cutter {
  public:
   Cutter(FlowFunctions& functions, FnInstance& function, Arena& arena)
@@ -35,11 +44,14 @@ class Cutter {
     const std::optional<Plan> plan = plan_of(expr, reading);
     if (plan) plans_.push_back(*plan);
     const ExprBuilder build(arena_, function_, expr);
-    if (plan && plan->mode == Plan::Mode::reduced) return call_of_end(build, *plan);
+    if (plan && plan->mode == Plan::Mode::reduced && plan->chain.head == table_consumed_by(expr))
+      return call_of_end(build, *plan);
+    if (plan && plan->mode == Plan::Mode::reduced) return as_repeatable(build, expr, call_of_end(build, *plan));
     if (plan && plan->mode == Plan::Mode::in_order) return call_in_order(build, *plan);
     const Expr* const visited =
         build.with_changed_parts(expr, [&](const Expr& part) { return visit(part, reading_of(part, expr, reading)); });
-    return reading.is_here ? with_key_conditions(build, visited, reading.loop_body != nullptr) : visited;
+    return reading.is_here ? with_key_conditions(build, visited, reading.loop_body != nullptr)
+                           : as_repeatable(build, expr, visited);
   }
 
  private:
@@ -66,6 +78,15 @@ class Cutter {
       return made;
     };
     return has_second_attempt(plan) ? with_second_attempt(build, operands, apply) : apply(operands);
+  }
+
+  // Steps such as `uniq` may lie between a reader and the end of its flow, and some consumers are not ends.
+  static const Expr* as_repeatable(const ExprBuilder& build, const Expr& written, const Expr* visited) {
+    const Expr* const table = table_consumed_by(written);
+    if (!table || !has_part(*visited, *table)) return visited;
+    return with_second_attempt(build, {table}, [&](const ExprBuilder::Kids& reader) {
+      return with_other_part(build, *visited, *table, *reader[0]);
+    });
   }
 
   const Expr* call_in_order(const ExprBuilder& build, const Plan& plan) {

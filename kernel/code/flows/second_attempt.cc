@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kernel/code/flows/flow_effects.h"
 #include "kernel/code/flows/flow_joins.h"
 #include "kernel/code/flows/used_fields.h"
 #include "kernel/code/purity.h"
@@ -39,6 +40,16 @@ bool has_second_attempt(const Plan& plan) {
     has_join |= is_join(*stage);
   }
   return has_join || is_end(end);
+}
+
+const Expr* table_consumed_by(const Expr& call) {
+  const auto is_repeatable = [](const Expr* argument) { return !is_stream(*argument) && can_be_made_again(*argument); };
+  if (is_stream(call) || call.op != core::Op::call) return nullptr;
+  const Expr* step = &call;
+  while (is_library_call(*step) && !step->kids.empty() && is_stream(*step->kids[0]) && !has_effects(*step->callee) &&
+         std::ranges::all_of(step->kids.subspan(1), is_repeatable))
+    step = step->kids[0];
+  return is_table_reader(*step) || (is_narrowing(*step) && may_be_table(*step)) ? step : nullptr;
 }
 
 const Expr* with_second_attempt(const ExprBuilder& build, ExprBuilder::Kids operands,
