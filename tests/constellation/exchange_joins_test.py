@@ -122,10 +122,10 @@ class Joins(JoinTest):
             f" print(1 // (r.id - {ROWS - 7}))",
             f"{TRIPS} | joinBy({USERS}, .id, .user) | count", status=1)
 
-    def test_a_code_is_warned_about(self):
+    def test_a_code_matches_its_number(self):
         self.write("k.csv", "id\n" + "5\n" * 100_000 + "007\n")
-        code = f'files("k.csv") | csv | joinBy({TRIPS}, .id) | count'
-        self.assertIn("is a code", self.alone(code)[2])
+        code = f'files("k.csv") | csv | joinBy({TRIPS}, .id) | last'
+        self.assertNotIn("None", self.alone(code)[1])
         self.check(code)
 
     def test_the_rows_of_a_pipe_are_not_held_back(self):

@@ -78,13 +78,14 @@ class Keys(shell.ShellTest):
         self.check('files("t.csv") | csv | summarizeBy(.k, g => len(g))',
                    M31_TABLE_KEYS="5")
 
-    def test_a_partitioned_join_warns_about_codes(self):
+    def test_a_partitioned_join_matches_codes_with_numbers(self):
         self.write("a.csv", "k\n6\n007\n")
         self.write("b.csv", "k\n6\n7\n8\n")
-        _, _, err = self.check(
-            'files("a.csv") | csv | joinBy(files("b.csv") | csv, .k)',
+        _, out, _ = self.check(
+            'files("a.csv") | csv | joinBy(files("b.csv") | csv, .k, '
+            "inner: True) | count",
             M31_TABLE_KEYS="2")
-        self.assertIn(b"is a code", err)
+        self.assertEqual(out, b"2\n")
 
 
 if __name__ == "__main__":

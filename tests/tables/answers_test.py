@@ -87,11 +87,10 @@ class Gaps(Answers):
                               M31_JIT=jit),
                     "`grams` is missing", place, "orNone")
 
-    def test_a_test_for_none_warns_of_empty_strings(self):
+    def test_an_empty_cell_is_none_and_not_the_empty_string(self):
         for rows in FORMS:
-            self.check(rows + " | count(r => r.sex != None)", "4", "isMissing")
-            self.check(rows + ' | count(r => r.sex != None and r.sex != "")',
-                       "2")
+            self.check(rows + " | count(r => r.sex != None)", "2")
+            self.check(rows + ' | count(r => r.sex != "")', "4", "isMissing")
 
     def test_a_missing_cell_is_in_no_collection_and_has_no_order(self):
         for rows in FORMS:
@@ -119,14 +118,13 @@ class Gaps(Answers):
         self.check(A + " | columnsBy(.id, t => {n: rank(t.grams)}) | map(.n)",
                    "[1, None, None, 1]")
 
-    def test_counts_find_their_gaps_by_none_and_by_the_spelling(self):
-        self.check(f'(n = {A} | countBy(.grams); (len(n), n[None], n["NA"]))',
-                   "(3, 2, 2)")
+    def test_counts_find_their_gaps_by_none(self):
+        self.check(f"(n = {A} | countBy(.grams); (len(n), n[None]))", "(3, 2)")
 
     def test_a_workbook_has_missing_words(self):
         book = 'toXlsx([{n: 1, s: "x"}, {n: "n/a", s: "NA"}]) | xlsx'
         self.check(book + " | sumBy(.n)", "1")
-        self.check(book + " | dropMissing(.s) | toCsv", "n,s\n1,x\nn/a,NA")
+        self.check(book + " | dropMissing(.s) | toCsv", 'n,s\n1,x\n,"NA"')
 
     def test_a_summary_warns_if_it_replaces_its_key(self):
         self.check(A + " | summarizeBy(.sex, g => {sex: len(g)}) | len", "3",
@@ -142,16 +140,20 @@ class Keys(Answers):
             self.check(f"{rows} | joinBy({B} | typed, r => (r.day, r.n), "
                        "inner: True) | len", "0")
 
-    def test_dates_that_are_ordered_as_strings_are_reported(self):
-        self.write("a.csv", "k,day,iso\na,9/30/2025,2025-09-30\n"
-                   "a,10/15/2025,2025-10-15\n")
-        for stage in ("sortBy(.%s)", "topBy(r => (r.k, r.%s))",
-                      "sortBy(r => desc(r.%s))",
-                      "columnsBy(.k, t => t, orderBy: .%s)"):
-            self.check(f"{A} | {stage % 'day'} | count", "2", "as strings")
-            self.check(f"{A} | {stage % 'iso'} | count", "2")
-            self.check(f"{A} | typed | {stage % 'day'} | count", "2")
-        self.check(f"({A} | maxBy(.day)).k", "a", "as strings")
+    def test_dates_are_never_ordered_as_strings(self):
+        self.write("a.csv", "k,day,n\na,10/15/2025,1\na,9/30/2025,2\n")
+        self.write("a.jsonl", '{"k":"a","day":"10/15/2025","n":1}\n'
+                   '{"k":"a","day":"9/30/2025","n":2}\n')
+        for stage, expected in [
+                ("sortBy(.day)", "[2, 1]"),
+                ("topBy(r => (r.k, r.day))", "[1, 2]"),
+                ("sortBy(r => desc(r.day))", "[1, 2]"),
+                ("columnsBy(.k, t => {n: cumulative(t.n)}, orderBy: .day)"
+                 " | sortBy(.n)", "[2, 3]")]:
+            for rows in *FORMS, 'files("a.jsonl") | json | typed':
+                self.check(f"{rows} | {stage} | map(.n)", expected)
+            self.assert_fails(
+                self.code(f'files("a.jsonl") | json | {stage}'), "typed")
 
     def test_only_the_part_with_labels_is_joined_by_its_spelling(self):
         self.write("a.csv", "v,price,t\n3.1,2.5,5\n3.10,2.5,5\n3.9.2,1,5\n")
@@ -170,13 +172,14 @@ class Keys(Answers):
             self.check(f"{first} | joinBy({second}, .at, inner: True)"
                        " | sumBy(.n)", "3")
 
-    def test_keys_that_nearly_match_are_reported(self):
+    def test_keys_that_nearly_match_are_converted_or_refused(self):
         self.write("a.jsonl", '{"id":1}\n{"id":"1"}\n')
-        self.check('files("a.jsonl") | json | joinBy([{id: 1}], .id, how: '
-                   '"semi") | count', "1", "a string in one table")
+        self.assert_fails(
+            self.code('files("a.jsonl") | json | joinBy([{id: 1}], .id)'),
+            "a string in one table")
         self.write("a.csv", "day\n31/01/2026\n01/02/2026\n")
         self.check(A + " | joinBy([{day: time.date(2026, 1, 31) + n} for n in "
-                   '0..2], .day, how: "semi") | count', "1", "month first")
+                   '0..2], .day, how: "semi") | count', "2")
 
     def test_rows_without_a_key_do_not_fill_one_partition(self):
         if not shell.RELEASE:
@@ -199,11 +202,11 @@ class Columns(Answers):
         self.check(join % "r.shop, r.amount", "0")
         self.check(join % "...r", "5", "its columns are not known")
 
-    def test_the_keys_of_folders_are_not_lost_silently(self):
+    def test_the_keys_of_folders_are_not_lost(self):
         self.assert_ok(self.code('[{km: 8, year: 2025}, {km: 9, year: 2026}]'
                                  ' | host.save("a.csv", by: .year, parts: '
                                  'True)'))
-        self.check(A + " | toCsv", "km\n8\n9", "withKeys")
+        self.check(A + " | toCsv", "km,year\n8,2025\n9,2026")
         self.check(A + " | withKeys | toCsv", "km,year\n8,2025\n9,2026")
         self.check(A + " | sumBy(.km)", "17")
 

@@ -79,6 +79,17 @@ class DocumentsTest(shell.ShellTest):
                 [json.dumps(json.loads(x)) for x in done.text.splitlines()],
                 [json.dumps(value, default=lambda x: x.isoformat())] * 18)
 
+    def test_a_column_of_xml_has_one_kind_in_all_files(self):
+        self.write("1.xml", "<s><b><by>Al</by><by>Bo</by><v>3.10</v><p>2</p>"
+                   "</b><b><v>3.1</v><p xmlns:xsi='x' xsi:nil='true'/></b></s>")
+        self.write("2.xml", "<s><b><by>Cy</by><v>3.9.2</v><p>NA</p></b></s>")
+        self.assert_prints(
+            'files("?.xml") | xml("b") | map(r => [r.by, r.v, r.p]) | toJson',
+            '[[["Al","Bo"],"3.10",2],[[],"3.1",null],[["Cy"],"3.9.2",null]]')
+
+    def test_a_file_name_is_not_a_document(self):
+        self.assert_fails(self.code('yaml("a.yaml")'), '`files("a.yaml")`')
+
     def test_codes_and_versions_keep_their_text(self):
         self.assert_prints('''
 print(toJson(yaml("[NO, on, 3.10, 0644, 22:22, 99999999999999999999]")))
@@ -86,7 +97,7 @@ versions: List[Any] = yaml("[3.1, 3.10]")
 print(len(distinct(versions)), versions[1] == "3.10", versions[1] * 2)
 print(toml("'é' = 3.10")["é"], toJson(yaml("on: !Ref x")), yaml(""))''',
                            '["NO","on",3.10,"0644","22:22",'
-                           '"99999999999999999999"]\n2 True 6.2\n'
+                           '"99999999999999999999"]\n1 True 6.2\n'
                            '3.10 {"on":{"!Ref":"x"}} None')
 
     def test_xml_rows_have_the_same_columns(self):

@@ -63,13 +63,13 @@ class Keys(WithDuckDB, agents.AgentTest):
         self.assert_prints(flow % ("new", "map(.x) | list"), "[None]")
         self.assert_prints(flow % ("new", "list"), "[{n: 1, k: 2, x: None}]")
 
-    def test_a_join_reports_a_code_that_is_not_its_first_miss(self):
+    def test_a_join_matches_a_code_with_its_number(self):
         self.write("codes.csv", "m\n01\n03\n11\n")
         self.write("numbers.csv", "m\n2\n3\n11\n")
         for names in ("codes", "numbers"), ("numbers", "codes"):
-            self.assertIn('"03" is a code', self.code(
-                'files("%s.csv") | csv | joinBy(files("%s.csv") | csv, .m) | '
-                "count" % names).complaint)
+            self.assert_prints(
+                'files("%s.csv") | csv | joinBy(files("%s.csv") | csv, .m, '
+                "inner: True) | count" % names, "2")
 
 
 class Folders(WithDuckDB):

@@ -83,7 +83,7 @@ class Workbooks(shell.ShellTest):
     def test_of_excel(self):
         self.book()
         self.assert_prints(READ + " | toCsv", "ab,ab2,2026\n"
-                           "1904-01-02,,3\n1904-01-02,12h,#N/A")
+                           "1904-01-02,,3\n1904-01-02,12h,")
         self.assert_prints(READ + '("Two") | print', "[{n: True}]")
         self.assert_fails(self.code(READ + '("two")'), "there are One, Two")
 

@@ -12,6 +12,7 @@ import shell  # noqa: E402
 
 HEADER, ROWS = "city,note,n\n", "Oslo,a,1\nRome,b,2\n"
 CLEAN = [["Oslo", "a", 1], ["Rome", "b", 2]]
+UNITS = [[None, None, "kg"], ["Oslo", "a", "1"], ["Rome", "b", "2"]]
 # Each has a file, the option that its error names, and the rows with it.
 DOUBTFUL = [
     (ROWS, "header: False", CLEAN),
@@ -20,14 +21,14 @@ DOUBTFUL = [
     (HEADER + ROWS + "sum,c,3", "footer: 0", CLEAN + [["sum", "c", 3]]),
     (HEADER + ROWS + "\nSource: a survey\n", "footer: 1", CLEAN),
     (HEADER + ",,kg\n" + ROWS, "units: True", CLEAN),
-    (HEADER + ",,kg\n" + ROWS, "units: False", [["", "", "kg"]] + CLEAN),
+    (HEADER + ",,kg\n" + ROWS, "units: False", UNITS),
     (
         HEADER + "Oslo,a\nb,1\n",
         "ragged: True",
-        [["Oslo", "a", ""], ["b", 1, ""]],
+        [["Oslo", "a", None], ["b", "1", None]],
     ),
-    (HEADER + "Oslo\n" + ROWS, "ragged: True", [["Oslo", "", ""]] + CLEAN),
-    (HEADER + ROWS + "Bern,c", "ragged: True", CLEAN + [["Bern", "c", ""]]),
+    (HEADER + "Oslo\n" + ROWS, "ragged: True", [["Oslo", None, None]] + CLEAN),
+    (HEADER + ROWS + "Bern,c", "ragged: True", CLEAN + [["Bern", "c", None]]),
     ("Sales,2026\n" + HEADER + ROWS, "skip: 1", CLEAN),
     ("word\na\nword\n", "header: True", [["a"], ["word"]]),
 ]
@@ -35,7 +36,7 @@ CLEAR = [
     (HEADER + ROWS + HEADER + ROWS + "\ufeff" + HEADER + ROWS, CLEAN * 3),
     (
         HEADER + "Bern,c\n" + ROWS + "Bern,c\n",
-        [["Bern", "c", ""], *CLEAN, ["Bern", "c", ""]],
+        [["Bern", "c", None], *CLEAN, ["Bern", "c", None]],
     ),
     (HEADER + "Total,a,1\nRome,b,2", [["Total", "a", 1], CLEAN[1]]),
     ("city;note;n\nOslo;a;1,5\n", [["Oslo", "a", 1.5]]),

@@ -175,13 +175,13 @@ class StaysPacked(Session):
         self.assertIn("warning", prompt.run("if False: t | sumBy(.aa)"))
         self.assertIn("LimitExceeded", prompt.run("both = [t, t]"))
 
-    def test_a_warning_of_typed_names_a_line_that_a_mapper_has_read(self):
+    def test_an_error_of_typed_names_a_line_that_a_mapper_has_read(self):
         days = ["2025-01-31"] * len(self.rows)
         days[-7] = "soon"
         self.write("d.csv", 'note,day\n"a\nb",2025-01-01\n' + "".join(
             f"x,{day}\n" for day in days))
         self.assertIn(f"d.csv, line {len(days) - 3}, column `day`", self.code(
-            'files("d.csv") | csv | typed | len').complaint)
+            'files("d.csv") | csv | typed({day: time.Date})').complaint)
 
 
 if __name__ == "__main__":

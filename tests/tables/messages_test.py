@@ -21,39 +21,38 @@ class Warnings(shell.ShellTest):
         for each in said:
             self.assertIn(each, complaint)
 
-    def test_a_column_of_dates_that_stays_text(self):
+    def test_a_column_of_dates_that_stays_undecided(self):
         for text, said in [
-                ("01/02/2025\n03/04/2025", "`typed(dayFirst: True)` or"),
-                ("30.09.25\n01.10.25", "`typed(dayFirst: True)` or"),
-                ("13/01/2025\n01/13/2025", "others the month"),
-                ("2025-09-30\n1.10.2025\nsoon", 'typed(missing: ["soon"])')]:
+                ("01/02/2025\n03/04/2025", "dayFirst: True"),
+                ("30.09.25\n01.10.25", "dayFirst: True"),
+                ("13/01/2025\n01/13/2025", "missing: ["),
+                ("2025-09-30\n1.10.2025\nsoon", "missing: [")]:
             with self.subTest(text):
-                self.assert_warns("day\n" + text, "typed", "a.csv, line",
-                                  "column `day`", "stays text", said)
+                done = self.run_on("day\n" + text, "typed")
+                self.assertEqual(done.complaint, "")
+                self.assert_fails(
+                    self.code(READ + " | typed | sortBy(.day)"), said)
 
     def test_a_comparison_that_can_never_match(self):
         text = "day,at,paid,month,n,answer\n" + 2 * (
             "2026-01-05,2026-01-05 10:00,true,09,1,yes\n")
         for words, said in [
-                ("count(r => r.month == 9)", '"09" is a code'),
-                ("count({month: 9})", '"09" is a code'),
                 ("count(r => r.answer == True)", "String never equals"),
                 ("count(r => r.n != True)", "Int never equals"),
                 ("typed | count(r => r.paid == 1)", "Bool never equals"),
                 ('typed | count(r => r.paid == "yes")', 'string "yes"'),
-                ("typed | count(r => r.day == 2026)", "Date never equals"),
-                ('typed | count(r => r.day == "2026-01")', '"2026-01"'),
-                ("typed | count(r => r.at == r.day)", "`t.date()`"),
-                ("list | joinBy([{month: 9}, {month: 10}], .month) | count",
-                 '"09" is a code')]:
+                ('typed | count(r => r.day == "2026-01")', '"2026-01"')]:
             with self.subTest(words):
-                self.assert_warns(
-                    text + ",,,10,,\n" * ("joinBy" in words), words, said)
+                self.assert_warns(text, words, said)
+        for test, said in [("r.day == 2026", "Date never equals"),
+                           ("r.at == r.day", "`t.date()`")]:
+            self.assert_fails(
+                self.code(f"{READ} | typed | count(r => {test})"), said)
 
     def test_everyday_comparisons_are_quiet(self):
         text = ("room,day,paid,v\n12,2026-01-05,true,3.10.11\n"
                 "12a,,false,3.9.2\n")
-        for test in ("r.room == 12", 'r.room != "12a"', 'r.day == ""',
+        for test in ("r.room == 12", 'r.room != "12a"',
                      "r.day == None", 'r.day == "2026-01-06"',
                      "r.paid == False", "r.day == time.date(2026, 1, 6)"):
             for typed in "", "typed | ":
@@ -62,12 +61,13 @@ class Warnings(shell.ShellTest):
                     self.assertEqual(done.complaint, "")
 
     def test_a_join_over_a_stream_loses_no_cell(self):
-        done = self.assert_ok(self.code(
-            'stdin | json | joinBy([{id: 2, note: "theirs"}], .id) | last '
-            "| toJson", stdin=b'{"id":1}\n{"id":2,"note":"mine"}\n'))
+        rows = b'{"id":1}\n{"id":2,"note":"mine"}\n'
+        join = 'joinBy([{id: 2, note: "theirs"}], .id) | last | toJson'
+        self.assert_fails(self.code(f"stdin | json | {join}", stdin=rows),
+                          "`note`", "`| list`")
+        done = self.code(f"stdin | json | list | {join}", stdin=rows)
         self.assertEqual(done.text,
                          '{"id":2,"note":"mine","note2":"theirs"}\n')
-        self.assertIn("`note`", done.complaint)
 
     def test_the_last_column_takes_the_rest_of_its_line(self):
         self.write("a.csv", " PID CMD\n   1 init\n  22 sh -c ls\n")
@@ -75,11 +75,11 @@ class Warnings(shell.ShellTest):
         self.assertEqual(done.text, "init\nsh -c ls\n")
         self.assertIn("a.csv, line 3", done.complaint)
 
-    def test_a_time_after_2262_is_its_date(self):
+    def test_a_time_after_2262_keeps_its_value(self):
         text = "until\n9999-12-31 23:59:59\n2026-01-05 10:00:00\n"
-        words = "typed | sortBy(.until) | map(.until.year())"
-        self.assertEqual(self.run_on(text, words).text, "2026\n9999\n")
-        self.assert_warns(text, words, "line 2", "read as its date")
+        done = self.run_on(text, "typed | sortBy(.until) | map(.until)")
+        self.assertEqual((done.text, done.complaint),
+                         ("2026-01-05T10:00:00Z\n9999-12-31 23:59:59\n", ""))
 
 
 class Errors(shell.ShellTest):
@@ -100,7 +100,7 @@ class Errors(shell.ShellTest):
     def test_they_name_the_cause(self):
         for code, said in [
                 ('json("[{\\"n\\": 1}, {\\"n\\": \\"1,5\\"}]") | typed '
-                 "| sumBy(.n)", '(row 2, column `n`); `formatted: True, dec'),
+                 "| sumBy(.n)", 'add `decimal: "."` or `decimal: ","`'),
                 ('csv("Day\\n1")[0].day', "it has Day"),
                 ('csv("d\\n45696")[0].d.floor("month")', "(1899, 12, 30)"),
                 ('["[{}]"] | spread | json | typed', "`flatten`"),

@@ -12,8 +12,6 @@ READ = 'files("a.csv") | csv'
 TINY = {"M31_SPLIT_BYTES": "200"}
 ROUNDS = int(os.environ.get("M31_TEST_ROUNDS", 24 // shell.SLOW + 1))
 SEED = int(os.environ.get("M31_SEED", 1))
-EMPTY_STRING = ("warning: an empty cell in a column of strings is not None; "
-                "use `isMissing` or `dropMissing` to find it\n")
 GAPS = ["", "", "NA", "N/A", "null"]
 KINDS = {
     "ints": lambda r: str(r.randint(-3, 9)),
@@ -31,7 +29,7 @@ PIPELINES = [
     "rows | count(r => r.x == None)",
     "rows | filter(r => None != r.x) | sumBy(.id)",
     "rows | map(.x) | compact | count",
-    'rows | count(r => (r.x ?? "gap") == "gap")',
+    'rows | count(r => toJson(r.x ?? "gap") == toJson("gap"))',
     "rows | count({x: None})",
     "rows | map(.x) | contains(None)",
     "None in (rows | map(.x) | list)",
@@ -57,7 +55,7 @@ def generated_table(rng):
         x, n = [rng.choice(GAPS) if row > 0 and rng.random() < gap_rate
                 else cell for cell in (x, KINDS["ints"](rng))]
         lines.append(f"{row},{x},{n},{'z' * (400 if is_long else 1)}")
-    return "\n".join(lines) + "\n", early == late != "nothing"
+    return "\n".join(lines) + "\n"
 
 
 class Property(shell.ShellTest):
@@ -70,24 +68,15 @@ class Property(shell.ShellTest):
         return self.assert_ok(self.run_shell(
             "--processors", str(processors), "-c", program, **environment))
 
-    def test_the_answers_are_those_after_typed_or_there_is_a_warning(self):
+    def test_the_answers_are_those_after_typed(self):
         for seed in range(SEED, SEED + ROUNDS):
-            text, is_uniform = generated_table(random.Random(seed))
-            self.write("a.csv", text)
+            self.write("a.csv", generated_table(random.Random(seed)))
             typed, stream = self.answers(" | typed"), self.answers("")
             split = self.answers("", 2, **TINY)
             with self.subTest(seed=seed):
-                self.assertEqual((split.text, split.complaint),
-                                 (stream.text, stream.complaint))
-                for done in stream, self.answers(" | list"):
-                    # This warning is no reason for a different answer.
-                    said = done.complaint.replace(EMPTY_STRING, "")
-                    if is_uniform:
-                        self.assertEqual(said, "")
-                        self.assertEqual(EMPTY_STRING in done.complaint,
-                                         EMPTY_STRING in typed.complaint)
-                    if "warning" not in said:
-                        self.assertEqual(done.text, typed.text)
+                for done in stream, split, self.answers(" | list"):
+                    self.assertEqual((done.text, done.complaint),
+                                     (typed.text, ""))
 
 
 class Examples(shell.ShellTest):
@@ -96,47 +85,36 @@ class Examples(shell.ShellTest):
         done = self.assert_ok(self.code(f"{READ} | {ending}"))
         return done.text.strip(), done.complaint
 
-    def test_a_missing_number_is_none_and_keeps_its_text(self):
+    def test_a_missing_number_is_none(self):
         text = "id,tip\n1,2\n2,\n3,NA\n"
         for ending, expected in [
                 ("count(r => r.tip != None)", "1"),
                 ("sumBy(r => r.id + (r.tip ?? 10))", "28"),
-                ('count(r => r.tip == "")', "1"),
-                ("map(.tip) | list | show", '[2, "", "NA"]'),
+                ('count(r => r.tip == json("null"))', "2"),
+                ("map(.tip) | list | show", "[2, None, None]"),
                 ("drop(1) | map(r => r.tip?.month) | list | show",
                  "[None, None]")]:
             self.assertEqual(self.result(text, ending), (expected, ""))
 
-    def test_among_strings_it_is_a_string(self):
+    def test_among_strings_only_an_empty_cell_is_none(self):
         self.assertEqual(
             self.result("id,land\n1,SE\n2,\n3,NA\n",
-                        "count(r => r.land == None)"), ("0", EMPTY_STRING))
+                        "count(r => r.land == None)"), ("1", ""))
 
-    def test_a_column_that_begins_without_values_causes_a_warning(self):
+    def test_a_column_may_begin_without_values(self):
         text = "id,tip\n" + "1,\n" * 30000 + "2,5\n3,\n"
-        count, said = self.result(text, "count(r => r.tip == None)")
-        self.assertEqual((count, said.count("warning")), ("30001", 1))
-        self.assertIn("`| typed`", said)
+        self.assertEqual(self.result(text, "count(r => r.tip == None)"),
+                         ("30001", ""))
         self.assertEqual(self.result(text, "sumBy(.tip)"), ("5", ""))
 
-    def test_none_as_a_value_causes_a_warning(self):
-        _, said = self.result("id,tip\n1,2\n2,\n",
-                              'count(r => r.tip == json("null"))')
-        self.assertIn("write `== None`", said)
-
-    def test_a_late_string_is_reported_where_it_matters(self):
+    def test_a_late_string_makes_the_whole_column_text(self):
         text = "v,n\n" + "3.1,1\n3.10,1\n" * 8000 + "3.9.2,1\n"
-        _, said = self.result(text, "sumBy(.v, .n)")
-        self.assertIn("a.csv, line 16002: `3.9.2` is a string", said)
-        self.assertEqual(self.result(text, "sumBy(.n)"), ("16001", ""))
-        self.assertEqual(self.result(text, "typed | countBy(.v) | len"),
-                         ("3", ""))
+        self.assertEqual(self.result(text, "countBy(.v) | len"), ("3", ""))
 
-    def test_strings_in_a_later_file_are_reported(self):
-        self.write("a.csv", "v\n3.10\n")
+    def test_so_does_a_string_in_a_later_file(self):
+        self.write("a.csv", "v\n3.10\n3.1\n")
         self.write("b.csv", "v\n3.9.2\n")
-        done = self.assert_ok(self.code('files("*.csv") | csv | countBy(.v)'))
-        self.assertIn("b.csv: there are strings in `v`", done.complaint)
+        self.assert_prints('files("*.csv") | csv | countBy(.v) | len', "3")
 
     def test_a_missing_part_of_a_key_matches_nothing(self):
         text = "shop,till\n1,5\n1,\n"

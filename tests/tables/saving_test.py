@@ -72,7 +72,7 @@ class Formats(Saving):
         self.assertEqual(self.saved('["a": 1]', "o.csv"), "key,value\na,1\n")
 
     def test_cells_keep_their_spelling(self):
-        text = "a,b,c\n1.50,007,1E+03\n2.0,010,NA\n"
+        text = "a,b,c\n1.50,007,1E+03\n2.0,010,\n"
         self.write("t.csv", text)
         self.assertEqual(self.saved('files("t.csv") | csv', "t.csv"), text)
 
@@ -93,8 +93,9 @@ class Formats(Saving):
         join = 'joinBy(files("u.csv") | csv, .a, inner: True)'
         none = "filter(r => r.a > 1)"
         for stages, header in {
-                join: "a,b,c\n", f"{none} | {join} | {join}": "a,b,c,c2\n",
-                f"withFile | {join} | sortBy(.a)": "a,b,file,c\n",
+                join: "a,b,k,c\n",
+                f"{none} | {join} | {join}": "a,b,k,c,c2\n",
+                f"withFile | {join} | sortBy(.a)": "a,b,k,file,c\n",
                 f"{none} | withKeys": "a,b,k\n"}.items():
             for split in "0", "40":
                 self.environment["M31_SPLIT_BYTES"] = split

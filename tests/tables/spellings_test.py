@@ -39,7 +39,7 @@ class LargeTable(PenguinTest):
             "typed | sumBy(.species, .ringed) | values":
                 frame.groupby("species", sort=False).ringed.sum().tolist(),
             "typed | meanBy(.ringed)": frame.ringed.mean(),
-            "typed | meanBy(.sex.len(), .ringed) | (m => m[0])":
+            "typed | meanBy(.sex, .ringed) | (m => m[None])":
                 frame.ringed[frame.sex.isna()].mean(),
             "typed | summarize(g => [g.meanBy(.ringed), g.sumBy(.ringed)])":
                 [frame.ringed.mean(), frame.ringed.sum()],
@@ -113,8 +113,8 @@ print(a.floor("hour"), b.floor("minute"))""", "(1969, 1, 1, 2, 45, 7)\n" * 2
         self.write("s.csv", "a;b;c;d\n" + "x;1;2;\n" * 5 + "x;1;2\n" * 15)
         self.assert_prints('files("s.csv") | csv | describe | len', "4")
 
-    def test_a_test_for_none_warns_of_empty_strings(self):
-        done = self.code(LOAD + "t | count(r => r.sex != None)")
+    def test_a_test_for_an_empty_string_warns(self):
+        done = self.code(LOAD + 't | count(r => r.sex != "")')
         self.assertIn("isMissing", self.assert_ok(done).complaint)
 
     def test_a_saved_map_and_its_table_have_a_header(self):
