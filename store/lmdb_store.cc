@@ -158,13 +158,13 @@ Result<Outcome> LmdbStore::change(Change change) {
   // Checkpoints are as frequent as other writes, so they use the catalogue that has been read.
   if (std::holds_alternative<CommitCheckpoint>(change)) {
     state_read_ = 0;
-    return map_value(machine_.commit(*environment_, {wall_clock_ns(), with_authors(std::move(change))}), [](std::vector<Outcome> all) { return std::move(all.back()); });
+    return machine_.commit(*environment_, {wall_clock_ns(), with_authors(std::move(change))}).transform([](std::vector<Outcome> all) { return std::move(all.back()); });
   }
   // Scripts repeat these at each run, also where they may only read.
   const auto is_made = reading<bool>([&](Tables& tables) {
     if (const auto* const branch = std::get_if<AddBranch>(&change)) return find_branch(tables, branch->name).has_value();
     const auto* const alteration = std::get_if<AlterSpace>(&change);
-    return alteration && map_value(altered_space(catalogue_, *alteration, 0), [](const auto& space) { return !space; }).value_or(false);
+    return alteration && altered_space(catalogue_, *alteration, 0).transform([](const auto& space) { return !space; }).value_or(false);
   });
   if (is_made.value_or(false)) return {};
   return commit_changes(*environment_, {std::move(change)});
@@ -364,14 +364,14 @@ Result<std::string> LmdbStore::watch(std::uint32_t space, std::optional<std::uin
   if (const auto kept = keep_watching(space); !kept) return std::unexpected(kept.error());
   return reading<std::string>(space, {}, [&](Tables& tables, const KnownSpace& known, const ViewReader*) {
     const std::string position = position_after(since.value_or(last_stamp(tables)));
-    return map_value(check_position(tables, known, position), [&] { return position; });
+    return check_position(tables, known, position).transform([&] { return position; });
   });
 }
 
 Result<Versions> LmdbStore::changes(std::uint32_t space, const std::vector<Condition>& conditions, const std::string& from) {
   if (const auto kept = keep_watching(space); !kept) return std::unexpected(kept.error());
   return reading<Versions>(space, {}, [&](Tables& tables, const KnownSpace& known, const ViewReader*) {
-    return and_then(predicate_.assign(known, conditions), [&] { return read_feed(tables, known, predicate_, from); });
+    return predicate_.assign(known, conditions).and_then([&] { return read_feed(tables, known, predicate_, from); });
   });
 }
 
@@ -381,13 +381,13 @@ std::unique_ptr<CommitListener> LmdbStore::listen_for_commits(std::function<void
 
 Result<std::vector<Label>> LmdbStore::labels(const Subject& subject) {
   return reading<std::vector<Label>>([&](Tables& tables) {
-    return map_value(key_of_subject(tables, catalogue_, subject), [&](const std::string& key) { return read_labels(tables, key); });
+    return key_of_subject(tables, catalogue_, subject).transform([&](const std::string& key) { return read_labels(tables, key); });
   });
 }
 
 Result<std::vector<Subject>> LmdbStore::labeled(const std::vector<Condition>& conditions) {
   return reading<std::vector<Subject>>([&](Tables& tables) {
-    return and_then(catalogue_.refuse_if_spread(), [&] { return find_labeled(tables, catalogue_, conditions); });
+    return catalogue_.refuse_if_spread().and_then([&] { return find_labeled(tables, catalogue_, conditions); });
   });
 }
 
@@ -416,11 +416,11 @@ Result<bool> LmdbStore::sweep() {
     }
     return Result<void>();
   });
-  if (!looked || (!has_expired && !with_dropped)) return map_value(looked, [] { return false; });
-  if (!with_dropped) return map_value(change(Sweep{}), [](const Outcome& outcome) { return outcome.number > 0; });
-  return map_value(write_index([&](Tables& tables) {
+  if (!looked || (!has_expired && !with_dropped)) return looked.transform([] { return false; });
+  if (!with_dropped) return change(Sweep{}).transform([](const Outcome& outcome) { return outcome.number > 0; });
+  return write_index([&](Tables& tables) {
            if (const KnownSpace* const space = catalogue_.find(*with_dropped)) remove_dropped_entries(tables, *space, dropped_entries_max);
-         }), [] { return true; });
+         }).transform([] { return true; });
 }
 
 Result<void> LmdbStore::retire(std::uint64_t incarnation_high, std::uint64_t incarnation_low) {
@@ -449,7 +449,7 @@ Result<bool> LmdbStore::retire_killed() {
   }
   if (!dead) return std::unexpected(dead.error());
   if (dead->empty()) return false;
-  return map_value(change(RetireSessions{*dead, rows_max}), [&](const Outcome& outcome) { return outcome.number == rows_max || dead->size() >= sessions_max; });
+  return change(RetireSessions{*dead, rows_max}).transform([&](const Outcome& outcome) { return outcome.number == rows_max || dead->size() >= sessions_max; });
 }
 
 }  // namespace m31::store

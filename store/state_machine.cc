@@ -17,7 +17,6 @@
 #include "store/records/labels.h"
 #include "store/records/space_changes.h"
 #include "store/records/tokens.h"
-#include "store/result.h"
 #include "store/sessions/service_rows.h"
 #include "store/sessions/session_rows.h"
 #include "store/spreading.h"
@@ -50,7 +49,7 @@ class StateMachine::Application {
 
  private:
   static Result<Outcome> done(const Result<void>& result) {
-    return map_value(result, [] { return Outcome{}; });
+    return result.transform([] { return Outcome{}; });
   }
   const Catalogue& catalogue() {
     if (auto refreshed = catalogue_.refresh(tables_.txn()); !refreshed) tables_.fail(refreshed.error());
@@ -89,8 +88,9 @@ class StateMachine::Application {
     return done(alter_space(tables_, catalogue(), change, stamp_, failures_max_, rules_));
   }
   Result<Outcome> apply(const DropSpace& change) {
-    return map_value(drop_space(tables_, catalogue(), change.name),
-                     [](bool existed) { return Outcome{.number = existed}; });
+    return drop_space(tables_, catalogue(), change.name).transform([](bool existed) {
+      return Outcome{.number = existed};
+    });
   }
   Result<Outcome> apply(const SetDefaults& change) { return done(set_defaults(tables_, change, failures_max_)); }
   Result<Outcome> apply(const AddTag& change) { return done(add_tag(tables_, change.name, stamp_)); }
@@ -100,12 +100,13 @@ class StateMachine::Application {
   Result<Outcome> apply(const Watch& change) { return done(renew_watch(tables_, change.space, stamp_)); }
   Result<Outcome> apply(const SetLabels& change) {
     if (is_spread(change.subject)) return {};
-    return done(and_then(key_of_subject(tables_, catalogue(), change.subject),
-                         [&](const std::string& key) { return set_labels(tables_, key, change.labels); }));
+    return done(key_of_subject(tables_, catalogue(), change.subject).and_then([&](const std::string& key) {
+      return set_labels(tables_, key, change.labels);
+    }));
   }
   Result<Outcome> apply(const RemoveLabel& change) {
     if (is_spread(change.subject)) return {};
-    return map_value(key_of_subject(tables_, catalogue(), change.subject), [&](const std::string& key) {
+    return key_of_subject(tables_, catalogue(), change.subject).transform([&](const std::string& key) {
       return Outcome{.number = remove_label(tables_, key, change.name)};
     });
   }
@@ -276,8 +277,8 @@ Result<Outcome> StateMachine::Application::apply(const Writes& change) {
 
 Result<Outcome> StateMachine::Application::apply(const MergeBranch& change) {
   const auto branch = find_branch(tables_, change.name);
-  auto plan = and_then(
-      branch, [&](const Branch& found) { return plan_merge(tables_, catalogue(), change, found, stamp_, rules_); });
+  auto plan = branch.and_then(
+      [&](const Branch& found) { return plan_merge(tables_, catalogue(), change, found, stamp_, rules_); });
   if (!plan) return std::unexpected(plan.error());
   std::ranges::move(std::exchange(shard_conflicts_, {}), std::back_inserter(plan->conflicts));
   sort_conflicts(plan->conflicts);
@@ -380,7 +381,7 @@ Result<Outcome> StateMachine::replay(Tables& tables, std::vector<Change> changes
   auto outcomes = Application(*this, tables, false).apply({stamp, std::move(changes), UINT32_MAX}, true);
   prepared_batches_ = nullptr;
   prepared_.clear();
-  return map_value(std::move(outcomes), [](std::vector<Outcome> all) { return std::move(all.back()); });
+  return std::move(outcomes).transform([](std::vector<Outcome> all) { return std::move(all.back()); });
 }
 
 std::uint64_t wall_clock_ns() {

@@ -25,7 +25,6 @@
 #include "store/lmdb/formats.h"
 #include "store/lmdb_store.h"
 #include "store/records/index.h"
-#include "store/result.h"
 
 namespace m31::shell {
 namespace {
@@ -232,8 +231,8 @@ int upgrade_store(const StoreRequest& request) {
   if (std::filesystem::is_regular_file(request.store, ignored))
     return complain(request.store + " is a backup, which needs no upgrade: every later version can restore it");
   if (const auto there = store::Snapshot::open(request.store); !there) return complain(there.error().message);
-  const auto done = store::and_then(store::Store::open(request.store),
-                                    [](const auto& opened) { return opened->change(store::Upgrade{}); });
+  const auto done =
+      store::Store::open(request.store).and_then([](const auto& opened) { return opened->change(store::Upgrade{}); });
   if (!done) return complain(done.error().message);
   put_line(fmt::format("{} {} format {}", request.store, done->number < store::store_format ? "now has" : "already has",
                        store::store_format));

@@ -14,7 +14,6 @@
 #include "store/history/watch_feed.h"
 #include "store/lmdb/formats.h"
 #include "store/lmdb_store.h"
-#include "store/result.h"
 #include "store/sessions/session_rows.h"
 
 namespace m31::store {
@@ -146,7 +145,7 @@ Result<void> change_in_place(int fd, std::string scratch, const CompleteCopy& ch
   const auto environment =
       error ? copy_error(error.value(), "", scratch) : lmdb::Environment::open(scratch, OpenOptions().map_bytes);
   std::filesystem::remove_all(scratch, error);
-  return and_then(environment, [&](const std::shared_ptr<lmdb::Environment>& opened) -> Result<void> {
+  return environment.and_then([&](const std::shared_ptr<lmdb::Environment>& opened) -> Result<void> {
     if (auto changed = change(*opened); !changed) return changed;
     return ftruncate(fd, static_cast<off_t>(opened->used_bytes())) == 0 ? Result<void>()
                                                                         : copy_error(errno, "", scratch);
@@ -168,14 +167,15 @@ Result<void> write_backup(const Snapshot& source, int fd, const std::string& scr
       end_all_sessions(tables);
       return tables.code();
     });
-    return and_then(stripped && complete ? complete(environment) : stripped,
-                    [&] { return copy(environment, fd, target); });
+    return (stripped && complete ? complete(environment) : stripped).and_then([&] {
+      return copy(environment, fd, target);
+    });
   };
   std::string name = scratch + "-XXXXXX";
   const int data = mkostemp(name.data(), O_CLOEXEC);
   if (data >= 0) unlink(name.c_str());
   auto written =
-      and_then(copy(*source.environment, data, name), [&] { return change_in_place(data, scratch, strip_and_copy); });
+      copy(*source.environment, data, name).and_then([&] { return change_in_place(data, scratch, strip_and_copy); });
   if (data >= 0) close(data);
   return written;
 }

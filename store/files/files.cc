@@ -10,7 +10,6 @@
 #include "store/records/labels.h"
 #include "store/lmdb_store.h"
 #include "store/files/placements.h"
-#include "store/result.h"
 #include "store/state_machine.h"
 #include "store/lmdb/mapped_pages.h"
 
@@ -81,7 +80,7 @@ std::vector<std::string> paths_of(const std::vector<Subject>& subjects) {
 }
 
 Result<std::vector<std::string>> Files::labeled(const std::vector<Condition>& conditions) {
-  return map_value(LmdbStore(environment_).labeled(conditions), paths_of);
+  return LmdbStore(environment_).labeled(conditions).transform(paths_of);
 }
 
 Result<std::vector<std::vector<Extent>>> Files::extents(std::span<const FileRecord> files) {

@@ -5,7 +5,6 @@
 #include "store/history/authors.h"
 #include "store/lmdb/formats.h"
 #include "store/lmdb/key.h"
-#include "store/result.h"
 
 namespace m31::store {
 namespace {
@@ -109,7 +108,7 @@ void reset_branch(Tables& tables, const std::string& name, const Branch& branch,
 }
 
 Result<void> drop_branch(Tables& tables, const std::string& name) {
-  return map_value(find_branch(tables, name), [&](const Branch& branch) {
+  return find_branch(tables, name).transform([&](const Branch& branch) {
     tables.remove_all(Database::branches, branch.prefix());
     forget_authors_of_branch(tables, branch.number);
     tables.remove(Database::meta, 'b' + name);

@@ -8,7 +8,6 @@
 #include "store/records/index.h"
 #include "store/lmdb/key.h"
 #include "store/records/record.h"
-#include "store/result.h"
 
 namespace m31::store {
 namespace {
@@ -265,7 +264,7 @@ Result<SearchFigures> Search::figures(Reading reading) {
 }
 
 Result<std::string> Search::explain(Reading reading) {
-  return map_value(figures(reading), [&](const SearchFigures& found) { return explain_search(space_, predicate_, view_ != nullptr, found); });
+  return figures(reading).transform([&](const SearchFigures& found) { return explain_search(space_, predicate_, view_ != nullptr, found); });
 }
 
 std::string explain_search(const KnownSpace& space, const Predicate& predicate, bool has_view, const SearchFigures& figures) {

@@ -7,7 +7,6 @@
 #include "kernel/data/codec.h"
 #include "store/lmdb/formats.h"
 #include "store/lmdb/key.h"
-#include "store/result.h"
 
 namespace m31::store {
 namespace {
@@ -190,7 +189,7 @@ Result<SessionHead> head_of_signer(Tables& tables, const NameServices& change) {
 Result<void> stage_pieces(Tables& tables, const StagePieces& change) {
   const std::string& name = change.checkpoint.session;
   if (!has_usable_keys(change.pieces)) return session_refusal(ErrorCode::bad_record, name, "sent a malformed row");
-  return map_value(head_for(tables, change.checkpoint), [&](SessionHead head) {
+  return head_for(tables, change.checkpoint).transform([&](SessionHead head) {
     if (change.checkpoint.number <= head.number) return;
     for (const SessionPiece& piece : change.pieces)
       tables.put(Database::sessions, key_of_piece(rows_of(name, staged_rows), piece), piece.bytes);

@@ -7,7 +7,6 @@
 #include "runtime/drivers/store/fs_reply.h"
 #include "store/entry.h"
 #include "store/history/tags_and_branches.h"
-#include "store/result.h"
 
 namespace m31::runtime {
 namespace {
@@ -31,7 +30,7 @@ Reply marks_reply(store::Result<std::vector<store::Mark>> marks) {
 store::Result<std::int64_t> stamp_of_time(store::Store& store, std::int64_t time_ns) {
   constexpr std::int64_t tolerance_ns = 1'000'000'000;
   const auto asked_ns = static_cast<std::int64_t>(time_of(CLOCK_REALTIME));
-  return store::map_value(store.stamp_at(INT64_MAX), [&](std::uint64_t stamp) {
+  return store.stamp_at(INT64_MAX).transform([&](std::uint64_t stamp) {
     const auto last = static_cast<std::int64_t>(stamp), found = std::clamp<std::int64_t>(time_ns, 1, last);
     if (last <= static_cast<std::int64_t>(time_of(CLOCK_REALTIME)) + tolerance_ns || found == last) return found;
     return time_ns >= asked_ns - tolerance_ns && time_ns <= asked_ns ? -last : -found;

@@ -35,8 +35,7 @@ std::string bytes_of_key(const RowKey& key) {
 }  // namespace
 
 store::Result<std::optional<store::SessionHead>> CheckpointStore::head() {
-  return store::map_value(store_->session(name_, std::nullopt),
-                          [](const store::SessionPage& page) { return page.head; });
+  return store_->session(name_, std::nullopt).transform([](const store::SessionPage& page) { return page.head; });
 }
 
 store::Result<void> CheckpointStore::adopt(const store::SessionHead& seen, std::uint64_t machine,

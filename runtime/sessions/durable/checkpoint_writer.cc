@@ -4,7 +4,6 @@
 #include "runtime/base/concurrency/event_count.h"
 #include "runtime/base/io/blocking_pool.h"
 #include "runtime/drivers/store/fs_call.h"
-#include "store/result.h"
 
 namespace m31::runtime {
 namespace {
@@ -128,8 +127,7 @@ void CheckpointWriter::write(Commit& commit) {
     std::vector<const StoreWrite*> all;
     all.reserve(commit.writes.size());
     for (const StoreWrite& each : commit.writes) all.push_back(&each);
-    return store::map_value(spaces_for(store, all),
-                            [&](std::vector<store::Space> found) { spaces = std::move(found); });
+    return spaces_for(store, all).transform([&](std::vector<store::Space> found) { spaces = std::move(found); });
   };
   if (!commit.writes.empty() && !persist(read_spaces, nullptr)) return;
 
@@ -154,7 +152,7 @@ void CheckpointWriter::write(Commit& commit) {
 
   Verdicts verdicts;
   const auto send = [&] {
-    return store::map_value(store_->commit(batches), [&](Verdicts given) { verdicts = std::move(given); });
+    return store_->commit(batches).transform([&](Verdicts given) { verdicts = std::move(given); });
   };
   const auto give_up_batches = [&](const store::Error& error) {
     if (batches.empty() || !is_fault_of_batches(error)) return false;

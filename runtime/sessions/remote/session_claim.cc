@@ -10,7 +10,6 @@
 #include "runtime/cluster/launchers/build_id.h"
 #include "runtime/drivers/store/store_source.h"
 #include "runtime/execution/node/node.h"
-#include "store/result.h"
 
 namespace m31::runtime {
 namespace {
@@ -24,7 +23,7 @@ constexpr std::uint64_t services_read_every_ns = 1'000'000'000;
 constexpr int watch_every_ms = 250, face_speaks_within_ms = 1000;
 
 store::Result<std::unique_ptr<CheckpointStore>> open_checkpoints(Node& node, const SessionTicket& ticket) {
-  return store::map_value(node.store_source()->open(), [&](std::unique_ptr<store::Store> opened) {
+  return node.store_source()->open().transform([&](std::unique_ptr<store::Store> opened) {
     return std::make_unique<CheckpointStore>(std::move(opened), ticket.name, ticket.secret, std::string(build_id()));
   });
 }
@@ -211,12 +210,12 @@ bool remove_stranded_session(const std::string& name) {
 std::expected<void, std::string> remove_durable_session(Node& node, const SessionFiles& files,
                                                         const SessionTicket& ticket) {
   const auto remove = [](const std::unique_ptr<CheckpointStore>& store) {
-    return store::and_then(store->head(), [&](const std::optional<store::SessionHead>& head) {
+    return store->head().and_then([&](const std::optional<store::SessionHead>& head) {
       return head && store->has_key_of(*head) ? store->end(*head) : store::Result<void>();
     });
   };
-  const auto removed = node.store_source()->may_exist() ? store::and_then(open_checkpoints(node, ticket), remove)
-                                                        : store::Result<void>();
+  const auto removed =
+      node.store_source()->may_exist() ? open_checkpoints(node, ticket).and_then(remove) : store::Result<void>();
   // A local store that cannot be written to must not block the name. A new session of that name removes the rows.
   if (!removed && ticket.uses_shared_store) return std::unexpected(removed.error().message);
   files.remove_ticket();

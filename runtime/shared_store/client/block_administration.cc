@@ -132,12 +132,11 @@ store::Result<BlockCheck> check_blocks(Routes& routes) {
     if (const auto alive = connections.to_leader()->read(queries::Redundancy{}, Consistency::linearizable); !alive)
       return std::unexpected(alive.error());
   }
-  return store::map_value(connections.to_leader()->read(queries::PlanBlocks{}, Consistency::linearizable),
-                          [&](BlockPlan plan) {
-                            check.unreadable_files = std::move(plan.unreadable_files);
-                            std::ranges::sort(check.unreadable_files);
-                            return std::move(check);
-                          });
+  return connections.to_leader()->read(queries::PlanBlocks{}, Consistency::linearizable).transform([&](BlockPlan plan) {
+    check.unreadable_files = std::move(plan.unreadable_files);
+    std::ranges::sort(check.unreadable_files);
+    return std::move(check);
+  });
 }
 
 store::Result<void> gather_blocks(Routes& routes, store::lmdb::Environment& copy, std::vector<std::string>& lost) {

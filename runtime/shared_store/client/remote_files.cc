@@ -4,7 +4,6 @@
 #include "runtime/shared_store/client/remote_store.h"
 #include "store/files/files.h"
 #include "store/files/shared_files.h"
-#include "store/result.h"
 
 namespace m31::runtime::replication {
 namespace {
@@ -28,7 +27,7 @@ class RemoteFiles final : public store::SharedFiles {
   }
 
   store::Result<std::vector<std::string>> labeled(const std::vector<store::Condition>& conditions) override {
-    return store::map_value(ask(queries::Labeled{conditions}), store::paths_of);
+    return ask(queries::Labeled{conditions}).transform(store::paths_of);
   }
 
   store::Result<std::size_t> read(const store::FileRecord& file, std::uint64_t at, std::span<char> to) override {

@@ -180,7 +180,7 @@ class RemoteStore final : public store::Store {
     };
     auto result = send();
     if (!has_failed_as(result, store::ErrorCode::not_writable)) return result;
-    return store::and_then(change(store::Watch{query.space}), [&](const store::Outcome&) { return send(); });
+    return change(store::Watch{query.space}).and_then([&](const store::Outcome&) { return send(); });
   }
   Result<store::Outcome> write(const Write& request) {
     expected_.clear();
@@ -215,8 +215,8 @@ Result<store::Space> RemoteStore::add_space(const store::Space& wanted, const st
   if (has_failed_as(found, store::ErrorCode::not_writable)) {
     store::AddSpace asked{wanted, options};
     if (wanted.name.empty()) asked.space.name = wanted.key.name;
-    found = store::and_then(write_new_space(asked),
-                            [&](const store::Outcome&) { return connection_.read(query, Consistency::linearizable); });
+    found = write_new_space(asked).and_then(
+        [&](const store::Outcome&) { return connection_.read(query, Consistency::linearizable); });
   }
   return found && options.spread ? check_spread(std::move(*found), *options.spread) : found;
 }
@@ -282,10 +282,10 @@ void RemoteStore::apply_some(std::span<const store::Batch> batches, std::string_
     const store::Batch& batch = batches[i];
     Result<store::BatchResult>& result = results.back();
     if (!batch.wants_last || !result || !result->applied_before || batch.commands.empty()) continue;
-    result = store::map_value(get(batch.commands.back().space, batch.commands.back().key, {.branch = batch.branch}),
-                              [](std::optional<store::Record> now) {
-                                return store::BatchResult{true, std::move(now)};
-                              });
+    result = get(batch.commands.back().space, batch.commands.back().key, {.branch = batch.branch})
+                 .transform([](std::optional<store::Record> now) {
+                   return store::BatchResult{true, std::move(now)};
+                 });
   }
 }
 

@@ -108,7 +108,7 @@ store::Result<Survey> survey_without_store(Routes& routes) {
 store::Result<Survey> survey_for_restore(Routes& routes, bool may_replace) {
   auto seen = settled_survey(routes);
   if (seen && !seen->principal())
-    seen = store::and_then(refuse_in_minority(routes), [&] { return survey_without_store(routes); });
+    seen = refuse_in_minority(routes).and_then([&] { return survey_without_store(routes); });
   if (!seen) return seen;
   auto possible = refuse_without_quorum(*seen);
   if (possible && seen->principal() && !may_replace) possible = refuse_unless_empty(routes);
@@ -193,7 +193,7 @@ store::Result<void> send_remaining_blocks(Routes& routes, BlockRestore& blocks) 
     if (done) done = blocks.send();
     if (done && !blocks.has_unsent()) break;
   }
-  return store::and_then(done, [&] { return await_readable(routes, blocks.files_without_copy(false)); });
+  return done.and_then([&] { return await_readable(routes, blocks.files_without_copy(false)); });
 }
 
 }  // namespace
@@ -222,8 +222,7 @@ store::Result<void> restore_shared(Routes& routes, const std::string& backup, bo
   if (!blocks && !shards.has_spaces()) return replace_state(routes, *seen, backup, generation);
 
   auto sent = shards.has_spaces() ? shards.prepare(*seen) : store::Result<void>();
-  if (sent && blocks)
-    sent = store::and_then(blocks->prepare(*seen), [&] { return send_blocks_ahead(*blocks, may_misplace); });
+  if (sent && blocks) sent = blocks->prepare(*seen).and_then([&] { return send_blocks_ahead(*blocks, may_misplace); });
   if (sent) sent = shards.send(generation);
   if (!sent) return with_preface(sent, "nothing was restored, because ");
   std::vector<store::Selection> selections;

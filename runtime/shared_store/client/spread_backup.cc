@@ -12,7 +12,6 @@
 #include "runtime/shared_store/shards/shard_gathering.h"
 #include "store/backup/backup.h"
 #include "store/lmdb_store.h"
-#include "store/result.h"
 
 namespace m31::runtime::replication {
 namespace {
@@ -33,7 +32,7 @@ class SpreadBackup {
       return connections_.to_leader()->ask(FetchRootRows{std::move(request)});
     };
     auto done = fetch(views_.root_view, ask_leader, [&](const RowPage& page) { return append_row_page(copy, page); });
-    const auto catalogue = store::and_then(done, [&] { return make_spaces_whole(copy); });
+    const auto catalogue = done.and_then([&] { return make_spaces_whole(copy); });
     if (!catalogue) return std::unexpected(catalogue.error());
     for (; done && next_part_ < views_.parts.size(); ++next_part_) {
       const BackupViews::Part& part = views_.parts[next_part_];
@@ -53,7 +52,7 @@ class SpreadBackup {
                             const std::function<store::Result<void>(const RowPage&)>& take) {
     for (ViewRequest request{view, RowCursor{}}; request.from;) {
       auto page = decode_answer<RowPage>(ask(request));
-      if (auto taken = store::and_then(page, take); !taken) return taken;
+      if (auto taken = page.and_then(take); !taken) return taken;
       progress_.show(done_bytes_ = std::min(done_bytes_ + page->rows.size(), total_bytes_), total_bytes_);
       request.from = std::move(page->next);
       keep_views_open();

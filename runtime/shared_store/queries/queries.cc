@@ -3,7 +3,6 @@
 #include "runtime/shared_store/protocol/protocol.h"
 #include "store/lmdb/formats.h"
 #include "store/records/catalogue.h"
-#include "store/result.h"
 
 namespace m31::runtime::replication {
 
@@ -18,7 +17,7 @@ store::Result<bool> queries::IsSpread::run(const Sources& from) const {
   if (!txn) return std::unexpected(txn.error());
   store::Catalogue catalogue;
   store::Tables tables(*txn);
-  return store::and_then(catalogue.refresh(*txn), [&] {
+  return catalogue.refresh(*txn).and_then([&] {
     const store::KnownSpace* const space = catalogue.find(name);
     return tables.checked<bool>(space ? space->is_spread
                                       : tables.get(store::Database::meta, store::spread_default_row).has_value());
@@ -31,7 +30,7 @@ store::Result<std::string> queries::ReadFile::run(const Sources& from) const {
         store::ErrorCode::newer_format,
         std::string(file.path()) + " is stored in blocks, which this m31sh cannot read: upgrade m31 on this machine"});
   std::string bytes(std::min<std::uint64_t>(size_bytes, bytes_max), '\0');
-  return store::map_value(from.files.read(file, at, bytes), [&](std::size_t count) {
+  return from.files.read(file, at, bytes).transform([&](std::size_t count) {
     bytes.resize(count);
     return std::move(bytes);
   });

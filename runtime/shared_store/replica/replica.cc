@@ -3,7 +3,6 @@
 #include "runtime/base/addresses/address.h"
 #include "runtime/cluster/constellation/membership.h"
 #include "runtime/shared_store/replica/known_disks.h"
-#include "store/result.h"
 
 #include <algorithm>
 
@@ -97,8 +96,7 @@ void Replica::stop(store::Error why) {
 // The replica gets a new id, so nobody counts on what the old one has promised.
 void Replica::start_over(const std::string& why, bool keeps_state) {
   close();
-  const auto aside =
-      keeps_state ? folder_.move_aside(why) : store::map_value(folder_.discard(), [] { return std::string(); });
+  const auto aside = keeps_state ? folder_.move_aside(why) : folder_.discard().transform([] { return std::string(); });
   if (!aside) return stop(aside.error());
   host_.log(why + (aside->empty() ? "" : "; its former state was moved to " + *aside));
   is_suspect_ = false;

@@ -1,7 +1,5 @@
 #include "runtime/shared_store/replica/snapshots.h"
 
-#include "store/result.h"
-
 #include <algorithm>
 
 namespace m31::runtime::replication {
@@ -90,8 +88,9 @@ void SnapshotReceiver::came(const MemberId& from, SnapshotPiece piece) {
   const bool is_last = end_ >= piece.size_bytes;
   is_busy_ = true;
   auto work = [folder = folder_, at = piece.at, bytes = std::move(piece.bytes), is_last] {
-    return store::and_then(folder.write_piece(Folder::Arriving::snapshot, at, bytes),
-                           [&] { return is_last ? folder.finish_snapshot() : Applied{}; });
+    return folder.write_piece(Folder::Arriving::snapshot, at, bytes).and_then([&] {
+      return is_last ? folder.finish_snapshot() : Applied{};
+    });
   };
   jobs_.run(Host::Thread::copies, std::move(work), [this, from, piece, is_last](store::Result<Applied> applied) {
     is_busy_ = applied && is_last && applied->generation.id == piece.to.generation;

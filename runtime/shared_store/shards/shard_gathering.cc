@@ -12,7 +12,6 @@
 #include "store/lmdb/formats.h"
 #include "store/lmdb/key.h"
 #include "store/lmdb/sorted_cursor.h"
-#include "store/result.h"
 
 namespace m31::runtime::replication {
 
@@ -31,7 +30,7 @@ store::Result<store::Catalogue> make_spaces_whole(store::lmdb::Environment& copy
     store::reset_feed(tables);
     return tables.code();
   });
-  return store::map_value(written, [&] { return catalogue; });
+  return written.transform([&] { return catalogue; });
 }
 
 void ShardGathering::add_author(store::Tables& tables, std::string_view key, std::string_view value) {

@@ -173,10 +173,11 @@ store::Result<Trial> ShardStore::try_change(const store::Change& change) {
 store::Result<store::Versions> ShardStore::changes(const asks::ChangesFrom& ask) {
   return reading<store::Versions>(catalogue_, [&](store::Tables& tables, const store::KnownSpace& space) {
     if (ask.only_checks)
-      return store::map_value(store::check_position(tables, space, ask.position), [] { return store::Versions{}; });
+      return store::check_position(tables, space, ask.position).transform([] { return store::Versions{}; });
     store::Predicate predicate;
-    return store::and_then(predicate.assign(space, ask.conditions),
-                           [&] { return store::read_feed(tables, space, predicate, ask.position); });
+    return predicate.assign(space, ask.conditions).and_then([&] {
+      return store::read_feed(tables, space, predicate, ask.position);
+    });
   });
 }
 

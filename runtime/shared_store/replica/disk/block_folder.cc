@@ -7,7 +7,6 @@
 
 #include "runtime/shared_store/replica/disk/durable_files.h"
 #include "store/lmdb_store.h"
-#include "store/result.h"
 
 namespace m31::runtime::replication {
 namespace {
@@ -82,8 +81,9 @@ store::Result<void> BlockFolder::prepare(std::uint64_t lineage) {
   if (std::ranges::all_of(folders, exists) && number_in(path_ + "/id") == id_) return {};
   for (const std::string& folder : folders)
     if (const int code = store::make_directory(folder)) return file_error("create", folder, code);
-  return store::and_then(sync_path(std::filesystem::path(path_).parent_path()),
-                         [&] { return write_number(path_ + "/id", id_); });
+  return sync_path(std::filesystem::path(path_).parent_path()).and_then([&] {
+    return write_number(path_ + "/id", id_);
+  });
 }
 
 store::Result<void> BlockFolder::write_piece(const BlockFile& file, std::uint64_t at, std::string_view chunks) {

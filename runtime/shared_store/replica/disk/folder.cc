@@ -78,8 +78,9 @@ void Folder::remove_upload() const { remove_tree(path_of(Arriving::backup)); }
 
 Result<StateSummary> Folder::read_state() const {
   if (!has_state(path_)) return StateSummary{};
-  return store::and_then(store::open_environment(path_ + "/replica", {}),
-                         [&](const auto& environment) { return State(environment, level_).summary(); });
+  return store::open_environment(path_ + "/replica", {}).and_then([&](const auto& environment) {
+    return State(environment, level_).summary();
+  });
 }
 
 Result<Disk> Folder::open(ReplicaId new_id) const {
@@ -90,7 +91,7 @@ Result<Disk> Folder::open(ReplicaId new_id) const {
   Disk disk{*log, found};
   if (has_state(path_)) {
     const auto environment = store::open_environment(replica, {});
-    auto summary = store::and_then(environment, [&](const auto& opened) { return State(opened, level_).summary(); });
+    auto summary = environment.and_then([&](const auto& opened) { return State(opened, level_).summary(); });
     if (!summary) return std::unexpected(summary.error());
     disk.environment = *environment;
     disk.environment->defer_last_sync();
@@ -113,7 +114,7 @@ Result<Disk> Folder::open(ReplicaId new_id) const {
   Result<void> written;
   if (head.id != found.id || head.base_index != found.base_index) written = log->write(head, {});
   if (written && found.id == 0) written = sync_folders(replica);
-  return store::map_value(written, [&] { return std::move(disk); });
+  return written.transform([&] { return std::move(disk); });
 }
 
 std::vector<FormerState> Folder::former_states() const {
@@ -131,11 +132,11 @@ std::vector<FormerState> Folder::former_states() const {
 }
 
 Result<std::string> Folder::move_aside(const std::string& reason) const {
-  if (!has_state(path_)) return store::map_value(discard(), [] { return std::string(); });
+  if (!has_state(path_)) return discard().transform([] { return std::string(); });
   for (unsigned number = 1;; ++number) {
     std::string aside = path_ + "/" + std::string(former_state_prefix) + std::to_string(number);
     if (::access(aside.c_str(), F_OK) == 0) continue;
-    return store::map_value(rename_durably(path_ + "/replica", aside), [&] {
+    return rename_durably(path_ + "/replica", aside).transform([&] {
       std::ofstream(aside + "/reason") << reason << '\n';
       return std::move(aside);
     });
@@ -196,10 +197,9 @@ std::uint64_t Folder::arrived_bytes(Arriving file) const {
 
 Result<Applied> Folder::finish_snapshot() const {
   const std::string path = path_of(Arriving::snapshot);
-  const auto environment = store::and_then(sync_path(path), [&] { return store::lmdb::Environment::open_file(path); });
-  const auto summary =
-      store::and_then(environment, [&](const auto& opened) { return State(opened, level_).summary(); });
-  return store::map_value(summary, [](const StateSummary& read) { return read.applied; });
+  const auto environment = sync_path(path).and_then([&] { return store::lmdb::Environment::open_file(path); });
+  const auto summary = environment.and_then([&](const auto& opened) { return State(opened, level_).summary(); });
+  return summary.transform([](const StateSummary& read) { return read.applied; });
 }
 
 Result<void> Folder::install_snapshot() const {
@@ -225,8 +225,8 @@ Result<void> Folder::write_compacted(store::lmdb::Environment& environment) cons
 
 Result<void> Folder::install_compacted(const RaftLog& log) const {
   const std::string directory = path_ + "/compacted";
-  auto done = store::and_then(
-      read_state(), [&](const StateSummary& present) { return roll_forward(directory, level_, log, present.applied); });
+  auto done = read_state().and_then(
+      [&](const StateSummary& present) { return roll_forward(directory, level_, log, present.applied); });
   if (done) done = rename_durably(directory + "/data.mdb", path_of(Arriving::snapshot));
   if (done) done = install_snapshot();
   remove_compacted();
@@ -256,26 +256,24 @@ Result<std::string> Folder::begin_generation(const BeginGeneration& order, const
   Result<void> done;
   if (order.from == own_log) done = copy_file(path_ + "/replica/data.mdb", data);
   if (order.from == upload)
-    done = store::and_then(store::lmdb::Environment::open_file(path_of(Arriving::backup)), [&](const auto&) {
-      return store::and_then(rename_durably(path_of(Arriving::backup), data), [&] { return sync_path(data); });
+    done = store::lmdb::Environment::open_file(path_of(Arriving::backup)).and_then([&](const auto&) {
+      return rename_durably(path_of(Arriving::backup), data).and_then([&] { return sync_path(data); });
     });
-  done = store::and_then(
-      store::and_then(done, [&] { return store::open_environment(next, {}); }), [&](const auto& opened) {
-        if (auto applied = order.from == own_log ? apply_whole_log(opened) : Result<void>(); !applied) return applied;
-        State state(opened, level_);
-        const StateSummary before = (order.from == own_log ? state.summary() : read_state()).value_or(StateSummary{});
-        return store::and_then(state.begin_generation(order, founder, before, clock_ns), [&](const Applied& first) {
-          const LogHead head{founder.id,  first.generation.id, {first.term, 0, first.index}, first.index, first.term,
-                             first.index, first.term};
-          return store::and_then(RaftLog::open(next + "/log"), [&](const RaftLog& log) { return log.write(head, {}); });
-        });
-      });
-  auto aside = store::and_then(store::and_then(done, [&] { return sync_folders(next); }), [&] {
+  done = done.and_then([&] { return store::open_environment(next, {}); }).and_then([&](const auto& opened) {
+    if (auto applied = order.from == own_log ? apply_whole_log(opened) : Result<void>(); !applied) return applied;
+    State state(opened, level_);
+    const StateSummary before = (order.from == own_log ? state.summary() : read_state()).value_or(StateSummary{});
+    return state.begin_generation(order, founder, before, clock_ns).and_then([&](const Applied& first) {
+      const LogHead head{founder.id,  first.generation.id, {first.term, 0, first.index}, first.index, first.term,
+                         first.index, first.term};
+      return RaftLog::open(next + "/log").and_then([&](const RaftLog& log) { return log.write(head, {}); });
+    });
+  });
+  auto aside = done.and_then([&] { return sync_folders(next); }).and_then([&] {
     return move_aside(order.from == own_log ? "the store was recovered here" : "the store was restored here");
   });
-  return store::and_then(aside, [&](const std::string&) {
-    return store::and_then(rename_durably(next, path_ + "/replica"), [&] { return aside; });
-  });
+  return aside.and_then(
+      [&](const std::string&) { return rename_durably(next, path_ + "/replica").and_then([&] { return aside; }); });
 }
 
 }  // namespace m31::runtime::replication

@@ -13,7 +13,6 @@
 #include "store/lmdb/key.h"
 #include "store/lmdb/preallocation.h"
 #include "store/lmdb_store.h"
-#include "store/result.h"
 
 namespace m31::runtime::replication {
 namespace {
@@ -174,7 +173,7 @@ store::Result<void> RaftLog::Files::replay_all() {
 
 store::Result<void> RaftLog::Files::open() {
   if (const int code = store::make_directory(directory_)) return file_error("create", directory_, code);
-  const auto found = store::and_then(replay_all(), [&] { return watermark_.open(); });
+  const auto found = replay_all().and_then([&] { return watermark_.open(); });
   if (!found) return std::unexpected(found.error());
   const std::optional<Watermark>& mark = found->mark;
   if (mark && mark->head.id != head_.id) return damaged("it is empty, or belongs to another replica");
@@ -183,7 +182,7 @@ store::Result<void> RaftLog::Files::open() {
   for (const std::string& path : {path_of(last_segment()), directory_})
     if (auto synced = sync_path(path); !synced) return synced;
   if (auto repaired = repair_end(*found); !repaired || head_.id == 0) return repaired;
-  return store::and_then(write_watermark(), [&] { return watermark_.sync(); });
+  return write_watermark().and_then([&] { return watermark_.sync(); });
 }
 
 store::Result<void> RaftLog::Files::repair_end(const WatermarkFile::Found& found) {
@@ -206,7 +205,7 @@ store::Result<void> RaftLog::Files::repair_end(const WatermarkFile::Found& found
   // The doubt has to be on the disk before its evidence is removed.
   mark.doubt = doubt_;
   if (head_.id != 0)
-    if (auto kept = store::and_then(watermark_.write(mark), [&] { return watermark_.sync(); }); !kept) return kept;
+    if (auto kept = watermark_.write(mark).and_then([&] { return watermark_.sync(); }); !kept) return kept;
   size_ = end_;
   const int file = segments_.rbegin()->second->get();
   if (::ftruncate(file, static_cast<off_t>(size_)) != 0 || ::fsync(file) != 0)
@@ -272,7 +271,7 @@ store::Result<void> RaftLog::Files::write(const LogHead& head, const std::vector
 store::Result<RaftLog> RaftLog::open(const std::string& directory, std::uint64_t segment_bytes,
                                      const WatermarkPlace& watermark) {
   auto files = std::make_shared<Files>(directory, segment_bytes, watermark);
-  return store::map_value(files->open(), [&] { return RaftLog(std::move(files)); });
+  return files->open().transform([&] { return RaftLog(std::move(files)); });
 }
 
 RaftLog RaftLog::salvage(const std::string& directory) {
@@ -297,7 +296,7 @@ store::Result<void> RaftLog::bound_doubt(LogPosition floor, std::uint64_t term) 
     const std::lock_guard lock(files_->mutex_);
     files_->doubt_ = Doubt{std::max(files_->doubt_.floor, floor)}.left_at(next);
   }
-  return store::and_then(files_->write_watermark(), [&] { return sync_watermark(); });
+  return files_->write_watermark().and_then([&] { return sync_watermark(); });
 }
 
 store::Result<void> RaftLog::sync_watermark() const { return files_->watermark_.sync(); }

@@ -11,7 +11,6 @@
 
 #include "runtime/shared_store/replica/disk/durable_files.h"
 #include "store/lmdb_store.h"
-#include "store/result.h"
 
 namespace m31::runtime::replication {
 namespace {

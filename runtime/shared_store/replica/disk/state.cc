@@ -11,7 +11,6 @@
 #include "store/history/watch_feed.h"
 #include "store/lmdb/formats.h"
 #include "store/lmdb/key.h"
-#include "store/result.h"
 #include "store/sessions/session_rows.h"
 
 namespace m31::runtime::replication {

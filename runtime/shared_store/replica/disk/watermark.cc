@@ -6,7 +6,6 @@
 #include "runtime/shared_store/replica/disk/durable_files.h"
 #include "store/files/file_record.h"
 #include "store/lmdb/key.h"
-#include "store/result.h"
 
 namespace m31::runtime::replication {
 namespace {
@@ -28,8 +27,7 @@ store::Result<WatermarkFile::Found> WatermarkFile::open() {
   std::string bytes(watermark_bytes, '\0');
   const ssize_t count = file_.is_open() ? ::pread(file_.get(), bytes.data(), bytes.size(), 0) : -1;
   if (count < 0) return file_error("read", path_);
-  if (count == 0)
-    return store::map_value(sync_path(std::filesystem::path(path_).parent_path()), [] { return Found{}; });
+  if (count == 0) return sync_path(std::filesystem::path(path_).parent_path()).transform([] { return Found{}; });
   std::string_view body = std::string_view(bytes).substr(watermark_sum_bytes);
   Watermark mark;
   if (store::read_u64(bytes) != store::chunk_sum(body) || !codec::read(body, mark)) return Found{.is_damaged = true};

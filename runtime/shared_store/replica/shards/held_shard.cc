@@ -11,7 +11,6 @@
 #include "kernel/data/codec.h"
 #include "runtime/shared_store/replica/disk/durable_files.h"
 #include "runtime/shared_store/replica/shards/shard_answers.h"
-#include "store/result.h"
 
 namespace m31::runtime::replication {
 namespace {
@@ -213,7 +212,7 @@ void HeldShard::work_on_store(Work work) {
   auto job = [shard = store_, work = std::move(work)]() mutable -> store::Result<CopyReport> {
     const std::shared_ptr<ShardStore> own = std::move(shard);
     try {
-      return store::and_then(work(*own), [&] { return own->report(); });
+      return work(*own).and_then([&] { return own->report(); });
     } catch (const std::bad_alloc&) {
       return std::unexpected(store::Error{store::ErrorCode::no_memory, "there is not enough memory"});
     }
@@ -270,7 +269,7 @@ void HeldShard::apply() {
   received_ns_ = applied_ns_ = used_ns_ = parts_.host.now_ns();
   needs_tending_ |= wants_index_ || report_.has_index;
   work_on_store([rows = std::move(rows), path = parts_.folder.path_of(place_)](ShardStore& shard) {
-    return store::and_then(check_presence(path), [&] { return shard.apply(rows); });
+    return check_presence(path).and_then([&] { return shard.apply(rows); });
   });
 }
 

@@ -15,7 +15,6 @@
 #include "store/lmdb/formats.h"
 #include "store/records/labels.h"
 #include "store/records/preview.h"
-#include "store/result.h"
 
 namespace m31::runtime::replication {
 namespace {
@@ -171,7 +170,7 @@ Result<const SpreadSpace*> ReadPlan::find(std::uint32_t space, const store::View
   if (!found) return std::unexpected(store::no_such_space(space));
   if (!view || view->is_present() || !found->known->space.options.versioning) return found;
   store::Tables tables(moment_->txn);
-  return store::map_value(store::ViewReader::open(tables, *found->known, *view), [&](const auto&) { return found; });
+  return store::ViewReader::open(tables, *found->known, *view).transform([&](const auto&) { return found; });
 }
 
 template <class Query>
@@ -256,7 +255,7 @@ ReadPlan::Combine ReadPlan::plan_for(const queries::Explain& query) {
   if (!asked) return failing_with(asked.error());
   return merging<store::SearchFigures>([query, space = (*asked)->known](const auto& parts) {
     store::Predicate predicate;
-    return store::map_value(predicate.assign(*space, query.conditions), [&] {
+    return predicate.assign(*space, query.conditions).transform([&] {
       return store::explain_search(*space, predicate, !query.view.is_present(), merge_figures(parts));
     });
   });
@@ -270,8 +269,9 @@ Result<std::vector<std::uint64_t>> ReadPlan::ask_for_changes(std::uint32_t space
   if (store::is_watch_due(tables, space, wall_ns_))
     return std::unexpected(store::Error{store::ErrorCode::not_writable, "the watch has to be renewed"});
   store::Predicate predicate;
-  const auto is_valid = store::and_then(predicate.assign(*(*found)->known, ask.conditions),
-                                        [&] { return store::check_position(tables, *(*found)->known, ask.position); });
+  const auto is_valid = predicate.assign(*(*found)->known, ask.conditions).and_then([&] {
+    return store::check_position(tables, *(*found)->known, ask.position);
+  });
   if (!is_valid) return std::unexpected(is_valid.error());
   std::vector<std::uint64_t> stamps;
   for (ShardId shard{space}; shard.number < (*found)->shards.size(); ++shard.number) {

@@ -6,7 +6,6 @@
 #include "kernel/data/codec.h"
 #include "runtime/shared_store/queries/queries.h"
 #include "store/files/files.h"
-#include "store/result.h"
 
 namespace m31::runtime::replication {
 namespace {
@@ -15,7 +14,7 @@ using Answer = store::Result<std::string>;
 
 template <class T>
 Answer value_or_failure(const store::Result<T>& result) {
-  return store::map_value(result, [](const T& value) { return codec::encode(value); });
+  return result.transform([](const T& value) { return codec::encode(value); });
 }
 
 Answer result_unless_damaged(std::string result) {

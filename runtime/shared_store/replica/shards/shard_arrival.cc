@@ -72,7 +72,7 @@ void ShardArrival::write(RowPage page, std::function<void(const store::Result<vo
   auto work = [environment = std::move(environment_), page = std::move(page), folder = folder_, path = path_,
                place = place_]() mutable {
     auto opened = environment ? store::Result<SharedEnvironment>(std::move(environment)) : create_environment(path);
-    auto done = store::and_then(opened, [&](const SharedEnvironment& to) { return append_row_page(*to, page); });
+    auto done = opened.and_then([&](const SharedEnvironment& to) { return append_row_page(*to, page); });
     if (done && !page.next) {
       opened->reset();
       done = folder.install(path, place);
