@@ -15,17 +15,17 @@ import sys
 import tarfile
 import tempfile
 
-SHIPPED_VERSION = "2.0.0"
+SHIPPED_VERSION = "2.0.1-r.2"
 ARCHITECTURES = {"x86_64": "x64", "aarch64": "arm64"}
 # The older version is for the tests of M31_DUCKDB.
 SHA256 = {
-    "x64@2.0.0":
-        "2f9b6e86ad150db10be37ba9488840ef80d13e5bc19cc9c38a67f0969ef3e556",
-    "arm64@2.0.0":
-        "7beb1a3497a24a5ae4de0fbd530d369ef32c557e64fef2ccf332ae4e1308a2d5",
-    "x64@1.5.6":
+    "x64@2.0.1-r.2":
+        "54e7d80e9a4ff43c1b630bba24b9c5a60720797bc1d7ea3d4aa1644ba090cd54",
+    "arm64@2.0.1-r.2":
+        "b103a8c0baed832573e7dfb82f9fcd69c19230f4616f4153f6b508789cc044e2",
+    "x64@1.5.6-r.1":
         "1b9f82478539bb9a1d1df44bd103121a12ae52142c07158dc52b97d2ec1d69ff",
-    "arm64@1.5.6":
+    "arm64@1.5.6-r.1":
         "3a45a6305b3235a781ed9de25aa795a3862acd042782d1f864e1bdb656de212b",
 }
 FILES = ("libduckdb.so", "LICENSE")
@@ -63,7 +63,7 @@ def is_fetched(release: str, folder: pathlib.Path) -> bool:
 def fetch(release: str, folder: pathlib.Path) -> None:
     if release not in SHA256:
         raise NotFetched(f"no package is pinned for {release}")
-    package = f"@duckdb/node-bindings-linux-{release}-r.1"
+    package = f"@duckdb/node-bindings-linux-{release}"
     with tempfile.TemporaryDirectory() as scratch:
         archive = download(package, pathlib.Path(scratch))
         found = hashlib.sha256(archive.read_bytes()).hexdigest()

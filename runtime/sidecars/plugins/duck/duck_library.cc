@@ -38,7 +38,7 @@ void* load_library() {
       reasons += path + " cannot be loaded: " + (reason ? reason : "it is not DuckDB") + "\n";
   }
   throw Error(reasons + "DuckDB is not installed: run `npm install --prefix ~/.local/lib/m31 " + package +
-              "@2.0.0-r.1`, or set M31_DUCKDB to the path of libduckdb.so");
+              "@2.0.1-r.2`, or set M31_DUCKDB to the path of libduckdb.so");
 }
 
 Version read_version() {
