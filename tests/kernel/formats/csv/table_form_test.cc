@@ -17,14 +17,6 @@ TableForm form(std::string_view text, char usual = ',', const FormSaid& said = {
 // Where the row with the names begins.
 std::string_view rest(std::string_view text, char usual = ',') { return text.substr(form(text, usual).skipped_bytes); }
 
-std::string number(std::string_view cell, bool has_groups = false, char decimal = ',') {
-  TableForm with_comma;
-  with_comma.decimal = decimal;
-  with_comma.has_groups = has_groups;
-  std::string text;
-  return with_point(cell, with_comma, text) ? text : "";
-}
-
 }  // namespace
 
 TEST_CASE("a usual table is told nothing about") {
@@ -34,7 +26,6 @@ TEST_CASE("a usual table is told nothing about") {
     INFO(text);
     const TableForm found = form(text);
     CHECK(found.separator == ',');
-    CHECK(found.decimal == '.');
     CHECK(found.skipped_bytes == 0);
     CHECK(found.told.empty());
   }
@@ -49,6 +40,7 @@ TEST_CASE("the separator is the one that gives each row as many cells") {
   CHECK(form("name;kg, net;note\nIda;3,5;x\nBo;4,25;y\n").separator == ';');
   CHECK(form("name;kg\n").separator == ';');
   CHECK(form("name;kg\nIda;3\n").told.empty());
+  CHECK(form("name;kg\nIda;3,5\n").told.empty());
   // In the cells of a column they separate nothing.
   CHECK(form("id,tags\n1,a;b\n2,c;d\n").separator == ',');
   CHECK(form("remark\na;b\nc\nd;e;f\n").separator == ',');
@@ -87,33 +79,6 @@ TEST_CASE("first rows that can be read in two ways are in doubt") {
   CHECK(form("name,m,kg\n,m,kg\nIda,3,4\n").doubt.contains("seems to hold units"));
   CHECK(form("kind,place\noak,north,west\nelm,south,7\nfir,east,8\n").doubt.contains("`skip: 1`"));
   CHECK(form("name,m\nIda,unknown\nBo,4\n").doubt.empty());
-}
-
-TEST_CASE("a comma marks decimals where a number shows it") {
-  CHECK(form("name;kg\nIda;3,5\n").decimal == ',');
-  CHECK(form("name;kg\nIda;3.5\n").decimal == '.');
-  CHECK(form("name;kg\nIda;1,250\nBo;2,500\n").decimal == '.');
-  CHECK(form("name;kg;t\nIda;3,5;1.25\n").decimal == '.');
-  CHECK(form("name,ids\nIda,\"3,5\"\n").decimal == '.');
-  CHECK(form("name;kg\nIda;1.250,5\n").has_groups);
-  CHECK(form("name,kg\nIda,\"1,250.5\"\nBo,\"2,500\"\n").has_groups);
-  CHECK_FALSE(form("name,kg\nIda,\"1,250\"\nBo,\"2,500\"\n").has_groups);
-  CHECK(form("name;kg\nIda;3,5\n").told.empty());
-
-  CHECK(number("3,5") == "3.5");
-  CHECK(number("-1.234.567,5") == "-1234567.5");
-  CHECK(number("1\u00a0250,40") == "1250.40");
-  CHECK(number("1,5e3") == "1.5e3");
-  CHECK(number("1.234").empty());
-  CHECK(number("1.234", true) == "1234");
-  CHECK(number("1.5").empty());
-  CHECK(number("01.02.2024").empty());
-  CHECK(number("1,2,3").empty());
-  CHECK(number("Ida").empty());
-  CHECK(number("1,250.40", true, '.') == "1250.40");
-  CHECK(number("2,500", true, '.') == "2500");
-  CHECK(number("2,500", false, '.').empty());
-  CHECK(number("1.5", true, '.').empty());
 }
 
 TEST_CASE("what is said is not looked for") {
