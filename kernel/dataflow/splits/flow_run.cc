@@ -176,7 +176,7 @@ void FlowRun::dismiss_mappers() {
 }
 
 void FlowRun::ask_for_records(bool wants_records) {
-  if (!std::exchange(wants_records_, wants_records) && wants_records) queue_->plan().parts_get_cheaper();
+  if (!std::exchange(wants_records_, wants_records) && wants_records) queue_->flow_plan().parts_get_cheaper();
 }
 
 // A pipe cannot be read again, so its parcels must not be lost with an agent.
@@ -188,9 +188,9 @@ bool FlowRun::may_get_depots(vm::Fibril& owner) const {
 // The plan only counts a piece once it has been read.
 std::uint64_t FlowRun::projected(std::uint64_t amount) const {
   constexpr std::uint64_t first_piece_bytes = std::uint64_t{64} << 10;
-  return amount *
-         std::max<std::uint64_t>(
-             vm::files_behind(*job_.origin).size_bytes() / std::max(queue_->plan().bytes_read(), first_piece_bytes), 1);
+  return amount * std::max<std::uint64_t>(vm::files_behind(*job_.origin).size_bytes() /
+                                              std::max(queue_->flow_plan().bytes_read(), first_piece_bytes),
+                                          1);
 }
 
 std::shared_ptr<vm::DepotProxies> FlowRun::open_depots() {
@@ -198,7 +198,7 @@ std::shared_ptr<vm::DepotProxies> FlowRun::open_depots() {
 }
 
 auto FlowRun::repeatable() const -> Repeatable {
-  return {&threads_, job_, recruiter_->sent_job(), recruiter_->agents().another(), queue_->plan().group_bytes(),
+  return {&threads_, job_, recruiter_->sent_job(), recruiter_->agents().another(), queue_->flow_plan().group_bytes(),
           tables_};
 }
 
@@ -206,8 +206,8 @@ auto FlowRun::repeatable() const -> Repeatable {
 void FlowRun::leave_parcels(std::function<void(const Attempt&, const Receipt&)> take) {
   take_receipt_ = std::move(take);
   queue_->prefer_ranges();
-  queue_->plan().parcels_stay_on_agents();
-  if (stays_on_agents()) queue_->plan().parcels_are_kept();
+  queue_->flow_plan().parcels_stay_on_agents();
+  if (stays_on_agents()) queue_->flow_plan().parcels_are_kept();
   ask_for_records(true);
   cancel_attempts();
 }
@@ -216,7 +216,7 @@ void FlowRun::leave_parcels(std::function<void(const Attempt&, const Receipt&)> 
 bool FlowRun::is_within_budget() {
   // Those on agents take no memory here, apart from their results.
   if (job_.needs_agents() && !job_.budget) {
-    if (!recruiter_) queue_->plan().limit_waiting_results(threads_.free_bytes() / 8);
+    if (!recruiter_) queue_->flow_plan().limit_waiting_results(threads_.free_bytes() / 8);
     return true;
   }
   if (recruiter_ && job_.budget) return job_.budget->spend(0);
@@ -224,7 +224,7 @@ bool FlowRun::is_within_budget() {
     return job_.limits.heap_bytes == SIZE_MAX ||
            threads_.has_free_memory(8 * job_.limits.mappers * job_.limits.heap_bytes);
   job_.limits = within_free_memory(job_.budget ? job_.budget->reserve() : vm::FlowBudget::Limits(), threads_);
-  if (job_.limits.mappers > 0) queue_->plan().restrict_to(job_.limits.mappers, job_.limits.heap_bytes);
+  if (job_.limits.mappers > 0) queue_->flow_plan().restrict_to(job_.limits.mappers, job_.limits.heap_bytes);
   return job_.limits.mappers > 0;
 }
 
@@ -240,7 +240,7 @@ NativeStatus FlowRun::follow_tables(NativeCall& call) {
   if (const NativeStatus status = tables_.complete(call, job_.tables); status != NativeStatus::done) return status;
   agents_ = agents_ ? agents_->another() : call.fibril.host->mapper_proxies(call.fibril, *job_.origin);
   if (agents_) tables_.introduce_to(*agents_);
-  queue_->plan().parts_get_cheaper();
+  queue_->flow_plan().parts_get_cheaper();
   return NativeStatus::done;
 }
 
@@ -289,7 +289,7 @@ void FlowRun::commit(vm::Fibril& fibril) {
   if (const std::uint64_t spent_ns = attempt->spent_ns; job_.budget)
     job_.budget->commit(spent_ns, std::min(spent_ns, outcome.work.read_ns + outcome.work.copy_ns));
   outcome.work.elapsed_ns = ns_since(std::exchange(at_cut_since_, std::chrono::steady_clock::now()));
-  queue_->plan().committed(outcome.work);
+  queue_->flow_plan().committed(outcome.work);
   if (lines_) lines_->loop_use().taken += outcome.counts.taken;
   if (!rows_) return;
   if (RunReport* const report = outcome.work.is_typed ? RunReport::of(fibril) : nullptr)
@@ -309,7 +309,7 @@ void FlowRun::note_state(SharedState state) {
 void FlowRun::set_carry(Carry carry) {
   carry_ = std::move(carry);
   carry_slot_ = nullptr;
-  queue_->plan().mappers_hold_items();
+  queue_->flow_plan().mappers_hold_items();
 }
 
 // Returns false if nothing will publish the carry before this attempt.
@@ -336,7 +336,7 @@ void FlowRun::start_attempts() {
     attempt->split = *split;
     attempt->wants_records = wants_records_;
     attempt->leaves_parcel = take_receipt_ && split->pieces.empty();
-    attempt->patience = queue_->plan().patience();
+    attempt->patience = queue_->flow_plan().patience();
     attempt->entry = split->begins_text() ? state_ : state_in_text_;
     if ((rows_ && !attempt->entry) || !link_carry(*attempt)) return;
     attempts_.push_back(attempt);
@@ -357,12 +357,12 @@ bool FlowRun::fits(const Attempt& attempt) const {
 void FlowRun::drop_wrong_attempts() {
   // The reader has passed these cuts, because it was inside a record there.
   const auto is_passed = [&] { return !attempts_.empty() && attempts_.front()->number < queue_->first_number(); };
-  if (is_passed()) queue_->plan().guess_failed();
+  if (is_passed()) queue_->flow_plan().guess_failed();
   for (; is_passed(); attempts_.pop_front()) recruiter_->mappers().cancel(*attempts_.front());
-  if (queue_->plan().abandons_splits()) cancel_attempts();
+  if (queue_->flow_plan().abandons_splits()) cancel_attempts();
   if (!attempts_.empty() && attempts_.front()->number == queue_->first_number() && !fits(*attempts_.front())) {
     cancel_attempts();
-    queue_->plan().guess_failed();
+    queue_->flow_plan().guess_failed();
   }
 }
 
@@ -386,7 +386,7 @@ bool FlowRun::take_attempt() {
 }
 
 FlowRun::Next FlowRun::find_next(NativeCall& call) {
-  FlowPlan& plan = queue_->plan();
+  FlowPlan& plan = queue_->flow_plan();
   MapperPool& mappers = recruiter_->mappers();
   drop_wrong_attempts();
   if (recruiter_->awaits_agents()) {
@@ -418,7 +418,7 @@ FlowRun::Next FlowRun::find_next(NativeCall& call) {
 NativeStatus FlowRun::next_part(NativeCall& call, const code::FnCode* code, std::span<const Slot> arguments) {
   if (std::exchange(is_refused_, false)) {
     taken_ = nullptr;
-    queue_->plan().guess_failed();
+    queue_->flow_plan().guess_failed();
     return done(call, 0);
   }
   if (taken_) {

@@ -56,7 +56,7 @@ Recruiter::Recruiter(vm::FlowThreads& threads, const FlowJob& job, SplitQueue& q
       agents_(std::move(agents)) {}
 
 void Recruiter::recruit(vm::Fibril& owner, std::span<const Slot> arguments) {
-  if (queue_.plan().wants_splits()) recruit_agents(owner, arguments);
+  if (queue_.flow_plan().wants_splits()) recruit_agents(owner, arguments);
   // A mapper joins before it stops counting as starting, so in this order none is missed.
   is_starting_ = sent_job_ && agents_->is_starting();
   counts_ = mappers_->counts();
@@ -66,14 +66,14 @@ void Recruiter::recruit(vm::Fibril& owner, std::span<const Slot> arguments) {
                                   ? !are_agents_at_work && !is_starting_ && threads_.count() > 1
                                   : are_agents_at_work || threads_.count() > 1 || job_.program || job_.is_typed;
   // With held texts, the mappers here take the splits that no holder can read.
-  if ((is_wanted_here || (is_held() && are_agents_at_work)) && queue_.plan().wants_splits())
+  if ((is_wanted_here || (is_held() && are_agents_at_work)) && queue_.flow_plan().wants_splits())
     recruit_here(owner, arguments, std::min<std::size_t>(threads_.count(), job_.limits.mappers));
   // The ranges of held texts are long, so the first ones are already sized for the holders that are still starting.
   if (is_held() && are_agents_at_work)
-    queue_.plan().set_mappers(0, std::max(counts_.sharing, is_starting_ ? planned_at_holders_ : 0));
+    queue_.flow_plan().set_mappers(0, std::max(counts_.sharing, is_starting_ ? planned_at_holders_ : 0));
   else
-    queue_.plan().set_mappers(counts_.here, are_agents_at_work ? counts_.sharing + counts_.others : 0);
-  if (is_exclusive() && are_agents_at_work && queue_.divided_rows()) queue_.plan().keep_on_agents();
+    queue_.flow_plan().set_mappers(counts_.here, are_agents_at_work ? counts_.sharing + counts_.others : 0);
+  if (is_exclusive() && are_agents_at_work && queue_.divided_rows()) queue_.flow_plan().keep_on_agents();
   if (counts_.sharing > 0) queue_.prefer_ranges();
 }
 
@@ -95,9 +95,10 @@ void Recruiter::submit(std::shared_ptr<Attempt> attempt) {
   has_submitted_ = true;
   const Split& split = attempt->split;
   const FileRange& range = split.range;
-  const std::uint64_t expected_ns = queue_.plan().allowed_ns({split.bytes(), range.is_packed}) + ns_for_tables(job_);
+  const std::uint64_t expected_ns =
+      queue_.flow_plan().allowed_ns({split.bytes(), range.is_packed}) + ns_for_tables(job_);
   if (is_held()) {
-    vm::HolderSet holders = holders_of_range(*agents_->holding().holders, range, queue_.plan().group_bytes());
+    vm::HolderSet holders = holders_of_range(*agents_->holding().holders, range, queue_.flow_plan().group_bytes());
     return mappers_->submit_held(std::move(attempt), std::move(holders), expected_ns);
   }
   const SplitSchedule::Reach farthest = farthest_reach(split);
@@ -120,7 +121,7 @@ SplitSchedule::Reach Recruiter::farthest_reach(const Split& split) const {
 
 // Returns null if there is no mapper to be had at present.
 std::unique_ptr<Mapper> Recruiter::make_mapper(vm::Fibril& owner, std::span<const Slot> arguments) {
-  FlowPlan& plan = queue_.plan();
+  FlowPlan& plan = queue_.flow_plan();
   const bool is_only_sent = job_.needs_agents() && !sent_job_;
   if (!is_only_sent && !threads_.has_free_memory(std::min(spare_bytes_min, job_.limits.heap_bytes)))
     return plan.go_alone(), nullptr;
@@ -159,7 +160,7 @@ void Recruiter::recruit_here(vm::Fibril& owner, std::span<const Slot> arguments,
 }
 
 std::size_t Recruiter::wanted_on_agents(FlowPlan::Input left) const {
-  const std::size_t worthwhile = queue_.plan().mappers_worth_starting(left, sent_bytes());
+  const std::size_t worthwhile = queue_.flow_plan().mappers_worth_starting(left, sent_bytes());
   if (job_.stays_on_agents) return std::max<std::size_t>(worthwhile, 1 + left.bytes / persisted_bytes_per_mapper);
   if (is_held()) return std::max(worthwhile, agents_->holding().agents);
   if (is_exclusive()) return std::max<std::size_t>(worthwhile, 1);
@@ -188,7 +189,7 @@ void Recruiter::recruit_agents(vm::Fibril& owner, std::span<const Slot> argument
       mappers_->add_agents(agents_, *job);
       sent_job_ = std::move(job);
     } catch (const std::bad_alloc&) {
-      return queue_.plan().go_alone();
+      return queue_.flow_plan().go_alone();
     }
   }
   has_packed_files_ = has_packed_files_ || (left.is_packed && job_.origin->inputs().count() > 1);

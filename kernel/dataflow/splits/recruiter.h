@@ -57,7 +57,7 @@ class Recruiter {
   bool is_exclusive() const { return agents_ && agents_->is_exclusive(); }
   bool is_held() const { return agents_ && agents_->holding().holders; }
   bool sends_blocks(bool is_packed) const {
-    return !is_held() && (is_exclusive() || queue_.plan().is_worth_sending(is_packed));
+    return !is_held() && (is_exclusive() || queue_.flow_plan().is_worth_sending(is_packed));
   }
 
   vm::FlowThreads& threads_;

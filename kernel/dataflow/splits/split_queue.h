@@ -35,7 +35,7 @@ class SplitQueue final : public PieceSource {
   void pass() override;  // The reader goes on with the first split.
 
   // ---- for the flow, while the reader stands at a cut
-  FlowPlan& plan() { return plan_; }
+  FlowPlan& flow_plan() { return plan_; }
   using PieceSource::origin;
   // Splits are numbered in their order. These are the numbers of those that are waiting.
   std::uint64_t first_number() const { return first_number_; }

@@ -29,7 +29,7 @@ ConnectionId FdTransport::dial(const Address& to) {
 }
 
 void FdTransport::connect(ConnectionId id, const Address& to) {
-  const auto connected = [this, id](std::expected<Fd, std::string> socket) {
+  const auto connected = [this, id](std::expected<Fd, std::string>&& socket) {
     socket ? open(id, std::move(*socket), {}) : fail(id, socket.error());
   };
   if (to.kind == Address::Kind::local) return connected(connect_locally(to.host));

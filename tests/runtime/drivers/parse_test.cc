@@ -249,9 +249,9 @@ TEST_CASE("a helper killed while idle is replaced without anybody noticing") {
 
 TEST_CASE("the helper is kept and has one descriptor for us, two for nothing") {
   ParseStage stage;
-  stage.unzip("stored.zip");
+  REQUIRE(stage.unzip("stored.zip"));
   auto first = helpers_of(stage.io, *stage.parsers);
-  for (int i = 0; i < 10; ++i) stage.unzip("stored.zip");
+  for (int i = 0; i < 10; ++i) REQUIRE(stage.unzip("stored.zip"));
   CHECK(helpers_of(stage.io, *stage.parsers) == first);
   REQUIRE(first.size() == 1);
   // /proc/PID/fd is closed to us (the helper is not dumpable) unless we are root.
@@ -265,7 +265,7 @@ TEST_CASE("the helper is kept and has one descriptor for us, two for nothing") {
 
 TEST_CASE("the helper has given up what it does not need") {
   ParseStage stage;
-  stage.unzip("stored.zip");
+  REQUIRE(stage.unzip("stored.zip"));
   auto helpers = helpers_of(stage.io, *stage.parsers);
   REQUIRE(helpers.size() == 1);
   CHECK(getpgid(helpers[0]) == helpers[0]);                // Ctrl-C at the terminal is not for it

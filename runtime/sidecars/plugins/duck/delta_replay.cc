@@ -25,7 +25,7 @@ constexpr int reader_version_max = 3;
 }
 
 // Returns null if there is no such member.
-const Json& member(const Json& object, const std::string& name) {
+[[gnu::no_dangling]] const Json& member(const Json& object, const std::string& name) {
   static const Json none;
   return object.contains(name) ? object[name] : none;
 }

@@ -187,9 +187,9 @@ TEST_CASE("addresses that are none") {
 
 TEST_CASE("connections are used again") {
   HttpStage stage;
-  stage.get("/ok");
+  REQUIRE(stage.get("/ok"));
   int before = std::stoi(stage.body("/connections"));
-  for (int i = 0; i < 20; ++i) stage.get("/ok");
+  for (int i = 0; i < 20; ++i) REQUIRE(stage.get("/ok"));
   CHECK(std::stoi(stage.body("/connections")) == before);
 }
 
@@ -230,7 +230,7 @@ TEST_CASE("requests on their way when the node stops are answered") {
   std::vector<std::future<Reply>> replies;
   {
     HttpStage stage;
-    stage.get("/ok");
+    REQUIRE(stage.get("/ok"));
     for (int i = 0; i < 40; ++i) replies.push_back(stage.start("/slow", i));
     REQUIRE(server_holds(16));
   }
