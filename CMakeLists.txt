@@ -1,15 +1,24 @@
 # M31: one static library for each folder, thin executables on top, tests beside them.
 # Folders are globbed (CONFIGURE_DEPENDS): a new .cc needs no edit here, and an empty folder is no error.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(m31 VERSION 0.6.0 LANGUAGES CXX)
 
 option(TORMENT "Collect at each allocation, one unit of fuel, move fibrils at each suspension" OFF)
 set(SANITIZE "" CACHE STRING "Sanitizers to build with: address,undefined or thread")
 
 # ---------------------------------------------------------------------------------------- compiler
-set(CMAKE_CXX_STANDARD 23)
+set(oldest_gcc 16)
+if(CMAKE_CROSSCOMPILING)
+  set(oldest_gcc 15) # It is the latest cross compiler that could be tested.
+endif()
+if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU" OR CMAKE_CXX_COMPILER_VERSION VERSION_LESS oldest_gcc)
+  message(FATAL_ERROR "M31 needs GCC ${oldest_gcc} or later, but ${CMAKE_CXX_COMPILER} is ${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}. "
+                      "Set CXX to the newer compiler, and remove ${CMAKE_BINARY_DIR}.")
+endif()
+set(CMAKE_CXX_STANDARD 23) # GCC 16 has only a part of C++26.
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS ON) # computed goto, __int128
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF) # There are none, and the scan would preprocess every file a second time.
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 set(CMAKE_LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
@@ -28,14 +37,14 @@ endif()
 include(cmake/batches.cmake)
 include(cmake/batch_groups.cmake)
 
-# -Wrestrict misfires on std::string concatenation in g++ 12 (PR105651), -Wdangling-pointer on vm::Root, which unlinks itself.
+# -Wdangling-pointer misfires on vm::Root, which unlinks itself.
 # Designated initialisers leave out what has a zero to begin with, on purpose.
 # `??)` is text of ours, not a trigraph (which C++23 does not have).
 # Each version of g++ has its own false warnings. They stop the build only with the version that CI uses.
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION MATCHES "^12\\." AND NOT CMAKE_CROSSCOMPILING)
-  set(warnings_are_errors -Werror)
+if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS 17 AND NOT CMAKE_CROSSCOMPILING)
+  set(CMAKE_COMPILE_WARNING_AS_ERROR ON)
 endif()
-add_compile_options(-Wall -Wextra ${warnings_are_errors} -Wno-restrict -Wno-dangling-pointer -Wno-trigraphs -Wno-missing-field-initializers)
+add_compile_options(-Wall -Wextra -Wno-dangling-pointer -Wno-trigraphs -Wno-missing-field-initializers)
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   # Nodes have to compute what x86-64 computes, where a char has a sign and a product is rounded before it is added to.
   # -Wpsabi only notes a change from g++ 10.
@@ -52,7 +61,7 @@ if(SANITIZE)
     # More than half of the build's time, for what the rest mostly finds as well; the preset asan has them.
     set(unchecked -fno-sanitize=null,object-size,vptr -fno-sanitize-address-use-after-scope)
   endif()
-  # With sanitizers in, g++ 12 reports uninitialised uses that are none.
+  # With sanitizers in, g++ reports uninitialised uses that are none.
   add_compile_options(-fsanitize=${SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all ${unchecked} -O1 -g1
                       -Wno-maybe-uninitialized -Wno-array-bounds -Wno-stringop-overflow -Wno-tsan)
   add_link_options(-fsanitize=${SANITIZE})
@@ -123,20 +132,25 @@ function(m31_library name)
   endif()
 endfunction()
 
-# SHARED_RUNTIME: for what links libraries of C++ that are shared, so that there is one libstdc++.
+# The programs have to run where libstdc++ is older than the compiler's. Their own copy is hidden from Debian's shared libraries, which
+# keep using the system's.
+function(m31_own_runtime target)
+  if(M31_STATIC)
+    target_link_options(${target} PRIVATE -static-libstdc++ -static-libgcc LINKER:--exclude-libs,ALL)
+  endif()
+endfunction()
+
 function(m31_executable name)
-  cmake_parse_arguments(PARSE_ARGV 1 A "SHARED_RUNTIME" "" "SOURCES;LINK")
+  cmake_parse_arguments(PARSE_ARGV 1 A "" "" "SOURCES;LINK")
   if(NOT A_SOURCES)
     return()
   endif()
   add_executable(${name} ${A_SOURCES})
   target_link_libraries(${name} PRIVATE ${A_LINK})
   m31_fixed_address(${name})
+  m31_own_runtime(${name})
   if(M31_STATIC)
     target_link_options(${name} PRIVATE -no-pie -Wl,--gc-sections -Wl,-z,now)
-    if(NOT A_SHARED_RUNTIME)
-      target_link_options(${name} PRIVATE -static-libstdc++ -static-libgcc)
-    endif()
   endif()
 endfunction()
 
@@ -201,7 +215,6 @@ add_custom_command(OUTPUT ${build_id_cc} DEPENDS ${build_id_files} ${build_id_li
                            -P runtime/cluster/launchers/build_id.cmake)
 m31_library(m31_runtime SOURCES ${runtime_sources} ${build_id_cc} ${python_cc} runtime/sidecars/serve/frames.cc
             LINK m31_store m31_kernel ${BOOST_CONTEXT_ARCHIVE} ${MD_ARCHIVE} Threads::Threads ${CMAKE_DL_LIBS})
-target_compile_options(m31_runtime PRIVATE -Wno-maybe-uninitialized) # g++ 12 misreads the moves of std::expected
 
 m31_sources(shell_sources RECURSE IN shell EXCLUDE "/main\\.cc$" "_main\\.cc$")
 m31_batches(shell_sources)
@@ -228,7 +241,7 @@ if(M31_HAS_JUPYTER)
   file(GLOB_RECURSE spec_files CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/share/jupyter/*)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${spec_files} ${CMAKE_SOURCE_DIR}/jupyter/pack_spec.py)
   m31_library(m31_jupyter SOURCES ${jupyter_sources} ${spec_cc} LINK m31_runtime ${XEUS_ARCHIVE} PkgConfig::JUPYTER)
-  m31_executable(m31-kernel SHARED_RUNTIME SOURCES ${CMAKE_SOURCE_DIR}/jupyter/main.cc LINK m31_jupyter)
+  m31_executable(m31-kernel SOURCES ${CMAKE_SOURCE_DIR}/jupyter/main.cc LINK m31_jupyter)
 endif()
 
 # Parses hostile input (HTML, archives, YAML, TOML, XML, xlsx, SQL) on behalf of a node, in a process of its own.
@@ -274,15 +287,14 @@ if(M31_HAS_HTTP)
   add_library(m31_http MODULE ${http_sources} kernel/words/text/codecs.cc kernel/words/text/unpacker.cc)
   set_target_properties(m31_http PROPERTIES PREFIX "" POSITION_INDEPENDENT_CODE ON)
   target_link_libraries(m31_http PRIVATE PkgConfig::CURL PkgConfig::CODINGS BZip2::BZip2 Threads::Threads)
-  if(M31_STATIC)
-    target_link_options(m31_http PRIVATE -static-libstdc++ -static-libgcc)
-  endif()
+  m31_own_runtime(m31_http)
 endif()
 # Loaded with dlopen once a stream has a lot of JSON: Debian has no static simdjson.
 if(M31_HAS_SIMDJSON)
   add_library(m31_json MODULE runtime/sidecars/plugins/json/json_plugin.cc)
   set_target_properties(m31_json PROPERTIES PREFIX "" POSITION_INDEPENDENT_CODE ON CXX_VISIBILITY_PRESET hidden)
   target_link_libraries(m31_json PRIVATE simdjson::simdjson)
+  m31_own_runtime(m31_json)
 endif()
 # A launcher copies the libraries of these two beside them (runtime/cluster/launchers/bootstrap.cc). Unlike RUNPATH, RPATH also
 # holds for the libraries that those need.

@@ -4,14 +4,10 @@
 # each row, message or record is hot. Code that runs once for a cell or a split, or that waits for another process, is cold.
 # The first pattern that matches the beginning of a file's path decides. A folder in no group is a hot batch by itself.
 set(M31_OPTIONS_FOR_hot -O2)
-set(M31_OPTIONS_FOR_hottest -O2)
-set(M31_OPTIONS_FOR_cold -O1)
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # These passes take much of the remaining time in large functions.
-  list(APPEND M31_OPTIONS_FOR_cold -fno-inline-functions-called-once -fno-ipa-modref -fno-lifetime-dse -fno-tree-pta)
-  # A large batch can use up the default budget for inlining, and then even calls the functions that hash a short key.
-  list(APPEND M31_OPTIONS_FOR_hottest --param=inline-unit-growth=100)
-endif()
+# A large batch can use up the default budget for inlining, and then even calls the functions that hash a short key.
+set(M31_OPTIONS_FOR_hottest -O2 --param=inline-unit-growth=100)
+# These passes take much of the remaining time in large functions.
+set(M31_OPTIONS_FOR_cold -O1 -fno-inline-functions-called-once -fno-ipa-modref -fno-lifetime-dse -fno-tree-pta)
 # This compiles faster than -O0, because it drops the many small functions of the standard library early.
 set(M31_OPTIONS_FOR_test -Og)
 

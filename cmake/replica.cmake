@@ -27,7 +27,6 @@ m31_sources(replica_sources RECURSE IN runtime/shared_store/replica EXCLUDE "_ma
 m31_batches(replica_sources)
 m31_library(m31_replica SOURCES ${replica_sources} LINK ${shim_archive} m31_runtime)
 add_dependencies(m31_replica m31_raft_shim)
-target_compile_options(m31_replica PRIVATE -Wno-maybe-uninitialized)
 m31_executable(m31-store SOURCES runtime/shared_store/replica/process/store_main.cc LINK m31_replica)
 set_property(SOURCE runtime/shared_store/replica/process/store_main.cc PROPERTY COMPILE_OPTIONS "$<$<CONFIG:Release>:${M31_OPTIONS_FOR_cold}>")
 add_dependencies(m31d m31-store)

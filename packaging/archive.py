@@ -24,6 +24,7 @@ HTTP_PLUGIN = "m31_http.so"
 # The runtime opens this one itself, so no program lists it.
 OPENED_LIBRARY = "libzmq.so.5"
 C_LIBRARY = re.compile(r"(ld-linux.*|lib(c|m|dl|rt|pthread|resolv))\.so")
+DEBIAN_LIBRARIES = f"/usr/lib/{platform.machine()}-linux-gnu"
 OLDEST_GLIBC = (2, 36)
 # These name the prefix. `m31-kernel --install` writes the first one later.
 FILES_WITH_PREFIX = ["share/apparmor", "share/jupyter", "share/systemd"]
@@ -32,8 +33,12 @@ Libraries = dict[str, pathlib.Path]
 
 
 def output(*command: str | pathlib.Path) -> str:
+    # Debian's libraries get its libstdc++, and not that of a newer compiler.
+    variables = {"LC_ALL": "C"}
+    if command[0] == "ldd":
+        variables["LD_LIBRARY_PATH"] = DEBIAN_LIBRARIES
     return subprocess.run(command, check=True, stdout=subprocess.PIPE,
-                          text=True, env={**os.environ, "LC_ALL": "C"}).stdout
+                          text=True, env=os.environ | variables).stdout
 
 
 def needed_by(file: pathlib.Path) -> list[str]:

@@ -12,8 +12,8 @@ libutf8proc-dev libcli11-dev libxxhash-dev libre2-dev libsodium-dev libmd-dev nl
 optional_libraries="libzip-dev libgumbo-dev libexpat1-dev libsqlite3-dev libxlsxwriter-dev libcurl4-openssl-dev libbrotli-dev
 libarchive-dev libyaml-dev libtomlplusplus-dev
 libmicrohttpd-dev libgnutls28-dev libsimdjson-dev xeus-dev uuid-dev cppzmq-dev libzmq3-dev libssl-dev"
-required_packages="g++ cmake ninja-build pkg-config python3 tzdata $required_libraries"
-optional_packages="$optional_libraries golang-go"
+required_packages="libc6-dev binutils ninja-build pkg-config python3 tzdata $required_libraries"
+optional_packages="$optional_libraries golang-go gcc"
 [ "$(uname -m)" != x86_64 ] || optional_packages="$optional_packages libasmjit-dev"
 # Since Debian 13, names such as US/Eastern are in a package of their own.
 [ "$distribution" = debian-12 ] || optional_packages="$optional_packages tzdata-legacy"
@@ -23,25 +23,29 @@ is_tested_distribution() { [ "$distribution" = debian-12 ] || [ "$distribution" 
 describe_needs() {
   name=$(release_field PRETTY_NAME)
   say "M31 is tested on Debian 12 and 13, and this is ${name:-another system}."
-  say "The build needs g++ 12 and CMake 3.25 or later, and the static versions of the required libraries."
+  say "The build needs the static versions of the required libraries."
   say "These packages are required, under Debian's names: $(printf '%s' "$required_packages" | tr '\n' ' ' | sed 's/|[^ ]*//g')"
   say "Without these, some parts are left out: $(printf '%s' "$optional_packages" | tr '\n' ' ')"
 }
 
-# Prints the version that apt would install, without its epoch. It prints nothing if apt has none.
-offered_version() { LC_ALL=C apt-cache policy "$1" 2>/dev/null | sed -n 's/^ *Candidate: \([0-9]*:\)\{0,1\}\([0-9].*\)/\2/p' | head -n 1; }
+is_offered() { LC_ALL=C apt-cache policy "$1" 2>/dev/null | grep -q '^ *Candidate: [0-9]'; }
 
-# require_version PACKAGE VERSION: fails if apt offers only an older version.
-require_version() {
-  offered=$(offered_version "$1")
-  [ -z "$offered" ] || dpkg --compare-versions "$offered" ge "$2" ||
-    fail "nothing was installed: M31 needs $1 $2 or later, and this system has $offered. Use the archive instead (docs/learning/install.md)"
+# require_tool NAME VERSION COMMAND..: fails unless the first number that the command prints is at least VERSION.
+require_tool() {
+  name=$1
+  needed=$2
+  shift 2
+  found=$("$@" 2>/dev/null | grep -oE '[0-9]+(\.[0-9]+)*' | sed -n 1p)
+  printf '%s\n' "$needed" "${found:-0}" | sort -CV ||
+    fail "M31 needs $name $needed or later, and \`$1\` is ${found:-missing}. See docs/learning/install.md for how to get it"
 }
 
-# A compiler or a CMake that the user has installed in another way is left to CMake's own checks.
-require_recent_tools() {
-  [ -n "${CXX:-}" ] || require_version g++ 12
-  command -v cmake >/dev/null 2>&1 || require_version cmake 3.25
+# Debian 12 and 13 have older ones, so apt cannot install these.
+require_build_tools() {
+  # CXX may have options after the program.
+  # shellcheck disable=SC2086
+  require_tool GCC 16 ${CXX:-g++} -dumpfullversion
+  require_tool CMake 4.4 cmake --version
 }
 
 is_optional() { printf '%s\n' "$optional_packages" | tr ' ' '\n' | grep -qxF -- "$1"; }
@@ -54,7 +58,7 @@ only_optional_ones_are_missing() {
 leave_out_unavailable() {
   available=
   for package in $missing; do
-    if [ -z "$(offered_version "$package")" ] && is_optional "$package"; then
+    if ! is_offered "$package" && is_optional "$package"; then
       say "this system does not offer $package, so the part that needs it is left out"
     else
       available="$available$package "

@@ -13,7 +13,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 import shell  # noqa: E402
 import targets  # noqa: E402
 
-PROJECT = f"""cmake_minimum_required(VERSION 3.25)
+PROJECT = f"""cmake_minimum_required(VERSION 4.4)
 project(batches LANGUAGES NONE)
 include({shell.SOURCE_DIR}/cmake/batches.cmake)
 m31_batch_group(joined cold c/ d/)

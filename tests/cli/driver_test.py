@@ -38,7 +38,7 @@ OTHER_APT_GET = """
     echo "$*" >>"$ASKED"
 """
 OTHER_APT_CACHE = """
-    [ "$2" = "$UNKNOWN" ] || echo "  Candidate: 4:$VERSION-1"
+    [ "$2" = "$UNKNOWN" ] || echo "  Candidate: 4:1.0-1"
 """
 # apt closes its status descriptor for the scripts of packages, and so does
 # sudo with all but the first three.
@@ -52,6 +52,8 @@ PRINTING_APT_GET = """
     done
     echo 'Updating symlinks'
 """
+# It tells its version, and builds nothing.
+CMAKE = '[ "$1" = --version ] && echo "cmake version {}"'
 
 
 class Packages(unittest.TestCase):
@@ -59,6 +61,8 @@ class Packages(unittest.TestCase):
         folder = tempfile.TemporaryDirectory(prefix="m31-driver-")
         self.addCleanup(folder.cleanup)
         self.folder = folder.name
+        self.program("g++", "echo 16.1.0")
+        self.program("cmake", CMAKE.format("4.4.0"))
 
     def program(self, name, text):
         path = os.path.join(self.folder, name)
@@ -68,14 +72,14 @@ class Packages(unittest.TestCase):
 
     def build(self, **variables):
         self.program("sudo", 'exec "$@" 3>&-')
-        self.program("cmake", "exit 1")
         asked = os.path.join(self.folder, "asked")
         path = self.folder + os.pathsep + os.environ["PATH"]
         done = subprocess.run(
             [os.path.join(SOURCE_DIR, "m31"), "build"], text=True,
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT, check=False,
-            env={**os.environ, "PATH": path, "ASKED": asked, **variables})
+            env={**os.environ, "PATH": path, "ASKED": asked, "CXX": "",
+                 **variables})
         with open(asked, "a+", encoding="utf-8") as file:
             file.seek(0)
             return done, file.read().splitlines()
@@ -98,9 +102,9 @@ class Packages(unittest.TestCase):
         # This PATH has no sudo.
         tools = os.path.join(self.folder, "tools")
         os.mkdir(tools)
-        for name in ("dirname", "uname", "sed", "tr", "grep"):
+        for name in ("dirname", "uname", "sed", "tr", "grep", "sort"):
             os.symlink(shutil.which(name), os.path.join(tools, name))
-        for name in ("dpkg-query", "apt-get", "id"):
+        for name in ("dpkg-query", "apt-get", "id", "g++", "cmake"):
             os.symlink(f"../{name}", os.path.join(tools, name))
         done, asked = self.build(PATH=tools)
         self.assertIn("are left out: libzip-dev", done.stdout)
@@ -115,7 +119,7 @@ class Packages(unittest.TestCase):
                          1, asked)
         self.assertNotIn("pmstatus", done.stdout)
 
-    def build_on_ubuntu(self, unknown="nothing", version="13.2"):
+    def build_on_ubuntu(self, unknown="nothing"):
         """Returns the output, and the calls of apt-get that install."""
         self.program("dpkg-query", OTHER_DPKG_QUERY)
         self.program("apt-get", OTHER_APT_GET)
@@ -123,12 +127,12 @@ class Packages(unittest.TestCase):
         self.program("os-release", 'ID=ubuntu\nPRETTY_NAME="Ubuntu 24.04"')
         done, asked = self.build(
             M31_OS_RELEASE=os.path.join(self.folder, "os-release"),
-            UNKNOWN=unknown, VERSION=version, CXX="")
+            UNKNOWN=unknown)
         return done.stdout, [call for call in asked if " install " in call]
 
     def test_another_distribution_is_first_told_what_is_needed(self):
         said, installs = self.build_on_ubuntu()
-        self.assertRegex(said, r"(?s)this is Ubuntu 24.04.* g\+\+ 12 .*"
+        self.assertRegex(said, r"(?s)this is Ubuntu 24.04.* static .*"
                                "required.* liblmdb-dev .*m31: installing")
         self.assertRegex(installs[0], "liblmdb-dev libsimdjson-dev$")
 
@@ -142,10 +146,21 @@ class Packages(unittest.TestCase):
         self.assertIn("cannot install: liblmdb-dev", said)
         self.assertEqual(installs, [])
 
-    def test_nothing_is_installed_if_the_compiler_is_too_old(self):
-        said, installs = self.build_on_ubuntu(version="11.2")
-        self.assertIn("needs g++ 12 or later, and this system has 11.2", said)
-        self.assertEqual(installs, [])
+    def test_nothing_is_installed_if_a_tool_is_too_old_or_missing(self):
+        for name, script, message in (
+                ("cmake", CMAKE.format("4.3.10"),
+                 "needs CMake 4.4 or later, and `cmake` is 4.3.10"),
+                ("g++", "echo 9.5.0",
+                 "needs GCC 16 or later, and `g++` is 9.5.0"),
+                ("g++", "exit 127", "and `g++` is missing")):
+            self.program(name, script)
+            said, installs = self.build_on_ubuntu()
+            self.assertIn(message, said)
+            self.assertEqual(installs, [])
+
+    def test_a_later_version_is_compared_as_a_number(self):
+        self.program("cmake", CMAKE.format("4.10.0"))
+        self.assertEqual(len(self.build_on_ubuntu()[1]), 1)
 
 
 if __name__ == "__main__":

@@ -14,7 +14,7 @@ import subprocess
 from collections import Counter
 
 PI_COUNT = 3141
-FOUND_FOLDERS = ["/usr/share/common-licenses", "/usr/share/doc", "/usr/share/perl", "/usr/share/cmake-3.25/Help"]
+FOUND_FOLDERS = ["/usr/share/common-licenses", "/usr/share/doc", "/usr/share/perl"]
 FOUND_ENDINGS = (".txt", ".rst", ".pod", ".md")
 FOUND_FOLDER_BYTES_MAX = 3 << 20
 BOOK_BYTES_MIN = 6 << 10

@@ -11,7 +11,7 @@ import tempfile
 import linters
 from selection import ROOT
 
-CLANG_TIDY = ["clang-tidy-19", "--quiet"]
+CLANG_TIDY = ["clang-tidy-22", "--quiet"]
 FLAGS = ["-std=gnu++23", "-I.", '-DM31_VERSION="0"', "-DUTF8PROC_STATIC", "-w"]
 BATCH_FILES_MAX = 16
 

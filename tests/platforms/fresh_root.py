@@ -2,8 +2,8 @@
 """usage: fresh_root.py SUITE
 
 Makes a minimal root of a Debian release with debootstrap, clones the last
-commit into it, and runs `./m31 demo` and `./m31 test` there. Only the
-compiler's cache is kept from one run to the next."""
+commit into it, and runs `./m31 demo` and `./m31 test` there. The build tools
+come from conda-forge. Only the compiler's cache is kept for the next run."""
 import os
 import pathlib
 import re
@@ -27,7 +27,14 @@ cd /src
 ./m31 demo
 ./m31 test
 """
-ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin", "HOME": "/var/lib/tester",
+# The compiler would link any library that is in its own folder.
+TOOLS = {"/opt/gcc": ["gxx_impl_linux-64=16"],
+         "/opt/tools": ["cmake=4.4", "nodejs=26"]}
+COMPILER = ("/opt/gcc/bin/x86_64-conda-linux-gnu-g++ --sysroot=/ "
+            "-B/usr/lib/x86_64-linux-gnu "
+            "-idirafter /usr/include/x86_64-linux-gnu")
+ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/opt/tools/bin", "CXX": COMPILER,
+               "HOME": "/var/lib/tester",
                "LANG": "C.UTF-8", "CCACHE_DIR": "/var/cache/ccache",
                "NODE_EXTRA_CA_CERTS": "/etc/machine-certificates.pem"}
 
@@ -53,6 +60,10 @@ def make_root(suite, root):
     (root / "etc/dpkg/dpkg.cfg.d/scratch").write_text("force-unsafe-io\n")
     for name in ("HOME", "CCACHE_DIR"):
         pathlib.Path(f"{root}{ENVIRONMENT[name]}").mkdir()
+    for folder, packages in TOOLS.items():
+        run("micromamba", "create", "--yes", "--prefix", f"{root}{folder}",
+            "--relocate-prefix", folder, "--override-channels", "--channel",
+            "conda-forge", *packages)
     run("git", "clone", "--quiet", "--no-hardlinks", ROOT, root / "src")
 
 
