@@ -1,4 +1,4 @@
-// Number formats (ECMA-376, part 1, sections 18.8.30 and 18.8.31), as far as they make a number a date or a time.
+// Number formats (ECMA-376, part 1, sections 18.8.30 and 18.8.31), as far as they make a number a date, time or code.
 #include <algorithm>
 
 #include "runtime/sidecars/parse/xlsx_sheet.h"
@@ -40,6 +40,13 @@ NumberStyle style_of_builtin_format(unsigned id) {
   if (id == 22) return NumberStyle::time;
   return (id >= 14 && id <= 17) || (id >= 27 && id <= 36) || (id >= 50 && id <= 58) ? NumberStyle::day
                                                                                     : NumberStyle::number;
+}
+
+std::size_t code_digits_of_format(std::string_view code) {
+  constexpr std::size_t digits_max = 20;
+  code = code.substr(0, code.find(';'));
+  const bool is_code = code.size() >= 2 && code.size() <= digits_max && code.find_first_not_of('0') == code.npos;
+  return is_code ? code.size() : 0;
 }
 
 }  // namespace m31::runtime

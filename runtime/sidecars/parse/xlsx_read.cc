@@ -134,6 +134,11 @@ Kind kind_of_number(NumberStyle style, double days) {
   return style == NumberStyle::day && std::abs(days - std::round(days)) < half_ms ? Kind::day : Kind::time;
 }
 
+struct CellStyle {
+  NumberStyle of_numbers = NumberStyle::number;
+  std::size_t code_digits = 0;
+};
+
 class BookReader {
  public:
   BookReader(std::string_view book, std::uint64_t entries_max) : book_(book), entries_max_(entries_max) {}
@@ -225,14 +230,15 @@ class BookReader {
   }
 
   void read_styles(const std::string& path) {
-    std::map<unsigned, NumberStyle> own;
+    std::map<unsigned, std::string> own;
     bool is_of_cells = false;
     XmlReader reader{[&](Element element) {
       const auto id = number_in<unsigned>(element["numFmtId"]);
       if (element.name.ends_with("Xfs")) is_of_cells = element.name == "cellXfs";
-      if (element.name == "numFmt") own[id] = style_of_format(element["formatCode"].substr(0, 255));
-      if (element.name == "xf" && is_of_cells)
-        styles_.push_back(own.contains(id) ? own[id] : style_of_builtin_format(id));
+      if (element.name == "numFmt") own[id] = element["formatCode"].substr(0, 255);
+      if (element.name != "xf" || !is_of_cells) return;
+      styles_.push_back(own.contains(id) ? CellStyle{style_of_format(own[id]), code_digits_of_format(own[id])}
+                                         : CellStyle{style_of_builtin_format(id)});
     }};
     read_part(path, reader, true);
   }
@@ -269,8 +275,10 @@ class BookReader {
     // Other programs write integers with more digits than a Float has.
     if (std::abs(number) >= 1e15 && std::abs(number) < 9e18 && text.find_first_of(".eE") == std::string_view::npos)
       return with_text(Kind::integer, std::string(text));
-    const NumberStyle style = cell.style < styles_.size() ? styles_[cell.style] : NumberStyle::number;
-    return {.kind = kind_of_number(style, number), .number = number};
+    const CellStyle style = cell.style < styles_.size() ? styles_[cell.style] : CellStyle();
+    if (style.code_digits > 0 && number >= 0 && number < 1e15 && number == std::floor(number))
+      return with_text(Kind::text, fmt::format("{:0{}}", static_cast<std::int64_t>(number), style.code_digits));
+    return {.kind = kind_of_number(style.of_numbers, number), .number = number};
   }
 
   void close_cell(const OpenCell& cell, SheetPosition here) {
@@ -333,7 +341,7 @@ class BookReader {
   const std::string_view book_;
   const std::uint64_t entries_max_;
   ParseResult result_;  // the first failure; nothing is read after it
-  std::vector<NumberStyle> styles_;
+  std::vector<CellStyle> styles_;
   std::string sheet_names_;
   Sheet sheet_;
   std::size_t shared_texts_ = 0, formulas_ = 0, missing_formulas_ = 0, zero_formulas_ = 0;

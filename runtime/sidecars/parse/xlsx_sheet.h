@@ -13,6 +13,8 @@ namespace m31::runtime {
 enum class NumberStyle : std::uint8_t { number, day, time, clock, elapsed };
 NumberStyle style_of_format(std::string_view code);
 NumberStyle style_of_builtin_format(unsigned id);
+// Returns 5 for the format 00000, which shows the number 2139 as the code 02139, and 0 for other kinds of formats.
+std::size_t code_digits_of_format(std::string_view code);
 
 struct SheetPosition {
   std::size_t row = 0, column = 0;
