@@ -35,7 +35,7 @@ NativeStatus some_tokens(NativeCall& call) {
   TokenSpans::Position at{static_cast<std::size_t>(call.args[1]), static_cast<std::size_t>(call.args[2])};
   const std::size_t before = at.at;
   if (before >= vm::text_of(call.args[0]).size()) return done(call, false);
-  if (before == 0) warn_if_encoded(call.fibril, vm::text_of(call.args[0]));
+  if (before == 0 && !check_not_encoded(call.fibril, vm::text_of(call.args[0]))) return NativeStatus::raised;
   if (before == 0 && vm::text_of(call.args[0]).size() <= Stripe::bytes_max) return all_tokens(call, tokens);
   vm::Root text(call.heap, call.args[0]), pieces(call.heap, vm::make_list(call.heap, true, 0));
   // A stripe without an end of a token gives none: another one, for about a quantum.
@@ -61,7 +61,7 @@ NativeStatus some_lines(NativeCall& call) {
   vm::Root text(call.heap, call.args[0]), pieces(call.heap, vm::make_list(call.heap, true, 0));
   TokenSpans::Position at{static_cast<std::size_t>(call.args[1]), static_cast<std::size_t>(call.args[2])};
   const std::size_t before = at.at;
-  if (before == 0) warn_if_encoded(call.fibril, vm::text_of(text.get()));
+  if (before == 0 && !check_not_encoded(call.fibril, vm::text_of(text.get()))) return NativeStatus::raised;
   while (at.at - before < Stripe::bytes_max) {
     if (at.at >= vm::text_of(text.get()).size()) break;
     const LineSpan line = line_at(vm::text_of(text.get()), at.at);

@@ -29,7 +29,7 @@ NativeStatus add_stage(NativeCall& call, Stage stage) {
 }
 
 NativeStatus stream_of_text(NativeCall& call, Stage stage) {
-  warn_if_encoded(call.fibril, vm::text_of(call.args[0]));
+  if (!check_not_encoded(call.fibril, vm::text_of(call.args[0]))) return NativeStatus::raised;
   auto* const stream = new TextStream(reader_of_lines(counted_text(call.args[0])), {stage});
   return done(call, vm::make_handle(call.heap, stream));
 }

@@ -67,7 +67,7 @@ NativeStatus split_all(NativeCall& call, Split split) {
     list.set(vm::make_list(call.heap, true, 0));
   }
   const bool one = call.types[0]->kind == types::TypeKind::string;
-  if (one && !resumed(call)) warn_if_encoded(call.fibril, vm::text_of(call.args[0]));
+  if (one && !resumed(call) && !check_not_encoded(call.fibril, vm::text_of(call.args[0]))) return NativeStatus::raised;
   vm::Root input(call.heap, first_argument(call));
   vm::Root text(call.heap, 0);
   std::size_t worked = 0;
@@ -97,7 +97,7 @@ NativeStatus split_tokens(NativeCall& call, Tokens tokens) {
   constexpr std::size_t short_line_bytes = 500;
   if (resumed(call) || call.types[0]->kind != types::TypeKind::string || vm::text_of(call.args[0]).size() > short_line_bytes)
     return split_all(call, SplitTokens{tokens});
-  warn_if_encoded(call.fibril, vm::text_of(call.args[0]));
+  if (!check_not_encoded(call.fibril, vm::text_of(call.args[0]))) return NativeStatus::raised;
   Stripe stripe;
   stripe.cut(byte_scan(), tokens, false, false, vm::text_of(call.args[0]));
   stripe.find_edges(byte_scan());

@@ -75,8 +75,7 @@ class Encodings(shell.ShellTest):
         for code in ('host.read("a.gz") | lines | count',
                      'for line in lines(host.read("a.gz")): len(line)'):
             with self.subTest(code):
-                done = self.assert_ok(self.code(code))
-                self.assertIn("files(..) reads such files", done.complaint)
+                self.assert_fails(self.code(code), "read the file with files")
 
     def test_a_stored_file(self):
         for name, data in FORMS.items():

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "kernel/vm/fibril.h"
+#include "kernel/vm/raise.h"
 
 namespace m31::words {
 namespace {
@@ -108,11 +109,10 @@ std::optional<std::uint64_t> TextSource::next_offset() const {
   return holds_nothing && decoder_.passes_bytes_on() && has_offsets ? std::optional(offset_) : std::nullopt;
 }
 
-void warn_if_encoded(vm::Fibril& fibril, std::string_view text) {
-  if (is_encoded(text)) [[unlikely]]
-    vm::warn(
-        fibril,
-        "a string holds compressed data or UTF-16, and is used without decoding: files(..) reads such files as text");
+bool check_not_encoded(vm::Fibril& fibril, std::string_view text) {
+  return !is_encoded(text) ||
+         vm::raise_error(fibril, ErrorKind::bad_data,
+                         "this string holds compressed data or UTF-16: read the file with files(..), which decodes it");
 }
 
 }  // namespace m31::words

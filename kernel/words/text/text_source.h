@@ -87,7 +87,8 @@ class TextSource final : public vm::ChunkSource, private vm::InputSet {
   std::string fault_;
 };
 
-// `lines`, `words` and `split` take a String as it is: tells of one that is compressed or in UTF-16.
-void warn_if_encoded(vm::Fibril& fibril, std::string_view text);
+// `lines`, `words` and `split` take a String as it is: it returns false after raising BadData for one that is
+// compressed or in UTF-16.
+[[nodiscard]] bool check_not_encoded(vm::Fibril& fibril, std::string_view text);
 
 }  // namespace m31::words
