@@ -10,6 +10,8 @@
 #include "kernel/formats/columns/column_lists.h"
 #include "kernel/formats/columns/unpacked_cell.h"
 #include "kernel/vm/cell_box.h"
+#include "kernel/vm/held_errors.h"
+#include "kernel/vm/key_rules.h"
 #include "kernel/vm/spelt_number.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
@@ -91,6 +93,32 @@ class ColumnPacker {
   std::unordered_map<std::uint64_t, std::string_view> numerals_;
   bool has_values_ = false, has_versions_ = false, keeps_texts_ = false;
 };
+
+// `query` is in lower case.
+bool names_column(std::string_view query, std::string_view column) {
+  const std::string name = lower(column);
+  const auto is_in_name = [&](std::size_t at) {
+    return at < query.size() && (std::isalnum(static_cast<unsigned char>(query[at])) != 0 || query[at] == '_');
+  };
+  for (std::size_t at = query.find(name); at != std::string_view::npos; at = query.find(name, at + 1))
+    if (!is_in_name(at - 1) && !is_in_name(at + name.size())) return true;
+  return false;
+}
+
+// args: a table by its columns, and a query. SQL would sum and order the spellings of an undecided column.
+NativeStatus check_decided(NativeCall& call) {
+  const std::string query = lower(vm::text_of(call.args[1]));
+  for (const vm::MapEntry& column : vm::entries_of(call.args[0])) {
+    if (!column.hash || !names_column(query, vm::text_of(column.key))) continue;
+    for (std::size_t i = 0; i < vm::list_count(column.value); ++i) {
+      cancellable_work(sizeof(vm::Box));
+      if (const Slot cell = vm::list_at(column.value, i); vm::is_doubtful(cell))
+        return call.raise(ErrorKind::type_error, fmt::format("the query uses the column `{}`, but {}",
+                                                             vm::text_of(column.key), vm::why_in_doubt(cell)));
+    }
+  }
+  return done(call, 0);
+}
 
 // args: a Map of tables by their names, and the query that reads them. Each becomes a sized name and a sized table.
 NativeStatus pack_tables(NativeCall& call) {
@@ -182,8 +210,10 @@ NativeStatus mark_sheet_cells(NativeCall& call) {
   return done(call, call.args[0]);
 }
 
-constexpr vm::NativeEntry packed_entries[] = {
-    {"columns.markMissing", mark_sheet_cells, 1}, {"columns.pack", pack_tables}, {"columns.unpack", unpack_table}};
+constexpr vm::NativeEntry packed_entries[] = {{"columns.markMissing", mark_sheet_cells, 1},
+                                              {"columns.checkDecided", check_decided},
+                                              {"columns.pack", pack_tables},
+                                              {"columns.unpack", unpack_table}};
 
 }  // namespace
 

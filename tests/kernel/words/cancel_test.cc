@@ -55,6 +55,7 @@ const std::map<std::string_view, std::string_view> long_words = {
     {"any.fitsLeniently",
      "fn f(s: String): 1\nfn f(xs: List[Float]): 2\nx: Any = [toFloat(i) for i in 0..100000]\ny: Any = list(x)\nf(y)"},
     {"columns.pack", "len(_pack([\"t\": [\"a\": _cells(0..50000)]], \"\"))"},
+    {"columns.checkDecided", "_checkDecided([\"a\": _cells(0..100000)], \"a\")"},
     {"document.unpack", "len(_documentValue(unhex(\"0002\" + repeat(\"000107\", 50000) + \"05\")))"},
     {"columns.unpack", "len(_unpacked(unhex(\"000100\" + repeat(\"0107\", 50000))))"},
     {"table.grid", "len(table([{a: i} for i in 0..50000], digits: 2))"},
