@@ -143,13 +143,6 @@ bool is_code(std::string_view text) {
   return text.size() > 1 && (text[0] == '0' || is_large) && digits_at(text, 0) == text.size();
 }
 
-bool code_equals(std::string_view text, double number) {
-  text = without_blanks(text);
-  std::int64_t value = 0;
-  return is_code(text) && std::from_chars(text.data(), text.data() + text.size(), value).ec == std::errc() &&
-         static_cast<double>(value) == number;
-}
-
 std::optional<bool> read_bool(std::string_view text) {
   const auto is = [word = without_blanks(text)](std::string_view lower) {
     return std::ranges::equal(word, lower, {}, [](char c) { return c | 0x20; });

@@ -76,8 +76,6 @@ bool read_number(std::string_view text, CellNumber& number);
 
 // Digits with a leading zero, or more of them than an Int has: 01001, 12345678901234567890.
 bool is_code(std::string_view text);
-// Returns whether `text` is a code with leading zeros for this number.
-bool code_equals(std::string_view text, double number);
 
 // Reads true or false in any letter case.
 std::optional<bool> read_bool(std::string_view text);

@@ -26,6 +26,18 @@ bool has_valid_iso_day(std::string_view cell) {
          (day <= 28 || CivilDay{100 * number(0) + number(2), month, day}.exists());
 }
 
+// REQUIRES: the cell has the layout of a date or time.
+bool has_usual_iso_clock(std::string_view cell) {
+  constexpr std::size_t hour_at = 11, minute_at = 14, second_at = 17;
+  const auto is_below = [&](std::size_t at, std::string_view bound) {
+    return at + 2 <= cell.size() && is_ascii_digit(cell[at]) && is_ascii_digit(cell[at + 1]) &&
+           cell.substr(at, 2) < bound;
+  };
+  if (cell.size() < hour_at) return true;
+  const bool has_seconds = cell.size() >= second_at && cell[second_at - 1] == ':';
+  return is_below(hour_at, "24") && is_below(minute_at, "60") && (!has_seconds || is_below(second_at, "60"));
+}
+
 KindOfColumn doubtful(Doubt doubt, Readings readings) {
   return {.of = Of::doubtful, .decimal = readings == with_point ? '.' : '\0', .doubt = doubt, .readings = readings};
 }
@@ -177,7 +189,8 @@ Readings ColumnSurvey::add_number(std::string_view cell, const Notation& notatio
 }
 
 Readings ColumnSurvey::add_moment(std::string_view cell, const Notation& notation) {
-  if (const std::uint16_t layout = cell.size() > 5 ? layout_of(cell) : 0; layout != 0 && has_valid_iso_day(cell)) {
+  if (const std::uint16_t layout = cell.size() > 5 ? layout_of(cell) : 0;
+      layout != 0 && has_valid_iso_day(cell) && has_usual_iso_clock(cell)) {
     add_layout(layout);
     has_times_ |= layout > 1;
     return as_moment;
