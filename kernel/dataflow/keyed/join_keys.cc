@@ -109,15 +109,17 @@ bool does_string_match(Unboxed string, Unboxed other, bool is_parsed) {
 }
 
 // A table that has only the versions 3.1 and 3.10 reads them as numbers, and one that also has 3.9.2 as text.
-bool are_other_versions(Unboxed string, Unboxed number) {
+bool are_other_versions(Unboxed string, Unboxed number, bool is_spelt) {
   if (!vm::is_numeral(string.box) || !is_number_part(number) || !vm::cell_format(number.box)) return false;
   vm::CellText room;
   const std::string_view text = vm::text_of(string.value), spelling = vm::text_of_cell(number.box, room);
-  return text != spelling && text.contains('.') && spelling.contains('.');
+  return text != spelling &&
+         (is_spelt ? text.contains('.') || spelling.contains('.') : text.contains('.') && spelling.contains('.'));
 }
 
 bool do_parts_match(Unboxed a, Unboxed b, bool is_spelt, bool is_parsed) {
-  if (is_gap_part(a) || is_gap_part(b) || are_other_versions(a, b) || are_other_versions(b, a)) return false;
+  if (is_gap_part(a) || is_gap_part(b) || are_other_versions(a, b, is_spelt) || are_other_versions(b, a, is_spelt))
+    return false;
   const auto boxed = [](Unboxed x) { return x.box ? vm::Held{types::basic(TypeKind::any), x.box} : vm::Held(x); };
   if (!vm::is_same_key(boxed(a).type, boxed(a).value, boxed(b).type, boxed(b).value))
     return is_string_part(a) ? does_string_match(a, b, is_parsed)
