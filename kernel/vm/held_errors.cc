@@ -28,8 +28,8 @@ namespace {
 
 std::string about_doubt(std::string_view text, data::CellFormat format) {
   constexpr const char* reasons[] = {
-      "may be either of two numbers: add `decimal: \".\"` or `decimal: \",\"` to specify the decimal mark",
-      "may have the day or the month first: add `dayFirst: True` or `dayFirst: False`",
+      "is in a column that fits two notations of numbers: add `decimal: \".\"` or `decimal: \",\"` to specify the decimal mark",
+      "is in a column that may have the day or the month first: add `dayFirst: True` or `dayFirst: False`",
       "is in a column with different currencies or percent signs: add `formatted: True` to ignore them",
       "is in a column of dates in which some cells are not dates: list those in `missing: [..]`"};
   static_assert(std::size(reasons) == std::to_underlying(data::Doubt::last) + 1);
@@ -44,13 +44,14 @@ std::string why_no_number(std::string_view text, data::CellFormat format) {
     return "the cell " + quoted(text) + " has too many digits for an Int: Float.parse converts it to the nearest Float";
   if (data::is_numeral(format)) return "the cell " + quoted(text) + " is in a column of text";
   data::CellNumber number;
+  if (!format && (data::read_formatted(text, '.', number) || data::read_formatted(text, ',', number)))
+    return quoted(text) + " is a string: " +
+           (data::read_number(text, number) ? "Float.parse converts it to a number, and `| typed` its column" : "`| typed` converts its column to numbers");
   if (!data::read_number(text, number)) {
-    if (data::read_formatted(text, ',', number) && !data::read_formatted(text, '.', number))
-      return "`formatted: True, decimal: \",\"` makes csv and typed read " + quoted(text) + " as a number";
-    if (data::read_formatted(text, '.', number)) return "`formatted: True` makes csv and typed read " + quoted(text) + " as a number";
+    if (data::read_formatted(text, '.', number) || data::read_formatted(text, ',', number))
+      return "the cell " + quoted(text) + " is in a column of text: pass `formatted: True`, and list the cells that are not numbers in `missing: [..]`";
     return format && data::may_mark_missing(text) ? "`missing: [" + quoted(text) + "]` makes csv and typed read it as a missing value" : "";
   }
-  if (!format) return quoted(text) + " is a string: Float.parse converts it to a number";
   return "the cell " + quoted(text) + " is a string, because its column has codes like 01001: csv({<column name>: Int}) reads it as numbers";
 }
 

@@ -4,7 +4,7 @@
 #include <set>
 
 #include "kernel/base/cancel.h"
-#include "kernel/dataflow/sorting/order_check.h"
+#include "kernel/dataflow/keyed/order_check.h"
 #include "kernel/dataflow/sorting/radix_order.h"
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/held.h"

@@ -6,7 +6,7 @@
 
 #include "kernel/base/cancel.h"
 #include "kernel/data/moment.h"
-#include "kernel/dataflow/sorting/order_check.h"
+#include "kernel/dataflow/keyed/order_check.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/held.h"
@@ -85,6 +85,7 @@ struct Search {
         if (const auto order = vm::compare_outlier_values({a, x}, {b, best})) return sign * *order > 0;
         if (!vm::why_not_comparable(x, best).empty()) return refuse_pair(x, best);
       }
+      if ((spells_quantity(x) || spells_quantity(best)) && !why_misordered(x, best).empty()) return refuse_pair(x, best);
       if (a.type != b.type && !(is_number(a) && is_number(b)) && !(data::is_moment(a.type) && data::is_moment(b.type))) return prefers_across(x, best);
       if (a.type->kind == types::TypeKind::string && is_skipped(x) != is_skipped(best)) return is_skipped(best);
     }
@@ -116,6 +117,8 @@ struct Search {
   }
   NativeStatus refuse(NativeCall& call) const {
     if (const std::string why = vm::why_not_comparable(refused[1], refused[0]); !why.empty())
+      return call.raise(ErrorKind::type_error, why);
+    if (const std::string why = why_misordered(refused[1], refused[0]); !why.empty())
       return call.raise(ErrorKind::type_error, why);
     const vm::Held a = vm::held(refused[0]), b = vm::held(refused[1]);
     return call.raise(ErrorKind::type_error, types::show(a.type) + " and " + types::show(b.type) + " have no order" + vm::about_text(refused[is_quantity(a.type)]));

@@ -8,7 +8,7 @@
 
 #include "kernel/code/typed/cell_words.h"
 #include "kernel/dataflow/kept/local_table.h"
-#include "kernel/dataflow/sorting/order_check.h"
+#include "kernel/dataflow/keyed/order_check.h"
 #include "kernel/dataflow/sorting/radix_order.h"
 #include "kernel/vm/packed_list.h"
 #include "kernel/vm/value_ops.h"

@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "kernel/data/moment.h"
+#include "kernel/dataflow/keyed/order_check.h"
 #include "kernel/dataflow/keyed/word_lists.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/fast_paths.h"
@@ -41,7 +42,8 @@ struct Leaders : vm::Object {
       return MarkKind::number;
     case TypeKind::string:
       if (!vm::is_boxed(type)) return MarkKind::string;
-      return vm::is_doubtful(mark) ? MarkKind::unordered : vm::is_numeral(mark) ? MarkKind::numeral : MarkKind::string;
+      if (vm::is_numeral(mark)) return MarkKind::numeral;
+      return vm::is_doubtful(mark) || spells_quantity(mark) ? MarkKind::unordered : MarkKind::string;
     case TypeKind::duration:
       return MarkKind::duration;
     case TypeKind::tuple:

@@ -8,12 +8,12 @@
 #include "kernel/dataflow/keyed/word_lists.h"
 #include "kernel/dataflow/part_files/exchanged_save.h"
 #include "kernel/dataflow/splits/mapper.h"
-#include "kernel/formats/saving/folder_keys.h"
 #include "kernel/formats/saving/row_fields.h"
 #include "kernel/formats/saving/saver.h"
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/ops.h"
 #include "kernel/words/streams/bytes_result.h"
+#include "kernel/words/streams/folder_keys.h"
 #include "kernel/words/streams/record_stream.h"
 
 namespace m31::words {

@@ -161,14 +161,14 @@ class RadixSort {
     if (first == values.end()) return true;
     const vm::Box some = *vm::as<vm::Box>(*first);
     const bool has_strings = vm::held(*first).type->kind == TypeKind::string;
-    const Slot placeholder = has_strings ? *first : some.value;
+    const Slot stand_in = has_strings ? *first : some.value;
     Words is_last;
     for (std::size_t i = 0; i < values.size(); ++i) {
       const Slot cell = values[i];
       if (is_null(cell)) {
         is_last.resize(values.size(), !is_null_last);
         is_last[i] = is_null_last;
-        values[i] = placeholder;
+        values[i] = stand_in;
         continue;
       }
       if (vm::as<vm::Box>(cell)->type_id != some.type_id || vm::is_outlier(cell) || vm::exact_whole(cell)) return false;

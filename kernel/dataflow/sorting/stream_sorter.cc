@@ -101,7 +101,7 @@ NativeStatus StreamSorter::add(NativeCall& call, Slot& kept, Slot item, Slot key
   const bool is_flat = records_.append(item, key, vm::list_count(kept), block_);
   ++block_count_;
   spent(call, block_.size() - before);
-  if (is_in_mapper_ && (!is_flat || block_.size() > Mapper::items_bytes_max))
+  if (is_in_mapper_ && (!is_flat || check_.needs_all_keys() || block_.size() > Mapper::items_bytes_max))
     return call.raise(ErrorKind::limit_exceeded, "only the owner can sort this split");
   if (!is_flat) {
     const vm::Root held(call.heap, item);

@@ -10,9 +10,9 @@
 #include <string>
 
 #include "kernel/dataflow/exchange/early_parts.h"
+#include "kernel/dataflow/keyed/order_check.h"
 #include "kernel/dataflow/sorting/external_sort.h"
 #include "kernel/dataflow/sorting/item_records.h"
-#include "kernel/dataflow/sorting/order_check.h"
 #include "kernel/words/streams/native_state.h"
 
 namespace m31::words {

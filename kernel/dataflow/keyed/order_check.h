@@ -1,5 +1,5 @@
 // OrderCheck: looks at the keys of a sort for cells that have no order, or whose order is not the one that is meant.
-// These are undecided cells, and dates that would be ordered by their spellings.
+// These are undecided cells, and dates, times of day and amounts that would be ordered by their spellings.
 #pragma once
 
 #include <optional>
@@ -11,6 +11,11 @@
 
 namespace m31::words {
 
+// Returns whether it is a string whose order may be that of an amount or a time of day.
+bool spells_quantity(vm::Slot boxed);
+// Returns the error for two boxed values that would be ordered by such a spelling, or "".
+std::string why_misordered(vm::Slot a, vm::Slot b);
+
 class OrderCheck {
  public:
   // A column of strings counts as dates if so many of its first strings are dates.
@@ -20,8 +25,22 @@ class OrderCheck {
   [[nodiscard]] bool add(vm::Fibril& fibril, vm::Held key) { return !key.type->is_ref || add_key(fibril, key); }
   [[nodiscard]] bool finish(vm::Fibril& fibril) const;
   [[nodiscard]] static bool accepts(vm::Fibril& fibril, const types::Type* type, std::span<const vm::Slot> keys);
+  // Returns whether the keys so far can only be judged together with all others.
+  bool needs_all_keys() const;
 
  private:
+  friend std::string why_misordered(vm::Slot a, vm::Slot b);
+
+  // The amounts or times of day among the strings of a Part. They do not count if it has other text.
+  struct Quantities {
+    std::size_t width = 0;  // This is the number of digits with which the first amount begins.
+    bool has_text = false, has_numbers = false, has_amounts = false, is_misordered = false;
+    std::string example;
+
+    void add(vm::Slot cell);
+    std::string fault() const;
+  };
+
   // A key, or one field of it.
   struct Part {
     std::size_t date_count = 0;
@@ -30,6 +49,7 @@ class OrderCheck {
     std::string zone;             // how that time ends, if it has an offset
     std::string example;          // the first date
     bool is_misordered = false;
+    Quantities quantities;
 
     void add_string(std::string_view text, bool is_cell);
     bool check(vm::Fibril& fibril) const;
