@@ -24,8 +24,8 @@ const Expr* first_followed_flow(const Expr& expr) {
   return expr.op == Op::call && expects_streams(*expr.callee) ? &expr : nullptr;
 }
 
-bool has_part(const Expr& expr, const Expr& part) {
-  return &expr == &part || std::ranges::any_of(expr.kids, [&](const Expr* kid) { return has_part(*kid, part); });
+bool holds_expr(const Expr& expr, const Expr& part) {
+  return &expr == &part || std::ranges::any_of(expr.kids, [&](const Expr* kid) { return holds_expr(*kid, part); });
 }
 
 const Expr* with_other_part(const ExprBuilder& build, const Expr& expr, const Expr& part, const Expr& other) {
@@ -83,7 +83,7 @@ class Cutter {
   // Steps such as `uniq` may lie between a reader and the end of its flow, and some consumers are not ends.
   static const Expr* as_repeatable(const ExprBuilder& build, const Expr& written, const Expr* visited) {
     const Expr* const table = table_consumed_by(written);
-    if (!table || !has_part(*visited, *table)) return visited;
+    if (!table || !holds_expr(*visited, *table)) return visited;
     return with_second_attempt(build, {table}, [&](const ExprBuilder::Kids& reader) {
       return with_other_part(build, *visited, *table, *reader[0]);
     });

@@ -3,7 +3,7 @@
 
 #include "kernel/data/column_names.h"
 #include "kernel/formats/csv/row_scanner.h"
-#include "kernel/formats/saving/folder_keys.h"
+#include "kernel/words/streams/folder_keys.h"
 
 namespace m31::words {
 namespace {

@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "kernel/data/codec.h"
-#include "kernel/formats/saving/folder_keys.h"
 #include "kernel/vm/convert.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/ops.h"
+#include "kernel/words/streams/folder_keys.h"
 
 namespace m31::words {
 namespace {

@@ -14,8 +14,8 @@
 
 #include "kernel/formats/parquet/batch_column.h"
 #include "kernel/formats/parquet/file_columns.h"
-#include "kernel/formats/saving/folder_keys.h"
 #include "kernel/vm/column_source.h"
+#include "kernel/words/streams/folder_keys.h"
 #include "kernel/words/streams/record_stream.h"
 
 namespace m31::words {

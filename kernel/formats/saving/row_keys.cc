@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "kernel/formats/saving/folder_keys.h"
 #include "kernel/formats/saving/row_fields.h"
+#include "kernel/words/streams/folder_keys.h"
 
 namespace m31::words {
 namespace {

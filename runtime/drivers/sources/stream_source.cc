@@ -14,7 +14,7 @@
 #include "kernel/vm/fibril.h"
 #include "kernel/vm/host.h"
 #include "kernel/vm/layout.h"
-#include "kernel/formats/saving/folder_keys.h"
+#include "kernel/words/streams/folder_keys.h"
 #include "runtime/base/concurrency/progress_text.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/terminal_loan.h"

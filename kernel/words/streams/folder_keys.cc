@@ -1,4 +1,4 @@
-#include "kernel/formats/saving/folder_keys.h"
+#include "kernel/words/streams/folder_keys.h"
 
 #include <algorithm>
 #include <cctype>
