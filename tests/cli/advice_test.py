@@ -317,14 +317,13 @@ class Sentences(shell.ShellTest):
                 self.assert_refused(done)
                 self.assertIn("{stdin: String}", done.complaint)
 
-    def test_joining_cells_that_look_like_numbers_warns_once(self):
+    def test_joining_cells_that_look_like_numbers_is_refused(self):
         rows = 'rows = csv("a,b\\n1,2\\n3,4\\n007,007")\n'
         done = self.code(rows + "print(rows | map(r => r.a + r.b))")
-        self.assertEqual(done.out, b'["12", "34", "007007"]\n')
-        self.assertEqual(done.complaint.count("Float.parse(a) + "), 1)
+        self.assert_fails(done, "TypeError", "Float.parse(a) + ")
         done = self.code(rows + "a, b = rows[0].a, rows[0].b\n"
                          'print(Float.parse(a) + Float.parse(b), "\\(a)\\(b)",'
-                         ' a + "0", a + rows[2].b)')
+                         ' a + "0", "\\(a)\\(rows[2].b)")')
         self.assertEqual((done.out, done.complaint),
                          (b"3.0 12 10 1007\n", ""))
 

@@ -110,7 +110,10 @@ class Exchange(shell.ShellTest):
                 # The lines of a random cell can look like whole rows.
                 code += "(quotes: True)" if form == "tsv" and len(names) > 1 else ""
                 done = self.assert_ok(self.run_shell("--json", "-c", code, stdin=json.dumps(rows).encode()))
-                self.assertEqual(json.loads(done.out), rows, self.say())
+                back = json.loads(done.out)
+                if form == "tsv":  # For `cut` and its like, an empty string has no quotes, so it comes back as None.
+                    back = [{name: "" if cell is None else cell for name, cell in row.items()} for row in back]
+                self.assertEqual(back, rows, self.say())
 
     def test_rows_of_a_stream_find_their_columns(self):
         data = b'{"a":1}\n{"b":2,"a":3}\n{"a":4}\n'

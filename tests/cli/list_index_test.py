@@ -21,6 +21,7 @@ rows = (files("t.csv") | csv | list) + (files("t.csv") | csv | typed)
 all = plain + (rows | flatMap(r =>
   [r.n, r.comma, r.code, r.version, r.day, r.at, r.flag, r.text]))
 fn asAny(x: Any): x
+fn has(xs: Any, x: Any): try: x in xs catch e: show(e)
 fn compare(items, wanted, filler):
   found = 0
   for item in items:
@@ -30,7 +31,7 @@ fn compare(items, wanted, filler):
     for x in wanted:
       assert (x in long) == (x in short), "\\(x) in \\(short)"
       if x in long: found += 1
-    for x in all: assert (x in held) == (x in heldShort), "\\(x) in \\(short)"
+    for x in all: assert has(held, x) == has(heldShort, x), "\\(x) \\(short)"
   found
 print(compare(all, all, asAny([0])) > 2 * len(all))
 pairs = all | map(x => ("a", x))

@@ -52,7 +52,7 @@ class Tables(shell.ShellTest):
         self.assert_files(
             {"a.csv": TREES, "b.csv": "height\n19\n"},
             [{"kind": "fir", "height": 31}, {"kind": "oak", "height": 24},
-             {"kind": "", "height": 19}],
+             {"kind": None, "height": 19}],
             ["in/b.csv, line 1: there is no column `kind`"])
 
     def test_a_column_that_a_file_adds_is_kept(self):
@@ -60,7 +60,7 @@ class Tables(shell.ShellTest):
             {"a.csv": "kind\nfir\n", "b.csv": "age,kind\n80,elm\n",
              "c.csv": "kind\nyew\n"}))
         self.assertEqual(json.loads(done.out)[1:], [
-            {"kind": "elm", "age": 80}, {"kind": "yew", "age": ""}])
+            {"kind": "elm", "age": 80}, {"kind": "yew", "age": None}])
 
     def test_typed_columns_of_files(self):
         files = {"a.csv": TREES, "b.csv": "height,kind\n19,elm\n"}
@@ -116,14 +116,16 @@ class Tables(shell.ShellTest):
 
     def test_numbers_that_may_be_two(self):
         found, complaint = self.read("a;b\n1,5;1.234\n2,5;7\n")
-        self.assertEqual(found, [{"a": 1.5, "b": "1.234"}, {"a": 2.5, "b": 7}])
-        self.assertIn("csv, line 2: `1.234` is kept as a string", complaint)
-        found, _ = self.read("a;b\n1,5;1.234\n2,5;1.234,5\n")
+        self.assertEqual(found, [{"a": 1.5, "b": 1234}, {"a": 2.5, "b": 7}])
+        self.assertEqual(complaint, "")
+        found, _ = self.read("a;b\n1;1.234\n2;1.234,5\n")
         self.assertEqual(found[0]["b"], 1234)
-        done = self.run_shell("-c", "stdin | csv({b: Float}) | list",
-                              stdin=b"a;b\n1,5;1.234\n2,5;7\n")
-        self.assertIn('line 2, row 1: column `b`: expected Float, '
-                      'found "1.234"', done.complaint)
+        undecided = "a;b\n1;1.234\n2;7\n"
+        self.assertEqual(self.read(undecided)[0][0]["b"], "1.234")
+        for code in "csv({b: Float}) | list", "csv | sumBy(.b)":
+            done = self.run_shell("-c", "stdin | " + code,
+                                  stdin=undecided.encode())
+            self.assert_fails(done, '"1.234"', "decimal:")
 
     def test_another_table_among_files(self):
         self.write("a.csv", "kind;m\nfir;31\noak;24\n")
@@ -134,17 +136,19 @@ class Tables(shell.ShellTest):
     def test_days_are_no_such_numbers(self):
         found, complaint = self.read("day;m\n03.01.2026;1,5\n14.02.2026;2,5\n")
         self.assertEqual([each["day"] for each in found],
-                         ["03.01.2026", "14.02.2026"])
-        self.assertNotIn("is kept as a string", complaint)
+                         ["2026-01-03", "2026-02-14"])
+        self.assertEqual(complaint, "")
 
     def test_marks_between_thousands(self):
         text = 'a,b\n1,"1,250.40"\n2,"1,200"\n3,"x, y"\n'
         done = self.run_shell("--csv", "-c", "stdin | csv",
                               stdin=text.encode())
         self.assertEqual(self.assert_ok(done).out.decode(), text)
-        done = self.run_shell(
-            "-c", "stdin | csv | filter(r => r.a < 3) | map(.b) | sum",
-            stdin=text.encode())
+        code = "stdin | csv%s | filter(r => r.a < 3) | map(.b) | sum"
+        done = self.run_shell("-c", code % "", stdin=text.encode())
+        self.assert_fails(done, "is in a column of text", "missing:")
+        done = self.run_shell("-c", code % '(missing: ["x, y"])',
+                              stdin=text.encode())
         self.assertEqual(self.assert_ok(done).out, b"2450.4\n")
 
     def test_what_spreadsheets_leave(self):
@@ -157,7 +161,7 @@ class Tables(shell.ShellTest):
             with self.subTest(text):
                 self.assertEqual(self.read(text)[0], rows)
         self.assertEqual(self.read("a,b\n,\n1,2\n")[0],
-                         [{"a": "", "b": ""}, {"a": 1, "b": 2}])
+                         [{"a": None, "b": None}, {"a": 1, "b": 2}])
         found, complaint = self.read("a,\n1,\n2,x\n")
         self.assertEqual(found, [{"a": 1}, {"a": 2, "column 2": "x"}])
         self.assertIn("csv, line 3: a cell has no header", complaint)

@@ -38,9 +38,9 @@ class KeyedSums(shell.ShellTest):
     def test_missing_values_count_as_zero(self):
         self.check("a,12 b, a,NA a,30 c,0.5", '["a": 42, "b": 0, "c": 0.5]')
 
-    def test_codes_stay_apart_as_keys_and_are_refused_as_values(self):
+    def test_codes_stay_apart_as_keys_and_are_numbers_as_values(self):
         self.check("01,7 1,2 01,3", '["01": 10, "1": 2]')
-        self.check("a,007 a,2", "TypeError")
+        self.check("a,007 a,2", '["a": 9]')
 
     def test_an_overflow_is_an_error(self):
         self.check(f"a,{2**62} b,1 a,{2**62}", "Overflow")

@@ -1,5 +1,4 @@
-"""How a table is read depends on the next 64 KiB of its file, and not on
-where buffers end."""
+"""How a table is read does not depend on where buffers end."""
 import gzip
 import os
 import sys
@@ -25,11 +24,9 @@ class LookAhead(ShellTest):
                 self.assert_prints(
                     f'files("?.txt") | {reader} | {FIRST_OF_B}', expected)
 
-    def test_a_code_within_reach_makes_the_column_one_of_strings(self):
-        self.check("csv", b"10002,2\n" * 8000 + b"01234,2\n", '"10002"')
-
-    def test_a_code_beyond_it_does_not(self):
-        self.check("csv", b"10002,2\n" * 8200 + b"01234,2\n", "10002")
+    def test_a_code_anywhere_makes_the_column_one_of_strings(self):
+        for count in 8000, 8200:
+            self.check("csv", b"10002,2\n" * count + b"01234,2\n", '"10002"')
 
     def test_a_path_within_reach_rules_out_escapes(self):
         start, path = b"x\\ty\t2\n", b"C:\\data\t2\n"

@@ -83,8 +83,8 @@ class RefusedSplits(ResumedTest):
         self.write_input(usual)
         self.write("in1.csv", "id,k,a,w\n" + "1,2,3,4\n" * 10_000)
         self.write("in2.csv", "id,k,a,note\n" + usual(5) * 10_000)
-        for end in ("sumBy(.k, .w)", "last(2)", "count"):
-            self.check(JOINED, end, **FORCED)
+        for end, status in ("sumBy(.k, .w)", 0), ("last(2)", 1), ("count", 1):
+            self.check(JOINED, end, status, **FORCED)
 
     def test_columns_are_not_named_before_a_row_reaches_the_join(self):
         self.write_input(usual)

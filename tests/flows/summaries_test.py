@@ -185,7 +185,7 @@ class Written(shell.ShellTest):
         self.assert_prints(none + "(g => show((len(g), sum(g))))", "(0, 0)")
         self.assert_fails(self.code(none + "(g => g.max())"), "empty list")
 
-    def test_top_warns_if_a_late_code_changes_the_order(self):
+    def test_a_late_code_does_not_change_the_order_of_top(self):
         """As a string, the dropped 9 would be the largest of all."""
         numbers = "k,v\na,9\n" + "".join(
             f"a,{10 + n % 80}\n" for n in range(20_000))
@@ -193,15 +193,17 @@ class Written(shell.ShellTest):
         self.write("word.csv", numbers + "a,none\n")
         for end in ("map(.v) | top(2)", "topBy(.v, 2)",
                     "summarizeBy(.k, g => {best: g.topBy(.v, 2)})"):
-            for name, warnings in ("code.csv", 1), ("word.csv", 0):
+            for name in "code.csv", "word.csv":
                 for processors in 1, 2:
                     with self.subTest(end=end, name=name, cores=processors):
-                        status, _, err = run(
+                        status, out, err = run(
                             self.folder, f'files("{name}") | csv | {end}',
                             processors, M31_SPLIT_BYTES="4000")
-                        self.assertEqual(status, 0, err)
-                        self.assertEqual(err.count(b"already dropped"),
-                                         warnings, err)
+                        if name == "word.csv":
+                            self.assertEqual(status, 1)
+                            self.assertIn(b'missing: ["none"]', err)
+                        else:
+                            self.assertEqual((out.count(b"89"), err), (2, b""))
 
     def test_the_group_may_be_hidden_or_passed_on(self):
         self.check([("", each) for each in (

@@ -81,13 +81,17 @@ class Cells(unittest.TestCase):
                      and self.chance.random() < 0.2 else number(self.chance)
                      for _ in range(300)]
             text = table(cells)
+            # A marker is None among numbers, and a string among text.
+            copy = table(each if each not in MISSING[1:]
+                         else "" if others == MISSING else f'"{each}"'
+                         for each in cells)
             for program in ("stdin | csv", "stdin | csv | list",
                             "csv(host.read(\"/dev/stdin\"))",
                             "stdin | csv | sortBy(.x) | sortBy(.i)"):
                 if "/dev/" in program and "M31_TEST_ATTACHED" in os.environ:
                     continue  # a file of the agent's machine
                 self.assertEqual(run(["--csv", "-c", program], text),
-                                 (0, text, ""), program)
+                                 (0, copy, ""), program)
 
     def test_numbers(self):
         for _ in range(5):
@@ -128,25 +132,24 @@ class Cells(unittest.TestCase):
         done = run(["--json", "-c", "stdin | csv | map(.x) | sort"],
                    table(cells))
         self.assertEqual(done[::2], (0, ""))
-        self.assertEqual(json.loads(done[1]), sorted(cells))
+        self.assertEqual(json.loads(done[1]),
+                         sorted(cells, key=lambda cell: (int(cell), cell)))
 
-    def test_a_late_code_is_told(self):
+    def test_a_late_code_in_a_pipe_is_an_error(self):
         cells = [str(self.chance.randint(1, 9999)) for _ in range(20000)]
         cells += ["0042", "17"]
         program = "stdin | csv | map(.x) | sort"
         status, out, err = run(["--json", "-c", program], table(cells))
-        self.assertEqual((status, [str(x) for x in json.loads(out)]),
-                         (0, sorted(cells)))
-        self.assertEqual(err.count("\n"), 1, err)
-        self.assertIn("csv, line 20002: `0042` is a code", err)
-        advice = 'csv({"x": String})'
-        self.assertIn(f"all columns that you use, as in `{advice}`", err)
+        self.assertEqual((status, out), (1, ""))
+        self.assertIn('20001: column `x`: "0042" does not fit', err)
+        self.assertIn('`types: {"x": String}`', err)
+        advice = 'csv(types: {"x": String})'
         done = run(["--json", "-c", program.replace("csv", advice)],
                    table(cells))
         self.assertEqual(done[::2], (0, ""))
         self.assertEqual(json.loads(done[1]), sorted(cells))
 
-    def test_a_code_in_a_later_file_is_told(self):
+    def test_a_code_in_a_later_file_decides_the_column(self):
         with tempfile.TemporaryDirectory() as folder:
             for name, cells in ("a", ["11", "9"]), ("b", ["7", "08"]):
                 path = os.path.join(folder, name + ".csv")
@@ -154,12 +157,11 @@ class Cells(unittest.TestCase):
                     file.write(table(cells))
             program = f"files(\"{folder}/*.csv\") | csv | map(.x)"
             status, out, err = run(["--json", "-c", program], "")
-            self.assertEqual((status, json.loads(out)),
-                             (0, [11, 9, "7", "08"]))
-            self.assertIn("b.csv: there are codes like 01001 in `x`", err)
+            self.assertEqual((status, json.loads(out), err),
+                             (0, ["11", "9", "7", "08"], ""))
             status, out, err = run(["--json", "-c", program + " | sort"], "")
             self.assertEqual([str(x) for x in json.loads(out)],
-                             ["08", "11", "7", "9"])
+                             ["7", "08", "9", "11"])
 
 
 if __name__ == "__main__":

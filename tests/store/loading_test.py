@@ -84,9 +84,9 @@ class Loading(shell.ShellTest):
         for reader in 'csv | dropColumns(["day", "open"])', "csv | typed":
             self.assert_prints(
                 space + LOAD.replace("| csv", "| " + reader) + show,
-                '[(None, ""), (2.0, "a"), (None, "NA")]')
+                '[(None, None), (2.0, "a"), (None, "NA")]')
         self.write("rows.csv", "id\n1\nNA\n")
-        self.assert_fails(self.code(LOAD), "id: expected Int, found a missing")
+        self.assert_fails(self.code(LOAD), "id: expected Int, found None")
 
     def test_nested_json_gets_the_types_of_the_space(self):
         self.write("rows.jsonl", '{"id": 1, "tags": ["a"], "km": 2, "n": null,'

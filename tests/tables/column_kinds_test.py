@@ -117,9 +117,9 @@ class Kinds(shell.ShellTest):
         self.assertEqual(
             self.printed(
                 r'csv("d,t\n1/13/2025,1/13/2025 9:00") | map(r => '
-                "(r.d is time.Date, r.t is time.Time, r.d.weekday()))"
+                "(d: time.Date = r.d; t: time.Time = r.t; (d.day, t.hour())))"
             ),
-            "[(True, True, 1)]",
+            "[(13, 9)]",
         )
 
     def test_types_keep_the_other_columns(self):

@@ -81,7 +81,8 @@ class DocumentsTest(shell.ShellTest):
 
     def test_a_column_of_xml_has_one_kind_in_all_files(self):
         self.write("1.xml", "<s><b><by>Al</by><by>Bo</by><v>3.10</v><p>2</p>"
-                   "</b><b><v>3.1</v><p xmlns:xsi='x' xsi:nil='true'/></b></s>")
+                   "</b><b><v>3.1</v><p xmlns:xsi='x' xsi:nil='true'/></b>"
+                   "</s>")
         self.write("2.xml", "<s><b><by>Cy</by><v>3.9.2</v><p>NA</p></b></s>")
         self.assert_prints(
             'files("?.xml") | xml("b") | map(r => [r.by, r.v, r.p]) | toJson',

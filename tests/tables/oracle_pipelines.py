@@ -5,16 +5,11 @@ obvious one, it follows "Differences from SQL" in missing-values.md."""
 from oracle_tables import KINDS, TEXTS
 
 NUMBERS = ("int", "float")
-ORDERED = (*NUMBERS, "nan", "string", "code", "date", "decimal")
+ORDERED = (*NUMBERS, "nan", "string", "date", "decimal")
 
 
 def quoted(names):
     return ", ".join(f'"{each}"' for each in names)
-
-
-def ordering(names, descending):
-    return ", ".join(f'"{each}" {"desc" * is_down} nulls last'
-                     for each, is_down in zip(names, descending)) + ", place"
 
 
 class Pipeline:
@@ -23,6 +18,8 @@ class Pipeline:
         self.code, self.columns = first.code, dict(first.columns)
         self.sql = "select *, id place from t"
         self.stages = []
+        # Strings of other formats that spell numbers have no order.
+        self.ordered = ORDERED + ("code",) * (first.format == "csv")
         stages = [self.filter, self.filter, self.compute, self.gaps, self.join,
                   self.sort, self.top, self.uniq, self.summarize, self.by_key,
                   self.window, self.best]
@@ -46,6 +43,13 @@ class Pipeline:
         is_record = may_be_record and self.chance.random() < 0.3
         return f"r => {{{parts}}}" if is_record else f"r => ({parts})"
 
+    def ordering(self, names, descending):
+        """Codes are ordered by their values, and then by their spellings."""
+        parts = [f'"{each}"{cast} {"desc" * is_down} nulls last'
+                 for each, is_down in zip(names, descending)
+                 for cast in ["::int"] * (self.columns[each] == "code") + [""]]
+        return ", ".join([*parts, "place"])
+
     def add(self, code, select="*", rest=""):
         self.code += " | " + code
         self.sql = f"select {select} from ({self.sql}) a {rest}"
@@ -58,10 +62,6 @@ class Pipeline:
         name = f"y{len(self.stages)}_{len(self.columns)}"
         self.columns[name] = kind
         return name
-
-    def present(self, name):
-        is_text = self.columns[name] in TEXTS
-        return f"nullif(\"{name}\", '')" if is_text else f'"{name}"'
 
     def condition(self):
         (name,) = self.some((*NUMBERS, "nan", "float32", "string", "date"))
@@ -101,16 +101,15 @@ class Pipeline:
         self.add(f"map(r => {{...r, {name}: {ours}}})", f"*, {theirs} {name}")
 
     def gaps(self):
-        names = self.some((*ORDERED, "time"), 2)
-        tests = (self.present(each) + " is not null" for each in names)
+        names = self.some((*ORDERED, "code", "time"), 2)
+        tests = (f'"{each}" is not null' for each in names)
         self.add(f"dropMissing({self.key(names)})",
                  rest="where " + " and ".join(tests))
 
     def join(self):
         shared = [each for each in self.second.columns if each in self.columns]
-        # If only 3.9.2 is left, all versions of `t` are strings and all of `u`
-        # are numbers, and M31 refuses such a join.
-        if "v" in shared and {"filter", "top"} & set(self.stages):
+        # M31 refuses to match a string of these formats with a number.
+        if "v" in shared and self.first.format != "csv" == self.second.format:
             shared.remove("v")
         if not shared:
             return
@@ -126,8 +125,7 @@ class Pipeline:
         key = self.key(keys)
         code = f'joinBy({self.second.code}, {key}, how: "{how}")'
         rest = f"{how} join u on " + " and ".join(
-            f'a."{each}" = u."{each}" and a."{each}"::varchar <> \'\''
-            for each in keys)
+            f'a."{each}" = u."{each}"' for each in keys)
         if how in ("semi", "anti"):
             return self.add(code, rest=rest)
         # A full join merges the key columns, whose formats may differ.
@@ -148,18 +146,19 @@ class Pipeline:
                  "(order by a.place, u.uid) place", rest)
 
     def sort(self):
-        names = self.some(ORDERED, 3)
+        names = self.some(self.ordered, 3)
         down = [self.chance.random() < 0.5 for _ in names]
         parts = ", ".join(f"desc(r.{each})" if is_down else f"r.{each}"
                           for each, is_down in zip(names, down))
         self.reorder(f"sortBy({self.key(names)}, descending: {down[0]})"
                      if len(set(down)) == 1 else f"sortBy(r => ({parts}))",
-                     ordering(names, down))
+                     self.ordering(names, down))
 
     def top(self):
-        names, count = self.some(ORDERED, 3), self.chance.choice([1, 5, 40])
+        names = self.some(self.ordered, 3)
+        count = self.chance.choice([1, 5, 40])
         self.reorder(f"topBy({self.key(names)}, {count})",
-                     ordering(names, [True] * 3))
+                     self.ordering(names, [True] * 3))
         self.sql = f"from ({self.sql}) where place <= {count}"
 
     def uniq(self):
@@ -191,13 +190,14 @@ class Pipeline:
                  f"{quoted(keys)}, {theirs}, min(place) place", "group by all")
 
     def best(self):
-        names = [*self.some(ORDERED), *self.some(["int"])]
+        names = [*self.some(self.ordered), *self.some(["int"])]
         (shown,) = self.some(NUMBERS)
         is_most = self.chance.random() < 0.5
         key = self.key(names, names[0] != names[1])
+        order = self.ordering(names, [is_most] * 2)
         self.summarize([(
             f"g.{'maxBy' if is_most else 'minBy'}({key}).{shown}",
-            f"first({shown} order by {ordering(names, [is_most] * 2)})",
+            f"first({shown} order by {order})",
             "float")])
 
     def by_key(self):
@@ -210,9 +210,9 @@ class Pipeline:
                  "min(place) place", "group by all")
 
     def window(self):
-        keys, names = self.some(KINDS, 2), self.some(ORDERED, 2)
+        keys, names = self.some(KINDS, 2), self.some(self.ordered, 2)
         (number,), (ranked,) = self.some(NUMBERS), self.some((*NUMBERS, "nan"))
-        order = ordering(names, [False] * 2)
+        order = self.ordering(names, [False] * 2)
         group = "partition by " + quoted(keys)
         over = f"over ({group} order by {order}"
         ours, theirs = self.chance.choice([
@@ -245,7 +245,7 @@ class Pipeline:
         def value(text, kind):
             if kind in TEXTS:
                 return text
-            if text in ("None", "", "NA"):
+            if text == "None":
                 return None
             if kind in ("date", "time", "decimal"):
                 return text.replace("T", " ").rstrip("Z")

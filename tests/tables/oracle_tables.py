@@ -71,7 +71,7 @@ class Table:
             is_plain = kind == "version" and self.name == "u"
             return "3.1" if is_plain else KINDS[kind].first
         if self.chance.random() < self.gaps[column]:
-            return "" if kind in TEXTS and self.format == "csv" else None
+            return None
         text = self.chance.choice(KINDS[kind].cells)
         return None if text == "NaN" and self.format != "parquet" else text
 
@@ -85,8 +85,10 @@ class Table:
         return f"select {casts} from (values {values}) where col0 is not null"
 
     def csv_line(self, row, names):
-        return ",".join(self.chance.choice(["", "", "NA"]) if row[each] is None
-                        else row[each] for each in names)
+        def gap(name):
+            is_text = self.columns[name] in TEXTS
+            return "" if is_text else self.chance.choice(["", "", "NA"])
+        return ",".join(row[each] or gap(each) for each in names)
 
     def json_line(self, row):
         def value(name):

@@ -101,7 +101,7 @@ class Saving(WithDuckDB):
                 [{"t": name, "x": value} for value in values])
             self.assertEqual(
                 self.rows("select count(y) n from 't.parquet'"),
-                [{"n": ROWS if name == "VARCHAR" else 1}])
+                [{"n": 1}])
 
     def test_typed_loops_save_what_rows_do(self):
         self.duck(f"copy ({SOURCE}) to 's.parquet'")

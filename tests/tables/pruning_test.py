@@ -67,6 +67,9 @@ class Pruning(WithDuckDB):
                     listing = self.run_shell("--dump=bytecode", "-c", code)
                     # The consumer of a variable names its reader once more.
                     again = listing.text.count("parts.take")
+                    # A second attempt opens the other table of a join anew.
+                    if reader == "csv" and "take" not in program:
+                        again += len(re.findall(r"joinBy\([BC]", program))
                     self.assertEqual(listing.text.count("rows.sparse"),
                                      sparse + again)
 
