@@ -147,8 +147,11 @@ class Encodings(shell.ShellTest):
 
     def test_utf16_without_a_byte_order_mark(self):
         for order in "le", "be":
-            self.assert_prints("stdin | csv | sumBy(.n)", "3",
-                               stdin="n\n1\n2\n".encode("utf-16-" + order))
+            data = "n\n1\n2\n".encode("utf-16-" + order)
+            option = f'encoding: "utf-16{order}"'
+            self.assert_fails(self.code("stdin | csv", stdin=data), option)
+            self.assert_prints(f"stdin | csv({option}) | sumBy(.n)", "3",
+                               stdin=data)
 
     def test_a_name_with_brackets(self):
         os.mkdir(self.path("{old}"))

@@ -1,7 +1,9 @@
 #include "kernel/words/text/binary_formats.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstdint>
+#include <optional>
 
 #include "kernel/base/utf8.h"
 
@@ -61,20 +63,7 @@ bool is_zlib(std::string_view sample) {
   return has_header && (has_binary_bytes(sample) || (sample[1] != '^' && sample.contains('\0') && !is_valid(sample)));
 }
 
-}  // namespace
-
-std::string_view binary_format_of(std::string_view start) {
-  for (const BinaryFormat& each : binary_formats)
-    if (start.size() > each.offset && start[each.offset] == each.mark[0] &&
-        start.substr(each.offset).starts_with(each.mark))
-      return each.name;
-  if (is_zlib(start.substr(0, sample_bytes)))
-    return "compressed with zlib, the content encoding `deflate` (`sh(\"pigz -dz\")` unpacks it)";
-  const bool is_utf16 = start.starts_with("\xff\xfe") || start.starts_with("\xfe\xff") || unmarked_utf16(start);
-  if (is_utf16 || !has_binary_bytes(start.substr(0, sample_bytes))) return {};
-  return "binary data (`host.readBytes` returns its bytes)";
-}
-
+// Returns the byte order if the input is UTF-16 without a byte order mark, as SQL Server exports it.
 std::optional<std::endian> unmarked_utf16(std::string_view start) {
   if (start.size() < 8 || (start[0] == '\0') == (start[1] == '\0')) return std::nullopt;
   const std::size_t high = start[0] == '\0' ? 0 : 1, units = std::min(start.size(), sample_bytes) / 2;
@@ -90,6 +79,23 @@ std::optional<std::endian> unmarked_utf16(std::string_view start) {
   // The output of `find -print0` can look alike, but it has no line ends.
   if (4 * latin < 3 * units || (!has_line_end && 2 * units < sample_bytes)) return std::nullopt;
   return high == 0 ? std::endian::big : std::endian::little;
+}
+
+}  // namespace
+
+std::string_view binary_format_of(std::string_view start) {
+  for (const BinaryFormat& each : binary_formats)
+    if (start.size() > each.offset && start[each.offset] == each.mark[0] &&
+        start.substr(each.offset).starts_with(each.mark))
+      return each.name;
+  if (is_zlib(start.substr(0, sample_bytes)))
+    return "compressed with zlib, the content encoding `deflate` (`sh(\"pigz -dz\")` unpacks it)";
+  if (const auto order = unmarked_utf16(start))
+    return order == std::endian::big ? "UTF-16 without a byte order mark (`encoding: \"utf-16be\"` reads it)"
+                                     : "UTF-16 without a byte order mark (`encoding: \"utf-16le\"` reads it)";
+  const bool is_utf16 = start.starts_with("\xff\xfe") || start.starts_with("\xfe\xff");
+  if (is_utf16 || !has_binary_bytes(start.substr(0, sample_bytes))) return {};
+  return "binary data (`host.readBytes` returns its bytes)";
 }
 
 }  // namespace m31::words

@@ -42,7 +42,6 @@ void TextDecoder::end() {
     if (!unpacker_->fault().empty()) fault_ = "its " + unpacker_->fault();
   }
   if (!fault_.empty()) return;
-  if (utf16_) take_lines(data::Text(utf16_->end()), false);
   if (transcoder_) take_transcoded(transcoder_->end());
   for (const data::Text& text : std::exchange(waiting_, {}))
     if (!text.view().empty()) give(with_lf_for_cr(text.view()));
@@ -69,9 +68,7 @@ void TextDecoder::unpack() {
 
 void TextDecoder::take(data::Text bytes, bool has_line_end) {
   if (!has_begun_ && !find_form(bytes, has_line_end)) return;
-  if (utf16_) {
-    take_lines(data::Text(utf16_->read(bytes.view())), false);
-  } else if (transcoder_) {
+  if (transcoder_) {
     take_transcoded(transcoder_->read(bytes.view().substr(0, bytes.view().size() - has_line_end)));
   } else {
     take_lines(std::move(bytes), has_line_end);
@@ -110,20 +107,15 @@ bool TextDecoder::find_form(data::Text& bytes, bool has_line_end) {
     return false;
   }
   const auto has_mark = [&](std::string_view mark) { return text.starts_with(mark); };
-  if (!encoding_.empty() && (lower(encoding_).starts_with("utf-32") || std::ranges::none_of(marks, has_mark))) {
-    transcoder_ = Transcoder::open(encoding_);
-    if (!transcoder_) fault_ = "this machine cannot convert the encoding " + encoding_;
-    return transcoder_ != nullptr;
+  std::string encoding = encoding_;
+  if (!lower(encoding_).starts_with("utf-32") && std::ranges::any_of(marks, has_mark)) {
+    encoding = has_mark(utf8_mark) ? "" : has_mark(utf16_big) ? "UTF-16BE" : "UTF-16LE";
+    if (!encoding.empty() || for_ == For::lines) bytes = part_of(bytes, std::ranges::find_if(marks, has_mark)->size());
   }
-  if (text.starts_with(utf16_little) || text.starts_with(utf16_big)) {
-    utf16_.emplace(text.starts_with(utf16_big) ? std::endian::big : std::endian::little);
-    bytes = part_of(bytes, utf16_big.size());
-  } else if (const auto order = unmarked_utf16(text)) {
-    utf16_.emplace(*order);
-  } else if (for_ == For::lines && text.starts_with(utf8_mark)) {
-    bytes = part_of(bytes, utf8_mark.size());
-  }
-  return true;
+  if (encoding.empty()) return true;
+  transcoder_ = Transcoder::open(encoding);
+  if (!transcoder_) fault_ = "this machine cannot convert the encoding " + encoding;
+  return transcoder_ != nullptr;
 }
 
 void TextDecoder::take_lines(data::Text text, bool has_line_end) {

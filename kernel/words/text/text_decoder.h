@@ -10,7 +10,6 @@
 #include <cstdint>
 #include <expected>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -19,7 +18,6 @@
 #include "kernel/data/text.h"
 #include "kernel/words/text/transcoder.h"
 #include "kernel/words/text/unpacker.h"
-#include "kernel/words/text/utf16.h"
 
 namespace m31::words {
 
@@ -35,7 +33,7 @@ class TextDecoder {
   void assume_plain() { has_begun_ = has_lf_ = true; }  // It begins in the middle of such a text.
   // Returns whether it holds nothing, and will give all further bytes of the text as they are.
   bool passes_bytes_on() const {
-    return has_lf_ && !unpacker_ && !utf16_ && !transcoder_ && !has_ended_ && given_ == ready_.size();
+    return has_lf_ && !unpacker_ && !transcoder_ && !has_ended_ && given_ == ready_.size();
   }
   // `has_line_end`: the last byte is one that the source put behind the text.
   void add(data::Text bytes, bool has_line_end = false);
@@ -62,7 +60,6 @@ class TextDecoder {
   std::unique_ptr<Unpacker> unpacker_;
   data::Text packed_;
   std::string_view packed_left_;
-  std::optional<Utf16> utf16_;
   std::unique_ptr<Transcoder> transcoder_;
   std::vector<data::Text> waiting_;  // text with CRs, before an LF or the end tells what they are
   std::size_t waiting_bytes_ = 0;

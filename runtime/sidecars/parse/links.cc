@@ -8,8 +8,9 @@
 #include <vector>
 
 #include "kernel/base/utf8.h"
-#include "kernel/words/text/windows_1252.h"
+#include "kernel/words/text/transcoder.h"
 #include "runtime/base/addresses/url.h"
+#include "runtime/sidecars/parse/western_encoding.h"
 
 namespace m31::runtime {
 namespace {
@@ -27,7 +28,7 @@ const char* href_of(const GumboNode* node) {
 
 // Browsers read ISO-8859-1 as Windows-1252, and take a page for that which is no UTF-8 and names no other encoding in its first 1024 bytes.
 bool is_western(std::string_view html) {
-  if (words::is_valid(html) || !words::is_windows_1252(html)) return false;
+  if (words::is_valid(html)) return false;
   const std::string head = words::lower(html.substr(0, 1024));
   const std::size_t at = head.find("charset");
   if (at == head.npos) return true;
@@ -94,9 +95,9 @@ ParseResult find_links(std::string_view base_address, std::string_view html, Pay
     return std::unexpected(Refusal{ParseVerdict::bad_data, "the page's address '" + std::string(base_address.substr(0, 200)) +
                                                                "' is not a valid URL: " + base.error()});
   std::string decoded;
-  if (is_western(html)) {
-    words::append_windows_1252(decoded, html);
-    html = decoded;
+  if (const auto western = is_western(html) ? words::Transcoder::open(western_encoding) : nullptr) {
+    decoded = western->read(html);
+    if (western->fault().empty()) html = decoded;
   }
   Page page(html);
   page.each_element([&](const GumboNode* node) {

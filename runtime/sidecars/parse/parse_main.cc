@@ -11,6 +11,7 @@
 #include <new>
 #include <string_view>
 
+#include "kernel/words/text/transcoder.h"
 #include "runtime/base/io/fd.h"
 #include "runtime/sidecars/parse/archive.h"
 #include "runtime/base/processes/confine.h"
@@ -20,6 +21,7 @@
 #include "runtime/sidecars/parse/parse_frame.h"
 #include "runtime/sidecars/parse/s3_listing.h"
 #include "runtime/sidecars/parse/tables.h"
+#include "runtime/sidecars/parse/western_encoding.h"
 
 namespace m31::runtime {
 namespace {
@@ -84,6 +86,10 @@ int main(int argc, char** argv) {
     std::fputs("m31-parse is started by m31 to parse HTML and archives; it is not meant to be run directly\n", stderr);
     return 2;
   }
+  // The C library could not load these modules in a confined process.
+  using m31::words::Transcoder;
+  const std::unique_ptr<Transcoder> loaded[] = {Transcoder::open(m31::runtime::western_encoding), Transcoder::open("UTF-16LE"),
+                                                Transcoder::open("UTF-16BE")};
   if (m31::runtime::confine_process(parent_pid, {.opens_files = argc == 3}) == m31::runtime::Confined::orphaned) return 1;
   try {
     while (m31::runtime::serve_one()) {

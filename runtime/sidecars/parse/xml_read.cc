@@ -11,8 +11,9 @@
 #include <utility>
 
 #include "kernel/base/utf8.h"
-#include "kernel/words/text/windows_1252.h"
+#include "kernel/words/text/transcoder.h"
 #include "runtime/sidecars/parse/documents.h"
+#include "runtime/sidecars/parse/western_encoding.h"
 
 namespace m31::runtime {
 namespace {
@@ -26,11 +27,11 @@ struct XmlElement {
 };
 
 int describe_windows_1252(void*, const char* name, XML_Encoding* encoding) {
-  if (::strcasecmp(name, "windows-1252") != 0) return XML_STATUS_ERROR;
+  if (::strcasecmp(name, western_encoding) != 0) return XML_STATUS_ERROR;
   for (std::size_t code = 0; code < std::size(encoding->map); ++code) {
-    const std::string byte(1, static_cast<char>(code));
-    std::string utf8;
-    if (words::is_windows_1252(byte)) words::append_windows_1252(utf8, byte);
+    const auto transcoder = words::Transcoder::open(western_encoding);
+    if (!transcoder) return XML_STATUS_ERROR;
+    const std::string utf8 = transcoder->read(std::string(1, static_cast<char>(code)));
     encoding->map[code] =
         utf8.empty() ? -1 : static_cast<int>(words::decode(utf8.data(), utf8.data() + utf8.size()).cp);
   }

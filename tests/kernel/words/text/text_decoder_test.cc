@@ -85,14 +85,9 @@ TEST_CASE("UTF-16 is read by its byte order mark") {
   const std::string utf8 = "Zo\xc3\xab \xe2\x82\xac\xf0\x9f\x98\x80\n\xe0\xa8\x8a";
   for (const bool big : {false, true}) check(in_utf16(text, big), utf8);
   check(in_utf16(text, false), utf8, TextDecoder::For::whole);
-  const char16_t halves[] = {0xfeff, 0xd83d, 'a', 0xde00, 0xd83d, 0xd83d, 0xde00, 0xd83d};
-  check(in_utf16({halves, std::size(halves)}, true),
-        "\xef\xbf\xbd"
-        "a\xef\xbf\xbd\xef\xbf\xbd\xf0\x9f\x98\x80\xef\xbf\xbd");
-  check(
-      "\xff\xfe"
-      "a",
-      "\xef\xbf\xbd");
+  const char16_t half[] = {0xfeff, '\n', 0xd83d, 'a'};
+  CHECK(decoded(in_utf16({half, std::size(half)}, true), 3).fault.starts_with("line 2 is not valid UTF-16BE"));
+  CHECK(decoded(std::string("\xff\xfe") + 'a', 3).fault.starts_with("line 1 is not valid UTF-16LE"));
   check("\xff\xfe", "");
 }
 
