@@ -223,14 +223,15 @@ int run(const Arguments& arguments) {
 }  // namespace
 
 int main(int argc, char** argv) {
+  const auto number = [&](int at) { return static_cast<int>(std::strtol(argv[at], nullptr, 10)); };
   if (argc == 4 && std::string_view(argv[1]) == turn_process_flag)
-    turn_process_main(std::atoi(argv[2]), std::strtoull(argv[3], nullptr, 10));
+    turn_process_main(number(2), std::strtoull(argv[3], nullptr, 10));
   if (argc == 5 && std::string_view(argv[1]) == call_process_flag) call_process_main(argv + 2);
   if (argc == 6 && std::string_view(argv[1]) == confined_mapper_flag)
-    confined_mapper_main(std::atoi(argv[2]), std::strtoull(argv[3], nullptr, 10), argv[4][0] == '1', argv[5][0] == '1');
+    confined_mapper_main(number(2), std::strtoull(argv[3], nullptr, 10), argv[4][0] == '1', argv[5][0] == '1');
   if (argc == 7 && std::string_view(argv[1]) == depot::process_flag) depot::process_main(argv + 2);
   if (argc == 4 && std::string_view(argv[1]) == depot::reducer_flag)
-    depot::reducer_main(std::atoi(argv[2]), std::strtoull(argv[3], nullptr, 10));
+    depot::reducer_main(number(2), std::strtoull(argv[3], nullptr, 10));
   if (argc >= 4 && std::string_view(argv[1]) == keeper_flag) keeper_main(argv + 2);
   if (argc == 2 && std::string_view(argv[1]) == login_process_flag) login_process_main();
   if (argc >= 3 && std::string_view(argv[1]) == kubernetes_job_flag) m31::agent::kubernetes_job_main(argv + 2);

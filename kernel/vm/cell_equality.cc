@@ -53,7 +53,7 @@ std::string why_never_equal(Unboxed cell, Unboxed other) {
   const TypeKind kind = other.type->kind;
   const bool is_number = kind == TypeKind::int_ || kind == TypeKind::float_;
   if (is_missing_cell(cell.box) || (kind == TypeKind::string && data::is_missing(text_of(other.value)))) return {};
-  const std::string pair =
+  std::string pair =
       fmt::format("a cell of type {} never equals a value of type {}", types::show(cell.type), types::show(other.type));
   if (cell.type->kind == TypeKind::string) {
     const std::string_view text = text_of(cell.value);

@@ -109,7 +109,7 @@ bool has_values_to_encode(Inference& in, const Expr& url) {
 // Returns the expression at the beginning of a sum or an interpolation.
 const Node& first_piece(const Node& text) {
   const bool has_pieces = text.is(Kind::interpolation) || (text.is(Kind::binary) && text.text == "+");
-  if (!has_pieces) return text;
+  if (!has_pieces) return text;  // NOLINT(bugprone-return-const-ref-from-parameter): nodes outlive the checker.
   const bool begins_empty = text.size() > 1 && text[0].is(Kind::string_lit) && text[0].text.empty();
   return first_piece(text[begins_empty ? 1 : 0]);
 }

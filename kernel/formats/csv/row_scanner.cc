@@ -64,7 +64,10 @@ bool RowScanner::survey_row(std::string_view record) {
     std::string_view text = is_even ? cutter_.marks()->cell(record, number) : std::string_view();
     const std::size_t begin = is_even ? static_cast<std::size_t>(text.data() - record.data()) : at;
     const bool is_quoted = has_quote_at(record, begin);
-    if ((is_quoted || !is_even) && !cutter_.take(record, at = begin, true, text)) break;
+    if (is_quoted || !is_even) {
+      at = begin;
+      if (!cutter_.take(record, at, true, text)) break;
+    }
     if (has_blank_runs_ && number + 1 == surveys_.size() && at <= record.size()) text = record.substr(begin);
     if (!options_.said.is_missing(text)) surveys_[number]->add(data::without_formula_guard(text), is_quoted, notation);
   }

@@ -89,7 +89,7 @@ auto EachText::look_ahead(vm::Fibril& fibril, std::size_t bytes) -> State {
     has_all_in_head_ = state == State::end;
     // A failure is reported when the text before it has been read.
     if (state != State::ready) break;
-    if (is_live) patience_->for_next_chunk = now + silence_max;
+    if (is_live && patience_) patience_->for_next_chunk = now + silence_max;
   }
   return State::ready;
 }
