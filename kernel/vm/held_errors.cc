@@ -99,7 +99,7 @@ std::string why_not_comparable(Slot a, Slot b) {
 std::string refused_in_sum(Slot boxed) {
   const std::string_view text = text_of(held(boxed).value);
   const std::string why = why_no_number(text, cell_format(boxed));
-  return "only numbers can be summed" + (why.empty() ? ", but found the string " + quoted(text) + about_origin(boxed) : about_origin(boxed) + "; " + why);
+  return "only numbers can be summed" + (why.empty() ? ", but found the string " + quoted(text) + about_origin(boxed) + "; if it marks a missing value, list it in `missing:` of `csv` or `typed`" : about_origin(boxed) + "; " + why);
 }
 
 NativeStatus refuse_field(NativeCall& call, Slot boxed, std::string_view name) {

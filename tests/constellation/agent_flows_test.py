@@ -107,6 +107,15 @@ for id in 0..{LINES}: fs.put({{id, km: if id % 3 > 0: 0.5 else: None}})"""))
                             7 * sum(range(5000)) + 1)
         self.assertEqual(read, {"a"})
 
+    def test_files_in_other_encodings(self):
+        self.local("a")
+        for encoding, city in (("windows-1252", "Zürich"), ("gbk", "北京"),
+                               ("windows-1251", "Москва"), ("cp932", "ソ")):
+            text = "city,n\n" + f"{city},2\n" * 5000
+            self.write("data/t.csv", text.encode(encoding))
+            self.flow(f'files("data/t.csv") | csv(encoding: "{encoding}") '
+                      "| sumBy(.city, .n)", f"{city}\t10000")
+
     def test_an_agent_without_the_login_role_opens_no_file(self):
         agent = self.without_login("c")
         self.assertEqual(
