@@ -72,6 +72,16 @@ class Ranking(shell.ShellTest):
                     f"{SOURCES[0]} | {ranking}", M31_SPLIT_BYTES="2000"),
                     "typed")
 
+    def test_the_keys_of_all_splits_are_judged_together(self):
+        def sort(cells):
+            self.save(cells)
+            return self.run_shell(
+                "--processors=2", "-c", f"{SOURCES[0]} | map(.x) | sort",
+                M31_SPLIT_BYTES="1")
+        self.assert_ok(sort(["9", "10"] * 50 + ["abc"] * 50 + ["9"]))
+        self.assert_fails(sort(["2025-03-01T10:00:00+02:00"] * 50
+                               + ["2025-03-01T09:00:00Z"] * 50), "typed")
+
     def test_strings_whose_spelling_has_the_right_order_are_ranked(self):
         for cells in (["2024", "2025"], ["02139", "90210"], ["09:05", "14:30"],
                       ["10 Oak", "9 Elm"], ["+4930", "+49301"]):

@@ -4,6 +4,7 @@
 
 #include "kernel/base/cancel.h"
 #include "kernel/base/strings.h"
+#include "kernel/data/codec.h"
 #include "kernel/data/column_kind.h"
 #include "kernel/data/rows.h"
 #include "kernel/vm/held_errors.h"
@@ -173,9 +174,32 @@ bool OrderCheck::finish(vm::Fibril& fibril) const {
   });
 }
 
-bool OrderCheck::needs_all_keys() const {
-  return std::ranges::any_of(
-      parts_, [](const Part& part) { return !part.quantities.has_text && !part.quantities.example.empty(); });
+void OrderCheck::Quantities::merge(const Quantities& other) {
+  has_text |= other.has_text;
+  has_numbers |= other.has_numbers;
+  if (other.example.empty()) return;
+  if (example.empty()) std::tie(example, width, has_amounts) = std::tie(other.example, other.width, other.has_amounts);
+  is_misordered |= other.is_misordered || width != other.width;
+}
+
+void OrderCheck::Part::merge(const Part& other) {
+  quantities.merge(other.quantities);
+  has_other_strings |= other.has_other_strings && date_count < sampled_keys;
+  has_moments |= other.has_moments;
+  if (other.date_count == 0) return;
+  if (date_count == 0) std::tie(example, offset_s, zone) = std::tie(other.example, other.offset_s, other.zone);
+  date_count += other.date_count;
+  is_misordered |= other.is_misordered || offset_s != other.offset_s;
+}
+
+std::string OrderCheck::encoded() const { return codec::encode(parts_); }
+
+bool OrderCheck::merge(std::string_view encoded) {
+  const auto others = codec::decode<std::vector<Part>>(encoded);
+  if (!others) return false;
+  if (others->size() > parts_.size()) parts_.resize(others->size());
+  for (std::size_t i = 0; i < others->size(); ++i) parts_[i].merge((*others)[i]);
+  return true;
 }
 
 bool OrderCheck::accepts(vm::Fibril& fibril, const types::Type* type, std::span<const vm::Slot> keys) {

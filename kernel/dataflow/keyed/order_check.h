@@ -5,6 +5,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "kernel/vm/held.h"
@@ -25,8 +26,10 @@ class OrderCheck {
   [[nodiscard]] bool add(vm::Fibril& fibril, vm::Held key) { return !key.type->is_ref || add_key(fibril, key); }
   [[nodiscard]] bool finish(vm::Fibril& fibril) const;
   [[nodiscard]] static bool accepts(vm::Fibril& fibril, const types::Type* type, std::span<const vm::Slot> keys);
-  // Returns whether the keys so far can only be judged together with all others.
-  bool needs_all_keys() const;
+
+  // A mapper sends what it has seen along with its part, because the owner judges all keys together.
+  std::string encoded() const;
+  bool merge(std::string_view encoded);  // It returns false if that is malformed.
 
  private:
   friend std::string why_misordered(vm::Slot a, vm::Slot b);
@@ -37,7 +40,9 @@ class OrderCheck {
     bool has_text = false, has_numbers = false, has_amounts = false, is_misordered = false;
     std::string example;
 
+    auto fields() { return std::tie(width, has_text, has_numbers, has_amounts, is_misordered, example); }
     void add(vm::Slot cell);
+    void merge(const Quantities& other);
     std::string fault() const;
   };
 
@@ -45,12 +50,16 @@ class OrderCheck {
   struct Part {
     std::size_t date_count = 0;
     bool has_other_strings = false, has_moments = false;
-    std::optional<int> offset_s;  // of the first time
-    std::string zone;             // how that time ends, if it has an offset
-    std::string example;          // the first date
+    std::optional<std::int64_t> offset_s;  // of the first time
+    std::string zone;                      // how that time ends, if it has an offset
+    std::string example;                   // the first date
     bool is_misordered = false;
     Quantities quantities;
 
+    auto fields() {
+      return std::tie(date_count, has_other_strings, has_moments, offset_s, zone, example, is_misordered, quantities);
+    }
+    void merge(const Part& other);
     void add_string(std::string_view text, bool is_cell);
     bool check(vm::Fibril& fibril) const;
   };

@@ -12,7 +12,8 @@ namespace {
 struct RecordSummary {
   unsigned seen = 0;
   std::vector<const types::Type*> types;
-  auto fields() { return std::tie(seen, types); }
+  std::string order_check;
+  auto fields() { return std::tie(seen, types, order_check); }
 };
 
 struct RecordForm {
@@ -145,17 +146,17 @@ void ItemRecords::append_with_new_key(SortRecord numbered, vm::Heap& heap, const
   SortRecord{key_.view(), value}.append_to(block);
 }
 
-std::string ItemRecords::part_of(std::string_view block, std::size_t count) const {
+std::string ItemRecords::part_of(std::string_view block, std::size_t count, std::string order_check) const {
   std::string part;
-  data::write_sized(codec::encode(RecordSummary{places_.seen(), types_.all()}), part);
+  data::write_sized(codec::encode(RecordSummary{places_.seen(), types_.all(), std::move(order_check)}), part);
   data::write_varint(count, part);
   part += block;
   return part;
 }
 
-bool ItemRecords::add_summary(std::string_view bytes) {
+bool ItemRecords::add_summary(std::string_view bytes, OrderCheck* check) {
   const auto summary = codec::decode<RecordSummary>(bytes);
-  if (!summary) return false;
+  if (!summary || (check && !summary->order_check.empty() && !check->merge(summary->order_check))) return false;
   places_.add_seen(summary->seen);
   for (const types::Type* const type : summary->types)
     if (type) types_.add(type);

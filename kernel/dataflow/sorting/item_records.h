@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "kernel/dataflow/keyed/order_check.h"
 #include "kernel/dataflow/sorting/cell_order.h"
 #include "kernel/dataflow/sorting/flat_values.h"
 #include "kernel/dataflow/sorting/key_bytes.h"
@@ -50,8 +51,9 @@ class ItemRecords {
   void append_with_new_key(SortRecord numbered, vm::Heap& heap, const vm::Root& kept, std::string& block);
 
   // A mapper hands over a part: a summary of what it has learnt about its records, their number, and the records.
-  std::string part_of(std::string_view block, std::size_t count) const;
-  bool add_summary(std::string_view bytes);  // Returns false if they are malformed.
+  std::string part_of(std::string_view block, std::size_t count, std::string order_check = {}) const;
+  // Returns false if they are malformed. The encoded OrderCheck of a part is merged into `check`.
+  bool add_summary(std::string_view bytes, OrderCheck* check = nullptr);
 
  private:
   bool is_text_its_key() const { return !has_keys_ && item_type_->kind == types::TypeKind::string; }

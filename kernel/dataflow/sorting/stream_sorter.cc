@@ -101,7 +101,7 @@ NativeStatus StreamSorter::add(NativeCall& call, Slot& kept, Slot item, Slot key
   const bool is_flat = records_.append(item, key, vm::list_count(kept), block_);
   ++block_count_;
   spent(call, block_.size() - before);
-  if (is_in_mapper_ && (!is_flat || check_.needs_all_keys() || block_.size() > Mapper::items_bytes_max))
+  if (is_in_mapper_ && (!is_flat || block_.size() > Mapper::items_bytes_max))
     return call.raise(ErrorKind::limit_exceeded, "only the owner can sort this split");
   if (!is_flat) {
     const vm::Root held(call.heap, item);
@@ -112,7 +112,7 @@ NativeStatus StreamSorter::add(NativeCall& call, Slot& kept, Slot item, Slot key
 }
 
 std::string StreamSorter::take_part() {
-  return records_.part_of(std::exchange(block_, {}), std::exchange(block_count_, 0));
+  return records_.part_of(std::exchange(block_, {}), std::exchange(block_count_, 0), check_.encoded());
 }
 
 NativeStatus StreamSorter::add_part(NativeCall& call, const data::Text& part) {
@@ -120,7 +120,7 @@ NativeStatus StreamSorter::add_part(NativeCall& call, const data::Text& part) {
     return status;
   std::string_view records = part.view(), summary;
   std::uint64_t count = 0;
-  if (!data::read_sized(records, summary) || !records_.add_summary(summary) ||
+  if (!data::read_sized(records, summary) || !records_.add_summary(summary, &check_) ||
       (!records.empty() && !data::read_varint(records, count)) || count > records.size())
     return call.raise(ErrorKind::io_error, "an agent returned items that cannot be decoded");
   part.buffer()->retain();
