@@ -63,7 +63,7 @@ if(SANITIZE)
   endif()
   # With sanitizers in, g++ reports uninitialised uses that are none.
   add_compile_options(-fsanitize=${SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all ${unchecked} -O1 -g1
-                      -Wno-maybe-uninitialized -Wno-array-bounds -Wno-stringop-overflow -Wno-tsan)
+                      -Wno-maybe-uninitialized -Wno-array-bounds -Wno-stringop-overflow -Wno-stringop-overread -Wno-tsan)
   add_link_options(-fsanitize=${SANITIZE})
   if(SANITIZE MATCHES "undefined")
     # Each check has a record with pointers in it: to relocate them is half of a process's start, and the tests start thousands.
