@@ -1,4 +1,5 @@
 // count({field: value}): compares a row whose type is not known with an example.
+#include "kernel/formats/saving/row_fields.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/cell_equality.h"
 #include "kernel/vm/fibril.h"
@@ -60,7 +61,7 @@ Held example_in(const NativeCall& call, std::size_t argument) {
 // args: a row, an example.
 NativeStatus row_is_like(NativeCall& call) {
   const Held row = held(call.args[0]);
-  if (row.type->kind == TypeKind::list) vm::warn(call.fibril, "count: a list is read as one value; use `json | flatten` to get its items");
+  if (is_array_of_objects(call.args[0])) return call.raise(ErrorKind::type_error, "count: an item is a whole list of objects; use `json | flatten` to get its items");
   const std::optional<bool> like = is_like(call.fibril, row, example_in(call, 1));
   return like ? done(call, *like) : NativeStatus::raised;
 }

@@ -152,9 +152,14 @@ class Exchange(shell.ShellTest):
             self.assert_fails(self.code(code), "a.json, line 2", "the input ends in the middle of a value")
 
     def test_who_counts_rows_in_a_list_is_told(self):
-        done = self.assert_ok(self.code("stdin | json | count({n: 1})", stdin=b'[{"n": 1}]\n'))
-        self.assertEqual(done.text, "0\n")
-        self.assertIn("`json | flatten` to get its items", done.complaint)
+        done = self.code("stdin | json | count({n: 1})", stdin=b'[{"n": 1}]\n')
+        self.assert_fails(done, "`json | flatten` to get its items")
+
+    def test_an_array_of_objects_is_not_written_as_one_row(self):
+        for end in ("toCsv", "toTsv", 'host.save("a.csv")', 'host.save("a.tsv")'):
+            with self.subTest(end):
+                self.assert_fails(self.code(f"stdin | json | {end}", stdin=b'[{"n": 1}]\n'), "add `| flatten`")
+                self.assert_ok(self.code(f"stdin | json | flatten | {end}", stdin=b'[{"n": 1}]\n'))
 
     def test_a_wrong_row_is_named(self):
         done = self.code("stdin | csv({n: Int}) | map(.n) | sum", stdin=b"n\n1\ntwo\n")

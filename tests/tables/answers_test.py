@@ -126,9 +126,10 @@ class Gaps(Answers):
         self.check(book + " | sumBy(.n)", "1")
         self.check(book + " | dropMissing(.s) | toCsv", 'n,s\n1,x\n,"NA"')
 
-    def test_a_summary_warns_if_it_replaces_its_key(self):
-        self.check(A + " | summarizeBy(.sex, g => {sex: len(g)}) | len", "3",
-                   "`sex` replaces the key")
+    def test_a_summary_may_not_replace_its_key(self):
+        self.assert_fails(
+            self.code(A + " | summarizeBy(.sex, g => {sex: len(g)})"),
+            "`sex` would replace the key")
         self.check(A + " | summarizeBy(.sex, g => {sex: g[0].sex}) | len", "3")
 
 

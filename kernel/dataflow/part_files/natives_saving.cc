@@ -88,24 +88,20 @@ NativeStatus change_saver(NativeCall& call, Change change) {
   return done(call, !saver.is_in_mapper && saver.encoder.is_full());
 }
 
-void warn_if_array_of_objects(vm::Fibril& fibril, Slot boxed) {
-  if (is_array_of_objects(boxed))
-    vm::warn(fibril,
-             "an item is a whole list of objects, such as a JSON array, and becomes one row of the table; add `| "
-             "flatten` to get a row for each object");
-}
+constexpr char array_as_row[] =
+    "an item is a whole list of objects, such as a JSON array, so it is not a row of a table; add `| flatten` to get a "
+    "row for each object";
 
 // args: an Any that is written as a row.
 NativeStatus check_written_row(NativeCall& call) {
-  warn_if_array_of_objects(call.fibril, call.args[0]);
-  return done(call, 0);
+  return is_array_of_objects(call.args[0]) ? call.raise(ErrorKind::value_error, array_as_row) : done(call, 0);
 }
 
 // args: the saver, a row, and its key.
 NativeStatus save_row(NativeCall& call) {
   return change_saver(call, [&](RowEncoder& encoder) {
-    if (encoder.size_bytes() == 0 && encoder.has_columns() && vm::is_boxed(call.types[1]))
-      warn_if_array_of_objects(call.fibril, call.args[1]);
+    if (encoder.has_columns() && vm::is_boxed(call.types[1]) && is_array_of_objects(call.args[1]))
+      throw UnsavableRow{array_as_row};
     encoder.add({call.types[1], call.args[1]}, {call.types[2], call.args[2]});
   });
 }

@@ -36,9 +36,7 @@ class SortedRowsEncoder final : public DepotJob {
   static constexpr std::size_t room_bytes = std::size_t{128} << 10;
 
   bool encode(vm::Held item) {
-    if (encoder_.size_bytes() == 0 && encoder_.has_columns() && vm::is_boxed(item.type) &&
-        is_array_of_objects(item.value))
-      return false;
+    if (encoder_.has_columns() && vm::is_boxed(item.type) && is_array_of_objects(item.value)) return false;
     try {
       encoder_.add(item, {types::basic(types::TypeKind::none), 0});
     } catch (const UnsavableRow&) {
