@@ -115,7 +115,7 @@ std::expected<std::string, Failure> copy_to_other_disk(const fs::path& from, Out
 
 std::expected<std::string, Failure> publish_output(const PrivateFolder& folder, const std::string& name,
                                                    Replacement& replacement) {
-  const fs::path project = folder.path().parent_path(), place = project / name;
+  fs::path project = folder.path().parent_path(), place = project / name;
   fs::path from = work_folder_of(folder) / name;
   make_folders_for(replacement.sandbox, place);
   const PinnedPath target(replacement.sandbox, place, false);
