@@ -53,7 +53,8 @@ for w in wanted:
 print(toJson([arm(x) for x in xs]))
 print(toJson(xs | uniq))
 print(toJson([xs[0] for xs in [[x] for x in xs] | uniq]))
-print(toJson(xs | sort))
+fn named(x: Any) -> Any: if x == "1": "one" else: x
+print(toJson(xs | map(named) | sort))
 print(toJson([[k, n] for (k, n) in xs | freq | pairs]))
 groups = xs | groupBy(x => x) | pairs
 print(toJson([[k, count(each)] for (k, each) in groups]))
@@ -128,7 +129,9 @@ class Numbers(unittest.TestCase):
         once = list(dict.fromkeys(keys))
         self.assertEqual(same(next(said)), same(once))
         self.assertEqual(same(next(said)), same(once))
-        self.assertEqual(same(next(said)), same(sorted(keys, key=order)))
+        # A string that spells a number cannot be sorted among numbers.
+        self.assertEqual(same(next(said)), same(
+            ["one" if key == "1" else key for key in sorted(keys, key=order)]))
         counts = Counter(keys)
         pairs = [[key, counts[key]] for key in sorted(counts, key=order)]
         self.assertEqual(next(said), pairs)

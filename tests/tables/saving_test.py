@@ -105,13 +105,14 @@ class Formats(Saving):
                 self.assertEqual(
                     self.run_shell("--csv", "-c", rows).text, header)
 
-    def test_a_json_array_that_becomes_one_row_is_reported(self):
+    def test_a_json_array_is_refused_as_one_row(self):
         self.saved("[{a: 1}, {a: 2}]", "t.json")
         for end in ' | host.save("o.csv")', " | toTsv", "":
-            for stage, count in ("", 1), (" | flatten", 0):
-                done = self.assert_ok(self.run_shell(
-                    "--csv", "-c", 'files("t.json") | json' + stage + end))
-                self.assertEqual(done.complaint.count("`| flatten`"), count)
+            refused, done = (
+                self.run_shell("--csv", "-c", f'files("t.json") | {rows}{end}')
+                for rows in ("json", "json | flatten"))
+            self.assert_fails(refused, "`| flatten`")
+            self.assertEqual(self.assert_ok(done).complaint, "")
         self.assertEqual(self.read("o.csv"), b"a\n1\n2\n")
 
     def test_spreadsheet_keeps_cells_from_becoming_formulas(self):
