@@ -15,7 +15,6 @@ struct NativeSignature {
 constexpr NativeSignature native_signatures[] = {
     {"any.binary", "String Any Any -> Any"},
     {"any.entries", "Any -> List[_]"},
-    {"any.equalsNone", "Any -> Bool"},
     {"any.field", "Any String -> Any"},
     {"any.fieldUnlessNone", "Any String -> Any"},
     {"any.fits", "Any Type[_] -> Bool"},

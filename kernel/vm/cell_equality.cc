@@ -79,6 +79,9 @@ std::string why_never_equal(Unboxed cell, Unboxed other) {
 std::string why_refused(Unboxed a, Unboxed b) {
   const auto is_number = [](Unboxed x) { return x.type->kind == TypeKind::int_ || x.type->kind == TypeKind::float_; };
   if (is_doubtful(a.box)) return is_number(b) || data::is_moment(b.type) ? why_in_doubt(a.box) : "";
+  // This is an example of a row. For `==`, see _besideEmptyString in the library.
+  if (a.type->kind == TypeKind::none && b.type->kind == TypeKind::string && !b.box && text_of(b.value).empty())
+    return "an empty cell is None, which never equals \"\"; write None instead";
   if (!data::is_moment(a.type) || !(cell_format(a.box) || cell_format(b.box))) return {};
   if (is_number(b)) return fmt::format("a value of type {} never equals a number", types::show(a.type));
   if (data::is_time(a.type)) return {};
@@ -91,8 +94,6 @@ std::string why_refused(Unboxed a, Unboxed b) {
 void warn_if_never_equal(Fibril& fibril, Unboxed a, Unboxed b) {
   if (b.type->kind == TypeKind::none) std::swap(a, b);
   if (a.type->kind == TypeKind::none) {
-    if (b.type->kind == TypeKind::string && !cell_format(b.box) && text_of(b.value).empty())
-      warn(fibril, "an empty cell is None, which does not equal \"\"; write `== None`, or use `isMissing`");
     if (is_missing_cell(b.box) && cell_format(b.box) != data::missing_string_cell)
       warn(fibril, "a missing cell does not equal a value that is None; write `== None`, or add `| typed`");
     return;

@@ -288,7 +288,6 @@ FastPath fast_path_for(const code::FnCode& code, std::uint32_t pc) {
                                                                   {"split.some", fast_no_more_pieces},
                                                                   {"any.field", fast_field},
                                                                   {"any.isNone", fast_is_none},
-                                                                  {"any.equalsNone", fast_is_none},
                                                                   {"any.binary", fast_binary}};
   constexpr std::pair<code::Op, FastPath> of_maps[] = {{map_find, fast_map<map_find>},
                                                        {map_get, fast_map<map_get>},

@@ -96,16 +96,9 @@ NativeStatus has_same_columns(NativeCall& call) {
   return done(call, std::ranges::equal(entries_of(row.value), entries_of(other.value), is_same_key));
 }
 
-NativeStatus equals_none(NativeCall& call) {
-  if (cell_format(call.args[0]) == data::missing_string_cell && is_empty_cell(call.args[0]))
-    warn(call.fibril, "an empty cell in a column of strings is not None; use `isMissing` or `dropMissing` to find it");
-  return done(call, counts_as_none(call.fibril, call.args[0]));
-}
-
 constexpr NativeEntry gap_entries[] = {{"any.isMissing", is_missing_value},
                                        {"any.hasMissing", has_missing_cell},
                                        {"any.hasSameColumns", has_same_columns},
-                                       {"any.equalsNone", equals_none},
                                        {"contains.cell", contains_cell}};
 
 }  // namespace

@@ -143,6 +143,19 @@ class Kinds(shell.ShellTest):
             '["x", "", None]',
         )
 
+    def test_looking_for_empty_cells_as_strings_is_an_error(self):
+        self.write("a.csv", "v,note\n9,x\n,x\n")
+        for rows in ['files("a.csv") | csv', 'files("a.csv") | csv | list']:
+            for test in ['r => r.v == ""', 'r => "" != r.v', '{v: ""}',
+                         'r => r.v in ["?", ""]']:
+                self.assert_fails(self.code(f"{rows} | count({test})"),
+                                  "an empty cell is None")
+            for test in ['r.v == "" or r.v == None', "isMissing(r.v)"]:
+                self.assertEqual(
+                    self.printed(f"{rows} | count(r => {test})"), "1")
+        self.assertEqual(self.printed(
+            """json('[[null, ""]]') | count(p => p[0] == p[1])"""), "0")
+
     def test_a_late_contradiction_starts_the_flow_again(self):
         self.write_large("3.10", "3.9.2")
         self.write("b.csv", "v,w\n3.1,1\n3.10,2\nx,3\n")

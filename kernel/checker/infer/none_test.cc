@@ -5,24 +5,27 @@
 namespace m31::types {
 namespace {
 
-// Returns whether the code around a test for None also compares the value with an empty string.
-bool is_also_tested_for_empty(Inference& in, const Expr& value) {
+bool is_empty_string(const Expr* expr) { return expr->op == Op::string && expr->text.empty(); }
+
+// Returns whether the code around a value also tests it for None, and so tells the two apart.
+bool is_also_tested_for_none(Inference& in, const Expr& value) {
   constexpr std::uint32_t reach = 120;
   const std::string name = in.reporter.source_text(value.span);
-  if (name.empty()) return false;
   const std::string_view around =
       std::string_view(in.context.source->text())
           .substr(value.span.begin - std::min(value.span.begin, reach), std::size_t{2} * reach);
-  return around.contains(name + " != \"\"") || around.contains(name + " == \"\"");
+  return around.contains(name + " != None") || around.contains(name + " == None") ||
+         around.contains("isMissing(" + name + ")");
 }
+
+bool is_in_library(const Inference& in) { return in.context.module && in.context.module->is_library; }
 
 }  // namespace
 
 Expr* test_for_none(Inference& in, Expr* value, syntax::Span span) {
   const Type* const boolean = basic(TypeKind::boolean);
   // The library distinguishes None from a missing cell, and calls `_isNone` where they are the same.
-  const bool is_in_library = in.context.module && in.context.module->is_library;
-  if (is_in_library || in.vars.resolve(value->type)->kind != TypeKind::any)
+  if (is_in_library(in) || in.vars.resolve(value->type)->kind != TypeKind::any)
     return in.prim(Prim::is_none, boolean, span, {value});
   return in.any_word("any.isNone", boolean, span, {value});
 }
@@ -35,7 +38,6 @@ Expr* compare_any_with_none(Inference& in, bool is_equal, Expr* left, Expr* righ
   if (!is_of(none, TypeKind::none) || !is_of(value, TypeKind::any)) return nullptr;
   const Type* const boolean = basic(TypeKind::boolean);
   Expr* const same = test_for_none(in, value, span);
-  if (same->op == Op::native && !is_also_tested_for_empty(in, *value)) same->text = "any.equalsNone";
   Expr* const test = is_equal ? same : in.prim(Prim::not_, boolean, span, {same});
   if (none->op == Op::none) return test;
   // The other operand may have effects, which keep their order.
@@ -43,6 +45,15 @@ Expr* compare_any_with_none(Inference& in, bool is_equal, Expr* left, Expr* righ
   std::uint32_t result = 0;
   Expr* const keep = in.copy_to_temp(test, result);
   return in.block_of({keep, none, in.read_local(result, boolean, span)}, span);
+}
+
+Expr* refuse_none_beside_empty_string(Inference& in, Expr* value, const Expr& other) {
+  const bool has_empty_string =
+      is_empty_string(&other) || (other.op == Op::make_list && std::ranges::any_of(other.kids, is_empty_string));
+  if (!has_empty_string || in.vars.resolve(value->type)->kind != TypeKind::any || is_in_library(in) ||
+      is_also_tested_for_none(in, *value))
+    return value;
+  return in.call_word("_besideEmptyString", {value}, value->span);
 }
 
 Expr* test_cell_in(Inference& in, Expr* item, Expr* container, syntax::Span span) {
@@ -55,6 +66,7 @@ Expr* test_cell_in(Inference& in, Expr* item, Expr* container, syntax::Span span
   if (!has_cells || Inference::holds_any(each) || in.vars.is_open(each) || in.vars.is_open(wanted) ||
       each->kind == TypeKind::never)
     return nullptr;
+  item = refuse_none_beside_empty_string(in, item, *container);
   return in.native("contains.cell", basic(TypeKind::boolean), span,
                    {container, in.coerce(item, basic(TypeKind::any), item->span)});
 }

@@ -13,6 +13,10 @@ Expr* test_for_none(Inference& in, Expr* value, syntax::Span span);
 // returns null.
 Expr* compare_any_with_none(Inference& in, bool is_equal, Expr* left, Expr* right, syntax::Span span);
 
+// An empty cell is None, so a program that compares an Any with "" would miss the very cells that it looks for. Returns
+// `value`, which raises an error for None if `other` is that literal or a list literal with it.
+Expr* refuse_none_beside_empty_string(Inference& in, Expr* value, const Expr& other);
+
 // Returns `item in container` if the item has cells, which may be missing, and the container has none. Otherwise null.
 Expr* test_cell_in(Inference& in, Expr* item, Expr* container, syntax::Span span);
 

@@ -200,7 +200,8 @@ Expr* Inference::binary(std::string_view op, Expr* left, Expr* right, const Node
   }
   if (op == "==" || op == "!=") {
     if (Expr* declared = declared_equality(op, left, right, node, span)) return declared;
-    return equality(op == "==", left, right, span);
+    left = refuse_none_beside_empty_string(*this, left, *right);
+    return equality(op == "==", left, refuse_none_beside_empty_string(*this, right, *left), span);
   }
   if (op == "in") return contains(left, right, span);
   if (op == "not in") return prim(Prim::not_, basic(TypeKind::boolean), span, {contains(left, right, span)});

@@ -191,9 +191,7 @@ class ConditionFinder {
     if (const Test test = prim == Prim::equal ? Test::equal : Test::unequal;
         prim == Prim::equal || prim == Prim::not_equal)
       return add_comparison(*expr.kids[0], test, test, *expr.kids[1], scope);
-    if (prim != Prim::not_ || expr.kids[0]->op != Op::native ||
-        (expr.kids[0]->text != "any.isNone" && expr.kids[0]->text != "any.equalsNone"))
-      return false;
+    if (prim != Prim::not_ || expr.kids[0]->op != Op::native || expr.kids[0]->text != "any.isNone") return false;
     const std::optional<Term> cell = term_of(*expr.kids[0]->kids[0], &scope);
     return cell && cell->field && add(*cell, Test::not_none, build_.none());
   }

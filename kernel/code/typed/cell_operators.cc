@@ -271,7 +271,7 @@ Replacement cell_replacement(const Expr& expr) {
            : prim == Prim::is_none                        ? replace_none_test
                                                           : nullptr;
   if (expr.op != Op::native) return nullptr;
-  if (expr.text == "any.equalsNone" || expr.text == "any.isMissing") return replace_gap_test;
+  if (expr.text == "any.isMissing") return replace_gap_test;
   if (expr.text == "contains.cell") return replace_contains;
   if (expr.text.starts_with("any.fits")) return replace_fits;
   return expr.text == "any.binary" ? replace_binary : expr.text == "any.isNone" ? replace_none_test : nullptr;

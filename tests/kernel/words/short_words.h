@@ -18,7 +18,6 @@ inline const std::set<std::string_view> short_words = {
     "any.fieldUnlessNone",
     "any.isMap",
     "any.isNone",
-    "any.equalsNone",
     "any.isMissing",
     "any.isScalar",
     "any.method",
