@@ -125,10 +125,9 @@ StreamStage stage_of(Slot stream) {
   const RestingFrame frame(fixed, code.register_count);
   const core::FnInstance& function = *code.instance;
   const LazyStream& lazy = stream_of(frame);
-  if (&lazy != as<Handle>(stream)->object || lazy.turn_ != 0 || lazy.runs_ || lazy.has_ended_ || code.parameter_count == 0 ||
-      function.locals[0].type->kind != types::TypeKind::stream || !function.is_of_library)
-    return {};
-  return {function.name, frame.registers()[0]};
+  if (&lazy != as<Handle>(stream)->object || lazy.turn_ != 0 || lazy.runs_ || lazy.has_ended_ || !function.is_of_library) return {};
+  const bool has_input = code.parameter_count > 0 && function.locals[0].type->kind == types::TypeKind::stream;
+  return {function.name, has_input ? frame.registers()[0] : 0};
 }
 
 const core::FnInstance* unread_function_of(Slot stream) {

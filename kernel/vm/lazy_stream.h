@@ -32,10 +32,10 @@ namespace m31::vm {
 
 struct FrameInfo;
 
-// The function behind a lazy stream that has not begun, if it is one of the library whose first argument is a stream.
+// The function behind a lazy stream that has not begun, if it is one of the library.
 struct StreamStage {
   std::string_view library_function;
-  Slot input = 0;  // It is 0 for any other stream.
+  Slot input = 0;  // Its first argument, if that is a stream. It is 0 for any other stream.
 };
 
 // What is known outside the heap: whether there is more, and the item that a word on text has asked for.

@@ -85,7 +85,9 @@ std::function<bool()> test_for_items_at_hand(vm::Slot stream) {
     return source.host_source().inputs().count() > 0 || dynamic_cast<const OneText*>(&source.host_source());
   };
   if (auto* const rows = native_object<RowStream>(stream)) return [has = is_finite(rows->texts().source())] { return has; };
-  if (vm::as<vm::Handle>(stream)->object->items()) return [has = !native_object<vm::LazyStream>(stream)] { return has; };
+  const bool is_of_remote_files = vm::stage_of(stream).library_function.starts_with("_streamed");
+  if (vm::as<vm::Handle>(stream)->object->items())
+    return [has = is_of_remote_files || !native_object<vm::LazyStream>(stream)] { return has; };
   TextStream* const lines = TextStream::behind(stream);
   if (!lines || !lines->source() || lines->source()->items()) return nullptr;
   return [has = is_finite(*lines->source()), lines = std::shared_ptr<TextStream>(retained(*lines))] { return has || lines->has_more_at_hand(); };

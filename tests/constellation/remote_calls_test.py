@@ -75,8 +75,7 @@ catch (e: Mine): print(e)''', '3\none two\nMine(line: "")')
                 'files("t"@)', 'files("t"@) | words | freq | top(2)',
                 'host.files("t"@).words().count()', 'files("j"@) | json',
                 'files("c"@) | csv | toCsv', 'files("c"@) | csv',
-                'f = files("c"@); f | csv(types: {a: String})',
-                'files("t"@) | sh("wc -w")',
+                'f = files("c"@); f | csv', 'files("t"@) | sh("wc -w")',
                 'files("t"@) | map(l => (print(l); len(l))) | sum',
                 'files("t"@) | filter(l => host.exists("b")) | count',
                 'n = 2; files("t"@) | words | take(n) | enumerate',
@@ -95,11 +94,6 @@ catch (e: Mine): print(e)''', '3\none two\nMine(line: "")')
                     code.replace("@", "").replace('files("', 'files("b/')))
                 self.assert_prints(code.replace("@", ', on: "b"'),
                                    here.text.rstrip("\n"))
-
-    def test_lines_from_another_node_never_change_the_kind_of_a_column(self):
-        self.write("b/c", "a;b\n1.50;x\n007;y\n")
-        self.assert_fails(self.code('f = files("c", on: "b"); f | csv'),
-                          '`types: {"a": String}`')
 
     def test_explain_tells_what_runs_there(self):
         self.assertIn('there    files("t", on: "b") | words; sent: Stream',
