@@ -24,7 +24,7 @@ HTTP_PLUGIN = "m31_http.so"
 # The runtime opens this one itself, so no program lists it.
 OPENED_LIBRARY = "libzmq.so.5"
 C_LIBRARY = re.compile(r"(ld-linux.*|lib(c|m|dl|rt|pthread|resolv))\.so")
-DEBIAN_LIBRARIES = f"/usr/lib/{platform.machine()}-linux-gnu"
+CPP_LIBRARY = "libstdc++.so.6"
 OLDEST_GLIBC = (2, 36)
 # These name the prefix. `m31-kernel --install` writes the first one later.
 FILES_WITH_PREFIX = ["share/apparmor", "share/jupyter", "share/systemd"]
@@ -33,12 +33,16 @@ Libraries = dict[str, pathlib.Path]
 
 
 def output(*command: str | pathlib.Path) -> str:
-    # Debian's libraries get its libstdc++, and not that of a newer compiler.
-    variables = {"LC_ALL": "C"}
-    if command[0] == "ldd":
-        variables["LD_LIBRARY_PATH"] = DEBIAN_LIBRARIES
     return subprocess.run(command, check=True, stdout=subprocess.PIPE,
-                          text=True, env=os.environ | variables).stdout
+                          text=True, env=os.environ | {"LC_ALL": "C"}).stdout
+
+
+def debians_cpp_library() -> pathlib.Path:
+    """Only Debian's libraries need it, and a newer compiler may have put its
+    own under the usual name."""
+    files = output("dpkg-query", "--listfiles", "libstdc++6").split()
+    return next(pathlib.Path(each) for each in files
+                if re.search(r"/libstdc\+\+\.so\.6\.[\d.]+$", each))
 
 
 def needed_by(file: pathlib.Path) -> list[str]:
@@ -92,6 +96,8 @@ def bundle_libraries(root: pathlib.Path) -> Libraries:
         relink(file, libraries, folder)
         bundled |= libraries
     assert OPENED_LIBRARY in bundled, "m31-kernel brings it along"
+    if CPP_LIBRARY in bundled:
+        bundled[CPP_LIBRARY] = debians_cpp_library()
     for name, original in bundled.items():
         copy = folder / bundled_name(name)
         shutil.copyfile(original, copy)

@@ -49,7 +49,8 @@ def has_libcurl(root):
 
 def make_bare_root(root):
     for path in output("dpkg-query", "--listfiles", "libc6").split():
-        if re.search(r"/(lib[^/]*|ld-[^/]*)\.so\.\d+$", path):
+        if re.search(r"/(lib[^/]*|ld-[^/]*)\.so\.\d+$|/gconv/.*\.(so|conf)$"
+                     r"|/gconv-modules$", path):
             output("cp", "--parents", "--dereference", path, root)
     output("install", "-D", "/bin/dash", root + "/bin/sh")
 
@@ -125,6 +126,16 @@ print(rows, rows | sql("select sum(n) as s from rows"), sh("echo a") | trim)
 fs.addSpace({key: "k", value: {n: Int}})
 _ = fs.put({k: "a", n: 3})"""), "[{n: 1}, {n: 2}] [{s: 3}] a")
             self.assertEqual(self.code('fs.get({k: "a"})?.n'), "3")
+        self.in_each([self.bare, *GIVEN_ROOTS], check)
+
+    def test_other_encodings(self):
+        def check():
+            for name, word in [("windows-1251", "Москва"), ("gbk", "北京")]:
+                pathlib.Path(self.home, "a.csv").write_text(
+                    f"city,n\n{word},1\n", encoding=name)
+                self.assertEqual(self.code(
+                    f'files("a.csv") | csv(encoding: "{name}") | map(.city)'),
+                    word)
         self.in_each([self.bare, *GIVEN_ROOTS], check)
 
     def test_parquet_files(self):
