@@ -65,6 +65,11 @@ Json make_pod(const Json& given, const std::string& job, const runtime::Kubernet
   pod["metadata"]["labels"][job_label] = job;
   Json& spec = pod["spec"];
   spec["restartPolicy"] = "Never";
+  // As native sidecars, the further containers end with the agent's, so that the Job replaces the pod.
+  for (Json& others = spec["containers"]; others.size() > 1; others.erase(1)) {
+    others[1]["restartPolicy"] = "Always";
+    spec["initContainers"].push_back(others[1]);
+  }
   Json& container = spec["containers"][0];
   container = make_container(container.is_null() ? Json::object() : container, options);
   for (const auto& [name, path] : {std::pair("m31-home", "/var/lib/m31"), std::pair("m31-tmp", "/tmp")})

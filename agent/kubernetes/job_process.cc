@@ -24,7 +24,8 @@ using Words = std::vector<std::string>;
 using Answer = std::expected<std::string, std::string>;
 
 constexpr std::chrono::seconds answer_limit{12}, deletion_limit{5};
-constexpr std::uint64_t first_pause_ms = 1000, look_pause_ms_max = 8000;
+constexpr std::uint64_t first_pause_ms = 1000, look_pause_ms_max = 8000, watch_ms_max = 600'000;
+constexpr unsigned failed_watches_max = 5;
 constexpr const char* role_advice = ": docs/operating/kubernetes.md has the Role that is needed";
 
 // This clock goes on while the machine sleeps, as the cluster's does.
@@ -91,7 +92,13 @@ class JobProcess {
     return pod ? Answer() : std::unexpected("cannot read the file of --pod: " + pod.error());
   }
 
-  // It cannot be interrupted, because the Job could then appear after the attempt to delete it.
+  // A plug-in for signing in prints what a person has to do, and waits for that.
+  void show_sign_in(const std::string& request) {
+    for (std::size_t index = 0; index < slots_.size(); ++index)
+      tell(index, {PodNews::Kind::waits, "kubectl is waiting (" + request + ")"});
+  }
+
+  // Except for signing in, it cannot be interrupted, because the Job could then appear after the attempt to delete it.
   Answer create() {
     const std::string name = fmt::format("m31-{:010x}", runtime::random_word() >> 24);
     const Answer manifest = job_manifest(name, slots_.size(), options_, pod_);
@@ -100,7 +107,8 @@ class JobProcess {
     const Answer job = Kubectl(command({"create", "--filename=-", "--output=json",
                                         pod_.empty() ? "--validate=ignore" : "--validate=strict"}),
                                *manifest)
-                           .finish(answer_limit);
+                           .finish(answer_limit, {STDIN_FILENO, signals_.get()},
+                                   [this](const std::string& request) { show_sign_in(request); });
     if (!job) return std::unexpected(with_advice(job.error()));
     name_ = name;
     if (const std::string in_namespace = state_of_job(*job).in_namespace; !in_namespace.empty())
@@ -123,7 +131,7 @@ class JobProcess {
   bool await_work() const {
     std::vector<pollfd> all{{.fd = STDIN_FILENO, .events = POLLIN}, {.fd = signals_.get(), .events = POLLIN}};
     if (watcher_) std::ranges::copy(watcher_->watched(), std::back_inserter(all));
-    const std::uint64_t due_ms = std::min({renew_at_ms_, look_at_ms_, watcher_ ? UINT64_MAX : watch_at_ms_});
+    const std::uint64_t due_ms = std::min({renew_at_ms_, look_at_ms_, watch_at_ms_});
     // The timeout of poll stands still while the machine sleeps.
     ::poll(all.data(), all.size(), static_cast<int>(std::min(due_ms - std::min(due_ms, now_ms()), look_pause_ms_max)));
     return all[0].revents == 0 && all[1].revents == 0;
@@ -131,9 +139,12 @@ class JobProcess {
 
   Answer work() {
     Answer done;
-    if (!watcher_ && now_ms() >= watch_at_ms_)
+    // A connection may die silently. With --request-timeout, kubectl would ignore the service account of its pod.
+    if (now_ms() >= watch_at_ms_) {
       watcher_.emplace(command({"get", "pods", fmt::format("--selector={}={}", job_label, name_), "--watch",
-                                "--output-watch-events", "--output=json", "--request-timeout=10m"}));
+                                "--output-watch-events", "--output=json"}));
+      watch_at_ms_ = now_ms() + watch_ms_max;
+    }
     if (watcher_) done = follow_pods(*watcher_);
     if (done && now_ms() >= renew_at_ms_) done = renew();
     if (done && now_ms() >= look_at_ms_) look_for_causes();
@@ -147,12 +158,14 @@ class JobProcess {
       if (const auto pod = state_of_pod(*event); pod && pod->news.index < slots_.size()) take(*pod);
     }
     if (goes_on) return {};
-    watcher.end();
+    failed_watches_ = watcher.end() ? 0 : failed_watches_ + 1;
     const std::string complaint = watcher.complaint();
     watcher_.reset();
     watch_at_ms_ = now_ms() + first_pause_ms;
     // An API server that has just restarted may refuse for a moment.
-    return !has_watched_ && is_refusal(complaint) ? std::unexpected(with_advice(complaint)) : Answer();
+    if (has_watched_) return {};
+    if (is_refusal(complaint)) return std::unexpected(with_advice(complaint));
+    return failed_watches_ < failed_watches_max ? Answer() : std::unexpected("cannot watch the pods: " + complaint);
   }
 
   void take(const PodState& pod) {
@@ -169,6 +182,11 @@ class JobProcess {
     if (news.kind == PodNews::Kind::runs)
       news.command =
           command({"exec", "--stdin", "--quiet", pod.name, std::string("--container=") + agent_container, "--"});
+    // The Job only replaces a pod once all of its containers have ended.
+    if (pod.is_kept_running)
+      if (const Answer deleted = ask({"delete", "pod", pod.name, "--wait=false", "--ignore-not-found"}); !deleted)
+        news = {PodNews::Kind::fails, news.text + ", and its other containers keep it from being replaced (" +
+                                          with_advice(deleted.error()) + ")"};
     tell(index, std::move(news));
     if (pod.has_ended) renew_at_ms_ = std::min(renew_at_ms_, now_ms() + first_pause_ms);  // The Job may be gone too.
     if (pod.has_ended || pod.may_have_event) look_soon();
@@ -234,6 +252,7 @@ class JobProcess {
   std::set<std::string> ended_pods_;
   std::uint64_t created_ms_ = 0, renewed_ms_ = 0, look_pause_ms_ = 0;
   std::uint64_t watch_at_ms_ = 0, renew_at_ms_ = 0, look_at_ms_ = UINT64_MAX;
+  unsigned failed_watches_ = 0;
   bool has_watched_ = false, has_renewed_ = false;
 };
 

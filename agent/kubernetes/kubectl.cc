@@ -14,6 +14,7 @@ namespace m31::agent {
 namespace {
 
 constexpr std::size_t output_bytes_max = std::size_t{64} << 20, line_bytes_max = 700;
+constexpr std::chrono::minutes sign_in_limit{5};
 
 void read_into(runtime::Fd& from, std::string& to) {
   std::array<char, 65536> some{};
@@ -28,8 +29,10 @@ Kubectl::Kubectl(const std::vector<std::string>& words, std::string_view input) 
   runtime::SocketPair out = runtime::make_socket_pair(), errors = runtime::make_socket_pair();
   const runtime::Fd in(::memfd_create("manifest", MFD_CLOEXEC));
   const bool has_input = ::pwrite(in.get(), input.data(), input.size(), 0) == std::ssize(input);
+  // A kuberc file may change the defaults of commands, so that `delete` asks before it deletes.
   runtime::ProcessCommand command{.path = "/bin/sh",
                                   .arguments = {"sh", "-c",
+                                                "export KUBERC=off; "
                                                 "command -v \"$0\" >/dev/null && exec \"$0\" \"$@\"; echo cannot run "
                                                 "kubectl: install it, or put it on the PATH >&2; exit 127"},
                                   .descriptors = {{STDIN_FILENO, in.get()},
@@ -67,33 +70,48 @@ bool Kubectl::end() {
   return status == 0;
 }
 
-std::expected<std::string, std::string> Kubectl::finish(std::chrono::seconds limit, const std::vector<int>& stoppers) {
-  const auto deadline = std::chrono::steady_clock::now() + limit;
+std::expected<std::string, std::string> Kubectl::finish(std::chrono::seconds limit, const std::vector<int>& stoppers,
+                                                        const std::function<void(const std::string&)>& show_request) {
+  constexpr std::chrono::milliseconds silence(500);
+  const auto start = std::chrono::steady_clock::now();
+  std::string request;
   while (read_some()) {
-    const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(start + limit - std::chrono::steady_clock::now());
     const std::array<pollfd, 2> own = watched();
     std::vector<pollfd> all(own.begin(), own.end());
-    for (const int fd : stoppers) all.push_back({.fd = fd, .events = POLLIN});
-    const bool is_late = left.count() <= 0 || ::poll(all.data(), all.size(), static_cast<int>(left.count())) == 0;
-    if (!is_late && std::none_of(all.begin() + 2, all.end(), [](const pollfd& each) { return each.revents != 0; }))
+    if (!show_request || !request.empty())
+      for (const int fd : stoppers) all.push_back({.fd = fd, .events = POLLIN});
+    const int ready =
+        left.count() <= 0 ? -1 : ::poll(all.data(), all.size(), static_cast<int>(std::min(left, silence).count()));
+    if (ready == 0 && show_request && message() != request) {
+      request = message();
+      limit = sign_in_limit;
+      show_request(request);
+    }
+    if (left.count() > 0 &&
+        std::none_of(all.begin() + 2, all.end(), [](const pollfd& each) { return each.revents != 0; }))
       continue;
     end();
-    return std::unexpected("the cluster has not answered within " + std::to_string(limit.count()) +
-                           " s: see `kubectl cluster-info`");
+    return std::unexpected("the cluster has not answered within " + std::to_string(limit.count()) + " s" +
+                           (message().empty() ? "" : " (" + message() + ")") + ": see `kubectl cluster-info`");
   }
   if (!end()) return std::unexpected(complaint());
   return std::move(output);
 }
 
-// Lines that begin like E0104 are from the log of kubectl's libraries, and its own message follows them.
 std::string Kubectl::complaint() const {
+  return message().empty() ? "kubectl has failed without a message" : message();
+}
+
+// Lines that begin like E0104 are from the log of kubectl's libraries, and its own message follows them.
+std::string Kubectl::message() const {
   std::string message;
   std::istringstream lines(said_);
   for (std::string line; std::getline(lines, line) && message.size() < line_bytes_max;) {
     const bool is_logged = line.size() > 5 && line.find_first_not_of("0123456789", 1) == 5 && line[5] == ' ';
     if (!is_logged && !line.starts_with("Warning:")) message += (message.empty() ? "" : " ") + line;
   }
-  return message.empty() ? "kubectl has failed without a message" : one_line(message);
+  return one_line(message);
 }
 
 std::string one_line(std::string_view message) {

@@ -6,6 +6,7 @@
 #include <array>
 #include <chrono>
 #include <expected>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -24,12 +25,17 @@ class Kubectl {
   bool read_some();  // Returns false once it has closed its output. It does not block.
   bool end();        // Kills it unless it has closed its output, and returns whether it has succeeded.
   // Returns its output, or else its complaint. It gives up when one of `stoppers` becomes readable.
-  std::expected<std::string, std::string> finish(std::chrono::seconds limit, const std::vector<int>& stoppers = {});
+  // With `show_request`, they only count once it has printed a message and goes on running, as when somebody has to
+  // sign in. It then has five minutes.
+  std::expected<std::string, std::string> finish(std::chrono::seconds limit, const std::vector<int>& stoppers = {},
+                                                 const std::function<void(const std::string&)>& show_request = {});
 
   std::string output;
   std::string complaint() const;
 
  private:
+  std::string message() const;
+
   pid_t pid_ = 0;
   runtime::Fd out_, errors_;
   std::string said_;

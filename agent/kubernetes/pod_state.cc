@@ -56,9 +56,12 @@ std::string why_ended(const Json& pod, const Json& state, bool is_deleted) {
   return is_deleting ? "was deleted" : "has ended with status " + text_at(end, {"exitCode"});
 }
 
-// The kubelet keeps trying in these states, but a person has to act.
-bool is_stuck(std::string_view reason) {
-  return reason.contains("Image") || reason.starts_with("CreateContainer") || reason == "RunContainerError";
+// The kubelet keeps trying in these states, but a person has to act, unless the pulls were only too many at once.
+bool is_stuck(const Json* wait) {
+  const std::string reason = text_at(*wait, {"reason"}), message = text_at(*wait, {"message"});
+  const bool is_throttled = message.contains("QPS exceeded") || message.contains("toomanyrequests");
+  return (reason.contains("Image") && !is_throttled) || reason.starts_with("CreateContainer") ||
+         reason == "RunContainerError";
 }
 
 void describe_wait(const Json& pod, const Json& state, PodState& result) {
@@ -67,7 +70,7 @@ void describe_wait(const Json& pod, const Json& state, PodState& result) {
   std::vector<const Json*> waits{&part_of(state, {"waiting"})};
   for (const Json& container : part_of(status, {"initContainerStatuses"}))
     waits.push_back(&part_of(container, {"state", "waiting"}));
-  const auto stuck = std::ranges::find_if(waits, [](const Json* each) { return is_stuck(text_at(*each, {"reason"})); });
+  const auto stuck = std::ranges::find_if(waits, is_stuck);
   if (stuck != waits.end()) {
     result.news = {Kind::fails, "a pod cannot start (" + reason_and_message(**stuck) + "): check --image and --pod"};
   } else if (text_at(scheduled, {"status"}) == "False") {
@@ -110,6 +113,10 @@ std::optional<PodState> state_of_pod(std::string_view watch_event) {
   const Json& end = part_of(state, {"terminated"});
   const std::string why = why_ended(pod, state, text_at(event, {"type"}) == "DELETED");
   result.has_ended = !why.empty();
+  result.is_kept_running = !end.is_null() && part_of(pod, {"metadata", "deletionTimestamp"}).is_null() &&
+                           std::ranges::any_of(part_of(pod, {"status", "containerStatuses"}), [](const Json& each) {
+                             return !part_of(each, {"state", "running"}).is_null();
+                           });
   if (const std::string reason = text_at(end, {"reason"}); reason == "StartError" || reason == "ContainerCannotRun")
     result.news = {Kind::fails,
                    "a pod cannot start (" + reason_and_message(end) + "): its image needs `sh` and `sleep`"};

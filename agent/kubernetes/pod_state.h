@@ -11,9 +11,10 @@ namespace m31::agent {
 
 struct PodState {
   std::string name;
-  runtime::PodNews news;        // It has no command.
-  bool has_ended = false;       // It will not run again.
-  bool may_have_event = false;  // It waits for something that only its events name, such as a volume.
+  runtime::PodNews news;         // It has no command.
+  bool has_ended = false;        // It will not run again.
+  bool is_kept_running = false;  // Its agent has ended, but another container has not.
+  bool may_have_event = false;   // It waits for something that only its events name, such as a volume.
 };
 
 // Removes the first JSON object from the text and returns it, once it is complete.

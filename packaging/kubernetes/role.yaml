@@ -4,6 +4,6 @@ kind: Role
 metadata: {name: m31}
 rules:
 - {apiGroups: [batch], resources: [jobs], verbs: [create, get, patch, delete]}
-- {apiGroups: [""], resources: [pods], verbs: [get, list, watch]}
+- {apiGroups: [""], resources: [pods], verbs: [get, list, watch, delete]}
 - {apiGroups: [""], resources: [pods/exec], verbs: [create, get]}
 - {apiGroups: [""], resources: [events], verbs: [list]}

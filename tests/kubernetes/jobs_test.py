@@ -62,6 +62,75 @@ class Jobs(StandInTest):
              "/var/lib/m31"])
         self.await_nothing_left()
 
+    def test_a_shell_in_a_pod_needs_only_its_service_account(self):
+        self.admin("create", "rolebinding", "own", "--role=m31",
+                   f"--serviceaccount={self.namespace}:default")
+        os.mkdir(self.path("account"))
+        self.write("account/token", self.admin("create", "token", "default"))
+        self.write("account/namespace", self.namespace)
+        self.write("account/ca.crt",
+                   (self.plane.folder / "cert.pem").read_text())
+        place = "/run/secrets/kubernetes.io/serviceaccount"
+        self.wrap_kubectl(
+            "unset KUBECONFIG\nexport KUBERNETES_SERVICE_HOST=127.0.0.1 "
+            "KUBERNETES_SERVICE_PORT=6443\nexec unshare --mount sh -ec '"
+            f"mount -t tmpfs none /run; mkdir -p {place}; mount --bind "
+            f"""{self.path("account")} {place}; exec "$@"' sh""")
+        self.assertEqual(self.assert_ok(self.connected(TWO, NAMES)).text,
+                         '[("k8s-1", 1), ("k8s-2", 1)]\n')
+        self.await_nothing_left()
+
+    def wrap_kubectl(self, start):
+        os.unlink(self.path("bin/kubectl"))
+        os.chmod(self.write("bin/kubectl", f"#!/bin/sh\n{start} "
+                            f'{PROGRAMS}/kubectl "$@"\n'), 0o755)
+
+    def test_a_watch_that_keeps_failing_is_reported(self):
+        self.wrap_kubectl('case $* in *--watch*) echo no route >&2; exit 1;; '
+                          "esac\nexec")
+        self.assertIn("cannot watch the pods: no route",
+                      self.connected(TWO, "1").complaint)
+        self.await_nothing_left()
+
+    def test_a_person_has_time_to_sign_in(self):
+        self.wrap_kubectl(
+            "case $* in *create*) echo Enter the code ABCD >&2\nuntil [ -e "
+            f"{self.path('signed')} ]; do sleep 0.1; done;; esac\nexec")
+        process = self.start_waiting(TWO)
+        self.await_line(process.stderr, "Enter the code ABCD")
+        self.write("signed", "")
+        self.await_line(process.stdout, "up")
+
+    def test_the_job_is_deleted_despite_a_kuberc(self):
+        os.mkdir(self.path(".kube"))
+        self.write(".kube/kuberc", json.dumps({
+            "apiVersion": "kubectl.config.k8s.io/v1beta1",
+            "kind": "Preference", "defaults": [{
+                "command": "delete",
+                "options": [{"name": "interactive", "default": "true"}]}]}))
+        self.assert_ok(self.connected(f"{TWO} --lease 3000", "1"))
+        self.await_nothing_left()
+
+    def test_other_containers_do_not_keep_a_lost_pod(self):
+        self.write("pod.yaml", json.dumps({
+            "apiVersion": "v1", "kind": "Pod", "spec": {"containers": [
+                {"name": "main"},
+                {"name": "log", "image": "m31", "securityContext": {
+                    "allowPrivilegeEscalation": False,
+                    "capabilities": {"drop": ["ALL"]}}}]}}))
+        process = self.start_waiting(f"{TWO} --pod pod.yaml")
+        self.await_line(process.stdout, "up")
+        sidecar, = self.objects("pods")[0]["spec"]["initContainers"]
+        self.assertEqual(sidecar["restartPolicy"], "Always")
+        # A mesh adds an ordinary container, with which the pod keeps running.
+        pod = self.await_pods(2)[0]
+        self.plane.request("PATCH", pod.path + "/status", {"status": {
+            "containerStatuses": [
+                {**pod.reported["containerStatuses"][0], "ready": False,
+                 "state": {"terminated": {"exitCode": 137}}},
+                {**pod.reported["containerStatuses"][0], "name": "mesh"}]}})
+        poll(pod.is_deleted.is_set, "the deletion of the pod")
+
     def test_work_survives_lost_pods_and_a_restart_of_the_api_server(self):
         self.write("t.csv", "id,user,city,km\n" + "".join(
             f"{i},u{i * 7919 % 5000},c{i % 9},{'' if i % 13 == 0 else i % 50}"
@@ -139,10 +208,7 @@ class Jobs(StandInTest):
                     self.await_nothing_left()
 
     def test_a_lost_link_ends_the_job_and_its_return_makes_another(self):
-        os.unlink(self.path("bin/kubectl"))
-        os.chmod(self.write("bin/kubectl", f"""#!/bin/sh
-            [ ! -e {self.path("cut")} ] || exit 1
-            exec {PROGRAMS}/kubectl "$@"\n"""), 0o755)
+        self.wrap_kubectl(f"[ ! -e {self.path('cut')} ] || exit 1\nexec")
         prompt = Prompt(self.start(
             "--connect", f"{TWO} --lease 6", "--connect",
             "k8s:1 --image m31 --cores 999 --lease 6", "-i",
