@@ -120,6 +120,31 @@ class Sources(KeyTest):
             self.assertEqual(self.source(TWICE, **self.instance), "none")
             self.assertEqual(self.lookups, ["/latest/api/token"])
 
+    def test_a_login_is_not_passed_over(self):
+        self.configure("login_session = made-up\n")
+        self.assert_fails(self.code(ONE, **self.container), "`aws login")
+        self.program("aws", f"echo '{json.dumps(self.keys('login'))}'")
+        self.assertEqual(self.source(**self.container), "login")
+
+    def test_the_instance_service_is_asked_as_the_variables_say(self):
+        ended, usual = threading.Event(), self.issue
+        self.addCleanup(ended.set)
+        silences = [ended.wait]
+        self.issue = lambda it: (silences and silences.pop()(), usual(it))[1]
+        self.assertEqual(self.source(
+            AWS_METADATA_SERVICE_NUM_ATTEMPTS="2", **self.instance),
+            "instance")
+
+        def version_1(request):
+            request.headers["x-aws-ec2-metadata-token"] = "HIDDEN-v2"
+            return Answer(405) if request.method == "PUT" else usual(request)
+        self.issue = version_1
+        self.assertEqual(self.source(**self.instance), "instance")
+        self.assertEqual(self.source(AWS_EC2_METADATA_V1_DISABLED="true",
+                                     **self.instance), "none")
+        self.assert_fails(self.code(ONE, AWS_METADATA_SERVICE_TIMEOUT="x",
+                                    **self.instance), "whole number")
+
     def test_sandboxes_and_anonymous_calls_start_no_lookup(self):
         boxed = "sandbox({http}).run(() => %s)"
         for variables in self.pod, self.container, self.instance:
@@ -195,6 +220,22 @@ class Options(KeyTest):
         for it in self.server.requests:
             self.assertIn("x-amz-request-payer", it.headers["authorization"])
             self.assertEqual(kms in it.headers, "uploadId" not in it.path)
+
+    def test_an_upload_begins_again_after_a_conflict(self):
+        usual, conflicts = self.with_uploads, [409]
+
+        def with_conflict(request):
+            if request.method == "POST" and "uploadId" in request.path \
+                    and conflicts:
+                self.pieces.clear()
+                return error(conflicts.pop(), "ConditionalRequestConflict")
+            return usual(request)
+        self.with_uploads = with_conflict
+        self.assert_ok(self.code(
+            '[repeat("x", 999)] | flatMap(x => [x for _ in 0..20_000]) | '
+            'http.save("s3://b/large.txt")', **VARIABLES))
+        self.assertEqual((conflicts, len(self.objects["large.txt"])),
+                         ([], 20_000_000))
 
     def test_headers_for_a_url(self):
         self.source(f'http.files("{self.url}/b/a", '

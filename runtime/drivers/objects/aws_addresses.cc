@@ -12,12 +12,20 @@ std::optional<Url> url_without_user(const std::string& text) {
 
 }  // namespace
 
-std::string amazon_host(const std::string& service, const std::string& region) {
-  return service + "." + region + (region.starts_with("cn-") ? ".amazonaws.com.cn" : ".amazonaws.com");
+std::string amazon_host(const std::string& service, const std::string& region, AmazonVariant variant) {
+  const bool is_in_china = region.starts_with("cn-");
+  // In GovCloud, the usual server of STS meets FIPS.
+  const bool has_fips_name =
+      variant.is_fips && (service != "sts" || !region.starts_with("us-gov-") || variant.is_dual_stack);
+  const std::string name = service + (has_fips_name ? "-fips." : ".");
+  if (variant.is_dual_stack && service != "s3")
+    return name + region + (is_in_china ? ".api.amazonwebservices.com.cn" : ".api.aws");
+  return name + (variant.is_dual_stack ? "dualstack." : "") + region +
+         (is_in_china ? ".amazonaws.com.cn" : ".amazonaws.com");
 }
 
-std::optional<Url> sts_address(const std::string& endpoint, const std::string& region) {
-  return url_without_user(endpoint.empty() ? "https://" + amazon_host("sts", region) : endpoint);
+std::optional<Url> sts_address(const std::string& endpoint, const std::string& region, AmazonVariant variant) {
+  return url_without_user(endpoint.empty() ? "https://" + amazon_host("sts", region, variant) : endpoint);
 }
 
 std::optional<Url> container_service_address(const std::string& relative_uri, const std::string& full_uri) {

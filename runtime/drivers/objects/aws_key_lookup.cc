@@ -13,7 +13,7 @@
 namespace m31::runtime {
 namespace {
 
-constexpr std::chrono::seconds instance_service_time_max{1}, key_service_time_max{20};
+constexpr std::chrono::seconds key_service_time_max{20};
 constexpr std::chrono::milliseconds key_service_pause{100};
 constexpr unsigned key_service_tries_max = 3;
 
@@ -45,7 +45,8 @@ AwsCredentials AwsKeyLookup::run(const AwsKeySource& source, bool may_be_absent)
   AwsCredentials keys = std::visit([&](const auto& first) { return this->get(first); }, source.first);
   if (keys.key_id.empty() && (!may_be_absent || !source.roles.empty()))
     throw Failure{ErrorKind::denied,
-                  "the metadata service did not name a role within a second; check that the instance has one"};
+                  "the metadata service did not name a role in time; check that the instance has one, or raise "
+                  "AWS_METADATA_SERVICE_TIMEOUT"};
   for (const AwsKeySource::Role& role : source.roles) keys = ask_sts("Action=AssumeRole", role, keys);
   return keys;
 }
@@ -72,23 +73,28 @@ AwsCredentials AwsKeyLookup::get(const AwsKeySource::Container& source) {
 // Other clouds have other services at this address, so any failure of the first request means that there is no role.
 AwsCredentials AwsKeyLookup::get(const AwsKeySource::Instance& source) {
   or_throw(client_.load(self_));
-  const SteadyTime deadline = deadline_after(instance_service_time_max);
   const auto text_at = [&](const std::string& path, const char* method, const HttpHeaders& headers) {
     const HttpRequest request{.method = method, .headers = headers, .avoids_proxy = true};
-    return or_failure([&] { return std::string(words::trim(ask(source.url + path, request, deadline).body.view())); });
+    for (std::uint64_t attempt = 1;; ++attempt) {
+      const SteadyTime deadline = deadline_after(std::chrono::seconds(source.timeout_s));
+      auto text =
+          or_failure([&] { return std::string(words::trim(ask(source.url + path, request, deadline).body.view())); });
+      if (text || text.error().code / 100 == 4 || attempt == source.attempts || self_.cancelled()) return text;
+    }
   };
   const auto token = text_at("latest/api/token", "PUT", {{"X-aws-ec2-metadata-token-ttl-seconds", "60"}});
-  if (!token || token->contains('\n')) return {};
-  const HttpHeaders headers{{"X-aws-ec2-metadata-token", *token}};
+  const bool is_version_1 = !token && token.error().code >= 403 && token.error().code <= 405 && !source.needs_token;
+  if (token ? token->contains('\n') : !is_version_1) return {};
+  const HttpHeaders headers = token ? HttpHeaders{{"X-aws-ec2-metadata-token", *token}} : HttpHeaders();
   const std::string roles = "latest/meta-data/iam/security-credentials/";
   const auto role = text_at(roles, "GET", headers);
-  if (role ? role->empty() : role.error().code == 404) return {};
+  if (role ? role->empty() : role.error().code == 404 || is_version_1) return {};
   const std::string text = or_throw(text_at(roles + data::percent_encoded(or_throw(role), "+=,@"), "GET", headers));
   return parse([&] { return AwsCredentials::from_json(text, false); });
 }
 
 AwsCredentials AwsKeyLookup::ask_sts(std::string form, const AwsKeySource::Role& role, const AwsCredentials& keys) {
-  const std::optional<Url> url = sts_address(settings_.sts_endpoint, settings_.region);
+  const std::optional<Url> url = sts_address(settings_.sts_endpoint, settings_.region, settings_.variant);
   if (!url)
     refuse_aws_settings(
         "AWS_ENDPOINT_URL_STS or the profile's endpoint_url is not a server's address like https://HOST:PORT");

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "kernel/base/strings.h"
 #include "kernel/data/query_text.h"
 #include "runtime/base/addresses/command_words.h"
 #include "runtime/drivers/host_files.h"
@@ -48,18 +49,22 @@ KeyChoice keys_of_web_identity(const AwsProfile& profile) {
   return AwsKeySource{AwsKeySource::WebIdentity{role, with_home(path)}, "the role " + role.arn};
 }
 
+KeyChoice keys_of_session(const AwsProfile& profile, const char* command, const char* name) {
+  return AwsKeySource{AwsKeySource::Program{
+                          {"aws", "configure", "export-credentials", "--profile", profile.name, "--format", "process"},
+                          fmt::format("`aws configure export-credentials` needs version 2 of the AWS command line, and "
+                                      "a session from `{} --profile {}`",
+                                      command, profile.name)},
+                      fmt::format("the {} of the profile `{}`", name, profile.name)};
+}
+
 // A profile with keys may use its sso_session for other purposes.
 KeyChoice keys_of_sign_on(const AwsProfile& profile) {
   const auto has = [&](const char* name) { return profile.merged.contains(name); };
   if (!has("sso_session") && !has("sso_start_url")) return std::nullopt;
   if ((has("aws_access_key_id") || has("credential_process")) && !has("sso_account_id") && !has("sso_role_name"))
     return std::nullopt;
-  return AwsKeySource{AwsKeySource::Program{
-                          {"aws", "configure", "export-credentials", "--profile", profile.name, "--format", "process"},
-                          fmt::format("`aws configure export-credentials` needs version 2 of the AWS command line, and "
-                                      "a session from `aws sso login --profile {}`",
-                                      profile.name)},
-                      fmt::format("the single sign-on of the profile `{}`", profile.name)};
+  return keys_of_session(profile, "aws sso login", "single sign-on");
 }
 
 KeyChoice keys_of_program(const AwsProfile& profile) {
@@ -93,13 +98,26 @@ KeyChoice keys_of_instance(const AwsProfile& profile) {
   if (!url)
     refuse_aws_settings(
         "AWS_EC2_METADATA_SERVICE_ENDPOINT must be an address like http://HOST, and its mode must be IPv4 or IPv6");
-  return AwsKeySource{AwsKeySource::Instance{url->text()}, "the instance's role"};
+  const auto count = [&](const char* variable, const char* setting) {
+    constexpr std::uint64_t count_max = 1000;
+    const auto given =
+        whole_number(aws_variable(variable, profile.setting(setting).empty() ? "1" : profile.setting(setting)));
+    if (!given || *given == 0 || *given > count_max)
+      refuse_aws_settings(fmt::format("{} must be a whole number from 1 to {}", variable, count_max));
+    return *given;
+  };
+  return AwsKeySource{
+      AwsKeySource::Instance{url->text(), count("AWS_METADATA_SERVICE_TIMEOUT", "metadata_service_timeout"),
+                             count("AWS_METADATA_SERVICE_NUM_ATTEMPTS", "metadata_service_num_attempts"),
+                             profile.is_on("AWS_EC2_METADATA_V1_DISABLED", "ec2_metadata_v1_disabled")},
+      "the instance's role"};
 }
 
 KeyChoice own_keys_of(const AwsProfile& profile) {
   KeyChoice choice = keys_of_web_identity(profile);
   if (!choice) choice = keys_of_sign_on(profile);
   if (!choice) choice = keys_of_file(profile.credentials, profile.name, profile.credentials_path);
+  if (!choice && profile.merged.contains("login_session")) choice = keys_of_session(profile, "aws login", "login");
   if (!choice) choice = keys_of_program(profile);
   return choice ? choice : keys_of_file(profile.config, profile.name, profile.config_path);
 }

@@ -32,6 +32,8 @@ struct AwsKeySource {
   };
   struct Instance {
     std::string url;
+    std::uint64_t timeout_s = 1, attempts = 1;  // They apply to each request.
+    bool needs_token = false;                   // Otherwise version 1 of the service will do.
     bool operator==(const Instance&) const = default;
   };
 

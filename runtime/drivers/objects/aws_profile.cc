@@ -5,6 +5,7 @@
 #include <cstdlib>
 
 #include "kernel/base/utf8.h"
+#include "kernel/data/query_text.h"
 #include "kernel/data/rows.h"
 #include "runtime/base/io/fd.h"
 #include "runtime/drivers/host_files.h"
@@ -66,7 +67,12 @@ std::string AwsProfile::choose(const std::string& of_variable, const std::string
   return of_variable.empty() || (overrides_variables && !of_profile.empty()) ? of_profile : of_variable;
 }
 
+bool AwsProfile::is_on(const char* variable, const char* name) const {
+  return data::equal_in_any_case(aws_variable(variable, setting(name)), "true");
+}
+
 std::string AwsProfile::endpoint(const std::string& service, const char* variable) const {
+  if (is_on("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "ignore_configured_endpoint_urls")) return {};
   return choose(aws_variable(variable, aws_variable("AWS_ENDPOINT_URL")),
                 aws_setting(services, service + ".endpoint_url", setting("endpoint_url")));
 }

@@ -30,6 +30,7 @@ struct AwsProfile {
   // Returns the value that takes precedence, or the other one if that is empty.
   std::string choose(const std::string& of_variable, const std::string& of_profile) const;
   std::string endpoint(const std::string& service, const char* variable) const;  // It is empty for Amazon's servers.
+  bool is_on(const char* variable, const char* name) const;
 };
 
 }  // namespace m31::runtime

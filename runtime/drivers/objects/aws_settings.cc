@@ -51,8 +51,12 @@ bool is_region_name(std::string_view text) {
 AwsSettings find_aws_settings(const AwsProfile& profile) {
   AwsSettings settings{
       profile.choose(aws_variable("AWS_REGION", aws_variable("AWS_DEFAULT_REGION")), profile.setting("region")),
-      profile.endpoint("s3", "AWS_ENDPOINT_URL_S3"), profile.endpoint("sts", "AWS_ENDPOINT_URL_STS"),
-      addressing_style_of(profile)};
+      profile.endpoint("s3", "AWS_ENDPOINT_URL_S3"),
+      profile.endpoint("sts", "AWS_ENDPOINT_URL_STS"),
+      addressing_style_of(profile),
+      {profile.is_on("AWS_USE_FIPS_ENDPOINT", "use_fips_endpoint"),
+       profile.is_on("AWS_USE_DUALSTACK_ENDPOINT", "use_dualstack_endpoint") ||
+           profile.is_on("AWS_USE_DUALSTACK_ENDPOINT", "s3.use_dualstack_endpoint")}};
   if (settings.region.empty()) settings.region = "us-east-1";
   if (!is_region_name(settings.region))
     refuse_aws_settings("`" + settings.region + "` is not the name of a region: set AWS_REGION to one like eu-west-1");

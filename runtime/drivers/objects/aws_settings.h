@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 
+#include "runtime/drivers/objects/aws_addresses.h"
 #include "runtime/drivers/objects/aws_profile.h"
 
 namespace m31::runtime {
@@ -15,6 +16,7 @@ struct AwsSettings {
   std::string region;
   std::string endpoint, sts_endpoint;  // They are empty for Amazon's own servers.
   AddressingStyle addressing = AddressingStyle::automatic;
+  AmazonVariant variant;
   // These are the path and the content of a PEM file. If it cannot be read, they are empty and the fault says why.
   std::string ca_bundle, certificates, ca_bundle_fault;
 

@@ -54,6 +54,11 @@ std::expected<S3Bucket, Failure> S3Bucket::open(std::string name, AwsSettings se
     return std::unexpected(Failure{
         ErrorKind::value_error,
         fmt::format("`{}` is not the name of a bucket: write s3://BUCKET/KEY, with wildcards only in the key", name)});
+  if (name.ends_with("--x-s3") && settings.endpoint.empty())
+    return std::unexpected(
+        Failure{ErrorKind::value_error, fmt::format("`{}` is a directory bucket of S3 Express, which M31 does not "
+                                                    "support: copy its objects to an ordinary bucket",
+                                                    name)});
   S3Bucket bucket(std::move(name), std::move(settings));
   bucket.keys_ = std::move(keys);
   if (bucket.settings_.endpoint.empty()) return bucket;
@@ -77,7 +82,8 @@ bool S3Bucket::is_in_host_name() const {
 
 Url S3Bucket::url_of(std::string_view target) const {
   Url url = endpoint_;
-  if (url.host.empty()) url = {.scheme = "https", .host = amazon_host("s3", settings_.region), .path = "/"};
+  if (url.host.empty())
+    url = {.scheme = "https", .host = amazon_host("s3", settings_.region, settings_.variant), .path = "/"};
   const bool is_in_host = is_in_host_name();
   if (is_in_host) url.host.insert(0, name_ + ".");
   const bool is_query = target.starts_with('?');

@@ -15,6 +15,7 @@ namespace {
 
 constexpr std::uint64_t upload_piece_bytes = std::uint64_t{8} << 20, upload_pieces_max = 10'000;
 constexpr std::size_t pieces_at_once_max = 4, upload_id_bytes_max = 2048, conditional_tries_max = 2;
+constexpr std::int64_t conflict = 409;
 
 Failure is_not_like_s3(const std::string& name, const HttpResponse& response) {
   return {ErrorKind::http_error,
@@ -142,7 +143,7 @@ std::expected<HttpResponse, Failure> ObjectUpload::ask_guarded(const ObjectServe
     };
     auto response = server_->ask(context_.self, conditional);
     const std::int64_t status = response ? response->status : response.error().code;
-    if (status < 400 || status == 500 || status > 501) return response;
+    if (status < 400 || status == 500 || status > 501 || (status == conflict && last.method == "POST")) return response;
   }
   return server_->ask(context_.self, last);
 }
@@ -170,8 +171,18 @@ void ObjectUpload::write_bytes(std::string bytes) {
   or_throw(etag_of_put(name_, ask_guarded(put)));
 }
 
+// After a conflict with another request, Amazon requires the whole upload to begin again.
 void ObjectUpload::write(const DraftFile& draft) {
   if (draft.file_bytes() <= upload_piece_bytes) return write_bytes(draft.bytes(0, draft.file_bytes()));
+  for (unsigned tries = 1;; ++tries) {
+    auto written = or_failure([&] { write_pieces(draft); });
+    if (written || written.error().code != conflict || tries == conditional_tries_max)
+      return or_throw(std::move(written));
+    std::ignore = server_->ask(context_.self, request("DELETE", std::exchange(unfinished_, {})));
+  }
+}
+
+void ObjectUpload::write_pieces(const DraftFile& draft) {
   begin_pieces();
   const auto pieces = std::make_shared<Pieces>();
   try {

@@ -39,6 +39,7 @@ class ObjectUpload {
   ObjectServer::Request request(std::string method, std::string target, std::string body = {}) const;
   void send_pieces(const DraftFile& draft, const std::shared_ptr<Pieces>& pieces);
   std::expected<HttpResponse, Failure> ask_guarded(const ObjectServer::Request& last);
+  void write_pieces(const DraftFile& draft);
   bool has_arrived();
 
   const SaveContext& context_;

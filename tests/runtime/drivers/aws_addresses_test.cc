@@ -19,6 +19,13 @@ TEST_CASE("the services for credentials have Amazon's default addresses") {
   CHECK(text_or_refusal(container_service_address("/v2/a", "https://b.example")) == "http://169.254.170.2/v2/a");
 }
 
+TEST_CASE("the servers for FIPS and IPv6 have their own names") {
+  CHECK(amazon_host("s3", "us-east-1", {.is_fips = true}) == "s3-fips.us-east-1.amazonaws.com");
+  CHECK(amazon_host("s3", "us-east-1", {true, true}) == "s3-fips.dualstack.us-east-1.amazonaws.com");
+  CHECK(amazon_host("sts", "eu-west-1", {.is_dual_stack = true}) == "sts.eu-west-1.api.aws");
+  CHECK(amazon_host("sts", "us-gov-west-1", {.is_fips = true}) == "sts.us-gov-west-1.amazonaws.com");
+}
+
 TEST_CASE("a wrong setting does not lead to the default address") {
   CHECK_FALSE(sts_address("127.0.0.1:9", "eu-west-1"));
   CHECK_FALSE(instance_service_address("127.0.0.1:9", ""));
