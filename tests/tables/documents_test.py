@@ -129,6 +129,22 @@ print(toml("'é' = 3.10")["é"], toJson(yaml("on: !Ref x")), yaml(""))''',
         self.write("b.toml", "b = 1\n")
         self.assert_fails(self.code('files("*.toml") | toml'), "has 2 files")
 
+    def test_yaml_has_the_syntax_of_version_1_2(self):
+        controls = "a\x85b \u2028 c\x7f\x92"
+        for text, expected in [
+                (json.dumps([controls], ensure_ascii=False), [controls]),
+                (json.dumps(["😀", "\\ud83d\\ude00"]),
+                 ["😀", "\\ud83d\\ude00"]),
+                ("- \\ud83d\\ude00 Zq", ["\\ud83d\\ude00 Zq"]),
+                ("- |\n  \tgo build\n", ["\tgo build\n"]),
+                ("- 1\n\t\n- 2", [1, 2]), ("[::1, ?x]", ["::1", "?x"]),
+                ("- &db.port:a 1\n- *db.port:a", [1, 1]),
+                ("- ls *.txt &a.b,:c\n- '[?x]'", ["ls *.txt &a.b,:c", "[?x]"]),
+                ("- &k a\n- {*k: 1}", ["a", {"a": 1}])]:
+            self.write("a.yaml", text)
+            done = self.code('print(files("a.yaml") | yaml | toJson)')
+            self.assertEqual(json.loads(self.assert_ok(done).text), expected)
+
     def test_bad_input_is_an_error(self):
         secret = self.write("secret", "password")
         aliases = "a0: &a0 [x]\n" + "".join(

@@ -12,6 +12,7 @@
 
 #include "kernel/data/cell_format.h"
 #include "runtime/sidecars/parse/documents.h"
+#include "runtime/sidecars/parse/yaml_disguise.h"
 
 namespace m31::runtime {
 namespace {
@@ -74,10 +75,9 @@ void write_yaml_node(const YamlNode& node, DocumentWriter& out) {
 
 class YamlReader {
  public:
-  YamlReader(std::string_view text, DocumentWriter& out) : text_(text), out_(out) {
+  YamlReader(std::string_view text, DocumentWriter& out) : disguise_(text), out_(out) {
     if (!yaml_parser_initialize(&parser_)) throw std::bad_alloc();
-    yaml_parser_set_input_string(&parser_, reinterpret_cast<const unsigned char*>(text.empty() ? "" : text.data()),
-                                 text.size());
+    yaml_parser_set_input_string(&parser_, reinterpret_cast<const unsigned char*>(text_.data()), text_.size());
   }
   YamlReader(const YamlReader&) = delete;
   YamlReader& operator=(const YamlReader&) = delete;
@@ -124,7 +124,9 @@ class YamlReader {
   const YamlNode& read_node(unsigned level) {
     if (event_.type == YAML_ALIAS_EVENT) return read_alias(level);
     const bool is_scalar = event_.type == YAML_SCALAR_EVENT, is_list = event_.type == YAML_SEQUENCE_START_EVENT;
-    const auto properties = [](const auto& of) { return std::pair(yaml_string(of.anchor), yaml_string(of.tag)); };
+    const auto properties = [&](const auto& of) {
+      return std::pair(yaml_string(of.anchor), disguise_.restored(yaml_string(of.tag)));
+    };
     const auto [anchor, tag] = is_scalar ? properties(event_.data.scalar)
                                : is_list ? properties(event_.data.sequence_start)
                                          : properties(event_.data.mapping_start);
@@ -140,7 +142,8 @@ class YamlReader {
     const auto found = anchors_.find(name);
     if (found == anchors_.end())
       fail(event_.start_mark,
-           fmt::format("the alias *{} refers to no value that ends before it: quote it if it is a string", name));
+           fmt::format("the alias *{} refers to no value that ends before it: quote it if it is a string",
+                       disguise_.restored(name)));
     if (level + found->second->levels > data::document_levels_max) fail(event_.start_mark, about_deep_nesting());
     aliased_bytes_ += found->second->expanded_bytes;
     if (aliased_bytes_ > aliased_bytes_max)
@@ -170,7 +173,8 @@ class YamlReader {
 
   const YamlNode& read_scalar(std::string_view tag) {
     const auto& scalar = event_.data.scalar;
-    const std::string_view text(reinterpret_cast<const char*>(scalar.value), scalar.length);
+    const std::string text = disguise_.restored({reinterpret_cast<const char*>(scalar.value), scalar.length},
+                                                scalar.style == YAML_DOUBLE_QUOTED_SCALAR_STYLE);
     if (data::CellNumber number;
         is_value_tag(tag) && text != "<<" && !special_scalar(text) && !data::read_number(text, number))
       fail(event_.start_mark, fmt::format("this is not a valid !!{} in YAML 1.2", tag.substr(standard_tags.size())));
@@ -220,7 +224,8 @@ class YamlReader {
     }
   }
 
-  const std::string_view text_;
+  const YamlDisguise disguise_;
+  const std::string_view text_ = disguise_.text();
   DocumentWriter& out_;
   yaml_parser_t parser_{};
   yaml_event_t event_{};
