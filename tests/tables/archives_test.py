@@ -45,6 +45,15 @@ class ArchivesTest(shell.ShellTest):
                 archive.writestr(member, text, zipfile.ZIP_DEFLATED)
         self.check_archive()
 
+    def test_a_zip_archive_may_have_a_prefix_or_be_in_a_tar_archive(self):
+        self.write("a", "#!/bin/sh\n")
+        with zipfile.ZipFile(self.path("a"), "a") as archive:
+            archive.writestr("x", "1")
+        with tarfile.open(self.path("b"), "w") as tar:
+            tar.add(self.path("a"), "inner")
+        self.assert_prints('[jam.members(host.readBytes(name))[0].path '
+                           'for name in ["a", "b"]]', "x\ninner")
+
     def test_tar(self):
         pax, gnu = tarfile.PAX_FORMAT, tarfile.GNU_FORMAT
         for mode, form in ("", pax), ("gz", gnu), ("xz", pax), ("bz2", gnu):

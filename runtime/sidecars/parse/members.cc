@@ -10,7 +10,14 @@ namespace m31::runtime {
 namespace {
 
 ParseResult visit_members(std::string_view archive, std::uint64_t entries_max, const VisitMember& visit) {
-  const bool is_zip = archive.starts_with("PK\x03\x04") || archive.starts_with("PK\x05\x06");
+  // A zip archive may begin with anything, and ends with this record and a comment. A tar archive ends with zeros.
+  constexpr std::size_t end_record_bytes = 22, comment_bytes_max = 65'535;
+  const std::string_view tail =
+      archive.substr(archive.size() - std::min(archive.size(), end_record_bytes + comment_bytes_max));
+  const std::string_view end = tail.substr(std::min(tail.rfind("PK\x05\x06"), tail.size()));
+  const auto byte = [&](std::size_t at) { return std::size_t{static_cast<unsigned char>(end[at])}; };
+  const bool is_zip = archive.starts_with("PK\x03\x04") ||
+                      (end.size() >= end_record_bytes && end.size() == end_record_bytes + byte(20) + 256 * byte(21));
   return (is_zip ? visit_zip : visit_tar)(archive, entries_max, visit);
 }
 
