@@ -171,7 +171,6 @@ class Query {
     if (!query || prepare(database_, rest) || sqlite3_errcode(database_) != SQLITE_OK ||
         !sqlite3_stmt_readonly(query.get()))
       return refused("sql takes exactly one query, which must be read-only");
-    loaded.warn_of_computed_times(text[0]);
     int given = 0;
     for (data::PackedCell cell; cell.read(request);) bind_cell(query.get(), ++given, cell);
     if (const int wanted = sqlite3_bind_parameter_count(query.get()); given != wanted)

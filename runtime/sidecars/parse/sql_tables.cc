@@ -6,9 +6,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "kernel/base/utf8.h"
 #include "kernel/data/column_names.h"
-#include "runtime/sidecars/parse/sql_time.h"
 
 namespace m31::runtime {
 
@@ -89,11 +87,7 @@ std::string SqlTables::declaration(std::string_view cells) {
   PackedCell cell;
   for (std::size_t i = 0; cell.read(cells); ++i) {
     if (cell.kind != Kind::none) kinds[i % names.size()] |= bit_of(cell.kind);
-    if (cell.kind >= Kind::day) moments_.emplace(cell.text, cell.kind);
-    if (cell.kind != Kind::time) continue;
-    if (first_time_.empty()) first_time_ = cell.text;
-    has_unlike_times_ = has_unlike_times_ || cell.text.size() != first_time_.size() ||
-                        !cell.text.ends_with(first_time_.substr(first_time_.find_last_of("Z+-")));
+    if (cell.kind == Kind::time) times_.add(cell.text);
   }
   std::string columns;
   for (std::size_t i = 0; i < names.size(); ++i) {
@@ -110,6 +104,14 @@ std::string SqlTables::declaration(std::string_view cells) {
   return columns;
 }
 
+// Two times can be the same instant in different zones. They both come back as they were stored.
+std::string_view SqlTables::stored_text_of(const PackedCell& moment) {
+  const std::string text = moment.kind == Kind::time ? times_.common_form_of(moment.text) : std::string(moment.text);
+  auto& [stored, known] = *moments_.try_emplace(text, moment).first;
+  if (known.text != moment.text) known.text = stored;
+  return stored;
+}
+
 bool SqlTables::insert(std::string_view name, std::string_view cells) {
   const std::size_t width = data::read_column_names(cells).size();
   if (width == 0) return open_tables_.emplace_back(name), true;
@@ -118,6 +120,7 @@ bool SqlTables::insert(std::string_view name, std::string_view cells) {
   const Statement insert = prepare(database_, ("insert into " + identifier(name) + " values(" + places + ")").c_str());
   PackedCell cell;
   for (std::size_t place = 1; insert && cell.read(cells); place = place % width + 1) {
+    if (cell.kind >= Kind::day) cell.text = stored_text_of(cell);
     bind_cell(insert.get(), place, cell);
     if (place == width && (sqlite3_step(insert.get()) != SQLITE_DONE || sqlite3_reset(insert.get()) != SQLITE_OK))
       return false;
@@ -129,7 +132,8 @@ ParseResult SqlTables::load(const std::vector<std::pair<std::string_view, std::s
   std::vector<std::string> declarations;
   declarations.reserve(tables.size());
   for (const auto& [name, cells] : tables) declarations.push_back(declaration(cells));
-  if (!moments_.empty()) add_instant_collation(database_);
+  if (std::ranges::any_of(declarations, [](const std::string& each) { return each.contains(" collate instant"); }))
+    add_instant_collation(database_);
   const auto run = [&](const std::string& text) {
     return sqlite3_exec(database_, text.c_str(), nullptr, nullptr, nullptr) == SQLITE_OK;
   };
@@ -139,18 +143,6 @@ ParseResult SqlTables::load(const std::vector<std::pair<std::string_view, std::s
         !insert(tables[i].first, tables[i].second) || !run("commit"))
       return refused("sql: table " + name + ": " + sqlite3_errmsg(database_));
   return {};
-}
-
-void SqlTables::warn_of_computed_times(std::string_view query) {
-  const std::string text = words::lower(query);
-  const auto has_any = [&](std::initializer_list<std::string_view> parts) {
-    return std::ranges::any_of(parts, [&](std::string_view part) { return text.contains(part); });
-  };
-  if (has_unlike_times_ && !text.contains("collate") && has_any({"max(", "min(", "coalesce(", "ifnull(", "case "}) &&
-      has_any({"order by", "having", "<", ">"}))
-    warnings_.emplace_back(
-        "sql: the times differ in their offsets or fractions, and SQLite compares a computed one as "
-        "text; write `max(at) collate instant` to compare its instant");
 }
 
 bool SqlTables::add_column(std::string_view wanted, std::size_t attempt) {
@@ -164,11 +156,17 @@ bool SqlTables::add_column(std::string_view wanted, std::size_t attempt) {
 
 // max(day) has no declared type. It is a date if all texts of its column are those of dates that went in.
 void SqlTables::restore_computed_moments(std::vector<unsigned> kinds, std::size_t begin, std::string& bytes) const {
-  std::string_view cells = std::string_view(bytes).substr(begin);
+  const std::string written = bytes.substr(begin);
+  bytes.resize(begin);
+  std::string_view cells = written;
   PackedCell cell;
-  for (std::size_t i = 0, at = begin; cell.read(cells); ++i, at = bytes.size() - cells.size())
-    if (const unsigned kind = kinds[i % kinds.size()]; cell.kind == Kind::text && (kind & ~moment_bits) == 0)
-      bytes[at] = static_cast<char>(moments_.at(cell.text) == Kind::day ? Kind::computed_day : Kind::computed_time);
+  for (std::size_t i = 0; cell.read(cells); ++i) {
+    if (const unsigned kind = kinds[i % kinds.size()]; cell.kind == Kind::text && (kind & ~moment_bits) == 0) {
+      const PackedCell& given = moments_.find(cell.text)->second;
+      cell = {given.kind == Kind::day ? Kind::computed_day : Kind::computed_time, 0, given.text};
+    }
+    cell.write(bytes);
+  }
 }
 
 ParseResult SqlTables::write_result(sqlite3_stmt* query, Payload& table) const {
@@ -186,11 +184,14 @@ ParseResult SqlTables::write_result(sqlite3_stmt* query, Payload& table) const {
   int status = 0;
   while ((status = sqlite3_step(query)) == SQLITE_ROW) {
     for (int i = 0; i < width; ++i) {
-      const PackedCell cell = result_cell(query, i, declared[i]);
+      PackedCell cell = result_cell(query, i, declared[i]);
+      if (const auto given = cell.kind == Kind::time ? moments_.find(cell.text) : moments_.end();
+          given != moments_.end())
+        cell = given->second;
       cell.write(table.bytes());
       if (cell.kind == Kind::none || (found[i] & ~moment_bits) != 0) continue;
       const auto moment = cell.kind == Kind::text && declared[i] == 0 ? moments_.find(cell.text) : moments_.end();
-      found[i] |= bit_of(moment == moments_.end() ? Kind::text : moment->second);
+      found[i] |= bit_of(moment == moments_.end() ? Kind::text : moment->second.kind);
     }
     if (table.overfull()) return std::unexpected(table.too_large());
   }

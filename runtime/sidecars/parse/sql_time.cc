@@ -1,5 +1,6 @@
 #include "runtime/sidecars/parse/sql_time.h"
 
+#include <fmt/chrono.h>
 #include <sqlite3.h>
 
 #include <ctime>
@@ -49,7 +50,29 @@ int compare_instants(void*, int a_bytes, const void* a_text, int b_bytes, const 
   return x->seconds != y->seconds ? (x->seconds < y->seconds ? -1 : 1) : x->nanosecond - y->nanosecond;
 }
 
+constexpr std::size_t iso_seconds_bytes = 19;
+std::size_t start_of_offset(std::string_view iso) {
+  return std::min(iso.find_first_of("Z+-", iso_seconds_bytes), iso.size());
+}
+
 }  // namespace
+
+void TimeSpellings::add(std::string_view iso) {
+  const std::size_t end = start_of_offset(iso);
+  offset_ = offset_.empty() || offset_ == iso.substr(end) ? iso.substr(end) : "Z";
+  if (end > iso_seconds_bytes) fraction_digits_ = std::max(fraction_digits_, end - iso_seconds_bytes - 1);
+}
+
+std::string TimeSpellings::common_form_of(std::string_view iso) const {
+  const std::size_t end = start_of_offset(iso);
+  std::string text(iso.substr(0, end));
+  if (const auto instant = iso.substr(end) == offset_ ? std::nullopt : instant_in(iso))
+    text.replace(0, iso_seconds_bytes, fmt::format("{:%FT%T}", fmt::gmtime(instant->seconds)));
+  if (fraction_digits_ == 0) return text + offset_;
+  if (end == iso_seconds_bytes) text += '.';
+  text.resize(iso_seconds_bytes + 1 + fraction_digits_, '0');
+  return text + offset_;
+}
 
 void add_instant_collation(sqlite3* database) {
   sqlite3_create_collation(database, "instant", SQLITE_UTF8, nullptr, compare_instants);
