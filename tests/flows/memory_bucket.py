@@ -43,6 +43,7 @@ class BucketTest(ObjectTest):
             elif key.startswith(prefix):
                 entries[key] = data
         after = bytes.fromhex(query.get("continuation-token", "")).decode()
+        after = after or query.get("start-after", "")
         keys = sorted(key for key in entries if key > after)
         text = "".join(entry_of(key, entries[key])
                        for key in keys[:self.page_size])

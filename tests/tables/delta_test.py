@@ -106,6 +106,45 @@ class Logs(DeltaTest):
         shutil.rmtree(self.path("t/a b"))
         for source in self.sources("t"):
             self.assert_prints(source + " | parquet | count", "0")
+            self.assert_prints(source + " | parquet | toCsv", "k,n,later")
+
+    def test_the_log_applies_however_the_files_are_named(self):
+        os.mkdir(self.path("t/k=x"))
+        for n in 1, 2:
+            os.rename(self.path(f"t/a b/{n}.parquet"),
+                      self.path(f"t/k=x/{n}-{uuid.UUID(int=n)}"))
+        self.commit(2, remove(2), remove(4), add(
+            2, path=f"k=x/2-{uuid.UUID(int=2)}"))
+        for ending in "/k=x/", "/k=*/*":
+            for source in self.sources("t", ending):
+                self.assertEqual(self.read(source).text, "2\n", source)
+        os.symlink("t/k=x", self.path("link"))
+        for source in ['files("link/*")', 'shell.cd("t/k=x"); files("*")',
+                       'shell.cd("t/k=x"); files(".")']:
+            self.assertEqual(self.read(source).text, "2\n", source)
+
+    def test_an_empty_checkpoint_is_skipped(self):
+        self.write(self.log(1, "checkpoint.parquet"), "")
+        for source in self.sources("t"):
+            self.assertEqual(self.read(source).text, "6\n")
+
+    def test_a_long_log_in_a_bucket_is_listed_from_its_checkpoint(self):
+        self.write("part.json", "\n".join(map(json.dumps, [
+            protocol("timestampNtz"), metadata(a="b"), add(2)])))
+        self.duck("copy (from 'part.json') to "
+                  f"'{self.log(300, 'checkpoint.parquet')}'")
+        self.commit(301, add(8))
+        self.write("t/_delta_log/_last_checkpoint", '{"version": 300}')
+        source = self.sources("t", "/")[-1]
+        self.objects.update({f"t/_delta_log/{n:020}.json": b"{}"
+                             for n in range(2, 301)})
+        self.page_size = 10
+        self.take_fetched()
+        self.assertEqual(self.read(source).text, "10\n")
+        self.assertLess(len(self.server.requests), 20)
+        for hint in b"", b'{"version": 299}', b'{"version": 999}':
+            self.objects["t/_delta_log/_last_checkpoint"] = hint
+            self.assertEqual(self.read(source).text, "10\n")
 
     def test_only_a_complete_checkpoint_replaces_earlier_commits(self):
         def write_part(number, *actions):
@@ -134,9 +173,9 @@ class Logs(DeltaTest):
                 (add(8, path=7), "02.json: its log is damaged")]:
             self.commit(2, action)
             self.assert_fails(self.read(), "cannot read the Delta", said)
-        done = self.read('files("t/*/*.parquet")')
-        self.assertEqual(done.text, "15\n")
-        self.assertIn("deleted and outdated rows", done.complaint)
+        self.assert_fails(self.read('files("t/*/*.parquet")'), "the Delta")
+        self.assertEqual(self.read('files(host.list("t/*/*.parquet"))').text,
+                         "15\n")
 
     def test_a_damaged_log_never_crashes(self):
         rng = seeds.generator("damaged logs")
@@ -158,7 +197,8 @@ class Logs(DeltaTest):
 
     def test_iceberg_and_hudi_are_refused(self):
         for name, sign, endings in [
-                ("Iceberg", "metadata/v1.metadata.json", ["", "/data"]),
+                ("Iceberg", "metadata/v1.metadata.json",
+                 ["", "/data", "/*/*/*"]),
                 ("Hudi", ".hoodie/hoodie.properties", [""])]:
             shutil.copytree(self.path("t/a b"), self.path(f"{name}/data/k=1"))
             os.mkdir(os.path.dirname(self.path(f"{name}/{sign}")))

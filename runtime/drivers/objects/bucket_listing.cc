@@ -15,6 +15,12 @@ namespace m31::runtime {
 BucketListing::BucketListing(Place place, std::string_view prefix, Depth depth)
     : place_(std::move(place)), prefix_(prefix), depth_(depth) {}
 
+void BucketListing::restart_after(std::string key) {
+  start_after_ = std::move(key);
+  token_.clear();
+  tokens_.clear();
+}
+
 // See runtime/sidecars/parse/s3_listing.h.
 std::vector<data::Datum> BucketListing::parse(NativeFibril& self, data::Text xml) const {
   using Page = std::expected<std::vector<data::Datum>, Failure>;
@@ -41,9 +47,12 @@ std::vector<ListedObject> BucketListing::next_page(NativeFibril& self) {
   if (!tokens_.insert(token_).second)
     throw Failure{ErrorKind::bad_data,
                   "cannot list " + place_.name + ": the server sends the same pages again and again"};
-  const std::string query = fmt::format("?list-type=2&encoding-type=url&prefix={}{}{}", data::percent_encoded(prefix_),
-                                        depth_ == Depth::one_level ? "&delimiter=%2F" : "",
-                                        token_.empty() ? "" : "&continuation-token=" + data::percent_encoded(token_));
+  std::string query = fmt::format("?list-type=2&encoding-type=url&prefix={}{}", data::percent_encoded(prefix_),
+                                  depth_ == Depth::one_level ? "&delimiter=%2F" : "");
+  if (!token_.empty())
+    query += "&continuation-token=" + data::percent_encoded(token_);
+  else if (!start_after_.empty())
+    query += "&start-after=" + data::percent_encoded(start_after_);
   const std::vector<data::Datum> items =
       parse(self, or_throw(place_.server.ask(self, {.name = place_.name, .target = query, .verb = place_.verb})).body);
   token_ = items.front().text.view();

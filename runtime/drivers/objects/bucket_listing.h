@@ -29,6 +29,7 @@ class BucketListing {
   enum class Depth : std::uint8_t { one_level, all };
 
   BucketListing(Place place, std::string_view prefix, Depth depth);
+  void restart_after(std::string key);
   bool has_more() const { return tokens_.empty() || !token_.empty(); }
   std::vector<ListedObject> next_page(NativeFibril& self);
   // They are relative to the folder of the prefix. Marks that a save has overwritten to clear them are left out.
@@ -40,7 +41,7 @@ class BucketListing {
   const Place place_;
   const std::string prefix_;
   const Depth depth_;
-  std::string token_;
+  std::string token_, start_after_;
   std::unordered_set<std::string> tokens_;
 };
 

@@ -59,8 +59,20 @@ void KeySearch::search(NativeFibril& self, const Branch& branch) {
   if (pages.has_more() && part != rest && matches_one_name(part) && has_few_folders(first, prefix.size()))
     return add_branches(self, prefix, wildcard + part.size());
   listing_.searched.insert(prefix);
-  add_page(std::move(first));
-  while (pages.has_more()) add_page(pages.next_page(self));
+  std::string skipped_log;
+  for (std::vector<ListedObject> page = std::move(first);; page = pages.next_page(self)) {
+    // A Delta log can have many more objects than its table. The second test is for servers that ignore the request.
+    const std::string_view last = page.empty() ? "" : std::string_view(page.back().key);
+    const std::string_view log = last.substr(0, last.find("/_delta_log/") + std::string_view("/_delta_log/").size());
+    const bool wants_log = !is_folder_ && !written_.ends_with(".parquet");
+    if (pages.has_more() && log.ends_with("/_delta_log/") && log.size() > prefix.size() && !wants_log &&
+        skipped_log != log) {
+      skipped_log = log;
+      pages.restart_after(skipped_log + '~');
+    }
+    add_page(std::move(page));
+    if (!pages.has_more()) return;
+  }
 }
 
 void KeySearch::add_branches(NativeFibril& self, const std::string& prefix, std::size_t slash) {

@@ -93,6 +93,19 @@ class BucketStorage final : public TableStorage {
     return all;
   }
 
+  Names recent_names_in_log(const std::string& folder) override {
+    const auto names = or_failure([&] {
+      const std::string last = read({folder + "_last_checkpoint"})[0];
+      // It is only a hint, so a wrong guess just causes a full listing.
+      const std::size_t digits = last.find_first_of("0123456789", last.find("\"version\""));
+      if (digits == std::string::npos) return Names();
+      BucketListing pages(place_, folder, BucketListing::Depth::one_level);
+      pages.restart_after(fmt::format("{}{:020}", folder, std::strtoull(last.c_str() + digits, nullptr, 10)));
+      return pages.all_names(self_);
+    });
+    return names.value_or(Names());
+  }
+
   std::vector<std::string> read(const Names& paths) override {
     std::vector<std::string> contents(paths.size());
     std::size_t total_bytes = 0;

@@ -142,6 +142,13 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
     return State::end;
   }
   std::string_view refusal() const override { return files().flow()->tables.refusal; }
+  std::vector<std::string> columns_of_table() const override {
+    const auto& schemas = files().flow()->tables.schemas;
+    std::vector<std::string> names;
+    for (const TableColumn& column : schemas.empty() ? std::span<const TableColumn>() : schemas[0])
+      names.push_back(column.name);
+    return names;
+  }
   FlowSource& files() const override { return *flow_->files; }
   ColumnSource* reopen() const override { return new ParquetSource(files(), flow_->reader, true); }
   ColumnSource* open_survey() const override {

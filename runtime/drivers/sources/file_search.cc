@@ -74,6 +74,24 @@ TableListing list_folder(const std::string& folder, const MayEnter& may_enter) {
   return listing;
 }
 
+// The log of a Delta table is looked for along the paths of its files. So if those begin inside a partition, or pass
+// through a link to one, they get the real path of their folder.
+void spell_out_partition(TableListing& listing) {
+  namespace fs = std::filesystem;
+  std::error_code error;
+  const std::string real = fs::canonical(listing.folder + ".", error) / "";
+  const auto has_log = [&](std::string_view folder) {
+    for (; !fs::exists(std::string(folder) + "_delta_log", error); folder = parent_of_folder(folder))
+      if (!is_key_folder(folder)) return false;
+    return true;
+  };
+  if (error || !is_key_folder(real) || !has_log(real) || has_log(listing.folder)) return;
+  for (std::string& path : listing.paths)
+    if (path.starts_with(listing.folder)) path.replace(0, listing.folder.size(), real);
+  listing.folder = real;
+  listing.searched.clear();
+}
+
 // `parquet` leaves such files out by itself.
 void refuse_unfinished_task(const std::string& pattern, const std::vector<std::string>& paths) {
   const auto copy = std::ranges::find_if(paths, is_of_unfinished_task);
@@ -135,8 +153,9 @@ class LocalStorage final : public TableStorage {
     if (is_folder_ || pattern_.ends_with("**") || pattern_.ends_with("**/*")) folders_.clear();
     if (is_guarded(sandbox_)) require_granted(listing.paths);
     erase_not_granted(sandbox_, folders_);
+    listing.is_single_file = listing.paths == Names{path_};
+    if (!listing.is_single_file) spell_out_partition(listing);
     paths_ = listing.paths;
-    listing.is_single_file = paths_ == Names{path_};
     return listing;
   }
 

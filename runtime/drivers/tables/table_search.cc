@@ -23,6 +23,11 @@ constexpr std::chrono::milliseconds update_pause_step{50};
 
 bool is_parquet_file(std::string_view path) { return path.ends_with(".parquet"); }
 
+// Trino gives its files no ending.
+bool may_be_table_file(std::string_view path) { return is_parquet_file(path) || !name_in(path).contains('.'); }
+
+std::string_view ending_of(std::string_view path) { return name_in(path).substr(name_in(path).rfind('.') + 1); }
+
 // Returns the folder that has this name in it, if the path passes through one.
 std::optional<std::string_view> folder_with(std::string_view name, std::string_view path) {
   for (std::size_t at = path.find(name); at != std::string_view::npos; at = path.find(name, at + 1))
@@ -111,10 +116,11 @@ class TableSearch {
     for (const std::string& path : listing_.paths) {
       const std::string_view top = table_folder_of(path);
       if (is_part_of_table(path) && !storage_.replaces_folders_at_once()) folders.emplace(top);
-      if (is_parquet_file(path)) add(listing_.folder);
+      const bool may_be_in_log = is_parquet_file(path) || (may_be_table_file(path) && has_uuid(name_in(path)));
+      if (may_be_in_log) add(listing_.folder);
       for (std::string_view folder = folder_in(path);; folder = parent_of_folder(folder)) {
         if (listing_.marked.contains(folder)) folders.emplace(folder);
-        if (folder.size() >= top.size() && (is_parquet_file(path) || is_part_of_table(path))) add(folder);
+        if (folder.size() >= top.size() && (may_be_in_log || is_part_of_table(path))) add(folder);
         if (folder.empty()) break;
       }
     }
@@ -125,7 +131,7 @@ class TableSearch {
   // A pattern that matches commits is meant to read or copy the log itself.
   bool wants_logs_themselves() const {
     const auto is_of_log = [](std::string_view path) { return folder_with(delta_log_folder, path).has_value(); };
-    const auto has_rows = [&](std::string_view path) { return is_parquet_file(path) && !is_of_log(path); };
+    const auto has_rows = [&](std::string_view path) { return may_be_table_file(path) && !is_of_log(path); };
     return std::ranges::any_of(listing_.paths, [&](auto& path) { return is_of_log(path) && !is_parquet_file(path); }) ||
            (!listing_.is_whole_folder && std::ranges::none_of(listing_.paths, has_rows));
   }
@@ -151,12 +157,24 @@ class TableSearch {
   }
 
   std::expected<DeltaSnapshot, std::string> read_log(const std::string& folder) {
-    const auto names = files_to_replay(storage_.names_with({folder})[0]);
+    const Names recent = storage_.recent_names_in_log(folder);
+    const auto snapshot = recent.empty() ? std::nullopt : std::optional(replay(folder, recent));
+    return snapshot && *snapshot ? *snapshot : replay(folder, storage_.names_with({folder})[0]);
+  }
+
+  std::expected<DeltaSnapshot, std::string> replay(const std::string& folder, Names all) {
+    const auto names = files_to_replay(all);
     if (!names) return std::unexpected(names.error());
     Names paths = *names;
     for (std::string& path : paths) path.insert(0, folder);
     const auto contents = or_failure([&] { return storage_.read(paths); });
     if (!contents) return std::unexpected(contents.error().message);
+    // A writer that has died may leave an empty checkpoint.
+    for (std::size_t i = 0; i < names->size(); ++i)
+      if ((*contents)[i].empty() && (*names)[i].contains(".checkpoint.")) {
+        std::erase(all, (*names)[i]);
+        return replay(folder, std::move(all));
+      }
     std::expected<DeltaSnapshot, std::string> snapshot = std::unexpected("the program is ending");
     storage_.run_blocking([&] { snapshot = replay_log(*names, *contents); });
     return snapshot;
@@ -253,7 +271,9 @@ class TableSearch {
     const std::string_view relative = path.substr(table->first.size());
     const auto file = std::ranges::lower_bound(files, relative, {}, &DeltaSnapshot::File::path);
     if (file == files.end() || file->path != relative) {
-      if (!is_parquet_file(path) && !(listing_.is_whole_folder && listing_.folder == table->first)) return true;
+      const bool is_like_data =
+          may_be_table_file(path) || (!files.empty() && ending_of(path) == ending_of(files[0].path));
+      if (!is_like_data && !(listing_.is_whole_folder && listing_.folder == table->first)) return true;
       // Writers of Delta tables put a UUID into each name. Such a file is outdated or not yet committed.
       if (chosen_.warnings.empty() && is_data_of_folder(relative) && !has_uuid(name_in(path)))
         chosen_.warnings.push_back(
@@ -282,12 +302,9 @@ class TableSearch {
     log.is_newer_than_listing = false;
   }
 
-  // With a pattern, the program has asked for files and not for a table.
+  // Only `parquet` raises this, so the files can still be copied.
   void refuse(std::string_view format, std::string_view folder, const std::string& why) {
-    const std::string table = fmt::format("the {} table {}", format, shown(folder));
-    const std::string warning = "the files of " + table + " may hold deleted and outdated rows";
-    chosen_.warnings.push_back(listing_.is_whole_folder ? warning : warning + ": " + why);
-    if (listing_.is_whole_folder) chosen_.tables.refusal = "cannot read " + table + ": " + why;
+    chosen_.tables.refusal = fmt::format("cannot read the {} table {}: {}", format, shown(folder), why);
   }
 
   void refuse_foreign_tables() {

@@ -43,6 +43,8 @@ class TableStorage {
   virtual TableListing list_after_update() { return list(); }
   // Returns for each prefix the entries of its folder that begin with it, or none if that may not be listed.
   virtual std::vector<Names> names_with(const Names& prefixes) = 0;
+  // Returns the entries of a Delta log from its last checkpoint on, or none if listing all of them is as quick.
+  virtual Names recent_names_in_log(const std::string& /*folder*/) { return {}; }
   virtual std::vector<std::string> read(const Names& paths) = 0;  // It calls `count_read` before it keeps any bytes.
   virtual bool replaces_folders_at_once() const { return true; }
   // Only a bucket has these two. The numbers refer to the paths of the last listing.
