@@ -29,6 +29,11 @@ std::size_t digits_at(std::string_view text, std::size_t at) {
   return count;
 }
 
+bool is_telephone_number(std::string_view text) {
+  constexpr std::size_t digits_min = 9;
+  return text.size() > digits_min && text[0] == '+' && digits_at(text, 1) == text.size() - 1;
+}
+
 // The parts of [+-] digits [. digits] [e [+-] digits], by their lengths.
 struct Parts {
   std::size_t whole = 0, decimals = 0, exponent = 0;
@@ -64,6 +69,7 @@ bool read_unusual(std::string_view text, CellNumber& number) {
   const std::string_view plain = text.substr(text[0] == '+');
   number.is_float = parts.point || parts.mark;
   if (!number.is_float) {
+    if (is_telephone_number(text)) return false;
     if (std::from_chars(plain.data(), plain.data() + plain.size(), number.integer).ec != std::errc()) return false;
     number.format = text[0] == '+' || text == "-0" ? kept_text : plain_cell;
     return true;
@@ -136,6 +142,7 @@ bool read_number(std::string_view text, CellNumber& number) {
 
 bool is_code(std::string_view text) {
   text = without_blanks(text);
+  if (is_telephone_number(text)) return true;
   if (text.starts_with('-')) text.remove_prefix(1);
   constexpr std::string_view largest = "9223372036854775807";
   const bool is_large =

@@ -16,7 +16,7 @@ namespace m31::data {
 //   of a text    1 it stands for a missing number | 2 it is a numeral | 12 the code equals its number
 //                13 it is in doubt, and 3-4 say why.
 //                If it is missing, 12 and 13 say what the rest of its column holds. 13 and 14 together mark an outlier.
-//   of a Bool, date or time: plain_cell, or kept_text if it is printed as it was spelt
+//   of a Bool, date or time: plain_cell, clock_cell, or kept_text if it is printed as it was spelt
 using CellFormat = std::uint16_t;
 
 inline constexpr CellFormat plain_cell = 1;          // an Int or a text that is written as it is
@@ -46,6 +46,9 @@ enum class Doubt : std::uint8_t {
 inline constexpr CellFormat outlier_cell = 1 << 14 | doubtful_cell;
 // This bit makes a number a DECIMAL again when it is saved as Parquet.
 inline constexpr CellFormat decimal_mark = 1 << 14;
+// A time that had no zone counts as UTC, but is written without a zone again. A Duration with this format was a time of
+// day.
+inline constexpr CellFormat clock_cell = 1 << 14 | plain_cell;
 
 constexpr bool keeps_text(CellFormat format) { return (format & kept_text) == kept_text; }
 constexpr bool is_missing_format(CellFormat format) { return (format & ~(3 << 12)) == missing_cell; }
@@ -74,7 +77,8 @@ inline bool may_be_number(std::string_view text) {
 // that no Int holds.
 bool read_number(std::string_view text, CellNumber& number);
 
-// Digits with a leading zero, or more of them than an Int has: 01001, 12345678901234567890.
+// Digits with a leading zero, or more of them than an Int has, or at least nine after a plus: 01001,
+// 12345678901234567890, +4712345678.
 bool is_code(std::string_view text);
 
 // Reads true or false in any letter case.

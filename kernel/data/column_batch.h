@@ -1,5 +1,6 @@
-// The form in which m31-duck sends the rows of Parquet files. Each batch describes itself, so a flow can be split
-// between any two of them. Values on their way to or from Python are a count and one column (python/m31/_format.py).
+// The form in which m31-duck sends the rows of Parquet files and of queries. Each batch describes itself, so a flow can
+// be split between any two of them. Values on their way to or from Python are a count and one column
+// (python/m31/_format.py).
 //
 //   batch     a BatchTag, and then rows, a warning, or the name of a wanted column that a file was found to have
 //   warning   the file's name, and then the message
@@ -34,22 +35,23 @@ enum class ColumnKind : std::uint8_t {
   decimal,   // A varint with the scale comes first.
   text,      // The offsets are followed by the bytes.
   bytes,
-  list,    // The offsets are followed by a column of the items.
-  map,     // This is a list whose items are records of a key and a value.
-  record,  // The number of fields comes first, and then the name and the column of each.
-  // Only Python's values have the following kinds.
-  zoned_time,  // This is a time, before which comes the name of its zone.
+  list,        // The offsets are followed by a column of the items.
+  map,         // This is a list whose items are records of a key and a value.
+  record,      // The number of fields comes first, and then the name and the column of each.
+  zoned_time,  // This is a time, before which comes the name of its zone. That is empty if it has none.
+  // Only Python's values have the following five kinds.
   tuple,       // This is a record whose names are empty.
   range,       // This is a tuple of two integers without nulls.
   set,         // This is a list without repetitions.
   string_map,  // This is a map whose keys are text without nulls.
   table,       // This is a list of records, which is a DataFrame or the like in Python.
   mixed,  // The number of parts and the part of each row (integers) are followed by a column of each part's own rows.
+  time_of_day,  // This is a duration since midnight.
+  json,  // This is text with JSON. On its way to m31-duck, it is a collection or a value that no other kind holds.
   // Only the tables that are sent to m31-duck have the following kinds (batch_table.h).
   spelt_real,    // The numbers are followed by a CellFormat of 2 bytes for each row.
   missing_word,  // This is text such as NA, in a column whose type was not known yet.
-  json,          // This is text with the JSON of a collection, or of a value that no other kind holds.
-  last = json
+  last = missing_word
 };
 
 }  // namespace m31::data

@@ -44,14 +44,12 @@ NativeStatus read_long(NativeCall& call) {
   }
 }
 
-template <bool keeps_unusual_numbers>
 NativeStatus read_at_once(NativeCall& call) {
   const std::string_view text = vm::text_of(call.args[0]);
   call.fuel -= static_cast<std::int64_t>(text.size() / 4);
   std::string copy(text);
   std::vector<std::size_t> begins;
   HeapJson events(call.heap, vm::make_list(call.heap, true, 16), begins);
-  if (keeps_unusual_numbers) events.keep_unusual_numbers();
   const auto read = data::read_json(copy.data(), copy.size(), events);
   if (events.over_memory()) return call.raise(ErrorKind::limit_exceeded, json_over_memory);
   if (!read) return call.raise(ErrorKind::bad_data, json_refusal(read.error(), events.name(), vm::text_of(call.args[0])));
@@ -68,7 +66,7 @@ NativeStatus read(NativeCall& call) {
   const std::string_view text = vm::text_of(call.args[0]);
   if (text.size() > json_bytes_max || text.size() > vm::room_bytes(call.heap) / 2)
     return call.raise(ErrorKind::limit_exceeded, "a JSON text of " + std::to_string(text.size()) + " bytes is too long");
-  return text.size() > short_json_bytes ? read_long(call) : read_at_once<false>(call);
+  return text.size() > short_json_bytes ? read_long(call) : read_at_once(call);
 }
 
 // args: the stream, and the type of an item unless it is Any.
@@ -79,7 +77,7 @@ NativeStatus lines(NativeCall& call) {
   return done(call, vm::make_stream_over(call.heap, call.args[0], new JsonLines(stream->use(), item)));
 }
 
-constexpr vm::NativeEntry json_entries[] = {{"json.read", read}, {"json.readExactly", read_at_once<true>}, {"json.lines", lines}};
+constexpr vm::NativeEntry json_entries[] = {{"json.read", read}, {"json.lines", lines}};
 
 }  // namespace
 }  // namespace m31::words

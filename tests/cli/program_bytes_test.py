@@ -170,14 +170,11 @@ class ProgramBytes(shell.ShellTest):
             )
             self.assertEqual(old.read_text(), "old")
 
-    def test_compressing_twice_causes_a_warning(self):
-        done = self.assert_ok(
-            self.code(
-                'stdin | sh("gzip", jail: False) | host.save("out.gz")',
-                stdin=b"a",
-            )
+    def test_compressing_twice_is_an_error(self):
+        done = self.code(
+            'stdin | sh("gzip", jail: False) | host.save("out.gz")', stdin=b"a"
         )
-        self.assertIn("already compressed", done.complaint)
+        self.assert_fails(done, "already compressed")
 
 
 if __name__ == "__main__":

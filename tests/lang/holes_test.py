@@ -307,7 +307,7 @@ class Holes(shell.ShellTest):
             )
             self.assert_prints(
                 f'{prelude}print(first(duck.query("{zoned}", jail: False)))',
-                '["a": True, "b": 11]',
+                "{a: True, b: 11}",
                 TZ="Asia/Tokyo",
             )
 

@@ -1,11 +1,21 @@
 #!/usr/bin/python3
 """The module `duck` with the real DuckDB."""
-import re
+import os
 import unittest
 
 from formats_test import ROWS
 from parquet_test import WithDuckDB
 import jail
+
+TYPES = ["true", "(-128)::tinyint", "18446744073709551615::ubigint",
+         "0.7::float", "'nan'::double::varchar", "0.10::decimal(4, 2)",
+         "12345678901234567.89", "'é'", "'\\xff'::blob", "uuid()",
+         "date '2026-01-05'", "'infinity'::date", "time '10:30:00.5'",
+         "timestamp '2026-01-05 10:00'", "timestamptz '2026-01-05 10:00Z'",
+         "timestamp_ns '2026-01-05 10:00:00.000000001'",
+         "timestamp '9999-12-31 23:59:59'", "interval 90 minute",
+         "interval 1 month", "[1.50, null]", "{a: 1, b: [date '2026-01-05']}",
+         "map {1: 'a'}", "'{\"a\": [1]}'::json"]
 
 
 class Queries(WithDuckDB):
@@ -24,7 +34,8 @@ at = time.at(day, 12, zone: "Asia/Tokyo")
 values: List[Any] = ["10-11-12", "12:30", "2026-01-05", "", "NA", "1",
   "550E8400-E29B-41D4-A716-446655440000", Int.MIN, 0.1 + 0.2, 1e300,
   -Float.inf, True, day, at, at + 1ns, 90min, 49h, b"\x00a\\\xff", None,
-  [day, day + 1], json("{\"a\": [{\"b\": \"10-11-12\"}], \"c\": null}")]
+  [day, day + 1], {a: [{b: "10-11-12"}], c: None},
+  json("[1, \"a\", {\"b\": [null]}]")]
 row = ["it's \(i)": x for i, x in enumerate(values)]
 host.write("a.parquet", duck.toParquet([row]))
 for back in [duck.query([row], "from rows"), duck.query("from 'a.parquet'")]:
@@ -32,7 +43,7 @@ for back in [duck.query([row], "from rows"), duck.query("from 'a.parquet'")]:
     assert x == row[name] and reflect(x).type[0..3] ==
       reflect(row[name]).type[0..3], name
 print(duck.query([{x: Float.nan, d: -90min}], "from rows") | list)""",
-                           '[["x": Float.nan, "d": -1h 30min]]')
+                           "[{x: Float.nan, d: -1h 30min}]")
 
     def test_the_cells_of_a_table_have_their_types(self):
         self.assert_prints(
@@ -48,16 +59,55 @@ print(duck.query([{x: Float.nan, d: -90min}], "from rows") | list)""",
             'duck.query("select 18446744073709551615::ubigint as h") | toJson',
             '[{"h":"18446744073709551615"}]')
 
-    def test_a_decimal_that_is_rounded_warns_once_for_its_column(self):
-        done = self.assert_ok(self.code(
-            'duck.query("select 9007199254740993.5 + i as a, 1.5 as b, '
-            "[{x: 0.1234567890123456789}] as c, "
-            "map {'k': 0.10000000000000001} as d "
-            'from range(3) t(i)") | map(r => r.b * 2) | sum'))
-        self.assertEqual(float(done.text), 9)
-        self.assertEqual(
-            re.findall(r"column `(\w)` has a DECIMAL", done.complaint),
-            ["a", "c", "d"])
+    def test_each_type_has_the_cells_that_parquet_gives(self):
+        for part in TYPES:
+            self.duck(f"copy (select i, if(i = 1, null, {part}) x from "
+                      "range(3) t(i)) to 't.parquet'")
+            with self.subTest(part):
+                self.assert_prints("""fn shown(rows):
+  [(r.x, show(r.x), toJson(r.x), reflect(r.x).type) for r in rows]
+shown(duck.query("from 't.parquet'")) == shown(files("t.parquet") | parquet)
+""", "True")
+
+    def test_types_that_parquet_lacks(self):
+        self.assert_prints(
+            """duck.query("select [1, 2]::int[2] a, ['x'::enum('y', 'x')] e,"""
+            " [interval 1 month, interval 90 minute, null] i, '101'::bit b, "
+            '9007199254740993.5 d") | first | print',
+            '{a: [1, 2], e: ["x"], i: ["1 month", 1h 30min, None], b: "101", '
+            "d: 9007199254740993.5}")
+
+    def test_a_result_without_rows_has_its_columns(self):
+        self.assert_prints('duck.query("select 1 a, 2 b limit 0") | toCsv',
+                           "a,b")
+
+    def test_a_large_result_is_split_and_can_be_left(self):
+        query = 'duck.query("select i, (i / 100)::decimal(18, 2) m from %s")'
+        self.assert_prints(query % "range(1000001) t(i)" + " | sumBy(.m)",
+                           "5000005000.0")
+        scratch = os.path.join(self.folder, "scratch")
+        os.mkdir(scratch)
+        self.assert_prints(
+            (query % "range(3) t(i)")[:-1] + ", jail: False) | count", "3",
+            TMPDIR=scratch)
+        self.assertEqual(os.listdir(scratch), [])
+        self.assert_prints(query % "range(1e15::bigint) t(i)"
+                           + " | take(2) | map(.i)", "0\n1")
+
+    def test_only_the_used_columns_are_computed(self):
+        query = """duck.query("select i, error('x') e from range(3) t(i)")"""
+        self.assert_prints(query + " | sumBy(.i)", "3")
+        self.assert_prints(query + " | count", "3")
+        self.assert_fails(self.code(query + " | sumBy(.j)"), "`i`")
+        done = self.run_shell("-i", stdin=b"""q = duck.query("select 1 a, 2 b")
+print(q | sumBy(.a))
+print(21 * sumBy(q, .b))""")
+        self.assertIn("42", done.text)
+
+    def test_a_late_error_is_raised(self):
+        self.assert_fails(self.code(
+            """duck.query("select if(i < 500000, i, error('late')) from """
+            'range(600000) t(i)") | count'), "late")
 
     def test_a_number_that_a_float_holds_does_not_warn(self):
         done = self.assert_ok(self.code(

@@ -181,6 +181,7 @@ Expr* Inference::call_match(const Match& match, std::vector<Arg>& args, const No
   const bool may_change_and_raise = def.native.empty();
   if (def.context.module->is_library) warn_of_misleading_call(*this, def, *call, node, name_span);
   if (def.context.module->is_library) add_packed_form(*this, *call);
+  call = as_reader_of_batches(*this, def, call);
   for (auto at = holes.rbegin(); at != holes.rend(); ++at) {
     Expr* modify = make(Op::place_modify, call->type, node.span, {call});
     modify->place = make_place(at->first);

@@ -114,6 +114,11 @@ Expr* projecting_call(Inference& in, const FnDef& def, const std::vector<Expr*>&
   return in.call_word("map", {values[0], in.call_word(name, {}, span, "cell_words")}, span);
 }
 
+Expr* as_reader_of_batches(Inference& in, const FnDef& def, Expr* call) {
+  const bool is_query = def.name == "query" && def.context.module->is_library && def.context.module->name == "duck";
+  return is_query && call->op == Op::call ? in.native("parquet.opened", call->type, call->span, {call}) : call;
+}
+
 Expr* with_summary_axes(Inference& in, Expr* call) {
   if (in.context.module->is_library || call->kids.empty()) return call;
   const std::string_view chart = called_name(*call);

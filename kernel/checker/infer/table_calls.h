@@ -18,6 +18,9 @@ void adapt_table_arguments(Inference& in, const Callable& callable, std::vector<
 // split and the other columns are skipped. Returns null for any other call.
 Expr* projecting_call(Inference& in, const FnDef& def, const std::vector<Expr*>& values, syntax::Span span);
 
+// Tells the rules for flows that `duck.query` reads its rows as `parquet` does. Any other call is returned unchanged.
+Expr* as_reader_of_batches(Inference& in, const FnDef& def, Expr* call);
+
 // Names the axes of a chart such as `meanBy(.hour, .delay) | line`. Any other call is returned unchanged.
 Expr* with_summary_axes(Inference& in, Expr* call);
 

@@ -1,5 +1,5 @@
-// Rows on their way to and from DuckDB (share/m31/duck.m31). They go there in batches and come back as JSON, always
-// together with their types, so that neither side guesses a type from what a string looks like.
+// A table on its way to `duck.query` (share/m31/duck.m31). It goes there in batches, together with its types, so that
+// DuckDB does not guess a type from what a string looks like.
 #include <fmt/format.h>
 
 #include <cmath>
@@ -13,12 +13,10 @@
 #include "kernel/data/exchange.h"
 #include "kernel/data/json_schema.h"
 #include "kernel/data/moment.h"
-#include "kernel/data/rounded_numbers.h"
 #include "kernel/formats/columns/column_lists.h"
 #include "kernel/formats/saving/batch_builder.h"
 #include "kernel/formats/saving/row_fields.h"
 #include "kernel/vm/cell_box.h"
-#include "kernel/vm/outlier.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
 #include "kernel/words/streams/bytes_result.h"
@@ -302,38 +300,7 @@ NativeStatus duck_table(NativeCall& call) try {
   return call.raise(ErrorKind::limit_exceeded, "duck: " + refusal.reason);
 }
 
-// args: a String in an Any, and Type[time.Date] or Type[time.Time]. Returns it as such a cell, which can still be used
-// as a string. What these types cannot hold, such as "infinity", is an outlier.
-NativeStatus duck_moment(NativeCall& call) {
-  const types::Type* const type = call.types[1]->args[0];
-  const vm::Held x = vm::held(call.args[0]);
-  const auto moment = x.type->kind == TypeKind::string ? data::iso_moment_of(type, vm::text_of(x.value)) : std::nullopt;
-  vm::share(call.args[0]);
-  if (!moment && x.type->kind == TypeKind::string && vm::Outlier::read(vm::text_of(x.value))) {
-    vm::share(x.value);
-    return done(call, vm::make_cell(call.heap, x.type, x.value, data::outlier_cell));
-  }
-  if (!moment) return done(call, call.args[0]);
-  const Slot value = vm::build(call.heap, type, *moment);
-  return done(call, vm::make_cell(call.heap, type, value, data::kept_text, data::iso_of(type, *moment)));
-}
-
-// args: a row of a result, as JSON. Returns it unchanged. The warning omits the value so that it is shown only once.
-NativeStatus duck_checked(NativeCall& call) {
-  const std::string_view row = vm::text_of(call.args[0]);
-  call.fuel -= static_cast<std::int64_t>(row.size() / 4);
-  for (const std::string_view name : data::fields_with_rounded_numbers(row))
-    vm::warn(call.fibril,
-             fmt::format("duck: the column `{}` has a DECIMAL with more digits than a Float holds, so it is "
-                         "rounded; cast it to VARCHAR in the query to keep all digits, or to DOUBLE to accept "
-                         "the rounding",
-                         name));
-  vm::share(call.args[0]);
-  return done(call, call.args[0]);
-}
-
-constexpr vm::NativeEntry duck_entries[] = {
-    {"duck.checked", duck_checked}, {"duck.table", duck_table}, {"duck.moment", duck_moment}};
+constexpr vm::NativeEntry duck_entries[] = {{"duck.table", duck_table}};
 
 }  // namespace
 }  // namespace m31::words

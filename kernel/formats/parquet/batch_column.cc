@@ -48,7 +48,7 @@ std::string distant_time(std::int64_t seconds, std::int64_t ns) {
       data::CivilDay::of_number(seconds / data::seconds_per_day - (seconds % data::seconds_per_day < 0 ? 1 : 0));
   std::string fraction = fmt::format(".{:09}", ns);
   fraction.erase(fraction.find_last_not_of(".0") + 1);
-  return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}{}Z", day.year, day.month, day.day, in_day / 3600,
+  return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}{}", day.year, day.month, day.day, in_day / 3600,
                      in_day / 60 % 60, in_day % 60, fraction);
 }
 
@@ -118,7 +118,8 @@ bool BatchColumn::read(std::string_view& bytes, std::size_t rows, unsigned level
   if (level > column_levels_max || rows > batch_items_max || !take_bytes(bytes, 2, head)) return false;
   kind_ = static_cast<ColumnKind>(head[0]);
   rows_ = rows;
-  if (kind_ > ColumnKind::mixed || !take_bytes(bytes, head[1] != 0 ? (rows + 7) / 8 : 0, valid_)) return false;
+  const bool is_known = kind_ <= ColumnKind::json;
+  if (!is_known || !take_bytes(bytes, head[1] != 0 ? (rows + 7) / 8 : 0, valid_)) return false;
   // Otherwise a few bytes could stand for a list of millions of items.
   const bool may_lack_data = level <= 1 || rows == 0 || !valid_.empty();
   std::size_t last = 0;
@@ -137,8 +138,11 @@ bool BatchColumn::read(std::string_view& bytes, std::size_t rows, unsigned level
       return read_integers(bytes, 16);
     case ColumnKind::decimal:
       return data::read_varint(bytes, scale_) && scale_ <= decimal_scale_max && read_integers(bytes, 16);
+    case ColumnKind::time_of_day:
+      return read_integers(bytes, 8);
     case ColumnKind::text:
     case ColumnKind::bytes:
+    case ColumnKind::json:
       return read_offsets(bytes, last) && take_bytes(bytes, last, text_);
     case ColumnKind::list:
     case ColumnKind::map:
@@ -192,21 +196,10 @@ bool BatchColumn::read_cell(std::size_t row, Cell& cell) const {
   }
 }
 
-bool BatchColumn::has_long_decimals() const {
-  if (kind_ >= ColumnKind::list) return std::ranges::any_of(parts_, &BatchColumn::has_long_decimals);
-  for (std::size_t row = 0; kind_ == ColumnKind::decimal && scale_ > 0 && width_ >= 8 && row < rows_; ++row) {
-    auto digits = is_null(row) ? 0 : digits_at(row);
-    const auto is_long = [&] { return digits <= -exact_digits_limit || digits >= exact_digits_limit; };
-    while (is_long() && digits % 10 == 0) digits /= 10;
-    if (is_long()) return true;
-  }
-  return false;
-}
-
 const types::Type* BatchColumn::declared_type(const MomentTypes& moments) const {
   std::vector<const types::Type*> parts;
   parts.reserve(parts_.size());
-  if (kind_ >= ColumnKind::list)
+  if (kind_ >= ColumnKind::list && kind_ <= ColumnKind::record)
     for (const BatchColumn& part : parts_) parts.push_back(part.declared_type(moments));
   switch (kind_) {
     case ColumnKind::none:
@@ -219,6 +212,7 @@ const types::Type* BatchColumn::declared_type(const MomentTypes& moments) const 
     case ColumnKind::decimal:
       return types::basic(TypeKind::float_);
     case ColumnKind::duration:
+    case ColumnKind::time_of_day:
       return types::basic(TypeKind::duration);
     case ColumnKind::date:
       return moments.date;
@@ -267,13 +261,14 @@ Slot BatchColumn::make_moment(vm::Heap& heap, std::size_t row, const MomentTypes
   if (__builtin_mul_overflow(number, ns_per_second / units, &ns)) {
     const std::int64_t part = (number % units + units) % units;
     return make_outlier(heap,
-                        distant_time(number / units - (number % units < 0 ? 1 : 0), part * (ns_per_second / units)));
+                        distant_time(number / units - (number % units < 0 ? 1 : 0), part * (ns_per_second / units)) +
+                            (text_.empty() ? "" : "Z"));
   }
-  const vm::Root zone(heap, vm::make_string(heap, text_));
+  const vm::Root zone(heap, vm::make_string(heap, text_.empty() ? "UTC" : text_));
   const Slot time = vm::make_record(heap, moments.time, 0);
   vm::field_slot(time, 0) = static_cast<Slot>(ns);
   vm::field_slot(time, 1) = zone.get();
-  return vm::make_cell(heap, moments.time, time, data::plain_cell);
+  return vm::make_cell(heap, moments.time, time, time_format());
 }
 
 Slot BatchColumn::make_list(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const {
@@ -329,6 +324,11 @@ Slot BatchColumn::make_unusual(vm::Heap& heap, std::size_t row, const MomentType
   switch (kind_) {
     case ColumnKind::duration:
       return vm::make_box(heap, types::basic(TypeKind::duration)->id, static_cast<Slot>(integer_at(row)), false);
+    case ColumnKind::time_of_day:
+      return vm::make_cell(heap, types::basic(TypeKind::duration), static_cast<Slot>(integer_at(row)),
+                           data::clock_cell);
+    case ColumnKind::json:
+      return make_json(heap, row);
     case ColumnKind::date:
     case ColumnKind::time:
       return make_moment(heap, row, moments);

@@ -44,8 +44,6 @@ class BatchColumn {
   // Returns false unless the value is None, a Bool, a string, or a number that needs no text.
   bool read_cell(std::size_t row, Cell& cell) const;
   vm::Slot make(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;  // Returns an Any. May collect.
-  // Returns whether a DECIMAL in it has more digits than a Float.
-  bool has_long_decimals() const;
   const types::Type* declared_type(
       const MomentTypes& moments) const;  // Returns the type of its values other than None.
 
@@ -60,6 +58,7 @@ class BatchColumn {
   static constexpr std::int64_t exact_digits_limit = 1'000'000'000'000'000, ns_per_second = 1'000'000'000;
 
   data::CellFormat decimal_format() const { return data::with_decimals(scale_) | data::decimal_mark; }
+  data::CellFormat time_format() const { return text_.empty() ? data::clock_cell : data::plain_cell; }
   double power_of_ten() const;  // REQUIRES: the scale is at most exact_scale_max.
   template <class Convert>
   void convert_integers(vm::Slot* to, Convert convert) const;
@@ -75,6 +74,7 @@ class BatchColumn {
   bool read_mixed(std::string_view& bytes, unsigned level);
   vm::Slot make_python_kind(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;
   vm::Slot make_table(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;
+  vm::Slot make_json(vm::Heap& heap, std::size_t row) const;
   vm::Slot make_set(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;
   template <class Number>
   Number number_at(std::size_t row) const {
@@ -98,10 +98,11 @@ class BatchColumn {
 
   data::ColumnKind kind_ = data::ColumnKind::record;
   std::size_t rows_ = 0;
-  std::uint64_t scale_ = 0;                  // For a time, these are the units in a second.
-  std::uint64_t width_ = 0;                  // Each of its integers has so many bytes.
-  std::string_view valid_, numbers_, text_;  // The text of a time is its zone, and that of a table is its schema.
-  std::vector<std::uint32_t> places_;        // For a mixed column, these are the numbers of the rows in their parts.
+  std::uint64_t scale_ = 0;  // For a time, these are the units in a second.
+  std::uint64_t width_ = 0;  // Each of its integers has so many bytes.
+  std::string_view valid_, numbers_,
+      text_;  // The text of a time is its zone if it has one, and that of a table is its schema.
+  std::vector<std::uint32_t> places_;  // For a mixed column, these are the numbers of the rows in their parts.
   std::vector<std::string> names_;
   std::vector<BatchColumn> parts_;
   const types::Type* type_ = nullptr;  // It is set for a list, a map and a record.

@@ -1,9 +1,10 @@
-// The part of BatchColumn for the kinds of values that Python has, and Parquet does not.
+// The part of BatchColumn for the rarer kinds of values, most of which only Python has.
 #include <algorithm>
 
 #include "kernel/base/cancel.h"
 #include "kernel/calendar/zone.h"
 #include "kernel/data/varint.h"
+#include "kernel/formats/json/heap_json.h"
 #include "kernel/formats/parquet/batch_column.h"
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/map_ops.h"
@@ -24,7 +25,7 @@ bool BatchColumn::read_python_kind(std::string_view& bytes, unsigned level) {
     case ColumnKind::zoned_time:
       kind_ = ColumnKind::time;
       if (!data::read_sized(bytes, text_)) return false;
-      if (!calendar::Zone::find(text_)) text_ = "UTC";
+      if (!text_.empty() && !calendar::Zone::find(text_)) text_ = "UTC";
       return read_time(bytes);
     case ColumnKind::tuple:
       return read_tuple(bytes, level);
@@ -107,6 +108,16 @@ Slot BatchColumn::make_table(vm::Heap& heap, std::size_t row, const MomentTypes&
   }
   vm::object(table.get())->header |= vm::flag_original_table | vm::flag_shared;
   return table.get();
+}
+
+// What M31 cannot read as JSON stays a string.
+Slot BatchColumn::make_json(vm::Heap& heap, std::size_t row) const {
+  const std::string_view text = text_.substr(begin_of(row), end_of(row) - begin_of(row));
+  std::string copy(text);
+  std::vector<std::size_t> begins;
+  HeapJson events(heap, vm::make_list(heap, true, 16), begins);
+  if (data::read_json(copy.data(), copy.size(), events) && !events.over_memory()) return events.value();
+  return vm::make_box(heap, types::basic(TypeKind::string)->id, vm::make_string(heap, text), true);
 }
 
 Slot BatchColumn::make_set(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const {

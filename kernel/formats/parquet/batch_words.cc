@@ -22,7 +22,7 @@ ColumnGuess BatchColumn::guess() const {
     case ColumnKind::date:
       return {CellKind::date};
     case ColumnKind::time:
-      return {CellKind::time};
+      return {CellKind::time, text_.empty() ? data::clock_cell : data::CellFormat{0}};
     case ColumnKind::text:
       return {CellKind::text};
     default:

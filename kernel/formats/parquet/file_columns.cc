@@ -24,6 +24,7 @@ std::string_view values_of_kind(data::ColumnKind kind) {
     case decimal:
       return "numbers";
     case duration:
+    case time_of_day:
       return "durations";
     case date:
       return "dates";

@@ -38,6 +38,24 @@ NativeStatus parquet_stream(NativeCall& call) {
               vm::make_handle(call.heap, new ParquetStream(std::move(batches), columns, {moments[0], moments[1]})));
 }
 
+// With an argument, which is an earlier result, it returns another handle of the same source.
+NativeStatus used_columns(NativeCall& call) {
+  return done(call, vm::make_handle(call.heap, call.arg_count == 0
+                                                   ? new UsedColumns
+                                                   : retained(*native_object<UsedColumns>(call.args[0])).release()));
+}
+
+// args: the output of `m31-duck --query`, the same list as for `parquet`, and the result of `duck.columns`.
+NativeStatus query_rows(NativeCall& call) {
+  TextStream* const output = untouched_stream(call, "duck.query");
+  if (!output) return NativeStatus::raised;
+  const auto moments = call.types[1]->args[0]->args;
+  auto* const rows =
+      new ParquetStream(ChunkReader(new SizedBatches(output->hand_on())), nullptr, {moments[0], moments[1]});
+  if (call.arg_count > 2) rows->read_query_with(*native_object<UsedColumns>(call.args[2]));
+  return done(call, vm::make_handle(call.heap, rows));
+}
+
 // Returns false if the decoder cannot be told such a value.
 bool add_value(data::RowCondition& condition, vm::Held x) {
   using Kind = data::RowCondition::Kind;
@@ -131,7 +149,10 @@ NativeStatus parquet_where(NativeCall& call) {
   return rows ? skip_text_files(call, *rows, std::move(conditions)) : done(call, 0);
 }
 
-constexpr vm::NativeEntry parquet_entries[] = {{"parquet.where", parquet_where}, {"parquet.stream", parquet_stream}};
+constexpr vm::NativeEntry parquet_entries[] = {{"parquet.where", parquet_where},
+                                               {"parquet.stream", parquet_stream},
+                                               {"duck.columns", used_columns},
+                                               {"duck.rows", query_rows}};
 
 }  // namespace
 }  // namespace m31::words

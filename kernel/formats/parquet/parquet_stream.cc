@@ -123,6 +123,7 @@ void ParquetStream::read_only(std::vector<std::string> names) {
 }
 
 void ParquetStream::read_sparse(std::vector<std::string> names) {
+  if (query_input_ && query_input_->select(names)) sparse_ = names;
   if (is_unread_ && !std::exchange(has_selected_, true)) columns_->select(sparse_.emplace(std::move(names)), true);
 }
 
@@ -157,7 +158,9 @@ NativeStatus ParquetStream::read_type(NativeCall& call, const types::Type*& row,
     if (const NativeStatus status = find_row(call, found); status != NativeStatus::done) return status;
     next_row_ -= found ? 1 : 0;
   }
-  row = row_type_;
+  const std::vector<std::string> logged =
+      columns_ && !row_type_ ? columns_->columns_of_table() : std::vector<std::string>();
+  row = logged.empty() ? row_type_ : RowShape::of_cells(logged).type();
   may_grow = true;
   return NativeStatus::done;
 }
@@ -230,12 +233,6 @@ NativeStatus ParquetStream::read_batch(NativeCall& call) {
   for (const std::uint32_t i : filled_)
     if (const std::string change = all_columns_.add_kind(rows_.names()[i], rows_.field(i)); !change.empty())
       vm::warn(call.fibril, fmt::format("parquet: {}: {}", file_, change));
-  for (std::size_t i = 0; i < rows_.names().size(); ++i)
-    if (rows_.field(i).has_long_decimals())
-      vm::warn(call.fibril,
-               fmt::format("parquet: the column `{}` has a DECIMAL with more digits than a Float holds; it "
-                           "is rounded in arithmetic, and keeps all digits when it is printed or saved",
-                           rows_.names()[i]));
   return NativeStatus::done;
 }
 

@@ -1,4 +1,4 @@
-// ParquetStream: the rows of Parquet files, made from the batches of columns that the host's DuckDB sends
+// ParquetStream: the rows of Parquet files or of a query, made from the batches of columns that the host's DuckDB sends
 // (kernel/data/column_batch.h). The keys in the folders of a file are further columns, and those that only other files
 // have are None.
 #pragma once
@@ -14,6 +14,7 @@
 
 #include "kernel/formats/parquet/batch_column.h"
 #include "kernel/formats/parquet/file_columns.h"
+#include "kernel/formats/parquet/query_pipes.h"
 #include "kernel/vm/column_source.h"
 #include "kernel/words/streams/folder_keys.h"
 #include "kernel/words/streams/record_stream.h"
@@ -24,6 +25,8 @@ class ParquetStream final : public RowStream, private ColumnBlock {
  public:
   // `columns` is the source of `reader`, or null if the batches have been asked for already.
   ParquetStream(ChunkReader reader, vm::ColumnSource* columns, MomentTypes moments);
+
+  void read_query_with(UsedColumns& input) { query_input_ = retained(input); }
 
   NativeStatus next(NativeCall& call) override;
   NativeStatus read_type(NativeCall& call, const types::Type*& row, bool& may_grow) override;
@@ -97,8 +100,9 @@ class ParquetStream final : public RowStream, private ColumnBlock {
   }
 
   Counted<EachText> texts_;
-  Counted<vm::ColumnSource> columns_;  // It is null in a mapper.
-  std::uint64_t repeated_rows_ = 0;    // After read_all, so many rows come that have been read already.
+  Counted<vm::ColumnSource> columns_;  // It is null in a mapper, and for a query.
+  Counted<UsedColumns> query_input_;
+  std::uint64_t repeated_rows_ = 0;  // After read_all, so many rows come that have been read already.
   std::optional<std::vector<std::string>> sparse_, named_;
   Place taken_;               // This is the last row that was taken from an earlier batch.
   bool is_resuming_ = false;  // The batches have not reached that row yet.

@@ -107,6 +107,9 @@ std::expected<std::unique_ptr<ShProgram>, Failure> ShProgram::start(const ShComm
       process.arguments.insert(process.arguments.begin() + 1, {jail_task_flag, task.task_folder, std::to_string(task.task_memory_bytes)});
     if (command.is_worker) process.arguments.insert(process.arguments.begin() + 1, jail_worker_flag);
     for (const std::string& path : private_paths(is_in_sandbox)) process.arguments.insert(process.arguments.begin() + 1, {jail_hide_flag, path});
+  } else if (!command.options.needs_shell && !command.words.empty()) {
+    process.path = command.words[0];
+    process.arguments = command.words;
   } else if (!command.confined_words.empty()) {
     process.path = command.confined_words[0];
     process.arguments = command.confined_words;

@@ -1,6 +1,7 @@
 // Programs of the machine that run on while fibrils speak with them (share/m31/sh.m31), as those fibrils see them: behind a handle.
 #include "kernel/base/ensure.h"
 #include "kernel/vm/lazy_stream.h"
+#include "runtime/base/addresses/command_words.h"
 #include "runtime/drivers/sh/masked_source.h"
 #include "runtime/drivers/sh/open_program.h"
 #include "runtime/drivers/sh/program_flow.h"
@@ -98,6 +99,7 @@ HostStatus FibrilHost::flow_through_program(HostCall& call) {
   auto input = std::make_shared<ProgramFlow::Input>(stream->stages(), stream->is_plain_text(), stream->hand_on());
   ShCommand command{std::string(vm::text_of(call.args[1])), call.args[3] != 0, std::move(*options)};
   command.options.is_stream = true;
+  if (!command.options.needs_shell) command.words = split_words(command.text).value_or(std::vector<std::string>());
   std::shared_ptr<Sandbox> sandbox = sandbox_for_program(call);
   auto pending = processor_.open_call(record_of(call.fibril), FibrilState::calling);
   driver.open(std::move(command), std::move(sandbox),

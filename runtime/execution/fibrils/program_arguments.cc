@@ -14,7 +14,15 @@ namespace m31::runtime {
 namespace {
 
 // The fields of the tuple that `_programOptions` returns.
-enum OptionField : std::uint8_t { env_option, dir_option, ok_option, limit_option, live_option, strict_option };
+enum OptionField : std::uint8_t {
+  env_option,
+  dir_option,
+  ok_option,
+  limit_option,
+  live_option,
+  strict_option,
+  option_count
+};
 
 std::unexpected<Failure> wrong_option(std::string message) {
   return std::unexpected(Failure{ErrorKind::value_error, "sh: " + std::move(message)});
@@ -87,6 +95,7 @@ std::expected<ProgramOptions, Failure> program_options_of(const vm::HostCall& ca
     auto& statuses = options.ok_statuses.emplace(vm::list_count(ok.value));
     for (std::size_t i = 0; i < statuses.size(); ++i) statuses[i] = static_cast<std::int64_t>(vm::list_at(ok.value, i));
   }
+  options.needs_shell = call.types[call.arg_count - 2]->args.size() == option_count;
   options.time_limit = std::chrono::nanoseconds(field(limit_option));
   options.is_stream = options.has_live_errors = field(live_option) != 0;
   if (const vm::Held strict = vm::held(field(strict_option)); strict.type->kind == types::TypeKind::boolean)

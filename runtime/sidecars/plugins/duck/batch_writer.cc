@@ -4,6 +4,7 @@
 #include <charconv>
 #include <cmath>
 #include <cstring>
+#include <optional>
 #include <type_traits>
 
 #include "kernel/data/varint.h"
@@ -21,6 +22,23 @@ struct DuckHuge {  // It is not aligned as an __int128 is.
   std::uint64_t low;
   std::int64_t high;
 };
+
+struct DuckInterval {
+  std::int32_t months, days;
+  std::int64_t us;
+
+  // Returns nothing unless it is a Duration.
+  std::optional<std::int64_t> nanoseconds() const {
+    const __int128 ns = 1000 * (__int128{days} * 86'400'000'000 + us);
+    return months == 0 && ns == static_cast<std::int64_t>(ns) ? std::optional<std::int64_t>(ns) : std::nullopt;
+  }
+};
+
+std::string taken_string(char* made) {
+  std::string text = made ? made : "";
+  call("duckdb_free", made);
+  return text;
+}
 
 std::string uuid_text(DuckHuge id) {
   // DuckDB flips the first bit, so that they sort as their texts do.
@@ -58,7 +76,7 @@ class ColumnWriter {
 
   void write() {
     using enum TypeId;
-    switch (id_of(type_.get())) {
+    switch (const TypeId id = id_of(type_.get())) {
       case boolean:
         return begin(ColumnKind::boolean).bits([&](std::uint64_t row) { return at<std::uint8_t>(row) != 0; });
       case null:
@@ -89,31 +107,38 @@ class ColumnWriter {
         return schema_.is_wide_decimal ? wide_decimals() : numbers<double, double>();
       case date:
         return begin(ColumnKind::date).integers<std::int32_t>();
+      case interval:
+        return intervals();
       case timestamp_s:
-        return times(1);
+        return times(1, false);
       case timestamp_ms:
-        return times(1'000);
+        return times(1'000, false);
       case timestamp:
       case timestamp_tz:
-        return times(1'000'000);
+        return times(1'000'000, id == timestamp_tz);
       case timestamp_ns:
       case timestamp_tz_ns:
-        return times(1'000'000'000);
+        return times(1'000'000'000, id == timestamp_tz_ns);
       case time:
-        return begin(ColumnKind::duration).width(8).fill<std::int64_t>([&](std::uint64_t row) {
+        return begin(ColumnKind::time_of_day).width(8).fill<std::int64_t>([&](std::uint64_t row) {
           return 1000 * at<std::uint64_t>(row);
         });
       case time_ns:
-        return begin(ColumnKind::duration).integers<std::int64_t>();
+        return begin(ColumnKind::time_of_day).integers<std::int64_t>();
       case decimal:
         return decimals();
       case uuid:
-        return begin(ColumnKind::text).uuids();
-      case varchar:
-        return begin(ColumnKind::text).strings();
+        return texts([&](std::uint64_t row) { return uuid_text(at<DuckHuge>(row)); });
+      case enumeration:
+        return enumerations();
+      case varchar: {
+        const bool is_json = taken_string(call<char*>("duckdb_logical_type_get_alias", type_.get())) == "JSON";
+        return begin(is_json ? ColumnKind::json : ColumnKind::text).strings();
+      }
       case blob:
         return begin(ColumnKind::bytes).strings();
       case list:
+      case array:
         return begin(ColumnKind::list).items();
       case map:
         return begin(ColumnKind::map).items();
@@ -205,8 +230,9 @@ class ColumnWriter {
     width(8).fill<std::uint64_t>([&](std::uint64_t row) { return at<DuckHuge>(row).low; });
   }
 
-  void times(std::uint64_t units_per_second) {
-    begin(ColumnKind::time);
+  void times(std::uint64_t units_per_second, bool has_zone) {
+    begin(has_zone ? ColumnKind::time : ColumnKind::zoned_time);
+    if (!has_zone) data::write_sized("", to_);
     data::write_varint(units_per_second, to_);
     integers<std::int64_t>();
   }
@@ -252,11 +278,44 @@ class ColumnWriter {
     fill<std::uint32_t>([&](std::uint64_t row) { return end += is_valid(row) ? size_of(row) : 0; });
     return end;
   }
-  void uuids() {
-    char* next = extend(offsets([size = uuid_text({}).size()](std::uint64_t) { return size; }));
-    for (const std::uint64_t row : rows_)
-      if (is_valid(row)) next = std::ranges::copy(uuid_text(at<DuckHuge>(row)), next).out;
+  template <class Make>
+  void texts(Make text_of) {
+    std::string all;
+    begin(ColumnKind::text).offsets([&](std::uint64_t row) {
+      const std::size_t before = all.size();
+      return (all += text_of(row)).size() - before;
+    });
+    to_ += all;
   }
+  void enumerations() {
+    const auto stored = call<TypeId>("duckdb_enum_internal_type", type_.get());
+    texts([&](std::uint64_t row) {
+      const std::uint64_t number = stored == TypeId::uint8    ? at<std::uint8_t>(row)
+                                   : stored == TypeId::uint16 ? at<std::uint16_t>(row)
+                                                              : at<std::uint32_t>(row);
+      return taken_string(call<char*>("duckdb_enum_dictionary_value", type_.get(), number));
+    });
+  }
+
+  // Those with months, which have no fixed length, become strings.
+  void intervals() {
+    const auto is_text = [&](std::uint64_t row) { return is_valid(row) && !at<DuckInterval>(row).nanoseconds(); };
+    std::vector<std::uint64_t> parts[2];
+    for (const std::uint64_t row : rows_) parts[is_text(row) ? 1 : 0].push_back(row);
+    if (parts[1].empty())
+      return begin(ColumnKind::duration).width(8).fill<std::int64_t>([&](std::uint64_t row) {
+        return at<DuckInterval>(row).nanoseconds().value_or(0);
+      });
+    if (parts[0].empty())
+      return texts([&](std::uint64_t row) {
+        const Owned value(call<void*>("duckdb_create_interval", at<DuckInterval>(row)), "duckdb_destroy_value");
+        return taken_string(call<char*>("duckdb_get_varchar", value.get()));
+      });
+    ((to_ += static_cast<char>(ColumnKind::mixed)) += '\0') += static_cast<char>(std::size(parts));
+    width(1).fill<std::int8_t>(is_text);
+    for (const Rows part : parts) ColumnWriter(vector_, schema_, column_, part, false, to_).write();
+  }
+
   void strings() {
     const auto* const values = static_cast<const DuckString*>(values_);
     char* next = extend(offsets([values](std::uint64_t row) { return values[row].size; }) + sizeof(DuckString));
@@ -272,23 +331,25 @@ class ColumnWriter {
   }
 
   void items() {
+    const bool is_array = id_of(type_.get()) == TypeId::array;
+    const std::uint64_t length = is_array ? call<std::uint64_t>("duckdb_array_type_array_size", type_.get()) : 0;
     std::vector<std::uint64_t> items;
-    to_.append(sizeof(std::uint32_t), '\0');
-    fill<std::uint32_t>([&](std::uint64_t row) {
-      for (std::uint64_t i = 0; is_valid(row) && i < at<DuckList>(row).size; ++i)
-        items.push_back(at<DuckList>(row).offset + i);
-      return items.size();
+    offsets([&](std::uint64_t row) {
+      const DuckList list = is_array ? DuckList{row * length, length} : at<DuckList>(row);
+      for (std::uint64_t i = 0; i < list.size; ++i) items.push_back(list.offset + i);
+      return list.size;
     });
-    ColumnWriter(call<void*>("duckdb_list_vector_get_child", vector_), schema_, column_, items, false, to_).write();
+    void* const child =
+        call<void*>(is_array ? "duckdb_array_vector_get_child" : "duckdb_list_vector_get_child", vector_);
+    ColumnWriter(child, schema_, column_, items, false, to_).write();
   }
 
   void fields() {
     const auto count = call<std::uint64_t>("duckdb_struct_type_child_count", type_.get());
     data::write_varint(count, to_);
     for (std::uint64_t i = 0; i < count; ++i) {
-      char* const name = call<char*>("duckdb_struct_type_child_name", type_.get(), i);
+      const std::string name = taken_string(call<char*>("duckdb_struct_type_child_name", type_.get(), i));
       data::write_sized(schema_.name_of_field(i, count, name), to_);
-      call("duckdb_free", name);
       ColumnWriter(call<void*>("duckdb_struct_vector_get_child", vector_, i), schema_.field(i, count), column_, rows_,
                    is_run_, to_)
           .write();
@@ -312,6 +373,7 @@ bool can_write_column(void* type) {
   const auto can_write = [](void* part) { return can_write_column(owned_type(part).get()); };
   const TypeId id = id_of(type);
   if (id == TypeId::list) return can_write(call<void*>("duckdb_list_type_child_type", type));
+  if (id == TypeId::array) return can_write(call<void*>("duckdb_array_type_child_type", type));
   if (id == TypeId::map)
     return can_write(call<void*>("duckdb_map_type_key_type", type)) &&
            can_write(call<void*>("duckdb_map_type_value_type", type));
@@ -320,8 +382,8 @@ bool can_write_column(void* type) {
       if (!can_write(call<void*>("duckdb_struct_type_child_type", type, i))) return false;
     return true;
   }
-  return (id >= TypeId::boolean && id <= TypeId::timestamp_ns && id != TypeId::interval) || id == TypeId::uuid ||
-         id == TypeId::timestamp_tz || id == TypeId::time_ns || id == TypeId::timestamp_tz_ns || id == TypeId::null;
+  return (id >= TypeId::boolean && id <= TypeId::enumeration) || id == TypeId::uuid || id == TypeId::timestamp_tz ||
+         id == TypeId::time_ns || id == TypeId::timestamp_tz_ns || id == TypeId::null;
 }
 
 void write_row_numbers(void* chunk, Rows rows, std::string& to) {

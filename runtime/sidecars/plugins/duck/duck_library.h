@@ -37,6 +37,7 @@ enum class TypeId : int {  // NOLINT(performance-enum-size): the library returns
   timestamp_s = 20,
   timestamp_ms = 21,
   timestamp_ns = 22,
+  enumeration = 23,
   list = 24,
   structure = 25,
   map = 26,

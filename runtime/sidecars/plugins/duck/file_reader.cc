@@ -148,7 +148,7 @@ class FileReader {
   bool keeps_warnings() const { return std::ranges::count(selection_.names, data::columns_with_warnings) > 0; }
   // In a survey, the reader compares the kinds of all columns.
   bool is_wanted_for_warnings(const SchemaNode& column) const {
-    return keeps_warnings() && (!selection_.has_rows || column.has_long_decimal || column.loses_nanoseconds);
+    return keeps_warnings() && (!selection_.has_rows || column.loses_nanoseconds);
   }
 
   // Sets `columns_` and `wanted_leaves_`, and returns the expressions that select them.

@@ -75,7 +75,6 @@ TEST_CASE("a damaged batch is refused, or its strings lie within it") {
       damaged[random() % damaged.size()] = static_cast<char>(random() >> (random() % 2 == 0 ? 56 : 60));
     std::string_view bytes = damaged;
     if (!rows.read(bytes, 2) || !rows.is_record()) continue;
-    rows.has_long_decimals();
     for (std::size_t i = 0; i < 2 * rows.names().size(); ++i)
       if (Cell cell; rows.field(i / 2).read_cell(i % 2, cell) && cell.state == Cell::State::text)
         are_all_within &= cell.text.data() >= damaged.data() && cell.text.end() <= damaged.data() + damaged.size();
