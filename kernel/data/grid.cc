@@ -6,6 +6,7 @@
 #include <cmath>
 #include <ranges>
 
+#include "kernel/data/decimal.h"
 #include "kernel/data/moment.h"
 #include "kernel/data/plot_scale.h"
 #include "kernel/data/width.h"
@@ -20,10 +21,10 @@ constexpr std::size_t grid_gap = 2, text_width = 32, text_width_min = 4, signifi
 
 std::string float_text(Typed cell, int digits) {
   const double number = cell.value->real, size = std::abs(number);
-  if (digits >= 0 && size < 1e15) return fmt::format("{:.{}f}", number, digits);
+  if (digits >= 0 && size < 1e15) return with_places(number, digits);
   std::string written = one_line(cell);
   if (written.size() <= significant_digits + 1) return written;
-  if (size >= 1e8 && size < 1e15) return fmt::format("{:.0f}", number);
+  if (size >= 1e8 && size < 1e15) return with_places(number, 0);
   return show(cell.type,
               Datum::of_float(std::strtod(fmt::format("{:.{}g}", number, significant_digits).c_str(), nullptr)));
 }

@@ -96,6 +96,21 @@ std::optional<__int128> exact_whole(Slot boxed) {
   return whole_part_of(held(boxed), text_of(kept_text_slot(as<Box>(boxed))));
 }
 
+bool has_cents_beyond_float(Slot boxed) {
+  const Held x = held(boxed);
+  if (x.type->kind == TypeKind::float_ && std::fabs(float_of(x.value)) < 0x1p46) return false;
+  CellText room;
+  const std::string_view number = data::portable_number(text_of_cell(boxed, room));
+  return number.contains('.') && data::loses_cents_as_float(number);
+}
+
+std::string about_lost_cents(Slot boxed) {
+  CellText room;
+  return std::string(text_of_cell(boxed, room).substr(0, 80)) +
+         " has more digits than a Float, so arithmetic would change its cents; write `toFloat(x)` to accept that, or "
+         "compute with `duck.query`";
+}
+
 std::optional<bool> are_equal_by_digits(Unboxed a, Unboxed b) {
   const data::CellFormat of_a = cell_format(a.box), of_b = cell_format(b.box);
   if ((!data::keeps_text(of_a) && !data::keeps_text(of_b)) || !is_int_or_float(a) || !is_int_or_float(b))

@@ -36,6 +36,13 @@ std::optional<Slot> hashed_bits_of_text(std::string_view text);  // Returns noth
 
 // Returns the whole part of a decimal that is too large for its Float to have all of those digits.
 std::optional<__int128> exact_whole(Slot boxed);
+// Returns whether it is a decimal whose Float is off by 0.005 or more. Arithmetic refuses it, with the second text.
+bool has_cents_beyond_float(Slot boxed);
+inline bool loses_cents(Slot boxed) {
+  const data::CellFormat format = cell_format(boxed);
+  return (data::keeps_text(format) || format == data::numeral_cell) && has_cents_beyond_float(boxed);
+}
+std::string about_lost_cents(Slot boxed);
 // Returns whether two numbers are equal, if one of them is a label or has more digits than its Float.
 // Returns nothing if their values decide.
 std::optional<bool> are_equal_by_digits(Unboxed a, Unboxed b);

@@ -400,6 +400,7 @@ NativeStatus membership(NativeCall& call, Slot item, Held in) {
       break;
     }
     case TypeKind::map: found = entry_at(in, item) != nullptr; break;
+    case TypeKind::record: found = held(item).type->kind == TypeKind::string && types::field_index(in.type, text_of(held(item).value)) >= 0; break;
     default: {
       Texts texts;
       if (texts.of(item, call.args[2])) found = texts.b.contains(texts.a);
@@ -448,6 +449,7 @@ std::optional<NativeStatus> difference_of_moment_cells(NativeCall& call) {
 NativeStatus no_such(NativeCall& call, std::string_view op, Held a, Held b) {
   for (const Slot operand : {call.args[1], call.args[2]})
     if (is_doubtful(operand)) return call.raise(ErrorKind::type_error, why_in_doubt(operand));
+    else if (loses_cents(operand)) return call.raise(ErrorKind::overflow, about_lost_cents(operand));
   if (const auto difference = op == "-" ? difference_of_moment_cells(call) : std::nullopt) return *difference;
   if (has_replaced_operands(call)) return any_binary(call);
   for (const Held operand : {a, b})
@@ -563,7 +565,9 @@ NativeStatus binary(NativeCall& call) {
   const double x = as_float(a), y = as_float(b);
   if (op[0] == '<' || op[0] == '>')
     return result_of(call, types::basic(TypeKind::boolean), (op[0] == '<' ? x < y : x > y) || (op.size() > 1 && x == y));
-  if (op.size() > 1 || (a.type == b.type && a.type->kind == TypeKind::int_) || (op[0] != '*' && op[0] != '+' && op[0] != '-')) return any_binary(call);
+  if (op.size() > 1 || (a.type == b.type && a.type->kind == TypeKind::int_) || (op[0] != '*' && op[0] != '+' && op[0] != '-') ||
+      loses_cents(call.args[1]) || loses_cents(call.args[2]))
+    return any_binary(call);
   return result_of(call, types::basic(TypeKind::float_), slot_of_float(op[0] == '*' ? x * y : op[0] == '+' ? x + y : x - y));
 }
 
@@ -592,6 +596,8 @@ NativeStatus binary(NativeCall& call) {
     return result_of(call, types::basic(TypeKind::boolean), holds);
   }
   if (numbers) {
+    for (const Slot operand : {call.args[1], call.args[2]})
+      if (loses_cents(operand)) return call.raise(ErrorKind::overflow, about_lost_cents(operand));
     if (a.type->kind == TypeKind::int_ && b.type->kind == TypeKind::int_ && op != "/")
       return int_binary(call, op, a.value, b.value);
     return float_binary(call, op, as_float(a), as_float(b));

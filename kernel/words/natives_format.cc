@@ -4,6 +4,7 @@
 #include <string>
 
 #include "kernel/base/utf8.h"
+#include "kernel/data/decimal.h"
 #include "kernel/vm/fibril.h"
 #include "kernel/words/streams/native_state.h"
 
@@ -18,16 +19,13 @@ NativeStatus text(NativeCall& call, std::string_view made) { return done(call, v
 double printed_float(vm::Slot slot) { return std::isnan(vm::float_of(slot)) ? NAN : vm::float_of(slot); }
 
 // args: number, digits after the point.
-NativeStatus fixed(NativeCall& call) {
+template <bool is_text>
+NativeStatus to_places(NativeCall& call) {
   const auto digits = static_cast<std::int64_t>(call.args[1]);
   if (digits < 0 || digits > digits_max)
-    return call.raise(ErrorKind::value_error, "fixed requires from 0 to " + std::to_string(digits_max) + " digits, not " + std::to_string(digits));
-  char out[1024];
-  const auto end = std::to_chars(out, out + sizeof out, printed_float(call.args[0]), std::chars_format::fixed, static_cast<int>(digits)).ptr;
-  std::string_view made(out, static_cast<std::size_t>(end - out));
-  // -0.00 says nothing that 0.00 does not.
-  if (made.starts_with('-') && made.find_first_not_of("-0.") == std::string_view::npos) made.remove_prefix(1);
-  return text(call, made);
+    return call.raise(ErrorKind::value_error, std::string(is_text ? "fixed" : "round") + " requires from 0 to " + std::to_string(digits_max) + " digits, not " + std::to_string(digits));
+  const double x = printed_float(call.args[0]);
+  return is_text ? text(call, data::with_places(x, digits)) : done(call, vm::slot_of_float(data::rounded_to_places(x, digits)));
 }
 
 // args: number, significant digits after the first.
@@ -67,7 +65,8 @@ NativeStatus parse_base(NativeCall& call) {
 }
 
 constexpr vm::NativeEntry format_entries[] = {
-    {"fixed.float", fixed},
+    {"fixed.float", to_places<true>},
+    {"round.places", to_places<false>},
     {"scientific.float", scientific},
     {"base.int", in_base},
     {"parse.base", parse_base},

@@ -1,8 +1,10 @@
-"""Every way to add up Floats gives the sum that Python's math.fsum gives."""
+"""Every way to add up Floats gives the sum that Python's math.fsum gives. For
+cells that are short decimals, it is the sum of Python's `decimal`."""
 import math
 import os
 import sys
 import unittest
+from decimal import Decimal
 from fractions import Fraction
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
@@ -16,8 +18,9 @@ for line in stdin:
   cells: List[Any] = [x for x in xs]
   sums: List[Any] = [
     sum(xs), xs | map(x => x * 1.0) | sum, xs | spread | sum,
-    sum(cells), cells | spread | sum, sumBy(xs, x => 0, x => x)[0],
-    sumBy(cells, x => 0, x => x)[0]]
+    sumBy(xs, x => 0, x => x)[0], sumBy(spread(xs), x => 0, x => x)[0],
+    sum(cells), cells | spread | sum, sumBy(cells, x => 0, x => x)[0],
+    sumBy(spread(cells), x => 0, x => x)[0]]
   print(sums | map(show) | join(" "))
 """
 LARGEST = sys.float_info.max
@@ -38,6 +41,15 @@ def lists_of_numbers():
         yield xs
 
 
+def sum_of_cells(xs, binary):
+    terms = [Decimal(repr(x)).normalize() for x in xs]
+    if not all(x.is_finite() and len(x.as_tuple().digits) <= 15
+               and abs(x) < 10**15 and x.as_tuple().exponent >= -22
+               for x in terms):
+        return binary
+    return float(sum(terms)) + 0.0
+
+
 class ExactSums(ShellTest):
     def check(self, cases, **environment):
         text = "".join(" ".join(map(repr, xs)) + "\n" for xs, _ in cases)
@@ -47,8 +59,10 @@ class ExactSums(ShellTest):
         self.assertEqual(len(lines), len(cases))
         for line, (xs, expected) in zip(lines, cases):
             sums = line.replace("Float.", "").split()
-            self.assertEqual({repr(float(each)) for each in sums},
-                             {repr(expected)}, xs)
+            self.assertEqual(
+                [repr(float(each)) for each in sums],
+                [repr(expected)] * 5 + [repr(sum_of_cells(xs, expected))] * 4,
+                xs)
 
     def test_sums_equal_fsum_interpreted_and_compiled(self):
         cases = [(xs, math.fsum(xs) + 0.0) for xs in lists_of_numbers()]

@@ -7,7 +7,7 @@
 
 #include "kernel/dataflow/keyed/word_lists.h"
 #include "kernel/dataflow/sums/running_sum.h"
-#include "kernel/vm/cell_box.h"
+#include "kernel/vm/key_rules.h"
 #include "kernel/vm/work.h"
 
 namespace m31::words {
@@ -21,19 +21,28 @@ constexpr double flat_ints_max = 0x1p52;
 
 struct FlatSum {
   data::FloatPair pair;
-  std::uint64_t count : 60;  // For a spilled sum, this is its index in their list.
+  std::uint64_t count : 55;                                    // For a spilled sum, this is its index in their list.
+  std::uint64_t places_code : data::DecimalPlaces::code_bits;  // It is 0 until there are Floats.
   std::uint64_t has_floats : 1, is_spilled : 1;
   std::uint64_t has_items : 1;  // Missing cells count here.
   std::uint64_t unused : 1;
 
+  data::DecimalPlaces places() const {
+    return has_floats ? data::DecimalPlaces(places_code) : data::DecimalPlaces::of_integers();
+  }
+
   // Each returns false and changes nothing if the sum has to be spilled first.
-  [[gnu::always_inline]] bool add(double high, double low, bool is_of_floats, std::uint64_t more) {
+  [[gnu::always_inline]] bool add(const FlatSum& more) {
     data::FloatPair sum = pair;
-    if (is_spilled || !sum.try_add(high) || (low != 0 && !sum.try_add(low))) return false;
-    if (!has_floats && !is_of_floats && std::max(std::abs(sum.high), std::abs(high)) >= flat_ints_max) return false;
+    const auto [high, low] = more.pair;
+    if (is_spilled || more.is_spilled || !sum.try_add(high) || (low != 0 && !sum.try_add(low))) return false;
+    if (!has_floats && !more.has_floats && std::max(std::abs(sum.high), std::abs(high)) >= flat_ints_max) return false;
+    data::DecimalPlaces most = places();
+    most.add(more.places());
     pair = sum;
-    count += more;
-    has_floats |= is_of_floats;
+    count += more.count;
+    has_floats |= more.has_floats;
+    places_code = has_floats ? most.code() : 0;
     return true;
   }
   // Changing one bit field after another would make each wait for the store before it.
@@ -48,22 +57,25 @@ struct FlatSum {
     } else if (!pair.try_add(number)) {
       return false;
     }
+    if (is_float) {
+      data::DecimalPlaces most = places();
+      most.add(number);
+      if (most.code() != places_code) [[unlikely]]
+        places_code = most.code();
+    }
     const Slot bits = (bits_of(*this) + bits_of({.count = 1})) | bits_of({.has_floats = is_float, .has_items = 1});
     std::memcpy(reinterpret_cast<char*>(this) + sizeof pair, &bits, sizeof bits);
     return true;
   }
-  [[gnu::always_inline]] bool add(TypeKind kind, Slot x) {
-    if (kind == TypeKind::float_) return add(vm::float_of(x), 0, true, 1);
-    return kind == TypeKind::int_ && add(static_cast<double>(static_cast<std::int64_t>(x)), 0, false, 1);
-  }
   [[gnu::always_inline]] bool add_cell(Slot x) {
-    return !x || add(vm::held(x).type->kind, vm::held(x).value) || vm::is_missing_cell(x);
+    return vm::is_missing_number(x) || (!vm::loses_cents(x) && add_item(vm::held(x).type->kind, vm::held(x).value));
   }
   // REQUIRES: it is not spilled.
   RunningSum widened() const {
     if (count == 0) return {};
     return {{},
             has_floats ? RunningSum::Kind::floats : RunningSum::Kind::ints,
+            static_cast<std::uint32_t>(places_code),
             static_cast<std::int64_t>(count),
             has_floats ? 0 : static_cast<std::int64_t>(pair.high),
             static_cast<std::uint64_t>(2 * flat_ints_max),
@@ -143,7 +155,7 @@ vm::NativeStatus add_to_group(vm::NativeCall& call) {
   FlatSum& sum = own_flat_sum(call, call.args[1]);
   sum.has_items = 1;
   const Slot x = call.args[2];
-  return done(call, vm::is_boxed(call.types[2]) ? sum.add_cell(x) : sum.add(call.types[2]->kind, x));
+  return done(call, vm::is_boxed(call.types[2]) ? sum.add_cell(x) : sum.add_item(call.types[2]->kind, x));
 }
 
 template <TypeKind kind>
@@ -152,10 +164,8 @@ std::int64_t fast_add_to_group(vm::Stepper&, Slot& result, Slot record, Slot gro
   if (sums.shared() || vm::object(sums.words)->shared() || group * flat_sum_words >= vm::list_count(sums.words))
     return 0;
   FlatSum& sum = sums.flat(group);
-  result = 1;
-  if (kind == TypeKind::any ? sum.add_item(vm::held(x).type->kind, vm::held(x).value) : sum.add_item(kind, x)) return 1;
-  sum.has_items = 1;
-  result = kind == TypeKind::any ? sum.add_cell(x) : sum.add(kind, x);
+  result = kind == TypeKind::any ? sum.add_cell(x) : sum.add_item(kind, x);
+  if (result == 0 || (kind == TypeKind::any && vm::is_missing_number(x))) sum.has_items = 1;
   return 1;
 }
 
@@ -202,7 +212,7 @@ vm::NativeStatus merge_groups(vm::NativeCall& call) {
     const FlatSum more = sums_in(call, 1).flat(i);
     FlatSum& sum = own_flat_sum(call, group);
     sum.has_items |= more.has_items;
-    if (!more.is_spilled && sum.add(more.pair.high, more.pair.low, more.has_floats, more.count)) continue;
+    if (sum.add(more)) continue;
     const std::size_t index = own_spilled_sum(call, group);
     const Slot added = running_sum_of(call, 1, i);
     RunningSum::merge(call.heap, vm::list_at(sums_in(call, 0).spilled, index), added);
@@ -215,15 +225,15 @@ vm::NativeStatus flat_total(vm::NativeCall& call) {
   const GroupSums& sums = sums_in(call, 0);
   const FlatSum sum = call.args[1] < sums.count() ? sums.flat(call.args[1]) : FlatSum();
   if (sum.is_spilled || sum.count == 0) return done(call, 0);
-  const Slot number =
-      sum.has_floats ? vm::slot_of_float(sum.pair.high + sum.pair.low) : static_cast<std::int64_t>(sum.pair.high);
-  return done(call, vm::make_box(call.heap, types::basic(sum.has_floats ? TypeKind::float_ : TypeKind::int_)->id,
-                                 number, false));
+  const vm::Held total = sum.widened().value(call.types[0]->args[0]->kind == TypeKind::any);
+  return done(call, vm::make_box(call.heap, total.type->id, total.value, false));
 }
 
 // For partitions, the flat sums become three columns of Ints, which are short as varints: a tag, and the two Floats
-// with their bytes reversed. A tag is 0 without items, and otherwise has the count above these bits.
-enum SumTag : std::uint8_t { has_items_tag = 1, has_floats_tag = 2, is_spilled_tag = 4, count_unit_tag = 8 };
+// with their bytes reversed. A tag is 0 without items, and otherwise has the places and the count above these
+// bits.
+enum SumTag : std::uint8_t { has_items_tag = 1, has_floats_tag = 2, is_spilled_tag = 4, places_unit_tag = 8 };
+constexpr Slot count_unit_tag = Slot{places_unit_tag} << data::DecimalPlaces::code_bits;
 
 FlatSum flat_sum_in(Slot columns, std::size_t entry) {
   if (entry >= vm::list_count(vm::field_slot(columns, 0))) return {};
@@ -231,6 +241,7 @@ FlatSum flat_sum_in(Slot columns, std::size_t entry) {
   const Slot tag = word(0);
   return {{vm::float_of(std::byteswap(word(1))), vm::float_of(std::byteswap(word(2)))},
           tag / count_unit_tag,
+          tag % count_unit_tag / places_unit_tag,
           (tag & has_floats_tag) != 0,
           (tag & is_spilled_tag) != 0,
           tag != 0};
@@ -243,9 +254,9 @@ vm::NativeStatus column_of_sums(vm::NativeCall& call) {
   vm::as<vm::List>(column)->count = count;
   for (std::size_t i = 0; i < count; ++i) {
     const FlatSum& sum = sums_in(call, 0).flat(i);
-    const Slot tag = sum.is_spilled
-                         ? Slot{is_spilled_tag}
-                         : sum.count * count_unit_tag + sum.has_floats * Slot{has_floats_tag} + sum.has_items;
+    const Slot tag = sum.is_spilled ? Slot{is_spilled_tag}
+                                    : sum.count * count_unit_tag + sum.places_code * Slot{places_unit_tag} +
+                                          sum.has_floats * Slot{has_floats_tag} + sum.has_items;
     vm::items_of(column)[i] =
         call.args[1] == 0 ? tag : std::byteswap(vm::slot_of_float(call.args[1] == 1 ? sum.pair.high : sum.pair.low));
   }
@@ -260,8 +271,7 @@ vm::NativeStatus continue_flat_sums(vm::NativeCall& call) {
     const FlatSum more = flat_sum_in(call.args[1], i);
     FlatSum& sum = own_flat_sum(call, vm::list_at(call.args[2], i));
     sum.has_items |= more.has_items;
-    if (more.is_spilled || (more.count > 0 && !sum.add(more.pair.high, more.pair.low, more.has_floats, more.count)))
-      break;
+    if (more.is_spilled || (more.count > 0 && !sum.add(more))) break;
   }
   return done(call, i);
 }

@@ -60,6 +60,13 @@ NativeStatus raise_sum_overflow(NativeCall& call, Slot sum, vm::Held x) {
   return NativeStatus::raised;
 }
 
+bool is_too_long_to_add(const NativeCall& call, std::size_t argument) {
+  return vm::is_boxed(call.types[argument]) && vm::loses_cents(call.args[argument]);
+}
+NativeStatus refuse_long_summand(NativeCall& call, Slot cell) {
+  return call.raise(ErrorKind::overflow, vm::about_lost_cents(cell));
+}
+
 // Returns what a string counts as in a sum by key: 0 if it is a missing cell, or else the number that it spells.
 std::optional<vm::Held> summand_of_string(Slot boxed) {
   return vm::is_missing_cell(boxed) ? vm::Held{types::basic(TypeKind::int_), 0} : vm::spelt_number(boxed);
@@ -69,6 +76,7 @@ std::optional<vm::Held> summand_of_string(Slot boxed) {
 NativeStatus add_as_plus(NativeCall& call, Slot& sum) {
   vm::Held x = vm::held(call.types[1], call.args[1]);
   if (x.type->kind == TypeKind::none) return done(call, 1);
+  if (is_too_long_to_add(call, 1)) return refuse_long_summand(call, call.args[1]);
   if (x.type->kind == TypeKind::string) {
     const std::optional<vm::Held> number = summand_of_string(call.args[1]);
     if (!number) return call.raise(ErrorKind::type_error, vm::refused_in_sum(call.args[1]));
@@ -88,6 +96,7 @@ NativeStatus sum_add(NativeCall& call) {
 template <TypeKind kind>
 std::int64_t fast_sum_add(vm::Stepper&, Slot& result, Slot sum, Slot value, Slot) noexcept {
   const vm::Held x = kind == TypeKind::any ? vm::held(value) : vm::Held{types::basic(kind), value};
+  if (kind == TypeKind::any && vm::loses_cents(value)) return 0;
   if (vm::object(sum)->shared() || !vm::as<RunningSum>(sum)->add_in_place(x)) return 0;
   result = 1;
   return 1;
@@ -104,6 +113,7 @@ NativeStatus sum_first(NativeCall& call) {
   vm::Root sum(call.heap, RunningSum::make(call.heap));
   vm::Held x = vm::held(call.types[0], call.args[0]);
   if (x.type->kind == TypeKind::none) return done(call, sum.get());
+  if (is_too_long_to_add(call, 0)) return refuse_long_summand(call, call.args[0]);
   if (x.type->kind == TypeKind::string) {
     const std::optional<vm::Held> number = summand_of_string(call.args[0]);
     if (!number) return call.raise(ErrorKind::type_error, vm::refused_in_sum(call.args[0]));
@@ -119,9 +129,9 @@ NativeStatus sum_first(NativeCall& call) {
 
 // May collect.
 Slot value_as(vm::Heap& heap, const types::Type* type, const RunningSum& sum) {
-  if (!vm::is_boxed(type)) return sum.value().value;
+  if (!vm::is_boxed(type)) return sum.value(false).value;
   if (sum.kind == RunningSum::Kind::other) return sum.other;
-  const vm::Held value = sum.value();
+  const vm::Held value = sum.value(type->kind == TypeKind::any);
   return vm::make_box(heap, value.type->id, value.value, false);
 }
 
@@ -149,6 +159,7 @@ NativeStatus sum_values(NativeCall& call) {
 // `sum` and `mean` of cells leave out what is missing. An overflow is only an error if no Float follows.
 NativeStatus add_summand(NativeCall& call, Slot cell) {
   if (vm::is_missing_number(cell)) return done(call, 0);
+  if (vm::loses_cents(cell)) return refuse_long_summand(call, cell);
   const vm::Held x = vm::held(cell);
   const RunningSum::Added added = RunningSum::add(call.heap, call.args[0], x);
   if (added == RunningSum::Added::overflow && x.type->kind == TypeKind::duration)
@@ -191,7 +202,7 @@ NativeStatus sum_of_cells(NativeCall& call) {
   const RunningSum& sum = *vm::as<RunningSum>(call.args[0]);
   if (sum.kind == RunningSum::Kind::overflowed_ints)
     return call.raise(ErrorKind::overflow, "the sum does not fit in an Int");
-  const vm::Held value = sum.value();
+  const vm::Held value = sum.value(true);
   return done(call, vm::make_box(call.heap, value.type->id, value.value, false));
 }
 

@@ -82,6 +82,7 @@ RunningSum::Added RunningSum::add(vm::Heap& heap, Slot sum, vm::Held x) {
   ++self.count;
   Added added = Added::yes;
   if (is_float) {
+    self.add_places(vm::float_of(x.value));
     self.kind = Kind::floats;
   } else if (self.kind <= Kind::ints) {
     if (!self.add_whole(integer)) added = Added::overflow;
@@ -106,7 +107,10 @@ void RunningSum::merge(vm::Heap& heap, Slot sum, Slot part) {
   const RunningSum added = *more.as<RunningSum>();
   if (self.kind != Kind::floats) self.add_whole(added.whole);
   self.count += added.count;
+  data::DecimalPlaces most = self.places();
+  most.add(added.places());
   self.kind = std::max(self.kind, added.kind);
+  self.places_code = self.kind == Kind::floats ? most.code() : 0;
   add_float(heap, all.get(), added.pair.high);
   add_float(heap, all.get(), added.pair.low);
   if (!is_wide_part(more.as<RunningSum>()->wide)) return;
@@ -115,8 +119,11 @@ void RunningSum::merge(vm::Heap& heap, Slot sum, Slot part) {
   wide_sum_of(wide).add(wide_sum_of(more.as<RunningSum>()->wide));
 }
 
-vm::Held RunningSum::value() const {
-  if (kind == Kind::floats) return {types::basic(TypeKind::float_), vm::slot_of_float(rounded_sum(pair, wide))};
+vm::Held RunningSum::value(bool is_of_cells) const {
+  if (kind == Kind::floats) {
+    const double binary = rounded_sum(pair, wide);
+    return {types::basic(TypeKind::float_), vm::slot_of_float(is_of_cells ? places().rounded(binary) : binary)};
+  }
   return {types::basic(kind == Kind::durations ? TypeKind::duration : TypeKind::int_), static_cast<Slot>(whole)};
 }
 

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 
+#include "kernel/data/decimal.h"
 #include "kernel/data/exact_sum.h"
 #include "kernel/vm/held.h"
 
@@ -15,7 +16,7 @@ double rounded_sum(data::FloatPair pair, vm::Slot wide);
 
 // The fields are those of the record in share/m31/rows.m31. A pointer to it is valid until the next allocation.
 struct RunningSum : vm::Object {
-  enum class Kind : std::uint64_t {
+  enum class Kind : std::uint32_t {
     nothing,
     ints,
     overflowed_ints,  // The sum is an error unless a Float follows.
@@ -24,6 +25,7 @@ struct RunningSum : vm::Object {
     other,  // Its value is `other`, which only `+` can add to.
   };
   Kind kind;
+  std::uint32_t places_code;  // It shares the field `kind`, and is 0 until there are Floats.
   std::int64_t count, whole;
   std::uint64_t reach;  // This is the largest magnitude that `whole` has had.
   data::FloatPair pair;
@@ -40,6 +42,7 @@ struct RunningSum : vm::Object {
     std::int64_t total = 0;
     if (x.type->kind == types::TypeKind::float_ && kind == Kind::floats) {
       if (!pair.try_add(vm::float_of(x.value))) return false;
+      add_places(vm::float_of(x.value));
     } else if (x.type->kind == types::TypeKind::int_ && kind == Kind::ints) {
       if (__builtin_add_overflow(whole, integer, &total) || !pair.try_add(static_cast<double>(integer))) return false;
       add_whole(integer);
@@ -54,10 +57,19 @@ struct RunningSum : vm::Object {
   // REQUIRES: can_merge, and `sum` is not shared. May collect.
   static void merge(vm::Heap& heap, vm::Slot sum, vm::Slot part);
 
+  // A sum of cells is a decimal if all of them are. Declared Floats keep their binary sum.
   // REQUIRES: it is of Ints, Floats or Durations, or of nothing, which counts as the Int 0.
-  vm::Held value() const;
+  vm::Held value(bool is_of_cells) const;
 
  private:
+  data::DecimalPlaces places() const {
+    return kind == Kind::floats ? data::DecimalPlaces(places_code) : data::DecimalPlaces::of_integers();
+  }
+  [[gnu::always_inline]] void add_places(double x) {
+    data::DecimalPlaces most = places();
+    most.add(x);
+    places_code = most.code();
+  }
   static void add_float(vm::Heap& heap, vm::Slot sum, double x);
   bool add_whole(std::int64_t x);
 };
