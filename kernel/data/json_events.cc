@@ -13,6 +13,7 @@
 #include <rapidjson/reader.h>
 
 #include "kernel/data/json_zeros.h"
+#include "kernel/data/rounded_numbers.h"
 
 namespace m31::data {
 namespace {
@@ -55,7 +56,9 @@ struct Handler {
     double value = 0;
     const auto [stopped, error] = std::from_chars(text, end, value);
     if (stopped != end) return stop("a number is malformed");
-    return error == std::errc() ? (events.real(value), true) : unusual(number, "is out of a Float's range");
+    if (error != std::errc()) return unusual(number, "is out of a Float's range");
+    is_long_decimal(number) ? events.long_decimal(value, number) : events.real(value);
+    return true;
   }
   bool String(const char* text, rapidjson::SizeType size, bool) { return events.text({text, size}), true; }
   bool StartObject() {

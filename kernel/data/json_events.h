@@ -21,6 +21,7 @@ class JsonEvents {
   virtual void boolean(bool value) = 0;
   virtual void integer(std::int64_t value) = 0;
   virtual void real(double value) = 0;
+  virtual void long_decimal(double rounded, std::string_view) { real(rounded); }   // See rounded_numbers.h.
   virtual void text(std::string_view value) = 0;
   virtual void begin_object() = 0;
   virtual void key(std::string_view name) = 0;          // then its value

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "kernel/data/json_events.h"
+#include "kernel/vm/cell_box.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/map_probe.h"
 #include "kernel/vm/value_ops.h"
@@ -47,9 +48,6 @@ class HeapJson final : public data::JsonEvents {
   HeapJson(vm::Heap& heap, Slot stack, std::vector<std::size_t>& begins, const types::Type* asked = any_type())
       : heap_(heap), stack_(heap, stack), begins_(begins), is_typed_(asked != any_type()), here_(asked) {}
 
-  void keep_unusual_numbers() {
-    keeps_unusual_ = true;
-  }  // NaN and infinities become Floats, and long integers Strings.
   bool over_memory() const { return over_; }
   Slot value() const { return vm::list_at(stack_.get(), 0); }
   Slot stack() const { return stack_.get(); }
@@ -60,6 +58,11 @@ class HeapJson final : public data::JsonEvents {
   void boolean(bool value) override { push_boxed(types::TypeKind::boolean, value); }
   void integer(std::int64_t value) override { push_boxed(types::TypeKind::int_, static_cast<Slot>(value)); }
   void real(double value) override { push_boxed(types::TypeKind::float_, vm::slot_of_float(value)); }
+  void long_decimal(double rounded, std::string_view digits) override {
+    if (has_room())
+      push(vm::make_cell(heap_, types::basic(types::TypeKind::float_), vm::slot_of_float(rounded), data::kept_text,
+                         digits));
+  }
   void text(std::string_view value) override {
     if (!has_room()) return;
     const Slot string = vm::make_string(heap_, value);
@@ -68,10 +71,6 @@ class HeapJson final : public data::JsonEvents {
   bool unusual_number(std::string_view number) override {
     if (!here_) return push(0), true;
     double value = 0;
-    if (keeps_unusual_) {
-      const bool is_integer = number.find_first_not_of("-0123456789") == std::string_view::npos;
-      return !is_integer && read_unusual_number(number, value) ? real(value) : text(number), true;
-    }
     return without_none(here_)->kind == types::TypeKind::float_ && read_unusual_number(number, value) &&
            (real(value), true);
   }
@@ -151,7 +150,7 @@ class HeapJson final : public data::JsonEvents {
   const types::Type* here_;                 // what is asked of the next value; null: nothing
   std::vector<const types::Type*> around_;  // of the objects, and of the items of the lists, that have not ended
   std::size_t events_ = 0;
-  bool over_ = false, keeps_unusual_ = false;
+  bool over_ = false;
 };
 
 // The error of a text that was read as JSON into a heap, for people. `where` it begins: as for data::describe.

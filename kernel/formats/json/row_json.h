@@ -15,7 +15,10 @@ class RowJson final : public data::JsonEvents {
   explicit RowJson(const RowShape& shape) : shape_(shape), cells_(shape.columns().size()) {}
 
   void begin() {
-    for (Cell& cell : cells_) cell.state = Cell::State::absent;
+    for (Cell& cell : cells_) {
+      cell.state = Cell::State::absent;
+      cell.format = 0;
+    }
     level_ = 0;
     is_object_ = true;
     bad_ = -1;
@@ -38,6 +41,10 @@ class RowJson final : public data::JsonEvents {
   }
   void real(double value) override {
     if (Cell* cell = here()) cell->state = Cell::State::real, cell->real = value;
+  }
+  void long_decimal(double rounded, std::string_view digits) override {
+    if (Cell* cell = here())
+      *cell = {.state = Cell::State::real, .format = data::kept_text, .real = rounded, .text = digits};
   }
   void text(std::string_view value) override {
     if (Cell* cell = here()) cell->state = Cell::State::text, cell->text = value;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "kernel/base/utf8.h"
+#include "kernel/data/rounded_numbers.h"
 
 namespace m31::words {
 namespace {
@@ -75,6 +76,7 @@ const char* read_number(const char* p, const char* end, Cell* cell, bool is_stri
     cell->integer = *begin == '-' ? -value : value;
     return p;
   }
+  if (data::is_long_decimal({begin, p})) return nullptr;
   cell->state = Cell::State::real;
   return std::from_chars(begin, p, cell->real).ec == std::errc() ? p : nullptr;
 }

@@ -9,6 +9,8 @@
 #include <optional>
 #include <vector>
 
+#include "kernel/data/rounded_numbers.h"
+
 namespace {
 
 namespace dom = simdjson::dom;
@@ -65,6 +67,7 @@ class SimdJsonParser final : public m31::data::JsonParser {
     }
     std::memcpy(padded_.data(), text.data(), text.size());
     text_ = text;
+    has_short_decimals_ = false;
     return parser_.parse(padded_.data(), text.size(), false).get(root) == simdjson::SUCCESS;
   }
 
@@ -76,6 +79,26 @@ class SimdJsonParser final : public m31::data::JsonParser {
     for (std::size_t at = text_.find('-', 2); at != std::string_view::npos; at = text_.find('-', at + 1))
       if ((text_[at - 1] | 0x20) == 'e' && static_cast<unsigned char>(text_[at - 2] - '0') < 10) return true;
     return false;
+  }
+
+  // simdjson keeps no spelling. A long number has to cover one of the bytes that this looks at. Digits in a string may
+  // count too, which only costs time.
+  bool has_only_short_decimals() {
+    constexpr std::size_t step = m31::data::long_decimal_bytes_min - 1;
+    const auto is_in_number = [&](std::size_t at) {
+      return text_[at] == '.' || (text_[at] >= '0' && text_[at] <= '9');
+    };
+    for (std::size_t at = 0; !has_short_decimals_ && at < text_.size(); at += step) {
+      if (!is_in_number(at)) continue;
+      std::size_t begin = at;
+      while (begin > 0 && is_in_number(begin - 1)) --begin;
+      while (at < text_.size() && is_in_number(at)) ++at;
+      const std::string_view number = text_.substr(begin, at - begin);
+      const bool is_decimal = number.contains('.') || (at < text_.size() && (text_[at] | 0x20) == 'e');
+      if (is_decimal && m31::data::is_long_decimal(number)) return false;
+    }
+    has_short_decimals_ = true;
+    return true;
   }
 
   bool has_usual_numbers(dom::element value) const {
@@ -120,7 +143,7 @@ class SimdJsonParser final : public m31::data::JsonParser {
         return true;
       case dom::element_type::DOUBLE:
         add(Kind::real).real = value.get_double().value_unsafe();
-        return is_usual(tokens_.back().real);
+        return is_usual(tokens_.back().real) && has_only_short_decimals();
       case dom::element_type::STRING:
         add(Kind::text, value.get_string().value_unsafe());
         return true;
@@ -146,6 +169,7 @@ class SimdJsonParser final : public m31::data::JsonParser {
   dom::parser parser_;
   std::vector<char> padded_;
   std::string_view text_;
+  bool has_short_decimals_ = false;
   std::vector<std::optional<dom::element>> values_;
   std::vector<JsonToken> tokens_;
 };
