@@ -1,6 +1,7 @@
 // What the reader behind a stream of rows knows: its columns and its file. It is found through the functions of the
 // library that leave rows out but change none, so that `csv | filter(..)` has columns even if no row passes.
 #include "kernel/code/flows/flow_roles.h"
+#include "kernel/code/flows/reshaping_stages.h"
 #include "kernel/data/column_names.h"
 #include "kernel/formats/csv/table_stream.h"
 #include "kernel/vm/empty_table.h"
@@ -11,26 +12,31 @@ namespace {
 
 // It takes the place of a reader for a stream of the rows of an empty table.
 struct ColumnsOnly final : ItemStream {
+  explicit ColumnsOnly(const types::Type* type) : row(type) {}
   NativeStatus next(NativeCall& call) override { return done(call, call.args[1] = 0); }
-  const types::Type* row = nullptr;
+  const types::Type* const row;
 };
 
-// args: an empty List[Any].
+// args: an empty list of Anys or of records.
 NativeStatus columns_as_source(NativeCall& call) {
-  auto* const source = new ColumnsOnly;
-  source->row = vm::row_type_of_empty(call.args[0]);
-  return done(call, vm::make_handle(call.heap, source));
+  const types::Type* const item = call.types[0]->args[0];
+  const types::Type* const row = item->kind == types::TypeKind::record ? item : vm::row_type_of_empty(call.args[0]);
+  return done(call, vm::make_handle(call.heap, new ColumnsOnly(row)));
 }
 
 // args: a Stream[Any] that has not been read. Returns the reader's stream, or another one if there is no reader.
-// With a second argument, it also looks through stages that add columns, provided that they will run to their end.
+// With a second argument, it also looks through stages that change columns, provided that they will run to their end.
 NativeStatus row_source(NativeCall& call) {
   Slot stream = call.args[0];
-  bool may_add = call.arg_count > 1;
+  bool may_change = call.arg_count > 1, has_same_columns = may_change;
   while (!native_object<RowStream>(stream)) {
     const vm::StreamStage stage = vm::stage_of(stream);
-    if (!stage.input || !code::keeps_columns(stage.library_function, may_add)) break;
-    may_add = may_add && !stage.library_function.starts_with("take");
+    const core::FnInstance* const function = has_same_columns ? vm::unread_function_of(stream) : nullptr;
+    if (const types::Type* const row = function ? code::projected_row(*function) : nullptr)
+      return done(call, vm::make_handle(call.heap, new ColumnsOnly(row)));
+    if (!stage.input || !code::keeps_columns(stage.library_function, may_change)) break;
+    may_change = may_change && !stage.library_function.starts_with("take");
+    has_same_columns = has_same_columns && code::keeps_columns(stage.library_function, false);
     stream = stage.input;
   }
   if (auto* const rows = native_object<RowStream>(stream)) rows->restore_fields(call.fibril);

@@ -257,6 +257,9 @@ class EndRewriter {
                                      : build.none();
       if (asks_for_reader(each) && each.text == "stream.isOutput")
         return chain_.middle.empty() ? build.native(each.text, each.type, {parameter(build, 0)}) : build.boolean(false);
+      if (const types::Type* const row =
+              asks_for_reader(each) && each.kids.size() > 1 ? chain_.projected_row() : nullptr)
+        return build.native("rows.asSource", each.type, {build.make(Op::make_list, types::list_of(row))});
       if (asks_for_reader(each) &&
           !(each.text == "stream.sorter" ? chain_.middle.empty() : chain_.keeps_rows(each.kids.size() > 1)))
         return build.native("flow.parts", each.type, {build.none()});

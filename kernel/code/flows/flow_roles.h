@@ -167,10 +167,13 @@ constexpr bool has_role(std::string_view function, Role role) {
   return false;
 }
 
-// Returns whether the stage leaves the columns of its rows as they are. With `may_add`, further ones may follow them.
-constexpr bool keeps_columns(std::string_view stage, bool may_add) {
-  return has_role(stage, Role::drops_items) ||
-         (may_add && (has_role(stage, Role::adds_columns) || stage.starts_with("_probed")));
+// Returns whether the stage leaves the columns of its rows as they are. With `may_change`, it is enough that
+// it notes their new columns at its end.
+constexpr bool keeps_columns(std::string_view stage, bool may_change) {
+  const bool notes_columns = has_role(stage, Role::adds_columns) || stage.starts_with("_probed") ||
+                             stage == "dropColumns" || stage == "renameColumns" || stage == "_reshaped" ||
+                             stage == "_renamedBy" || stage == "_keptColumns";
+  return has_role(stage, Role::drops_items) || (may_change && notes_columns);
 }
 
 }  // namespace m31::code

@@ -85,6 +85,12 @@ bool FlowChain::keeps_rows(bool may_add_columns) const {
                              [&](const Expr* stage) { return keeps_columns(stage_name(*stage), may_add_columns); });
 }
 
+const types::Type* FlowChain::projected_row() const {
+  const auto last =
+      std::ranges::find_last_if(middle, [](const Expr* stage) { return !keeps_columns(stage_name(*stage), false); });
+  return !last.empty() && last.front()->op == Op::call ? code::projected_row(*last.front()->callee) : nullptr;
+}
+
 const Expr& value_of(const Expr& expr) {
   return expr.op == Op::block && !expr.kids.empty() ? value_of(*expr.kids.back()) : expr;
 }

@@ -20,6 +20,7 @@ struct FlowChain {
 
   // Returns the stages that `stream` ends in, which may be none.
   static FlowChain of(const core::Expr& stream);
+  const types::Type* projected_row() const;  // Returns null unless `keepColumns` has the last word on the columns.
   bool keeps_rows(bool may_add_columns = false) const;  // Every stage only leaves items out.
 };
 

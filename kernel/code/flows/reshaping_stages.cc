@@ -19,14 +19,21 @@ bool may_change_result(const Expr& expr) {
   return is_found;
 }
 
+// Returns the result of the function that `map` applies, or null.
+const Expr* result_of_mapping(const core::FnInstance& stage) {
+  if (stage.name != "map" || stage.body->op != Op::for_stream) return nullptr;
+  const Expr& giving = value_of(*stage.body->kids[1]);
+  if (giving.text != "stream.give") return nullptr;
+  const Expr& call = value_of(*giving.kids[0]);
+  if (call.op != Op::call || !call.callee->body || may_change_result(*call.callee->body)) return nullptr;
+  return &value_of(*call.callee->body);
+}
+
 // Returns whether this is like `map(r => {...r, more: 1})`.
 bool extends_rows(const core::FnInstance& stage) {
-  if (stage.name != "map" || stage.body->op != Op::for_stream) return false;
-  const Expr& giving = value_of(*stage.body->kids[1]);
-  if (giving.text != "stream.give") return false;
-  const Expr& call = value_of(*giving.kids[0]);
-  if (call.op != Op::call || !call.callee->body || may_change_result(*call.callee->body)) return false;
-  const Expr& merge = value_of(*call.callee->body);
+  const Expr* const result = result_of_mapping(stage);
+  if (!result) return false;
+  const Expr& merge = *result;
   if (merge.op != Op::native || merge.text != "any.merge" || merge.kids[0]->op != Op::make_list) return false;
   return std::ranges::all_of(merge.kids[0]->kids, [](const Expr* part) {
     return part->op == Op::box ? part->kids[0]->type->kind == types::TypeKind::record
@@ -35,6 +42,14 @@ bool extends_rows(const core::FnInstance& stage) {
 }
 
 }  // namespace
+
+const types::Type* projected_row(const core::FnInstance& stage) {
+  const Expr* row = result_of_mapping(stage);
+  if (row && row->type->kind != types::TypeKind::any) return nullptr;
+  while (row && (row->op == Op::box || (row->op == Op::call && row->callee->name == "_cell")))
+    row = &value_of(*row->kids[0]);
+  return row && row->type->kind == types::TypeKind::record ? row->type : nullptr;
+}
 
 // A stream that has been followed through a variable shows the function that both of them call.
 bool is_reshaping(const Expr& call) {

@@ -26,4 +26,7 @@ std::string identity_of_changes(const core::Expr& call);
 bool has_lasting_columns(const core::Expr& stream);
 bool keeps_lasting_columns(const core::Expr& stage);  // Its result has them if its input does.
 
+// Returns the type of the records, if the stage is the `map` that `keepColumns` has become. Otherwise it returns null.
+const types::Type* projected_row(const core::FnInstance& stage);
+
 }  // namespace m31::code

@@ -30,6 +30,7 @@ void RowStream::begin_reading(vm::Fibril& fibril) {
   restore_fields(fibril);
   if (RunReport* const report = RunReport::of(fibril)) report->add(*this);
   mapped_taken = 0;
+  extended_type = nullptr;   // The stages of a flow that is split run once for each segment.
   use.has_ended |= texts().has_ended() && !use.is_at_item;   // Some readers take whole blocks.
   use.begin(fibril, texts().is_single() ? file_name() : std::string_view(), "row");
   if (texts().has_cuts() || !is_saved(texts().source())) return;

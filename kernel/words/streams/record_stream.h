@@ -42,7 +42,7 @@ class RowStream : public ItemStream {
   }
   // Returns a record with the types that the file declares for its columns, or null.
   virtual const types::Type* declared_type() const { return nullptr; }
-  // Stages that add columns, such as a join, leave the type of their rows here when they end. An empty result then has a header.
+  // Stages that change columns, such as a join, leave the type of their rows here when they end. An empty result then has a header.
   const types::Type* extended_type = nullptr;
   // The program looks at these fields only, so `next` may give records that have no others. The other fields are still checked. REQUIRES: the
   // items are Anys, and nothing has been read.
