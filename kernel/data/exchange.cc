@@ -94,7 +94,7 @@ struct JsonWriter {
       case TypeKind::none: write_json_string(cell_text(key.type, *key.value), text); return true;
       case TypeKind::named:
         if (is_moment(key.type)) {
-          write_json_string(iso_of(key.type, *key.value), text);
+          write_json_string(iso_of_cell(key.type, *key.value), text);
           return true;
         }
         [[fallthrough]];
@@ -159,7 +159,7 @@ struct JsonWriter {
       case TypeKind::named: {
         if (types::is_set(type)) return write_list(types::list_of(type->args[0]), list_of_set(value), level);
         if (is_moment(type)) {
-          write_json_string(iso_of(type, value), text);
+          write_json_string(iso_of_cell(type, value), text);
           return true;
         }
         const types::Constructor& constructor = type->constructors[value.tag];
@@ -220,6 +220,7 @@ struct TableWriter {
       return true;
     }
     if (whole.type->kind == TypeKind::map) {
+      if (!std::exchange(head.is_written, true)) (text += "key") += separator() + std::string("value\n");
       for (std::size_t i = 0; i + 1 < whole.value->items.size(); i += 2) {
         if (!write_cell(part_of(whole.type->args[0], whole.value->items[i]))) return false;
         text += separator();

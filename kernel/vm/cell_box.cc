@@ -2,6 +2,8 @@
 
 #include <charconv>
 
+#include "kernel/data/cell_text.h"
+#include "kernel/data/moment.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/object_walk.h"
 #include "kernel/vm/table_schema.h"
@@ -40,6 +42,12 @@ Slot make_cell_with_origin(Heap& heap, Slot string, data::CellFormat format, std
 std::string_view origin_of_cell(Slot boxed) {
   const bool has_origin = boxed && (object(boxed)->header & flag_wide) != 0 && !data::keeps_text(cell_format(boxed));
   return has_origin && !schema_of(boxed) ? text_of(kept_text_slot(as<Box>(boxed))) : std::string_view();
+}
+
+data::CellFormat format_of_moment(Slot boxed) {
+  const data::CellFormat format = cell_format(boxed);
+  const std::string_view spelling = data::keeps_text(format) ? text_of(kept_text_slot(as<Box>(boxed))) : "";
+  return data::is_time(held(boxed).type) && data::lacks_zone(format, spelling) ? data::clock_cell : data::plain_cell;
 }
 
 std::string_view text_of_cell(Slot boxed, CellText& room) {

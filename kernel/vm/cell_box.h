@@ -23,6 +23,9 @@ Slot make_cell(Heap& heap, const types::Type* type, Slot value, data::CellFormat
 Slot make_cell_with_origin(Heap& heap, Slot string, data::CellFormat format, std::string_view origin);
 std::string_view origin_of_cell(Slot boxed);  // It is empty if it is not known.
 
+// Returns the format that a date or time has without its spelling.
+data::CellFormat format_of_moment(Slot boxed);
+
 struct CellText {
   char bytes[data::number_bytes_max];
 };

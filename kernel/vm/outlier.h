@@ -18,6 +18,9 @@ struct Outlier {
 
   // Reads digits, a date, a time in UTC, "infinity" or "-infinity".
   static std::optional<Outlier> read(std::string_view text);
+  static bool has_zone(std::string_view time) {
+    return time.find_first_of("Z+-", time.find(':')) != std::string_view::npos;
+  }
   static std::optional<Outlier> in(Slot boxed);
   std::string_view order_text() const { return is_moment ? "time.Date" : "Int"; }  // See vm::order_text.
 };

@@ -128,7 +128,7 @@ class TableFunctions(shell.ShellTest):
                 cwd=self.folder, check=True, stdout=subprocess.DEVNULL,
                 env={**self.environment, "TMPDIR": self.folder})
         source = 'files("*.parquet") | parquet'
-        self.assertEqual(len(self.outcome(TYPED_LOOPS[0], source)[1]), 2)
+        self.assertEqual(len(self.outcome(TYPED_LOOPS[0], source)[1]), 1)
         self.assert_like_whole_rows(RESHAPINGS, source)
         self.assertIn("rows.needed", self.run_shell(
             "--dump=bytecode", "-c", source + TYPED_LOOPS[0][1:]).text)

@@ -165,12 +165,12 @@ class Skipping(parquet_test.WithDuckDB):
             'files("t.parquet") | parquet | filter(r => r.n > 5000) | '
             "sumBy(r => 1 // (r.n - 7000))"), "t.parquet, row 7001")
 
-    def test_a_dropped_row_still_warns_of_its_digits(self):
-        self.duck("copy (from (values (1, 1.5), (2, 1234567890123456.7)) "
+    def test_only_a_row_that_is_kept_can_have_too_many_digits(self):
+        self.duck("copy (from (values (1, 1.5), (2, 1234567890123456.71)) "
                   "t(n, m)) to 't.parquet'")
-        done = self.code('files("t.parquet") | parquet | '
-                         "filter(r => r.n == 1) | sumBy(.m)")
-        self.assertIn("more digits than a Float holds", done.complaint)
+        flow = 'files("t.parquet") | parquet | filter(r => %s) | sumBy(.m)'
+        self.assert_prints(flow % "r.n == 1", "1.5")
+        self.assert_fails(self.code(flow % "r.n == 2"), "`toFloat(x)`")
 
     def test_generated_conditions_change_nothing(self):
         chance = seeds.generator("conditions")

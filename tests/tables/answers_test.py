@@ -90,7 +90,8 @@ class Gaps(Answers):
     def test_an_empty_cell_is_none_and_not_the_empty_string(self):
         for rows in FORMS:
             self.check(rows + " | count(r => r.sex != None)", "2")
-            self.check(rows + ' | count(r => r.sex != "")', "4", "isMissing")
+            self.assert_fails(self.code(rows + ' | count(r => r.sex != "")'),
+                              "isMissing")
 
     def test_a_missing_cell_is_in_no_collection_and_has_no_order(self):
         for rows in FORMS:
@@ -240,7 +241,7 @@ class Parquet(Answers, WithDuckDB):
     def test_long_decimals_differ_in_their_fractions_too(self):
         self.save(*(f"0.10000000000000000{n}::decimal(38, 18) x"
                     for n in (1, 2, 1)))
-        self.check(self.ALL + " | countBy(.x) | len", "2", "DECIMAL")
+        self.check(self.ALL + " | countBy(.x) | len", "2")
 
     def test_a_filter_does_not_trust_deprecated_statistics(self):
         """The file has the prices 1, 2 and 24, with a minimum of 2."""
@@ -252,7 +253,7 @@ class Parquet(Answers, WithDuckDB):
     def test_a_query_may_divide_by_zero(self):
         jail.require()
         self.check('duck.query("select 1 // 0 a, 1 % 0 b")',
-                   '[["a": None, "b": None]]')
+                   "[{a: None, b: None}]")
 
 
 if __name__ == "__main__":

@@ -215,6 +215,9 @@ class Sql(shell.ShellTest):
                 ("select n from rows order by at, n", "1 2 3 4"),
                 ("select n from rows group by n order by max(at) collate "
                  "instant, n", "1 2 3 4"),
+                ("select n from rows group by n order by max(at), n",
+                 "1 2 3 4"),
+                ("select at from rows where n = 2", "2026-10-25T00:40:00.5Z"),
                 ("select count(distinct at) from rows", "3"),
                 ("select count(*) from rows group by at", "1 1 2"),
                 ("select count(*) from rows a join rows b using (at)", "6"),
@@ -225,9 +228,6 @@ class Sql(shell.ShellTest):
                     f'files("a.csv") | csv | typed | sql("{query}")')
                 self.assertEqual(done.text.split(), expected.split())
                 self.assertEqual(done.complaint, "")
-        done = self.code('files("a.csv") | csv | typed | sql("select n from '
-                         'rows group by n order by max(at)")')
-        self.assertIn("collate instant", done.complaint)
 
     def test_values_keep_their_types(self):
         self.assert_prints(

@@ -59,7 +59,7 @@ class Outliers(WithDuckDB):
             with self.subTest(kind):
                 self.make(kind, values)
                 self.assert_prints(CHECKS, {
-                    "timestamp": "TIMESTAMP WITH TIME ZONE", "date": "DATE"
+                    "timestamp": "TIMESTAMP", "date": "DATE"
                 }.get(kind, "DECIMAL(38,0)"))
 
     def test_a_comparison_with_a_date(self):

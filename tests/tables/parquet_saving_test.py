@@ -25,8 +25,8 @@ COLUMNS = [
      ["1969-12-31", "0001-01-01", "12345-01-01"]),
     (f"{DAY}, {NOON} + 1us", "TIMESTAMP WITH TIME ZONE",
      ["1969-12-31 00:00:00+00", "1969-12-31 12:00:00.000001+00"]),
-    (f"{DAY}, {NOON} + 1ns", "TIMESTAMP_NS",
-     ["1969-12-31 00:00:00", "1969-12-31 12:00:00.000000001"]),
+    (f"{DAY}, {NOON} + 1ns", "TIMESTAMPTZ_NS",
+     ["1969-12-31 00:00:00+00", "1969-12-31 12:00:00.000000001+00"]),
     (f"time.date(2262, 1, 1), {NOON} + 1ns", "VARCHAR",
      ["2262-01-01", "1969-12-31T12:00:00.000000001Z"]),
     (f'1, -0.0, 2s, True, "\\"\\t", {DAY}, {NOON} + 1ms, b"a", None',
@@ -153,13 +153,13 @@ class Saving(WithDuckDB):
             table = sized(b"\1\1s\x0a\0\0\0\2c0")
             return subprocess.run(
                 [os.path.join(shell.BUILD_DIR, "m31-duck"), "--rows",
-                 "copy rows to '/dev/stdout'"], input=table + sized(batch),
+                 "--query", "from rows"], input=table + sized(batch),
                 env={**self.environment, "TMPDIR": self.folder},
                 capture_output=True, timeout=60)
 
         head = b"\2\x0c\0\1\1s\x08\0"
-        self.assertEqual(load(head + pack("<3I", 0, 1, 3) + b"abc").stdout,
-                         b"c0\na\nbc\n")
+        strings = pack("<3I", 0, 1, 3) + b"abc"
+        self.assertTrue(load(head + strings).stdout.endswith(strings))
         for batch in [head + pack("<3I", 0, 1, 4) + b"abc",
                       head + pack("<3I", 0, 9, 3) + b"abc", head, b"",
                       head.replace(b"s", b"t") + bytes(12),

@@ -56,7 +56,7 @@ type Row = {a: Float?, b: Bool?, c: Bytes?, d: List[Int], e: Link?,
 rows = [Row(None, None, None, [], None, [:], None)]
 rows"""
         types = ('DOUBLE; BOOLEAN; BLOB; BIGINT[]; STRUCT("on" DATE, "next" '
-                 "VARCHAR); MAP(VARCHAR, DOUBLE); TIMESTAMP WITH TIME ZONE")
+                 '"NULL"); MAP(VARCHAR, DOUBLE); TIMESTAMP WITH TIME ZONE')
         for stages in "", " | spread", " | take(0)":
             self.assert_types(declared + stages, types)
             self.assert_types('files("o.parquet") | parquet', types)

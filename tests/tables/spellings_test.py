@@ -113,9 +113,9 @@ print(a.floor("hour"), b.floor("minute"))""", "(1969, 1, 1, 2, 45, 7)\n" * 2
         self.write("s.csv", "a;b;c;d\n" + "x;1;2;\n" * 5 + "x;1;2\n" * 15)
         self.assert_prints('files("s.csv") | csv | describe | len', "4")
 
-    def test_a_test_for_an_empty_string_warns(self):
-        done = self.code(LOAD + 't | count(r => r.sex != "")')
-        self.assertIn("isMissing", self.assert_ok(done).complaint)
+    def test_a_test_for_an_empty_string_is_an_error(self):
+        self.assert_fails(self.code(LOAD + 't | count(r => r.sex != "")'),
+                          "isMissing")
 
     def test_a_saved_map_and_its_table_have_a_header(self):
         for source in "t", STREAM:

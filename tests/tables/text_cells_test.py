@@ -217,10 +217,10 @@ class Empty(Cells):
         self.refuses("map(r => len(r.x))",
                      "does not take a value of type None")
 
-    def test_comparing_none_with_an_empty_string_warns_once(self):
+    def test_comparing_none_with_an_empty_string_is_an_error(self):
         self.table(["a", "", ""])
-        done = self.code(STREAM + ' | count(r => r.x == "")')
-        self.assertEqual(done.complaint.count("`== None`"), 1)
+        self.assert_fails(self.code(STREAM + ' | count(r => r.x == "")'),
+                          "`x == None`")
 
 
 if __name__ == "__main__":

@@ -76,7 +76,7 @@ inline constexpr unsigned key_part_bits = 4, key_parts_max = 15;
 struct RowLayout {
   struct Column {
     CellKind kind = CellKind::other;
-    data::CellFormat int_format = 0;  // An Int with another format is odd.
+    data::CellFormat int_format = 0;  // An Int with another format is odd. For times, it may be clock_cell.
     std::uint32_t code_count = 0;     // Unless it is 0, the cells have codes below this. That is not a guess.
     bool operator==(const Column&) const = default;
   };

@@ -7,11 +7,13 @@
 #include "kernel/data/column_names.h"
 #include "kernel/data/moment.h"
 #include "kernel/data/packed_table.h"
+#include "kernel/data/rounded_numbers.h"
 #include "kernel/formats/columns/column_lists.h"
 #include "kernel/formats/columns/unpacked_cell.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/held_errors.h"
 #include "kernel/vm/key_rules.h"
+#include "kernel/vm/outlier.h"
 #include "kernel/vm/spelt_number.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
@@ -23,11 +25,28 @@ namespace {
 using types::TypeKind;
 using Packed = data::PackedCell;
 
+// Returns the digits of a decimal, or nothing unless its Float has lost some.
+std::string_view rounded_digits_of(Slot cell) {
+  vm::CellText unused;
+  const std::string_view digits = data::keeps_text(vm::cell_format(cell)) || vm::is_numeral(cell)
+                                      ? data::portable_number(vm::text_of_cell(cell, unused))
+                                      : "";
+  return data::is_rounded_as_float(digits) ? digits : "";
+}
+
+// A workbook has neither offsets nor parts of a millisecond, which the copy of a cell must not lose.
+bool is_unfit_for_sheet(Slot cell) {
+  const auto [type, time] = vm::held(cell);
+  return vm::cell_format(cell) != 0 && data::is_time(type) &&
+         (vm::text_of(vm::field_slot(time, 1)) != "UTC" ||
+          static_cast<std::int64_t>(vm::field_slot(time, 0)) % 1'000'000 != 0);
+}
+
 // How the cells of one column are packed.
 class ColumnPacker {
  public:
-  // `query` is in lower case.
-  ColumnPacker(Slot column, std::string_view query) : column_(column) {
+  // `query` is in lower case, and empty for a workbook.
+  ColumnPacker(Slot column, std::string_view query) : column_(column), is_for_sheet_(query.empty()) {
     for (std::size_t i = 0; i < vm::list_count(column); ++i) {
       cancellable_work(sizeof(vm::Box));
       const Slot cell = vm::list_at(column, i);
@@ -37,6 +56,7 @@ class ColumnPacker {
         note_numeral(cell);
       else if (type->kind == TypeKind::string)
         note_string(vm::text_of(vm::held(cell).value));
+      has_unfit_times_ = has_unfit_times_ || (is_for_sheet_ && is_unfit_for_sheet(cell));
       if (vm::cell_format(cell) != data::kept_text) continue;
       // A query that compares with the string 'true' was written for a column of strings.
       if (type->kind == TypeKind::boolean) keeps_texts_ = query.contains("'true'") || query.contains("'false'");
@@ -55,6 +75,8 @@ class ColumnPacker {
       case TypeKind::int_:
         return {Packed::Kind::integer, value};
       case TypeKind::float_:
+        if (const std::string_view digits = is_for_sheet_ ? rounded_digits_of(cell) : ""; !digits.empty())
+          return {Packed::Kind::text, 0, digits};
         return {Packed::Kind::real, value};
       case TypeKind::boolean:
         return {Packed::Kind::boolean, value};
@@ -66,6 +88,10 @@ class ColumnPacker {
         return {Packed::Kind::bytes, 0, vm::text_of(value)};
       default:
         room = data::display(type, vm::read(type, value));
+        if (has_unfit_times_ && data::is_time(type)) {
+          if (vm::format_of_moment(cell) == data::clock_cell && room.ends_with('Z')) room.pop_back();
+          return {Packed::Kind::text, 0, room};
+        }
         return {data::is_time(type)     ? Packed::Kind::time
                 : data::is_moment(type) ? Packed::Kind::day
                                         : Packed::Kind::text,
@@ -90,8 +116,9 @@ class ColumnPacker {
   }
 
   const Slot column_;
+  const bool is_for_sheet_;
   std::unordered_map<std::uint64_t, std::string_view> numerals_;
-  bool has_values_ = false, has_versions_ = false, keeps_texts_ = false;
+  bool has_values_ = false, has_versions_ = false, keeps_texts_ = false, has_unfit_times_ = false;
 };
 
 // `query` is in lower case.
@@ -108,8 +135,14 @@ bool names_column(std::string_view query, std::string_view column) {
 // args: a table by its columns, and a query. SQL would sum and order the spellings of an undecided column.
 NativeStatus check_decided(NativeCall& call) {
   const std::string query = lower(vm::text_of(call.args[1]));
+  std::unordered_map<std::string, std::string_view> named;
   for (const vm::MapEntry& column : vm::entries_of(call.args[0])) {
     if (!column.hash || !names_column(query, vm::text_of(column.key))) continue;
+    const auto [first, is_new] = named.try_emplace(lower(vm::text_of(column.key)), vm::text_of(column.key));
+    if (!is_new)
+      return call.raise(ErrorKind::value_error, fmt::format("SQL ignores letter case, so the query could mean the "
+                                                            "column `{}` or `{}`; rename one with `renameColumns`",
+                                                            first->second, vm::text_of(column.key)));
     for (std::size_t i = 0; i < vm::list_count(column.value); ++i) {
       cancellable_work(sizeof(vm::Box));
       if (const Slot cell = vm::list_at(column.value, i); vm::is_doubtful(cell))
@@ -152,18 +185,13 @@ NativeStatus pack_tables(NativeCall& call) {
 // Returns 0 if the text is not such a date or time.
 Slot unpacked_moment(NativeCall& call, const Packed& cell) {
   const bool is_time = cell.kind == Packed::Kind::time || cell.kind == Packed::Kind::computed_time;
-  const types::Type* type = call.types[is_time ? 2 : 1]->args[0];
-  data::CellFormat format = cell.kind >= Packed::Kind::computed_day ? data::kept_text : data::plain_cell;
-  auto moment = data::iso_moment_of(type, cell.text);
-  if (!moment && is_time && (cell.text < "1678" || cell.text > "2262")) {
-    type = call.types[1]->args[0];
-    format = data::kept_text;
-    moment = data::iso_moment_of(type, cell.text.substr(0, 10));
-    if (moment)
-      vm::warn(call.fibril, fmt::format("a time on {} lies outside the years 1677 to 2262, and is read as its date",
-                                        cell.text.substr(0, 10)));
-  }
-  return moment ? vm::make_cell(call.heap, type, vm::build(call.heap, type, *moment), format, cell.text) : 0;
+  const types::Type* const type = call.types[is_time ? 2 : 1]->args[0];
+  const data::CellFormat format = cell.kind >= Packed::Kind::computed_day ? data::kept_text : data::plain_cell;
+  if (const auto moment = data::iso_moment_of(type, cell.text))
+    return vm::make_cell(call.heap, type, vm::build(call.heap, type, *moment), format, cell.text);
+  if (!is_time || !vm::Outlier::read(cell.text)) return 0;
+  return vm::make_cell(call.heap, types::basic(TypeKind::string), vm::make_string(call.heap, cell.text),
+                       data::outlier_cell);
 }
 
 // args: the helper's answer, which it made of hostile bytes; Type[time.Date], Type[time.Time].
@@ -187,7 +215,7 @@ NativeStatus unpack_table(NativeCall& call) {
 }
 
 // args: the columns of a sheet, which no program has seen. As in CSV, NA and its like become None unless the column is
-// text, and a string that spells a number is ordered by its value.
+// text, and a string that spells a number is ordered by its value. Times have no zone there.
 NativeStatus mark_sheet_cells(NativeCall& call) {
   for (const vm::MapEntry& column : vm::entries_of(call.args[0])) {
     vm::note_cancellable_work(sizeof(vm::Box) * vm::list_count(column.value));
@@ -198,7 +226,8 @@ NativeStatus mark_sheet_cells(NativeCall& call) {
     for (const Slot cell : cells) {
       data::CellNumber number;
       has_values |= cell && !is_string(cell);
-      if (!is_string(cell) || data::is_missing(text_in(cell))) continue;
+      if (data::is_time(vm::held(cell).type)) vm::object(cell)->header |= Slot{data::clock_cell} << 16;
+      if (!is_string(cell) || vm::is_outlier(cell) || data::is_missing(text_in(cell))) continue;
       if (data::read_number(text_in(cell), number) || data::is_code(text_in(cell)))
         vm::object(cell)->header |= Slot{data::numeral_cell} << 16;
       else

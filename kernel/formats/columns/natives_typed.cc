@@ -1,6 +1,7 @@
 // `typed`: gives the cells of one column the type that all of them have, or the type that the program asks for.
 #include <fmt/format.h>
 
+#include "kernel/data/cell_text.h"
 #include "kernel/data/figures.h"
 #include "kernel/data/moment.h"
 #include "kernel/data/moment_spelling.h"
@@ -159,7 +160,7 @@ std::optional<Slot> number_as(const TypedColumn& column, const Type* type, Slot 
 Slot without_spelling(const TypedColumn& column, Slot cell) {
   const vm::Held x = vm::held(cell);
   if (!data::keeps_text(vm::cell_format(cell))) return cell;
-  if (data::is_moment(x.type)) return column.make_cell(x.type, x.value, data::plain_cell);
+  if (data::is_moment(x.type)) return column.make_cell(x.type, x.value, vm::format_of_moment(cell));
   const bool is_formatted =
       TypedColumn::is_number(cell) && standard_format(data::kept_text, TypedColumn::text(cell)) == 0;
   return is_formatted ? column.make_cell(x.type, x.value, 0) : cell;
@@ -211,6 +212,10 @@ class ColumnContent {
   bool has_others_ = false;
 };
 
+data::CellFormat format_of_read_moment(const Cell& read) {
+  return data::is_time(types::by_id(read.moment_type)) && std::isnan(read.real) ? data::clock_cell : data::plain_cell;
+}
+
 // Equal cells of a column share their box.
 Slot shared_cell(vm::Heap& heap, const Cell& cell) {
   const Slot made = boxed_cell(heap, cell);
@@ -227,7 +232,7 @@ bool convert_strings(TypedColumn& column, const data::KindOfColumn& kind) {
     Cell read;
     if (!read_cell(reading, text, read)) return std::nullopt;
     if (read.state == Cell::State::moment)
-      read.format = data::plain_cell;
+      read.format = format_of_read_moment(read);
     else if (kind.of == data::KindOfColumn::Of::number)
       read.format = vm::cell_format(cell) != 0 ? standard_format(read.format, text) : 0;
     return shared_cell(column.heap(), read);
@@ -313,7 +318,7 @@ class AskedType {
     if (column_.kind == Column::Kind::text)
       return shared_box(typed_.heap(), column_.type, vm::make_string(typed_.heap(), TypedColumn::text(cell)));
     const vm::Held x = vm::held(cell);
-    const data::CellFormat format = column_.kind == Column::Kind::moment ? data::plain_cell : 0;
+    data::CellFormat format = column_.kind == Column::Kind::moment ? vm::format_of_moment(cell) : 0;
     if (x.type == column_.type && !TypedColumn::is_number(cell)) return typed_.make_cell(x.type, x.value, format);
     if (TypedColumn::is_number(cell) && column_.kind <= Column::Kind::real)
       if (const auto number = number_as(typed_, column_.type, cell)) return without_spelling(typed_, *number);
@@ -324,6 +329,8 @@ class AskedType {
     Cell read;
     if (!read_cell(column_, text, read)) return std::nullopt;
     if (read.state == Cell::State::none) return 0;
+    if (data::is_time(column_.type) && !data::is_time(x.type) && data::lacks_zone(data::kept_text, text))
+      format = data::clock_cell;
     return typed_.make_cell(column_.type, cell_value(typed_.heap(), column_, read), format);
   }
 

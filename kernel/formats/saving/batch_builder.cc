@@ -18,7 +18,8 @@ namespace {
 using data::ColumnKind;
 
 bool has_offsets(ColumnKind kind) {
-  return kind == ColumnKind::text || kind == ColumnKind::bytes || kind >= ColumnKind::missing_word;
+  return kind == ColumnKind::text || kind == ColumnKind::bytes || kind == ColumnKind::json ||
+         kind == ColumnKind::missing_word;
 }
 
 // Appends a bit for each row.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "kernel/base/utf8.h"
+#include "kernel/data/rounded_numbers.h"
 #include "kernel/formats/saving/row_encoder.h"
 #include "kernel/formats/saving/row_fields.h"
 #include "kernel/vm/cell_box.h"
@@ -65,6 +66,24 @@ bool ParquetType::widen_for_decimal(double value, unsigned scale) {
   return true;
 }
 
+void ParquetType::widen_for_integer(std::int64_t value) {
+  widen(Kind::integer);
+  has_others_ = true;
+  whole_digits_ = std::max(whole_digits_, int_digits_max);
+  if (value < -code::exact_int_max || value > code::exact_int_max)
+    long_digits_ = std::max(long_digits_, int_digits_max);
+}
+
+void ParquetType::widen_for_real(data::CellFormat format) {
+  widen(Kind::real);
+  has_others_ = true;
+  const unsigned places = data::decimals_of(format);
+  if (format == data::with_decimals(places))
+    scale_ = std::max<std::uint8_t>(scale_, places);
+  else
+    has_binary_ = true;
+}
+
 inline bool ParquetType::add_text(std::string_view text, data::CellFormat format, BatchBuilder::Place to) {
   if (format == data::missing_value_cell) return true;
   if (format == data::outlier_cell || !is_valid(text)) return false;
@@ -89,11 +108,11 @@ inline bool ParquetType::add_text(std::string_view text, data::CellFormat format
     if (data::keeps_text(format) || !widen_for_decimal(value, data::decimals_of(format))) return false;
     to.add_real(value, format);
   } else if (cell.state == real) {
-    widen(Kind::real);
+    if (data::keeps_text(format) && data::is_rounded_as_float(data::portable_number(cell.text))) return false;
+    widen_for_real(format);
     to.add_real(cell.real, data::keeps_text(format) ? 0 : format);
   } else {
-    widen(Kind::integer);
-    whole_digits_ = std::max(whole_digits_, int_digits_max);
+    widen_for_integer(cell.integer);
     to.add_integer(ColumnKind::integer, cell.integer);
   }
   return true;
@@ -114,7 +133,8 @@ bool ParquetType::add_days(std::span<const vm::Slot> numbers, BatchBuilder::Plac
   return true;
 }
 
-void ParquetType::add_times(std::span<const vm::Slot> times_ns, BatchBuilder::Place to) {
+void ParquetType::add_times(std::span<const vm::Slot> times_ns, data::CellFormat format, BatchBuilder::Place to) {
+  note_clock(format == data::clock_cell);
   const auto is_fine = [](vm::Slot ns) { return static_cast<std::int64_t>(ns) % 1000 != 0; };
   widen(std::ranges::any_of(times_ns, is_fine) ? Kind::time_ns : Kind::time);
   to.add_integers(ColumnKind::time, times_ns);
@@ -154,8 +174,9 @@ bool ParquetType::add_words(std::span<const vm::Slot> words, code::CellKind kind
   switch (kind) {
     case code::CellKind::integer:
       if (is_decimal) return false;
-      widen(Kind::integer);
-      whole_digits_ = std::max(whole_digits_, int_digits_max);
+      widen_for_integer(std::ranges::fold_left(words, std::int64_t{0}, [](std::int64_t all, std::int64_t word) {
+        return std::max(all, word < 0 ? -word : word);
+      }));
       to.add_integers(ColumnKind::integer, words);
       return true;
     case code::CellKind::real: {
@@ -163,12 +184,12 @@ bool ParquetType::add_words(std::span<const vm::Slot> words, code::CellKind kind
       for (const vm::Slot word : words.first(is_decimal ? words.size() : 0))
         greatest = std::max(greatest, std::fabs(vm::float_of(word)));
       if (is_decimal && !widen_for_decimal(greatest, data::decimals_of(format))) return false;
-      if (!is_decimal) widen(Kind::real);
+      if (!is_decimal) widen_for_real(format);
       to.add_reals(words, format);
       return true;
     }
     case code::CellKind::time:
-      add_times(words, to);
+      add_times(words, format, to);
       return true;
     default:
       return kind == code::CellKind::date ? add_days(words, to) : add_strings(words, to);
@@ -179,6 +200,7 @@ bool ParquetType::add_scalar(vm::Held x, vm::Slot box, BatchBuilder::Place to) {
   using types::TypeKind;
   const auto whole = static_cast<std::int64_t>(x.value);
   const data::CellFormat format = vm::cell_format(box);
+  vm::CellText room;
   switch (x.type->kind) {
     case TypeKind::none:
       return true;
@@ -186,13 +208,15 @@ bool ParquetType::add_scalar(vm::Held x, vm::Slot box, BatchBuilder::Place to) {
       return add({.state = Cell::State::boolean, .integer = whole}, to);
     case TypeKind::int_:
     case TypeKind::float_:
-      if (vm::CellText room; format == data::label_cell) return add_text(vm::text_of_cell(box, room), 0, to);
+      if (format == data::label_cell) return add_text(vm::text_of_cell(box, room), 0, to);
       return add({x.type->kind == TypeKind::int_ ? Cell::State::integer : Cell::State::real, format, 0, whole,
-                  vm::float_of(x.value)},
+                  vm::float_of(x.value), data::keeps_text(format) ? vm::text_of_cell(box, room) : ""},
                  to);
-    case TypeKind::duration:  // Parquet's INTERVAL has no sign, and no part of a millisecond, so it is saved as
-                              // seconds.
+    case TypeKind::duration:
+      // Parquet's INTERVAL has no sign, and no part of a millisecond, so it is saved as seconds.
       widen(Kind::real);
+      has_binary_ = true;
+      note_clock(format == data::clock_cell && whole % 1000 == 0);
       to.add_integer(ColumnKind::duration, whole);
       return true;
     case TypeKind::string:
@@ -207,7 +231,7 @@ bool ParquetType::add_scalar(vm::Held x, vm::Slot box, BatchBuilder::Place to) {
   if (!data::is_moment(x.type)) return false;
   const auto part = [&](std::uint32_t i) { return static_cast<std::int64_t>(vm::field_slot(x.value, i)); };
   if (data::is_time(x.type)) {
-    add_times({&vm::field_slot(x.value, 0), 1}, to);
+    add_times({&vm::field_slot(x.value, 0), 1}, box ? vm::format_of_moment(box) : 0, to);
     return true;
   }
   const data::CivilDay day{part(0), part(1), part(2)};

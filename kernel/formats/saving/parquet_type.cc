@@ -8,6 +8,7 @@
 
 #include "kernel/base/utf8.h"
 #include "kernel/data/column_names.h"
+#include "kernel/data/rounded_numbers.h"
 #include "kernel/formats/saving/row_fields.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/cell_equality.h"
@@ -53,6 +54,10 @@ void ParquetType::merge(const ParquetType& other) {
   widen(other.kind_);
   needs_json_ |= other.needs_json_;
   is_distant_ |= other.is_distant_;
+  has_binary_ |= other.has_binary_;
+  has_clocks_ |= other.has_clocks_;
+  has_others_ |= other.has_others_;
+  long_digits_ = std::max(long_digits_, other.long_digits_);
   whole_digits_ = std::max(whole_digits_, other.whole_digits_);
   scale_ = std::max(scale_, other.scale_);
   ParquetType unused;
@@ -112,7 +117,7 @@ void ParquetType::add_json(vm::Held declared, std::string& json, unsigned level)
       return add_number(x, x.box, json);
     case TypeKind::duration:  // Parquet's INTERVAL has no sign, and no part of a millisecond.
       json += fmt::format("{}", static_cast<double>(static_cast<std::int64_t>(x.value)) / 1e9);
-      return widen(Kind::real);
+      return widen_for_real(0);
     case TypeKind::string:
       return add_string(x, x.box, json);
     case TypeKind::bytes:
@@ -127,7 +132,7 @@ void ParquetType::add_json(vm::Held declared, std::string& json, unsigned level)
     default:
       break;
   }
-  if (data::is_moment(x.type)) return add_moment(x, json);
+  if (data::is_moment(x.type)) return add_moment(x, x.box, json);
   const bool is_map = x.type->kind == TypeKind::map && x.type->args[0]->kind != TypeKind::string;
   if (has_named_fields(x)) return is_map ? add_map(x, json, level + 1) : add_record(x, json, level + 1);
   append_json(x, json);
@@ -150,10 +155,39 @@ void ParquetType::add_outlier(bool is_moment, std::string_view text) {
   const std::size_t digits = text.size() - (text.starts_with('-') ? 1 : 0);
   if (is_moment) {
     is_distant_ |= !text.ends_with("infinity");
+    if (text.contains(':')) note_clock(!vm::Outlier::has_zone(text));
     return widen(text.contains(':') ? Kind::time : Kind::date);
   }
-  whole_digits_ = std::max<std::size_t>(whole_digits_, digits);
+  note_digits(text);
   widen(digits > decimal_digits_max ? Kind::text : Kind::decimal);
+}
+
+void ParquetType::note_digits(std::string_view number) {
+  const bool is_long = data::is_rounded_as_float(number);
+  number.remove_prefix(std::min(number.find_first_not_of("-0"), number.size()));
+  const std::size_t point = std::min(number.find('.'), number.size());
+  const auto most = [](std::uint8_t known, std::size_t count) {
+    return std::clamp<std::size_t>(count, known, UINT8_MAX);
+  };
+  has_others_ = true;
+  has_binary_ |= number.find_first_of("eE") != std::string_view::npos;
+  whole_digits_ = most(whole_digits_, point);
+  if (is_long) long_digits_ = most(long_digits_, point + 1);
+  scale_ = most(scale_, number.size() - std::min(number.size(), point + 1));
+}
+
+// A DOUBLE would round the long numbers, so their column becomes a DECIMAL, or strings if that cannot hold it.
+void ParquetType::keep_all_digits() {
+  for (ParquetType& part : parts_) {
+    part.keep_all_digits();
+    needs_json_ |= part.needs_json_;
+  }
+  if (long_digits_ == 0 || (kind_ != Kind::real && (kind_ != Kind::decimal || decimal_digits() > 0))) return;
+  constexpr std::uint8_t short_digits_max = 16;
+  whole_digits_ = std::max(long_digits_, short_digits_max);
+  kind_ = has_binary_ || whole_digits_ + scale_ > decimal_digits_max ? Kind::text : Kind::decimal;
+  whole_digits_ = decimal_digits_max - std::min<unsigned>(scale_, decimal_digits_max);
+  needs_json_ = true;
 }
 
 // A number is written as a string where its spelling may matter, which DuckDB can still read as a number.
@@ -161,20 +195,21 @@ void ParquetType::add_number(vm::Held x, vm::Slot box, std::string& json) {
   const data::CellFormat format = vm::cell_format(box);
   const bool is_float = x.type->kind == types::TypeKind::float_, is_label = format == data::label_cell;
   const bool is_decimal = (format & data::decimal_mark) != 0;
-  widen(is_label ? Kind::text : is_decimal ? Kind::decimal : is_float ? Kind::real : Kind::integer);
-  if (is_label || is_decimal) {
-    vm::CellText room;
-    std::string_view text = vm::text_of_cell(box, room);
+  vm::CellText room;
+  const std::string_view text = format != 0 ? vm::text_of_cell(box, room) : "";
+  if (is_label) {
+    widen(Kind::text);
     append_json_string(text, json);
-    if (!is_decimal) return;
-    text.remove_prefix(std::min(text.find_first_not_of("-0"), text.size()));
-    const std::size_t point = std::min(text.find('.'), text.size());
-    whole_digits_ = std::max<std::size_t>(whole_digits_, point);
-    scale_ = std::max<std::size_t>(scale_, text.size() - std::min(text.size(), point + 1));
+  } else if (const std::string_view number = data::portable_number(text);
+             is_decimal || (is_float && data::keeps_text(format) && data::is_rounded_as_float(number))) {
+    widen(is_decimal ? Kind::decimal : Kind::real);
+    note_digits(number);
+    append_json_string(number, json);
   } else if (!is_float) {
+    widen_for_integer(static_cast<std::int64_t>(x.value));
     json += fmt::format_int(static_cast<std::int64_t>(x.value)).c_str();
-    whole_digits_ = std::max<std::uint8_t>(whole_digits_, int_digits_max);
   } else {
+    widen_for_real(format);
     const double value = vm::float_of(x.value);
     // With a point or an exponent, -0.0 keeps its sign.
     const std::string digits = fmt::format("{}", value);
@@ -184,10 +219,11 @@ void ParquetType::add_number(vm::Held x, vm::Slot box, std::string& json) {
   }
 }
 
-void ParquetType::add_moment(vm::Held x, std::string& json) {
+void ParquetType::add_moment(vm::Held x, vm::Slot box, std::string& json) {
   data::Datum value = vm::read(x.type, x.value);
   const bool is_time = data::is_time(x.type);
   is_distant_ |= !is_time && (value.items[0].integer <= 1677 || value.items[0].integer >= 2262);
+  if (is_time) note_clock(box && vm::format_of_moment(box) == data::clock_cell);
   if (is_time) value.items[1] = data::Datum::of_text("UTC");
   append_json_string(data::iso_of(x.type, value), json);
   widen(!is_time ? Kind::date : value.items[0].integer % 1000 == 0 ? Kind::time : Kind::time_ns);
@@ -245,11 +281,13 @@ std::uint8_t ParquetType::decimal_digits() const {
 // The JSON reader would take the escapes of a BLOB literally, and would make null of a date or a decimal that it cannot
 // convert. So those are read as strings, and then cast.
 std::string ParquetType::sql(bool is_for_json) const {
-  constexpr std::string_view names[] = {"VARCHAR", "BOOLEAN",     "BIGINT",       "DOUBLE", "DOUBLE",
-                                        "DATE",    "TIMESTAMPTZ", "TIMESTAMP_NS", "BLOB",   "VARCHAR"};
+  constexpr std::string_view names[] = {"\"NULL\"", "BOOLEAN",     "BIGINT",         "DOUBLE", "DOUBLE",
+                                        "DATE",     "TIMESTAMPTZ", "TIMESTAMPTZ_NS", "BLOB",   "VARCHAR"};
   const bool is_cast = decimal_digits() > 0 || (kind_ >= Kind::date && kind_ <= Kind::bytes);
   if ((is_cast && is_for_json) || (kind_ == Kind::time_ns && is_distant_)) return "VARCHAR";
   if (decimal_digits() > 0) return fmt::format("DECIMAL({}, {})", decimal_digits(), scale_);
+  if (is_of_clocks() && (kind_ == Kind::time || kind_ == Kind::time_ns))
+    return kind_ == Kind::time ? "TIMESTAMP" : "TIMESTAMP_NS";
   if (kind_ <= Kind::text) return std::string(names[static_cast<std::size_t>(kind_)]);
   if (parts_.empty()) return "JSON";
   if (kind_ == Kind::list) return parts_[0].sql(is_for_json) + "[]";
@@ -264,9 +302,12 @@ std::string ParquetType::add_column_to(data::BatchTable& table, std::string name
   using enum data::BatchTable::Form;
   constexpr data::BatchTable::Form forms[] = {text, boolean, integer, real, real, date, utc_time, time_ns, bytes, text};
   const bool is_json = needs_json_ || kind_ > Kind::text || (kind_ == Kind::time_ns && is_distant_);
-  const auto form = is_json ? json : decimal_digits() > 0 ? decimal : forms[std::to_underlying(kind_)];
+  auto form = is_json ? json : decimal_digits() > 0 ? decimal : forms[std::to_underlying(kind_)];
+  if (is_of_clocks() && (form == utc_time || is_time_of_day())) form = form == utc_time ? time : duration;
   const std::string column = fmt::format("c{}", table.columns.size());
   table.columns.push_back({std::move(name), form, decimal_digits(), scale_, kind_ >= Kind::text});
+  if (kind_ == Kind::none) return "null";
+  if (form == duration) return "time '00:00:00' + " + column;
   return fmt::format("{}::{}", is_json ? sql_from_json(column, sql(true)) : column, sql(false));
 }
 
@@ -277,7 +318,9 @@ data::BatchTable parquet_table(const std::vector<std::string>& columns, const st
   data::make_names_distinct(names, true);
   data::BatchTable table;
   for (std::size_t i = 0; i < names.size(); ++i) {
-    const std::string cells = (i < types.size() ? types[i] : ParquetType()).add_column_to(table, own[i]);
+    ParquetType type = i < types.size() ? types[i] : ParquetType();
+    type.keep_all_digits();
+    const std::string cells = type.add_column_to(table, own[i]);
     table.selected += fmt::format("{}{} as {}", i > 0 ? ", " : "", cells, data::sql_quoted(names[i], '"'));
   }
   return table;

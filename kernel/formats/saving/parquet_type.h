@@ -31,10 +31,14 @@ class ParquetType {
   void declare(const types::Type* type, std::vector<const types::Type*> outer = {});
   void merge(const ParquetType& other);
 
+  void keep_all_digits();  // It is called after the last value.
   // Adds a column of this type to the table, and returns the expression that selects it.
   std::string add_column_to(data::BatchTable& table, std::string name) const;
 
-  auto fields() { return std::tie(kind_, needs_json_, is_distant_, whole_digits_, scale_, names_, parts_); }
+  auto fields() {
+    return std::tie(kind_, needs_json_, is_distant_, has_binary_, has_clocks_, has_others_, whole_digits_, long_digits_,
+                    scale_, names_, parts_);
+  }
 
  private:
   static constexpr std::uint8_t int_digits_max = 19;
@@ -65,13 +69,19 @@ class ParquetType {
   bool add_text(std::string_view text, data::CellFormat format, BatchBuilder::Place to);
   bool add_strings(std::span<const vm::Slot> words, BatchBuilder::Place to);
   bool add_days(std::span<const vm::Slot> numbers, BatchBuilder::Place to);
-  void add_times(std::span<const vm::Slot> times_ns, BatchBuilder::Place to);
+  void add_times(std::span<const vm::Slot> times_ns, data::CellFormat format, BatchBuilder::Place to);
+  void note_clock(bool is_clock) { (is_clock ? has_clocks_ : has_others_) = true; }
+  bool is_of_clocks() const { return has_clocks_ && !has_others_; }
+  void widen_for_integer(std::int64_t value);
+  void widen_for_real(data::CellFormat format);
+  void note_digits(std::string_view number);
+  bool is_time_of_day() const { return kind_ == Kind::real && is_of_clocks() && !needs_json_; }
   bool widen_for_decimal(double value, unsigned scale);
   void add_json(vm::Held declared, std::string& json, unsigned level);
   void add_string(vm::Held x, vm::Slot box, std::string& json);
   void add_outlier(bool is_moment, std::string_view text);
   void add_number(vm::Held x, vm::Slot box, std::string& json);
-  void add_moment(vm::Held x, std::string& json);
+  void add_moment(vm::Held x, vm::Slot box, std::string& json);
   void add_list(vm::Held x, std::string& json, unsigned level);
   void add_record(vm::Held x, std::string& json, unsigned level);
   void add_map(vm::Held x, std::string& json, unsigned level);
@@ -79,9 +89,12 @@ class ParquetType {
   std::string sql(bool is_for_json) const;
 
   Kind kind_ = Kind::none;
-  bool needs_json_ = false;  // Some of its cells can only be converted by way of JSON.
-  bool is_distant_ = false;  // It has a moment that nanoseconds cannot count.
+  bool needs_json_ = false;                       // Some of its cells can only be converted by way of JSON.
+  bool is_distant_ = false;                       // It has a moment that nanoseconds cannot count.
+  bool has_binary_ = false;                       // It has a Float that was not written as a plain decimal.
+  bool has_clocks_ = false, has_others_ = false;  // Some of its cells are data::clock_cell, or are not.
   std::uint8_t whole_digits_ = 0, scale_ = 0;
+  std::uint8_t long_digits_ = 0;    // Unless this is 0, a number that a Float would round has so many whole digits.
   std::vector<std::string> names_;  // A list has one part, and a map has two.
   std::vector<ParquetType> parts_;
 };

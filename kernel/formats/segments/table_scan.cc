@@ -52,7 +52,9 @@ bool has_wanted_word(CellForm form, ColumnGuess wanted) {
   if (wanted.kind == CellKind::integer) return form.kind == integer && form.format == wanted.int_format;
   if (code::is_float_word(wanted.kind)) return form.kind == real;
   return (wanted.kind == CellKind::boolean && form.kind == boolean) ||
-         (wanted.kind == CellKind::date && form.kind == date) || (wanted.kind == CellKind::time && form.kind == time);
+         (wanted.kind == CellKind::date && form.kind == date) ||
+         (wanted.kind == CellKind::time && form.kind == time &&
+          (form.format == data::clock_cell) == (wanted.int_format == data::clock_cell));
 }
 
 [[gnu::always_inline]] inline Slot word_of_flat(const vm::FlatCell& cell, ColumnGuess wanted) {
@@ -70,7 +72,8 @@ ColumnGuess guess_of_store(const vm::CellStore& store) {
   using enum CellKind;
   for (const CellKind kind : {real, integer, boolean, date, time})
     for (const CellForm& form : store.forms)
-      if (const ColumnGuess guess{kind, kind == integer ? form.format : data::CellFormat{0}};
+      if (const ColumnGuess guess{
+              kind, kind == integer || form.format == data::clock_cell ? form.format : data::CellFormat{0}};
           has_wanted_word(form, guess))
         return guess;
   for (std::uint32_t value = 0; value < std::min(store.size(), vm::table_block_rows); ++value)

@@ -9,8 +9,10 @@
 #include <cmath>
 #include <deque>
 #include <memory>
+#include <set>
 #include <utility>
 
+#include "kernel/base/utf8.h"
 #include "kernel/data/markup.h"
 #include "runtime/sidecars/parse/tables.h"
 
@@ -63,6 +65,13 @@ ParseResult add_with_exact_numbers(const std::string& book, Payload& to) {
   return {};
 }
 
+// Excel counts characters in UTF-16, and libxlsxwriter does not.
+std::size_t utf16_size(std::string_view text) {
+  std::size_t units = 0;
+  for (const unsigned char byte : text) units += byte >= 0xf0 ? 2 : (byte & 0xc0) != 0x80 ? 1 : 0;
+  return units;
+}
+
 class BookWriter {
  public:
   explicit BookWriter(lxw_workbook* book) : book_(book) { format_set_bold(bold_); }
@@ -71,6 +80,11 @@ class BookWriter {
 
   ParseResult add_sheet(std::string_view given_name, std::string_view cells) {
     const std::string name = escaped(given_name, "\t\n\r");
+    const std::string folded = words::lower(given_name);
+    if (utf16_size(given_name) > LXW_SHEETNAME_MAX || folded == "history" || !sheet_names_.insert(folded).second)
+      return refused("toXlsx: sheet `" + name +
+                     "`: Excel needs a name of at most 31 characters that is not History, and that differs from the "
+                     "others in more than its case");
     if (const lxw_error error = workbook_validate_sheet_name(book_, name.c_str()))
       return refused("toXlsx: sheet `" + name + "`: " + lxw_strerror(error));
     lxw_worksheet* const sheet = workbook_add_worksheet(book_, name.empty() ? nullptr : name.c_str());
@@ -123,7 +137,9 @@ class BookWriter {
         }
         if (cell.kind == Kind::real ? std::isfinite(number) : std::abs(number) < 1e15)
           return worksheet_write_number(sheet, row, column, number, nullptr);
-        text = cell.kind == Kind::real ? std::to_string(number) : std::to_string(cell.integer());
+        text = std::isnan(number)        ? "NaN"
+               : cell.kind == Kind::real ? std::to_string(number)
+                                         : std::to_string(cell.integer());
         break;
       }
       case Kind::day:
@@ -136,6 +152,8 @@ class BookWriter {
       default:
         break;
     }
+    constexpr std::size_t cell_size_max = 32'767;
+    if (text.size() > cell_size_max && utf16_size(text) > cell_size_max) return LXW_ERROR_MAX_STRING_LENGTH_EXCEEDED;
     return worksheet_write_string(sheet, row, column, escaped(text).c_str(), row == 0 ? bold_ : nullptr);
   }
 
@@ -164,6 +182,7 @@ class BookWriter {
 
   lxw_workbook* const book_;
   bool has_exact_numbers_ = false;
+  std::set<std::string> sheet_names_;  // They are in lower case.
   lxw_format *const bold_ = workbook_add_format(book_), *const day_ = number_format("yyyy-mm-dd"),
                     *const time_ = number_format("yyyy-mm-dd hh:mm:ss"), *const duration_ = number_format("[h]:mm:ss");
 };
