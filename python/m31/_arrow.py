@@ -6,7 +6,7 @@ from typing import Any
 import pyarrow
 from pyarrow import types
 
-from ._decode import values_of, warn_of_rounded_integers
+from ._decode import has_decimals, numbers_as_decimals, values_of
 from ._encode import write_column
 from ._format import (BOOLEAN, BYTES, DATE, DURATION, INTEGER, LIST, MAP,
                       MIXED, NONE, REAL, RECORD, STRING_MAP, TEXT,
@@ -38,7 +38,6 @@ def mixed_array_of(column: Column) -> Any:
     elif kinds == {INTEGER}:
         common = pyarrow.decimal128(38, 0)
     elif kinds <= {INTEGER, REAL}:
-        warn_of_rounded_integers(column)
         common = pyarrow.float64()
     elif kinds == {ZONED_TIME}:
         warn_once("the times of a column differ in their zone or precision, "
@@ -73,6 +72,8 @@ def array_of(column: Column) -> Any:
     kind, rows = column.kind, column.rows
     buffers = [aligned(column.valid) if column.valid else None,
                aligned(column.numbers)]
+    if has_decimals(column):
+        return pyarrow.array(numbers_as_decimals(column))
     if kind == MIXED:
         return mixed_array_of(column)
     if kind == RECORD and column.parts:
@@ -89,7 +90,7 @@ def array_of(column: Column) -> Any:
     if kind == ZONED_TIME:
         chosen = pyarrow.timestamp(
             "ns" if column.units == 10**9 else "us",
-            "UTC" if column.zone == "Z" else column.zone)
+            "UTC" if column.zone == "Z" else column.zone or None)
     elif column.width == 16:
         chosen = pyarrow.decimal128(38, 0)
     elif kind in ARROW_TYPES:
@@ -145,7 +146,7 @@ def write_arrow(out: Chunks, array: Any, level: int) -> None:
         out += (head(kind, valid), width,
                 buffer_of(array, 1, (rows * own.bit_width + 7) // 8))
     elif types.is_timestamp(own):
-        out += (head(ZONED_TIME, valid), sized(own.tz or "UTC"),
+        out += (head(ZONED_TIME, valid), sized(own.tz or ""),
                 varint(UNITS_PER_SECOND[own.unit]), b"\x08",
                 buffer_of(array, 1, 8 * rows))
     elif types.is_struct(own) and own.num_fields:

@@ -12,7 +12,7 @@ import pyarrow
 from pyarrow import ipc, types
 
 from ._arrow import aligned, array_of, interleaved
-from ._decode import exact_values_of
+from ._decode import values_of
 from ._format import LIST, MAP, MIXED, NONE, RECORD, TEXT, Column
 from ._moments import nanoseconds_of_day
 
@@ -71,7 +71,7 @@ def array_like(example: Any, column: Column) -> Any:
     if kind == NONE:
         return pyarrow.nulls(column.rows, own)
     if types.is_decimal(own):
-        return pyarrow.array(exact_values_of(column), own)
+        return pyarrow.array(values_of(column), own)
     if kind == MIXED:
         return interleaved(
             column, [array_like(example, part) for part in column.parts])
@@ -83,6 +83,6 @@ def array_like(example: Any, column: Column) -> Any:
             fields=list(own))
     if kind == TEXT and types.is_time(own):
         return pyarrow.array([each and nanoseconds_of_day(each)
-                              for each in exact_values_of(column)],
+                              for each in values_of(column)],
                              pyarrow.time64("ns")).cast(own)
     return array_of(column).cast(own)

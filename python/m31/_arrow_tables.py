@@ -12,23 +12,24 @@ from ._arrow_schema import (array_like, describe_arrow, field_and_example,
                             is_narrow)
 from ._format import (INTEGER, REAL, Chunks, Column, Prepared, prepared_list,
                       table_head, warn_once)
-from ._schema import (CATEGORICAL, LOST_TYPE, NAIVE, PLAIN, note_sent_columns,
-                      schema_bytes, schema_of)
+from ._schema import (LOST_TYPE, note_categories, schema_bytes, schema_of,
+                      sent_categories)
 
 
 def field_of(name: str, column: Column, description: str | None,
-             is_whole: bool) -> tuple[Any, Any]:
+             is_whole: bool, library: str) -> tuple[Any, Any]:
     """Returns the field and its array. The numbers of a derived table have 64
     bits, as they do in M31."""
-    if description:
+    if known := description or sent_categories.get((library, name)):
         with suppress(ValueError, TypeError, NotImplementedError):
-            field, example = field_and_example(description)
+            field, example = field_and_example(known)
             if is_whole or not is_narrow(field.type):
                 return (field if is_whole else field.with_name(name),
                         array_like(example, column))
             wide = ARROW_TYPES[INTEGER if types.is_integer(field.type)
                                else REAL]
             return pyarrow.field(name, wide), array_of(column).cast(wide)
+    if description:
         warn_once(LOST_TYPE)
     try:
         array = array_of(column)
@@ -40,7 +41,7 @@ def field_of(name: str, column: Column, description: str | None,
 
 def to_arrow(table: Column, library: str = "arrow") -> Any:
     rows, schema = table.parts[0], schema_of(table, library)
-    pairs = [field_of(*each, bool(schema.whole))
+    pairs = [field_of(*each, bool(schema.whole), library)
              for each in zip(rows.names, rows.parts, schema.types)]
     metadata = {key.encode("latin-1"): value.encode("latin-1")
                 for key, value in schema.metadata.items()} or None
@@ -72,21 +73,16 @@ def to_polars(table: Column) -> Any:
     return frame
 
 
-def kind_of_type(own: Any) -> int:
-    if types.is_timestamp(own) and not own.tz:
-        return NAIVE
-    return CATEGORICAL if types.is_dictionary(own) else PLAIN
-
-
 def from_arrow(value: Any, library: str = "arrow") -> Any:
     def write_table(out: Chunks, level: int) -> None:
         out.append(table_head(value.num_rows, value.num_columns))
         write_named(out, value.schema.names, value.columns, level)
-        note_sent_columns(value.schema.names,
-                          map(kind_of_type, value.schema.types))
+        described = list(map(describe_arrow, value.schema, value.columns))
+        note_categories(library, value.schema.names, (
+            each if types.is_dictionary(own) else None
+            for own, each in zip(value.schema.types, described)))
         out.append(schema_bytes(
-            library, value.num_rows, value.schema.names,
-            list(map(describe_arrow, value.schema, value.columns)),
+            library, value.num_rows, value.schema.names, described,
             {key.decode("latin-1"): each.decode("latin-1")
              for key, each in (value.schema.metadata or {}).items()}))
 

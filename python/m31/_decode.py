@@ -5,9 +5,8 @@ from datetime import date
 from typing import Any, Callable, Iterable, Optional
 
 from ._format import (BOOLEAN, BYTES, DATE, DECIMAL, DURATION, INTEGER, LIST,
-                      MAP, NONE, RANGE, REAL, RECORD, SET, TABLE, TEXT,
-                      TUPLE, ZONED_TIME, Column, Record, unpack_bits,
-                      warn_once)
+                      MAP, MIXED, NONE, RANGE, REAL, RECORD, SET, TABLE, TEXT,
+                      TUPLE, ZONED_TIME, Column, Record, unpack_bits)
 from ._moments import EPOCH_DAY, duration_of, time_of, zone_named
 
 MakeTable = Optional[Callable[[Column], Any]]
@@ -88,7 +87,7 @@ def scalars_of(column: Column) -> list[Any]:
     kind = column.kind
     if kind == INTEGER:
         return integers_of(column)
-    if kind == DECIMAL or column.is_exact and column.note:
+    if kind == DECIMAL or kind == REAL and column.note:
         return decimals_of(column)
     if kind == REAL:
         return column.numbers.cast("d").tolist()
@@ -103,7 +102,8 @@ def scalars_of(column: Column) -> list[Any]:
     if kind == DATE:
         return [date.fromordinal(EPOCH_DAY + day)
                 for day in integers_of(column)]
-    zone, factor = zone_named(column.zone), 10**9 // column.units
+    zone = zone_named(column.zone) if column.zone else None
+    factor = 10**9 // column.units
     return [time_of(each * factor, zone) for each in integers_of(column)]
 
 
@@ -138,19 +138,18 @@ def values_of(column: Column, table: MakeTable = None) -> list[Any]:
     return [next(sources[part]) for part in column.numbers]
 
 
-def exact_values_of(column: Column) -> list[Any]:
-    """The Floats that were decimals in Python are decimals again."""
-    columns = [column]
-    for each in columns:
-        each.is_exact = True
-        columns.extend(each.parts)
-    return values_of(column)
+def has_decimals(column: Column) -> bool:
+    """Returns whether it has only numbers, of which floats would lose some."""
+    if column.kind != MIXED:
+        return column.kind == REAL and bool(column.note)
+    kinds = {part.kind for part in column.parts} - {NONE}
+    return REAL in kinds and kinds <= {INTEGER, REAL} and any(
+        has_decimals(part) or part.kind == INTEGER and any(
+            each and float(each) != each for each in values_of(part))
+        for part in column.parts)
 
 
-def warn_of_rounded_integers(mixed: Column) -> None:
-    """The caller converts all parts of this column to floats."""
-    for part in mixed.parts:
-        if part.kind == INTEGER and any(
-                each and float(each) != each for each in values_of(part)):
-            warn_once("an Int above 2^53 was rounded, because its column also "
-                      "has Floats: convert that column to strings")
+def numbers_as_decimals(column: Column) -> list[Any]:
+    from decimal import Decimal
+    return [None if each is None else Decimal(str(each))
+            for each in values_of(column)]

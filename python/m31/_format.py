@@ -34,8 +34,7 @@ class Column:
     valid = numbers = text = note = NO_BYTES
     width = 8
     units = 0  # For a decimal, this is its scale.
-    is_exact = False  # Floats that were decimals are to be decimals again.
-    zone = ""
+    zone = ""  # It is empty for times that have none.
     names: Sequence[str] = ()
     parts: Sequence[Column] = ()
 

@@ -39,7 +39,7 @@ def zone_named(name: str) -> tzinfo:
 def name_of_zone(zone: tzinfo | None, time: datetime | None = None) -> str:
     """A zone without a name is known by its offset at `time`."""
     if zone is None or zone is timezone.utc:
-        return "UTC"
+        return "UTC" if zone else ""
     if name := getattr(zone, "key", None) or getattr(zone, "zone", None):
         return str(name)
     offset = zone.utcoffset(time)
@@ -55,9 +55,10 @@ def name_of_zone(zone: tzinfo | None, time: datetime | None = None) -> str:
     return "UTC"
 
 
-def time_of(nanoseconds: int, zone: tzinfo) -> datetime:
+def time_of(nanoseconds: int, zone: tzinfo | None) -> datetime:
     whole, rest = divmod(nanoseconds, 1000)
-    time = (EPOCH + whole * MICROSECOND).astimezone(zone)
+    time = EPOCH + whole * MICROSECOND
+    time = time.astimezone(zone) if zone else time.replace(tzinfo=None)
     if not rest:
         return time
     exact = NanoTime(*time.timetuple()[:6], time.microsecond, zone,

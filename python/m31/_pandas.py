@@ -6,7 +6,7 @@ from typing import Any
 
 import numpy
 
-from ._decode import values_of, warn_of_rounded_integers
+from ._decode import has_decimals, numbers_as_decimals, values_of
 from ._encode import write_column
 from ._format import (BOOLEAN, DATE, DURATION, INTEGER, MIXED, NONE, REAL,
                       TEXT, UNITS_PER_SECOND, ZONED_TIME, Chunks, Column,
@@ -108,6 +108,8 @@ def string_series_of(column: Column) -> Any:
 def series_of(column: Column) -> Any:
     import pandas
     kind, rows = column.kind, column.rows
+    if has_decimals(column):
+        return pandas.Series(numbers_as_decimals(column), dtype=object)
     if kind == REAL:
         return numbers_of(column, "f8", numpy.nan)
     if kind == TEXT:
@@ -125,14 +127,15 @@ def series_of(column: Column) -> Any:
     if kind == DATE:
         return numbers_of(column, "M8[D]", None).astype(object)
     if kind == ZONED_TIME and column.units == 10**9:
-        zone = zone_named(column.zone)
         times = pandas.DatetimeIndex(numbers_of(column, "M8[ns]", None))
+        if not column.zone:
+            return times
+        zone = zone_named(column.zone)
         return times.tz_localize("UTC").tz_convert(
             zone if isinstance(zone, timezone) else column.zone)
     # A CSV file often has 3 beside 2.5.
     if kind == MIXED and all(part.kind in (NONE, INTEGER, REAL)
                              and part.width == 8 for part in column.parts):
-        warn_of_rounded_integers(column)
         return merged(column, "f8", numpy.nan)
     return pandas.Series(objects_of(values_of(column)), dtype=object,
                          copy=False)
@@ -150,7 +153,7 @@ def bits_of(flags: Any) -> bytes:
 
 
 def write_array(out: Chunks, array: Any, level: int, gaps: Any = None,
-                zone: str = "UTC") -> None:
+                zone: str = "") -> None:
     kind = array.dtype.kind if array.ndim == 1 and len(array) else "O"
     if kind in "mM":
         gaps = numpy.isnat(array)

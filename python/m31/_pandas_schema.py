@@ -15,7 +15,7 @@ from uuid import UUID
 import numpy
 import pandas
 
-from ._decode import exact_values_of
+from ._decode import values_of
 from ._encode import TUPLE_ITEMS_MAX
 from ._format import (INTEGER, MIXED, NONE, REAL, TEXT, UNITS_PER_SECOND,
                       Chunks, Column, Reader, warn_once)
@@ -144,7 +144,7 @@ def as_objects(column: Column, gap: str | None, form: str | None,
         warn_once(f"a column with the dtype object had {loss}: convert them "
                   "back with `.map`")
     values = (strings_of(column) if column.kind == TEXT
-              else objects_of(exact_values_of(column)))
+              else objects_of(values_of(column)))
     if form:
         values = objects_of([None if each is None else OBJECTS[form](each)
                              for each in values])
@@ -163,11 +163,11 @@ def as_named(column: Column, name: str) -> Any:
     if column.kind in (NONE, MIXED, TEXT) or (column.kind == INTEGER
                                               and column.width > 8):
         if name == "UInt64":  # pandas would convert these through floats.
-            values = objects_of(exact_values_of(column))
+            values = objects_of(values_of(column))
             gaps = pandas.isna(values)
             return pandas.arrays.IntegerArray(
                 numpy.where(gaps, 0, values).astype("u8"), gaps)
-        return pandas.Series(exact_values_of(column), dtype=dtype)
+        return pandas.Series(values_of(column), dtype=dtype)
     values = series_of(column)
     if values.dtype == dtype:
         return values
@@ -208,7 +208,7 @@ def as_categories(column: Column, labels: Any, is_ordered: bool) -> Any:
     if isinstance(categories, pandas.IntervalIndex):
         known = {str(each): code for code, each in enumerate(categories)}
         codes = [-1 if each is None else known[each]
-                 for each in exact_values_of(column)]
+                 for each in values_of(column)]
     else:
         values = (restored(column, describe_dtype(categories))
                   if categories.dtype.kind not in "iub"
@@ -222,7 +222,7 @@ def as_categories(column: Column, labels: Any, is_ordered: bool) -> Any:
 
 def as_intervals(column: Column, subtype: str, closed: str) -> Any:
     ends = [each[1:-1].split(", ") if each else (None, None)
-            for each in exact_values_of(column)]
+            for each in values_of(column)]
     return pandas.arrays.IntervalArray.from_arrays(*(
         pandas.Series([each[side] for each in ends], dtype=object).astype(
             subtype) for side in (0, 1)), closed=closed)

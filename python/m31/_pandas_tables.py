@@ -1,6 +1,7 @@
 """DataFrames and Series of pandas, with their labels."""
 from __future__ import annotations
 
+from contextlib import suppress
 from typing import Any
 
 import pandas
@@ -8,10 +9,13 @@ import pandas
 from ._format import (Chunks, Column, Prepared, prepared_list, sized,
                       table_head, warn_once)
 from ._pandas import write_series
-from ._pandas_schema import (describe_dtype, describe_labels, index_of,
-                             levels_of, restored)
-from ._schema import (CATEGORICAL, NAIVE, PLAIN, note_sent_columns,
-                      schema_bytes, schema_of)
+from ._pandas_schema import (UNSUPPORTED, as_categories, describe_dtype,
+                             describe_labels, index_of, levels_of, restored)
+from ._schema import (SENT_NAMES_MAX, note_categories, schema_bytes, schema_of,
+                      sent_categories)
+
+# This has the most rows that M31 has sent in a column of each name.
+received_rows: dict[str, int] = {}
 
 
 def widened(dtype: list[Any] | None) -> list[Any] | None:
@@ -21,11 +25,24 @@ def widened(dtype: list[Any] | None) -> list[Any] | None:
     return dtype
 
 
+def column_of(name: str, column: Column, dtype: list[Any] | None) -> Any:
+    """A column whose values have left its categories is a plain one."""
+    if not dtype and (earlier := sent_categories.get(("pandas", name))):
+        with suppress(*UNSUPPORTED, LookupError):
+            return as_categories(column, *earlier[1:])
+    return restored(column, dtype)
+
+
 def to_pandas(table: Column) -> Any:
     rows, schema = table.parts[0], schema_of(table, "pandas")
     whole = schema.whole
-    columns = [restored(column, dtype if whole else widened(dtype))
-               for column, dtype in zip(rows.parts, schema.types)]
+    if len(received_rows) > SENT_NAMES_MAX:
+        received_rows.clear()
+    for name in rows.names:
+        received_rows[name] = max(received_rows.get(name, 0), rows.rows)
+    columns = [column_of(name, column, dtype if whole else widened(dtype))
+               for name, column, dtype
+               in zip(rows.names, rows.parts, schema.types)]
     is_labelled = whole and whole["index"] and whole["columns"]
     levels = whole["levels"] if is_labelled else 0
     frame = pandas.DataFrame(dict(zip(rows.names[levels:], columns[levels:])),
@@ -34,16 +51,22 @@ def to_pandas(table: Column) -> Any:
         frame.index = index_of(whole["index"], columns[:levels])
         frame.columns = index_of(whole["columns"])
     elif whole:
-        warn_once("the labels of a DataFrame could not be restored: use "
-                  "strings, numbers or times as labels and as their names")
+        raise ValueError("the labels of a DataFrame cannot be restored: use "
+                         "strings, numbers or times as labels and as their "
+                         "names")
     if schema.metadata:
         frame.flags.allows_duplicate_labels = False
     return frame
 
 
-def has_labels(index: Any) -> bool:
-    """Row numbers, such as those that a filter leaves, are not data."""
-    return index.names != [None] or len(index) > 0 and index.dtype.kind != "i"
+def has_labels(index: Any, columns: Any = ()) -> bool:
+    """Row numbers are not data. A filter or a sort leaves some of those of a
+    table that M31 has sent, with some of its columns."""
+    if index.names != [None] or len(index) == 0 or index.dtype.kind != "i":
+        return index.names != [None] or len(index) > 0
+    rows = max((received_rows.get(name, 0) for name in columns), default=0)
+    return not (index.equals(pandas.RangeIndex(len(index)))
+                or 0 <= index.min() and index.max() < rows)
 
 
 def is_tally(series: Any) -> bool:
@@ -56,44 +79,23 @@ def is_tally(series: Any) -> bool:
             and getattr(series.to_numpy().base, "ndim", 1) == 1)
 
 
-def warn_of_lost_labels(index: Any, owner: str) -> None:
-    """Keys cannot be distinguished from the numbers that a filter leaves."""
-    if len(index) and not index.equals(pandas.RangeIndex(len(index))):
-        warn_once(f"the integer labels of a {owner} were taken for row "
-                  "numbers, so its rows in M31 lack them: keep them with "
-                  '`.rename_axis("key")`, or drop them with '
-                  "`.reset_index(drop=True)`")
-
-
 def name_of_column(label: Any) -> str:
     if isinstance(label, tuple):
         return "_".join(str(part) for part in label if part != "")
     return "index" if label is None else str(label)
 
 
-def kind_of_series(series: Any, dtype: list[Any]) -> int:
-    if dtype[0] == "arrow":
-        from ._arrow_tables import kind_of_type
-        return kind_of_type(series.dtype.pyarrow_dtype)
-    if (dtype[0] == "time" and len(dtype) == 2
-            or dtype[0] == "object" and dtype[2] in ("datetime", "Timestamp")):
-        return NAIVE
-    return CATEGORICAL if dtype[0] == "category" else PLAIN
-
-
 def write_frame(out: Chunks, frame: Any, level: int) -> None:
     index = frame.index
-    levels = levels_of(index) if has_labels(index) else []
-    if not levels:
-        warn_of_lost_labels(index, "DataFrame")
+    levels = levels_of(index) if has_labels(index, frame.columns) else []
     columns = [*zip(index.names, levels), *frame.items()]
     names, dtypes = [name_of_column(label) for label, _ in columns], []
     out.append(table_head(len(frame), len(columns)))
     for name, (_, series) in zip(names, columns):
         out.append(sized(name))
         dtypes.append(describe_dtype(series, write_series(out, series, level)))
-    note_sent_columns(names, (kind_of_series(series, dtype)
-                              for (_, series), dtype in zip(columns, dtypes)))
+    note_categories("pandas", names, (
+        dtype if dtype[0] == "category" else None for dtype in dtypes))
     flags = {} if frame.flags.allows_duplicate_labels else {"unique": True}
     out.append(schema_bytes(
         "pandas", len(frame), names, dtypes, flags, levels=len(levels),
@@ -110,8 +112,7 @@ def from_pandas(value: Any) -> Any:
     if isinstance(value, pandas.DataFrame):
         return Prepared(lambda out, level: write_frame(out, value, level))
     if isinstance(value, pandas.Series):
-        if not has_labels(value.index) and not is_tally(value):
-            warn_of_lost_labels(value.index, "Series")
+        if not has_labels(value.index, [value.name]) and not is_tally(value):
             return prepared_list(write_series, value)
         if not value.index.is_unique:
             return value.to_frame(value.name or "value")

@@ -12,15 +12,15 @@ from __future__ import annotations
 import json
 from typing import Any, Iterable, NamedTuple
 
-from ._format import MIXED, Column, Reader, sized, warn_once
+from ._format import Column, Reader, sized, warn_once
 
 LOST_TYPE = ("the type of a column could not be restored, so it has the type "
              "of its values: convert it back in Python")
-PLAIN, CATEGORICAL, NAIVE = range(3)
 SENT_NAMES_MAX = 10_000
-# Changed rows have no schema, so only their sender can notice what they have
-# lost. This has the kind of the last column that was sent with each name.
-sent_kinds: dict[str, int] = {}
+# Changed rows have no schema, but their sender still knows the categories of
+# their columns. This has the type of the last column that a library has sent
+# with each name, or None if that had no categories.
+sent_categories: dict[tuple[str, str], Any] = {}
 
 
 class Schema(NamedTuple):
@@ -40,39 +40,14 @@ def schema_bytes(library: str, rows: int, names: list[str], types: list[Any],
     return sized(first + "\n" + json.dumps({"rows": rows, **others}))
 
 
-def note_sent_columns(names: list[str], kinds: Iterable[int]) -> None:
-    if len(sent_kinds) > SENT_NAMES_MAX:
-        sent_kinds.clear()
-    sent_kinds.update(zip(names, kinds))
-
-
-def is_in_utc(column: Column) -> bool:
-    parts = column.parts if column.kind == MIXED else [column]
-    return any(part.zone == "UTC" for part in parts)
-
-
-def warn_of_lost_type(name: str, column: Column) -> None:
-    """Times with a new name may be derived from those that were sent."""
-    kind = sent_kinds.get(name)
-    if kind == CATEGORICAL:
-        warn_once(f"the column `{name}` lost its categories and their order, "
-                  "because its rows were rebuilt in M31: convert it back in "
-                  "Python")
-    elif kind != PLAIN and is_in_utc(column) and NAIVE in sent_kinds.values():
-        warn_once("times without a zone count as UTC in rows that were "
-                  f"rebuilt in M31, and the column `{name}` is in UTC: remove "
-                  "its zone in Python, or send the times with a zone")
+def note_categories(library: str, names: list[str],
+                    types: Iterable[Any]) -> None:
+    if len(sent_categories) > SENT_NAMES_MAX:
+        sent_categories.clear()
+    sent_categories.update(zip(((library, name) for name in names), types))
 
 
 def schema_of(table: Column, library: str) -> Schema:
-    rows, schema = table.parts[0], common_schema(table, library)
-    for name, column, known in zip(rows.names, rows.parts, schema.types):
-        if not known:
-            warn_of_lost_type(name, column)
-    return schema
-
-
-def common_schema(table: Column, library: str) -> Schema:
     """The rows of several tables keep the types on which those agree."""
     rows, reader, found = table.parts[0], Reader(table.note[1:]), []
     while reader.at < len(reader.frame):

@@ -8,7 +8,7 @@ from typing import Any
 
 from ._decode import values_of
 from ._encode import CONVERTERS, Values, write_column
-from ._format import REAL, Buffer, Chunks, Column, Reader, varint, warn_once
+from ._format import Buffer, Chunks, Column, Reader, varint
 
 
 def from_package(value: Any, package: str) -> Any:
@@ -43,11 +43,5 @@ def encode(values: Values) -> Chunks:
 
 def decode(frame: Buffer, table: str) -> list[Any]:
     reader = Reader(frame)
-    values = values_of(reader.column_with_notes(reader.count()),
-                       lambda column: table_of(column, table))
-    if any(each.note and each.kind == REAL and not each.is_exact
-           for each in reader.columns.values()):
-        warn_once("decimals became floats on their way to Python: in M31, "
-                  "keep their digits with `show`, or convert them with "
-                  "`toFloat`")
-    return values
+    return values_of(reader.column_with_notes(reader.count()),
+                     lambda column: table_of(column, table))

@@ -70,50 +70,48 @@ class Frames(values_test.ValuesTest):
             self.session.run(code, x=value)
         return errors.getvalue()
 
-    def test_a_loss_of_digits_or_labels_causes_a_warning(self):
+    def test_a_loss_of_digits_or_attrs_causes_a_warning(self):
         self.open("pandas")
         rows = pandas.DataFrame({"n": range(100)})
         noted = rows.copy()
         noted.attrs["unit"] = "kg"
         for value, warning in [
-                (Decimal("1." + "1" * 40), "38 digits"), (noted, "`attrs`"),
-                (rows[:2].set_axis([2020, 2024]), "labels of a DataFrame"),
-                ([{"n": 2**53 + 1}, {"n": 0.5}], "above 2^53")]:
+                (Decimal("1." + "1" * 40), "38 digits"), (noted, "`attrs`")]:
             self.assertIn(warning, self.warnings_of(value))
         for value in (Decimal("1e60"), rows[rows.n < 7], rows[rows.n < 0],
                       rows.tail(2).rename_axis("key"), pandas.DataFrame(),
                       VISITS, [{"n": 2**53}, {"n": 0.5}]):
             self.assertEqual(self.warnings_of(value), "")
 
-    def test_any_integer_labels_that_the_rows_lack_cause_a_warning(self):
+    def test_integer_labels_are_kept_unless_they_number_the_rows(self):
         self.open("pandas")
-        for labels in [101, 205, 309], [2, 0, 1], range(2020, 2023):
-            self.assertIn("labels of a DataFrame", self.warnings_of(
-                VISITS.set_axis(labels), "x[0].n"))
+        years = pandas.DataFrame({"total": [5, 7]}, index=[2024, 2025])
+        self.assertEqual(self.session.run("x | map(.index)", x=years),
+                         [2024, 2025])
+        self.assertEqual(self.session.run("x", x=years.total),
+                         {2024: 5, 2025: 7})
+        given = self.session.run("[{k: k} for k in 0..9]")
+        left = given[given.k > 6]
+        self.assertEqual(self.session.run("show(x)", x=left),
+                         "[{k: 7}, {k: 8}]")
+        self.assertEqual(self.session.run("x", x=left.k), [7, 8])
 
-    def test_a_decimal_that_becomes_a_float_causes_one_warning(self):
+    def test_an_int_among_floats_keeps_its_digits(self):
         self.open("pandas")
-        for code in ("x | map(r => {...r, n: 0})", "x[1].price",
-                     "[x[0], {...x[1], n: 0}]", "len(same([x[0].price]))"):
-            self.assertEqual(self.warnings_of(VISITS, code).count(
-                "decimals became floats"), 1, code)
-        for code in "take(x, 2)", "toFloat(x[1].price)":
+        frame = self.session.run("x", x=[{"n": 2**53 + 1}, {"n": 0.5}])
+        self.assertEqual(list(frame.n), [2**53 + 1, Decimal("0.5")])
+
+    def test_unchanged_columns_of_changed_rows_keep_their_types(self):
+        self.open("pandas")
+        for code in "x | map(r => {...r, n: 0})", "[{...r, m: 1} for r in x]":
             self.assertEqual(self.warnings_of(VISITS, code), "")
-        self.assertEqual(self.session.run("show(x[1].price)"),
-                         str(VISITS.price["y"]))
-
-    def test_changed_rows_warn_of_lost_categories_and_added_zones(self):
-        self.open("pandas")
-        for code, warning in [
-                ("x | map(r => {size: r.size})", "`size` lost its categories"),
-                ("[x[0], {...x[1], n: 0}]", "`size` lost its categories"),
-                ("x | map(r => {at: r.at})", "`at` is in UTC"),
-                ("x | map(r => {began: r.at})", "`began` is in UTC")]:
-            self.assertEqual(self.warnings_of(VISITS, code).count(warning), 1)
-        plain = VISITS.astype({"size": str}).assign(
-            utc=VISITS["at"].dt.tz_localize("UTC"))
-        self.assertEqual(self.warnings_of(
-            plain, "x | map(r => {size: r.size, utc: r.utc, at: 1})"), "")
+            frame = self.session.run(code, x=VISITS)
+            for name in "size", "price", "at":
+                self.assertEqual(list(frame[name]), list(VISITS[name]))
+            self.assertEqual(frame["size"].dtype, VISITS["size"].dtype)
+        self.assertEqual(self.session.run("x[1].price"), VISITS.price["y"])
+        self.assertEqual(list(self.session.run(
+            'x | map(r => {size: "new"})')["size"]), ["new"] * 3)
 
     def test_a_frame_keeps_its_flags(self):
         self.open("pandas")
@@ -128,7 +126,6 @@ class Frames(values_test.ValuesTest):
                                   holidays=["2024-12-25"])
         for frame, warning in [
                 (VISITS.set_axis(days), "frequency"),
-                (VISITS.rename_axis(1j), "labels of a DataFrame could"),
                 (pandas.DataFrame().rename_axis(columns="k"), "neither rows"),
                 (VISITS.assign(o=[b"a", None, pandas.NA]), "kinds of gaps"),
                 (VISITS.assign(o=[1, uuid.UUID(int=7), 2]), "UUID"),
@@ -136,6 +133,8 @@ class Frames(values_test.ValuesTest):
                 (VISITS.assign(o=[VISITS.n.to_numpy()] * 3), "ndarray")]:
             with self.subTest(warning):
                 self.assertIn(warning, self.warnings_of(frame))
+        with self.assertRaisesRegex(ValueError, "labels of a DataFrame"):
+            self.warnings_of(VISITS.rename_axis(1j))
         many = pandas.DataFrame({"n": range(9000)}, dtype="category")
         self.assertIn("categories", self.warnings_of(many, "take(x, 1)"))
 

@@ -8,6 +8,7 @@
 #include "kernel/formats/saving/row_fields.h"
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/fibril.h"
+#include "kernel/vm/key_rules.h"
 #include "kernel/vm/outlier.h"
 #include "kernel/vm/packed_list.h"
 #include "kernel/vm/saved_state.h"
@@ -42,34 +43,32 @@ bool is_list_of_rows(vm::Held list) {
 }
 
 // Returns false if Python cannot hold it either.
-bool add_outlier(ColumnBuilder& to, const vm::Outlier& outlier) {
+bool add_outlier(ColumnBuilder& to, const vm::Outlier& outlier, std::string_view text) {
   constexpr std::int64_t year_1_us = -62'135'596'800'000'000, year_10000_us = 253'402'300'800'000'000;
   const __int128 us = outlier.value / 1000;
   if (!outlier.is_moment)
     to.add_row(ColumnKind::integer, sizeof outlier.value).add(outlier.value);
   else if (us >= year_1_us && us < year_10000_us)
-    to.add_row(ColumnKind::zoned_time, 1'000'000, "UTC").add(static_cast<std::int64_t>(us));
+    to.add_row(ColumnKind::zoned_time, 1'000'000, vm::Outlier::has_zone(text) ? "UTC" : "")
+        .add(static_cast<std::int64_t>(us));
   else
     return false;
   return true;
 }
 
-void add_moment(ColumnBuilder& to, vm::Held x) {
+void add_moment(ColumnBuilder& to, vm::Unboxed x) {
   const auto field = [&](std::uint32_t i) { return static_cast<std::int64_t>(vm::field_slot(x.value, i)); };
-  if (data::is_time(x.type))
-    return to.add_row(ColumnKind::zoned_time, 1'000'000'000, vm::text_of(vm::field_slot(x.value, 1))).add(field(0));
+  if (data::is_time(x.type)) {
+    const bool has_zone = !x.box || vm::format_of_moment(x.box) != data::clock_cell;
+    const std::string_view zone = has_zone ? vm::text_of(vm::field_slot(x.value, 1)) : "";
+    return to.add_row(ColumnKind::zoned_time, 1'000'000'000, zone).add(field(0));
+  }
   const data::CivilDay day{field(0), field(1), field(2)};
   if (day.year < 1 || day.year > 9999 || !day.exists())
     throw ValueEncoder::Refusal{
         ErrorKind::value_error,
         "Python has no date " + data::iso_of(x.type, vm::read(x.type, x.value)) + ": pass it as a string"};
   to.add_row(ColumnKind::date).add(static_cast<std::int32_t>(day.number()));
-}
-
-void add_decimal_as_float(ColumnBuilder& to, vm::Held x) {
-  ColumnBuilder::Part& part = to.add_row(ColumnKind::real);
-  part.add(x.value);
-  if (part.note.empty()) part.note.append(' ');
 }
 
 // Collects the schemas of a table's rows for its note (column_builder.h).
@@ -131,15 +130,15 @@ void ValueEncoder::add(ColumnBuilder& to, vm::Held declared, Place place) {
   if (kind == TypeKind::string) return add_string(to, x);
   if ((kind != TypeKind::int_ && kind != TypeKind::float_) || vm::cell_format(x.box) == data::label_cell)
     return add_other(to, x, place);
-  if ((vm::cell_format(x.box) & data::decimal_mark) != 0 && kind == TypeKind::float_)
-    return place.has_schema ? add_decimal(to, x) : add_decimal_as_float(to, x);
+  if (kind == TypeKind::float_ && ((vm::cell_format(x.box) & data::decimal_mark) != 0 || vm::loses_cents(x.box)))
+    return add_decimal(to, x);
   to.add_row(kind == TypeKind::int_ ? ColumnKind::integer : ColumnKind::real).add(x.value);
 }
 
 void ValueEncoder::add_other(ColumnBuilder& to, vm::Unboxed x, Place place) {
   if (place.level > python_levels_max)
     throw Refusal{ErrorKind::limit_exceeded, "a value for Python can be nested at most 32 levels deep"};
-  const Place inner{place.makes_tables, place.has_schema, place.level + 1};
+  const Place inner{place.makes_tables, place.level + 1};
   switch (x.type->kind) {
     case TypeKind::never:
     case TypeKind::none:
@@ -161,8 +160,8 @@ void ValueEncoder::add_other(ColumnBuilder& to, vm::Unboxed x, Place place) {
     case TypeKind::tuple:
       return add_fields(to, ColumnKind::tuple, x, inner);
     case TypeKind::list:
-      return place.makes_tables && is_list_of_rows(x) ? add_table(to, x, {false, false, inner.level})
-                                                      : add_list(to, x, {false, inner.has_schema, inner.level});
+      return place.makes_tables && is_list_of_rows(x) ? add_table(to, x, {false, inner.level})
+                                                      : add_list(to, x, {false, inner.level});
     case TypeKind::map:
       return add_entries(to, ColumnKind::map, x, inner);
     case TypeKind::named:
@@ -204,7 +203,7 @@ void ValueEncoder::add_string(ColumnBuilder& to, vm::Unboxed x) {
   const data::CellFormat format = vm::cell_format(x.box);
   if (format == data::missing_value_cell) return void(to.add_row(ColumnKind::none));
   if (format == data::outlier_cell)
-    if (const auto outlier = vm::Outlier::in(x.box); outlier && add_outlier(to, *outlier)) return;
+    if (const auto outlier = vm::Outlier::in(x.box); outlier && add_outlier(to, *outlier, vm::text_of(x.value))) return;
   add_text(to, vm::text_of(x.value), format == data::missing_cell);
 }
 
@@ -227,7 +226,7 @@ void ValueEncoder::add_entries(ColumnBuilder& to, ColumnKind kind, vm::Held map,
     // Keys that are missing cells stay strings, because "" and "NA" would otherwise become one key.
     const bool is_missing = vm::is_boxed(map.type->args[0]) && vm::is_missing_cell(entry.key);
     add(part.fields[0], is_missing ? vm::held(entry.key) : vm::Held{map.type->args[0], entry.key},
-        {false, inner.has_schema, inner.level});
+        {false, inner.level});
     if (kind == ColumnKind::map) add(part.fields[1], {map.type->args[1], entry.value}, inner);
   }
   part.add(static_cast<std::uint32_t>(part.fields[0].rows()));
@@ -268,7 +267,7 @@ void ValueEncoder::add_packed_rows(std::span<ColumnBuilder> to, const vm::Column
     for (std::size_t i = 0; i < to.size(); ++i) {
       const vm::FlatCell cell = table.columns[i].at(row);
       const data::CellFormat format = cell.form.format;
-      if (cell.form.is_number() && format != data::label_cell && (format & data::decimal_mark) == 0) {
+      if (cell.form.is_number() && (format & data::decimal_mark) == 0 && !data::keeps_text(format)) {
         count(sizeof(vm::Slot));
         to[i].add_row(cell.form.kind == Kind::integer ? ColumnKind::integer : ColumnKind::real).add(cell.word);
       } else if (cell.form.kind == Kind::text && format != data::missing_value_cell && format != data::outlier_cell) {
@@ -309,7 +308,7 @@ void ValueEncoder::add_table(ColumnBuilder& to, vm::Held list, Place inner) {
   std::vector<std::size_t> columns;  // They belong to the fields of the last row.
   for (std::size_t number = 0; number < rows; ++number) {
     const vm::Held row = vm::held(item, vm::list_at(list.value, number));
-    inner.has_schema = vm::is_boxed(item) && schemas.add(vm::list_at(list.value, number), number);
+    if (vm::is_boxed(item)) schemas.add(vm::list_at(list.value, number), number);
     const bool is_like_last = std::exchange(last_type, row.type) == row.type && row.type->kind != TypeKind::map;
     std::size_t field = 0;
     each_field(row, [&](std::string_view name, vm::Held cell) {

@@ -19,7 +19,6 @@ class ValueEncoder {
   };
   struct Place {
     bool makes_tables = false;  // A list of rows becomes a table, unless it is inside another list.
-    bool has_schema = false;    // It is inside a row that has one (kernel/vm/table_schema.h).
     unsigned level = 0;
   };
 
