@@ -62,8 +62,10 @@ std::size_t YamlDisguise::add_next(std::string_view before, std::string_view res
   const bool is_at_word = before.empty() || is_among(before.substr(before.size() - 1), " \t\n[{,");
   is_in_anchor_ = is_in_anchor_ ? !ends_plain_scalar(rest) : (c == '&' || c == '*') && is_at_word;
   if (const std::size_t bytes = bytes_of_control_in(rest)) return hide(rest.substr(0, bytes));
-  if (escaped_pair_in(rest) != 0 && (before.size() - without_last(before, "\\").size()) % 2 == 0)
-    return hide(rest.substr(0, 1), 'e') + hide(rest.substr(1, surrogate_pair_bytes - 1));
+  if (escaped_pair_in(rest) != 0 && (before.size() - without_last(before, "\\").size()) % 2 == 0) {
+    hide(rest.substr(0, 1), 'e');
+    return 1 + hide(rest.substr(1, surrogate_pair_bytes - 1));
+  }
   const bool is_in_name = is_in_anchor_ && !is_at_word && !before.ends_with('\\') &&
                           (c == '.' || c == '/' || (c == ':' && !ends_plain_scalar(after)));
   const bool begins_item = (c == ':' || c == '?') && !ends_plain_scalar(after) &&
