@@ -302,9 +302,11 @@ class TableSearch {
     log.is_newer_than_listing = false;
   }
 
-  // Only `parquet` raises this, so the files can still be copied.
+  // Only `parquet` raises the refusal, so the files can still be copied.
   void refuse(std::string_view format, std::string_view folder, const std::string& why) {
-    chosen_.tables.refusal = fmt::format("cannot read the {} table {}: {}", format, shown(folder), why);
+    const std::string table = fmt::format("the {} table {}", format, shown(folder));
+    chosen_.warnings.push_back("the files of " + table + " may hold deleted and outdated rows");
+    chosen_.tables.refusal = "cannot read " + table + ": " + why;
   }
 
   void refuse_foreign_tables() {
