@@ -32,7 +32,7 @@ RESHAPINGS = TYPED_LOOPS + [
     'T | renameColumns(["k": "extra"]) | sumBy(.n)',
     'T | dropColumns(["extra"]) | count',
     'T | filter(r => r.id > 3000) | dropColumns(["nope"]) | count',
-    'T | filter(r => r.id < 0) | dropColumns(["nope"]) | count',
+    'T | filter(r => r.id * 2 == 1) | dropColumns(["nope"]) | count',
     'T | map(r => {n: show(r)}) | dropColumns(["n"]) | dropColumns(["n"])'
     " | count",
     "fn row(r) -> Any: if r.id == 0: r else: {r.n}\n"

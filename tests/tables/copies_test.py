@@ -171,8 +171,9 @@ class Columns(shell.ShellTest):
 
     def test_a_map_has_a_header(self):
         self.assert_prints('toCsv(["a": 1])', "key,value\na,1")
-        self.assertEqual(self.run_shell("--tsv", "-c", '["a": 1]').text,
-                         "key\tvalue\na\t1\n")
+        self.assert_prints('toTsv(["a": 1])', "key\tvalue\na\t1")
+        self.assertEqual(self.run_shell("--csv", "-c", '["a": 1]').text,
+                         "key,value\na,1\n")
 
     def test_a_query_cannot_name_two_columns_at_once(self):
         self.assert_fails(self.code(

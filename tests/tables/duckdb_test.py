@@ -98,16 +98,18 @@ shown(duck.query("from 't.parquet'")) == shown(files("t.parquet") | parquet)
         query = """duck.query("select i, error('x') e from range(3) t(i)")"""
         self.assert_prints(query + " | sumBy(.i)", "3")
         self.assert_prints(query + " | count", "3")
-        self.assert_fails(self.code(query + " | sumBy(.j)"), "`i`")
-        done = self.run_shell("-i", stdin=b"""q = duck.query("select 1 a, 2 b")
-print(q | sumBy(.a))
-print(21 * sumBy(q, .b))""")
-        self.assertIn("42", done.text)
+        self.assert_fails(self.code(query + " | sumBy(.j)"), "no field j")
+        # A later cell may use other columns of the rows that are left.
+        done = self.run_shell("-i", stdin=b"""
+q = duck.query("select i a, 2 * i b from range(5) t(i)")
+print(q | take(2) | map(.a) | list)
+print(q | map(.b) | list)""")
+        self.assertIn("[4, 6, 8]", done.text)
 
     def test_a_late_error_is_raised(self):
         self.assert_fails(self.code(
-            """duck.query("select if(i < 500000, i, error('late')) from """
-            'range(600000) t(i)") | count'), "late")
+            """duck.query("select if(i < 500000, i, error('late')) n from """
+            'range(600000) t(i)") | sumBy(.n)'), "late")
 
     def test_a_number_that_a_float_holds_does_not_warn(self):
         done = self.assert_ok(self.code(

@@ -102,10 +102,11 @@ class Workbooks(shell.ShellTest):
         self.save([["at"], [datetime.date(2026, 1, 5)],
                    [datetime.datetime(2026, 1, 6, 12)],
                    [datetime.datetime(9999, 12, 31, 23, 59)]])
-        self.assert_prints(READ + " | map(.at.year()) | max", "9999")
+        self.assert_prints(READ + " | map(.at) | max",
+                           "9999-12-31T23:59:00.000Z")
         self.assert_prints(READ + " | take(2) | map(.at) | deltas | last",
                            "1d 12h")
-        self.assertIn("9999-12-31", self.code(READ).complaint)
+        self.assertEqual(self.code(READ).complaint, "")
 
     def test_it_reports_the_titles_that_it_skips(self):
         names, rows = ["item", "n"], [["pen", 1], ["ink", 2]]
