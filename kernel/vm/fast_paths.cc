@@ -186,9 +186,8 @@ std::int64_t fast_binary(Stepper& stepper, Slot& result, Slot name, Slot left, S
   } else if (a.type == b.type && a.type->kind == TypeKind::int_) {
     if (!compute_ints(op[0], a.value, b.value, value)) return 0;
     kind = TypeKind::int_;
-  } else if (loses_cents(left) || loses_cents(right)) {
-    return 0;
   } else {
+    if (loses_cents(left) || loses_cents(right)) return 0;
     value = slot_of_float(op[0] == '*' ? x * y : op[0] == '+' ? x + y : x - y);
     kind = TypeKind::float_;
   }

@@ -92,6 +92,7 @@ const types::Type* FlowChain::projected_row() const {
 }
 
 const Expr& value_of(const Expr& expr) {
+  // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): the arena owns all nodes
   return expr.op == Op::block && !expr.kids.empty() ? value_of(*expr.kids.back()) : expr;
 }
 

@@ -250,6 +250,7 @@ class ConditionFinder {
   std::size_t steps_ = 0;
 };
 
+// NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): the arena owns all nodes
 const Expr& without_narrowing(const Expr& head) { return is_narrowing(head) ? without_narrowing(*head.kids[0]) : head; }
 
 bool adds_keys(const Expr& stage) { return is_library_call(stage) && stage.callee->name == "withKeys"; }

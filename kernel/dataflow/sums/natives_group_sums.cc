@@ -90,11 +90,11 @@ constexpr std::size_t flat_sum_words = sizeof(FlatSum) / sizeof(Slot);
 struct GroupSums : vm::Object {
   Slot words, spilled;
 
-  std::size_t count() const { return vm::list_count(words) / flat_sum_words; }
+  std::size_t group_count() const { return vm::list_count(words) / flat_sum_words; }
   FlatSum& flat(std::size_t group) const { return reinterpret_cast<FlatSum*>(vm::items_of(words))[group]; }
   // Returns a copy, whose references are valid until the next allocation.
   RunningSum at(std::size_t group) const {
-    if (group >= count()) return {};
+    if (group >= group_count()) return {};
     const FlatSum& sum = flat(group);
     if (sum.is_spilled) return *vm::as<RunningSum>(vm::list_at(spilled, sum.count));
     return sum.widened();
@@ -106,7 +106,7 @@ GroupSums& sums_in(const vm::NativeCall& call, std::size_t argument) { return *v
 // Returns the sum of this group in argument 0, ready to be changed. May collect.
 [[gnu::always_inline]] inline FlatSum& own_flat_sum(vm::NativeCall& call, std::size_t group) {
   own_with_fields(call.heap, call.args[0], 0, 1);
-  if (group >= sums_in(call, 0).count()) [[unlikely]]
+  if (group >= sums_in(call, 0).group_count()) [[unlikely]]
     lengthen(call.heap, sums_in(call, 0).words, (group + 1 + group / 4) * flat_sum_words);
   return sums_in(call, 0).flat(group);
 }
@@ -122,7 +122,7 @@ Slot heap_copy_of(vm::Heap& heap, RunningSum value) {
 // Returns a RunningSum that is marked as shared. May collect.
 Slot running_sum_of(vm::NativeCall& call, std::size_t argument, std::size_t group) {
   const GroupSums& sums = sums_in(call, argument);
-  if (group < sums.count() && sums.flat(group).is_spilled) {
+  if (group < sums.group_count() && sums.flat(group).is_spilled) {
     const Slot sum = vm::list_at(sums.spilled, sums.flat(group).count);
     vm::share(sum);
     return sum;
@@ -182,12 +182,12 @@ vm::NativeStatus spill_group(vm::NativeCall& call) { return done(call, spill_sum
 vm::NativeStatus sum_of_group(vm::NativeCall& call) { return done(call, running_sum_of(call, 0, call.args[1])); }
 vm::NativeStatus group_has_items(vm::NativeCall& call) {
   const GroupSums& sums = sums_in(call, 0);
-  return done(call, call.args[1] < sums.count() && sums.flat(call.args[1]).has_items != 0);
+  return done(call, call.args[1] < sums.group_count() && sums.flat(call.args[1]).has_items != 0);
 }
 
 // The list of sums grows ahead of the groups.
 std::size_t merged_count(const vm::NativeCall& call) {
-  return std::min(sums_in(call, 1).count(), vm::list_count(call.args[2]));
+  return std::min(sums_in(call, 1).group_count(), vm::list_count(call.args[2]));
 }
 
 // args: the sums, those of a part, the number of each of its groups.
@@ -223,7 +223,7 @@ vm::NativeStatus merge_groups(vm::NativeCall& call) {
 // args: the sums, a group. Returns its total, or None unless that is a flat sum of something.
 vm::NativeStatus flat_total(vm::NativeCall& call) {
   const GroupSums& sums = sums_in(call, 0);
-  const FlatSum sum = call.args[1] < sums.count() ? sums.flat(call.args[1]) : FlatSum();
+  const FlatSum sum = call.args[1] < sums.group_count() ? sums.flat(call.args[1]) : FlatSum();
   if (sum.is_spilled || sum.count == 0) return done(call, 0);
   const vm::Held total = sum.widened().value(call.types[0]->args[0]->kind == TypeKind::any);
   return done(call, vm::make_box(call.heap, total.type->id, total.value, false));
@@ -249,7 +249,7 @@ FlatSum flat_sum_in(Slot columns, std::size_t entry) {
 
 // args: the sums, the number of the column.
 vm::NativeStatus column_of_sums(vm::NativeCall& call) {
-  const std::size_t count = sums_in(call, 0).count();
+  const std::size_t count = sums_in(call, 0).group_count();
   const Slot column = vm::make_list(call.heap, false, count);
   vm::as<vm::List>(column)->count = count;
   for (std::size_t i = 0; i < count; ++i) {

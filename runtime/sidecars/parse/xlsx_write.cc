@@ -144,6 +144,7 @@ class BookWriter {
       }
       case Kind::day:
       case Kind::time:
+        // NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion): the shell has printed these digits
         if (lxw_datetime at{}; std::sscanf(text.c_str(), "%d-%d-%dT%d:%d:%lf", &at.year, &at.month, &at.day, &at.hour,
                                            &at.min, &at.sec) >= 3 &&
                                at.year > 1900 && at.year <= 9999)
