@@ -35,9 +35,9 @@ std::expected<void, Failure> write_whole(const std::string& path, std::string_vi
 // The same with the contents of the regular file `source`.
 std::expected<void, Failure> write_whole_from(const std::string& path, const Fd& source, const Sandbox* sandbox = nullptr);
 // Returns a file without a name, in which the contents of `path` can be collected. In write_file.cc.
-std::expected<Fd, Failure> open_draft(const std::string& path);
+std::expected<Fd, Failure> open_draft(const std::string& path, const Sandbox* sandbox);
 // The same, but where the file system allows it, publish_draft can give this one a name in place of copying it.
-std::expected<Fd, Failure> open_linkable_draft(const std::string& path);
+std::expected<Fd, Failure> open_linkable_draft(const std::string& path, const Sandbox* sandbox = nullptr);
 // Does what write_whole_from does. REQUIRES: `draft` comes from open_linkable_draft.
 std::expected<void, Failure> publish_draft(const std::string& path, const Fd& draft, const Sandbox* sandbox = nullptr);
 // Returns a file without a name in $TMPDIR, or else in /tmp, or in /var/tmp if /tmp is memory. In write_file.cc.

@@ -194,10 +194,17 @@ std::expected<void, Failure> replace_file(const std::string& given, const Fill& 
   return {};
 }
 
+// The folder is held open, because the file would stay behind if a link on its path changed in between.
 Fd open_unlinked(const std::string& folder) {
-  std::string name = folder + "/.m31-draft-XXXXXX";
+  const Fd held(open(folder.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+  if (!held.is_open()) return {};
+  std::string name = link_to_descriptor(held.get()) + "/.m31-draft-XXXXXX";
   Fd file(mkostemp(name.data(), O_CLOEXEC));
   return file.is_open() && unlink(name.c_str()) == 0 ? std::move(file) : Fd();
+}
+
+std::string folder_of(const PinnedPath& target) {
+  return folder_of(target.is_pinned() ? target.path() : followed(target.path()));
 }
 
 std::string scratch_folder() {
@@ -231,24 +238,27 @@ std::expected<void, Failure> write_whole_from(const std::string& path, const Fd&
       path, [&](int fd) { return copy_all(source.get(), fd); }, sandbox);
 }
 
-// The folder of the file comes first, because it must have room for the contents anyway.
-std::expected<Fd, Failure> open_draft(const std::string& path) {
-  if (redirected_descriptor(path) >= 0) return open_scratch_file();
+// The folder of the file comes first, because it must have room for the contents anyway. If the sandbox does
+// not grant it, publishing the draft reports that.
+std::expected<Fd, Failure> open_draft(const std::string& path, const Sandbox* sandbox) {
+  const PinnedPath target(sandbox, path, true);
+  if (target.error() || redirected_descriptor(path) >= 0) return open_scratch_file();
   const char* const temporary = std::getenv("TMPDIR");
-  for (const std::string& folder : {folder_of(followed(path)), std::string(temporary ? temporary : "/tmp")}) {
+  for (const std::string& folder : {folder_of(target), std::string(temporary ? temporary : "/tmp")}) {
     if (Fd draft = open_unlinked(folder); draft.is_open()) return draft;
     if (errno == ENOENT || errno == ENOTDIR) break;
   }
   return std::unexpected(file_failure("write", path, errno));
 }
 
-std::expected<Fd, Failure> open_linkable_draft(const std::string& path) {
+std::expected<Fd, Failure> open_linkable_draft(const std::string& path, const Sandbox* sandbox) {
+  const PinnedPath target(sandbox, path, true);
+  if (target.error()) return open_scratch_file();
   // The folder of a device or a pipe, such as /dev, is no place for the contents.
   if (Status old{}; redirected_descriptor(path) >= 0 || (stat(path.c_str(), &old) == 0 && !S_ISREG(old.st_mode)))
     return open_scratch_file();
-  if (Fd draft(open(folder_of(followed(path)).c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0666)); draft.is_open())
-    return draft;
-  return open_draft(path);
+  if (Fd draft(open(folder_of(target).c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0666)); draft.is_open()) return draft;
+  return open_draft(path, sandbox);
 }
 
 std::expected<void, Failure> publish_draft(const std::string& path, const Fd& draft, const Sandbox* sandbox) {

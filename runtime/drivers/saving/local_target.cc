@@ -44,7 +44,9 @@ class LocalTarget final : public SaveTarget {
     });
   }
 
-  Fd open_draft() override { return or_throw(open_linkable_draft(has_keys_ ? draft_folder() + "-" : path())); }
+  Fd open_draft() override {
+    return or_throw(open_linkable_draft(has_keys_ ? draft_folder() + "-" : path(), sandbox_.get()));
+  }
 
   void publish(const SaveContext& context, const DraftFile& draft) override {
     context.block([&] {
@@ -203,7 +205,7 @@ class LocalParts final : public SaveTarget {
     });
   }
 
-  Fd open_draft() override { return or_throw(open_linkable_draft(draft_folder() + "-")); }
+  Fd open_draft() override { return or_throw(open_linkable_draft(draft_folder() + "-", sandbox_.get())); }
 
   void publish(const SaveContext& context, const DraftFile& draft) override {
     context.block([&] { hidden().add(draft.path().substr(folder().size()), draft.file()); });

@@ -37,7 +37,7 @@ struct Draft final : words::NativeObject, LoggedParts {
 
   void add(const std::string& path, std::string_view part, bool is_last, const Sandbox* sandbox) {
     if (!file.is_open()) {
-      file = or_throw(open_draft(path));
+      file = or_throw(open_draft(path, sandbox));
       std::string earlier;
       for (std::uint64_t offset = 0; offset < logged_bytes; offset += SaveLog::bytes_for(earlier))
         append(path, earlier = log->read(offset, logged_bytes));
