@@ -24,7 +24,10 @@ HTTP_PLUGIN = "m31_http.so"
 # The runtime opens this one itself, so no program lists it.
 OPENED_LIBRARY = "libzmq.so.5"
 C_LIBRARY = re.compile(r"(ld-linux.*|lib(c|m|dl|rt|pthread|resolv))\.so")
-CPP_LIBRARY = "libstdc++.so.6"
+# Only other libraries need these, and a newer compiler may have put its own
+# copies first.
+COMPILER_PACKAGES = {"libstdc++.so.6": "libstdc++6",
+                     "libgcc_s.so.1": "libgcc-s1"}
 OLDEST_GLIBC = (2, 36)
 # These name the prefix. `m31-kernel --install` writes the first one later.
 FILES_WITH_PREFIX = ["share/apparmor", "share/jupyter", "share/systemd"]
@@ -37,12 +40,11 @@ def output(*command: str | pathlib.Path) -> str:
                           text=True, env=os.environ | {"LC_ALL": "C"}).stdout
 
 
-def debians_cpp_library() -> pathlib.Path:
-    """Only Debian's libraries need it, and a newer compiler may have put its
-    own under the usual name."""
-    files = output("dpkg-query", "--listfiles", "libstdc++6").split()
-    return next(pathlib.Path(each) for each in files
-                if re.search(r"/libstdc\+\+\.so\.6\.[\d.]+$", each))
+def debians_copy_of(name: str) -> pathlib.Path:
+    files = output("dpkg-query", "--listfiles", COMPILER_PACKAGES[name])
+    return next(path for path in map(pathlib.Path, files.split())
+                if path.name.startswith(name) and path.suffix != ".py"
+                and not path.is_symlink())
 
 
 def needed_by(file: pathlib.Path) -> list[str]:
@@ -96,8 +98,8 @@ def bundle_libraries(root: pathlib.Path) -> Libraries:
         relink(file, libraries, folder)
         bundled |= libraries
     assert OPENED_LIBRARY in bundled, "m31-kernel brings it along"
-    if CPP_LIBRARY in bundled:
-        bundled[CPP_LIBRARY] = debians_cpp_library()
+    for name in bundled.keys() & COMPILER_PACKAGES.keys():
+        bundled[name] = debians_copy_of(name)
     for name, original in bundled.items():
         copy = folder / bundled_name(name)
         shutil.copyfile(original, copy)
