@@ -11,11 +11,8 @@ from ._format import (Chunks, Column, Prepared, prepared_list, sized,
 from ._pandas import write_series
 from ._pandas_schema import (UNSUPPORTED, as_categories, describe_dtype,
                              describe_labels, index_of, levels_of, restored)
-from ._schema import (SENT_NAMES_MAX, note_categories, schema_bytes, schema_of,
-                      sent_categories)
-
-# This has the most rows that M31 has sent in a column of each name.
-received_rows: dict[str, int] = {}
+from ._schema import (SENT_NAMES_MAX, note_categories, received_rows,
+                      schema_bytes, schema_of, sent_categories)
 
 
 def widened(dtype: list[Any] | None) -> list[Any] | None:

@@ -21,6 +21,8 @@ SENT_NAMES_MAX = 10_000
 # their columns. This has the type of the last column that a library has sent
 # with each name, or None if that had no categories.
 sent_categories: dict[tuple[str, str], Any] = {}
+# This has the most rows that M31 has sent in a column of each name.
+received_rows: dict[str, int] = {}
 
 
 class Schema(NamedTuple):
@@ -38,6 +40,11 @@ def schema_bytes(library: str, rows: int, names: list[str], types: list[Any],
     first = json.dumps({"library": library, "names": names, "types": types,
                         "metadata": metadata})
     return sized(first + "\n" + json.dumps({"rows": rows, **others}))
+
+
+def forget_columns() -> None:
+    sent_categories.clear()
+    received_rows.clear()
 
 
 def note_categories(library: str, names: list[str],

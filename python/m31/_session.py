@@ -12,12 +12,15 @@ from typing import Any, Iterable, Literal, get_args
 from ._display import Display, picture_in
 from ._errors import CheckError, Error, SessionEnded
 from ._format import LIST, TABLE, Chunks, frame_of
+from ._schema import forget_columns
 from ._shell import ERRORS, OUTPUT, Event, Shell, find_shell
 from ._values import decode, encode
 
 Table = Literal["records", "pandas", "arrow", "polars"]
 TYPE_NAMES = {bool: "Bool", int: "Int", float: "Float", str: "String",
               bytes: "Bytes"}
+
+sessions: weakref.WeakSet[Session] = weakref.WeakSet()
 
 
 def common_type(values: Iterable[Any]) -> str:
@@ -52,6 +55,11 @@ class Session:
         self._close = weakref.finalize(self, release, resources, os.getpid())
         self._lock = Lock()
         self._runs = 0
+        # What is known of columns by their names does not apply to the tables
+        # of a later session.
+        if all(each.closed for each in sessions):
+            forget_columns()
+        sessions.add(self)
 
     def run(self, code: str, /, **variables: Any) -> Any:
         """Sets the variables, runs the code, and returns its last value.

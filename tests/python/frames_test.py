@@ -70,6 +70,13 @@ class Frames(values_test.ValuesTest):
             self.session.run(code, x=value)
         return errors.getvalue()
 
+    def test_categories_do_not_outlast_their_session(self):
+        self.open("pandas")
+        self.session.run("x", x=pandas.DataFrame({"n": [1]}, dtype="category"))
+        self.session.close()
+        self.open("pandas")
+        self.assertEqual(self.session.run("[{n: 1}]").n.dtype, "int64")
+
     def test_a_loss_of_digits_or_attrs_causes_a_warning(self):
         self.open("pandas")
         rows = pandas.DataFrame({"n": range(100)})

@@ -47,7 +47,7 @@ class Packages(values_test.Pandas, frames_test.Frames):
              "[404: 2, 200: 1]"),
             (pandas.Series([0, 0, 1]).value_counts(), "[0: 2, 1: 1]"),
             (pandas.DataFrame({"count": [2, 3, 1]}).sort_values("count")[
-                "count"], "[1, 2, 3]"))
+                "count"], "[2: 1, 0: 2, 1: 3]"))
 
     def test_random_tables_of_arrow(self):
         self.assert_tables_survive("arrow")
@@ -96,14 +96,15 @@ class Packages(values_test.Pandas, frames_test.Frames):
         self.assertIn("could not be restored",
                       self.warnings_of(pyarrow.table({"u": union})))
 
-    def test_changed_rows_of_polars_warn_of_their_lost_types(self):
+    def test_changed_rows_of_polars_keep_their_types(self):
         import polars
         self.open("polars")
         frame = polars.DataFrame({"grade": ["a"], "seen": [1]}).cast(
             {"grade": polars.Categorical, "seen": polars.Datetime})
         self.assertEqual(self.warnings_of(frame, "take(x, 1)"), "")
-        self.assertRegex(self.warnings_of(frame, "[{...x[0], n: 1}]"),
-                         "(?s)`grade` lost its categories.*`seen` is in UTC")
+        changed = self.session.run("[{...x[0], n: 1}]", x=frame)
+        self.assertEqual(changed["grade"].dtype, polars.Categorical)
+        self.assertIsNone(changed["seen"].dtype.time_zone)
 
     def test_twenty_models_here_and_on_two_agents(self):
         site_models.write_inputs(self.folder, 200)

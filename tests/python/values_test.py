@@ -160,7 +160,8 @@ class Pandas(ValuesTest):
         self.open()
         frame = pandas.DataFrame({"k": ["a", "b", "a"], "n": [1, 2, 3]})
         self.assert_arrives(
-            (frame[frame.n == 3], '[{k: "a", n: 3}]'),
+            (frame[frame.n == 3], '[{index: 2, k: "a", n: 3}]'),
+            (frame[frame.n == 3].reset_index(drop=True), '[{k: "a", n: 3}]'),
             (frame.groupby("k").agg({"n": ["sum"]}),
              '[{k: "a", n_sum: 4}, {k: "b", n_sum: 2}]'),
             (frame.k.value_counts(), '["a": 2, "b": 1]'),
