@@ -57,6 +57,7 @@ def combinations(operands, operators):
 
 class Csv(shell.ShellTest):
     FORM = "csv"
+    ROWS = 400
 
     def setUp(self):
         super().setUp()
@@ -65,7 +66,8 @@ class Csv(shell.ShellTest):
         # The owner of the flow reads the first file by itself.
         count = 40 if self.FORM == "csv" else 200
         tables.write_tables(self.folder, self.FORM, seeds.generator("cells"), {
-            f"t{n}": (tables.COLUMNS, count) for n in range(400 // count)})
+            f"t{n}": (tables.COLUMNS, count)
+            for n in range(self.ROWS // count)})
 
     def flow(self, expression):
         """Some operators are only replaced outside of `try`."""
@@ -125,6 +127,8 @@ class Csv(shell.ShellTest):
 
 class Json(Csv):
     FORM = "json"
+    # With fewer, the owner may have read all splits before a mapper does.
+    ROWS = 2000
 
 
 class Parquet(Csv):
