@@ -1,47 +1,56 @@
 // What the reader behind a stream of rows knows: its columns and its file. It is found through the functions of the
 // library that leave rows out but change none, so that `csv | filter(..)` has columns even if no row passes.
 #include "kernel/code/flows/flow_roles.h"
-#include "kernel/code/flows/reshaping_stages.h"
 #include "kernel/data/column_names.h"
 #include "kernel/formats/csv/table_stream.h"
+#include "kernel/formats/derived_columns.h"
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/held.h"
 
 namespace m31::words {
 namespace {
 
-// It takes the place of a reader for a stream of the rows of an empty table.
-struct ColumnsOnly final : ItemStream {
-  explicit ColumnsOnly(const types::Type* type) : row(type) {}
-  NativeStatus next(NativeCall& call) override { return done(call, call.args[1] = 0); }
-  const types::Type* const row;
-};
-
 // args: an empty list of Anys or of records.
 NativeStatus columns_as_source(NativeCall& call) {
   const types::Type* const item = call.types[0]->args[0];
-  const types::Type* const row = item->kind == types::TypeKind::record ? item : vm::row_type_of_empty(call.args[0]);
-  return done(call, vm::make_handle(call.heap, new ColumnsOnly(row)));
+  auto* const columns = new DerivedColumns;
+  columns->row = item->kind == types::TypeKind::record ? item : vm::row_type_of_empty(call.args[0]);
+  return done(call, vm::make_handle(call.heap, columns));
 }
 
 // args: a Stream[Any] that has not been read. Returns the reader's stream, or another one if there is no reader.
-// With a second argument, it also looks through stages that change columns, provided that they will run to their end.
+// With a second argument, it also looks through stages that change columns, and may return a DerivedColumns.
 NativeStatus row_source(NativeCall& call) {
+  const bool may_change = call.arg_count > 1;
   Slot stream = call.args[0];
-  bool may_change = call.arg_count > 1, has_same_columns = may_change;
-  while (!native_object<RowStream>(stream)) {
-    const vm::StreamStage stage = vm::stage_of(stream);
-    const core::FnInstance* const function = has_same_columns ? vm::unread_function_of(stream) : nullptr;
-    if (const types::Type* const row = function ? code::projected_row(*function) : nullptr)
-      return done(call, vm::make_handle(call.heap, new ColumnsOnly(row)));
-    if (!stage.input || !code::keeps_columns(stage.library_function, may_change)) break;
-    may_change = may_change && !stage.library_function.starts_with("take");
-    has_same_columns = has_same_columns && code::keeps_columns(stage.library_function, false);
-    stream = stage.input;
+  code::RecordParts mapping;
+  bool is_noted = false, may_stop = false, needs_note = false;
+  for (vm::StreamStage stage; !native_object<RowStream>(stream); stream = stage.input) {
+    stage = vm::stage_of(stream);
+    const core::FnInstance* const function = may_change ? vm::unread_function_of(stream) : nullptr;
+    const code::RecordParts parts = function ? code::parts_of_mapped_rows(*function) : code::RecordParts();
+    if (!stage.input || (parts.empty() && !code::keeps_columns(stage.library_function, may_change))) break;
+    // A stage that notes its columns has taken the earlier mappings into account.
+    if (!is_noted) mapping = code::composed_parts(parts, mapping);
+    is_noted |= parts.empty() && !code::keeps_columns(stage.library_function, false);
+    may_stop |= stage.library_function.starts_with("take");
+    needs_note |= is_noted && may_stop;
   }
-  if (auto* const rows = native_object<RowStream>(stream)) rows->restore_fields(call.fibril);
-  vm::share(stream);
-  return done(call, stream);
+  auto* const rows = native_object<RowStream>(stream);
+  if (rows) rows->restore_fields(call.fibril);
+  if (mapping.empty() && !needs_note && (rows || !is_noted)) {
+    vm::share(stream);
+    return done(call, stream);
+  }
+  auto* const columns = rows || !is_noted ? DerivedColumns::after(stream, mapping) : new DerivedColumns;
+  columns->needs_note = needs_note;
+  return done(call, vm::make_handle(call.heap, columns));
+}
+
+// args: a source, and an empty list of tuples whose types are the code::RecordParts of a `map` after it.
+NativeStatus mapped_source(NativeCall& call) {
+  const code::RecordParts mapping(std::from_range, call.types[1]->args[0]->args);
+  return done(call, vm::make_handle(call.heap, DerivedColumns::after(call.args[0], mapping)));
 }
 
 // args: a reader's stream. Returns an empty table with the columns that all of its rows have, which are read first
@@ -57,17 +66,23 @@ NativeStatus source_columns(NativeCall& call) {
   return done(call, vm::make_box(call.heap, types::list_of(types::basic(types::TypeKind::any))->id, empty, true));
 }
 
-// args: a List[Any], and the reader's stream that it came from. Returns the list, with the reader's columns if it is
-// empty.
-NativeStatus rows_or_columns(NativeCall& call) {
-  if (const auto* const table = native_object<ColumnsOnly>(call.args[1]); table && vm::list_count(call.args[0]) == 0)
-    return done(call, vm::make_empty_table(call.heap, table->row));
-  auto* const rows = vm::list_count(call.args[0]) == 0 ? native_object<RowStream>(call.args[1]) : nullptr;
-  const types::Type* row = nullptr;
-  bool may_grow = true;
-  if (rows)
+// Sets `row` to the type of the rows that a stream with this source has had, if that is known.
+NativeStatus find_row_type(NativeCall& call, Slot source, const types::Type*& row) {
+  const auto* const derived = native_object<DerivedColumns>(source);
+  RowStream* const rows = DerivedColumns::reader_of(source);
+  row = rows ? rows->extended_type : derived ? derived->row : nullptr;
+  if (bool may_grow = true; rows && !row && !(derived && derived->needs_note))
     if (const NativeStatus status = rows->read_type(call, row, may_grow); status != NativeStatus::done) return status;
-  if (row) return done(call, vm::make_empty_table(call.heap, rows->extended_type ? rows->extended_type : row));
+  if (derived) row = derived->mapped(row);
+  return NativeStatus::done;
+}
+
+// args: a List[Any], and the source of the stream that it came from. Returns the list, with columns if it is empty.
+NativeStatus rows_or_columns(NativeCall& call) {
+  const types::Type* row = nullptr;
+  if (vm::list_count(call.args[0]) == 0)
+    if (const NativeStatus status = find_row_type(call, call.args[1], row); status != NativeStatus::done) return status;
+  if (row) return done(call, vm::make_empty_table(call.heap, row));
   vm::share(call.args[0]);
   return done(call, call.args[0]);
 }
@@ -75,14 +90,22 @@ NativeStatus rows_or_columns(NativeCall& call) {
 // args: a reader's stream, and an Any with the columns that a later stage gives to its rows.
 NativeStatus note_extended_row(NativeCall& call) {
   const types::Type* const row = vm::held(call.args[1]).type;
-  if (auto* const rows = native_object<RowStream>(call.args[0]); rows && row->kind == types::TypeKind::record)
+  if (RowStream* const rows = DerivedColumns::reader_of(call.args[0]); rows && row->kind == types::TypeKind::record)
     rows->extended_type = row;
+  return done(call, 0);
+}
+
+// args: the source of a stage that has ended, after the mapping of that stage.
+NativeStatus note_mapped_row(NativeCall& call) {
+  const types::Type* row = nullptr;
+  if (const NativeStatus status = find_row_type(call, call.args[0], row); status != NativeStatus::done) return status;
+  if (RowStream* const rows = DerivedColumns::reader_of(call.args[0])) rows->extended_type = row;
   return done(call, 0);
 }
 
 // args: a reader's stream. Returns whether only a segment of its flow has ended, and not its input.
 NativeStatus source_is_at_cut(NativeCall& call) {
-  auto* const rows = native_object<RowStream>(call.args[0]);
+  RowStream* const rows = DerivedColumns::reader_of(call.args[0]);
   const auto* const cuts = rows ? dynamic_cast<const CutSource*>(&rows->texts().source()) : nullptr;
   return done(call, cuts && cuts->cut() != CutSource::Cut::none);
 }
@@ -170,6 +193,7 @@ NativeStatus with_column_type(NativeCall& call) {
 
 constexpr vm::NativeEntry row_source_entries[] = {{"rows.source", row_source},
                                                   {"rows.asSource", columns_as_source},
+                                                  {"rows.mapped", mapped_source},
                                                   {"rows.columns", source_columns},
                                                   {"rows.orColumns", rows_or_columns},
                                                   {"rows.only", narrow_rows<&RowStream::read_only>, 1},
@@ -180,6 +204,7 @@ constexpr vm::NativeEntry row_source_entries[] = {{"rows.source", row_source},
                                                   {"rows.file", source_file},
                                                   {"lines.inputs", inputs_of_lines},
                                                   {"rows.extended", note_extended_row},
+                                                  {"rows.note", note_mapped_row},
                                                   {"rows.used", used_fields},
                                                   {"rows.isAtCut", source_is_at_cut},
                                                   {"rows.none", without_rows},

@@ -115,6 +115,16 @@ files("*.csv") | csv | fs.save("/a.parquet")"""))
         self.assert_fails(self.run_with_kills(rows, "touch t/k=2/a.parquet"),
                           "Unknown: ", "has changed since it was opened")
 
+    @unittest.skipUnless(shell.HAS_DUCKDB, "needs duckdb")
+    def test_the_rows_of_a_query_are_kept_but_not_resumed(self):
+        query = 'duck.query("from range(9000)", jail: False)'
+        self.check(f"list({query})")
+        self.assert_fails(self.run_with_kills(query), "Unknown", "restarted")
+
+    def test_a_stage_that_follows_the_columns_of_a_map(self):
+        self.check('files("*.csv") | csv | map(r => {...r, k: 1}) | '
+                   'dropColumns(["name"])')
+
     def test_functions_of_streams(self):
         self.check(
             'files("*.csv") | csv | map(r => r.id) | filter(n => n % 3 > 0)',

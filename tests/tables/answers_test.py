@@ -197,12 +197,16 @@ class Keys(Answers):
 
 
 class Columns(Answers):
-    def test_a_full_join_without_rows_keeps_the_names_or_warns(self):
+    def test_a_full_join_without_rows_keeps_the_names(self):
         self.write("a.csv", "shop,amount\na,5\n")
         join = (A + " | filter(r => r.amount > 9) | map(r => {%s}) | "
                 f'joinBy({A}, .shop, how: "full") | sumBy(.amount)')
         self.check(join % "r.shop, r.amount", "0")
-        self.check(join % "...r", "5", "its columns are not known")
+        self.check(join % "...r, twice: 2 * r.amount", "0")
+        self.write("a.jsonl", "")
+        self.assert_fails(self.code(
+            f'files("a.jsonl") | json | joinBy({A}, .shop, how: "full")'),
+            "columns of a full join are not known")
 
     def test_the_keys_of_folders_are_not_lost(self):
         self.assert_ok(self.code('[{km: 8, year: 2025}, {km: 9, year: 2026}]'

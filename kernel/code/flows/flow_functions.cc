@@ -187,6 +187,12 @@ class FlowLoop {
   const types::Type* head_;
 };
 
+const Expr* mapped_source(const ExprBuilder& build, const Expr* source, const RecordParts& mapping) {
+  if (mapping.empty()) return source;
+  const Expr* const parts = build.make(Op::make_list, types::list_of(types::tuple_of(mapping)));
+  return build.native("rows.mapped", source->type, {source, parts});
+}
+
 // Rewrites the copy of an end, or of a function that leads to one.
 class EndRewriter {
  public:
@@ -248,6 +254,16 @@ class EndRewriter {
                                      : build.make(Op::field, type->args[number], {build.read(0)}, number);
   }
 
+  // Asks the head what `request` would have asked the whole stream (kernel/formats/natives_row_source.cc).
+  const Expr* source_behind_middle(const ExprBuilder& build, const Expr& request) const {
+    const auto [are_noted, are_unknown, mapping] = chain_.columns();
+    const Expr* const unknown = build.native("flow.parts", request.type, {build.none()});
+    if (request.kids.size() == 1 && (are_noted || !mapping.empty())) return unknown;
+    const Expr* const reader = build.with_kids(
+        request, [&](const Expr& kid) { return &kid == request.kids[0] ? parameter(build, 0) : build.boolean(true); });
+    return mapped_source(build, are_unknown ? unknown : reader, mapping);
+  }
+
   // Puts the middle, applied to input(head), where `expr` uses the stream.
   const Expr* with_stream(const Expr& expr, const std::function<const Expr*(const Expr*)>& input,
                           bool reads_ahead = false) const {
@@ -257,15 +273,9 @@ class EndRewriter {
                                      : build.none();
       if (asks_for_reader(each) && each.text == "stream.isOutput")
         return chain_.middle.empty() ? build.native(each.text, each.type, {parameter(build, 0)}) : build.boolean(false);
-      if (const types::Type* const row =
-              asks_for_reader(each) && each.kids.size() > 1 ? chain_.projected_row() : nullptr)
-        return build.native("rows.asSource", each.type, {build.make(Op::make_list, types::list_of(row))});
-      if (asks_for_reader(each) &&
-          !(each.text == "stream.sorter" ? chain_.middle.empty() : chain_.keeps_rows(each.kids.size() > 1)))
+      if (asks_for_reader(each) && each.text == "stream.sorter" && !chain_.middle.empty())
         return build.native("flow.parts", each.type, {build.none()});
-      if (asks_for_reader(each))
-        return build.with_kids(
-            each, [&](const Expr& kid) { return &kid == each.kids[0] ? parameter(build, 0) : build.boolean(true); });
+      if (asks_for_reader(each)) return source_behind_middle(build, each);
       if (each.op != Op::local || each.index != 0) return nullptr;
       return through_middle(
           build, chain_, input(parameter(build, 0)), [&](std::uint32_t i) { return parameter(build, i + 1); },
@@ -335,9 +345,10 @@ const FnInstance* FlowFunctions::in_order(const FlowChain& chain, const FnInstan
   std::string identity = "items-" + identity_of(chain) + (sieve ? sieve->identity : "");
   if (const auto known = by_identity_.find(identity); known != by_identity_.end()) return known->second;
   const Expr& last = chain.middle.empty() ? *chain.head : *chain.middle.back();
-  // Whoever looks for the reader behind a stream knows that `filter` changes no row, and that `withKeys` only adds
+  // Whoever looks for the reader behind a stream knows that `filter` changes no row, and that `withKeys` notes its
   // columns (kernel/formats/natives_row_source.cc).
-  const char* const name = chain.keeps_rows() ? "filter" : chain.keeps_rows(true) ? "withKeys" : "map";
+  const auto [are_noted, are_unknown, mapping] = chain.columns();
+  const char* const name = are_unknown ? "map" : are_noted || !mapping.empty() ? "withKeys" : "filter";
   FnInstance& function = add(stage_function(name, {}, operand_types(chain), last.type), std::move(identity), chain);
   const FnInstance* const collector = collector_of(function, sieve, chain);
 
@@ -358,6 +369,11 @@ const FnInstance* FlowFunctions::in_order(const FlowChain& chain, const FnInstan
   function.body = build.block({flow.begin(build.read(0), true, joins),
                                flow.loop(read, *collector, for_each(build, Op::for_list, part, give_mapped), joins),
                                flow.call("flow.end", no_type())});
+  if (are_unknown || mapping.empty()) return &function;
+  const std::uint32_t source = build.add_local(chain.head->type);
+  const Expr* const reader = build.native("rows.source", chain.head->type, {build.read(0), build.boolean(true)});
+  function.body = build.block({build.set(source, mapped_source(build, reader, mapping)), function.body,
+                               build.native("rows.note", no_type(), {build.read(source)})});
   return &function;
 }
 

@@ -80,15 +80,15 @@ FlowChain FlowChain::of(const Expr& stream) {
   return chain;
 }
 
-bool FlowChain::keeps_rows(bool may_add_columns) const {
-  return std::ranges::all_of(middle,
-                             [&](const Expr* stage) { return keeps_columns(stage_name(*stage), may_add_columns); });
-}
-
-const types::Type* FlowChain::projected_row() const {
-  const auto last =
-      std::ranges::find_last_if(middle, [](const Expr* stage) { return !keeps_columns(stage_name(*stage), false); });
-  return !last.empty() && last.front()->op == Op::call ? code::projected_row(*last.front()->callee) : nullptr;
+FlowChain::Columns FlowChain::columns() const {
+  Columns columns;
+  for (const Expr* const stage : middle) {
+    if (keeps_columns(stage_name(*stage), false)) continue;
+    const RecordParts parts = stage->op == Op::call ? parts_of_mapped_rows(*stage->callee) : RecordParts();
+    columns.mapping = parts.empty() ? parts : composed_parts(columns.mapping, parts);
+    if (parts.empty()) (keeps_columns(stage_name(*stage), true) ? columns.are_noted : columns.are_unknown) = true;
+  }
+  return columns;
 }
 
 const Expr& value_of(const Expr& expr) {

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "kernel/code/flows/reshaping_stages.h"
 #include "kernel/types/core.h"
 
 namespace m31::code {
@@ -20,8 +21,14 @@ struct FlowChain {
 
   // Returns the stages that `stream` ends in, which may be none.
   static FlowChain of(const core::Expr& stream);
-  const types::Type* projected_row() const;  // Returns null unless `keepColumns` has the last word on the columns.
-  bool keeps_rows(bool may_add_columns = false) const;  // Every stage only leaves items out.
+
+  // This is what the middle does to the columns (kernel/formats/natives_row_source.cc).
+  struct Columns {
+    bool are_noted = false;    // A stage changes them, and notes the result in the reader when it ends.
+    bool are_unknown = false;  // A stage changes them in another way.
+    RecordParts mapping;       // After all such stages, this is applied.
+  };
+  Columns columns() const;
 };
 
 // A longer window or chunk would take more time to pass on than to fill.

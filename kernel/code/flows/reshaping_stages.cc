@@ -29,26 +29,33 @@ const Expr* result_of_mapping(const core::FnInstance& stage) {
   return &value_of(*call.callee->body);
 }
 
-// Returns whether this is like `map(r => {...r, more: 1})`.
-bool extends_rows(const core::FnInstance& stage) {
-  const Expr* const result = result_of_mapping(stage);
-  if (!result) return false;
-  const Expr& merge = *result;
-  if (merge.op != Op::native || merge.text != "any.merge" || merge.kids[0]->op != Op::make_list) return false;
-  return std::ranges::all_of(merge.kids[0]->kids, [](const Expr* part) {
-    return part->op == Op::box ? part->kids[0]->type->kind == types::TypeKind::record
-                               : part->op == Op::local && part->index == 0;
-  });
+// Returns nothing unless this is like `{...r, more: 1}`, where `r` is the function's parameter.
+RecordParts parts_of_merge(const Expr* merge) {
+  if (!merge || merge->op != Op::native || merge->text != "any.merge" || merge->kids[0]->op != Op::make_list) return {};
+  RecordParts parts;
+  for (const Expr* const part : merge->kids[0]->kids) {
+    const bool is_record = part->op == Op::box && part->kids[0]->type->kind == types::TypeKind::record;
+    if (!is_record && (part->op != Op::local || part->index != 0)) return {};
+    parts.push_back(is_record ? part->kids[0]->type : types::basic(types::TypeKind::any));
+  }
+  return parts;
 }
 
 }  // namespace
 
-const types::Type* projected_row(const core::FnInstance& stage) {
+RecordParts parts_of_mapped_rows(const core::FnInstance& stage) {
   const Expr* row = result_of_mapping(stage);
-  if (row && row->type->kind != types::TypeKind::any) return nullptr;
-  while (row && (row->op == Op::box || (row->op == Op::call && row->callee->name == "_cell")))
-    row = &value_of(*row->kids[0]);
-  return row && row->type->kind == types::TypeKind::record ? row->type : nullptr;
+  if (!row || row->type->kind != types::TypeKind::any) return {};
+  while (row->op == Op::box || (row->op == Op::call && row->callee->name == "_cell")) row = &value_of(*row->kids[0]);
+  return row->type->kind == types::TypeKind::record ? RecordParts{row->type} : parts_of_merge(row);
+}
+
+RecordParts composed_parts(const RecordParts& first, const RecordParts& second) {
+  if (first.empty() || second.empty()) return first.empty() ? second : first;
+  RecordParts parts;
+  for (const types::Type* const part : second)
+    parts.append_range(part->kind == types::TypeKind::any ? first : RecordParts{part});
+  return parts;
 }
 
 // A stream that has been followed through a variable shows the function that both of them call.
@@ -91,7 +98,7 @@ bool keeps_lasting_columns(const Expr& stage) {
   if (!is_library_call(stage)) return false;
   const std::string_view name = stage.callee->name;
   return (has_role(name, Role::drops_items) && has_role(name, Role::lazy_stage)) || name == "withFile" ||
-         name == "fillMissing" || extends_rows(*stage.callee);
+         name == "fillMissing" || !parts_of_merge(result_of_mapping(*stage.callee)).empty();
 }
 
 }  // namespace m31::code

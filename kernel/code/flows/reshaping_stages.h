@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "kernel/types/core.h"
 
@@ -26,7 +27,11 @@ std::string identity_of_changes(const core::Expr& call);
 bool has_lasting_columns(const core::Expr& stream);
 bool keeps_lasting_columns(const core::Expr& stage);  // Its result has them if its input does.
 
-// Returns the type of the records, if the stage is the `map` that `keepColumns` has become. Otherwise it returns null.
-const types::Type* projected_row(const core::FnInstance& stage);
+// These are the parts of a record literal, in their order: records of fields, and Any for `...row`.
+using RecordParts = std::vector<const types::Type*>;
+// Returns nothing unless the stage is like `map(r => {...r, more: 1})`, or is the `map` that `keepColumns` has become.
+RecordParts parts_of_mapped_rows(const core::FnInstance& stage);
+// Returns the parts of a literal that does what `first` and then `second` do. Either may be empty.
+RecordParts composed_parts(const RecordParts& first, const RecordParts& second);
 
 }  // namespace m31::code

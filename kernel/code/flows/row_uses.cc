@@ -85,7 +85,9 @@ constexpr Move moves[] = {
     {"parts.take", 0, "", "", nowhere},  // The other form of the flow makes the same use of the rows.
     {"reverse.list", 0, "", ""},
     {"rows.asSource", 0, "", "", nowhere},
+    {"rows.mapped", 0, "", "", nowhere},
     {"rows.none", 0, "", ""},
+    {"rows.note", 0, "", "", nowhere},
     {"rows.orColumns", 0, "", ""},
     {"rows.require", 0, "", "", nowhere},
     {"rows.source", 0, "", "", nowhere},

@@ -8,6 +8,7 @@
 #include "kernel/dataflow/keyed/word_lists.h"
 #include "kernel/dataflow/part_files/exchanged_save.h"
 #include "kernel/dataflow/splits/mapper.h"
+#include "kernel/formats/derived_columns.h"
 #include "kernel/formats/saving/row_fields.h"
 #include "kernel/formats/saving/saver.h"
 #include "kernel/vm/empty_table.h"
@@ -164,8 +165,9 @@ NativeStatus save_columns(NativeCall& call) {
 NativeStatus declare_saved_types(NativeCall& call) {
   const types::Type* record = call.types[1]->args[0];
   if (call.types[1]->kind == types::TypeKind::stream) {
-    const auto* const reader = native_object<RowStream>(call.args[1]);
+    const RowStream* const reader = DerivedColumns::reader_of(call.args[1]);
     record = reader ? reader->declared_type() : nullptr;
+    if (const auto* const derived = native_object<DerivedColumns>(call.args[1])) record = derived->mapped(record);
   }
   return record ? change_saver(call, [&](RowEncoder& encoder) { encoder.declare_types(record); }) : done(call, 0);
 }

@@ -2,6 +2,7 @@
 
 #include "kernel/data/codec.h"
 #include "kernel/dataflow/splits/split_codec.h"
+#include "kernel/formats/derived_columns.h"
 #include "kernel/formats/parquet/parquet_stream.h"
 #include "kernel/words/streams/one_text.h"
 #include "kernel/words/streams/record_stream.h"
@@ -116,6 +117,8 @@ std::optional<StreamRecord> record_of_stream(vm::HostObject& object, StreamOrigi
         .reader = SavedReader::lazy, .input = SavedInput::ended, .content = codec::encode(*lazy), .use = lazy->use};
   if (auto* const texts = dynamic_cast<TextStream*>(&object)) return record_of_texts(*texts, origins);
   if (auto* const rows = dynamic_cast<RowStream*>(&object)) return record_of_rows(*rows, origins);
+  // Nothing reads from this, so it does not count as a lost input.
+  if (dynamic_cast<DerivedColumns*>(&object)) return StreamRecord{SavedReader::items, SavedInput::ended};
   if (object.items()) return StreamRecord{SavedReader::items};
   const auto* const source = dynamic_cast<const vm::ChunkSource*>(&object);
   if (!source) return std::nullopt;

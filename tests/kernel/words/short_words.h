@@ -256,6 +256,8 @@ inline const std::set<std::string_view> short_words = {
     "sum.tuple",
     "sum.merge",
     "rows.needed",
+    "rows.mapped",
+    "rows.note",
     "rows.only",
     "rows.source",
     "rows.withColumnType",
