@@ -50,7 +50,6 @@ class ColumnSource : public DivisibleSource {
   // REQUIRES: nothing was polled.
   virtual State set_conditions(Fibril& fibril, std::vector<data::RowCondition> conditions) = 0;
   virtual std::string_view refusal() const = 0;  // Unless it is empty, the files belong to a table that cannot be read.
-  virtual std::vector<std::string> columns_of_table() const = 0;  // A table's log may name them, even without files.
   // Returns a source with one count that has all columns of the same files, from their first row on.
   // REQUIRES: the files have inputs.
   virtual ColumnSource* reopen() const = 0;

@@ -361,7 +361,7 @@ class Requests(BucketTest):
         self.assertEqual(len(self.take_fetched()), 1)
 
     @unittest.skipUnless(shell.HAS_DUCKDB, "needs duckdb")
-    def test_a_parquet_column_in_another_folder_still_hides_the_key(self):
+    def test_a_parquet_column_in_another_folder_is_still_checked(self):
         for save_to, files, folder in [("host", "files", "t"),
                                        ("fs", "fs.files", "/t")]:
             self.assert_prints(f"""
@@ -369,8 +369,9 @@ class Requests(BucketTest):
 {save_to}.write("{folder}/k=30/p.parquet", "damaged")
 print({files}("{folder}") | parquet | filter(r => r.k == 7) | sumBy(.n))
 [{{k: 7, n: 10}}] | {save_to}.save("{folder}/k=30/p.parquet")
-print({files}("{folder}") | parquet | filter(r => r.k == 7) | sumBy(.n))
-""", "1\n11")
+try: {files}("{folder}") | parquet | filter(r => r.k == 7) | sumBy(.n)
+catch (e: BadData): print("contradicts the key" in e.message)
+None""", "1\nTrue")
         self.write("t/k=3/p.parquet", "damaged")
         self.assert_fails(self.code('files("t") | parquet'
                                     " | filter(r => r.k == 7) | count"), "k=3")

@@ -107,6 +107,12 @@ class Logs(DeltaTest):
         for source in self.sources("t"):
             self.assert_prints(source + " | parquet | count", "0")
             self.assert_prints(source + " | parquet | toCsv", "k,n,later")
+            self.assert_ok(self.code(
+                source + ' | parquet | host.save("o.parquet")'))
+            self.duck("copy (select column_type from (describe 'o.parquet') "
+                      "where column_name = 'n') to 'type' (header false)")
+            self.assertEqual(pathlib.Path(self.path("type")).read_text(),
+                             "BIGINT\n")
 
     def test_the_log_applies_however_the_files_are_named(self):
         os.mkdir(self.path("t/k=x"))

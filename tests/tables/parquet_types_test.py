@@ -25,10 +25,11 @@ class AwkwardColumns(WithDuckDB):
         self.assertEqual((done.text, done.complaint),
                          ("[(1.5, [{n: 1, N: 0.1}]), (-20.25, [])]\n", ""))
 
-    def test_lost_digits_are_reported(self):
-        done = self.code(ROWS + " | sumBy(.long)")
-        self.assertAlmostEqual(float(done.text), 1.234567890123457, 14)
-        self.assertIn("`long` has a DECIMAL", done.complaint)
+    def test_digits_that_cannot_be_read_are_an_error(self):
+        for stages in "sumBy(.long)", "list", 'host.save("o.csv")':
+            self.assert_fails(self.code(f"{ROWS} | {stages}"),
+                              "`long` is a DECIMAL", "`dropColumns`")
+        self.assert_prints(ROWS + ' | dropColumns(["long"]) | list | len', "2")
 
     def test_names_that_differ_in_case(self):
         self.assert_prints(ROWS + " | sumBy(.T)", "601")

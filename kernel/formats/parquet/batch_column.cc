@@ -6,6 +6,9 @@
 #include <array>
 #include <bit>
 #include <charconv>
+#include <chrono>
+#include <ranges>
+#include <sstream>
 #include <utility>
 
 #include "kernel/base/cancel.h"
@@ -194,6 +197,22 @@ bool BatchColumn::read_cell(std::size_t row, Cell& cell) const {
     default:
       return false;
   }
+}
+
+bool BatchColumn::contradicts_key(const std::optional<std::string>& key) const {
+  if (kind_ != ColumnKind::text && kind_ != ColumnKind::integer && kind_ != ColumnKind::date) return false;
+  const std::string text = key.value_or("");  // Hive writes an empty string like a null.
+  std::istringstream spelling(text);
+  std::int64_t number = 0;
+  std::chrono::sys_days day;
+  const bool is_read =
+      !(kind_ == ColumnKind::date ? spelling >> std::chrono::parse("%F", day) : spelling >> number).fail();
+  if (kind_ == ColumnKind::date) number = day.time_since_epoch().count();
+  return std::ranges::any_of(std::views::iota(0uz, rows_), [&](std::size_t row) {
+    if (is_null(row)) return key.has_value();
+    if (kind_ == ColumnKind::text) return text_.substr(begin_of(row), end_of(row) - begin_of(row)) != text;
+    return !is_read || digits_at(row) != number;
+  });
 }
 
 const types::Type* BatchColumn::declared_type(const MomentTypes& moments) const {

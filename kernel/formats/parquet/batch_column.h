@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <tuple>
@@ -43,6 +44,8 @@ class BatchColumn {
   bool is_blank() const { return kind_ == data::ColumnKind::none; }
   // Returns false unless the value is None, a Bool, a string, or a number that needs no text.
   bool read_cell(std::size_t row, Cell& cell) const;
+  // Returns whether a cell differs from the key of a folder. Only strings, integers and dates have one spelling there.
+  bool contradicts_key(const std::optional<std::string>& key) const;
   vm::Slot make(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;  // Returns an Any. May collect.
   const types::Type* declared_type(
       const MomentTypes& moments) const;  // Returns the type of its values other than None.

@@ -80,23 +80,29 @@ std::string FileColumns::add_kind(const std::string& name, const BatchColumn& co
       name, values, std::exchange(known->values, {}));
 }
 
-std::vector<std::string> FileColumns::add_keys(const std::string& file, const std::vector<std::string>& columns) {
-  std::vector<std::string> warnings;
+void FileColumns::add_keys(const std::string& file, const std::vector<std::string>& columns) {
   for (const auto& [name, value] : data::folder_keys_of(file)) {
     auto key = std::ranges::find(keys_, name, &Key::name);
     if (key == keys_.end() && keys_.size() < united_columns_max) key = keys_.insert(key, Key{name});
-    if (key == keys_.end() || key->is_mixed()) continue;
-    if (std::ranges::count(columns, name) == 0)
-      key->has_file_without_column = true;
-    else if (key->file_with_column.empty())
-      key->file_with_column = file;
-    if (key->is_mixed())
-      warnings.push_back(fmt::format(
-          "parquet: {}: the column `{}` overrides the key of its folder, but other files lack that column, so a filter "
-          "that skips folders may miss rows; remove or rename the column, or add it to all files",
-          key->file_with_column, name));
+    if (key != keys_.end() && !std::ranges::contains(columns, name)) key->has_file_without_column = true;
   }
-  return warnings;
+}
+
+std::string FileColumns::check_keys(const std::string& file, const BatchColumn& rows) {
+  add_keys(file, rows.names());
+  for (const auto& [name, value] : data::folder_keys_of(file)) {
+    const auto key = std::ranges::find(keys_, name, &Key::name);
+    if (key == keys_.end()) continue;
+    const std::size_t own = std::ranges::find(rows.names(), name) - rows.names().begin();
+    if (key->contradicting_file.empty() && own < rows.names().size() && rows.field(own).contradicts_key(value))
+      key->contradicting_file = file;
+    if (key->has_file_without_column && !key->contradicting_file.empty())
+      return fmt::format(
+          "parquet: {}: the column `{}` contradicts the key of its folder, which other files rely on; move the rows "
+          "to their folders, or rename the column",
+          key->contradicting_file, name);
+  }
+  return {};
 }
 
 }  // namespace m31::words

@@ -29,8 +29,10 @@ class FileColumns {
   // Returns a warning if a column of these rows had values of another kind before, and otherwise an empty string.
   std::string add_kind(const std::string& name, const BatchColumn& column);
 
-  // Returns a warning for each key that has now turned out to be a column of only some of the files below its folders.
-  std::vector<std::string> add_keys(const std::string& file, const std::vector<std::string>& columns);
+  // Filters skip folders by their keys. So if some files rely on a key, the others must not contradict theirs.
+  // The second returns an error once that has turned out to be broken, and otherwise an empty string.
+  void add_keys(const std::string& file, const std::vector<std::string>& columns);
+  std::string check_keys(const std::string& file, const BatchColumn& rows);
 
  private:
   struct Kind {
@@ -39,11 +41,10 @@ class FileColumns {
     auto fields() { return std::tie(column, values); }
   };
   struct Key {
-    std::string name, file_with_column;
+    std::string name, contradicting_file;
     bool has_file_without_column = false;
-    bool is_mixed() const { return has_file_without_column && !file_with_column.empty(); }
     bool operator==(const Key&) const = default;
-    auto fields() { return std::tie(name, file_with_column, has_file_without_column); }
+    auto fields() { return std::tie(name, contradicting_file, has_file_without_column); }
   };
   std::vector<Key> keys_;
   std::vector<std::string> names_;

@@ -158,9 +158,7 @@ NativeStatus ParquetStream::read_type(NativeCall& call, const types::Type*& row,
     if (const NativeStatus status = find_row(call, found); status != NativeStatus::done) return status;
     next_row_ -= found ? 1 : 0;
   }
-  const std::vector<std::string> logged =
-      columns_ && !row_type_ ? columns_->columns_of_table() : std::vector<std::string>();
-  row = logged.empty() ? row_type_ : RowShape::of_cells(logged).type();
+  row = row_type_;
   may_grow = true;
   return NativeStatus::done;
 }
@@ -229,7 +227,10 @@ NativeStatus ParquetStream::read_batch(NativeCall& call) {
                       fmt::format("parquet: cannot read {}: DuckDB has sent rows that cannot be decoded",
                                   file_.empty() ? "the input" : file_));
   }
-  for (const std::string& warning : all_columns_.add_keys(file_, rows_.names())) vm::warn(call.fibril, warning);
+  if (const std::string conflict = all_columns_.check_keys(file_, rows_); !conflict.empty()) {
+    row_count_ = next_row_ = 0;
+    return call.raise(ErrorKind::bad_data, conflict);
+  }
   for (const std::uint32_t i : filled_)
     if (const std::string change = all_columns_.add_kind(rows_.names()[i], rows_.field(i)); !change.empty())
       vm::warn(call.fibril, fmt::format("parquet: {}: {}", file_, change));
@@ -271,7 +272,7 @@ NativeStatus ParquetStream::survey_files(NativeCall& call) {
     const SurveyedFile file = SurveyedFile::of(survey_->take().view());
     all_columns_.add_names(file);
     select_changing_columns(file);
-    for (const std::string& warning : all_columns_.add_keys(file.path, file.columns)) vm::warn(call.fibril, warning);
+    all_columns_.add_keys(file.path, file.columns);
   }
   survey_.reset();
   return NativeStatus::done;

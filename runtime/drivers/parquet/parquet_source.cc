@@ -131,7 +131,6 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
     sample_.reset();
     if (const State state = check_skipped_files(fibril); state != State::end) return state;
     if (can_prune()) {
-      if (pruning_->needs_sample() && !can_check_footers()) warn_of_unchecked_files(fibril);
       texts_ = pruning_->kept();
       // The decoder would give up at the first condition on a column that is not in the file.
       std::erase_if(conditions, [&](const data::RowCondition& each) { return pruning_->has_used(each.column); });
@@ -142,13 +141,6 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
     return State::end;
   }
   std::string_view refusal() const override { return files().flow()->tables.refusal; }
-  std::vector<std::string> columns_of_table() const override {
-    const auto& schemas = files().flow()->tables.schemas;
-    std::vector<std::string> names;
-    for (const TableColumn& column : schemas.empty() ? std::span<const TableColumn>() : schemas[0])
-      names.push_back(column.name);
-    return names;
-  }
   FlowSource& files() const override { return *flow_->files; }
   ColumnSource* reopen() const override { return new ParquetSource(files(), flow_->reader, true); }
   ColumnSource* open_survey() const override {
@@ -213,20 +205,6 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
     return files().flow()->from == Flow::From::files || files().flow()->from == Flow::From::stored;
   }
 
-  void warn_of_unchecked_files(vm::Fibril& fibril) const {
-    const std::string_view sample = files().text_name(pruning_->kept().front()), write = write_id_of(sample);
-    const auto is_like_sample = [&](std::size_t text) {
-      const std::string_view name = files().text_name(text);
-      return !write.empty() && write_id_of(name) == write && table_folder_of(name) == table_folder_of(sample);
-    };
-    if (std::ranges::all_of(pruning_->skipped(), is_like_sample)) return;
-    vm::warn(fibril,
-             fmt::format("parquet: {}: the filter skipped folders by their names, so it misses rows if files there "
-                         "have their own column `{}` with other values; `parquet | count` checks all files, and "
-                         "naming the folders in the path avoids this message",
-                         table_folder_of(sample), fmt::join(pruning_->used_keys(), "` or `")));
-  }
-
   // A damaged file ends a survey, so another survey begins after it.
   State check_skipped_files(vm::Fibril& fibril) {
     while ((footers_ || !unchecked_.empty()) && can_prune()) {
@@ -271,6 +249,8 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
       if (sent_schema != logged->schema) orders.back().table_columns = tables.schemas[logged->schema];
       sent_schema = logged->schema;
     }
+    if (texts_.empty() && !tables.schemas.empty())
+      orders.push_back({.way = FileOrder::Way::absent, .table_columns = tables.schemas[0]});
     return orders;
   }
 

@@ -2,7 +2,7 @@
 //
 // A file's own column hides a key of the same name, and a column that the program uses may only occur in the files that
 // would be left out. So the columns of one remaining file have to be known first, unless a Delta log describes it.
-// The Parquet reader also checks that no skipped file has a column that hides its key. In a bucket, it warns instead.
+// The Parquet reader also checks that no skipped file has a column that hides its key, except in a bucket.
 #pragma once
 
 #include <deque>
@@ -21,7 +21,6 @@ class FilePruning {
 
   const std::deque<std::size_t>& kept() const { return kept_; }  // One file stays, for its columns and its errors.
   const std::deque<std::size_t>& skipped() const { return skipped_; }
-  const std::set<std::string>& used_keys() const { return used_keys_; }
   bool has_used(const std::string& key) const { return used_keys_.contains(key); }
   bool needs_sample() const { return !used_keys_.empty() && !is_one_table_; }  // That is the first file that is kept.
   void add_columns(std::span<const std::string> of_sample) {

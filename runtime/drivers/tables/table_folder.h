@@ -45,19 +45,6 @@ inline std::optional<std::string_view> version_of_part(std::string_view path) {
   return name[number_end] == '-' && is_save_version(version) ? std::optional(version) : std::nullopt;
 }
 
-// Spark, pyarrow and M31 put the identifier of a write into the names of its files, which all have the same columns.
-// Returns that UUID or version, or an empty string.
-inline std::string_view write_id_of(std::string_view path) {
-  if (const auto version = version_of_part(path)) return *version;
-  constexpr std::string_view shapes[] = {"xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx", "xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"};
-  const auto fits = [](char c, char shape) {
-    return shape == '-' ? c == '-' : std::string_view("0123456789abcdef").contains(c);
-  };
-  for (const std::string_view shape : shapes)
-    if (const auto found = std::ranges::search(name_in(path), shape, fits)) return {found.begin(), found.end()};
-  return {};
-}
-
 // Returns whether a save replaces this file together with others.
 inline bool is_part_of_table(std::string_view path) { return version_of_part(path) || is_key_folder(folder_in(path)); }
 

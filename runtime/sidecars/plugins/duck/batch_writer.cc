@@ -63,7 +63,8 @@ double widened(float narrow) {
 
 class ColumnWriter {
  public:
-  ColumnWriter(void* vector, const SchemaNode& schema, SentColumn& column, Rows rows, bool is_run, std::string& to)
+  ColumnWriter(void* vector, const SchemaNode& schema, const SentColumn& column, Rows rows, bool is_run,
+               std::string& to)
       : vector_(vector),
         type_(owned_type(call<void*>("duckdb_vector_get_column_type", vector))),
         values_(call<void*>("duckdb_vector_get_data", vector)),
@@ -263,9 +264,10 @@ class ColumnWriter {
       std::from_chars(text,
                       std::to_chars(text, std::end(text), given, std::chars_format::general, exact_decimal_digits).ptr,
                       rounded);
-      const bool is_short = std::fabs(rounded - given) <= std::fabs(given) * relative_error_max;
-      column_.has_lost_digits |= !is_short;
-      return is_short ? rounded : given;
+      if (std::fabs(rounded - given) <= std::fabs(given) * relative_error_max) return rounded;
+      throw Error("the column `" + column_.name +
+                  "` is a DECIMAL of more than 38 digits, of which only 15 can be read; leave it out with "
+                  "`dropColumns`, or read the file with `duck.query`, which rounds it to a Float");
     });
   }
 
@@ -361,7 +363,7 @@ class ColumnWriter {
   const void* const values_;
   const std::uint64_t* valid_;  // It is null if no row is.
   const SchemaNode& schema_;
-  SentColumn& column_;  // The vector is this column, or a part of it.
+  const SentColumn& column_;  // The vector is this column, or a part of it.
   const Rows rows_;
   const bool is_run_;  // The rows are consecutive.
   std::string& to_;
@@ -388,15 +390,15 @@ bool can_write_column(void* type) {
 
 void write_row_numbers(void* chunk, Rows rows, std::string& to) {
   const std::uint64_t last = call<std::uint64_t>("duckdb_data_chunk_get_column_count", chunk) - 1;
-  SentColumn column;
+  const SentColumn column;
   ColumnWriter(call<void*>("duckdb_data_chunk_get_vector", chunk, last), SchemaNode(), column, rows, true, to).write();
 }
 
-void write_chunk(void* chunk, std::vector<SentColumn>& columns, Rows rows, std::string& to) {
+void write_chunk(void* chunk, std::span<const SentColumn> columns, Rows rows, std::string& to) {
   (to += static_cast<char>(ColumnKind::record)) += '\0';
   data::write_varint(columns.size(), to);
   std::uint64_t next = 0;
-  for (SentColumn& column : columns) {
+  for (const SentColumn& column : columns) {
     data::write_sized(column.name, to);
     if (column.schema)
       ColumnWriter(call<void*>("duckdb_data_chunk_get_vector", chunk, next++), *column.schema, column, rows, true, to)

@@ -15,13 +15,13 @@ namespace m31::duck {
 struct SentColumn {
   std::string name;
   const SchemaNode* schema = nullptr;  // Without one, the column is null, and is not in the chunk.
-  bool has_lost_digits = false;        // write_chunk sets this for a wide decimal that no Float holds.
 };
 
 // Returns whether a column of this type can be written as it is. Any other has to be cast to a string.
 bool can_write_column(void* type);
-// Appends these consecutive rows of the first columns of the chunk, as one record column.
-void write_chunk(void* chunk, std::vector<SentColumn>& columns, std::span<const std::uint64_t> rows, std::string& to);
+// Appends these consecutive rows of the first columns of the chunk, as one record column. Throws Error.
+void write_chunk(void* chunk, std::span<const SentColumn> columns, std::span<const std::uint64_t> rows,
+                 std::string& to);
 // Appends them from its last column.
 void write_row_numbers(void* chunk, std::span<const std::uint64_t> rows, std::string& to);
 

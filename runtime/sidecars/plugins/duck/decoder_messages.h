@@ -36,7 +36,8 @@ struct FileOrder {
     opened,    // The name is a path. A decoder that can open no file fetches it instead.
     streamed,  // All of its bytes follow as `data`, up to `end_of_data`.
     fetched,   // The decoder asks for the bytes that it needs.
-    last = fetched
+    absent,    // There is no file, and `table_columns` describes a table without rows.
+    last = absent
   } way = Way::opened;
   std::string name;
   bool is_last = false;  // It is the last file of the flow.

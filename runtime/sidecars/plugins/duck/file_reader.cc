@@ -90,6 +90,7 @@ class FileReader {
   void read_file(runtime::FileOrder order) {
     if (!order.table_columns.empty()) table_columns_ = std::exchange(order.table_columns, {});
     order_ = std::move(order);
+    if (order_.way == runtime::FileOrder::Way::absent) return describe_table();
     keys_ = data::folder_keys_of(order_.name);
     if (!opens_files_ && order_.way == runtime::FileOrder::Way::opened) order_.way = runtime::FileOrder::Way::fetched;
     send(runtime::duck_frame(DuckFrame::file, order_.name));
@@ -188,7 +189,8 @@ class FileReader {
   void send_rows() {
     RowFilter filter(connection_, *file_);
     const std::string selected = select_columns(filter);
-    if (!selection_.has_rows) return keeps_warnings() ? send_kinds(selected) : send_batch(nullptr, {});
+    if (!selection_.has_rows)
+      return keeps_warnings() ? send_kinds(selected + file_->from_clause()) : send_batch(nullptr, {});
     const RowSpan span = file_->begin_reading(order_, wanted_leaves_);
     if (std::ranges::none_of(columns_, &SentColumn::schema)) return send_blank_rows(span);
     filter.keep_only(span);
@@ -196,7 +198,7 @@ class FileReader {
     earlier_rows_ = span.begin;
     scan_chunks(connection_, selected + (is_filtered_ ? ", file_row_number" : ""),
                 file_->from_clause() + filter.where(), [this](void* chunk) { send_chunk(chunk); });
-    if (earlier_rows_ == span.begin) send_kinds(selected);
+    if (earlier_rows_ == span.begin) send_kinds(selected + file_->from_clause());
   }
 
   void send_chunk(void* chunk) {
@@ -208,8 +210,19 @@ class FileReader {
   // A batch without rows still describes the columns.
   void send_kinds(const std::string& selected) {
     is_filtered_ = false;
-    Result kinds(connection_, "select " + selected + file_->from_clause() + " limit 0", Result::Rows::streamed);
+    Result kinds(connection_, "select " + selected + " limit 0", Result::Rows::streamed);
     send_batch(kinds.empty_chunk().get(), {});
+  }
+
+  void describe_table() {
+    static const SchemaNode computed;
+    std::string selected;
+    columns_.clear();
+    for (const runtime::TableColumn& column : table_columns_) {
+      columns_.push_back({column.name, &computed});
+      selected += "null::" + column.type + ", ";
+    }
+    send_kinds(selected);
   }
 
   // The footer says how many rows there are.
@@ -234,9 +247,6 @@ class FileReader {
     data::write_varint(rows.size(), batch_);
     write_chunk(chunk, columns_, rows, batch_);
     if (is_filtered_) write_row_numbers(chunk, rows, batch_);
-    for (const SentColumn& column : columns_)
-      if (column.has_lost_digits)
-        warn_once("the column `" + column.name + "` has a DECIMAL of more than 38 digits, which is rounded to a Float");
     if (batch_.size() > usual_batch_bytes_max && rows.size() > 1) {
       const std::size_t step = std::max<std::size_t>(rows.size() * (usual_batch_bytes_max / 2) / batch_.size(), 1);
       for (std::size_t at = 0; at < rows.size(); at += step)
