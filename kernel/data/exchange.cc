@@ -301,8 +301,11 @@ std::expected<void, std::string> CellWriter::write_cell(const Type* declared, co
   const Part cell = part_of(declared, whole);
   switch (cell.type->kind) {
     case TypeKind::none: return {};        // an empty cell
-    case TypeKind::string:
-    case TypeKind::bytes: write_text(cell.value->text.view()); return {};
+    case TypeKind::bytes:
+      if (!words::is_valid(cell.value->text.view()))
+        return std::unexpected("Bytes that are not UTF-8 cannot be a cell of CSV or TSV; convert them with `base64`");
+      [[fallthrough]];
+    case TypeKind::string: write_text(cell.value->text.view()); return {};
     case TypeKind::int_:
       if (!keeps_text(static_cast<CellFormat>(cell.value->tag))) {
         char digits[24];

@@ -126,6 +126,34 @@ class Copies(WithDuckDB):
                         't = same(files("a.parquet") | parquet | list)',
                         expected, M31_PYTHON=FULL_PYTHON)
 
+    def test_other_types_come_back_where_they_are_declared(self):
+        declared = """type Row = {d: Duration, b: Bytes, l: List[Int?]}
+rows = [Row(90min + 1ns, b"\\x00\\xff", [1, None]), Row(-5s, b"", [])]
+"""
+        self.assert_prints(declared + """rows | host.save("a.jsonl")
+list(files("a.jsonl") | json(Row)) == rows""", "True")
+        self.assert_prints(declared + """plain = rows | map(r => {r.b, r.l})
+plain | host.save("a.parquet")
+show(list(files("a.parquet") | parquet)) == show(plain)""", "True")
+        for name, said in ("parquet", "`d`: Parquet has"), ("csv", "base64"):
+            self.assert_fails(self.code(
+                f'{declared}rows | host.save("b.{name}")'), said)
+            self.assertFalse(os.path.exists(self.path(f"b.{name}")))
+
+    def test_a_workbook_keeps_durations_and_instants(self):
+        self.assert_prints("""at = time.at(2026, 7, 5, 10, zone: "Europe/Oslo")
+rows = [{a: 90min, b: at, c: time.inZone(at, "America/St_Johns")}]
+rows | host.save("a.xlsx")
+back = xlsx(host.readBytes("a.xlsx"))[0]
+print(back.a, back.b, back.c)
+toXlsx([{d: -5s, e: 1ns, t: at + 1ns}]) | xlsx | toCsv""",
+                           "1h 30min 2026-07-05T10:00:00+02:00 "
+                           "2026-07-05T05:30:00-02:30\nd,e,t\n"
+                           "-5s,1ns,2026-07-05T10:00:00.000000001+02:00")
+        cell = openpyxl.load_workbook(self.path("a.xlsx")).active["B2"]
+        self.assertEqual(cell.value, datetime.datetime(2026, 7, 5, 10))
+        self.assertIn("+02:00", cell.number_format)
+
     def test_long_numbers_in_much_json_keep_their_digits(self):
         lines = ['{"a":1.5,"b":"12345678901234567890.1"}\n'] * 200_000
         lines[-2] = '{"a":12345678901234567.89,"b":0.12345678901234567891}\n'
@@ -161,6 +189,13 @@ class Columns(shell.ShellTest):
                 ('renameColumns(["a": "b", "b": "a"])', "b,a,c"),
                 ('renameColumns(n => "x" + n)', "xa,xb,xc"),
                 ('keepColumns(split("c a"))', "c,a"),
+                ('keepColumns(["c", "a"]) | take(1)', "c,a"),
+                ('keepColumns(["c", "a"]) | dropColumns(["c"])', "a"),
+                ('dropColumns(["b"]) | take(900)', "a,c"),
+                ("map(r => {z: 1, ...r, a: 2.5}) | take(1)", "z,a,b,c"),
+                ('dropColumns(["b"]) | map(r => {...r, b: 1})', "a,c,b"),
+                ("map(r => {...r, z: 1}) | renameColumns(upper) | "
+                 "map(r => {...r, y: 1}) | sortBy(.A)", "A,B,C,Z,y"),
                 ('withFile | dropColumns(["a"]) | renameColumns(upper)',
                  "B,C,FILE")], ["r.a > 5", "r.a < 5"], ["50", "50000"]):
             with self.subTest(stages, test=test, split=split):

@@ -61,7 +61,8 @@ class Table:
         self.keys = chance.choices(chance.sample(KEYS, 3), k=self.count)
         self.columns = [
             make_column(chance, i, kind, self.count, ending)
-            for i, kind in enumerate(chance.sample(list(VALUES), len(VALUES)))]
+            for i, kind in enumerate(chance.sample(list(VALUES), len(VALUES)))
+            if (kind, ending) != ("Duration", "parquet")]  # It is refused.
 
     def fields(self, type_of=lambda c: c.type + "?" * c.has_gaps):
         return "id: Int, " + ", ".join(f"{each.name}: {type_of(each)}"
@@ -95,9 +96,8 @@ class Table:
             gap = '""'
             value = {"String": "x", "Bytes": "text(x)",
                      "Duration": "show(x)"}.get(column.type, "toJson(x)")
-        elif self.ending == "parquet":
-            value = {"Duration": "x / 1s", "Point": "{x.x, x.on, x.tags}"
-                     }.get(column.type, "x")
+        elif self.ending == "parquet" and column.type == "Point":
+            value = "{x.x, x.on, x.tags}"
         if column.has_gaps:
             return f"(if x == None: show({gap}) else: show({value}))"
         return f"show({value})"

@@ -90,11 +90,11 @@ print(toJson(nulls) == toJson([name: None for name in keys(a)]))
         self.assertEqual(read[0], {"a": 1.0, "o": {"p": [1.0], "q": None},
                                    "it's \"b\"": None})
 
-    def test_our_times_and_durations(self):
+    def test_our_times(self):
         self.assertEqual(self.as_pyarrow_reads(
-            '[{at: time.at(time.date(2026, 1, 5), 9, zone: "Asia/Tokyo"), '
-            "d: -1500ms}]")["rows"],
-            [{"at": "2026-01-05 00:00:00+00:00", "d": -1.5}])
+            '[{at: time.at(time.date(2026, 1, 5), 9, zone: "Asia/Tokyo")}]'
+        )["rows"],
+            [{"at": "2026-01-05 00:00:00+00:00"}])
 
     def test_generated_tables_pass_through_it_unchanged(self):
         tables = generated_tables.generate("parquet")

@@ -4,6 +4,7 @@
 #include <unordered_map>
 
 #include "kernel/base/utf8.h"
+#include "kernel/data/cell_text.h"
 #include "kernel/data/column_names.h"
 #include "kernel/data/moment.h"
 #include "kernel/data/packed_table.h"
@@ -34,12 +35,15 @@ std::string_view rounded_digits_of(Slot cell) {
   return data::is_rounded_as_float(digits) ? digits : "";
 }
 
-// A workbook has neither offsets nor parts of a millisecond, which the copy of a cell must not lose.
+// A workbook has no parts of a millisecond, and shows no negative Duration. It only has an offset in the format of a
+// cell, which other programs would drop from the copy of a table.
 bool is_unfit_for_sheet(Slot cell) {
-  const auto [type, time] = vm::held(cell);
-  return vm::cell_format(cell) != 0 && data::is_time(type) &&
-         (vm::text_of(vm::field_slot(time, 1)) != "UTC" ||
-          static_cast<std::int64_t>(vm::field_slot(time, 0)) % 1'000'000 != 0);
+  constexpr std::int64_t ms_ns = 1'000'000, duration_ns_max = ms_ns * 86'400'000 * 100'000;
+  const auto [type, value] = vm::held(cell);
+  if (const auto ns = static_cast<std::int64_t>(value); type->kind == TypeKind::duration)
+    return ns < 0 || ns > duration_ns_max || ns % ms_ns != 0;
+  return data::is_time(type) && (static_cast<std::int64_t>(vm::field_slot(value, 0)) % ms_ns != 0 ||
+                                 (vm::cell_format(cell) != 0 && vm::text_of(vm::field_slot(value, 1)) != "UTC"));
 }
 
 // How the cells of one column are packed.
@@ -81,7 +85,8 @@ class ColumnPacker {
       case TypeKind::boolean:
         return {Packed::Kind::boolean, value};
       case TypeKind::duration:
-        return {Packed::Kind::duration, value};
+        if (!has_unfit_times_) return {Packed::Kind::duration, value};
+        return {Packed::Kind::text, 0, room = data::cell_text(type, vm::read(type, value))};
       case TypeKind::string:
         return {Packed::Kind::text, 0, vm::text_of(value)};
       case TypeKind::bytes:
@@ -215,7 +220,8 @@ NativeStatus unpack_table(NativeCall& call) {
 }
 
 // args: the columns of a sheet, which no program has seen. As in CSV, NA and its like become None unless the column is
-// text, and a string that spells a number is ordered by its value. Times have no zone there.
+// text, and a string that spells a number is ordered by its value. Times have no zone there, unless
+// their format shows an offset.
 NativeStatus mark_sheet_cells(NativeCall& call) {
   for (const vm::MapEntry& column : vm::entries_of(call.args[0])) {
     vm::note_cancellable_work(sizeof(vm::Box) * vm::list_count(column.value));
@@ -226,7 +232,9 @@ NativeStatus mark_sheet_cells(NativeCall& call) {
     for (const Slot cell : cells) {
       data::CellNumber number;
       has_values |= cell && !is_string(cell);
-      if (data::is_time(vm::held(cell).type)) vm::object(cell)->header |= Slot{data::clock_cell} << 16;
+      if (const auto [type, time] = vm::held(cell);
+          data::is_time(type) && vm::text_of(vm::field_slot(time, 1)) == "UTC")
+        vm::object(cell)->header |= Slot{data::clock_cell} << 16;
       if (!is_string(cell) || vm::is_outlier(cell) || data::is_missing(text_in(cell))) continue;
       if (data::read_number(text_in(cell), number) || data::is_code(text_in(cell)))
         vm::object(cell)->header |= Slot{data::numeral_cell} << 16;

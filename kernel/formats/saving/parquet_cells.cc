@@ -213,10 +213,10 @@ bool ParquetType::add_scalar(vm::Held x, vm::Slot box, BatchBuilder::Place to) {
                   vm::float_of(x.value), data::keeps_text(format) ? vm::text_of_cell(box, room) : ""},
                  to);
     case TypeKind::duration:
-      // Parquet's INTERVAL has no sign, and no part of a millisecond, so it is saved as seconds.
+      if (format != data::clock_cell || whole % 1000 != 0) return false;  // Only a time of day has a type.
       widen(Kind::real);
       has_binary_ = true;
-      note_clock(format == data::clock_cell && whole % 1000 == 0);
+      note_clock(true);
       to.add_integer(ColumnKind::duration, whole);
       return true;
     case TypeKind::string:

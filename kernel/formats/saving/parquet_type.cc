@@ -115,9 +115,9 @@ void ParquetType::add_json(vm::Held declared, std::string& json, unsigned level)
     case TypeKind::int_:
     case TypeKind::float_:
       return add_number(x, x.box, json);
-    case TypeKind::duration:  // Parquet's INTERVAL has no sign, and no part of a millisecond.
-      json += fmt::format("{}", static_cast<double>(static_cast<std::int64_t>(x.value)) / 1e9);
-      return widen_for_real(0);
+    case TypeKind::duration:  // Parquet's INTERVAL has no sign and no part of a millisecond, and few programs read it.
+      throw UnsavableRow{
+          "Parquet has no type for a Duration; save a number of seconds, as in `map(r => {...r, wait: r.wait / 1s})`"};
     case TypeKind::string:
       return add_string(x, x.box, json);
     case TypeKind::bytes:

@@ -49,4 +49,15 @@ std::size_t code_digits_of_format(std::string_view code) {
   return is_code ? code.size() : 0;
 }
 
+std::int16_t offset_minutes_of_format(std::string_view code) {
+  constexpr std::string_view shape = "+00:00\"";
+  const std::string_view end = code.substr(code.size() - std::min(code.size(), shape.size()));
+  const auto fits = [](char c, char like) {
+    return like == '0' ? c >= '0' && c <= '9' : c == like || (like == '+' && c == '-');
+  };
+  if (!std::ranges::equal(end, shape, fits)) return 0;
+  const auto number_at = [&](std::size_t at) { return (end[at] - '0') * 10 + (end[at + 1] - '0'); };
+  return static_cast<std::int16_t>((end[0] == '-' ? -1 : 1) * (number_at(1) * 60 + number_at(4)));
+}
+
 }  // namespace m31::runtime

@@ -137,6 +137,7 @@ Kind kind_of_number(NumberStyle style, double days) {
 struct CellStyle {
   NumberStyle of_numbers = NumberStyle::number;
   std::size_t code_digits = 0;
+  std::int16_t offset_minutes = 0;
 };
 
 class BookReader {
@@ -237,7 +238,8 @@ class BookReader {
       if (element.name.ends_with("Xfs")) is_of_cells = element.name == "cellXfs";
       if (element.name == "numFmt") own[id] = element["formatCode"].substr(0, 255);
       if (element.name != "xf" || !is_of_cells) return;
-      styles_.push_back(own.contains(id) ? CellStyle{style_of_format(own[id]), code_digits_of_format(own[id])}
+      styles_.push_back(own.contains(id) ? CellStyle{style_of_format(own[id]), code_digits_of_format(own[id]),
+                                                     offset_minutes_of_format(own[id])}
                                          : CellStyle{style_of_builtin_format(id)});
     }};
     read_part(path, reader, true);
@@ -278,7 +280,7 @@ class BookReader {
     const CellStyle style = cell.style < styles_.size() ? styles_[cell.style] : CellStyle();
     if (style.code_digits > 0 && number >= 0 && number < 1e15 && number == std::floor(number))
       return with_text(Kind::text, fmt::format("{:0{}}", static_cast<std::int64_t>(number), style.code_digits));
-    return {.kind = kind_of_number(style.of_numbers, number), .number = number};
+    return {.kind = kind_of_number(style.of_numbers, number), .offset_minutes = style.offset_minutes, .number = number};
   }
 
   void close_cell(const OpenCell& cell, SheetPosition here) {

@@ -15,6 +15,8 @@ NumberStyle style_of_format(std::string_view code);
 NumberStyle style_of_builtin_format(unsigned id);
 // Returns 5 for the format 00000, which shows the number 2139 as the code 02139, and 0 for other kinds of formats.
 std::size_t code_digits_of_format(std::string_view code);
+// Returns the UTC offset that a format such as `hh:mm "+01:00"` shows, or 0.
+std::int16_t offset_minutes_of_format(std::string_view code);
 
 struct SheetPosition {
   std::size_t row = 0, column = 0;
@@ -25,6 +27,7 @@ struct SheetCell {
   bool is_sum = false;  // Its formula is SUM or SUBTOTAL.
   // If it is set, `number` is an index into `texts`. Otherwise a day, time or duration is a number of days.
   bool has_text = false;
+  std::int16_t offset_minutes = 0;  // A time is ahead of UTC by so much.
   double number = 0;
 };
 

@@ -97,9 +97,12 @@ PackedCell packed_cell(const Sheet& sheet, SheetCell cell, bool has_times, std::
                                                             : cell.number < 61 ? 25568
                                                                                : 25569));
   room = fmt::format("{:04}-{:02}-{:02}", day.year, day.month, day.day);
-  if (kind == Kind::time)
-    room += fmt::format("T{:02}:{:02}:{:02}.{:03}Z", within / 3'600'000, within / 60'000 % 60, within / 1000 % 60,
-                        within % 1000);
+  if (kind != Kind::time) return {kind, 0, room};
+  room += fmt::format("T{:02}:{:02}:{:02}.{:03}", within / 3'600'000, within / 60'000 % 60, within / 1000 % 60,
+                      within % 1000);
+  const int offset = std::abs(cell.offset_minutes);
+  room +=
+      offset == 0 ? "Z" : fmt::format("{}{:02}:{:02}", cell.offset_minutes < 0 ? '-' : '+', offset / 60, offset % 60);
   return {kind, 0, room};
 }
 

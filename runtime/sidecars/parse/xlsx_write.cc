@@ -8,6 +8,7 @@
 #include <cctype>
 #include <cmath>
 #include <deque>
+#include <map>
 #include <memory>
 #include <set>
 #include <utility>
@@ -115,6 +116,15 @@ class BookWriter {
     return format;
   }
 
+  // Excel has no zones. A cell has the local time, and its format shows the offset, where `xlsx` finds it again.
+  lxw_format* format_of_time(std::string_view iso) {
+    const std::size_t sign = iso.find_first_of("+-", iso.find('T'));
+    const std::string offset = sign == std::string_view::npos ? "" : fmt::format(" \"{}\"", iso.substr(sign));
+    lxw_format*& format = time_formats_[offset];
+    if (!format) format = number_format(("yyyy-mm-dd hh:mm:ss" + offset).c_str());
+    return format;
+  }
+
   // What Excel's numbers and days cannot hold is written as text. A text is never a formula.
   lxw_error write(lxw_worksheet* sheet, lxw_row_t row, lxw_col_t column, const data::PackedCell& cell) {
     std::string text = cell.kind == Kind::bytes  ? data::base64(cell.text)
@@ -148,7 +158,8 @@ class BookWriter {
         if (lxw_datetime at{}; std::sscanf(text.c_str(), "%d-%d-%dT%d:%d:%lf", &at.year, &at.month, &at.day, &at.hour,
                                            &at.min, &at.sec) >= 3 &&
                                at.year > 1900 && at.year <= 9999)
-          return worksheet_write_datetime(sheet, row, column, &at, cell.kind == Kind::day ? day_ : time_);
+          return worksheet_write_datetime(sheet, row, column, &at,
+                                          cell.kind == Kind::day ? day_ : format_of_time(text));
         break;
       default:
         break;
@@ -184,8 +195,9 @@ class BookWriter {
   lxw_workbook* const book_;
   bool has_exact_numbers_ = false;
   std::set<std::string> sheet_names_;  // They are in lower case.
+  std::map<std::string, lxw_format*> time_formats_;
   lxw_format *const bold_ = workbook_add_format(book_), *const day_ = number_format("yyyy-mm-dd"),
-                    *const time_ = number_format("yyyy-mm-dd hh:mm:ss"), *const duration_ = number_format("[h]:mm:ss");
+                    *const duration_ = number_format("[h]:mm:ss");
 };
 
 }  // namespace
