@@ -24,7 +24,7 @@ INTERNAL = {"any", "sys_exports", "sys_metrics", "sys_residents", "sys_rows",
             "http_secrets",
             "sh_tasks", "sh_task_runs", "python_calls"}
 # These names are public only because other parts of M31 use them.
-UNLISTED = {"python.input", "rows.Tally"}
+UNLISTED = {"python.input"}
 TYPE_MODULES = {"duration", "float", "int", "string"}
 TOPICS = {
     "Strings": "text string regex coding encodings path",

@@ -16,7 +16,7 @@ namespace {
 
 using types::TypeKind;
 
-// These are the fields of a rows.Tally.
+// These are the fields of a rows._Tally.
 enum TallyField : std::uint8_t { count_field, whole_field, real_field, kind_field, refused_field, overflow_field };
 enum TallyKind : std::uint8_t { ints, numbers };
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <filesystem>
 
 namespace m31::shell {
 
@@ -29,8 +28,6 @@ std::string line_of(const Tool& tool) {
 
 const Tool* find_tool(std::string_view name) {
   const auto found = std::find_if(std::begin(tools), std::end(tools), [&](const Tool& tool) { return tool.name == name; });
-  std::error_code ignored;
-  if ((name == "sessions" || name == "store" || name == "top") && std::filesystem::is_regular_file(name, ignored)) return nullptr;   // such a script runs in every release
   return found == std::end(tools) ? nullptr : found;
 }
 

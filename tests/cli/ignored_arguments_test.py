@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""An argument that has no effect causes a warning, and the program runs."""
+"""An argument that has no effect is refused."""
 import os
 import sys
 import unittest
@@ -11,12 +11,6 @@ BEFORE = "fn f(n: Int): n\nbox = sandbox({g: (x: Int) => x})\n"
 
 
 class Ignored(shell.ShellTest):
-    def warnings(self, code):
-        done = self.assert_ok(self.code(BEFORE + code + '\nprint("ran")'))
-        self.assertTrue(done.text.endswith("ran\n"), done.text)
-        return [line for line in done.complaint.splitlines()
-                if "warning:" in line]
-
     def test_each_is_named(self):
         for code, name in {
             "box.run(() => g(y: 1), [])": "`y`",
@@ -29,14 +23,6 @@ class Ignored(shell.ShellTest):
             "p = bar([1], height: 5)": "`height`",
             "tx, rx = chan(Int, 1)\ntx.send(1)\n"
             "select:\n  x = rx.recv(timeout: 1s) => print(x)": "`recv`",
-        }.items():
-            with self.subTest(code):
-                found = self.warnings(code)
-                self.assertEqual(len(found), 1, found)
-                self.assertIn(name, found[0])
-
-    def test_an_invalid_option_of_a_spawn_is_an_error(self):
-        for code, name in {
             "sys.gather([sys.spawn(f, [1], {nonsense: 3})])": "`nonsense`",
             'sys.gather([sys.spawn(f, [1], {on: "here", cpu: 2})])': "`cpu`",
             "sys.gather([sys.spawn(f, [1], timeout: 1s)])": "`timeout`",
@@ -44,15 +30,29 @@ class Ignored(shell.ShellTest):
             'sys.gather([sys.spawn(f, [1], on: "here", on: "b")])': "`on`",
             'box.run(f, [1], on: "gpu")': "`on`",
             "sys.spawn(f, [1], deadline: 5)": "must be a Duration",
+            '["a": 1] | sh("cat")': "`keys | sh(..)`",
+            'stdin | sh("cat", timeout: 9s)': "`list | sh(..)`",
+            'stdin | sh("cat", on: "a")': "`list | sh(..)`",
         }.items():
             with self.subTest(code):
                 self.assert_refused(self.code(BEFORE + code), name)
 
-    def test_options_that_are_used_cause_no_warning(self):
-        self.assertEqual(self.warnings(
-            'print(sys.gather([sys.spawn(f, [1], {on: "here"}), '
+    def test_options_that_are_used_are_accepted(self):
+        self.assert_prints(
+            BEFORE + 'show(sys.gather([sys.spawn(f, [1], {on: "here"}), '
             'spawn f(2, on: "here"), sys.spawn(() => 3, on: "here"), '
-            'sys.spawn(f, [4], {})]))'), [])
+            'sys.spawn(f, [4], {})]))', "[1, 2, 3, 4]")
+
+    def test_a_hook_does_not_drop_labels(self):
+        code = """box = sandbox({fs})
+box.on("fs.write", (%s) => print(%s))
+box.run(() => fs.write("/a", "b"))
+box.run(() => fs.write("/a", "b", labels: {k: 1}))"""
+        self.assert_prints(code % ("path, text, labels", "labels"),
+                           "None\n{k: 1}")
+        done = self.code(code % ("path, text", "path"))
+        self.assert_fails(done, "TypeError", "fs.write")
+        self.assertEqual(done.text, "/a\n")
 
 
 if __name__ == "__main__":

@@ -139,7 +139,7 @@ class Lsp(shell.ShellTest):
         text = TEXT + 'x = float.parse("1.5")\nfs.write("/a", "b")\ny = "b" | trim\n'
         self.client.open(URI, text)
         for what, after, found, begin in (("parts | freq", 9, "freq", "fn freq[T](xs: List[T])"), ("float.parse", 7, "parse", "fn parse("),
-                                          ("fs.write", 4, "write", "fn write(path: String, text: String)"), ("| trim", 3, "trim", "fn trim(s: String) -> String")):
+                                          ("fs.write", 4, "write", "fn write(path: String, text: String, "), ("| trim", 3, "trim", "fn trim(s: String) -> String")):
             answer = self.at("definition", what, after, text)
             library = self.read_uri(answer["uri"])
             line = library.split("\n")[answer["range"]["start"]["line"]]

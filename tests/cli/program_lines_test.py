@@ -79,9 +79,6 @@ class Unconfined(program_lines.ProgramLines, shell.ShellTest):
 
     def test_misleading_forms_cause_warnings(self):
         for code, advice in [
-            ('stdin | sh("cat", timeout: 1s)', "sh.lines"),
-            ('stdin | sh("cat", on: "a")', "sh.lines"),
-            ('stdin | freq | sh("sort")', "only the keys"),
             ('sh("ls") | count', "characters"),
             ('sh("tail -f x") | lines | take(1)', "may never end"),
             ('sh("cut -f 1 x") | lines | first', None),

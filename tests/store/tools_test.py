@@ -159,7 +159,8 @@ class Tools(shell.ShellTest):
         for wrong in ([], ["repair"], ["backup"], ["check", "x"], ["--all"]):
             self.assertEqual(self.store(*wrong).status, 2)
         self.write("store", "print(1)")
-        self.assertEqual(self.store().text, "1\n")
+        self.assertEqual(self.store().status, 2)
+        self.assertEqual(self.run_shell("./store").text, "1\n")
 
 
 if __name__ == "__main__":

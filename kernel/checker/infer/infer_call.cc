@@ -105,19 +105,19 @@ Expr* Inference::call_name(std::string_view name, std::vector<Arg> args, const N
     return apply(as_known(read_global(global->first, global->second, name_span), "$" + global->first, name_span), std::move(args), node, name_span);
   if (name == "print" && context.module->fns.find(name) == context.module->fns.end()) return print(std::move(args), node);
   if (name == "sandbox" && context.module->fns.find(name) == context.module->fns.end()) {
-    warn_of_repeated_names(*this, args);
+    refuse_repeated_names(*this, args);
     return sandbox(std::move(args), node, name_span);
   }
   if (name == "record" && args.size() == 1 && !lookup(name) && context.module->fns.find(name) == context.module->fns.end()) {
     Expr* box = value_of(args[0]);
     if (is_poison(box)) return poison(node.span);
     if (vars.resolve(box->type)->kind == TypeKind::sandbox) {
-      warn_of_argument_names(*this, name, args);
+      refuse_argument_names(*this, name, args);
       return call_sandbox(name, box, {}, node, name_span);
     }
   }
   if (const Type* function = environment_function(name)) {
-    warn_of_argument_names(*this, name, args);
+    refuse_argument_names(*this, name, args);
     return call_environment(name, function, args, node, name_span);
   }
   if (is_reflection(name)) return reflection(name, std::move(args), node);
@@ -136,7 +136,7 @@ Expr* Inference::call_name(std::string_view name, std::vector<Arg> args, const N
   ConstructorDef constructor;
   Module* module = nullptr;
   if (!known_function && find_constructor(name, context, constructor, module)) {
-    if (name == "Set" && module->is_library && args.size() == 1) warn_of_argument_names(*this, name, args);
+    if (name == "Set" && module->is_library && args.size() == 1) refuse_argument_names(*this, name, args);
     return apply_constructor(*constructor.type, constructor.index, *module, std::move(args), node, name_span);
   }
   TypeDef* type_def = known_function ? nullptr : find_type(name, context);
@@ -155,7 +155,7 @@ Expr* Inference::call_name(std::string_view name, std::vector<Arg> args, const N
   const bool holds_any = (var || is_global) && vars.resolve(var ? var->type : global->second.type)->kind == TypeKind::any;
   if (!callable.empty() && !(callable.is_fallback && (holds_any || context.module->constants.contains(name)))) {
     warn_of_file_name(name, args);
-    warn_of_unused_parameter(*this, callable, args);
+    refuse_unused_parameter(*this, callable, args);
     return call_overloads(callable, args, node, name_span);
   }
   if (var || is_global) {
@@ -202,7 +202,7 @@ Expr* Inference::call_qualified(const Qualifier& qualifier, std::string_view nam
   }
   if (qualifier.capability == "sys" && name == "spawn") return call_spawn(std::move(args), node);
   if (qualifier.capability == "sys" && (name == "quota" || name == "slice")) {
-    warn_of_repeated_names(*this, args);
+    refuse_repeated_names(*this, args);
     return name == "slice" ? call_slice(*this, args, node) : sandbox_quota(args, node);
   }
   if (qualifier.capability == "net")

@@ -1,5 +1,6 @@
 // select: the first of several channel operations that can be done.
 #include "kernel/checker/infer/carried.h"
+#include "kernel/checker/infer/ignored_arguments.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/pattern_checker.h"
 
@@ -36,7 +37,7 @@ Expr* Inference::infer_select(const Node& node, const Type* expected, bool wante
     } else if (operation->is(Kind::method_call) && operation->text == "recv") {
       arm.arm.kind = core::SelectArm::Kind::receive;
       if (operation->size() > 1)
-        reporter.warn((*operation)[1].span, "`recv` takes no arguments, so this one is ignored", "delete it; for a timeout, add an arm `after 5s => ..`");
+        refuse_argument(*this, (*operation)[1].span, "`recv` takes no arguments in a `select`", "delete it; for a timeout, add an arm `after 5s => ..`");
       Expr* channel = nullptr;
       if (qualifier_of((*operation)[0]).is_parent) {
         Expr* recv = parent_call("recv", {}, *operation, operation->span);

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "kernel/checker/infer/excerpt_calls.h"
-#include "kernel/checker/infer/program_warnings.h"
+#include "kernel/checker/infer/ignored_arguments.h"
 
 namespace m31::types {
 namespace {
@@ -122,7 +122,7 @@ Expr* call_with_iterables(Inference& in, const Callable& callable, const std::ve
     }
   if (!chosen) return nullptr;
   if (callable.name == "sh" && conversions[0] == Adaptation::list)
-    warn_of_converted_input(in, in.vars.resolve(args[0].value->type), name_span);
+    refuse_converted_input(in, in.vars.resolve(args[0].value->type), name_span);
   // Among the characters, a part that is longer than one of them would never be found.
   if (is_on_string && callable.name == "indexOf")
     return in.call_word("find", {args[0].value, args[1].value}, node.span, "text");

@@ -44,17 +44,6 @@ bool makes_stream(Inference& in, const Expr& expr) {
 
 }  // namespace
 
-void warn_of_converted_input(Inference& in, const Type* input, syntax::Span at) {
-  if (!in.reporter.is_users_text()) return;
-  if (input->kind == TypeKind::map)
-    in.reporter.warn(at, "`sh` sends only the keys of a Map to the program",
-                     "`sh.lines` sends each key with a tab and its value; write `keys | sh(..)` to send only the keys");
-  if (input->kind == TypeKind::stream)
-    in.reporter.warn(
-        at, "with `timeout:` or `on:`, `sh` reads all lines first, and returns one String instead of a stream",
-        "`sh.lines` takes the same arguments and returns a stream; write `list | sh(..)` to keep the String");
-}
-
 void warn_of_misleading_call(Inference& in, const FnDef& def, const Expr& call, const syntax::Node& node,
                              syntax::Span at) {
   if (!in.reporter.is_users_text() || call.kids.empty() || in.checker.environment.is_stored) return;

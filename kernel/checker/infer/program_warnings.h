@@ -1,13 +1,10 @@
-// Warnings about calls that look like a shell's pipeline, but mean something else because of a type. They are not
-// errors, because such programs run.
+// Warnings about calls that look like a shell's pipeline, but mean something else because of a type.
 #pragma once
 
 #include "kernel/checker/infer/inference.h"
 
 namespace m31::types {
 
-// `input` is about to be converted to a list for the library's function `sh`.
-void warn_of_converted_input(Inference& in, const Type* input, syntax::Span at);
 // `call` is the checked call of a function of the library.
 void warn_of_misleading_call(Inference& in, const FnDef& def, const Expr& call, const syntax::Node& node,
                              syntax::Span at);

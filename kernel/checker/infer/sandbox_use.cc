@@ -117,10 +117,13 @@ Expr* Inference::sandbox_on(Expr* box, std::vector<Arg>& args, const Node& node,
         TypeArgs none;
         std::vector<const Type*> params = param_types(*def, none);
         const Type* result = def->result ? resolve_type(*def->result, def->context, none) : basic(TypeKind::none);
+        const Type* given = args[1].node && args[1].node->is(Kind::lambda) ? nullptr : vars.resolve(value_of(args[1])->type);
         const Type* fn = fn_of(params, result, {});
+        // The function may lack the last parameter if its default is None.
+        if (const Node* fallback = params.empty() ? nullptr : def->params.back().fallback; fallback && fallback->is(Kind::none_lit))
+          if (given ? !converts(value_of(args[1]), fn) : args[1].node->size() == params.size()) fn = fn_of(std::span(params).first(params.size() - 1), result, {});
         if (!first) first = fn, operation = def->host;
         // Of several, the one that the function is written for.
-        const Type* given = args[1].node && args[1].node->is(Kind::lambda) ? nullptr : vars.resolve(value_of(args[1])->type);
         if (overloads->size() > 1 && given && !converts(value_of(args[1]), fn)) continue;
         return keep(def->host, fn);
       }

@@ -178,7 +178,7 @@ Expr* Inference::fs_add_space(std::vector<Arg>& args, const Node& node) {
       shape.attribute_types.push_back(type);
     }
   }
-  warn_of_space_fields(*this, *record, at);
+  check_space_fields(*this, *record, at);
   std::int64_t partitions = 8, failures = 0;
   bool versioning = false, strict = false;
   if (options && options->is(Kind::record))

@@ -33,7 +33,7 @@ Expr* Inference::parent_call(std::string_view name, std::vector<Arg> args, const
   instance.effects.insert("PARENT");
   if (name == "send") {
     if (args.size() != 1) return error(name_span, "PARENT.send takes one value, found " + std::to_string(args.size()), "send a tuple: `PARENT.send((a, b))`");
-    warn_of_argument_names(*this, "PARENT.send", args);
+    refuse_argument_names(*this, "PARENT.send", args);
     Expr* value = value_of(args[0]);
     if (vars.resolve(value->type)->kind == TypeKind::never) return block_of({value, poison(node.span)}, node.span);
     Expr* send = host("chan.send", basic(TypeKind::none), node.span, {parent_end(0, span), value});

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "kernel/checker/infer/ignored_arguments.h"
+
 namespace m31::types {
 namespace {
 
@@ -40,7 +42,7 @@ void SpawnOptions::add(Arg& option) {
 
 void SpawnOptions::add(std::string_view name, Expr* value, const Arg& option) {
   const auto refuse = [&](const std::string& message, const std::string& advice) {
-    if (!in_.checker.environment.is_stored) in_.reporter.error(option.span, message, advice);
+    refuse_argument(in_, option.span, message, advice);
   };
   const std::string quoted = "`" + std::string(name) + "`";
   if (name.empty())

@@ -1,5 +1,4 @@
-// SpawnOptions: checks the options of a spawn, which are named arguments or the fields of a record. An option that is
-// unknown or has the wrong type only causes a warning, because such programs have always run.
+// SpawnOptions: checks the options of a spawn, which are named arguments or the fields of a record.
 #pragma once
 
 #include <string_view>

@@ -16,7 +16,6 @@ class StoreCall {
     const bool has_option = args_.size() == 2 && args_[1].name == "provenance";
     if (args_.size() != 1 && !has_option)
       return in_.error(span_, "fs.history takes the key of a record", "write `fs.history({word: \"pi\"})`");
-    // The rows were released with three fields, and programs print them. So the others have to be asked for.
     const Expr* const option = has_option ? in_.value_of(args_[1]) : nullptr;
     if (option && option->op != Op::boolean)
       return in_.error(args_[1].span,
@@ -175,15 +174,9 @@ Expr* call_store_word(Inference& in, std::string_view name, std::vector<Arg>& ar
   if ((name == "labeled" || name == "unplace") && args.size() == 1) call.spell_out_ranges(args[0]);
   if (name == "place" && args.size() == 2) call.spell_out_ranges(args[args[1].name == "files" ? 1 : 0]);
   if (Expr* const made = name == "import" ? call.import_from_nodes() : nullptr) return made;
-  // Hooks of sandboxes are written for the parameters that these three were released with, so `labels` selects
-  // functions of its own.
-  const auto labels = std::ranges::find(args, "labels", &Arg::name);
-  if (labels == args.end() || (name != "write" && name != "import" && name != "files")) return nullptr;
-  if (name == "files") call.spell_out_ranges(*labels);
-  return call.call_private(name == "write"    ? "_writeLabeled"
-                           : name == "import" ? "_importLabeled"
-                                              : "_filesLabeled",
-                           args);
+  if (const auto labels = std::ranges::find(args, "labels", &Arg::name); name == "files" && labels != args.end())
+    call.spell_out_ranges(*labels);
+  return nullptr;
 }
 
 }  // namespace m31::types

@@ -174,7 +174,7 @@ Reply StoredDriver::answer(const Call& call) {
   if (operation == "place" || operation == "unplace") return change_rule(call);
   if (operation == "placements") return placements();
   const std::size_t wanted = operation == "write" ? 2 : 1;
-  bool fits = call.args.size() == wanted || (operation == "write" && call.args.size() == 3);
+  bool fits = call.args.size() == (operation == "write" ? 3 : 1);
   for (std::size_t i = 0; i < wanted; ++i) fits = fits && call.args[i].kind == DatumKind::text;
   if (!fits) return std::unexpected(Failure{ErrorKind::unknown, call.operation + " is not an operation on stored files with these arguments"});
   const std::string_view written = call.args[0].text.view();
@@ -297,7 +297,7 @@ Reply StoredDriver::read(const Call& call, const std::string& path) {
 }
 
 Reply StoredDriver::write(const Call& call, const std::string& path, std::string_view bytes) {
-  auto labels = labels_of(call.args.size() == 3 ? call.args[2] : Datum());
+  auto labels = labels_of(call.args[2]);
   if (!labels) return std::unexpected(labels.error());
   auto here = files(true);
   if (!here) return std::unexpected(here.error());

@@ -86,7 +86,9 @@ FibrilRecord* FibrilHost::start_callback(FibrilRecord& caller, Callback& callbac
 }
 
 HostStatus FibrilHost::call_back(HostCall& call, Callback& callback, std::string_view operation) {
-  const std::span<const types::Type* const> types = call.types.first(call.arg_count);
+  std::span<const types::Type* const> types = call.types.first(call.arg_count);
+  // A hook may lack the last parameter, as long as its argument is None.
+  if (types.size() == callback.type()->args.size() && types.back()->is_ref && !call.args[types.size() - 1]) types = types.first(types.size() - 1);
   const types::Type* any = types::basic(types::TypeKind::any);
   const types::Type* list = types::list_of(any);
   if (operation.starts_with("fs.") && callback.takes(std::span(&list, 1)) && callback.type()->args.back() == any) return call_back_any(call, callback, operation);
@@ -95,7 +97,7 @@ HostStatus FibrilHost::call_back(HostCall& call, Callback& callback, std::string
                                        " here, and the function in the sandbox is " + types::show(callback.type()));
   FibrilRecord& caller = record_of(call.fibril);
   FibrilRecord* fibril = start_callback(caller, callback, [&](vm::Fibril& child) {
-    for (std::uint32_t i = 0; i < call.arg_count; ++i) give_argument(child, i, call.args[i], call.types[i]->is_ref);
+    for (std::uint32_t i = 0; i < types.size(); ++i) give_argument(child, i, call.args[i], call.types[i]->is_ref);
   });
   if (!fibril) return call.raise(ErrorKind::limit_exceeded, "too many fibrils are alive to run the sandbox's hook for `" + std::string(operation) + "`");
   fibril->extra().answers =

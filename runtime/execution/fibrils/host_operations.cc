@@ -434,7 +434,7 @@ HostStatus FibrilHost::open_stored(HostCall& call) {
   const std::string pattern(vm::text_of(call.args[0]));
   Sandbox* const sandbox = record_of(call.fibril).sandbox;
   const auto may_enter = [held = sandbox ? hold(*sandbox) : nullptr](const std::string& folder) { return may_read_below(held.get(), true, folder); };
-  driver.open_flow(pattern, may_enter, call.arg_count > 1 ? vm::read(call.types[1], call.args[1]) : data::Datum(), await_flow(call, "fs"));
+  driver.open_flow(pattern, may_enter, vm::read(call.types[1], call.args[1]), await_flow(call, "fs"));
   return HostStatus::blocked;
 }
 
