@@ -101,6 +101,7 @@ struct Reader {
   }
   UserModule module() {
     UserModule read{.name = std::string(text()), .source = source()};
+    if (Library::is_standard(read.name)) read.name.insert(0, ModuleLoader::file_prefix);  // Release 0.6.0 had no prefix for `duck` and `python`.
     const syntax::Parsed parsed = syntax::parse(read.source);
     bad = bad || !parsed.ok();
     read.tree = parsed.tree;

@@ -76,7 +76,7 @@ std::map<std::string, Entry> entries_of(Library& library) {
   for (const std::string_view module_name : Library::module_names()) {
     Module* const module = library.find(module_name);
     if (!module || module_name == "any") continue;
-    const bool is_in_scope = Library::is_open(module_name) || Library::is_fallback(module_name);
+    const bool is_in_scope = Library::is_open(module_name);
     for (const std::string_view name : library.names_of(*module)) {
       Entry& entry = entries[is_in_scope ? std::string(name) : fmt::format("{}.{}", module_name, name)];
       for (const FnDef* const def : library.fns_of(*module, name)) entry.add(def->node->doc);

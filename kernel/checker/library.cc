@@ -173,7 +173,6 @@ std::string_view Library::module_of(const syntax::Source& source) {
 }
 
 bool Library::is_standard(std::string_view name) { return source_of(name) != nullptr; }
-bool Library::yields_to_file(std::string_view name) { return name == "duck" || name == "python" || name == "python_calls"; }
 bool Library::has(std::string_view name) const { return is_standard(name) || user_.find(name) != user_.end(); }
 
 Module& Library::add(std::string name, std::shared_ptr<const syntax::Tree> tree, syntax::SourcePtr source, std::optional<syntax::Fingerprint> fingerprint) {
@@ -189,18 +188,16 @@ Module& Library::add(std::string name, std::shared_ptr<const syntax::Tree> tree,
 }
 
 std::vector<std::string> Library::user_names_for(std::string_view importer, const syntax::Import& import) {
-  const bool is_taken = is_standard(import.path) && !yields_to_file(import.path);
-  if (is_taken && !is_open(import.path) && !import.is_renamed) return {};
   std::vector<std::string> names;
   if (importer.contains('.') && !importer.starts_with(ModuleLoader::file_prefix))
     names.push_back(std::string(importer.substr(0, importer.rfind('.') + 1)).append(import.path));
-  names.push_back(std::string(is_taken ? ModuleLoader::file_prefix : "").append(import.path));
+  names.push_back(std::string(is_standard(import.path) ? ModuleLoader::file_prefix : "").append(import.path));
   return names;
 }
 
 Module* Library::imported(const Module& scope, const syntax::Import& import) {
   for (const std::string& name : user_names_for(scope.name, import))
-    if (const auto found = user_.find(name); found != user_.end()) return found->second;
+    if (const auto found = user_.find(name); found != user_.end() && found->second != &scope) return found->second;
   return find(import.path);
 }
 
@@ -213,7 +210,6 @@ Module* Library::named(const Module& scope, std::string_view name) {
 }
 
 bool Library::is_open(std::string_view name) { return std::ranges::find(open_names, name) != std::end(open_names); }
-bool Library::is_fallback(std::string_view module) { return std::find(open_names + first_fallback, std::end(open_names), module) != std::end(open_names); }
 bool Library::has_open_types(std::string_view name) { return std::ranges::find(open_type_names, name) != std::end(open_type_names); }
 
 std::bitset<Library::open_count> Library::modules_holding(std::string_view name) {

@@ -40,7 +40,6 @@ class Library {
   static std::vector<std::string> user_names_for(std::string_view importer, const syntax::Import& import);
   bool has(std::string_view name) const;
   static bool is_standard(std::string_view name);            // a module of share/m31
-  static bool yields_to_file(std::string_view name);         // It is newer than the first release, so a user's file comes first.
   static std::string_view module_of(const syntax::Source& source);   // It is empty unless that is such a module.
   static bool is_open(std::string_view name);                // its names are in scope without a qualifier
   static bool has_open_types(std::string_view name);         // its types are, of a module that is not open
@@ -72,9 +71,6 @@ class Library {
                                                       "group_partitions", "group_stages", "partitions", "join_partitions", "join_shards", "imports", "window_words",
                                                       "outgrown_streams", "buffered_tables", "line_words", "gap_words", "kept_tables",
                                                       "document_words", "pattern_words", "quoting", "encodings"};
-  // The words of the modules from here on came after the first release: whatever else a program means by such a name comes first.
-  static constexpr std::size_t first_fallback = 17;
-  static bool is_fallback(std::string_view module);
   static constexpr std::size_t open_count = std::size(open_names);
   static constexpr std::string_view open_type_names[] = {"errors", "shown", "set_words", "heap_words", "service_words", "code_words"};
   static constexpr std::string_view by_type_names[] = {"range_words", "set_words", "heap_words", "code_words"};   // nobody names these: their words are found by arguments

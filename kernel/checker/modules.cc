@@ -33,7 +33,7 @@ class Loading {
     std::map<std::string_view, std::string_view> paths;
     for (const syntax::Import& import : syntax::imports_in(node)) {
       if (const auto first = paths.emplace(import.name, import.path).first; first->second != import.path)
-        say(source, import.span, "`" + std::string(import.name) + "` is already the name of the module " + std::string(first->second), advice_to_rename(import));
+        say(source, import.span, "`" + std::string(import.name) + "` is already the name of the module " + std::string(first->second), "choose another name for it: `import " + std::string(import.path) + " as NAME`");
       load(import, source, base);
     }
   }
@@ -47,7 +47,6 @@ class Loading {
     made.advice = std::move(advice);
   }
 
-  static std::string advice_to_rename(const syntax::Import& import) { return "choose another name for it: `import " + std::string(import.path) + " as NAME`"; }
 
   void load(const syntax::Import& import, const syntax::SourcePtr& from, const std::string& base) {
     const std::string path(import.path);
@@ -56,7 +55,6 @@ class Loading {
       return;
     }
     const std::vector<std::string> names = Library::user_names_for(under_way_.empty() ? "" : under_way_.back(), import);
-    if (Library::is_standard(path) && !Library::yields_to_file(path) && !import.is_renamed && !may_replace_library(import, from, base)) return;
     if (std::ranges::any_of(names, [&](const std::string& name) { return load_as(name, import, from, base); })) return;
     std::string file = path;
     std::ranges::replace(file, '.', '/');
@@ -65,22 +63,10 @@ class Loading {
       say(from, import.span, "the module `" + path + "` is not known", "create `" + file + ".m31` next to this file, in the current directory or in M31_PATH, or store it as /m31/" + file + ".m31");
   }
 
-  // Such an import has always been accepted, so a file that cannot be used causes only a warning.
-  bool may_replace_library(const syntax::Import& import, const syntax::SourcePtr& from, const std::string& base) {
-    const auto file = loader_.load(std::string(ModuleLoader::file_prefix).append(import.path), base);
-    if (!file) return true;
-    if (from && file->text == from->text()) return false;
-    const syntax::Parsed parsed = syntax::parse(std::make_shared<syntax::Source>(file->path, file->text));
-    const bool is_module = parsed.ok() && std::ranges::all_of(parsed.tree->root->kids, [](const Node* each) { return is_definition(*each); });
-    if (is_module && Library::is_open(import.path)) return true;
-    say(from, import.span, "this imports the library's module `" + std::string(import.path) + "`, and not " + file->path + (is_module ? "" : ", which is not a valid module"),
-        "to import the file, " + advice_to_rename(import));
-    changes_.diagnostics.back().severity = syntax::Severity::warning;
-    return false;
-  }
-
   // Returns false if there is no module of this name.
   bool load_as(const std::string& name, const syntax::Import& import, const syntax::SourcePtr& from, const std::string& base) {
+    // A file that imports its own name means the library's module.
+    if (const auto file = from && Library::is_standard(import.path) ? loader_.load(name, base) : std::nullopt; file && file->text == from->text()) return false;
     if (auto at = std::find(under_way_.begin(), under_way_.end(), name); at != under_way_.end()) {
       std::string path;
       for (; at != under_way_.end(); ++at) path += *at + " -> ";

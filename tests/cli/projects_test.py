@@ -74,12 +74,14 @@ class Projects(shell.ShellTest):
         for name in ("statistics", "text", "path"):
             self.add(f"app/{name}.m31", "type T = {n: Int}\nfn mean(xs): 0\n")
         done = self.assert_ok(self.main(
-            "import statistics, text, path, path as mine\n"
+            "import statistics, text, path as mine\n"
             "print(statistics.mean([2]), mean([2]), text.T(1), text(b'a'), "
             'mine.mean([2]), path.ext("a.b"))'))
-        self.assertEqual(done.text, "0 2.0 text.T(n: 1) a 0 .b\n")
-        self.assertEqual(done.complaint.count("warning"), 1)
-        self.assertIn("`import path as NAME`", done.complaint)
+        self.assertEqual((done.text, done.complaint),
+                         ("0 2.0 text.T(n: 1) a 0 .b\n", ""))
+        self.assertEqual(self.main("import path\npath.mean([2])").text, "0\n")
+        self.add("app/path.m31", 'import path\nfn ext(): path.ext("a.b")\n')
+        self.assertEqual(self.main("import path\npath.ext()").text, ".b\n")
 
     def test_all_tests_below_a_folder_run(self):
         self.add("app/.old/x.m31", 'test "hidden": assert False\n')

@@ -198,7 +198,8 @@ print(toml("'é' = 3.10")["é"], toJson(yaml("on: !Ref x")), yaml(""))''',
                 "2")
             self.assert_prints(
                 f"r = {{{name}: () => 1}}\na: Any = r\n"
-                f"print(r.{name}(), a.{name}())\n{name} = 2\n{name}", "1 1\n2")
+                f"print(r.{name}(), (a.{name})())\n{name} = 2\n{name}",
+                "1 1\n2")
 
 
 if __name__ == "__main__":

@@ -167,7 +167,7 @@ name = "3.xlsx"; t | toXlsx | host.save(name)"""))
         for name in "keepColumns", "toTable", "fitLine", "boxPlot":
             self.assert_prints(
                 f"r = {{{name}: () => 7}}; a: Any = r\n"
-                f"print(r.{name}(), a.{name}())", "7 7")
+                f"print(r.{name}(), (a.{name})())", "7 7")
             self.assert_prints(f"fn {name}(x): 7\n{name}([1: 2])", "7")
             self.assert_prints(f"{name} = x => 7\n{name}([1: 2])", "7")
         self.assert_prints("""

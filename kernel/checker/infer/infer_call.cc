@@ -121,7 +121,7 @@ Expr* Inference::call_name(std::string_view name, std::vector<Arg> args, const N
     return call_environment(name, function, args, node, name_span);
   }
   if (is_reflection(name)) return reflection(name, std::move(args), node);
-  if (name == "orNone" && args.size() == 1 && args[0].node && !var && !is_global && functions_named(name, context, nullptr, {}).is_fallback)
+  if (name == "orNone" && args.size() == 1 && args[0].node && means_library_function(*this, name))
     return infer_or_none(*args[0].node, node.span);
   if (name == "_isAtPrompt" && context.module->is_library) {
     if (checker.environment.at_prompt) instance.named_calls += name;  // A script must not reuse this code.
@@ -152,8 +152,9 @@ Expr* Inference::call_name(std::string_view name, std::vector<Arg> args, const N
       for (Arg& arg : args) value_of(arg);
     callable = visible_functions(*this, name, nullptr, args);
   }
-  const bool holds_any = (var || is_global) && vars.resolve(var ? var->type : global->second.type)->kind == TypeKind::any;
-  if (!callable.empty() && !(callable.is_fallback && (holds_any || context.module->constants.contains(name)))) {
+  const auto named = context.module->constants.find(name);
+  Expr* const held = named != context.module->constants.end() ? constant(*context.module, named->second, name_span) : nullptr;
+  if (!callable.empty() && !(callable.is_of_library() && (variable_hides_library(*this, name) || (held && is_callable(held->type))))) {
     warn_of_file_name(name, args);
     refuse_unused_parameter(*this, callable, args);
     return call_overloads(callable, args, node, name_span);
@@ -164,8 +165,7 @@ Expr* Inference::call_name(std::string_view name, std::vector<Arg> args, const N
       return call_held(var ? read_known(*var, name_span) : read_global(global->first, global->second, name_span), std::move(args), node, name_span);
     return error(name_span, "`" + std::string(name) + "` has type " + show(type) + " and cannot be called", "only functions and types can be called");
   }
-  if (const auto found = context.module->constants.find(name); found != context.module->constants.end())
-    return apply(constant(*context.module, found->second, name_span), std::move(args), node, name_span);
+  if (held) return apply(held, std::move(args), node, name_span);
   syntax::Node* as_name = checker.arena.make<syntax::Node>();
   as_name->kind = Kind::name;
   as_name->text = name;
@@ -345,8 +345,8 @@ Expr* Inference::call_method(std::string_view name, Expr* object, const Node* ob
   if (callable.empty() && find_constructor(name, context, constructor, module))
     return apply_constructor(*constructor.type, constructor.index, *module, std::move(args), node, name_span);
   if (Expr* said = missing_lambda(name, args)) return said;
-  if (!callable.empty() && !(callable.is_fallback && (type->kind == TypeKind::any || index >= 0))) return call_overloads(callable, args, node, name_span);
-  if (type->kind == TypeKind::any && callable.empty())
+  if (!callable.empty()) return call_overloads(callable, args, node, name_span);
+  if (type->kind == TypeKind::any)
     if (Expr* call = call_moment_method(*this, name, args, node, name_span)) return call;
   // No function has that name: a field of an Any, or one that is an Any.
   const bool is_any_field = index >= 0 && vars.resolve(type->kind == TypeKind::named ? type->constructors[0].types[static_cast<std::size_t>(index)]

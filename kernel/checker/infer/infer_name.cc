@@ -31,7 +31,7 @@ Expr* Inference::infer_name(const Node& node) {
   if (constant_here != context.module->constants.end()) return constant(*context.module, constant_here->second, span);
   std::vector<Arg> none;
   Callable callable = visible_functions(*this, name, nullptr, none);
-  if (callable.is_fallback && (environment_function(name) || checker.library.has(name))) callable = {};
+  if (environment_function(name)) callable = {};
   TypeDef* type_def = find_type(name, context);
   if (type_def && type_def->module != context.module && context.module->constructors.contains(name)) type_def = nullptr;
   if (callable.empty()) {

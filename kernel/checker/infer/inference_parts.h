@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <ranges>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -64,8 +65,11 @@ struct WrittenPart {  // a part of an interpolation, or an operand of `+` on str
 struct Callable {  // a set of overloads, level by level, innermost first
   std::string_view name;
   std::vector<std::vector<const FnDef*>> levels;
-  bool is_fallback = false;  // all are of Library::is_fallback modules
   bool empty() const { return levels.empty(); }
+  // Returns whether the program has defined none of them, so that a name of its own hides them.
+  bool is_of_library() const {
+    return std::ranges::all_of(levels | std::views::join, [](const FnDef* def) { return def->context.module->is_library; });
+  }
 };
 
 struct Qualifier {  // what stands before the dot of a name that is no value

@@ -71,16 +71,7 @@ Callable Inference::functions_named(std::string_view name, const Context& where,
     add(level);
   }
   // The index of the open modules lacks the functions that the checker has written (group_plan.h).
-  const bool is_in_fallback = where.module->is_library && Library::is_fallback(where.module->name) && !name.starts_with("_absorber");
-  if (!is_in_fallback) add(of_module(*where.module));
-  std::vector<const FnDef*> library, fallbacks;
-  checker.library.open_modules(name, [&](Module& module) {
-    if (&module == where.module && !is_in_fallback) return;
-    for (const FnDef* def : of_module(module)) (Library::is_fallback(module.name) ? fallbacks : library).push_back(def);
-  });
-  // The library's `map` and `zip` take any value as a collection, so a secret's own methods have to come first.
-  const bool is_of_secret = !args.empty() && args[0].value && vars.resolve(args[0].value->type)->kind == TypeKind::secret;
-  if (!is_of_secret) add(library);
+  if (!Library::is_open(where.module->name) || name.starts_with("_absorber")) add(of_module(*where.module));
   std::vector<const FnDef*> of_types;
   for (const Arg& arg : args) {
     if (!arg.value) continue;
@@ -92,11 +83,10 @@ Callable Inference::functions_named(std::string_view name, const Context& where,
           if (std::find(of_types.begin(), of_types.end(), def) == of_types.end()) of_types.push_back(def);
   }
   add(of_types);
-  if (is_of_secret) add(library);
-  // Overloads of an older word join it; beside a program's own functions they would change what an Any or a failed call does.
-  if (fallbacks.empty() || (!callable.empty() && library.empty() && !where.module->is_library)) return callable;
-  callable.is_fallback = callable.empty();
-  add(fallbacks);
+  // These come last, because many of them take any value.
+  std::vector<const FnDef*> library;
+  checker.library.open_modules(name, [&](Module& module) { library.append_range(of_module(module)); });
+  add(library);
   return callable;
 }
 

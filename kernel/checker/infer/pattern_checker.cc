@@ -183,9 +183,11 @@ Expr* PatternChecker::constant_test(const Site& site) {
   const Span span = pattern.span;
   const Node& name = pattern[0];
   ConstructorDef found;
-  if (const Type* of = constructor_type(name, type, found)) return bare_constructor_test(site, of, found);
-  if (name.is(Kind::name) && !in_.lookup(name.text) && !in_.checker.globals.count(name.text) &&
-      !in_.context.module->constants.count(name.text)) {
+  const bool is_constant = name.is(Kind::name) && (in_.lookup(name.text) || in_.checker.globals.count(name.text) ||
+                                                   in_.context.module->constants.count(name.text));
+  if (const Type* of = constructor_type(name, type, found); of && !(is_constant && found.type->module->is_library))
+    return bare_constructor_test(site, of, found);
+  if (name.is(Kind::name) && !is_constant) {
     report_unknown_constant(pattern);
     return nullptr;
   }

@@ -83,7 +83,7 @@ std::optional<Granted> Inference::granted_function(const Node& field, Granted gr
     error(field.span, "`" + granted.name + "` is a capability with several operations and cannot be replaced by one function", "replace a single operation: `box.on(\"" + granted.name + "...\", f)`");
     return std::nullopt;
   } else if (const Callable known = functions_named(granted.name, context, nullptr, {}); lookup(granted.name) || checker.globals.contains(granted.name) || granted.name == "sandbox" ||
-             (!known.empty() && !known.is_fallback) || checker.library.has(granted.name)) {
+             !known.is_of_library() || checker.library.has(granted.name)) {
     error(field.span, "`" + granted.name + "` is already defined outside the sandbox, so code in the sandbox would call that definition with the sandbox's capabilities",
           "grant it under a different name: `" + granted.name + "It: " + reporter.source_text(value.span) + "`");
     return std::nullopt;
@@ -117,7 +117,7 @@ const Type* Inference::environment_function(std::string_view name) {
   const auto found = checker.environment_functions->find(name);
   if (found == checker.environment_functions->end() || lookup(name) || checker.globals.contains(name)) return nullptr;
   const Callable known = functions_named(name, context, nullptr, {});
-  return known.empty() || (known.is_fallback && !context.module->is_library) ? found->second : nullptr;
+  return known.empty() || (known.is_of_library() && !context.module->is_library) ? found->second : nullptr;
 }
 
 // A function that the sandbox around whoever runs this got from its maker.

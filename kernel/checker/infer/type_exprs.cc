@@ -48,17 +48,6 @@ const Type* plain(const Builtin& type) {
   return type.kind == TypeKind::sandbox ? unary_of(TypeKind::sandbox, basic(TypeKind::any)) : basic(type.kind);
 }
 
-// Heap, Service and Code came after the first release, so whatever else a program means by these names comes first.
-bool may_mean_type_of(Inference& in, std::string_view library, std::string_view name, const Context& where) {
-  if (library != "heap_words" && library != "service_words" && library != "code_words") return true;
-  if (name != (library == "heap_words" ? "Heap" : library == "code_words" ? "Code" : "Service")) return false;
-  const Module& module = *where.module;
-  if (module.is_library) return true;
-  return !in.lookup(name) && !in.checker.globals.contains(name) && !module.constants.contains(name) &&
-         !module.constructors.contains(name) && !module.types.contains(name) &&
-         in.functions_named(name, where, nullptr, {}).empty();
-}
-
 }  // namespace
 
 TypeDef* Inference::find_type(std::string_view name, const Context& where) {
@@ -83,8 +72,8 @@ TypeDef* Inference::find_type(std::string_view name, const Context& where) {
     if (there != module.types.end()) open = there->second;
   });
   if (open) return note(open);
+  if (name.empty() || name[0] < 'A' || name[0] > 'Z') return nullptr;   // Looking for a function's name would load these modules.
   for (std::string_view module : Library::open_type_names) {
-    if (!may_mean_type_of(*this, module, name, where)) continue;
     const Module& library = *checker.library.find(module);
     if (auto there = library.types.find(name); there != library.types.end()) return note(there->second);
   }
@@ -100,7 +89,6 @@ bool Inference::find_constructor(std::string_view name, const Context& where, Co
   }
   if (name.empty() || name[0] < 'A' || name[0] > 'Z') return false;
   for (std::string_view each : Library::open_type_names) {
-    if (!may_mean_type_of(*this, each, name, where)) continue;
     Module* library = checker.library.find(each);
     auto there = library->constructors.find(name);
     if (there == library->constructors.end()) continue;

@@ -19,19 +19,21 @@ Callable visible_functions(Inference& in, std::string_view name, Module* qualifi
   if (!name.starts_with('_') || sees_private_functions(in)) return callable;
   for (auto& level : callable.levels) std::erase_if(level, [](const FnDef* def) { return is_private(*def); });
   std::erase_if(callable.levels, [](const auto& level) { return level.empty(); });
-  callable.is_fallback = false;
   return callable;
 }
 
-bool means_library_function(Inference& in, std::string_view name) {
+bool variable_hides_library(Inference& in, std::string_view name) {
+  const auto hides = [&](const auto& variable) {
+    return in.is_callable(variable.type) || (variable.is_annotated && in.vars.resolve(variable.type)->kind == TypeKind::any);
+  };
+  if (const Var* const var = in.lookup(name)) return hides(*var);
   const auto global = in.checker.globals.find(name);
-  if (const Var* const var = in.lookup(name);
-      var ? in.is_callable(var->type) : global != in.checker.globals.end() && in.is_callable(global->second.type))
-    return false;
-  for (const auto& level : in.functions_named(name, in.context, nullptr, {}).levels)
-    for (const FnDef* each : level)
-      if (!each->context.module || !each->context.module->is_library) return false;
-  return true;
+  return global != in.checker.globals.end() && in.context.module->name.empty() && hides(global->second);
+}
+
+bool means_library_function(Inference& in, std::string_view name) {
+  return !variable_hides_library(in, name) && !in.environment_function(name) &&
+         in.functions_named(name, in.context, nullptr, {}).is_of_library();
 }
 
 bool has_visible_function(const Inference& in, const Module& module, std::string_view name) {

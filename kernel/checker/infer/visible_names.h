@@ -9,6 +9,9 @@ namespace m31::types {
 Callable visible_functions(Inference& in, std::string_view name, Module* qualifier, const std::vector<Arg>& args);
 // Returns false if a call of this name may reach a function or variable of the program.
 bool means_library_function(Inference& in, std::string_view name);
+// Returns whether a variable of this name holds a function, or is declared as an Any. One that merely holds a cell, as
+// after `max = rows | map(.x) | max`, hides nothing.
+bool variable_hides_library(Inference& in, std::string_view name);
 bool has_visible_function(const Inference& in, const Module& module, std::string_view name);
 // Returns the functions of the module that advice may suggest, sorted.
 std::vector<std::string> suggested_functions(const Module& module);
