@@ -1,11 +1,11 @@
 #!/usr/bin/python3
 """Fetches DuckDB's library and its licence from its makers' npm package.
 
-usage: packaging/fetch_duckdb.py [--check] MACHINE FOLDER [VERSION]
+usage: packaging/fetch_duckdb.py [--check] MACHINE FOLDER
 
-MACHINE is what `uname -m` prints. The default version is the one that M31
-ships. With --check, the status only says whether FOLDER already has it.
-npm does the download, so its settings for mirrors and proxies apply.
+MACHINE is what `uname -m` prints. With --check, the status only says whether
+FOLDER already has the library. npm does the download, so its settings for
+mirrors and proxies apply.
 """
 import hashlib
 import pathlib
@@ -15,18 +15,13 @@ import sys
 import tarfile
 import tempfile
 
-SHIPPED_VERSION = "2.0.1-r.2"
+VERSION = "2.0.1-r.2"
 ARCHITECTURES = {"x86_64": "x64", "aarch64": "arm64"}
-# The older version is for the tests of M31_DUCKDB.
 SHA256 = {
     "x64@2.0.1-r.2":
         "54e7d80e9a4ff43c1b630bba24b9c5a60720797bc1d7ea3d4aa1644ba090cd54",
     "arm64@2.0.1-r.2":
         "b103a8c0baed832573e7dfb82f9fcd69c19230f4616f4153f6b508789cc044e2",
-    "x64@1.5.6-r.1":
-        "1b9f82478539bb9a1d1df44bd103121a12ae52142c07158dc52b97d2ec1d69ff",
-    "arm64@1.5.6-r.1":
-        "3a45a6305b3235a781ed9de25aa795a3862acd042782d1f864e1bdb656de212b",
 }
 FILES = ("libduckdb.so", "LICENSE")
 DOWNLOAD_TIMEOUT_S = 300
@@ -85,15 +80,15 @@ def fetch(release: str, folder: pathlib.Path) -> None:
 
 def main(arguments: list[str]) -> int:
     only_checks = arguments[:1] == ["--check"]
-    if len(words := arguments[only_checks:]) not in (2, 3):
+    if len(words := arguments[only_checks:]) != 2:
         sys.exit(__doc__)
-    machine, folder, version = [*words, SHIPPED_VERSION][:3]
-    release = f"{ARCHITECTURES.get(machine, machine)}@{version}"
+    machine, folder = words
+    release = f"{ARCHITECTURES.get(machine, machine)}@{VERSION}"
     if is_fetched(release, pathlib.Path(folder)):
         return 0
     if only_checks:
         return 1
-    print(f"m31: fetching DuckDB {version}", flush=True)
+    print(f"m31: fetching DuckDB {VERSION}", flush=True)
     try:
         fetch(release, pathlib.Path(folder))
     except (NotFetched, OSError) as reason:

@@ -5,7 +5,6 @@ import unittest
 
 from oracle_test import LITTLE_MEMORY
 from parquet_test import WithDuckDB, shell
-import jail
 
 A, B = 'files("a.csv") | csv', 'files("b.csv") | csv'
 FORMS = (A, A + " | list", A + " | typed")
@@ -253,11 +252,6 @@ class Parquet(Answers, WithDuckDB):
         for test in ("< 1.5", "== 1"):
             self.check(f'files("{path}") | parquet'
                        f" | filter(r => r.price {test}) | count", "1")
-
-    def test_a_query_may_divide_by_zero(self):
-        jail.require()
-        self.check('duck.query("select 1 // 0 a, 1 % 0 b")',
-                   "[{a: None, b: None}]")
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """The module `duck` with the real DuckDB."""
 import os
+import subprocess
 import unittest
 
 from formats_test import ROWS
@@ -19,9 +20,16 @@ TYPES = ["true", "(-128)::tinyint", "18446744073709551615::ubigint",
 
 
 class Queries(WithDuckDB):
-    def test_lambdas_keep_their_arrow(self):
-        self.assert_prints('duck.query("select list_transform([1], x -> x + 1)'
-                           '[1] as n") | map(.n)', "2")
+    def test_an_older_library_is_refused(self):
+        self.write("old.c",
+                   'char* duckdb_library_version() {return "v1.5.6";}')
+        subprocess.run(["cc", "-shared", "-fPIC", "-o", "old.so", "old.c"],
+                       cwd=self.folder, check=True)
+        self.duck("copy (select 1) to 'a.parquet'")
+        for code in ('files("a.parquet") | parquet', 'duck.query("select 1")',
+                     '[{a: 1}] | host.save("b.parquet")'):
+            self.assert_fails(self.code(code, M31_DUCKDB=self.path("old.so")),
+                              "v1.5.6 is too old", "unset M31_DUCKDB")
 
     def test_parquet_there_and_back(self):
         self.assert_prints(

@@ -16,9 +16,7 @@ using Form = data::BatchTable::Form;
 constexpr std::int64_t us_per_day = 86'400'000'000;
 constexpr unsigned decimal_digits_max = 38;
 
-bool is_short_decimal(const data::BatchTable::Column& column) {
-  return column.digits <= 18 && version >= Version{1, 5};
-}
+bool is_short_decimal(const data::BatchTable::Column& column) { return column.digits <= 18; }
 
 std::size_t bytes_of_rows(const data::BatchTable::Column& column, std::size_t rows) {
   if (column.form == Form::boolean) return (rows + 7) / 8;

@@ -3,10 +3,8 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-#include <cstdio>
 #include <cstdlib>
 #include <filesystem>
-#include <sstream>
 #include <unordered_map>
 #include <vector>
 
@@ -41,11 +39,13 @@ void* load_library() {
               "@2.0.1-r.2`, or set M31_DUCKDB to the path of libduckdb.so");
 }
 
-Version read_version() {
-  Version found;
-  char mark = 0;
-  std::istringstream(call<const char*>("duckdb_library_version")) >> mark >> found.first >> mark >> found.second;
-  return found;
+// Older versions round some decimals and times wrongly.
+void require_version() {
+  const std::string version = call<const char*>("duckdb_library_version");
+  if (std::strtol(version.c_str() + version.starts_with('v'), nullptr, 10) < 2)
+    throw Error("DuckDB " + version + " is too old, because M31 needs 2.0 or later; " +
+                (variable("M31_DUCKDB").empty() ? "set M31_DUCKDB to such a libduckdb.so"
+                                                : "unset M31_DUCKDB to use the DuckDB that comes with M31"));
 }
 
 // The filter for system calls would not apply to a thread that is already running.
@@ -69,19 +69,7 @@ std::string text_literal(const std::string& text) {
   return "decode(unhex('" + hex + "'))";
 }
 
-std::string advice_to_upgrade() {
-  return variable("M31_DUCKDB").empty() ? "set M31_DUCKDB to the libduckdb.so of DuckDB 2.0"
-                                        : "unset M31_DUCKDB to use the DuckDB that comes with M31";
-}
-
-std::string with_version_advice(const std::string& message) {
-  if (!library || version >= Version{1, 5}) return message;
-  return message + (message.empty() ? "" : "; ") + "DuckDB " + std::to_string(version.first) + "." +
-         std::to_string(version.second) + " is too old, and may give wrong results: M31 needs 1.5 or later, so " +
-         advice_to_upgrade();
-}
-
-// DuckDB 1.5 calls its streaming function deprecated, but has no other that avoids holding the whole result.
+// DuckDB calls its streaming function deprecated, but has no other that avoids holding the whole result.
 Result::Result(void* connection, const std::string& statement, Rows rows) {
   if (rows == Rows::streamed && call<int>("duckdb_prepare", connection, statement.c_str(), &prepared_) != 0)
     throw Error(call<const char*>("duckdb_prepare_error", prepared_));
@@ -111,21 +99,17 @@ Owned Result::empty_chunk() {
 }
 
 void Result::require_type(std::uint64_t column, TypeId id) {
-  if (id_of(type(column).get()) != id)
-    throw Error("this version of DuckDB describes it in an unknown way; " + advice_to_upgrade());
+  if (id_of(type(column).get()) != id) throw Error("this version of DuckDB describes it in an unknown way");
 }
 
 void* connect(const std::optional<SelfConfinement>& confinement) {
   library = load_library();
-  version = read_version();
-  // Programs that have worked with an older library still run.
-  if (const std::string warning = with_version_advice(""); !warning.empty())
-    std::fprintf(stderr, "warning: %s\n", warning.c_str());
+  require_version();
   ::setenv("HOME", variable("TMPDIR").c_str(), 1);
   void *database = nullptr, *connection = nullptr, *config = nullptr;
   if (confinement && call<int>("duckdb_create_config", &config) == 0) {
     call<int>("duckdb_set_config", config, "threads", "1");
-    if (version >= Version{2, 0}) call<int>("duckdb_set_config", config, "async_threads", "0");
+    call<int>("duckdb_set_config", config, "async_threads", "0");
   }
   if (call<int>("duckdb_open_ext", ":memory:", &database, config, nullptr) != 0 ||
       call<int>("duckdb_connect", database, &connection) != 0)
@@ -134,10 +118,6 @@ void* connect(const std::optional<SelfConfinement>& confinement) {
   const Result settings(connection,
                         "set autoinstall_known_extensions = false; set autoload_known_extensions = false; "
                         "set memory_limit = '2GB'; set temp_directory = '~/spill'");
-  // Queries that were written for DuckDB 1 may have lambdas such as `x -> x + 1`, and expect `x // 0` to be null.
-  if (version == Version{2, 0})
-    const Result earlier(connection,
-                         "set lambda_syntax = 'ENABLE_SINGLE_ARROW'; set error_on_division_by_zero = false");
   if (confinement) confine_self(*confinement);
   return connection;
 }

@@ -66,16 +66,9 @@ struct Error : std::runtime_error {
   using runtime_error::runtime_error;
 };
 
-using Version = std::pair<int, int>;
-
-// `connect` sets these.
-inline void* library = nullptr;
-inline Version version;
+inline void* library = nullptr;  // `connect` sets this.
 
 std::string text_literal(const std::string& text);  // No byte of the string is part of the query's syntax.
-std::string advice_to_upgrade();
-// Adds to a message that the library is too old, if it is.
-std::string with_version_advice(const std::string& message);
 
 void* find_function(const char* name);  // The name must be a literal. Returns null if the library lacks it.
 

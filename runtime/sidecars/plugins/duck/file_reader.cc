@@ -78,7 +78,7 @@ class FileReader {
       return true;
     } catch (const Error& error) {
       const std::string cause = file_ ? cause_in(error.what(), file_->path()) : error.what();
-      runtime::append_duck_frame(DuckFrame::failure, with_version_advice(cause), unsent_);
+      runtime::append_duck_frame(DuckFrame::failure, cause, unsent_);
       file_.reset();
       return false;
     }
@@ -136,21 +136,7 @@ class FileReader {
     add_batch(batch + message);
   }
 
-  void check_precision(const SentColumn& column) {
-    if (column.schema->has_misread_decimal)
-      throw Error("the column `" + column.name +
-                  "` has a DECIMAL of more than 38 digits, which DuckDB reads wrongly before version 2.0; " +
-                  advice_to_upgrade());
-    if (column.schema->loses_nanoseconds)
-      warn_once("the column `" + column.name + "` has nanoseconds, which DuckDB drops before version 2.0; " +
-                advice_to_upgrade());
-  }
-
   bool keeps_warnings() const { return std::ranges::count(selection_.names, data::columns_with_warnings) > 0; }
-  // In a survey, the reader compares the kinds of all columns.
-  bool is_wanted_for_warnings(const SchemaNode& column) const {
-    return keeps_warnings() && (!selection_.has_rows || column.loses_nanoseconds);
-  }
 
   // Sets `columns_` and `wanted_leaves_`, and returns the expressions that select them.
   std::string select_columns(RowFilter& filter) {
@@ -160,17 +146,17 @@ class FileReader {
     std::ranges::transform(origins, names.begin(), &ColumnOrigin::name);
     const auto missing = find_missing(names);
     const bool is_sparse = selection_.columns == ColumnSelection::Columns::sparse;
+    const bool wants_all_kinds = keeps_warnings() && !selection_.has_rows;  // A survey compares those of its files.
     std::string selected;
     columns_.clear();
     std::vector<bool> is_read(file_->columns().column_count());
     for (const ColumnOrigin& origin : origins) {
-      const bool is_wanted =
-          is_sparse ? data::may_be_used(origin.name, selection_.names) || is_wanted_for_warnings(*origin.schema)
-                    : !missing || std::ranges::count(selection_.names, origin.name) > 0;
+      const bool is_wanted = is_sparse ? data::may_be_used(origin.name, selection_.names) || wants_all_kinds
+                                       : !missing || std::ranges::count(selection_.names, origin.name) > 0;
       // The reader warns if only some files have a column for a key, so it needs that name even without the cells.
       if (!is_wanted && (is_sparse || is_key(origin.name))) columns_.push_back({origin.name});
       if (!is_wanted) continue;
-      check_precision(columns_.emplace_back(origin.name, origin.schema));
+      columns_.emplace_back(origin.name, origin.schema);
       selected += (selected.empty() ? "" : ", ") + origin.sql;
       if (!origin.number) continue;
       is_read[*origin.number] = true;
@@ -283,7 +269,7 @@ void read_parquet_files(const std::optional<SelfConfinement>& confinement) {
     send(runtime::duck_frame(DuckFrame::ready, call<const char*>("duckdb_library_version")));
     FileReader(connection, !confinement).serve();
   } catch (const Error& error) {
-    send(runtime::duck_frame(DuckFrame::no_library, with_version_advice(error.what())));
+    send(runtime::duck_frame(DuckFrame::no_library, error.what()));
   }
 }
 

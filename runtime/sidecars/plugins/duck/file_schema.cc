@@ -13,26 +13,18 @@ constexpr std::int64_t duckdb_decimal_digits_max = 38;
 // A file lists the nodes of its schema in preorder.
 struct SchemaElement {
   std::string name;
-  std::int64_t children, precision, size_bytes;
-  bool has_utc_nanoseconds;
+  std::int64_t children, precision;
 };
 
 // The query has no expressions, because planning them would take longer than reading a small file does.
 std::deque<SchemaElement> read_elements(void* connection, const std::string& path) {
-  Result rows(connection,
-              "select name, num_children, precision, type_length, logical_type from parquet_schema('" + path + "')");
+  Result rows(connection, "select name, num_children, precision from parquet_schema('" + path + "')");
   for (std::uint64_t i = 0; i < rows.column_count(); ++i)
-    rows.require_type(i, i == 1 || i == 2 ? TypeId::int64 : TypeId::varchar);
+    rows.require_type(i, i == 0 ? TypeId::varchar : TypeId::int64);
   std::deque<SchemaElement> elements;
   rows.each_row([&](void* chunk, std::uint64_t row) {
-    const auto text = [&](std::uint64_t column) {
-      return std::string(value_in<DuckString>(chunk, column, row)->view());
-    };
-    const std::string logical_type = text(4);
-    elements.push_back(
-        {text(0), *value_in<std::int64_t>(chunk, 1, row), *value_in<std::int64_t>(chunk, 2, row),
-         std::strtoll(text(3).c_str(), nullptr, 10),
-         logical_type.starts_with("TimestampType(isAdjustedToUTC=1") && logical_type.contains("NanoSeconds")});
+    elements.push_back({std::string(value_in<DuckString>(chunk, 0, row)->view()),
+                        *value_in<std::int64_t>(chunk, 1, row), *value_in<std::int64_t>(chunk, 2, row)});
   });
   return elements;
 }
@@ -49,16 +41,10 @@ SchemaNode take_node(std::deque<SchemaElement>& elements, unsigned level) {
     for (std::int64_t i = 0; i < element.children; ++i) {
       const SchemaNode& field = node.fields.emplace_back(take_node(elements, level + 1));
       node.leaves += field.leaves;
-      node.has_misread_decimal |= field.has_misread_decimal;
       node.has_long_decimal |= field.has_long_decimal;
-      node.loses_nanoseconds |= field.loses_nanoseconds;
     }
-  } else if (element.has_utc_nanoseconds) {
-    node.loses_nanoseconds = version < Version{2, 0};
-  } else if (element.precision > duckdb_decimal_digits_max) {
-    node.is_wide_decimal = true;
-    // Before 2.0, DuckDB assumes that such a number consists of whole words.
-    node.has_misread_decimal = version < Version{2, 0} && (element.size_bytes == 0 || element.size_bytes % 8 != 0);
+  } else {
+    node.is_wide_decimal = element.precision > duckdb_decimal_digits_max;
   }
   node.has_long_decimal |= element.precision > exact_decimal_digits;
   node.name = element.name;

@@ -15,9 +15,7 @@ struct SchemaNode {
   std::string name;
   std::size_t leaves = 1;  // It has so many chunks in each row group.
   bool is_wide_decimal = false;
-  bool has_long_decimal = false;     // It or one of its fields may have more digits than a Float.
-  bool has_misread_decimal = false;  // This version of DuckDB returns wrong numbers for it, or for one of its fields.
-  bool loses_nanoseconds = false;    // This version of DuckDB cuts its times, or those of a field, to microseconds.
+  bool has_long_decimal = false;  // It or one of its fields may have more digits than a Float.
   std::vector<SchemaNode> fields;
 
   // Returns the node for the field `index` of a struct with `count` fields. It is empty if the two trees disagree.

@@ -23,7 +23,7 @@ void write_parquet_files(const std::optional<SelfConfinement>& confinement) {
       send(runtime::duck_frame(DuckFrame::end_of_data));
     }
   } catch (const Error& error) {
-    send(runtime::duck_frame(DuckFrame::failure, with_version_advice(error.what())));
+    send(runtime::duck_frame(DuckFrame::failure, error.what()));
   }
 }
 

@@ -24,7 +24,7 @@ std::string new_path() {
 // columns too. Its cache has one footer for each path, so it only stays small with the virtual one.
 void configure_duckdb(void* connection, bool is_fetched) {
   static std::optional<bool> was_fetched;
-  if (version < Version{2, 0} || std::exchange(was_fetched, is_fetched) == is_fetched) return;
+  if (std::exchange(was_fetched, is_fetched) == is_fetched) return;
   const Result set(connection, std::string("set read_ahead_depth = 0; set disable_parquet_prefetching = true; "
                                            "set parquet_metadata_cache = ") +
                                    (is_fetched ? "true" : "false"));
@@ -65,7 +65,6 @@ void ParquetFile::open(void* connection) {
   configure_duckdb(connection, fetched_ != nullptr);
   columns_ = std::make_unique<Result>(connection, "select *" + from_clause() + " limit 0");
   schema_ = read_schema(connection, path_);
-  has_row_numbers_ = version >= Version{1, 5};
   for (std::uint64_t i = 0; i < columns_->column_count(); ++i)
     has_row_numbers_ &= ::strcasecmp(columns_->name(i).c_str(), "file_row_number") != 0;
   if (order_.way == Way::fetched) find_groups(connection);

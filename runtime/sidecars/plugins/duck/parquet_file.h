@@ -51,7 +51,7 @@ class ParquetFile {
   std::optional<RowGroups> groups_;
   std::optional<std::uint64_t> row_count_;
   std::optional<bool> has_old_statistics_;
-  bool has_row_numbers_ = false;
+  bool has_row_numbers_ = true;
 };
 
 }  // namespace m31::duck

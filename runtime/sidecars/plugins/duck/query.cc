@@ -58,8 +58,8 @@ std::optional<std::string> next_input() {
   return piece.empty() ? std::nullopt : std::optional(std::move(piece));
 }
 
-// A query may read the rows several times, so they are copied. `rows` is a view of that copy, because a table of
-// DuckDB 1.5 would turn a column of nulls into integers, which cannot be compared with strings.
+// A query may read the rows several times, so they are copied. `rows` is a view of that copy, because a table
+// would turn a column of nulls into integers, which cannot be compared with strings.
 void load_rows(void* connection) {
   ArrowTable table(next_input);
   table.create_view(connection);
