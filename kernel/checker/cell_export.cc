@@ -9,6 +9,7 @@
 // Texts are sized, numbers are varints.
 #include "kernel/checker/cell_export.h"
 
+#include "kernel/checker/module_loader.h"
 #include "kernel/checker/program_state.h"
 #include "kernel/data/compression.h"
 #include "kernel/data/varint.h"
@@ -101,7 +102,8 @@ struct Reader {
   }
   UserModule module() {
     UserModule read{.name = std::string(text()), .source = source()};
-    if (Library::is_standard(read.name)) read.name.insert(0, ModuleLoader::file_prefix);  // Release 0.6.0 had no prefix for `duck` and `python`.
+    if (Library::is_standard(read.name))
+      read.name.insert(0, ModuleLoader::file_prefix);  // Release 0.6.0 had no prefix for `duck` and `python`.
     const syntax::Parsed parsed = syntax::parse(read.source);
     bad = bad || !parsed.ok();
     read.tree = parsed.tree;

@@ -33,7 +33,6 @@ struct Failure {
 
 using Reply = std::expected<data::Datum, Failure>;
 
-class MadeUpValues;
 class Sandbox;
 class StoreTransaction;
 struct Url;
@@ -55,7 +54,6 @@ struct Call {
   store::View view;                             // of the store, as the sandbox around the caller grants it
   std::shared_ptr<StoreTransaction> transaction;   // the fs.atomic that the caller is in; null: none
   std::function<void(std::string)> show_errors;    // for what a program that succeeded wrote to standard error; any thread
-  std::shared_ptr<MadeUpValues> made_up;        // of the caller's session, for calls of `fs`
   std::shared_ptr<const store::Author> author;  // of a write to the store
   std::vector<SecretHeader> secret_headers;     // of http.sendSecret
   ProgramOptions program;                       // of calls of `sh`

@@ -11,37 +11,13 @@ ADD = 'fs.alterSpace("item", {add: {cost: Float, note: String}})\n'
 DROP = 'fs.alterSpace("item", {drop: ["price"]})\n'
 ROWS = 'rows = fs.space("item") | list\n'
 LOG = 'fs.addSpace({key: "log", value: {n: Int}})\n'
-REFUSAL = "can depend on price, which was dropped and reads as zero"
-
-# In each of these, the dropped attribute decides what is written.
-HARMFUL = [
-    "for r in rows: fs.invoke({item: r.item, cost: r.price * 1.0})",
-    "for r in rows: _ = fs.invoke({item: r.item, cost: r.price * 1.0})",
-    "for r in rows: if r.price == 0: fs.delete(r)",
-    "for r in rows:\n  if r.price > 0: continue\n  fs.delete(r)",
-    "for r in rows | filter(r => r.price == 0): fs.delete(r)",
-    'fn set(item, n):\n  if n > 0: return\n  fs.invoke({item, cost: 0.0})\n'
-    "rows | each(r => set(r.item, r.price))",
-    'fs.put({log: "total", n: rows | sumBy(.price)})',
-    "prices: Map[String, Int] = [:]\nfor r in rows: prices[r.item] = r.price\n"
-    "for item, p in prices: fs.invoke({item, cost: p * 1.0})",
-    "all = []\nfor r in rows: all.append(r.price)\n"
-    'fs.put({log: "first", n: all[0]})',
-    'for n in fs.space("item") | map(.price): fs.put({log: "last", n})',
-    'for r in rows:\n  match r:\n    {price} => fs.put({log: "p", n: price})',
-    "for r in rows: fs.invoke({item: r.item, note: show(r)})",
-    'r = rows[0]\nfs.invoke({item: "tea", cost: r.price * 1.0},'
-    ' version: fs.version({item: "tea"}))',
-    'fs.atomic(() => fs.invoke({item: "tea",'
-    ' cost: (fs.get({item: "tea"})?.price ?? 0) * 1.0}))',
-    'fs.write("/prices", rows | map(r => show(r.price)) | join(" "))',
-    'fs.label({item: "tea"}, {price: rows[0].price})',
-    "fn send(): PARENT.send(rows[0].price)\n"
-    "_, prices = sys.spawn(send, [])\n"
-    'fs.put({log: "sent", n: prices.recv() ?? 0})',
-    'n = sandbox({fs}).run(() => fs.get({item: "tea"})?.price ?? 0)\n'
-    'fs.put({log: "boxed", n})',
-]
+COPY = "for r in rows: fs.invoke({item: r.item, cost: r.price * 1.0})"
+REFUSAL = "have the attribute price, which was dropped"
+READS = [
+    ROWS, 'fs.get({item: "tea"})', "fs.search({sold: 0})",
+    'fs.space("item") | map(.price)', 'fs.history({item: "tea"})',
+    'fs.atomic(() => fs.get({item: "tea"})?.price)',
+    'sandbox({fs}).run(() => fs.get({item: "tea"})?.price ?? 0)']
 
 
 class Alterations(shell.ShellTest):
@@ -51,31 +27,21 @@ class Alterations(shell.ShellTest):
             OLD + LOG + 'fs.put({item: "tea", price: 5})\nfs.tag("before")'))
 
     def migrate(self):
-        return self.code(OLD + ADD + ROWS + HARMFUL[0] + "\n" + DROP)
+        return self.code(OLD + ADD + ROWS + COPY + "\n" + DROP)
 
     def export(self):
         return self.assert_ok(self.run_shell("store", "export")).text
 
-    def test_a_zero_for_a_dropped_attribute_is_never_written(self):
+    def test_a_dropped_attribute_cannot_be_read(self):
         self.assert_ok(self.migrate())
+        self.assert_ok(self.code('fs.invoke({item: "tea", note: "a"})'))
         before = self.export()
         self.assertIn('"cost":5', before)
-        self.assert_fails(self.migrate(), REFUSAL)
-        for code in HARMFUL:
+        self.assert_fails(self.migrate(), "StoreError", REFUSAL)
+        for code in READS:
             with self.subTest(code):
-                self.assert_fails(self.code(OLD + ADD + ROWS + code), REFUSAL)
+                self.assert_fails(self.code(OLD + ADD + code), REFUSAL)
         self.assertEqual(self.export(), before)
-
-    def test_an_old_program_goes_on_if_no_write_depends_on_it(self):
-        self.assert_ok(self.migrate())
-        self.assert_prints(OLD + ROWS + """
-for r in rows:
-  print(r, max(r.price, 0))
-  if r.price == 0: print("free")
-  fs.invoke({item: r.item, sold: max(r.sold, 0) + 1})
-fs.put({log: "runs", n: len(rows)})
-print(fs.get({item: "tea"})?.sold, fs.get({log: "runs"})?.n)""",
-                           '{item: "tea", price: 0, sold: 0} 0\nfree\n1 1')
 
     def test_an_older_put_keeps_newer_attributes(self):
         fill = ('fs.put({item: "tea", price: 5, sold: 3, note: "green"})')
@@ -111,9 +77,11 @@ for line in stdin: print(fs.put({item: "tea", price: 7}).price)""",
 
     def test_an_older_put_may_leave_out_a_dropped_attribute(self):
         self.assert_ok(self.code(DROP))
-        self.assert_prints(OLD + """
-fs.put({item: "tea", sold: 1}); fs.atomic(() => fs.put({item: "b", sold: 2}))
-fs.space("item") | sumBy(.sold)""", "3")
+        self.assert_ok(self.code(OLD + 'fs.put({item: "tea", sold: 1}); None'))
+        self.assert_fails(
+            self.code(OLD + 'print(fs.put({item: "b", sold: 2}))'), REFUSAL,
+            "the write itself has been made")
+        self.assert_prints('fs.space("item") | sumBy(.sold)', "3")
 
     def test_a_running_program_stops_writing_after_the_drop(self):
         running = self.start("-c", OLD + """
@@ -126,19 +94,6 @@ for line in stdin:
         self.assert_ok(self.code(DROP))
         self.assertIn(REFUSAL.encode(), running.communicate(b"again\n")[1])
         self.assert_prints('fs.get({log: "copy"})?.n', "5")
-
-    def test_only_the_cells_that_use_the_zero_are_refused(self):
-        self.assert_ok(self.migrate())
-        write = 'print(fs.put({log: "cell", n: %s}).n)'
-        get = 'fs.get({item: "tea"})?.price ?? -1'
-        cells = [OLD, LOG, f"p = {get}", write % 1, write % "p", "p = 2",
-                 write % "p",
-                 "later: List[fn() -> None uses {fs, print}] ="
-                 f" [() => {write % get}]", "later[0]()", write % 3]
-        done = self.run_shell("-i", stdin="\n".join(cells).encode() + b"\n")
-        self.assertEqual(done.text.replace("m31>", "").split(),
-                         ["1", "2", "3"], done.complaint)
-        self.assertEqual(done.complaint.count(REFUSAL), 2)
 
     def test_tags_and_history_keep_the_values(self):
         self.assert_ok(self.code(OLD + """
@@ -153,17 +108,16 @@ fs.alterSpace("item", {add: {size: Int?}, defaults: {size: 7}})
 fn versions():
   all = fs.history({item: "tea"}) | list
   all | map(h => (h.record?.price, h.record?.size))
-print(versions(), sandbox({fs: fs.branch("b")}).run(versions))
+print(sandbox({fs: fs.branch("b")}).run(versions))
 print(sandbox({fs: fs.at("before")}).run(() =>
   (fs.get({item: "tea"})?.price, fs.search({sold: 0}) | map(.price),
    fs.space("item") | map(.price) | list)))""",
-                           "[(0, None), (6, 8), (5, 7)]"
-                           " [(9, 8), (6, 8), (5, 7)]\n(5, [5], [5])")
+                           "[(9, 8), (6, 8), (5, 7)]\n(5, [5], [5])")
         # The values of a tag are real, so they may be written.
-        self.assert_prints(OLD + ADD + """
+        self.assert_ok(self.code(OLD + ADD + """
 old = sandbox({fs: fs.at("before")}).run(() => fs.space("item") | list)
-for r in old: fs.invoke({item: r.item, cost: r.price * 1.0})
-fs.get({item: "tea"})?.cost""", "5.0")
+for r in old: fs.invoke({item: r.item, cost: r.price * 1.0})"""))
+        self.assert_prints('fs.get({item: "tea"})?.cost', "5.0")
         verify(self)
 
     def test_alterations_can_stay_in_a_script(self):

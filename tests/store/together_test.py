@@ -82,7 +82,7 @@ class Together(shell.ShellTest):
         running = self.start(script)
         self.assertEqual(running.stdout.readline(), b"running\n")
         for alteration in ('add: {seen: Bool}', 'rename: {freq: "times"}',
-                           'drop: ["lang"]', 'rename: {times: "n"}',
+                           'drop: ["seen"]', 'rename: {times: "n"}',
                            'opts: {versioning: True, keep: 7d}'):
             self.assert_ok(self.code(
                 f'fs.alterSpace("word", {{{alteration}}})\n'
@@ -93,6 +93,7 @@ class Together(shell.ShellTest):
         self.assertEqual(running.returncode, 0, complaint)
         self.assertEqual(int(self.assert_ok(self.run_shell(script)).out),
                          int(last) + 1)
+        self.assert_ok(self.code('fs.alterSpace("word", {drop: ["lang"]})'))
         self.assert_fails(
             self.code(OLD_SCRIPT.splitlines()[1]
                       + '\n_ = fs.put({word: "e", lang: "en"})'),

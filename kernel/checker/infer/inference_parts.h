@@ -4,7 +4,6 @@
 #include <functional>
 #include <map>
 #include <optional>
-#include <ranges>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -67,9 +66,7 @@ struct Callable {  // a set of overloads, level by level, innermost first
   std::vector<std::vector<const FnDef*>> levels;
   bool empty() const { return levels.empty(); }
   // Returns whether the program has defined none of them, so that a name of its own hides them.
-  bool is_of_library() const {
-    return std::ranges::all_of(levels | std::views::join, [](const FnDef* def) { return def->context.module->is_library; });
-  }
+  bool is_of_library() const;
 };
 
 struct Qualifier {  // what stands before the dot of a name that is no value

@@ -1,6 +1,7 @@
 #include "kernel/checker/infer/visible_names.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "kernel/checker/private_names.h"
 #include "kernel/syntax/dotted_name.h"
@@ -14,6 +15,11 @@ bool sees_private_functions(const Inference& in) {
 
 }  // namespace
 
+bool Callable::is_of_library() const {
+  return std::ranges::all_of(levels | std::views::join,
+                             [](const FnDef* def) { return def->context.module->is_library; });
+}
+
 Callable visible_functions(Inference& in, std::string_view name, Module* qualifier, const std::vector<Arg>& args) {
   Callable callable = in.functions_named(name, in.context, qualifier, args);
   if (!name.starts_with('_') || sees_private_functions(in)) return callable;
@@ -24,7 +30,8 @@ Callable visible_functions(Inference& in, std::string_view name, Module* qualifi
 
 bool variable_hides_library(Inference& in, std::string_view name) {
   const auto hides = [&](const auto& variable) {
-    return in.is_callable(variable.type) || (variable.is_annotated && in.vars.resolve(variable.type)->kind == TypeKind::any);
+    return in.is_callable(variable.type) ||
+           (variable.is_annotated && in.vars.resolve(variable.type)->kind == TypeKind::any);
   };
   if (const Var* const var = in.lookup(name)) return hides(*var);
   const auto global = in.checker.globals.find(name);

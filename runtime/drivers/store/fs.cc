@@ -68,12 +68,10 @@ bool FsDriver::adds_up(std::span<const Flush::Names> incremented_spaces) {
 }
 
 void FsDriver::flush(store::Token token, Flush flush, bool wants_last, const types::Type* result_type, Answer answer) {
-  if (!flush.refusal.empty()) return answer(std::unexpected(Failure{ErrorKind::store_error, std::move(flush.refusal)}));
   Request request;
   request.kind = Request::Kind::flush;
   token.hash = flush.hash;
   request.token = token;
-  request.call.made_up = std::move(flush.made_up);
   request.flush = std::move(flush);
   request.wants_last = wants_last;
   request.call.result_type = result_type;

@@ -1,10 +1,10 @@
 #include "runtime/drivers/store/fs_reply.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
-#include "kernel/data/shape.h"
 #include "runtime/drivers/store/fs_call.h"
-#include "runtime/drivers/store/made_up_values.h"
 
 namespace m31::runtime {
 namespace {
@@ -38,10 +38,12 @@ Reply RecordReplies::projected(const types::Type* wanted, const types::Type* own
     } else if (old != dropped.end() && old->value.type == wanted->args[i]) {
       fields[i] = old->value.items[0];
     } else {
-      auto zero = data::zero(wanted->args[i]);
-      if (!zero || std::ranges::count(space_.dropped, wanted->names[i]) == 0) return other_record_type(space_, wanted);
-      if (call_.made_up) call_.made_up->note(space_.name, {wanted, i});
-      fields[i] = std::move(*zero);
+      if (!std::ranges::contains(space_.dropped, wanted->names[i])) return other_record_type(space_, wanted);
+      return std::unexpected(Failure{
+          ErrorKind::store_error,
+          fmt::format("space {}: this program's records have the attribute {}, which was dropped; remove it from the "
+                      "program's fs.addSpace, or read its old values in a sandbox with fs.at",
+                      space_.name, wanted->names[i])});
     }
   }
   return data::Datum::of_items(std::move(fields));
@@ -110,7 +112,9 @@ Reply RecordReplies::record(std::optional<store::Record> found) const {
 }
 
 Reply RecordReplies::written(std::optional<store::Record> record) const {
-  return record ? shaped(call_.result_type, record->type, std::move(record->value), {}) : data::Datum();
+  Reply reply = record ? shaped(call_.result_type, record->type, std::move(record->value), {}) : data::Datum();
+  if (!reply) reply.error().message += "; the write itself has been made";
+  return reply;
 }
 
 Reply RecordReplies::changed(const types::Type* wanted, const types::Type* own,

@@ -1,6 +1,6 @@
 // Makes records into what their caller's static type asks for. A program that was checked before its space was altered
 // goes on: it gets its attributes under the names that it knows. A dropped one has its old value in the past, and is
-// otherwise the zero of its type, which is noted in the caller's MadeUpValues.
+// otherwise an error.
 #pragma once
 
 #include <functional>

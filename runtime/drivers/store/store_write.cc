@@ -39,7 +39,6 @@ std::expected<store::Batch, Failure> take_batch(const std::vector<store::Space>&
     batch.commands = write.call.transaction->take_commands();
     batch.authors = write.call.transaction->authors();
   } else if (write.kind == StoreWrite::Kind::flush) {
-    if (!write.flush.refusal.empty()) return std::unexpected(Failure{ErrorKind::store_error, write.flush.refusal});
     if (write.flush.increments) write.flush = unpacked(*write.flush.increments);
     batch.authors = std::move(write.flush.authors);
     auto translated = commands_of(spaces, std::move(write.flush));

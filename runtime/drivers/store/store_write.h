@@ -11,7 +11,7 @@ namespace m31::runtime {
 
 struct StoreWrite {
   enum class Kind : std::uint8_t { call, flush, commit } kind = Kind::call;
-  Call call;  // A flush only uses result_type, fibril and made_up.
+  Call call;  // A flush only uses result_type and fibril.
   store::Token token;
   Flush flush;
   bool wants_last = false;

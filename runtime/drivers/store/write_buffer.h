@@ -20,7 +20,6 @@
 namespace m31::runtime {
 
 class Increments;
-class MadeUpValues;
 
 // What leaves the buffer. Command::space is an index in `spaces`, AttributeChange::attribute one in its `attributes`.
 struct Flush {
@@ -36,8 +35,6 @@ struct Flush {
   std::uint64_t hash = 0;                              // of all the above, in any order of the records
   std::vector<store::Author> authors;                  // A run on another node has other authors, so the hash leaves them out.
   std::string branch;                                  // The host fills in this and what follows.
-  std::shared_ptr<MadeUpValues> made_up;
-  std::string refusal;                                 // why it must not be written
   std::string_view own_node;
 };
 

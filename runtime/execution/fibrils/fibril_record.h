@@ -236,7 +236,6 @@ WriteBuffer& buffer_for_write(FibrilRecord& fibril);
 // Adds the writes of a turn on that node, which are given both decoded and encoded.
 void add_writes_of_turn(FibrilRecord& fibril, std::unique_ptr<WriteBuffer> writes, std::string_view encoded, std::string_view node,
                         std::uint32_t first_line);
-std::string refusal_to_write(const FibrilRecord& fibril);   // See MadeUpValues. Empty: it may write.
 store::Token next_token(FibrilRecord& fibril);   // for its next flush
 inline bool is_transacting(const FibrilRecord& fibril) { return fibril.extra_ && fibril.extra_->transaction; }
 

@@ -42,8 +42,6 @@ Flush take_writes(FibrilRecord& fibril, bool may_be_summed) {
   WriteBuffer& writes = *fibril.extra().writes;
   Flush flush = may_be_summed && fs_driver(fibril).adds_up(writes.incremented_spaces()) ? writes.take_increments() : writes.take();
   flush.branch = view_in(fibril.sandbox).branch;
-  flush.made_up = fibril.part->session->made_up;
-  flush.refusal = refusal_to_write(fibril);
   flush.own_node = node_of(fibril).author_name();
   return flush;
 }
@@ -56,7 +54,7 @@ std::string with_line(const FibrilRecord& fibril, const std::string& message) {
 
 void hold_writes(Journal& journal, const std::shared_ptr<PendingCall>& pending, const types::Type* result_type) {
   FibrilRecord& fibril = *pending->fibril;
-  const Call call{.result_type = result_type, .fibril = fibril.id, .made_up = fibril.part->session->made_up};
+  const Call call{.result_type = result_type, .fibril = fibril.id};
   journal.hold(pending, {StoreWrite::Kind::flush, call, {}, take_writes(fibril, false), result_type != nullptr});
 }
 
@@ -80,8 +78,6 @@ store::Token next_token(FibrilRecord& fibril) {
   const SessionState& session = *fibril.part->session;
   return {session.incarnation_high, session.incarnation_low, fibril.id, fibril.epoch, fibril.extra().flushes++, 0};
 }
-
-std::string refusal_to_write(const FibrilRecord& fibril) { return fibril.part->session->made_up->refusal(fibril.cell->generation); }
 
 bool has_writes(const FibrilRecord& fibril) {
   return fibril.extra_ && fibril.extra_->writes && !fibril.extra_->writes->empty();

@@ -338,7 +338,6 @@ Call FibrilHost::question_of(HostCall& call, std::string_view name) {
   question.fibril = fibril.id;
   question.session_high = fibril.part->session->incarnation_high;
   question.session_low = fibril.part->session->incarnation_low;
-  if (name.starts_with("fs.")) question.made_up = fibril.part->session->made_up;
   if (name.starts_with("fs.") && is_write(name)) {
     store::Author author = author_of_write(call.fibril);
     author.node = node_of(fibril).author_name();
@@ -375,8 +374,6 @@ HostStatus FibrilHost::call_driver(HostCall& call, std::string_view name, bool m
   if (flush_first(call)) return HostStatus::blocked;
   Driver* driver = node_of(record_of(call.fibril)).driver(driver_of(name));
   if (!driver) return call.raise(ErrorKind::unknown, std::string(name) + ": this operation is not available here");
-  if (code::changes_stored_data(name))
-    if (const std::string why = refusal_to_write(record_of(call.fibril)); !why.empty()) return call.raise(ErrorKind::store_error, why);
   Call question = question_of(call, name);
   question.view.may_be_stale = may_be_stale;
   const bool has_secret_headers = name == "http.sendSecret", runs_program = name.starts_with("sh.");

@@ -58,8 +58,6 @@ vm::HostStatus FibrilHost::save_part(vm::HostCall& call, std::string_view name) 
   const std::string path(vm::text_of(call.args[saved_path]));
   if (path.contains('\0')) return call.raise(ErrorKind::not_found, "a path or name cannot contain a NUL byte");
   const bool is_stored = name == "stored.save";
-  if (const std::string why = is_stored ? refusal_to_write(fibril) : ""; !why.empty())
-    return call.raise(ErrorKind::store_error, why);
   Journal* const journal = processor_.journal();
   const auto other_keys = static_cast<OtherKeys>(call.args[rule_for_other_keys]);
   const auto make_target = [&] {

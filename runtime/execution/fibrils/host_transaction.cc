@@ -26,8 +26,6 @@ vm::HostStatus FibrilHost::begin_transaction(vm::HostCall& call) {
 vm::HostStatus FibrilHost::in_transaction(vm::HostCall& call, std::string_view operation) {
   FibrilRecord& fibril = record_of(call.fibril);
   FibrilExtra& extra = fibril.extra();
-  if (code::changes_stored_data(operation))
-    if (const std::string why = refusal_to_write(fibril); !why.empty()) return call.raise(ErrorKind::store_error, why);
   Call question = question_of(call, operation);
   for (std::uint32_t i = 0; i < call.arg_count; ++i)
     if (const auto* const secret = data::secret_in(question.args.emplace_back(vm::read(call.types[i], call.args[i]))))

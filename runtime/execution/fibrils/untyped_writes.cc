@@ -30,7 +30,7 @@ std::optional<CheckedWrite> check_untyped_write(const vm::HostCall& call, std::s
     return std::nullopt;
   FibrilRecord& fibril = record_of(call.fibril);
   // A fibril that is replayed must repeat its flushes exactly, so they cannot depend on what the driver has seen.
-  if (fibril.extra().log || !refusal_to_write(fibril).empty()) return std::nullopt;
+  if (fibril.extra().log) return std::nullopt;
   const auto spaces = static_cast<FsDriver*>(node_of(fibril).driver("fs"))->recent_spaces();
   Call question{std::string(operation), {}, {call.types[0]}};
   question.args.push_back(vm::read(call.types[0], call.args[0]));

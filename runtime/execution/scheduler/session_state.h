@@ -15,7 +15,6 @@
 #include <vector>
 
 #include "runtime/base/concurrency/guarded.h"
-#include "runtime/drivers/store/made_up_values.h"
 #include "runtime/execution/fibrils/fibril_record.h"
 #include "runtime/drivers/parquet/idle_decoders.h"
 #include "runtime/execution/fibrils/told_warnings.h"
@@ -127,7 +126,6 @@ struct SessionState {
   ToldWarnings warnings;                         // any thread
   RevealLog reveals;                             // any thread
   const std::shared_ptr<IdleDecoders> idle_decoders = std::make_shared<IdleDecoders>();   // any thread
-  const std::shared_ptr<MadeUpValues> made_up = std::make_shared<MadeUpValues>();   // any thread
 
   std::mutex flows_mutex;                        // guards:
   std::vector<std::weak_ptr<Flow>> flows;        // that its fibrils opened, for the progress of what is read

@@ -88,8 +88,7 @@ void Checkpoints::deliver_verdicts(const Checkpoint& checkpoint, const std::vect
     if (each.standing.awaits != FibrilStanding::Awaits::verdict) continue;
     FibrilRecord& fibril = *each.record;
     const Call call{.result_type = fibril.state == FibrilState::calling ? vm::pending_type(*fibril.vm) : nullptr,
-                    .fibril = fibril.id,
-                    .made_up = session_.made_up};
+                    .fibril = fibril.id};
     const KeptWrite unknown{.batch = UINT32_MAX};
     const auto found = writes.find(fibril.id);
     home_.on_verdict(*each.call,

@@ -145,8 +145,7 @@ words::Counted<vm::HostObject> HostStreams::restore_records(std::string_view byt
                 .types = saved->types,
                 .result_type = saved->result_type,
                 .fibril = saved->fibril,
-                .view = saved->view,
-                .made_up = session_.made_up};
+                .view = saved->view};
   return words::Counted<vm::HostObject>(RecordPages::open(*session_.node->driver("fs"), std::move(question), flow,
                                                           make_wake, refusal_to_read, std::move(saved->position)));
 }

@@ -42,16 +42,17 @@ struct SurroundingsRow {
       return entered;
     }
   };
-  struct MadeUp {
+  struct DroppedField {
     std::string space;
-    code::RecordField field;
-    auto fields() { return std::tie(space, field.record, field.index); }
+    const types::Type* record = nullptr;
+    std::uint32_t index = 0;
+    auto fields() { return std::tie(space, record, index); }
   };
   std::uint64_t next_channel = 1, next_sandbox = 1;
   std::vector<Entered> entered;
   Entered entering;
-  std::vector<MadeUp> made_up;
-  auto fields() { return std::tie(next_channel, next_sandbox, entered, entering, made_up); }
+  std::vector<DroppedField> unused;  // Only checkpoints of release 0.6.0 and earlier have any.
+  auto fields() { return std::tie(next_channel, next_sandbox, entered, entering, unused); }
 };
 
 template <class Row>
@@ -248,7 +249,6 @@ void DurableSession::restore_surroundings(const Rows& rows, StateReader& reader)
   parts_.entered = entered_;
   if (row->entering.sandbox && !rows_of_kind(rows, RowKind::fibril).empty())
     parts_.state.entering = row->entering.restored(*reader.sandbox(row->entering.sandbox));
-  for (const auto& [space, field] : row->made_up) parts_.state.made_up->note(space, field);
 }
 
 std::string DurableSession::restart_services(const std::function<Outcome(const std::string&)>& run) {
@@ -371,9 +371,6 @@ void DurableSession::write_state(StateWriter& writer, Rows& rows, bool has_effec
   for (const auto& each : entered_)
     row.entered.push_back(SurroundingsRow::Entered::of(writer.refer_to(each.sandbox.get()), each));
   row.entering = SurroundingsRow::Entered::of(writer.refer_to(session.entering.sandbox.get()), session.entering);
-  session.made_up->each([&](const std::string& space, code::RecordField field) {
-    row.made_up.push_back({space, field});
-  });
   rows[{RowKind::surroundings}] = codec::encode(row);
 }
 

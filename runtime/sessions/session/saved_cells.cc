@@ -89,10 +89,7 @@ std::expected<SavedCells::Restored, std::string> SavedCells::restore(const Rows&
     for (const auto& [symbol, type, has_mark] : checked->defined)
       if (const std::string name(symbol); !std::ranges::count(unfinished.unassigned, name))
         types_before[name] = std::exchange(types_now[name], type);
-    if (row->generation > 0) {
-      session_.made_up->add_cell(row->generation, *checked->cell);
-      restored.that_ran[row->generation] = checked->cell;
-    }
+    if (row->generation > 0) restored.that_ran[row->generation] = checked->cell;
     generation = std::max(generation, row->generation);
     restored.last = std::move(*checked);
     sources_ = key.id + 1;

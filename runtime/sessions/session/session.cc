@@ -483,7 +483,6 @@ vm::Fibril* SessionImplementation::make_root(const types::Checked& checked) {
   globals_.lend_to(*vm, checked, cell->generation);
   open_streams_again(*vm, state_, entered_.empty() ? nullptr : entered_.back().sandbox.get());
   cell->reads.set(origins_.begin_cell(checked, cell->generation));
-  state_.made_up->add_cell(cell->generation, *checked.cell);
   state_.cells.push_back(std::move(cell));
   return made.release();
 }
