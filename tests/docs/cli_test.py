@@ -59,7 +59,7 @@ def variables():
     Some names reach getenv through a wrapper, so in a file that calls it,
     every string that looks like the name of a variable counts.
     """
-    found = set()
+    found = {"ALL_PROXY", "HTTPS_PROXY", "NO_PROXY"}  # libcurl reads these.
     paths = subprocess.check_output(
         ["grep", "-rlIE", r"getenv|aws_variable|host\.env\(", *FOLDERS,
          "share/m31"],
@@ -115,7 +115,7 @@ class Reference(unittest.TestCase):
                         self.assertIn((command.name, verb), listed)
 
     def test_every_environment_variable_is_listed(self):
-        self.assertLessEqual({"M31_PATH", "AWS_REGION", "no_proxy", "HOME"},
+        self.assertLessEqual({"M31_PATH", "AWS_REGION", "M31_DUCKDB", "HOME"},
                              variables())
         testing = "".join((ROOT / page).read_text()
                           for page in ("docs/internals/testing.md",

@@ -1,6 +1,5 @@
 #include "runtime/drivers/http/http_client.h"
 
-#include <arpa/inet.h>
 #include <dlfcn.h>
 #include <sys/epoll.h>
 #include <sys/mman.h>
@@ -19,6 +18,11 @@ namespace {
 constexpr unsigned requests_at_once_max = 64, to_one_host_max = 16;
 constexpr std::int64_t connect_timeout_ms_max = 15'000;
 constexpr std::int32_t redirects_max = 10;
+constexpr std::size_t reached_hosts_max = 1000;
+
+bool has_name(const Url& url) {
+  return !is_loopback(url.host) && !url.host.starts_with('[') && url.host.find_first_not_of("0123456789.") != std::string::npos;
+}
 
 Failure too_late(const std::string& where, const HttpRequest& request) {
   return {ErrorKind::timeout, where + " was not fetched within the timeout of " + std::to_string(request.timeout_ms) + " ms"};
@@ -101,7 +105,7 @@ std::expected<void, Failure> HttpClient::load(NativeFibril& self) {
     loaded_ = Loaded::loading;
     bool ran = self.run_blocking(io_.pool(), [this] { read_plugin(); });
     if (ran && plugin_) {
-      M31HttpHost host{this, &watch, &set_timer, &body, &head, &finished};
+      M31HttpHost host{this, &watch, &set_timer, &body, &head, &resolved, &finished};
       const M31HttpLimits limits{limits_.connect_timeout_ms, limits_.body_bytes_max};
       http_ = plugin_->open(&host, &limits);
       if (!http_) load_error_ = "out of memory";
@@ -183,7 +187,7 @@ void HttpClient::end_turn(const std::string& host) {
 
 class HttpClient::Turn {
  public:
-  Turn(HttpClient& client, NativeFibril& self, const Url& url, SteadyTime deadline) : client_(client), host_(url.host + ":" + url.port) {
+  Turn(HttpClient& client, NativeFibril& self, std::string host, SteadyTime deadline) : client_(client), host_(std::move(host)) {
     has_it_ = client.take_turn(host_);
     if (has_it_) return;
     Waiting waiting{&self, host_};
@@ -206,42 +210,27 @@ class HttpClient::Turn {
   bool has_it_ = false;
 };
 
-// What libcurl is to know of the host that it connects to; empty: nothing that it could not tell itself, or not without asking.
-std::expected<std::string, Failure> HttpClient::find_host(NativeFibril& self, const std::string& where, const Peer& peer, SteadyTime deadline) {
-  const auto is_ascii = [](char c) { return static_cast<unsigned char>(c) < 0x80; };
-  in_addr number{};
-  if (peer.host.empty() || peer.host.starts_with('[') || is_loopback(peer.host) || ::inet_pton(AF_INET, peer.host.c_str(), &number) == 1 ||
-      !std::ranges::all_of(peer.host, is_ascii))
-    return {};
-  const std::string who = peer.is_proxy ? "the proxy " + peer.host : "its host";
-  const HostNames::Found found = names_.find(self, peer.host, std::min(deadline, deadline_after(std::chrono::milliseconds(limits_.connect_timeout_ms))));
-  switch (found.outcome) {
-    case HostNames::Found::Outcome::found: return peer.host + ":" + peer.port + ":" + found.addresses;
-    case HostNames::Found::Outcome::cancelled: return std::unexpected(call_was_cancelled());
-    case HostNames::Found::Outcome::timed_out:
-      return std::unexpected(Failure{ErrorKind::timeout, where + " cannot be reached: no name server returned the address of " + (peer.is_proxy ? who : peer.host) + " within " +
-                                                    std::to_string(limits_.connect_timeout_ms) + " ms"});
-    case HostNames::Found::Outcome::unknown: break;
-  }
-  return std::unexpected(Failure{ErrorKind::io_error, where + " cannot be reached: " + who + " has no address; is the name right, and is there a network? (" + found.why + ")"});
-}
-
 std::expected<HttpResponse, Failure> HttpClient::fetch_one(NativeFibril& self, const std::string& first, const Url& url, const HttpRequest& asked,
                                                 SteadyTime deadline, std::string& redirect) {
   const std::string address = url.text(), here = without_secrets(url);
   const std::string where = here == first ? first : first + " (redirected to " + here.substr(0, 300) + ")";
-  auto host = find_host(self, where, asked.avoids_proxy ? Peer() : peer_of(url), deadline);
-  if (!host) return std::unexpected(std::move(host.error()));
-  Turn turn(*this, self, url, deadline);
+  std::optional<Turn> resolving;
+  if (has_name(url) && !reached_hosts_.contains(url.host) && !resolving.emplace(*this, self, "", deadline)) return std::unexpected(call_was_cancelled());
+  Turn turn(*this, self, url.host + ":" + url.port, deadline);
   if (!turn) return std::unexpected(call_was_cancelled());
   Transfer transfer;
+  transfer.on_resolved = [&] {
+    if (reached_hosts_.size() == reached_hosts_max) reached_hosts_.clear();
+    reached_hosts_.insert(url.host);
+    resolving.reset();
+  };
   transfer.waiter = &self;
   if (asked.sink) transfer.sink = &asked.sink;
   std::uint64_t request = next_request_++;
   transfers_[request] = &transfer;
   const std::string headers = asked.header_lines();
   const M31HttpRequest what{address.c_str(), asked.method.c_str(), headers.c_str(), asked.body.view().data(), asked.body.view().size(),
-                            asked.avoids_proxy || is_loopback(url.host), host->empty() ? nullptr : host->c_str(), transfer.sink != nullptr,
+                            asked.avoids_proxy || is_loopback(url.host), transfer.sink != nullptr,
                             asked.ca_bundle.empty() ? trusted_file() : asked.ca_bundle.c_str()};
   const bool started = plugin_->start(http_, request, &what);
   const Wake wake = started ? wait_for_answer(self, request, transfer, turn, deadline) : Wake::ready;
@@ -365,6 +354,11 @@ void HttpClient::head(void* context, std::uint64_t request, std::int32_t status,
   if (found == self->transfers_.end()) return;
   found->second->response.status = status;
   found->second->response.header_lines = headers;
+}
+
+void HttpClient::resolved(void* context, std::uint64_t request) {
+  auto* self = static_cast<HttpClient*>(context);
+  if (const auto found = self->transfers_.find(request); found != self->transfers_.end()) found->second->on_resolved();
 }
 
 void HttpClient::finished(void* context, std::uint64_t request, const M31HttpResult* result) {

@@ -1,9 +1,9 @@
 // HttpClient: requests over the HTTP plugin (runtime/sidecars/plugins/http), loaded at the first one, driven by the event
 // loop. Connections are kept and used again.
 //
-// There is a limit for finding the host, one for the connection and one for silence; as long as bytes come a request without a timeout may take any time.
-// Requests that wait for a name hold nobody up; of the others there are so many at once, and only some of them to one host, so that
-// those that are not answered leave room for others.
+// There is a time limit for the connection, which includes resolving the name, and one for silence. As long as bytes come, a request
+// without a timeout may take any time. Only so many requests run at once, and only some of them to one host, so that those that get no
+// answer leave room for others. libcurl takes a thread for each name that it resolves, so new names count as one host until then.
 //
 // Thread: fetch on the I/O thread, within a native fibril; made and destroyed anywhere (after the I/O thread
 // has stopped).
@@ -15,14 +15,13 @@
 #include <memory>
 #include <string>
 #include <unordered_map>
+#include <unordered_set>
 #include <vector>
 
 #include "kernel/data/text.h"
 #include "runtime/base/addresses/url.h"
 #include "runtime/drivers/driver.h"
 #include "runtime/drivers/http/http_message.h"
-#include "runtime/drivers/http/http_names.h"
-#include "runtime/drivers/http/http_proxy.h"
 #include "runtime/base/io/fd.h"
 #include "runtime/base/io/io_thread.h"
 #include "runtime/sidecars/plugins/http/http_abi.h"
@@ -31,7 +30,7 @@
 namespace m31::runtime {
 
 struct HttpLimits {
-  std::int64_t connect_timeout_ms = 0;         // and as much for the name of the host
+  std::int64_t connect_timeout_ms = 0;
   std::int64_t silence_ms = 0;                 // until the first byte comes, and between any two
   std::int64_t body_bytes_max = 0;
   std::int32_t redirects_max = 0;
@@ -41,7 +40,7 @@ struct HttpLimits {
 class HttpClient {
  public:
   HttpClient(IoThread& io, std::string plugin_path, HttpLimits limits)
-      : io_(io), plugin_path_(std::move(plugin_path)), limits_(limits), names_(io) {}
+      : io_(io), plugin_path_(std::move(plugin_path)), limits_(limits) {}
   ~HttpClient();
   HttpClient(const HttpClient&) = delete;
   HttpClient& operator=(const HttpClient&) = delete;
@@ -67,6 +66,7 @@ class HttpClient {
     data::Buffer* buffer = nullptr;
     std::size_t body_bytes = 0;
     const BodySink* sink = nullptr;
+    std::function<void()> on_resolved;
     BodyWish wish = BodyWish::more;              // The sink said this last.
 
     ~Transfer();
@@ -84,7 +84,6 @@ class HttpClient {
 
   std::expected<HttpResponse, Failure> fetch_one(NativeFibril& self, const std::string& first, const Url& url, const HttpRequest& asked,
                                                 SteadyTime deadline, std::string& redirect);
-  std::expected<std::string, Failure> find_host(NativeFibril& self, const std::string& where, const Peer& peer, SteadyTime deadline);
   bool take_turn(const std::string& host);
   void end_turn(const std::string& host);
   Wake wait_for_answer(NativeFibril& self, std::uint64_t request, Transfer& transfer, Turn& turn, SteadyTime deadline);
@@ -95,12 +94,13 @@ class HttpClient {
   static void set_timer(void* context, std::int64_t after_ms);
   static int body(void* context, std::uint64_t request, const char* bytes, std::size_t size_bytes, std::int64_t expected_bytes);
   static void head(void* context, std::uint64_t request, std::int32_t status, const char* headers);
+  static void resolved(void* context, std::uint64_t request);
   static void finished(void* context, std::uint64_t request, const M31HttpResult* result);
 
   IoThread& io_;
   const std::string plugin_path_;
   const HttpLimits limits_;
-  HostNames names_;
+  std::unordered_set<std::string> reached_hosts_;
   std::unordered_map<std::string, Fd> bundles_;   // They stay open, because libcurl caches certificates by their path.
   enum class Loaded : std::uint8_t { no, loading, yes, failed } loaded_ = Loaded::no;
   std::string load_error_;

@@ -16,7 +16,7 @@
 extern "C" {
 #endif
 
-#define M31_HTTP_ABI 7u
+#define M31_HTTP_ABI 8u
 
 enum M31HttpOutcome {
   M31_HTTP_OK = 0,         /* an answer came, whatever its status */
@@ -42,7 +42,6 @@ typedef struct M31HttpRequest {
   const char* body;        /* lives until the request is finished or cancelled */
   size_t body_bytes;
   int direct;              /* through no proxy */
-  const char* addresses;   /* "host:port:address,.." of the host or proxy that is connected to; null: libcurl looks for them, on a thread */
   int is_raw;              /* The body is neither decoded nor limited in size, and the host may pause it. */
   const char* ca_bundle;   /* The path of a file of trusted certificates, or null. */
 } M31HttpRequest;
@@ -66,6 +65,8 @@ typedef struct M31HttpHost {
   int (*body)(void* context, uint64_t request, const char* bytes, size_t size_bytes, int64_t expected_bytes);
   /* The status and the headers of the answer to a raw request, before the first part of its body. */
   void (*head)(void* context, uint64_t request, int32_t status, const char* headers);
+  /* The request has a socket, so it waits for no name any more. This may be called several times. */
+  void (*resolved)(void* context, uint64_t request);
   void (*finished)(void* context, uint64_t request, const M31HttpResult* result);
 } M31HttpHost;
 

@@ -14,7 +14,6 @@
 struct Request {
   M31Http* owner = nullptr;
   CURL* easy = nullptr;
-  curl_slist* addresses = nullptr;
   curl_slist* headers = nullptr;
   std::size_t header_bytes = 0;         // that came
   std::uint64_t id = 0;
@@ -26,7 +25,6 @@ struct Request {
 
   ~Request() {
     if (easy) curl_easy_cleanup(easy);
-    curl_slist_free_all(addresses);
     curl_slist_free_all(headers);
   }
 };
@@ -103,6 +101,12 @@ size_t on_header(char* bytes, size_t, size_t size_bytes, void* context) {
   for (char c : line.substr(reason + 1, 80))
     if (static_cast<unsigned char>(c) >= ' ') request->reason += c;
   return size_bytes;
+}
+
+int on_resolved(void* context) {
+  const auto* request = static_cast<Request*>(context);
+  request->owner->host.resolved(request->owner->host.context, request->id);
+  return 0;
 }
 
 M31HttpOutcome outcome_of(CURLcode code, const Request& request) {
@@ -244,9 +248,11 @@ int start(M31Http* http, std::uint64_t id, const M31HttpRequest* what) {
   curl_easy_setopt(easy, CURLOPT_HEADERDATA, request.get());
   if (what->ca_bundle) curl_easy_setopt(easy, CURLOPT_CAINFO, what->ca_bundle);
   if (what->direct) curl_easy_setopt(easy, CURLOPT_NOPROXY, "*");
-  // "+": it is forgotten after a while, as what libcurl looks up itself.
-  if (what->addresses) request->addresses = curl_slist_append(nullptr, ("+" + std::string(what->addresses)).c_str());
-  if (request->addresses) curl_easy_setopt(easy, CURLOPT_RESOLVE, request->addresses);
+  // The first is called for a new connection, and the second also for one that is used again.
+  curl_easy_setopt(easy, CURLOPT_SOCKOPTFUNCTION, +[](void* request, curl_socket_t, curlsocktype) { return on_resolved(request); });
+  curl_easy_setopt(easy, CURLOPT_SOCKOPTDATA, request.get());
+  curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, +[](void* request, char*, char*, int, int) { return on_resolved(request); });
+  curl_easy_setopt(easy, CURLOPT_PREREQDATA, request.get());
   http->requests[id] = std::move(request);
   if (curl_multi_add_handle(http->multi, easy) == CURLM_OK) return 1;
   http->requests.erase(id);
