@@ -2,6 +2,7 @@
 #include <re2/re2.h>
 
 #include <algorithm>
+#include <optional>
 #include <vector>
 
 #include "kernel/base/utf8.h"
@@ -18,7 +19,7 @@ namespace {
 
 using re2::RE2;
 using re2::StringPiece;
-using Found = RegexSearch::Found;
+using Found = RegexFound;
 
 constexpr std::size_t groups_max = 100;
 
@@ -48,14 +49,9 @@ NativeStatus check(NativeCall& call) {
 }
 
 NativeStatus refuse_hard(NativeCall& call) {
-  return call.raise(ErrorKind::limit_exceeded, "this regular expression is too expensive for a string of this size: split the string into lines");
+  return call.raise(ErrorKind::limit_exceeded, "this regular expression is too expensive for a string of this size: split the string into "
+                                               "lines, or shorten repetitions such as {100}");
 }
-
-// A search that is kept while its word is interrupted.
-struct KeptSearch final : NativeObject {
-  explicit KeptSearch(RegexSearch&& begun) : search(std::move(begun)) {}
-  RegexSearch search;
-};
 
 // The first match of the pattern args[1] and its groups. What comes of it is made by `use(regex, text, found)`.
 template <class Use>
@@ -64,18 +60,12 @@ NativeStatus look(NativeCall& call, std::size_t groups_wanted, Use use) {
   const std::string_view text = vm::text_of(first_argument(call));
   if (!regex || !text_fits(call, text)) return NativeStatus::raised;
   std::vector<StringPiece> found(std::min(groups_wanted, static_cast<std::size_t>(regex->NumberOfCapturingGroups()) + 1));
-  RegexSearch begun;
-  RegexSearch& search = resumed(call) ? native_object<KeptSearch>(state_slot(call, 1))->search : begun;
-  switch (search.next(*regex, text, 0, found)) {
-    case Found::yes: break;
-    case Found::no: found.clear(); return use(text, false, found);
-    case Found::too_hard: return refuse_hard(call);
-    case Found::again:
-      if (!resumed(call)) job_of<KeptSearch>(call, [&] { return new KeptSearch(std::move(begun)); });
-      spent(call, search.looked_bytes());
-      return NativeStatus::again;
-  }
-  return use(text, true, found);
+  std::size_t worked = 0;
+  const Found result = search_regex(*regex, text, 0, found, worked);
+  spent(call, worked);
+  if (result == Found::too_hard) return refuse_hard(call);
+  if (result == Found::no) found.clear();
+  return use(text, result == Found::yes, found);
 }
 
 NativeStatus matches(NativeCall& call) {
@@ -96,9 +86,9 @@ NativeStatus find(NativeCall& call) {
 
 // The next match at or behind `at`, but no empty one at `ended`, where the match before ended. A search looks at the text from `at` on; `^`
 // and `\b` see what is before.
-Found next_match(RegexSearch& search, const Regex& regex, std::string_view text, std::size_t& at, std::size_t ended, std::span<StringPiece> groups) {
+Found next_match(const Regex& regex, std::string_view text, std::size_t& at, std::size_t ended, std::span<StringPiece> groups, std::size_t& worked) {
   for (;;) {
-    const Found found = search.next(regex, text, at, groups);
+    const Found found = search_regex(regex, text, at, groups, worked);
     if (found != Found::yes || !groups[0].empty() || static_cast<std::size_t>(groups[0].data() - text.data()) != ended) return found;
     if (at == text.size()) return Found::no;
     at += decode(text.data() + at, text.data() + text.size()).size;
@@ -110,14 +100,12 @@ enum class Parts : std::uint8_t { matches, between, both };
 // All matches; or what lies between them; or both in turn, beginning and ending with what lies between.
 template <Parts parts>
 NativeStatus split_at(NativeCall& call) {
-  enum : std::uint32_t { argument, out, kept, position, cut, slot_count };
+  enum : std::uint32_t { argument, out, position, cut, slot_count };
   auto regex = pattern_of(call, 1);
   if (!regex || !text_fits(call, vm::text_of(first_argument(call)))) return NativeStatus::raised;
   std::size_t at = 0, end_before = 0;     // where to search from; where the match before ended, plus 1
-  RegexSearch search;
   vm::Root list(call.heap, 0);
   if (resumed(call)) {
-    if (const Slot handle = state_slot(call, kept)) search = std::move(native_object<KeptSearch>(handle)->search);
     list.set(state_slot(call, out));
     at = state_slot(call, position);
     end_before = state_slot(call, cut);
@@ -125,7 +113,6 @@ NativeStatus split_at(NativeCall& call) {
     list.set(vm::make_list(call.heap, true, 0));
   }
   vm::Root string(call.heap, first_argument(call));
-  search.begin_turn(vm::text_of(string.get()));
   std::vector<StringPiece> groups(1);
   const auto add = [&](std::size_t from, std::size_t to) {
     vm::list_append(call.heap, list, vm::slice_string(call.heap, string.get(), from, to - from));
@@ -133,31 +120,23 @@ NativeStatus split_at(NativeCall& call) {
   for (std::size_t worked = 0;;) {
     const std::string_view text = vm::text_of(string.get());
     const std::size_t from = at;
-    const Found found = next_match(search, *regex, text, at, end_before - 1, groups);
+    const Found found = next_match(*regex, text, at, end_before - 1, groups, worked);
     const std::size_t kept_from = end_before ? end_before - 1 : 0;
     if (found == Found::too_hard) return refuse_hard(call);
     if (found == Found::no) {
       if (parts != Parts::matches) add(kept_from, text.size());
-      spent(call, text.size() - std::min(from, text.size()));
+      spent(call, worked + text.size() - std::min(from, text.size()));
       return done(call, list.get());
     }
-    if (found == Found::yes) {
-      const auto begin = static_cast<std::size_t>(groups[0].data() - text.data());
-      const std::size_t end = begin + groups[0].size();
-      if (parts != Parts::matches) add(kept_from, begin);
-      if (parts != Parts::between) add(begin, end);
-      at = end;
-      end_before = end + 1;
-    }
-    worked += std::max(at - from + 64, search.looked_bytes());
+    const auto begin = static_cast<std::size_t>(groups[0].data() - text.data());
+    at = begin + groups[0].size();
+    end_before = at + 1;
+    if (parts != Parts::matches) add(kept_from, begin);
+    if (parts != Parts::between) add(begin, at);
+    worked += at - from + 64;
     if (worked < quantum_bytes) continue;
     if (spent(call, worked)) {
-      if (!resumed(call)) suspend_with(call, slot_count, 3);
-      state_slot(call, kept) = 0;
-      if (search.is_worth_keeping()) {
-        const Slot handle = vm::make_handle(call.heap, new KeptSearch(std::move(search)));
-        state_slot(call, kept) = handle;
-      }
+      if (!resumed(call)) suspend_with(call, slot_count, 2);
       state_slot(call, out) = list.get();
       state_slot(call, position) = at;
       state_slot(call, cut) = end_before;
@@ -217,19 +196,15 @@ NativeStatus replace(NativeCall& call) {
   std::string made;
   const bool is_plain = vm::text_of(call.args[2]).find('\\') == std::string_view::npos;
   bool is_too_hard = false;
-  // `at` is where the search goes on, `part` where the match before ended, plus 1, `more` the search, if it is worth keeping.
+  // `at` is where the search goes on, `part` where the match before ended, plus 1.
   const NativeStatus status = run_text_job(call, [&](TextJob& job) {
     const std::string_view text = vm::text_of(first_argument(call));
-    RegexSearch begun;
-    RegexSearch& search = job.more ? *static_cast<RegexSearch*>(job.more.get()) : begun;
-    search.begin_turn(text);
-    std::size_t looked = 0;
     for (std::size_t worked = 0; worked < quantum_bytes;) {
       const std::size_t kept_from = job.part ? job.part - 1 : 0, from = job.at;
-      const Found result = next_match(search, *regex, text, job.at, job.part - 1, found);
-      looked += search.looked_bytes();
-      worked += std::max(job.at - from, search.looked_bytes()) + 64;
-      if (result == Found::again) continue;
+      std::size_t looked = 0;
+      const Found result = next_match(*regex, text, job.at, job.part - 1, found, looked);
+      spent(call, looked);
+      worked += job.at - from + looked + 64;
       if (result != Found::yes) {
         is_too_hard = result == Found::too_hard;
         job.out.append(text.substr(kept_from));
@@ -245,8 +220,6 @@ NativeStatus replace(NativeCall& call) {
       job.part = job.at + 1;
       worked += job.at - begin + with.size() + made.size();
     }
-    if (begun.is_worth_keeping()) job.more = std::make_shared<RegexSearch>(std::move(begun));
-    spent(call, looked);
     return true;
   });
   return is_too_hard ? refuse_hard(call) : status;
@@ -271,14 +244,15 @@ class ChangedLines final : public LineStage {
         changed_.clear();
       }
       const std::string_view line = input().item();
-      const Found found = line.size() > regex_text_bytes_max ? Found::too_hard : change(line);
-      is_in_line_ = found == Found::again;
+      worked_ = 0;
+      const std::optional<Found> found = line.size() > regex_text_bytes_max ? Found::too_hard : change(line);
+      is_in_line_ = !found;
       if (is_in_line_) return State::again;
       if (found == Found::too_hard) {
-        failure_ = "a line is, or would become, too long for a regular expression";
+        failure_ = "a line is, or would become, too long for this regular expression";
         return State::failed;
       }
-      fuel -= static_cast<std::int64_t>(line.size() / 16 + 8);
+      fuel -= static_cast<std::int64_t>((line.size() + worked_) / 16 + 8);
       if (fuel < 0 && output().empty()) return State::again;
     }
     return State::ready;
@@ -293,19 +267,16 @@ class ChangedLines final : public LineStage {
     input().skip_items_within(found.empty() ? lines.size() : static_cast<std::size_t>(found.data() - lines.data()));
     return input().has_more_at_hand();
   }
-  // Again: there is more to do in this line. Too hard: it is too long, or would become so.
-  Found change(std::string_view line) {
+  // Returns nothing if there is more to do in this line.
+  std::optional<Found> change(std::string_view line) {
     if (change_ == Change::keep) {
-      const Found found = search_.next(*regex_, line, 0, {});
+      const Found found = search_regex(*regex_, line, 0, {}, worked_);
       if (found == Found::yes) put(line);
       return found;
     }
-    search_.begin_turn(line);
-    for (std::size_t worked = 0; worked < quantum_bytes;) {
+    while (worked_ < quantum_bytes) {
       const std::size_t kept_from = end_before_ ? end_before_ - 1 : 0, from = at_;
-      const Found found = next_match(search_, *regex_, line, at_, end_before_ - 1, groups_);
-      worked += std::max(at_ - from, search_.looked_bytes()) + 64;
-      if (found == Found::again) continue;
+      const Found found = next_match(*regex_, line, at_, end_before_ - 1, groups_, worked_);
       if (found == Found::too_hard) return found;
       if (found == Found::no) {
         if (change_ == Change::replace) put(changed_.append(line.substr(kept_from)));
@@ -314,7 +285,7 @@ class ChangedLines final : public LineStage {
       const auto begin = static_cast<std::size_t>(groups_[0].data() - line.data());
       at_ = begin + groups_[0].size();
       end_before_ = at_ + 1;
-      worked += at_ - begin;
+      worked_ += at_ - from + 64;
       if (change_ == Change::find_all) {
         put(line.substr(begin, at_ - begin));
         continue;
@@ -323,14 +294,14 @@ class ChangedLines final : public LineStage {
       regex_->Rewrite(&changed_, piece_of(with_), groups_.data(), static_cast<int>(groups_.size()));
       if (changed_.size() > regex_text_bytes_max) return Found::too_hard;
     }
-    return Found::again;
+    return std::nullopt;
   }
 
   const Change change_;
   const std::shared_ptr<const Regex> regex_;
   const std::string with_;
   std::vector<StringPiece> groups_;
-  RegexSearch search_;
+  std::size_t worked_ = 0;                                // in this call of `change`
   bool is_in_line_ = false;                               // a line that takes long
   std::size_t at_ = 0, end_before_ = 0;                   // in it: where the search goes on; where the match before ended, plus 1
   std::string changed_, failure_;

@@ -1,17 +1,11 @@
-// The little that M31 itself has to know about RE2's syntax: where escapes and character classes end. These functions
-// accept any string, including a pattern that RE2 will refuse.
+// The little that M31 itself has to know about RE2's syntax: where escapes and character classes end. It accepts
+// any string, including a pattern that RE2 will refuse.
 #pragma once
 
-#include <cstddef>
 #include <string>
 #include <string_view>
 
 namespace m31::words {
-
-// Returns the size in bytes of the escape at the beginning of `text`, which must begin with a backslash.
-std::size_t regex_escape_size(std::string_view text);
-// Returns the size in bytes of the character class at the beginning of `text`, which must begin with `[`.
-std::size_t regex_class_size(std::string_view text);
 
 // Returns a pattern with the same meaning and the same groups, which avoids two bugs of RE2 2022-06-01.
 //

@@ -362,6 +362,9 @@ inline const std::set<std::string_view> short_words = {
     "bytes.string",
     "hash.xxhash",
     // What limits them is how long a pattern may be.
+    "regex.matches",  // These three are bounded by regex_work_max.
+    "regex.find",
+    "regex.groups",
     "regex.check",
     "regex.quote",
     "regex.names",
