@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "kernel/base/cancel.h"
+#include "kernel/base/strings.h"
 #include "kernel/base/utf8.h"
 #include "kernel/data/cell_format.h"
 #include "kernel/data/cell_text.h"
@@ -37,7 +38,6 @@ Part part_of(const Type* type, const Datum& value) {
 }
 
 void write_json_string(std::string_view text, std::string& to) {
-  constexpr char hex[] = "0123456789abcdef";
   to += '"';
   const char* at = text.data();
   const char* end = at + text.size();
@@ -53,7 +53,7 @@ void write_json_string(std::string_view text, std::string& to) {
         case '\t': to += "\\t"; break;
         default:
           if (byte >= 0x20) to += static_cast<char>(byte);
-          else to.append("\\u00") += hex[byte >> 4], to += hex[byte & 15];
+          else to.append("\\u00") += hexadecimal({&byte, 1});
       }
       continue;
     }

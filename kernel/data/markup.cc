@@ -1,5 +1,7 @@
 #include "kernel/data/markup.h"
 
+#include <sodium/utils.h>
+
 #include <cstdint>
 
 #include "kernel/base/utf8.h"
@@ -56,14 +58,9 @@ std::string escaped(std::string_view text, std::size_t characters_max) {
 }
 
 std::string base64(std::string_view bytes) {
-  constexpr char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-  std::string made;
-  made.reserve((bytes.size() + 2) / 3 * 4);
-  for (std::size_t i = 0; i < bytes.size(); i += 3) {
-    std::uint32_t word = 0;
-    for (std::size_t k = 0; k < 3; ++k) word = word << 8 | (i + k < bytes.size() ? static_cast<unsigned char>(bytes[i + k]) : 0);
-    for (std::size_t k = 0; k < 4; ++k) made += i + k <= bytes.size() ? digits[word >> (18 - 6 * k) & 63] : '=';
-  }
+  std::string made(sodium_base64_encoded_len(bytes.size(), sodium_base64_VARIANT_ORIGINAL), '\0');
+  sodium_bin2base64(made.data(), made.size(), reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size(), sodium_base64_VARIANT_ORIGINAL);
+  made.pop_back();   // It ends with a NUL.
   return made;
 }
 

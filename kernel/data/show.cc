@@ -18,13 +18,7 @@ using types::Type;
 using types::TypeKind;
 
 
-constexpr char hex_digits[] = "0123456789abcdef";
-
-void write_escaped_byte(unsigned char byte, std::string& to) {
-  to += "\\x";
-  to += hex_digits[byte >> 4];
-  to += hex_digits[byte & 15];
-}
+void write_escaped_byte(unsigned char byte, std::string& to) { fmt::format_to(std::back_inserter(to), "\\x{:02x}", byte); }
 
 // The escapes that both kinds of literal share; false when `byte` stands for itself.
 bool write_escape(unsigned char byte, std::string& to) {

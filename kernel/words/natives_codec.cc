@@ -1,6 +1,7 @@
 // Bytes and texts in other clothes: hex, base64, percent-encoding; and what names them, hashes. A String or Bytes as
 // argument; what is decoded is a String, which `bytes` makes Bytes of without copying.
 #include <sodium/crypto_hash_sha256.h>
+#include <sodium/utils.h>
 #include <xxhash.h>
 
 #include <algorithm>
@@ -17,7 +18,6 @@
 namespace m31::words {
 namespace {
 
-constexpr char hex_digits[] = "0123456789abcdef";
 constexpr char base64_digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
 constexpr std::array<std::int8_t, 256> base64_values = [] {
@@ -28,39 +28,6 @@ constexpr std::array<std::int8_t, 256> base64_values = [] {
   values['_'] = 63;
   return values;
 }();
-
-NativeStatus hex(NativeCall& call) {
-  return run_text_job(call, [&](TextJob& job) {
-    const std::string_view bytes = vm::text_of(first_argument(call));
-    const std::size_t stop = std::min(bytes.size(), job.at + quantum_bytes);
-    for (; job.at < stop; ++job.at) {
-      const auto byte = static_cast<unsigned char>(bytes[job.at]);
-      const char digits[2] = {hex_digits[byte >> 4], hex_digits[byte & 15]};
-      job.out.append(digits, 2);
-    }
-    return job.at < bytes.size();
-  });
-}
-
-NativeStatus unhex(NativeCall& call) {
-  if (vm::text_of(first_argument(call)).size() % 2) return call.raise(ErrorKind::value_error, "a hex string must have two digits for each byte");
-  std::size_t wrong = std::string_view::npos;
-  const NativeStatus status = run_text_job(call, [&](TextJob& job) {
-    const std::string_view text = vm::text_of(first_argument(call));
-    const std::size_t stop = std::min(text.size(), job.at + quantum_bytes);
-    for (; job.at < stop; job.at += 2) {
-      const int high = hex_digit(text[job.at]), low = hex_digit(text[job.at + 1]);
-      if (high < 0 || low < 0) {
-        wrong = job.at;
-        return false;
-      }
-      job.out.append(static_cast<char>(high << 4 | low));
-    }
-    return job.at < text.size();
-  });
-  if (wrong != std::string_view::npos) return call.raise(ErrorKind::value_error, "invalid hex digit at byte " + std::to_string(wrong));
-  return status;
-}
 
 NativeStatus encode_in_parts(NativeCall& call, std::size_t part_bytes, auto encode) {
   return run_text_job(call, [&](TextJob& job) {
@@ -73,8 +40,29 @@ NativeStatus encode_in_parts(NativeCall& call, std::size_t part_bytes, auto enco
   });
 }
 
+NativeStatus hex(NativeCall& call) {
+  return encode_in_parts(call, quantum_bytes, [](std::string_view part) { return hexadecimal({reinterpret_cast<const unsigned char*>(part.data()), part.size()}); });
+}
+
+NativeStatus unhex(NativeCall& call) {
+  if (vm::text_of(first_argument(call)).size() % 2) return call.raise(ErrorKind::value_error, "a hex string must have two digits for each byte");
+  std::size_t wrong = std::string_view::npos;
+  const NativeStatus status = run_text_job(call, [&](TextJob& job) {
+    const std::string_view text = vm::text_of(first_argument(call)), part = text.substr(job.at, quantum_bytes);
+    std::string bytes(part.size() / 2, '\0');
+    const char* end = nullptr;
+    sodium_hex2bin(reinterpret_cast<unsigned char*>(bytes.data()), bytes.size(), part.data(), part.size(), nullptr, nullptr, &end);
+    if (end != part.end()) wrong = end - text.data();
+    job.out.append(bytes);
+    return end == part.end() && (job.at += part.size()) < text.size();
+  });
+  if (wrong != std::string_view::npos) return call.raise(ErrorKind::value_error, "invalid hex digit at byte " + std::to_string(wrong));
+  return status;
+}
+
 NativeStatus base64(NativeCall& call) { return encode_in_parts(call, quantum_bytes / 3 * 3, data::base64); }
 
+// libsodium's decoder takes one alphabet, and refuses some last characters that other programs accept.
 // Either alphabet; white space between is passed over, `=` at the end may be missing. `part`: bits held << 8 | their count.
 NativeStatus unbase64(NativeCall& call) {
   std::size_t wrong = std::string_view::npos;
@@ -117,14 +105,9 @@ NativeStatus url_encode(NativeCall& call) {
 NativeStatus url_decode(NativeCall& call) {
   return run_text_job(call, [&](TextJob& job) {
     const std::string_view text = vm::text_of(first_argument(call));
-    const std::size_t stop = std::min(text.size(), job.at + quantum_bytes);
-    while (job.at < stop) {
-      const char c = text[job.at];
-      const bool coded = c == '%' && job.at + 2 < text.size() && hex_digit(text[job.at + 1]) >= 0 && hex_digit(text[job.at + 2]) >= 0;
-      job.out.append(coded ? static_cast<char>(hex_digit(text[job.at + 1]) << 4 | hex_digit(text[job.at + 2])) : c);
-      job.at += coded ? 3 : 1;
-    }
-    return job.at < text.size();
+    const std::size_t stop = std::min(text.find('%', job.at + quantum_bytes), text.size());   // No escape is cut there.
+    job.out.append(percent_decoded(text.substr(job.at, stop - job.at)));
+    return (job.at = stop) < text.size();
   });
 }
 

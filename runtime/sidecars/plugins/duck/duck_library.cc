@@ -8,6 +8,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "kernel/base/strings.h"
 #include "runtime/base/processes/confine.h"
 
 namespace m31::duck {
@@ -64,9 +65,7 @@ void* find_function(const char* name) {
 }
 
 std::string text_literal(const std::string& text) {
-  std::string hex;
-  for (const unsigned char byte : text) (hex += "0123456789abcdef"[byte >> 4]) += "0123456789abcdef"[byte & 15];
-  return "decode(unhex('" + hex + "'))";
+  return "decode(unhex('" + hexadecimal({reinterpret_cast<const unsigned char*>(text.data()), text.size()}) + "'))";
 }
 
 // DuckDB calls its streaming function deprecated, but has no other that avoids holding the whole result.
