@@ -209,8 +209,7 @@ Done release_from_store(const Member& member, bool is_patient) {
   if (!principal) return {};
   const bool is_seated = std::ranges::count(principal->description.own.seats, id, &Seat::member) > 0;
   if (!is_seated && !(is_patient && holds_blocks_or_shards(*seen, id))) return {};
-  const bool waits_for_blocks = is_patient && principal->description.own.store_level >= blocks_level;
-  const Question eviction = waits_for_blocks ? Question(Drain{id}) : Evict{id};
+  const Question eviction = is_patient ? Question(Drain{id}) : Evict{id};
   std::string why = "no other member that answers can keep the shared store";
   Connection connection(routes);
   const std::uint64_t began_ns = monotonic_ns();

@@ -93,11 +93,9 @@ class StatusWriter {
 
  private:
   // Scripts read the other columns by their positions, so this one comes last, and only in a store that uses blocks.
-  // A higher level does not show that, because other changes raise a store to it.
   bool shows_blocks() const {
     const auto has_blocks = [](const auto& each) { return each.second->disk.used_bytes > 0; };
-    return main_.store_level == blocks_level || principal_.blocks.blocks > 0 ||
-           std::ranges::any_of(reports_, has_blocks);
+    return principal_.blocks.blocks > 0 || std::ranges::any_of(reports_, has_blocks);
   }
 
   std::string shards_text(const Report* report) const {
@@ -232,7 +230,7 @@ std::string doubt_about_copies(const Description& leader, std::vector<std::strin
 bool is_counting_copies(const Survey& survey) {
   if (!survey.principal() || !survey.has_leader()) return false;
   const Description& leader = survey.principal()->description;
-  return leader.own.store_level >= blocks_level && leader.own.files_index != 0 && !leader.blocks.is_known;
+  return leader.own.files_index != 0 && !leader.blocks.is_known;
 }
 
 std::string why_not_caught_up(const Survey& survey, const MemberId& member, const std::vector<std::string>& keepers) {

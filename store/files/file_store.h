@@ -30,8 +30,6 @@ class BlockSink {
  public:
   virtual ~BlockSink() = default;
 
-  // Returns false while a member is too old for blocks. A large file then goes into the state.
-  virtual Result<bool> takes_large_files() = 0;
   // Returns whether a file that is smaller than a chunk has to become a block all the same.
   virtual Result<bool> wants(const FileRecord& file) = 0;
   virtual Result<void> add(const FileRecord& file, std::string_view chunk) = 0;  // The chunk begins with its checksum.

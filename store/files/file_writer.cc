@@ -69,7 +69,7 @@ Result<void> FileWriter::close_chunk() {
   const std::uint64_t sum = chunk_sum(bytes);
   std::memcpy(filling_.data(), &sum, sizeof sum);
   if (sink_ && !is_in_blocks_ && next_chunk_ == 0) {
-    const auto wants = filled_ == chunk_bytes_max ? sink_->takes_large_files() : sink_->wants(file_);
+    const Result<bool> wants = filled_ == chunk_bytes_max ? true : sink_->wants(file_);
     if (!wants) return std::unexpected(wants.error());
     is_in_blocks_ = *wants;
   }

@@ -3,12 +3,8 @@
 working on all of them.
 
 The older build is that of the latest release, which `./m31 test` makes in
-build/released. M31_OTHER_SHELL may name another m31sh instead. Release 551ca8e
-has no blocks, eb6beea has no services, and 15f4807 cannot drop or spread a
-space."""
+build/released. M31_OTHER_SHELL may name another m31sh instead."""
 import os
-import re
-import subprocess
 import unittest
 
 import agents
@@ -35,19 +31,6 @@ print(fs.count("id"), fs.space("id") | sumBy(r => r.serial - r.id))"""
 COUNTER = """fn count(total: Int, n: Int): (total + n, total + n)
 service = net.service("counter", count, state: 0)"""
 COUNT = 'net.lookup("/service/counter", Service[Int, Int]).call(1)'
-SERVICE = """fn double(n: Int): 2 * n
-service = net.service("double", double)"""
-CALL = 'net.lookup("/service/double", Service[Int, Int]).call(21)'
-
-
-def needs_version(*wanted, or_later=False):
-    if not os.environ.get("M31_OTHER_SHELL") and not os.path.exists(OLD_SHELL):
-        return unittest.skip("needs released-build")
-    printed = subprocess.check_output([OLD_SHELL, "-V"], text=True)
-    found = tuple(map(int, re.search(r"(\d+)\.(\d+)\.\d", printed).groups()))
-    return unittest.skipUnless(
-        found >= wanted if or_later else found == wanted,
-        "it is for another release than the older build")
 
 
 def in_session(name, code):
@@ -73,6 +56,7 @@ class Member(block_holders.Holder):
 
 
 @shared_store.needs_release
+@unittest.skipUnless(os.path.exists(OLD_SHELL), "needs released-build")
 class Upgrade(agents.AgentTest):
     def setUp(self):
         super().setUp()
@@ -120,78 +104,6 @@ class Upgrade(agents.AgentTest):
             self.assertNotRegex(str(each.agent), "malformed|has stopped")
         super().tearDown()
 
-    @needs_version(0, 1)
-    def test_blocks_wait_for_the_last_member(self):
-        first, second, last = self.upgrade_all_but_one()
-        self.assertIn(f"upgrade {last.name}", first.complaint(
-            *shared('fs.place("/**", {failures: 1})')))
-        self.assertEqual(first.block_files() + second.block_files(), [])
-
-        last.upgrade()
-        self.work_everywhere()
-        block_holders.poll(
-            lambda: [len(each) for each in first.holders("/large*")],
-            lambda copies: copies == [2] * self.runs, "all files in blocks")
-        self.work_everywhere()
-        self.assertIn("upgrade m31 on this machine", first.complaint(
-            OLD_SHELL, *shared('fs.read("/large1")')[1:]))
-
-    @needs_version(0, 5)
-    def test_drops_wait_for_the_last_member(self):
-        self.await_leader().output(*shared(
-            "fs.addSpace({key: {id: Int}, value: {serial: Int}})\n"
-            "for id in 0..3000: fs.put({id, serial: id})"))
-        first, _, last = self.upgrade_all_but_one()
-        drop = shared('fs.count({serial: 7}) == 1 and fs.dropSpace("id")')
-        self.assertIn(f"upgrade {last.name}", first.complaint(*drop))
-        self.work_everywhere()
-
-        last.upgrade()
-        self.work_everywhere()
-        self.assertEqual(first.output(*drop), "True")
-        self.assertEqual(
-            first.output(OLD_SHELL,
-                         *shared('fs.invoke({k: "runs"}).n')[1:]),
-            str(self.runs))
-        self.work_everywhere()
-
-    @needs_version(0, 5)
-    def test_spread_spaces_wait_for_the_last_member(self):
-        first, _, last = self.upgrade_all_but_one()
-        declare = shared(SPREAD)
-        self.assertIn(f"upgrade {last.name}", first.complaint(*declare))
-        self.work_everywhere()
-
-        last.upgrade()
-        self.work_everywhere()
-        first.output(*declare)
-        self.work_everywhere()
-        count = shared('fs.count("id")')[1:]
-        self.assertEqual(first.output(OLD_SHELL, *count), "3000")
-        self.assertIn("upgrade m31 on this machine", first.complaint(
-            OLD_SHELL, *store("backup", "old.mdb")[1:]))
-        self.assertIn("format 3", first.complaint(
-            OLD_SHELL, "--store", str(first.blocks.with_name("replica")),
-            *count[-2:]))
-
-    @needs_version(0, 4)
-    def test_services_wait_for_the_last_member(self):
-        first, second, last = self.upgrade_all_but_one()
-        first.output(*in_session("work", "kept = 31"))
-        self.assertIn(f"upgrade {last.name}",
-                      first.complaint(*in_session("work", SERVICE)))
-        self.assertIn("NotFound", second.complaint(*shared(CALL)))
-        self.work_everywhere()
-
-        last.upgrade()
-        self.work_everywhere()
-        self.assertEqual(first.output(*in_session("work", "kept")), "31")
-        first.output(*in_session("work", SERVICE))
-        for each in self.members.values():
-            self.assertEqual(each.output(*shared(CALL)), "42")
-        self.work_everywhere()
-
-    @needs_version(0, 4)
     def test_each_build_restores_a_backup_during_the_upgrade(self):
         first, _, last = self.upgrade_all_but_one()
         for each in (first, last):
@@ -200,10 +112,8 @@ class Upgrade(agents.AgentTest):
             status, _, errors = each.run(
                 *store("restore", "--replace", "backup.mdb"))
             self.assertEqual(status, 0, errors)
-            self.assertEqual("has an older build" in errors, each is first)
             self.work_everywhere()
 
-    @needs_version(0, 4, or_later=True)
     def test_a_durable_session_keeps_its_data(self):
         self.await_leader()
         first = self.members["a"]
@@ -214,7 +124,6 @@ class Upgrade(agents.AgentTest):
         self.assertEqual(
             first.output(*in_session("work", 'sum(kept["a"])')), "3")
 
-    @needs_version(0, 6, or_later=True)
     def test_both_builds_use_a_spread_space_throughout(self):
         self.await_leader().output(*shared(SPREAD))
         increments = 0
@@ -236,7 +145,6 @@ class Upgrade(agents.AgentTest):
             first.output(OLD_SHELL, *shared(INCREMENT)[1:]),
             f"3000 {increments + 30}")
 
-    @needs_version(0, 6, or_later=True)
     def test_a_service_keeps_its_state(self):
         self.await_leader()
         first = self.members["a"]

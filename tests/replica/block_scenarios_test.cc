@@ -83,35 +83,6 @@ TEST_CASE("A member that has been silent for long cannot leave with the only cop
   }
 }
 
-TEST_CASE("A store only uses blocks once every member knows them, and sends nothing new to the others") {
-  BlockStage stage(5, {.level = 1, .expire_every_ns = second_ns});
-  stage.world.overhear = [&](const Machine&, const Machine& to, std::string_view frame) {
-    const PeerMessage::Body body = codec::decode<PeerMessage>(frame).value_or(PeerMessage{}).body;
-    if (to.tuning.level < blocks_level && body.index() > PeerMessage::Body(PassedResponse{}).index())
-      stage.world.violate(to.name + " was sent a message that it cannot decode");
-  };
-  REQUIRE(stage.user.await(Grant{"guest", "", Rights::read}));
-  for (Machine& machine : stage.world.machines) {
-    const auto raised = stage.user.await(raise_to(blocks_level));
-    REQUIRE(!raised);
-    CHECK(raised.error().code == store::ErrorCode::older_format);
-    Write understated = write_of({store::KeepDeadUploads{}});
-    understated.level = 1;
-    CHECK(!decode_result<store::Result<store::Outcome>>(stage.user.await(understated)));
-    machine.tuning.level = blocks_level;
-    BlockStage::restart(machine, machine.disk_bytes_max);
-    stage.world.run_for(5 * second_ns);
-  }
-  CHECK(stage.world.leader()->replica->report().store_level == 1);
-  CHECK(sound_copies(stage.world, stage.store("/a")) == 2);
-  stage.world.run_for(second_ns);
-  Machine& leader = *stage.world.leader();
-  CHECK(leader.replica->report().store_level == blocks_level);
-  CHECK(stage.world.violation == "");
-  stage.recover(leader);
-  CHECK(leader.replica->report().store_level == blocks_level);
-}
-
 TEST_CASE("Scrubbing finds a flipped byte, and a last copy stays although it is damaged") {
   BlockStage stage(2, {.scrub_every_ns = 20 * second_ns});
   stage.change(store::Place{{.pattern = "/once", .failures = 0}});

@@ -89,7 +89,6 @@ TEST_CASE("Replicas compact themselves after a drop, and lose no write when they
   stage.limit_all(3 * small_limit_bytes);
   std::int64_t stored = 0;
   while (stored < 200'000 && stage.put(stored, 5000)) stored += 5000;
-  // The level can only be raised once the restarted members have reported theirs.
   stage.world.run_for(second_ns);
   REQUIRE(stage.user.await(write_of({store::DropSpace{"plain"}})));
   stage.world.run_for(second_ns);

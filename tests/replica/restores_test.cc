@@ -134,25 +134,6 @@ TEST_CASE("A fence without a restore ends when its founder returns, or with a re
   CHECK(stage.increment() == 2);
 }
 
-TEST_CASE("A store with a member of an older build is restored without a fence, but only with a quorum") {
-  Stage stage(3, {.level = blocks_level});
-  for (const char* name : {"a", "b"}) {
-    stage.world.named(name).kill();
-    stage.world.named(name).tuning.level = known_level;
-    stage.world.named(name).start();
-  }
-  stage.calm_down();
-  User restorer(stage.world);
-  const BeginGeneration order = upload_backup(stage.world, restorer, stage.world.named("a"));
-  CHECK(stage.increment() == 2);
-  const bool is_cut_off = GENERATE(true, false);
-  if (is_cut_off) isolate(stage.world, stage.world.named("a"));
-  CHECK(restorer.await(order).has_value() != is_cut_off);
-  stage.world.cuts.clear();
-  REQUIRE(stage.world.run_until([&] { return has_one_generation(stage.world); }));
-  CHECK(stage.increment() == (is_cut_off ? 3 : 2));
-}
-
 TEST_CASE("Under partitions, a restore undoes no write that is acknowledged after it has begun") {
   std::size_t restored = 0, refused = 0;
   const std::uint64_t first = seed(), count = rounds(usual_restore_seeds);

@@ -109,7 +109,7 @@ TEST_CASE("One wrong clock does not move the stamps") {
 }
 
 TEST_CASE("A change of a higher level waits for all replicas to know it, and an older replica never skips it") {
-  Stage stage(3, {.level = 1});
+  Stage stage(3);
   stage.world.may_replicas_stop = true;
   const auto restart = [&](const char* name, std::uint32_t level) {
     Machine& machine = stage.world.named(name);
@@ -119,57 +119,35 @@ TEST_CASE("A change of a higher level waits for all replicas to know it, and an 
     stage.world.run_for(3 * second_ns);
   };
   Write newer = increment_of({1});
-  newer.level = 2;
-  restart("a", 2);
-  restart("b", 2);
+  newer.level = known_level + 1;
+  restart("a", newer.level);
+  restart("b", newer.level);
   CHECK(stage.error_of(newer).message.ends_with("upgrade c"));
   CHECK(stage.increment() == 2);
-  restart("c", 2);
+  restart("c", newer.level);
   CHECK(incremented(stage.user.await(newer)) == 3);
-  restart("c", 1);
+  restart("c", known_level);
   CHECK(stage.world.named("c").replica->report().failure.ends_with("upgrade m31 on this machine"));
-  restart("c", 2);
+  restart("c", newer.level);
   stage.calm_down();
 }
 
-TEST_CASE("A merge has its released effect while a member is older, and its present one afterwards") {
-  Stage stage(3, {.level = blocks_level});
-  const auto change = [&](const store::Change& one) {
-    return decode_result<store::Result<store::Outcome>>(stage.user.await(write_of({one}))).value();
+TEST_CASE("Members of a release before 0.6.0 do not count, and the error says what to do") {
+  Stage stage(3);
+  stage.world.may_replicas_stop = true;
+  const auto restart_two = [&](std::uint32_t level) {
+    for (const char* const name : {"b", "c"}) {
+      stage.world.named(name).kill();
+      stage.world.named(name).tuning.level = level;
+      stage.world.named(name).start();
+    }
+    stage.world.run_for(5 * second_ns);
   };
-  const auto conflicts_of_two_new_records = [&](std::int64_t key) {
-    change(store::AddBranch{"b"});
-    const data::Datum name = data::Datum::of_int(key), value = data::Datum::of_int(5);
-    const std::vector<store::Batch> batches{
-        {.commands = {{.key = name}}}, {.commands = {{.key = name, .changes = {{.operand = value}}}}, .branch = "b"}};
-    change(store::Writes{batches});
-    return change(store::MergeBranch{"b"}).conflicts.size();
-  };
-  for (std::int64_t key = 10; Machine & machine : stage.world.machines) {
-    CHECK(conflicts_of_two_new_records(++key) == 0);
-    machine.kill();
-    machine.tuning.level = known_level;
-    machine.start();
-    stage.world.run_for(3 * second_ns);
-  }
-  CHECK(conflicts_of_two_new_records(20) == 1);
-  stage.calm_down();
-}
-
-TEST_CASE("Authors are refused as too new while a member is older, so that the client can leave them out") {
-  Stage stage(3, {.level = sessions_level});
-  const std::vector<store::Batch> batches{
-      {.commands = {{.key = data::Datum::of_int(7), .author = 0}}, .authors = {{"a", "load", 1, 2}}}};
-  const Write named = write_of(store::with_authors(store::Writes{batches}));
-  for (Machine& machine : stage.world.machines) {
-    CHECK(stage.error_of(named).code == store::ErrorCode::older_format);
-    machine.kill();
-    machine.tuning.level = authors_level;
-    machine.start();
-    stage.world.run_for(3 * second_ns);
-  }
-  CHECK(decode_result<store::Result<store::Outcome>>(stage.user.await(named)).value().batches.at(0).has_value());
-  CHECK(stage.world.leader()->replica->report().store_level == authors_level);
+  restart_two(required_level - 1);
+  stage.user.stay_with(stage.world.named("a"));
+  CHECK(stage.error_of(increment_of({1})).message.contains(outdated_member));
+  restart_two(known_level);
+  CHECK(stage.increment() == 2);
   stage.calm_down();
 }
 

@@ -40,9 +40,7 @@ SimulatedFile::SimulatedFile(World& world, std::string path, std::size_t size_by
 }
 
 void Uploader::write(const store::Change& change, const Done& done) {
-  Write request = write_of({change});
-  request.level = blocks_level;  // A shell raises the level before it begins an upload.
-  user_.ask(std::move(request), [done](const store::Result<std::string>& answer) {
+  user_.ask(write_of({change}), [done](const store::Result<std::string>& answer) {
     done(store::without_value(decode_result<store::Result<store::Outcome>>(answer)));
   });
 }

@@ -25,12 +25,13 @@ store::Result<Survey::Answer> ask_replica(Routes& routes, const std::string& age
   const auto ask = [&](const Question& question) { return connection.ask(question, describing_patience_ns); };
   auto brief = decode_answer<Description>(ask(Describe{}));
   if (!brief) return std::unexpected(brief.error());
-  if (brief->own.level < blocks_level) return Survey::Answer{agent, std::move(*brief)};
+  if (brief->own.level < required_level)
+    return std::unexpected(store::Error{store::ErrorCode::older_format, agent + " " + std::string(outdated_member)});
   auto full = decode_answer<FullDescription>(ask(DescribeFully{}));
   if (!full) return std::unexpected(full.error());
-  auto folder = brief->own.level < fences_level ? FolderReport{} : decode_answer<FolderReport>(ask(DescribeFolder{}));
+  auto folder = decode_answer<FolderReport>(ask(DescribeFolder{}));
   if (!folder) return std::unexpected(folder.error());
-  auto shards = brief->own.level < shards_level ? ShardsReport{} : decode_answer<ShardsReport>(ask(DescribeShards{}));
+  auto shards = decode_answer<ShardsReport>(ask(DescribeShards{}));
   if (!shards) return std::unexpected(shards.error());
   return Survey::Answer{agent, std::move(full->description), std::move(*folder), std::move(*shards)};
 }

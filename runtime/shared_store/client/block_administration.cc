@@ -108,12 +108,11 @@ store::Result<BlockCheck> check_blocks(Routes& routes) {
   if (!seen->principal())
     return std::unexpected(store::Error{store::ErrorCode::unavailable, std::string(no_store_yet)});
   const Description& principal = seen->principal()->description;
-  if (principal.own.store_level < blocks_level) return BlockCheck{};
   BlockCheck check{.unchecked = principal.silent_holders};
   std::vector<Holder> reading{{principal.own.disk.id, principal.own.member, principal.own.name}};
   // A report may be older than its member's first block.
   for (const Report& report : principal.heard)
-    if (report.level >= blocks_level && (report.keeps_copies || report.disk.used_bytes > 0))
+    if (report.keeps_copies || report.disk.used_bytes > 0)
       reading.push_back({report.disk.id, report.member, report.name});
   ConnectionPool connections(routes);
   const std::uint64_t id = random_word();

@@ -62,7 +62,6 @@ store::Result<std::vector<std::vector<store::Extent>>> BlockReader::extents(std:
       query.uploads.push_back(files[i].upload);
     }
     auto layouts = connections_.to_leader()->read(query, consistency_);
-    if (predates_blocks(layouts)) layouts = Layouts{};
     if (!layouts) return std::unexpected(layouts.error());
     layouts->blocks.resize(query.uploads.size());
     for (const std::vector<LocatedBlock>& blocks : layouts->blocks)
@@ -83,7 +82,6 @@ store::Result<std::shared_ptr<const Layouts>> BlockReader::layout_of(const store
 
 store::Result<bool> BlockReader::has_holders(const store::FileRecord& file) {
   const auto layout = layout_of(file.upload, true);
-  if (predates_blocks(layout)) return true;
   if (!layout) return std::unexpected(layout.error());
   return std::ranges::none_of((*layout)->blocks.front(), [&](const LocatedBlock& block) {
     return holders_with(store::CopyState::held, block.row, **layout).empty();

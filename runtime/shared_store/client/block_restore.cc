@@ -57,10 +57,6 @@ BlockRestore::BlockRestore(Routes& routes, store::Snapshot& backup)
   std::ranges::sort(files_, {}, &store::FileRecord::path);
 }
 
-bool BlockRestore::is_possible(const Survey& seen) {
-  return std::ranges::all_of(seen.reports(), [](const Report& report) { return report.level >= restores_level; });
-}
-
 // A member that has fallen silent since its report is left out, as it would be a moment later.
 store::Result<void> BlockRestore::list_disks(const Survey& seen) {
   disks_ = {};

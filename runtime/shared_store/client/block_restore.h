@@ -17,7 +17,6 @@ class BlockRestore {
  public:
   BlockRestore(Routes& routes, store::Snapshot& backup);
 
-  static bool is_possible(const Survey& seen);  // It returns false while a member is too old.
   // Finds out what the members have, and plans the rest. It changes nothing, and may be repeated.
   store::Result<void> prepare(const Survey& seen);
   bool has_blocks() const { return !blocks_.empty(); }

@@ -39,16 +39,6 @@ class BlockUploader final : public store::BlockSink {
     std::ignore = connections_.to_leader()->write(write_of(changes), abandoning_patience_ns);
   }
 
-  Result<bool> takes_large_files() override {
-    if (!has_level_) {
-      const auto raised = connections_.to_leader()->write(raise_to(blocks_level));
-      if (!raised && raised.error().code != store::ErrorCode::older_format)
-        return std::unexpected(without_doubt(raised.error()));
-      has_level_ = raised.has_value();
-    }
-    return has_level_;
-  }
-
   Result<bool> wants(const store::FileRecord& file) override {
     // Among large files, a small one would interrupt their run. Many in a row are stored more quickly in the state.
     if (small_files_allowed_ > 0) {
@@ -56,8 +46,7 @@ class BlockUploader final : public store::BlockSink {
       return true;
     }
     if (!may_be_confined_) {
-      auto rules = connections_.to_leader()->read(queries::Placements{}, Consistency::linearizable);
-      if (predates_blocks(rules)) rules.emplace();
+      const auto rules = connections_.to_leader()->read(queries::Placements{}, Consistency::linearizable);
       if (!rules) return std::unexpected(rules.error());
       may_be_confined_ = std::ranges::any_of(*rules, [](const store::Placement& rule) { return !rule.on.empty(); });
     }
@@ -185,7 +174,6 @@ class BlockUploader final : public store::BlockSink {
 
   ConnectionPool& connections_;
   const std::vector<store::Label> labels_;
-  bool has_level_ = false;
   std::optional<bool> may_be_confined_;
   std::shared_ptr<Upload> upload_;  // of the file that is open
   NewBlock filling_;

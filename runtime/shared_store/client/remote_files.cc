@@ -31,8 +31,7 @@ class RemoteFiles final : public store::SharedFiles {
   }
 
   store::Result<std::size_t> read(const store::FileRecord& file, std::uint64_t at, std::span<char> to) override {
-    auto count = reader_.read(file, at, to);
-    return predates_blocks(count) ? read_from_state(file, at, to) : std::move(count);
+    return reader_.read(file, at, to);
   }
 
   // Fetching the file would cost as much as storing it, so only the start of each block is read. The rows know of any
@@ -52,11 +51,7 @@ class RemoteFiles final : public store::SharedFiles {
     return make_block_uploader(connections_, labels);
   }
 
-  store::Result<std::vector<store::Placement>> placements() override {
-    auto rules = ask(queries::Placements{});
-    if (predates_blocks(rules)) return {};
-    return rules;
-  }
+  store::Result<std::vector<store::Placement>> placements() override { return ask(queries::Placements{}); }
 
   store::Result<store::Outcome> commit(std::vector<store::Change> changes) override {
     return connections_.to_leader()->write(write_of(changes));
@@ -73,17 +68,6 @@ class RemoteFiles final : public store::SharedFiles {
   template <class Query>
   ResultOf<Query> ask(Query query) {
     return connections_.to_leader()->read(std::move(query), consistency_);
-  }
-
-  store::Result<std::size_t> read_from_state(const store::FileRecord& file, std::uint64_t at, std::span<char> to) {
-    std::size_t done = 0;
-    while (done < to.size() && at + done < file.size_bytes) {
-      const auto bytes = ask(queries::ReadFile{file, at + done, to.size() - done});
-      if (!bytes) return std::unexpected(bytes.error());
-      if (bytes->empty()) return std::unexpected(store::Error{store::ErrorCode::io, "the shared store sent no bytes"});
-      done += bytes->copy(to.data() + done, to.size() - done);
-    }
-    return done;
   }
 
   const Consistency consistency_;

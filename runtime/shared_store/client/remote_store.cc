@@ -96,9 +96,7 @@ class RemoteStore final : public store::Store {
   }
   Result<std::vector<store::Author>> authors(const store::KeyInView& record,
                                              const std::vector<std::uint64_t>& stamps) override {
-    auto found = ask(queries::Authors{record, stamps}, record.view);
-    // A replica that is too old for the query has stored no authors.
-    return has_failed_as(found, store::ErrorCode::bad_record) ? std::vector<store::Author>() : found;
+    return ask(queries::Authors{record, stamps}, record.view);
   }
   Result<std::vector<store::Mark>> tags() override { return ask(queries::Tags{}); }
   Result<std::vector<store::Mark>> branches() override { return ask(queries::Branches{}); }
@@ -125,17 +123,11 @@ class RemoteStore final : public store::Store {
     return connection_.read(queries::Session{name, from}, Consistency::linearizable);
   }
   Result<std::vector<store::NamedService>> services(const std::string& name) override {
-    auto found = connection_.read(queries::Services{name}, Consistency::linearizable);
-    // While a replica is too old for the query, the store accepts no service.
-    return has_failed_as(found, store::ErrorCode::bad_record) ? std::vector<store::NamedService>() : found;
+    return connection_.read(queries::Services{name}, Consistency::linearizable);
   }
   Result<store::Redundancy> redundancy() override { return ask(queries::Redundancy{}); }
   Result<std::uint64_t> count_unindexed(std::uint32_t space) override { return ask(queries::Unindexed{space}); }
-  Result<std::vector<store::ShardStatus>> shards(std::uint32_t space) override {
-    auto found = ask(queries::Shards{space});
-    // A replica that is too old for the query has no spread space.
-    return has_failed_as(found, store::ErrorCode::bad_record) ? std::vector<store::ShardStatus>() : found;
-  }
+  Result<std::vector<store::ShardStatus>> shards(std::uint32_t space) override { return ask(queries::Shards{space}); }
   void interrupt() override { connection_.interrupt(); }
   Result<void> retire(std::uint64_t incarnation_high, std::uint64_t incarnation_low) override;
 
@@ -221,25 +213,20 @@ Result<store::Space> RemoteStore::add_space(const store::Space& wanted, const st
   return found && options.spread ? check_spread(std::move(*found), *options.spread) : found;
 }
 
-// A space that is only spread because of its partitions stays whole while a member is too old for that.
 Result<store::Outcome> RemoteStore::write_new_space(const store::AddSpace& asked) {
   static const bool spreads_all = std::getenv("M31_SPREAD_ALL") != nullptr;  // It is for tests.
   const std::optional<bool> is_given = asked.options.spread;
   Result<bool> spreads = is_given.value_or(spreads_all);
   if (!is_given && !spreads_all && asked.options.partitions.value_or(1) > 1)
     spreads = connection_.read(queries::IsSpread{asked.space.name}, Consistency::linearizable);
-  if (!spreads && !has_failed_as(spreads, store::ErrorCode::bad_record)) return std::unexpected(spreads.error());
-  if (spreads.value_or(false))
-    if (auto added = connection_.write(write_of({store::AddSpreadSpace{asked}}));
-        is_given || !has_failed_as(added, store::ErrorCode::older_format))
-      return added;
-  return connection_.write(write_of({asked}));
+  if (!spreads) return std::unexpected(spreads.error());
+  return connection_.write(*spreads ? write_of({store::AddSpreadSpace{asked}}) : write_of({asked}));
 }
 
 Result<store::Space> RemoteStore::check_spread(store::Space found, bool wanted) {
   const auto is_spread = connection_.read(queries::IsSpread{found.name}, Consistency::preferred);
-  if (!is_spread && !has_failed_as(is_spread, store::ErrorCode::bad_record)) return std::unexpected(is_spread.error());
-  if (is_spread.value_or(false) == wanted) return found;
+  if (!is_spread) return std::unexpected(is_spread.error());
+  if (*is_spread == wanted) return found;
   return std::unexpected(store::Error{store::ErrorCode::different_space,
                                       "space " + found.name + " already exists, and is " +
                                           (wanted ? "whole" : "spread") +
@@ -257,15 +244,14 @@ Result<store::Outcome> RemoteStore::change(store::Change change) {
   return write_with_authors(write_of({change}), checkpoint ? checkpoint->writes.batches : store::Items<store::Batch>());
 }
 
-// While a member is too old to keep authors, the batches are written without them. `request` has one change.
+// `request` has one change.
 Result<store::Outcome> RemoteStore::write_with_authors(const Write& request, std::span<const store::Batch> batches) {
   auto named = store::authors_change_for(batches);
   if (!named) return write(request);
   Write both = write_of({std::move(*named)});
   both.changes[0] = 2;  // It is the number of changes.
   both.changes.append(request.changes, 1);
-  auto outcome = write(both);
-  return has_failed_as(outcome, store::ErrorCode::older_format) ? write(request) : outcome;
+  return write(both);
 }
 
 // `encoded` has the bytes of the batches, which were needed to know how many fit into a request.

@@ -214,11 +214,8 @@ store::Result<void> restore_shared(Routes& routes, const std::string& backup, bo
   const GenerationId generation = seen->successor().id;
   ShardRestore shards(routes, *source);
   if (auto chosen = shards.choose_spaces(choice); !chosen) return chosen;
-  const bool has_files = source->txn.entry_count(store::Database::objects) > 0;
   std::optional<BlockRestore> blocks;
-  if (has_files && BlockRestore::is_possible(*seen)) blocks.emplace(routes, *source);
-  if (has_files && !blocks && !shards.has_spaces())
-    warn_of_restore("a member has an older build, so all files pass through the replicas, whatever `fs.place` says");
+  if (source->txn.entry_count(store::Database::objects) > 0) blocks.emplace(routes, *source);
   if (!blocks && !shards.has_spaces()) return replace_state(routes, *seen, backup, generation);
 
   auto sent = shards.has_spaces() ? shards.prepare(*seen) : store::Result<void>();

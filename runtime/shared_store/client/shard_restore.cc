@@ -33,16 +33,10 @@ store::Result<void> ShardRestore::choose_spaces(const SpreadChoice& choice) {
 store::Result<void> ShardRestore::prepare(const Survey& seen) {
   Disks disks;
   for (const Report& report : seen.reports()) {
-    if (report.level < shards_level)
-      return std::unexpected(store::Error{
-          store::ErrorCode::older_format,
-          fmt::format("{} has an older build, which cannot keep a spread space\ntry: upgrade it, or add --whole {}",
-                      printable(report.name), printable(spaces_.front()->space.name))});
     disks.all.push_back({.holder = {report.disk.id, report.member, report.name},
                          .report = report.disk,
                          .answers = true,
-                         .is_leaving = !report.keeps_copies,
-                         .knows_shards = true});
+                         .is_leaving = !report.keeps_copies});
   }
   const auto possible = static_cast<std::size_t>(std::ranges::count_if(disks.all, ShardDealer::may_hold));
   ShardDealer dealer({ShardMap(), disks, Sightings()});

@@ -14,7 +14,6 @@ struct KnownDisk {
   bool is_lost = false;     // Its member was removed, or has been silent for too long.
   bool is_leaving = false;  // Its member is leaving, or has `--disk 0`.
   bool has_records = false;
-  bool knows_shards = false;
   bool is_compared = true;  // Its member has told this generation which of its copies are missing.
 };
 

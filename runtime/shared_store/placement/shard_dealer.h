@@ -14,7 +14,7 @@ class ShardDealer {
  public:
   explicit ShardDealer(const ShardView& view);
 
-  static bool may_hold(const KnownDisk& disk) { return disk.knows_shards && !disk.is_lost && !disk.is_leaving; }
+  static bool may_hold(const KnownDisk& disk) { return !disk.is_lost && !disk.is_leaving; }
   // Returns the disk that should get another copy, or null if none that answers and lacks one has room for it.
   const KnownDisk* choose(ShardId shard, std::span<const ShardCopy> copies, std::uint64_t size_bytes) const;
   // Returns a disk that should take the place of one of these, or null.

@@ -14,7 +14,7 @@ const Sighting* ShardView::sighting_of(ShardId shard, const ShardCopy& copy) con
 
 const KnownDisk* ShardView::answering_disk(const ShardCopy& copy) const {
   const KnownDisk* const disk = disks.find(copy.holder.disk);
-  return disk && disk->answers && disk->knows_shards ? disk : nullptr;
+  return disk && disk->answers ? disk : nullptr;
 }
 
 const Sighting* ShardView::usable(ShardId shard, const ShardRow& row, const ShardCopy& copy) const {

@@ -14,9 +14,6 @@ static_assert(
 static_assert(
     std::is_same_v<std::variant_alternative_t<changes_of_sessions_level, store::Change::variant>, store::NameAuthors>);
 static_assert(std::variant_size_v<store::Change::variant> == changes_of_shards_level, "a new change needs a new level");
-constexpr std::size_t alteration_kind = 3, merge_kind = 9;
-static_assert(std::is_same_v<std::variant_alternative_t<alteration_kind, store::Change::variant>, store::AlterSpace>);
-static_assert(std::is_same_v<std::variant_alternative_t<merge_kind, store::Change::variant>, store::MergeBranch>);
 
 }  // namespace
 
@@ -29,18 +26,8 @@ std::uint32_t level_needed_by(std::span<const store::Change> changes) {
   return newest >= changes_of_blocks_level ? sessions_level : newest >= changes_of_level_1 ? blocks_level : 1;
 }
 
-// Shells send a merge or an alteration by itself, so only the kind of the first change is read.
-std::uint32_t level_preferred_by(const Write& write) {
-  std::string_view bytes = write.changes;
-  std::size_t count = 0, kind = 0;
-  if (!codec::read(bytes, count) || !codec::read(bytes, kind)) return 1;
-  return kind == merge_kind || kind == alteration_kind ? fences_level : 1;
-}
-
 Write write_of(const std::vector<store::Change>& changes) {
   return {.level = level_needed_by(changes), .changes = codec::encode(changes)};
 }
-
-Write raise_to(std::uint32_t level) { return {.level = level, .changes = write_of({}).changes}; }
 
 }  // namespace m31::runtime::replication

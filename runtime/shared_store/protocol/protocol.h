@@ -24,7 +24,11 @@ inline constexpr std::uint32_t protocol_version = 1;
 // The bytes of a released message never change. A new message is appended to its variant, and is only sent to a replica
 // that has reported its level.
 inline constexpr std::uint32_t blocks_level = 2, fences_level = 3, sessions_level = 4, authors_level = 5,
-                               restores_level = 6, services_level = 7, shards_level = 8, known_level = shards_level;
+                               services_level = 7, shards_level = 8, known_level = shards_level;
+// Lower levels only occur in stored entries. A member that does not know this one is ignored.
+inline constexpr std::uint32_t required_level = shards_level;
+inline constexpr std::string_view outdated_member =
+    "runs a release before 0.6.0: stop all such members, upgrade them, and start them again";
 
 inline constexpr std::size_t request_bytes_max = std::size_t{128} << 20, response_bytes_max = std::size_t{256} << 20;
 inline constexpr std::size_t usual_request_bytes_max = std::size_t{8} << 20;  // Only a single batch may be larger.
@@ -154,7 +158,7 @@ struct Reclaim {  // nothing
   auto fields() { return std::tie(); }
 };
 // Before a restore, the old generation agrees to take no more writes, because they would be lost. Only the founder of
-// the new generation sets and lifts the fence. It needs fences_level.
+// the new generation sets and lifts the fence.
 struct Fence {  // nothing
   ReplicaId founder = 0;
   std::string name;           // of the founder
@@ -197,7 +201,7 @@ struct FullDescription {
   void write_to(std::string& to) const;
   bool read_from(std::string_view& bytes);
 };
-struct DescribeFolder {  // a FolderReport. It needs fences_level.
+struct DescribeFolder {  // a FolderReport.
   auto fields() { return std::tie(); }
 };
 // A state that was moved aside.
@@ -263,7 +267,7 @@ struct CheckProgress {
   auto fields() { return std::tie(is_done, checked, damaged); }
 };
 
-// A restore asks the next three, which need restores_level.
+// A restore asks the next three.
 struct ListBlocks {  // a ShelfPage
   Holder holder;
   store::BlockId first;

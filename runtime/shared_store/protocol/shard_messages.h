@@ -1,4 +1,4 @@
-// The questions of protocol.h that concern shards, and their answers. All of them need shards_level.
+// The questions of protocol.h that concern shards, and their answers.
 // ../shards/README.md explains the terms.
 #pragma once
 

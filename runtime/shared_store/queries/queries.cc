@@ -24,16 +24,8 @@ store::Result<bool> queries::IsSpread::run(const Sources& from) const {
   });
 }
 
-store::Result<std::string> queries::ReadFile::run(const Sources& from) const {
-  if (const auto layouts = Locate{{file.upload}}.run(from); layouts && !layouts->blocks.front().empty())
-    return std::unexpected(store::Error{
-        store::ErrorCode::newer_format,
-        std::string(file.path()) + " is stored in blocks, which this m31sh cannot read: upgrade m31 on this machine"});
-  std::string bytes(std::min<std::uint64_t>(size_bytes, bytes_max), '\0');
-  return from.files.read(file, at, bytes).transform([&](std::size_t count) {
-    bytes.resize(count);
-    return std::move(bytes);
-  });
+store::Result<std::string> queries::ReadFile::run(const Sources&) const {
+  return std::unexpected(store::Error{store::ErrorCode::older_format, "this shell " + std::string(outdated_member)});
 }
 
 std::string encode_query(const queries::Query& query) { return codec::encode(query); }

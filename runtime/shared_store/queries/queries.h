@@ -158,9 +158,8 @@ struct Preview {
   std::vector<const store::Command*> each_command() const;
   auto run(const Sources& from) const { return from.store.preview(space, key, each_command(), view); }
 };
-// It cannot read blocks, and is only used if the shell or the replica is older than they are.
+// No member sends this any more. It keeps the positions of the later queries.
 struct ReadFile {
-  static constexpr std::size_t bytes_max = 8 * store::chunk_bytes_max;
   store::FileRecord file;
   std::uint64_t at = 0, size_bytes = 0;
   auto fields() { return std::tie(file, at, size_bytes); }
@@ -237,12 +236,6 @@ T decode_result(const store::Result<std::string>& bytes) {
 template <class T>
 store::Result<T> decode_answer(const store::Result<std::string>& bytes) {
   return decode_result<store::Result<T>>(bytes ? store::Result<std::string>(codec::encode(true) + *bytes) : bytes);
-}
-
-// Returns whether the replica is too old for a query that concerns blocks. None of those fails in this way otherwise.
-template <class T>
-bool predates_blocks(const store::Result<T>& result) {
-  return !result && result.error().code == store::ErrorCode::bad_record;
 }
 
 // Returns the result in the answer to a Read of this one query.

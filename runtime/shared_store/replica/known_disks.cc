@@ -19,19 +19,16 @@ Disks known_disks(const Peers& peers, const Report& own, GenerationId own_compar
               .has_listened = has_listened};
   const auto add = [&](const Report& report, bool answers, bool is_lost, GenerationId compared) {
     const auto seat = std::ranges::find(own.seats, report.id, &Seat::id);
-    disks.all.push_back(
-        {.holder = {report.disk.id, report.member, report.name},
-         .report = report.disk,
-         .answers = answers,
-         .is_lost = is_lost,
-         .is_leaving = !report.keeps_copies || is_evicted(report.member),
-         .has_records = seat != own.seats.end() && peers.works(*seat, own),
-         .knows_shards = report.level >= shards_level,
-         .is_compared = compared == own.generation.id || std::min(report.level, own.level) < fences_level});
+    disks.all.push_back({.holder = {report.disk.id, report.member, report.name},
+                         .report = report.disk,
+                         .answers = answers,
+                         .is_lost = is_lost,
+                         .is_leaving = !report.keeps_copies || is_evicted(report.member),
+                         .has_records = seat != own.seats.end() && peers.works(*seat, own),
+                         .is_compared = compared == own.generation.id});
   };
   add(own, true, false, own_compared);
   for (const auto& [member, heard] : peers.all()) {
-    if (heard.report.level < blocks_level) continue;
     const GenerationId generation = heard.report.generation.id;
     const bool is_apart = generation != 0 && generation != own.generation.id &&
                           std::ranges::count(own.generation.replaces, generation) == 0;

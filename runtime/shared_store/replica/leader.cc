@@ -1,7 +1,6 @@
 #include "runtime/shared_store/replica/leader.h"
 #include "runtime/base/addresses/address.h"
 #include "runtime/shared_store/protocol/deletions.h"
-#include "runtime/shared_store/protocol/levels.h"
 
 #include <algorithm>
 
@@ -39,7 +38,7 @@ Leader::Leader(const Parts& parts)
 
 std::optional<store::Error> Leader::lack_of_level(std::uint32_t level) const {
   const Applied& applied = parts_.consensus.state().applied;
-  if (level <= applied.level) return std::nullopt;
+  if (level <= std::max(applied.level, required_level)) return std::nullopt;
   std::string names;
   for (const Seat& seat : applied.seats) {
     const Peers::Heard* const heard = parts_.peers.last(seat.member);
@@ -73,8 +72,6 @@ void Leader::serve(Ticket ticket, Question question) {
   } else if (auto* const fence = std::get_if<Fence>(&question)) {
     if (!is_agent_name(fence->name))
       return tickets.fail(ticket, {store::ErrorCode::bad_record, "the fence is malformed"});
-    if (parts_.consensus.state().applied.level < fences_level && !may_raise_to(fences_level))
-      return tickets.fail(ticket, {store::ErrorCode::older_format, "a member is too old for a fence"});
     waiting_.emplace_back(ticket, std::move(*fence));
   } else if (std::holds_alternative<OpenClient>(question)) {
     waiting_.emplace_back(ticket, OpenClient{});
@@ -98,8 +95,6 @@ void Leader::admit(Ticket ticket, BackedWrite backed) {
     reclaim();
     return parts_.tickets.fail(ticket, *lack);
   }
-  if (const std::uint32_t level = level_preferred_by(write); level > write.level && may_raise_to(level))
-    write.level = level;
   pending_bytes_ += write.changes.size();
   enqueue(ticket, backed.evidence.empty() && backed.attempts == 0 ? Proposal(std::move(write)) : std::move(backed));
 }
@@ -119,7 +114,8 @@ void Leader::reclaim() {
 // What has come while the last entry was being synced goes into the next one together.
 void Leader::propose() {
   if (waiting_.empty() || parts_.consensus.is_writing() || proposed_.size() >= entries_under_way_max) return;
-  Proposals entry{.clock_ns = parts_.peers.median_clock_ns(parts_.consensus.state().applied.seats),
+  Proposals entry{.level = required_level,
+                  .clock_ns = parts_.peers.median_clock_ns(parts_.consensus.state().applied.seats),
                   .failures_max = parts_.peers.failures_max()};
   std::vector<Ticket> tickets;
   std::size_t bytes = 0, evidence_bytes = 0;
@@ -132,9 +128,6 @@ void Leader::propose() {
       bytes += write->changes.size();
       entry.level = std::max(entry.level, write->level);
     }
-    if (backed || std::holds_alternative<TendShards>(proposal)) entry.level = std::max(entry.level, shards_level);
-    if (std::holds_alternative<ExpireUploads>(proposal)) entry.level = std::max(entry.level, blocks_level);
-    if (std::holds_alternative<Fence>(proposal)) entry.level = std::max(entry.level, fences_level);
     tickets.push_back(ticket);
     entry.proposals.push_back(std::move(proposal));
   }
@@ -206,7 +199,7 @@ void Leader::answer_eviction(Ticket ticket, const MemberId& member, bool waits_f
   const auto disk = std::ranges::find(disks_->all, member, [](const KnownDisk& each) { return each.holder.member; });
   store::Result<bool> is_drained = true;
   // A new leader may not have heard of the member's disk yet, which does not mean that it has no blocks.
-  if (waits_for_blocks && has_blocks_level() && parts_.consensus.state().files_index != 0)
+  if (waits_for_blocks && parts_.consensus.state().files_index != 0)
     is_drained = disk != disks_->all.end() ? mover_.has_drained(*disk, parts_.consensus.state().files_index)
                                            : disks_->is_complete;
   if (const auto has_no_shards = waits_for_blocks ? shards_.has_drained(member) : true;
@@ -273,9 +266,7 @@ void Leader::tick() {
   steward_.tick();
   snapshots_.tick();
   if (has_applied_own_entry()) shards_.tick();
-  // The mover raises the level if it finds a large file in the state.
-  if (has_blocks_level() || (disks_->is_complete && !lack_of_level(blocks_level)))
-    mover_.tick(parts_.consensus.state().files_index, *disks_);
+  mover_.tick(parts_.consensus.state().files_index, *disks_);
   // Raft forgets a ReadIndex that waits for a voter which is then removed.
   for (auto next = confirming_.begin(); next != confirming_.end();) {
     const auto each = next++;
@@ -289,10 +280,9 @@ void Leader::tick() {
 
 Proposal Leader::next_expiry() const {
   const std::uint64_t idle_kept_ns = idle_upload_graces * parts_.tuning.grace_ns;
-  if (parts_.host.now_ns() < reclaims_until_ns_ && !lack_of_level(blocks_level))
+  if (parts_.host.now_ns() < reclaims_until_ns_)
     return ExpireUploads{0, std::min(idle_kept_ns, pressed_idle_upload_ns)};
-  if (has_blocks_level()) return ExpireUploads{parts_.tuning.grace_ns, idle_kept_ns};
-  return Expire{};
+  return ExpireUploads{parts_.tuning.grace_ns, idle_kept_ns};
 }
 
 }  // namespace m31::runtime::replication

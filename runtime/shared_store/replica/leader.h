@@ -77,13 +77,8 @@ class Leader final : private Proposer {
   std::uint64_t mark() const override { return dequeued_ + waiting_.size(); }
   bool has_applied(std::uint64_t mark) override;
 
-  bool has_blocks_level() const { return parts_.consensus.state().applied.level >= blocks_level; }
   Proposal next_expiry() const;
   std::optional<store::Error> lack_of_level(std::uint32_t level) const;
-  // Returns whether it can be raised for a change that older builds make less well, and that must not have to wait.
-  bool may_raise_to(std::uint32_t level) const {
-    return parts_.tuning.level >= level && !parts_.peers.has_older_than(level);
-  }
   void reclaim();
   void propose();
   void release_verdicts();

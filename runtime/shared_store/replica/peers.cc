@@ -63,9 +63,10 @@ std::vector<Report> Peers::all_answering() const {
   return reports;
 }
 
-bool Peers::has_older_than(std::uint32_t level) const {
-  return std::ranges::any_of(
-      heard_, [&](const auto& each) { return each.second.report.level < level && !is_gone(each.first); });
+bool Peers::note_level(const Report& report) {
+  if (report.level < required_level) return outdated_.emplace(report.member, report.name).second;
+  outdated_.erase(report.member);
+  return false;
 }
 
 bool Peers::works(const Seat& seat, const Report& own) const {
@@ -74,6 +75,8 @@ bool Peers::works(const Seat& seat, const Report& own) const {
 }
 
 std::string Peers::why_no_leader(const Report& own) const {
+  for (const auto& [member, name] : outdated_)
+    if (!is_gone(member)) return fmt::format("the shared store has no leader here, and {} {}", name, outdated_member);
   std::size_t voters = 0;
   std::vector<std::string> silent;
   for (const Seat& seat : own.seats) {

@@ -38,8 +38,9 @@ class Peers {
   std::vector<Report> all_answering() const;
   bool works(const Seat& seat, const Report& own) const;
 
-  // Returns whether a member has reported a lower level. One that was never heard does not count.
-  bool has_older_than(std::uint32_t level) const;
+  // Notes whether the sender lacks required_level, and returns whether that is news. Its messages are then ignored.
+  bool note_level(const Report& report);
+  bool is_outdated(const MemberId& member) const { return outdated_.contains(member); }
 
   // These describe the configuration in `own`.
   std::string why_no_leader(const Report& own) const;
@@ -52,6 +53,7 @@ class Peers {
   Host& host_;
   std::vector<Peer> members_;
   std::map<MemberId, Heard> heard_;
+  std::map<MemberId, std::string> outdated_;  // These are their names.
 };
 
 }  // namespace m31::runtime::replication

@@ -173,11 +173,9 @@ void Replica::compact() {
 
 void Replica::announce_indexes() {
   reads_->list_indexed_spaces([this](const std::vector<std::uint32_t>& spaces) {
-    for (const Seat& seat : state().applied.seats) {
-      const Report* const theirs = peers_.answering(seat.member);
-      if (!spaces.empty() && theirs && std::min(options_.tuning.level, theirs->level) >= shards_level)
+    for (const Seat& seat : state().applied.seats)
+      if (!spaces.empty() && peers_.answering(seat.member))
         send_to(host_, seat.member, Host::Lane::control, IndexedSpaces{state().applied.generation.id, spaces});
-    }
   });
 }
 
@@ -189,12 +187,10 @@ void Replica::send_reports(const Report& own, bool is_urgent) {
     const Report* const theirs = peers_.answering(peer.member);
     const bool cares = own.generation.id != 0 || (theirs && theirs->generation.id != 0);
     const bool is_due = is_urgent || own.leads || ticks_ % ticks_between_rare_reports == 0;
-    const bool knows_blocks = theirs && both_know_blocks(*theirs);
-    if (!peer.is_gone && cares && is_due) host_.send(peer.member, Host::Lane::control, knows_blocks ? full : plain);
-    if (!peer.is_gone && knows_blocks && own.leads && !state().grants.empty())
+    if (!peer.is_gone && cares && is_due) host_.send(peer.member, Host::Lane::control, theirs ? full : plain);
+    if (!peer.is_gone && theirs && own.leads && !state().grants.empty())
       send_to(host_, peer.member, Host::Lane::control, CurrentGrants{state().grants});
-    if (!peer.is_gone && theirs && theirs->leads && theirs->files_index != 0 &&
-        std::min(own.level, theirs->level) >= fences_level)
+    if (!peer.is_gone && theirs && theirs->leads && theirs->files_index != 0)
       send_to(host_, peer.member, Host::Lane::control, ShelfCompared{holder_.compared_generation()});
   }
 }
@@ -227,17 +223,18 @@ void Replica::decided(std::vector<EntryResult> results) {
 
 bool Replica::take_report(const MemberId& from, Report theirs, bool is_full) {
   if (theirs.member != from || from == options_.member || !is_plausible(theirs)) return false;
+  if (peers_.note_level(theirs)) host_.log(theirs.name + " " + std::string(outdated_member));
+  if (peers_.is_outdated(from)) return true;
   theirs.failure = printable(theirs.failure);
-  const bool knows_blocks = both_know_blocks(theirs);
   // A plain report of a holder is not kept, because its disk would then seem to be lost.
-  if ((knows_blocks && !is_full) || peers_.take(std::move(theirs)))
-    send_to(host_, from, Host::Lane::control, knows_blocks ? PeerMessage::Body(FullReport{report()}) : report());
+  if (!is_full || peers_.take(std::move(theirs))) send_to(host_, from, Host::Lane::control, FullReport{report()});
   return true;
 }
 
 bool Replica::take(const MemberId& from, PeerMessage::Body body) {
   if (auto* const plain = std::get_if<Report>(&body)) return take_report(from, std::move(*plain), false);
   if (auto* const full = std::get_if<FullReport>(&body)) return take_report(from, std::move(full->report), true);
+  if (peers_.is_outdated(from)) return true;
   if (auto* const passed = std::get_if<PassedRequest>(&body)) {
     const Ticket ticket = tickets_.admit({from, passed->ticket, passed->request.attempt});
     serve(ticket, passed->caller, std::move(passed->request), true);

@@ -93,9 +93,6 @@ class Replica final : private Consensus::Events {
   void check_stopped();
   void bound_doubt(const OtherVoters& others);
   void send_reports(const Report& own, bool is_urgent);
-  bool both_know_blocks(const Report& theirs) const {
-    return std::min(options_.tuning.level, theirs.level) >= blocks_level;
-  }
   bool take_report(const MemberId& from, Report theirs, bool is_full);
   bool take(const MemberId& from, PeerMessage::Body body);
 

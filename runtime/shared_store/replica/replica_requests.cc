@@ -161,8 +161,7 @@ void Replica::begin_generation(const BeginGeneration& order) {
 
 // The store may have been replaced while the fence was being set. Requests that wait here are then sent again.
 void Replica::restore_behind_fence(const BeginGeneration& order) {
-  const bool has_older = options_.tuning.level < fences_level || peers_.has_older_than(fences_level);
-  fence_.set(report(), has_older, [this, order, old = state().applied.generation.id](const store::Result<void>& set) {
+  fence_.set(report(), [this, order, old = state().applied.generation.id](const store::Result<void>& set) {
     if (set && state().applied.generation.id == old) return begin_generation(order);
     failed_generation_ = {order.generation.id, set ? replaced_meanwhile() : set.error()};
     folder_.remove_upload();

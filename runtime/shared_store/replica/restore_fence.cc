@@ -10,20 +10,12 @@ store::Result<void> verdict_on_restore(const store::Result<std::string>& answer)
   return std::unexpected(std::move(error));
 }
 
-void confirm_quorum(Loopback::Line& line, RestoreFence::Done done) {
-  line.ask(Read{}, [done = std::move(done)](const auto& answer) { done(verdict_on_restore(answer)); });
-}
-
 }  // namespace
 
-void RestoreFence::set(const Report& own, bool has_older_members, Done done) {
-  Loopback::Line& line = setting_.emplace(loopback_);
-  if (has_older_members) return confirm_quorum(line, std::move(done));
+void RestoreFence::set(const Report& own, Done done) {
   last_attempt_ = std::max(last_attempt_ + 1, host_.wall_ns());
-  line.ask(Fence{own.id, own.name, last_attempt_}, [&line, done = std::move(done)](const auto& answer) {
-    if (!answer && answer.error().code == store::ErrorCode::older_format) return confirm_quorum(line, done);
-    done(verdict_on_restore(answer));
-  });
+  setting_.emplace(loopback_).ask(Fence{own.id, own.name, last_attempt_},
+                                  [done = std::move(done)](const auto& answer) { done(verdict_on_restore(answer)); });
 }
 
 void RestoreFence::lift_if_abandoned(const StateSummary& state, ReplicaId own) {

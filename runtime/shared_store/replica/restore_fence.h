@@ -13,9 +13,8 @@ class RestoreFence {
   RestoreFence(Host& host, Loopback& loopback) : host_(host), loopback_(loopback) {}
 
   bool is_being_set() const { return setting_ && setting_->is_busy(); }
-  // Older builds know no fence, so while there is one of them, a quorum only has to answer. REQUIRES: !is_being_set().
   using Done = std::function<void(const store::Result<void>&)>;
-  void set(const Report& own, bool has_older_members, Done done);
+  void set(const Report& own, Done done);  // REQUIRES: !is_being_set().
   // A fence can be committed after its founder has given up. That replica then finds it in its state, and lifts it.
   void lift_if_abandoned(const StateSummary& state, ReplicaId own);
 

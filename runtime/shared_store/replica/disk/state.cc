@@ -393,12 +393,11 @@ store::Result<Applied> State::begin_generation(const BeginGeneration& order, con
     for (const auto& [note, value] : begun) tables.put(Database::meta, note, value);
     store::reset_feed(tables);
     tables.set_number(store::stamp_key(store::store_format), std::max(store::last_stamp(tables), clock_ns) + 1);
-    if (store::has_any_block(tables) || !store::read_placements(tables).empty()) applied.level = blocks_level;
-    if (store::format_of(tables) == store::spread_format) applied.level = shards_level;
+    applied.level = required_level;
     if (auto refreshed = catalogue_.refresh(txn); !refreshed) tables.fail(refreshed.error());
     if (order.from == BeginGeneration::From::own_log)
       begin_recovery_of_shards(tables, catalogue_, before.applied.generation.id);
-    if (level_ >= shards_level && (before.spreads_by_default || order.generation.replaces.empty()))
+    if (before.spreads_by_default || order.generation.replaces.empty())
       tables.put(Database::meta, store::spread_default_row, "");
     for (const Grant& grant : before.grants) write_grant(tables, grant);
     tables.put(Database::meta, store::applied_row, codec::encode(applied));

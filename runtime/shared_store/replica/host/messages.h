@@ -53,20 +53,19 @@ struct CurrentGrants {
   auto fields() { return std::tie(grants); }
 };
 
-// Two replicas that know blocks_level exchange these. Between them, a plain Report only asks for one.
+// A plain Report, which every release can read, only shows the level of its sender and asks for this.
 struct FullReport {
   Report report;
   auto fields() { return std::tuple_cat(report.fields(), report.block_fields()); }
 };
 
-// A holder repeats this to the leader once the rows of that generation know which of its copies are missing. It needs
-// fences_level.
+// A holder repeats this to the leader once the rows of that generation know which of its copies are missing.
 struct ShelfCompared {
   GenerationId generation = 0;
   auto fields() { return std::tie(generation); }
 };
 
-// The leader repeats which spaces it has indexed, so that its successor has the same indexes. It needs shards_level.
+// The leader repeats which spaces it has indexed, so that its successor has the same indexes.
 struct IndexedSpaces {
   GenerationId generation = 0;
   std::vector<std::uint32_t> spaces;

@@ -122,7 +122,7 @@ void ShardFeeder::settle() {
       for (const ShardCopy& copy : row.copies) add_to_agenda(shard, row, copy, agendas[copy.holder.disk]);
   });
   for (const KnownDisk& disk : root_.disks->all) {
-    if (!disk.answers || !disk.knows_shards) continue;
+    if (!disk.answers) continue;
     Agenda& agenda = agendas[disk.holder.disk];
     agenda.is_unsettled |= is_recovering;
     if (is_due(links_.try_emplace(disk.holder.disk, root_.loopback).first->second, agenda, disk.holder.disk))

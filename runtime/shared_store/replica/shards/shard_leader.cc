@@ -71,13 +71,11 @@ void ShardLeader::tend() {
 }
 
 void ShardLeader::tick() {
-  if (root_.state.applied.level < shards_level) return;
   feeder_.tick();
   reads_.tick();
 }
 
 void ShardLeader::settle() {
-  if (root_.state.applied.level < shards_level && !writes_.is_active()) return;
   if (tended_mark_ && proposer_.has_applied(*tended_mark_)) {
     tended_mark_.reset();
     feeder_.stir();

@@ -30,7 +30,7 @@ bool ShardRecovery::has_copy(const ShardView& view, ShardId shard, const ShardRo
 
 bool ShardRecovery::has_heard_all(const ShardView& view, ShardId shard) const {
   const auto has_reported = [&](const KnownDisk& disk) {
-    if (!disk.answers || !disk.knows_shards) return true;
+    if (!disk.answers) return true;
     const auto seen = view.sightings.find(disk.holder.disk);
     if (seen == view.sightings.end()) return false;
     const auto copy = seen->second.find(shard);
