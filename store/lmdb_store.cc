@@ -77,18 +77,21 @@ Result<std::shared_ptr<lmdb::Environment>> open_environment(const std::string& d
                                  "the store in " + directory + " would be on a network file system, where processes do not see each other's locks; choose a local directory"});
   auto environment = lmdb::Environment::open(directory, options.map_bytes);
   if (!environment) return std::unexpected(environment.error());
+  std::uint64_t format = 0;
   {
     auto txn = (*environment)->read();
     if (!txn) return std::unexpected(txn.error());
     Tables tables(*txn);
-    if (format_of(tables) > 0 || tables.failure()) return tables.checked(std::move(environment));
+    format = format_of(tables);
+    if (format >= store_format || tables.failure()) return tables.checked(std::move(environment));
   }
   const auto formatted = lmdb::write_whole(**environment, [](lmdb::Transaction& txn) {
     Tables tables(txn);
-    if (format_of(tables) == 0) raise_format(tables);   // unless another process was faster
+    raise_format(tables);
     return tables.code();
   });
-  if (!formatted) return std::unexpected(formatted.error());
+  // A store of format 1 can still be read if it is write-protected, or if its disk is full.
+  if (!formatted && format == 0) return std::unexpected(formatted.error());
   return environment;
 }
 

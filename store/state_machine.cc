@@ -394,11 +394,6 @@ Result<Outcome> commit_changes(lmdb::Environment& environment, std::vector<Chang
   StateMachine machine(catalogue);
   Entry entry{wall_clock_ns(), std::move(changes)};
   auto outcomes = machine.commit(environment, entry);
-  if (!outcomes && outcomes.error().code == ErrorCode::older_format &&
-      !environment.process_locks().has_other_processes()) {
-    entry.changes.insert(entry.changes.begin(), Upgrade{});
-    outcomes = machine.commit(environment, entry);
-  }
   if (!outcomes) return std::unexpected(outcomes.error());
   return std::move(outcomes->back());
 }

@@ -45,8 +45,7 @@ class StateMachine {
   std::uint64_t prepared_reloads_ = 0;
 };
 
-// Commits changes that are asked for now, and returns the outcome of the last one. If they need format 2 and no other
-// process has the store open, it is upgraded in the same transaction.
+// Commits changes that are asked for now, and returns the outcome of the last one.
 Result<Outcome> commit_changes(lmdb::Environment& environment, std::vector<Change> changes);
 
 }  // namespace m31::store

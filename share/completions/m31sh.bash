@@ -23,7 +23,7 @@ _m31sh() {
         --spread) return ;;
         --whole) return ;;
       esac
-      ((cword == 2)) && names='check stats backup restore export upgrade'
+      ((cword == 2)) && names='check stats backup restore export'
       flags='--store --replace --no-files --anywhere --spread --whole --help' files=1 ;;
     'test '*)
       flags='--help' files=1 ;;

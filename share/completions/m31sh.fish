@@ -42,7 +42,7 @@ complete -c m31sh -n '__fish_seen_subcommand_from sessions' -l end -x
 complete -c m31sh -n '__fish_seen_subcommand_from sessions' -l jobs
 complete -c m31sh -n '__fish_seen_subcommand_from sessions' -l help
 complete -c m31sh -n __fish_is_first_arg -a store -d 'check, inspect, back up, restore, export or upgrade the store, even while it is in use'
-complete -c m31sh -n '__fish_seen_subcommand_from store' -a 'check stats backup restore export upgrade'
+complete -c m31sh -n '__fish_seen_subcommand_from store' -a 'check stats backup restore export'
 complete -c m31sh -n '__fish_seen_subcommand_from store' -l store -x
 complete -c m31sh -n '__fish_seen_subcommand_from store' -l replace
 complete -c m31sh -n '__fish_seen_subcommand_from store' -l no-files

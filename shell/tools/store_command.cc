@@ -1,4 +1,4 @@
-// `m31sh store check | stats | backup | restore | export | upgrade`.
+// `m31sh store check | stats | backup | restore | export`.
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>
@@ -35,7 +35,6 @@ constexpr std::string_view store_usage = R"(usage:
   m31sh store backup FILE     write a consistent snapshot to FILE, or to standard output for -
   m31sh store restore FILE    restore the store from the backup FILE
   m31sh store export [SPACE]  print the whole store, or the records of one space, as JSON Lines
-  m31sh store upgrade         raise the store to the newest format; older versions of m31sh cannot use it afterwards
 
   --store STORE  local (the default, $XDG_DATA_HOME/m31/store), shared, a directory, or a backup file
   --replace      let backup overwrite a file, and restore overwrite a store
@@ -226,27 +225,16 @@ int export_store(const StoreRequest& request) {
                : complain("the store has no space named " + request.operand + "\ntry: m31sh store stats");
 }
 
-int upgrade_store(const StoreRequest& request) {
-  std::error_code ignored;
-  if (std::filesystem::is_regular_file(request.store, ignored))
-    return complain(request.store + " is a backup, which needs no upgrade: every later version can restore it");
-  if (const auto there = store::Snapshot::open(request.store); !there) return complain(there.error().message);
-  const auto done =
-      store::Store::open(request.store).and_then([](const auto& opened) { return opened->change(store::Upgrade{}); });
-  if (!done) return complain(done.error().message);
-  put_line(fmt::format("{} {} format {}", request.store, done->number < store::store_format ? "now has" : "already has",
-                       store::store_format));
-  return 0;
-}
-
 struct StoreVerb {
   std::string_view name;
   std::size_t operands_min, operands_max;
   int (*run)(const StoreRequest&);
 };
-constexpr StoreVerb store_verbs[] = {{"check", 0, 0, check_store},    {"stats", 0, 0, show_stats},
-                                     {"backup", 1, 1, back_up_store}, {"restore", 1, 1, restore_store},
-                                     {"export", 0, 1, export_store},  {"upgrade", 0, 0, upgrade_store}};
+constexpr StoreVerb store_verbs[] = {{"check", 0, 0, check_store},
+                                     {"stats", 0, 0, show_stats},
+                                     {"backup", 1, 1, back_up_store},
+                                     {"restore", 1, 1, restore_store},
+                                     {"export", 0, 1, export_store}};
 
 int check_shared_blocks(runtime::replication::Routes& routes) {
   const auto check = check_blocks(routes);
@@ -297,7 +285,6 @@ int export_replica(StoreRequest request) {
 // All verbs that only read work on a copy.
 int run_on_shared_store(const StoreVerb& verb, StoreRequest request) {
   if (verb.run == restore_store) return restore_shared_store(request);
-  if (verb.run == upgrade_store) return complain("the shared store always has the newest format");
   runtime::replication::Routes routes;
   const auto copy = fetch_copy(routes);
   if (!copy) return complain(copy.error().message);

@@ -107,15 +107,13 @@ Result<void> restore_in_use(const std::string& backup, const std::string& direct
   if (!target) return std::unexpected(target.error());
   const LockFile uploads = LockFile::alone(upload_lock_path(**target));
   if (!uploads.is_held()) return refused("files are being stored in it; try again when that is done");
-  bool fits = true, is_too_new = false;
+  bool fits = true;
   auto written = lmdb::write_whole(**target, [&](lmdb::Transaction& txn) {
     Catalogue now;
     Tables tables(txn);
     fits = now.refresh(txn) && have_same_spaces(now, source->catalogue);
-    is_too_new = fits && now.format() < source->catalogue.format();
-    return fits && !is_too_new ? replace_contents(*source, tables, now) : ECANCELED;
+    return fits ? replace_contents(*source, tables, now) : ECANCELED;
   });
-  if (is_too_new) return std::unexpected(needs_upgrade("this backup", directory));
   if (!fits)
     return refused(
         "its spaces differ from those of the backup; close the shells and notebooks that use it, and try again");

@@ -81,7 +81,6 @@ Result<void> add_placement(Tables& tables, const Placement& rule) {
   if (!stored) return std::unexpected(stored.error());
   if (codec::encode(*stored).size() > placement_bytes_max)
     return refuse("a rule of fs.place can have at most " + std::to_string(placement_bytes_max) + " bytes");
-  if (format_of(tables) < 2) return std::unexpected(needs_upgrade("rules of fs.place", tables.txn().directory()));
   std::vector<StoredPlacement> rules = stored_placements(tables);
   erase_same(rules, *stored);
   if (rules.size() >= placements_max)

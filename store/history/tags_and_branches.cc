@@ -93,7 +93,6 @@ Result<Branch> find_branch(Tables& tables, const std::string& name) {
 
 Result<void> add_branch(Tables& tables, const std::string& name, std::uint64_t stamp) {
   if (!is_mark_name(name)) return wrong_mark_name("branch");
-  if (format_of(tables) < 2) return std::unexpected(needs_upgrade("branches", tables.txn().directory()));
   if (tables.get(Database::meta, 'b' + name)) return {};
   const auto number = static_cast<std::uint32_t>(tables.number(next_branch_key) + 1);
   tables.set_number(next_branch_key, number);

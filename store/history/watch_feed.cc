@@ -57,7 +57,6 @@ bool is_watch_due(Tables& tables, std::uint32_t space, std::uint64_t now) {
 }
 
 Result<void> renew_watch(Tables& tables, std::uint32_t space, std::uint64_t now) {
-  if (format_of(tables) < 2) return std::unexpected(needs_upgrade("a feed of changes", tables.txn().directory()));
   write_watched(tables, space,
                 {watched(tables, space).value_or(Watched{last_stamp(tables)}).complete_after, now + feed_kept_ns});
   return {};

@@ -26,13 +26,6 @@ void raise_format(Tables& tables) {
   tables.set_number("f", store_format);
 }
 
-Error needs_upgrade(std::string_view what, const std::string& directory) {
-  return {ErrorCode::older_format,
-          "the store in " + directory + " has format 1, which cannot hold " + std::string(what) +
-              ", and other processes have it open; close them, or run `m31sh store upgrade`, after which older "
-              "versions of m31sh cannot use it"};
-}
-
 void note_catalogue_change(Tables& tables) {
   const std::string_view key = version_key(format_of(tables));
   tables.set_number(key, tables.number(key) + 1);

@@ -16,8 +16,6 @@ inline constexpr std::uint32_t spread_format = 3;
 std::uint64_t format_of(Tables& tables);
 // Gives a new store, or one of format 1, the present format. Older programs that have it open fail from then on.
 void raise_format(Tables& tables);
-// Returns the refusal of a change that format 1 cannot hold.
-Error needs_upgrade(std::string_view what, const std::string& directory);
 
 // These return the keys of the last stamp and of the catalogue's version.
 inline std::string_view stamp_key(std::uint64_t format) { return format >= 2 ? "L" : "l"; }

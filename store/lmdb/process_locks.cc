@@ -95,10 +95,6 @@ bool ProcessLocks::others_hold(off_t from, off_t to) const { return lock_of_othe
 
 bool ProcessLocks::may_be_in_use() const { return fd_ >= 0 ? others_hold(0, 1) : access(path_.c_str(), F_OK) == 0; }
 
-bool ProcessLocks::has_other_processes() const {
-  return others_hold(namespaces_at, namespaces_end) || has_older_programs();
-}
-
 int ProcessLocks::enter_namespace() {
   struct stat status;
   if (stat("/proc/self/ns/pid", &status) != 0) return 0;  // without /proc there is no telling
@@ -141,13 +137,6 @@ bool ProcessLocks::is_session_held(std::uint64_t incarnation_high, std::uint64_t
   const off_t at = place_of_session(incarnation_high, incarnation_low);
   std::lock_guard lock(mutex_);
   return !is_writable_ || sessions_.contains(at) || others_hold(at, at + 1);
-}
-
-bool ProcessLocks::has_older_programs() const {
-  int looks_left = 10'000;
-  const bool found =
-      any_of_older_programs(fd_, 1, process_ids_max + 1, looks_left, [](const struct flock&) { return true; });
-  return found || looks_left <= 0;
 }
 
 }  // namespace m31::store

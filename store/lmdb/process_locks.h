@@ -40,10 +40,6 @@ class ProcessLocks {
   // Whether somebody else has the store open; where that cannot be told, yes.
   bool may_be_in_use() const;
 
-  // Returns whether another process has the store open. Unlike may_be_in_use, it can be called while this one has it
-  // open.
-  bool has_other_processes() const;
-
   // Whether nobody has the store open; then nobody can open it until unlock_alone(). REQUIRES: LMDB has not opened it
   // here.
   bool lock_alone() const { return set(0, F_WRLCK) == 0; }
@@ -54,10 +50,6 @@ class ProcessLocks {
   void release_session(std::uint64_t incarnation_high, std::uint64_t incarnation_low);
   // Here or in another process. Where that cannot be told, yes.
   bool is_session_held(std::uint64_t incarnation_high, std::uint64_t incarnation_low);
-
-  // Whether a program has the store open that holds no sessions, for it is older than this. What it wrote cannot be
-  // told from what a dead one left.
-  bool has_older_programs() const;
 
  private:
   int set(off_t at, short type) const;

@@ -158,7 +158,7 @@ bool index_step(Tables& tables, const KnownSpace& space, const IndexLimits& limi
     return merge_runs(tables, space, runs.count, limits.merged_entries) ||
            (is_cut_short && count_behind(tables.txn(), space, 1) > 0);
   }
-  if (runs.count > 0 || (next.empty() && format_of(tables) >= 2 && has_many())) {
+  if (runs.count > 0 || (next.empty() && has_many())) {
     append_run(tables, space, runs, records_max, limits.runs);
     return true;
   }

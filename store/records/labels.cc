@@ -183,7 +183,6 @@ bool labels_satisfy(std::span<const Label> labels, std::span<const Condition> co
 Result<void> set_labels(Tables& tables, std::string_view key, std::span<const Label> labels) {
   if (labels.empty()) return {};
   if (auto fault = fault_of_labels(labels)) return std::unexpected(std::move(*fault));
-  if (format_of(tables) < 2) return std::unexpected(needs_upgrade("labels", tables.txn().directory()));
   const std::string subject = short_key(key);
   for (const Label& label : labels) {
     remove_label(tables, key, label.name);

@@ -215,8 +215,6 @@ Result<void> add_space(Tables& tables, const Catalogue& catalogue, const AddSpac
   for (std::uint32_t number = 0; Attribute & attribute : space.attributes) attribute.number = number++;
   for (const std::string& fault : {fault_of(space), fault_of_options(space.options, change.options, failures_max)})
     if (!fault.empty()) return refuse_space(space.name, fault);
-  if (!is_plain(space) && catalogue.format() < 2)
-    return std::unexpected(needs_upgrade("`keep`, `merge` or `defaults`", tables.txn().directory()));
   write_space(tables, space);
   return {};
 }
@@ -248,7 +246,6 @@ Result<void> alter_space(Tables& tables, const Catalogue& catalogue, const Alter
   if (!result) return std::unexpected(result.error());
   const std::optional<Space>& altered = *result;
   if (!altered) return {};
-  if (catalogue.format() < 2) return std::unexpected(needs_upgrade("an altered space", tables.txn().directory()));
   const KnownSpace& known = *catalogue.find(change.name);
   const bool was_versioned = known.space.options.versioning, is_versioned = altered->options.versioning;
   if (was_versioned && !is_versioned && !pinned_stamps(tables).empty())
@@ -283,7 +280,6 @@ Error pinned_history_of(const KnownSpace& space) {
 Result<bool> drop_space(Tables& tables, const Catalogue& catalogue, const std::string& name) {
   const KnownSpace* const known = catalogue.find(name);
   if (!known) return false;
-  if (catalogue.format() < 2) return std::unexpected(needs_upgrade("a dropped space", tables.txn().directory()));
   if (is_pinned(tables, *known)) return std::unexpected(pinned_history_of(*known));
   for (std::uint32_t partition = known->first_partition; known->has_partition(partition); ++partition) {
     remove_labels_of_partition(tables, partition);
@@ -299,7 +295,6 @@ Result<bool> drop_space(Tables& tables, const Catalogue& catalogue, const std::s
 }
 
 Result<void> set_defaults(Tables& tables, const SetDefaults& change, std::uint32_t failures_max) {
-  if (format_of(tables) < 2) return std::unexpected(needs_upgrade("defaults", tables.txn().directory()));
   const Space example{.key = {"key", types::basic(types::TypeKind::string)},
                       .options = change.options.over(read_defaults(tables))};
   for (const std::string& fault : {fault_of(example), fault_of_options(example.options, {}, failures_max)})

@@ -72,8 +72,6 @@ Result<std::vector<Incarnation>> dead_sessions(lmdb::Transaction& txn, ProcessLo
       from.append(key.size(), '\xff');  // past all of this session's
     }
   }
-  // A program that holds no sessions may have written any of them.
-  if (!dead.empty() && locks.has_older_programs()) dead.clear();
   return dead;
 }
 

@@ -157,8 +157,6 @@ std::string signed_bytes(const AdoptSession& change) {
 
 Result<void> adopt_session(Tables& tables, const AdoptSession& change) {
   const std::string& name = change.name;
-  if (format_of(tables) < store_format)
-    return std::unexpected(needs_upgrade("a durable session", tables.txn().directory()));
   if (name.empty() || name.size() > session_name_bytes_max || name.contains('\0') ||
       change.owner.agent.size() > session_name_bytes_max)
     return std::unexpected(Error{ErrorCode::bad_record, "the name of the session or of its agent is malformed"});

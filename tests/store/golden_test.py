@@ -30,23 +30,23 @@ class Golden(shell.ShellTest):
     def look(self):
         return self.assert_ok(self.run_shell(self.golden + "/look.m31")).text
 
-    def assert_whole(self, *formats):
-        self.assertEqual(self.look(), self.expected)
+    def format(self):
         self.assertIn("is sound", self.tool("check"))
-        found = int(self.tool("stats").split("format ")[1][0])
-        self.assertIn(found, formats)
-        return found
+        return int(self.tool("stats").split("format ")[1][0])
 
-    def test_each_opens_whole_before_and_after_an_upgrade(self):
+    def assert_whole(self):
+        self.assertEqual(self.look(), self.expected)
+        self.assertEqual(self.format(), 2)
+
+    def test_each_opens_whole_and_gets_the_present_format(self):
         for name, before in (*((each, 1) for each in RELEASES),
                              ("format2", 2)):
             with self.subTest(name):
                 self.unpack(name)
-                self.assert_whole(before)
                 exported = self.tool("export")
-                self.assertIn("now has" if before == 1 else "already has",
-                              self.tool("upgrade"))
-                self.assert_whole(2)
+                self.tool("backup", "--replace", "b")
+                self.assertEqual(self.format(), before)
+                self.assert_whole()
                 self.assertEqual(self.tool("export"), exported)
 
     def test_format_1_can_be_written_to(self):
@@ -59,7 +59,7 @@ class Golden(shell.ShellTest):
         self.expected = self.expected.replace("id 1500", "id 1501").replace(
             '("/notes/a.txt", 6, 2), ("/notes/big", 600000, 1)',
             '("/notes/a.txt", 6, 4)')
-        self.assert_whole(1)
+        self.assert_whole()
         verify(self)
 
     def test_format_1_is_backed_up_emptied_and_restored(self):
@@ -69,7 +69,7 @@ class Golden(shell.ShellTest):
             'for r in fs.space("id"): fs.delete(r)\nfs.count("id")', "0")
         verify(self)
         self.tool("restore", "--replace", "b")
-        self.assert_whole(1)
+        self.assert_whole()
 
     def hold_open(self, code='fs.spaces()'):
         other = self.start("-c", f'x = {code}; print("open"); stdin | count',
@@ -77,21 +77,16 @@ class Golden(shell.ShellTest):
         self.assertEqual(other.stdout.readline(), b"open\n")
         return other
 
-    def test_only_a_new_feature_raises_the_format_and_only_when_alone(self):
+    def test_format_1_takes_new_features_while_others_have_it_open(self):
         self.unpack("f24a63a")
+        other = self.hold_open()
         self.assert_prints(
-            'fs.tag("t"); _ = fs.atomic(() => fs.get({task: "t1"}))\n'
+            'fs.tag("t"); fs.label({task: "t1"}, {urgent: True})\n'
             'print(fs.history({task: "t45"}) | map(.version))\n'
             'sandbox({fs: fs.at("t")}).run(() => fs.count("task"))',
             "[3, 2, 1]\n41")
-        self.assert_whole(1)
-        other = self.hold_open()
-        label = 'fs.label({task: "t1"}, {urgent: True})'
-        self.assert_fails(self.code(label), "m31sh store upgrade")
-        self.assert_whole(1)
         other.communicate(b"")
-        self.assert_ok(self.code(label))
-        self.assert_whole(2)
+        self.assert_whole()
 
     def test_a_kill_during_the_upgrade_leaves_one_format_or_the_other(self):
         formats = set()
@@ -102,11 +97,12 @@ class Golden(shell.ShellTest):
                 killed = subprocess.run(
                     ["strace", "-f", "-o", os.devnull, "-e",
                      f"inject={call}:signal=KILL:when={count}", shell.SHELL,
-                     "store", "upgrade"], env=self.environment,
+                     "-c", "fs.spaces()"], env=self.environment,
                     capture_output=True, check=False)
                 if killed.returncode >= 0:
                     break
-                formats.add(self.assert_whole(1, 2))
+                formats.add(self.format())
+                self.assert_whole()
         if not formats:
             self.skipTest("strace cannot trace here")
         self.assertEqual(formats, {1, 2})
@@ -135,7 +131,7 @@ class Golden(shell.ShellTest):
                                      'print("open"); changes.recv()')
                 self.assertEqual(watcher.stdout.readline(), b"open\n")
             self.tool("restore", "--replace", "b")
-            self.assert_whole(2)
+            self.assert_whole()
             self.assertEqual(self.tool("export"), exported)
         self.assertIn(b"Stale", watcher.communicate()[1])
 

@@ -174,7 +174,7 @@ TEST_CASE("tokens of a session that was killed go, those of sessions that live s
   CHECK(count_of(*store, words, "b") == 1);
 }
 
-TEST_CASE("tokens stay while a program has the store open that cannot say whose they are") {
+TEST_CASE("tokens that no session holds are retired") {
   TemporaryDirectory directory;
   auto store = opened(directory.path());
   const std::uint32_t words = store->add_space(words_space())->id;
@@ -184,11 +184,6 @@ TEST_CASE("tokens stay while a program has the store open that cannot say whose 
     REQUIRE(store::lmdb::write_whole(**environment, [&](store::lmdb::Transaction& txn) {
               return txn.put(store::lmdb::Database::meta, store::token_key(old), std::string(12, '\0'));
             }).has_value());
-  }
-  {
-    ByteLock older(directory.path(), a_process_id, F_SETLK);
-    CHECK(store->retire_killed() == false);
-    CHECK(store::verify(directory.path())->tokens == 1);
   }
   CHECK(store->retire_killed() == false);
   CHECK(store::verify(directory.path())->tokens == 0);
