@@ -23,7 +23,6 @@ class Findings(unittest.TestCase):
         self.git("clone", "--shared", "--no-checkout", selection.ROOT, ".")
         self.git("sparse-checkout", "set", "--no-cone", "/.*", "/new*")
         self.git("checkout")
-        self.write(selection.RECORD, self.git("rev-parse", "HEAD"))
 
     def git(self, *arguments):
         return subprocess.run(
@@ -82,36 +81,29 @@ class Findings(unittest.TestCase):
         self.write("new.cc", f'#include "{old}"\n')
         self.assert_lint("tidy", 0, ": 1\n")
 
-    def test_only_a_clean_commit_is_recorded(self):
+    def test_a_committed_finding_is_reported_until_it_is_fixed(self):
         self.write("new.cc", UNTIDY)
-        self.commit()
-        self.assert_lint("tidy --record", 1, "new.cc:1:", "integer-division")
-        self.assertEqual(self.git("status", "--porcelain"), "")
+        for _ in range(2):
+            self.commit()
+            self.assert_lint("tidy", 1, "new.cc:1:", "integer-division")
+            self.write("new.txt", "")
         self.write("new.cc", CLEAN)
-        self.assert_lint("tidy --record", 1, "Commit your changes")
         self.commit()
-        self.assert_lint("tidy --record", 0, ": 1\n")
+        self.assert_lint("tidy", 0, ": 1\n")
+        self.assertEqual(self.git("status", "--porcelain"), "")
         self.assert_lint("tidy", 0, ": 0\n")
 
     def test_a_file_is_linted_again_only_if_its_own_text_changes(self):
         self.write("new.h", "")
         self.write("new.cc", '#include "new.h"\n' + CLEAN)
         self.commit()
-        self.assert_lint("tidy --record", 0)
+        self.assert_lint("tidy", 0)
         self.git("mv", "new.cc", "new_name.cc")
         self.assert_lint("tidy", 0, ": 0\n")
         self.write("new.h", "int other();\n")
         self.assert_lint("tidy", 0, ": 1\n")
         self.write("new_name.cc", UNTIDY)
         self.assert_lint("tidy", 1, "integer-division")
-
-    def test_an_earlier_record_replaces_one_that_is_not_in_the_history(self):
-        earlier = self.git("rev-parse", "HEAD")[:7]
-        self.commit()
-        self.write(selection.RECORD, "1" * 40 + "\n")
-        self.write("new.cc", UNTIDY)
-        self.commit()
-        self.assert_lint("tidy", 1, f"since {earlier}: 1\n")
 
 
 if __name__ == "__main__":

@@ -1,13 +1,12 @@
 #!/usr/bin/python3
-"""usage: lint.py check | tidy [--record]
+"""usage: lint.py check | tidy
 
 Does the work of `./m31 check` and `./m31 tidy` (docs/internals/testing.md)."""
-import pathlib
 import sys
 
 import linters
 import selection
-from tidy import clang_tidy
+from tidy import clang_tidy, note_clean, stamp_of_text
 
 FAST = {"clang-format": linters.clang_format, "flake8": linters.flake8,
         "mypy": linters.mypy, "shellcheck": linters.shellcheck,
@@ -32,25 +31,18 @@ def check():
 
 
 def tidy():
-    commit = selection.clean_commit()
-    paths = selection.changed_since(commit, linters.ending_in(
+    recent = selection.recently_changed(linters.ending_in(
         selection.for_slow_linters(), ".cc", ".h", ".go"))
-    print(f"Source files changed since {commit[:7]}: {len(paths)}", flush=True)
+    stamps = {path: stamp_of_text(path) for path in recent}
+    paths = [path for path in recent if not stamps[path].exists()]
+    print(f"Source files to lint: {len(paths)}", flush=True)
     require_clean(SLOW, paths)
-
-
-def tidy_and_record():
-    if selection.git("status", "--porcelain", "--", f":!{selection.RECORD}"):
-        sys.exit("Only a commit can be recorded as clean. "
-                 "Commit your changes first.")
-    (head,) = selection.git("rev-parse", "HEAD")
-    tidy()
-    pathlib.Path(selection.ROOT, selection.RECORD).write_text(head + "\n")
-    print(f"{selection.RECORD} now names {head[:7]}. Commit that file.")
+    for path in paths:
+        note_clean(stamps[path])
 
 
 def main():
-    commands = {"check": check, "tidy": tidy, "tidy --record": tidy_and_record}
+    commands = {"check": check, "tidy": tidy}
     command = commands.get(" ".join(sys.argv[1:]))
     if not command:
         sys.exit(__doc__)

@@ -9,8 +9,7 @@ import tree  # noqa: E402
 
 ROOT = tree.ROOT
 FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE = "58469f0", "f24a63a", "551ca8e"
-# This file names a commit in which clang-tidy and go vet found nothing.
-RECORD = ".ci/tidy-commit"
+RECENT_COMMITS = 50
 NO_HISTORY = "this copy has no history to show what is new"
 
 
@@ -66,20 +65,10 @@ def for_slow_linters():
             if not (path.endswith(".h") and path in old)]
 
 
-def clean_commit():
-    """Returns the recorded commit. If a rebase has replaced it, an earlier
-    record is used, so that more files are linted and none is missed."""
-    def records():
-        yield from tree.read(RECORD).decode().split()
-        for commit in git("log", "--format=%H", "--diff-filter=AM", "--",
-                          RECORD):
-            yield from git("show", f"{commit}:{RECORD}")
-
-    return next(filter(has_commit, records()), FIRST_RELEASE)
-
-
-def changed_since(commit, paths):
-    """Returns the paths whose contents the commit has under no name."""
-    known = set(git("ls-tree", "-r", "--object-only", commit))
+def recently_changed(paths):
+    """Returns the paths whose contents are newer than the recent commits. A
+    file that has only moved is not among them."""
+    base = git("rev-list", "--first-parent", f"-{RECENT_COMMITS + 1}", "HEAD")
+    known = set(git("ls-tree", "-r", "--object-only", base[-1]))
     hashes = git("hash-object", "--", *paths)
     return [path for path, each in zip(paths, hashes) if each not in known]

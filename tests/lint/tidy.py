@@ -56,29 +56,46 @@ def findings_in(batch):
                            "--", *FLAGS, "-include", others.name)
 
 
-def cache_key(batch):
-    """Returns a hash of everything that the findings depend on."""
+def stamp_of(*contents):
+    """Returns the file of the cache that exists if these contents were clean
+    under the present settings."""
+    key = hashlib.sha256(repr((CLANG_TIDY, FLAGS)).encode())
+    for each in (pathlib.Path(ROOT, ".clang-tidy").read_bytes(), *contents):
+        key.update(each)
+    cache = os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache"
+    return pathlib.Path(cache, "m31-clang-tidy", key.hexdigest())
+
+
+def note_clean(stamp):
+    with contextlib.suppress(OSError):
+        stamp.parent.mkdir(parents=True, exist_ok=True)
+        stamp.touch()
+
+
+def stamp_of_text(path):
+    """Ignores the headers, because one of them can reach most files."""
+    return stamp_of(pathlib.Path(ROOT, path).read_bytes())
+
+
+def stamp_of_batch(batch):
+    """Covers everything that the findings depend on."""
     rules = subprocess.check_output(["g++", "-M", *FLAGS, "-xc++", *batch],
                                     cwd=ROOT, stderr=subprocess.PIPE,
                                     text=True).split()
     read = {word for word in rules if not word.endswith((":", "\\"))}
-    key = hashlib.sha256(repr((batch, CLANG_TIDY, FLAGS)).encode())
-    for path in (*sorted(read), ".clang-tidy", shutil.which(CLANG_TIDY[0])):
-        key.update(pathlib.Path(ROOT, path).read_bytes())
-    return key.hexdigest()
+    return stamp_of(repr(batch).encode(), *(
+        pathlib.Path(ROOT, path).read_bytes()
+        for path in (*sorted(read), shutil.which(CLANG_TIDY[0]))))
 
 
 def cached_findings_in(batch):
-    cache = os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache"
     try:
-        stamp = pathlib.Path(cache, "m31-clang-tidy", cache_key(batch))
+        stamp = stamp_of_batch(batch)
     except subprocess.CalledProcessError as error:
         return error.stderr or f"{error}\n"
     findings = "" if stamp.exists() else findings_in(batch)
     if not findings:
-        with contextlib.suppress(OSError):
-            stamp.parent.mkdir(parents=True, exist_ok=True)
-            stamp.touch()
+        note_clean(stamp)
     return findings
 
 
