@@ -14,7 +14,7 @@ set(M31_OPTIONS_FOR_test -Og)
 # In kernel/code, `Op` is an instruction for the first group, and a node of the core tree for the second.
 m31_batch_group(bytecode cold "kernel/code/(assemble|code|dump|exact_sum_code|guards|operations|register_types|symbols|text_switch)")
 m31_batch_group(passes cold kernel/code/)
-m31_batch_group(inference cold kernel/checker/infer/)
+m31_batch_group(inference cold "kernel/checker/(advice|calls|flows|infer)/")
 m31_batch_group(checker cold "kernel/(checker|assist|shipping)/")
 m31_batch_group(syntax cold "kernel/(syntax|types|quoting)/")
 m31_batch_group(data hot "kernel/(data|calendar)/")

@@ -103,7 +103,7 @@ if(M31_HAS_MACHINE_CODE)
 endif()
 if(M31_STATIC)
   set(planted_cc ${CMAKE_BINARY_DIR}/generated/m31sh_planted.cc)
-  set(planted_in dataflow/splits/flow_run.cc dataflow/exchange/shuffle.cc checker/infer/conversion.cc checker/infer/infer_assign.cc checker/infer/spawn.cc)
+  set(planted_in dataflow/splits/flow_run.cc dataflow/exchange/shuffle.cc checker/infer/conversion.cc checker/infer/infer_assign.cc checker/calls/spawn.cc)
   list(TRANSFORM planted_in PREPEND ${CMAKE_SOURCE_DIR}/kernel/)
   add_custom_command(OUTPUT ${planted_cc} DEPENDS flows/bugs.py lang/checker_bugs.py ${planted_in}
                      COMMAND ${python} -B ${CMAKE_CURRENT_SOURCE_DIR}/flows/bugs.py ${planted_cc} ${planted_in})

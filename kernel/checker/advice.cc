@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "kernel/checker/habits.h"
+#include "kernel/checker/advice/habits.h"
 
 namespace m31::types {
 namespace {

@@ -7,9 +7,9 @@
 #include <map>
 #include <vector>
 
+#include "kernel/checker/advice/habits.h"
 #include "kernel/checker/definitions.h"
 #include "kernel/checker/describe.h"
-#include "kernel/checker/habits.h"
 #include "kernel/checker/help_pages.h"
 #include "kernel/checker/library.h"
 #include "kernel/checker/manual.h"

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "kernel/checker/advice.h"
-#include "kernel/checker/habits.h"
+#include "kernel/checker/advice/habits.h"
 
 namespace m31::types {
 

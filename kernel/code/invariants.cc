@@ -52,7 +52,7 @@ bool reads_all_items(const Expr& expr) {
          std::ranges::none_of(quick, [&](std::string_view prefix) { return expr.text.starts_with(prefix); });
 }
 
-// Its first branch is a flow on agents, which does the same as the second (kernel/checker/infer/distant_pipelines.h).
+// Its first branch is a flow on agents, which does the same as the second (kernel/checker/flows/distant_pipelines.h).
 bool has_distant_form(const Expr& expr) {
   return expr.op == Op::if_ && expr.kids[0]->op == Op::native && expr.kids[0]->text == "list.isDistant";
 }

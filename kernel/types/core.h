@@ -62,7 +62,7 @@ struct SelectArm {
   const Expr* body = nullptr;
 };
 
-// What a call does in a flow, for `explain` (kernel/checker/infer/flow_operators.h).
+// What a call does in a flow, for `explain` (kernel/checker/flows/flow_operators.h).
 struct Operator {
   enum class Kind : std::uint8_t {
     grouping, sort, join, buffer,     // These hold data, and `explain` lists them.

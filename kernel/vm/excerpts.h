@@ -1,6 +1,6 @@
 // A generic function receives the collection in an Any as a List[Any] or a Map[K, Any], and that cast takes linear time
 // if the collection has another type. For functions that read only a few items, the checker first selects those with
-// these native functions (kernel/checker/infer/excerpt_calls.h). The cast and the function then work on the excerpt,
+// these native functions (kernel/checker/calls/excerpt_calls.h). The cast and the function then work on the excerpt,
 // and have the same results and errors as for the whole collection.
 #pragma once
 

@@ -27,7 +27,8 @@ BUILT_IN = {"print", "reflect", "Set", "True", "False", "None", "fn", "Point",
 
 def habits(form):
     """Returns the string arguments of each entry of one form."""
-    with open(f"{ROOT}/kernel/checker/habits.def", encoding="utf-8") as file:
+    with open(f"{ROOT}/kernel/checker/advice/habits.def",
+              encoding="utf-8") as file:
         lines = [line for line in file if line.startswith(form + "(")]
     return [[re.sub(r"\\(.)", r"\1", text)
              for text in re.findall(r'"((?:\\.|[^"\\])*)"', line)]

@@ -3,9 +3,9 @@
 
 #include "kernel/checker/infer/carried.h"
 #include "kernel/checker/infer/confined_functions.h"
-#include "kernel/checker/infer/heap_constructor.h"
+#include "kernel/checker/calls/heap_constructor.h"
 #include "kernel/checker/infer/inference.h"
-#include "kernel/checker/infer/python_calls.h"
+#include "kernel/checker/calls/python_calls.h"
 #include "kernel/checker/infer/rounds.h"
 
 namespace m31::types {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "kernel/checker/calls/secret_calls.h"
 #include "kernel/checker/infer/conversion.h"
-#include "kernel/checker/infer/secret_calls.h"
 #include "kernel/data/moment.h"
 
 namespace m31::types {

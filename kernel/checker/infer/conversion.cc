@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "kernel/checker/calls/float_results.h"
 #include "kernel/checker/infer/code_values.h"
-#include "kernel/checker/infer/float_results.h"
 #include "kernel/checker/infer/part_conversions.h"
 
 namespace m31::types {

@@ -2,11 +2,11 @@
 #include <algorithm>
 
 #include "kernel/checker/infer/carried.h"
-#include "kernel/checker/infer/code_arguments.h"
+#include "kernel/checker/calls/code_arguments.h"
 #include "kernel/checker/infer/code_values.h"
 #include "kernel/checker/infer/conversion.h"
 #include "kernel/checker/infer/inference.h"
-#include "kernel/checker/infer/secret_calls.h"
+#include "kernel/checker/calls/secret_calls.h"
 #include "kernel/syntax/lexer.h"
 
 namespace m31::types {

@@ -1,7 +1,7 @@
 // Making typed core, and filling in at the end of a round what was found late.
 #include "kernel/checker/infer/carried.h"
 #include "kernel/checker/infer/inference.h"
-#include "kernel/checker/infer/packed_calls.h"
+#include "kernel/checker/flows/packed_calls.h"
 #include "kernel/types/type_size.h"
 
 #include <utility>

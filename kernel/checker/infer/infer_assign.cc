@@ -1,16 +1,16 @@
 // Assignments to names.
 #include <algorithm>
 
-#include "kernel/checker/infer/code_arguments.h"
+#include "kernel/checker/calls/code_arguments.h"
 #include "kernel/checker/infer/destructure.h"
 #include "kernel/checker/infer/earlier_variables.h"
-#include "kernel/checker/infer/foreign_calls.h"
+#include "kernel/checker/advice/foreign_calls.h"
 #include "kernel/checker/infer/inference.h"
-#include "kernel/checker/infer/int_division.h"
+#include "kernel/checker/advice/int_division.h"
 #include "kernel/checker/infer/iterables.h"
-#include "kernel/checker/infer/packed_calls.h"
+#include "kernel/checker/flows/packed_calls.h"
 #include "kernel/checker/infer/part_conversions.h"
-#include "kernel/checker/infer/pattern_advice.h"
+#include "kernel/checker/advice/pattern_advice.h"
 #include "kernel/checker/infer/widening.h"
 #include "kernel/syntax/targets.h"
 

@@ -1,14 +1,14 @@
 // Calls in all their forms: f(x), x.f(a), m.f(a), x | f(a), values that can be called.
 #include <algorithm>
 
-#include "kernel/checker/infer/foreign_calls.h"
-#include "kernel/checker/infer/group_fusion.h"
-#include "kernel/checker/infer/ignored_arguments.h"
+#include "kernel/checker/advice/foreign_calls.h"
+#include "kernel/checker/flows/group_fusion.h"
+#include "kernel/checker/calls/ignored_arguments.h"
 #include "kernel/checker/infer/inference.h"
-#include "kernel/checker/infer/secret_calls.h"
-#include "kernel/checker/infer/serve_call.h"
-#include "kernel/checker/infer/moment_methods.h"
-#include "kernel/checker/infer/steering_calls.h"
+#include "kernel/checker/calls/secret_calls.h"
+#include "kernel/checker/calls/serve_call.h"
+#include "kernel/checker/calls/moment_methods.h"
+#include "kernel/checker/calls/steering_calls.h"
 #include "kernel/checker/infer/visible_names.h"
 #include "kernel/checker/store_words.h"
 

@@ -1,10 +1,10 @@
 // Expressions: literals, and which function infers each kind of node.
 #include <algorithm>
 
-#include "kernel/checker/infer/group_fusion.h"
+#include "kernel/checker/flows/group_fusion.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/widening.h"
-#include "kernel/checker/infer/distant_pipelines.h"
+#include "kernel/checker/flows/distant_pipelines.h"
 
 namespace m31::types {
 

@@ -4,10 +4,10 @@
 
 #include "kernel/base/strings.h"
 #include "kernel/checker/infer/code_values.h"
-#include "kernel/checker/infer/column_advice.h"
-#include "kernel/checker/infer/foreign_calls.h"
+#include "kernel/checker/advice/column_advice.h"
+#include "kernel/checker/advice/foreign_calls.h"
 #include "kernel/checker/infer/inference.h"
-#include "kernel/checker/infer/secret_calls.h"
+#include "kernel/checker/calls/secret_calls.h"
 #include "kernel/checker/infer/visible_names.h"
 #include "kernel/checker/store_words.h"
 #include "kernel/data/http_reply.h"

@@ -1,6 +1,6 @@
 // select: the first of several channel operations that can be done.
 #include "kernel/checker/infer/carried.h"
-#include "kernel/checker/infer/ignored_arguments.h"
+#include "kernel/checker/calls/ignored_arguments.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/pattern_checker.h"
 

@@ -1,14 +1,14 @@
 // Statements: blocks, if, loops, try, jumps, nested functions.
 #include <algorithm>
 
-#include "kernel/checker/habits.h"
-#include "kernel/checker/infer/grouped_flows.h"
-#include "kernel/checker/infer/ignored_failures.h"
+#include "kernel/checker/advice/habits.h"
+#include "kernel/checker/flows/grouped_flows.h"
+#include "kernel/checker/calls/ignored_failures.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/own_operators.h"
-#include "kernel/checker/infer/read_once.h"
+#include "kernel/checker/flows/read_once.h"
 #include "kernel/checker/infer/pattern_checker.h"
-#include "kernel/checker/infer/written_rows.h"
+#include "kernel/checker/flows/written_rows.h"
 #include "kernel/syntax/parser.h"
 
 namespace m31::types {

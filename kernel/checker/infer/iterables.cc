@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "kernel/checker/infer/excerpt_calls.h"
-#include "kernel/checker/infer/ignored_arguments.h"
+#include "kernel/checker/calls/excerpt_calls.h"
+#include "kernel/checker/calls/ignored_arguments.h"
 
 namespace m31::types {
 namespace {

@@ -4,15 +4,15 @@
 
 #include "kernel/base/ensure.h"
 #include "kernel/checker/infer/earlier_variables.h"
-#include "kernel/checker/infer/grouped_flows.h"
+#include "kernel/checker/flows/grouped_flows.h"
 #include "kernel/checker/infer/inference.h"
-#include "kernel/checker/infer/python_calls.h"
-#include "kernel/checker/infer/serve_call.h"
+#include "kernel/checker/calls/python_calls.h"
+#include "kernel/checker/calls/serve_call.h"
 #include "kernel/checker/infer/pattern_checker.h"
 #include "kernel/checker/infer/shown_functions.h"
-#include "kernel/checker/infer/read_once.h"
-#include "kernel/checker/infer/written_rows.h"
-#include "kernel/checker/infer/flow_rewrites.h"
+#include "kernel/checker/flows/read_once.h"
+#include "kernel/checker/flows/written_rows.h"
+#include "kernel/checker/flows/flow_rewrites.h"
 #include "kernel/code/flows/flow_shape.h"
 
 namespace m31::types {

@@ -1,6 +1,6 @@
 #include "kernel/checker/infer/narrowed_place.h"
 
-#include "kernel/checker/infer/group_uses.h"
+#include "kernel/checker/flows/group_uses.h"
 
 namespace m31::types {
 

@@ -4,11 +4,11 @@
 #include <utility>
 
 #include "kernel/checker/infer/code_values.h"
-#include "kernel/checker/infer/conversion_advice.h"
-#include "kernel/checker/infer/float_results.h"
+#include "kernel/checker/advice/conversion_advice.h"
+#include "kernel/checker/calls/float_results.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/none_test.h"
-#include "kernel/checker/infer/secret_calls.h"
+#include "kernel/checker/calls/secret_calls.h"
 
 namespace m31::types {
 

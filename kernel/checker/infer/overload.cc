@@ -5,21 +5,21 @@
 // that an untyped parameter, that Any. Only where none fits on any level an Int is taken for a Float; a literal always is.
 #include <algorithm>
 
-#include "kernel/checker/habits.h"
-#include "kernel/checker/infer/code_arguments.h"
+#include "kernel/checker/advice/habits.h"
+#include "kernel/checker/calls/code_arguments.h"
 #include "kernel/checker/infer/code_values.h"
-#include "kernel/checker/infer/column_advice.h"
+#include "kernel/checker/advice/column_advice.h"
 #include "kernel/checker/infer/conversion.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/iterables.h"
-#include "kernel/checker/infer/missing_strings.h"
+#include "kernel/checker/calls/missing_strings.h"
 #include "kernel/checker/infer/part_conversions.h"
-#include "kernel/checker/infer/python_calls.h"
-#include "kernel/checker/infer/read_once.h"
-#include "kernel/checker/infer/secret_calls.h"
-#include "kernel/checker/infer/table_calls.h"
+#include "kernel/checker/calls/python_calls.h"
+#include "kernel/checker/flows/read_once.h"
+#include "kernel/checker/calls/secret_calls.h"
+#include "kernel/checker/calls/table_calls.h"
 #include "kernel/checker/infer/widening.h"
-#include "kernel/checker/infer/written_rows.h"
+#include "kernel/checker/flows/written_rows.h"
 
 namespace m31::types {
 

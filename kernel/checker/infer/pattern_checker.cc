@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "kernel/checker/advice/pattern_advice.h"
 #include "kernel/checker/infer/none_test.h"
-#include "kernel/checker/infer/pattern_advice.h"
 
 namespace m31::types {
 

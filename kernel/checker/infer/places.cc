@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "kernel/checker/infer/earlier_variables.h"
-#include "kernel/checker/infer/foreign_calls.h"
+#include "kernel/checker/advice/foreign_calls.h"
 #include "kernel/checker/infer/inference.h"
-#include "kernel/checker/infer/int_division.h"
+#include "kernel/checker/advice/int_division.h"
 #include "kernel/checker/infer/narrowed_place.h"
 #include "kernel/checker/infer/widening.h"
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <ranges>
 
-#include "kernel/checker/infer/group_uses.h"
+#include "kernel/checker/flows/group_uses.h"
 #include "kernel/checker/infer/narrowed_place.h"
 
 namespace m31::types {

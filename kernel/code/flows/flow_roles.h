@@ -134,7 +134,7 @@ inline constexpr FlowRoles flow_roles[] = {
     with_roles("variance", Role::reads_once),
 };
 
-// If a result is read once, the checker calls these functions instead (kernel/checker/infer/read_once.h).
+// If a result is read once, the checker calls these functions instead (kernel/checker/flows/read_once.h).
 struct OtherForms {
   std::string_view name;
   std::string_view on_groups;  // It adds a stage that runs on each partition.

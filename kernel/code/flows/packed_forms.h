@@ -1,5 +1,5 @@
 // The checker gives a call on a table a second form, which reads the columns of a packed list
-// (kernel/checker/infer/packed_calls.h). The call as it was written stays the specification:
+// (kernel/checker/flows/packed_calls.h). The call as it was written stays the specification:
 //
 //   if the list is packed: try the second form, with its warnings held back
 //   after an error or a warning, and for an ordinary list: make the written call

@@ -9,7 +9,7 @@
 
 namespace m31::code {
 
-// The checker passes these to the native word `explain.plan`, which never runs (kernel/checker/infer/explain.cc).
+// The checker passes these to the native word `explain.plan`, which never runs (kernel/checker/flows/explain.cc).
 enum ExplainedPart : std::uint8_t {
   explained_source,
   explained_source_line,  // This is the first line, unless the source can be opened and asked for it.

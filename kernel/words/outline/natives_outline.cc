@@ -1,4 +1,4 @@
-// The parts of `help(x)` and `reflect(x)` that look at the value (kernel/checker/infer/reflect.cc). They accept a
+// The parts of `help(x)` and `reflect(x)` that look at the value (kernel/checker/calls/reflect.cc). They accept a
 // packed list.
 #include "kernel/vm/fibril.h"
 #include "kernel/vm/map_ops.h"

@@ -1,6 +1,6 @@
 // What the operations of `fs` mean, apart from threads and queues: from a Call's arguments to the store's terms, and from the
 // store's answers to the Datum that the caller's static type asks for.
-// The checker (kernel/checker/infer/spaces.cc) gives them these arguments:
+// The checker (kernel/checker/calls/spaces.cc) gives them these arguments:
 //
 //   fs.invoke, fs.put, fs.delete     space, key, then for each change: attribute, operation (0 assign, 1 add, 2 reset), operand
 //   the same with `If` appended      and the version that the record must have

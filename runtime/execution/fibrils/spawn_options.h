@@ -13,7 +13,7 @@ struct SpawnOptions {
   Steering wishes;
   std::uint64_t deadline_ns = UINT64_MAX;
 
-  // The value is the String of `on:`, or a record (kernel/checker/infer/spawn_options.h).
+  // The value is the String of `on:`, or a record (kernel/checker/calls/spawn_options.h).
   static SpawnOptions read(const types::Type* type, vm::Slot value);
   static SpawnOptions of(const FibrilRecord& original);  // These are for its clone.
   // Returns false if `on` is neither the name nor a label of a node. The name of this node becomes "here".

@@ -1,0 +1,96 @@
+#include "kernel/checker/advice/column_advice.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+
+#include "kernel/checker/advice/habits.h"
+
+namespace m31::types {
+namespace {
+
+using syntax::Kind;
+
+bool may_have_column(Inference& in, const Type* table, std::string_view name) {
+  if (table->kind != TypeKind::list && table->kind != TypeKind::stream) return false;
+  const Type* const row = in.vars.resolve(table->args[0]);
+  return row->kind == TypeKind::any || field_index(row, name) >= 0;
+}
+
+bool is_plain_name(std::string_view name) {
+  const auto is_letter = [](unsigned char c) { return std::isalnum(c) != 0 || c == '_'; };
+  return !name.empty() && std::isdigit(static_cast<unsigned char>(name[0])) == 0 &&
+         std::ranges::all_of(name, is_letter);
+}
+
+bool may_be_table(Inference& in, const Type* table) {
+  table = in.vars.resolve(table);
+  if (table->kind != TypeKind::list && table->kind != TypeKind::stream) return false;
+  const Type* const row = in.vars.resolve(table->args[0]);
+  return row->kind == TypeKind::any || !field_names(row).empty();
+}
+
+}  // namespace
+
+std::string advice_for_column(Inference& in, const Type* table, std::string_view name) {
+  if (!may_have_column(in, table, name)) return {};
+  return is_plain_name(name) ? fmt::format("use `map(.{})` to get that column of each row", name)
+                             : fmt::format("use `map(r => r[\"{}\"])` to get that column of each row", name);
+}
+
+Expr* refuse_column_index(Inference& in, const Type* table, const syntax::Node& index) {
+  const auto is_column = [&](const syntax::Node* name) {
+    return name->is(Kind::string_lit) && may_have_column(in, table, name->text);
+  };
+  const std::string message = "a value of type " + show(table) + " cannot be indexed by the name of a column";
+  // "2" is more likely a number that has not been converted.
+  if (is_column(&index) && index.text.find_first_not_of("0123456789") != std::string_view::npos)
+    return in.error(index.span, message, advice_for_column(in, table, index.text));
+  if (!index.is(Kind::list) || index.kids.empty() || !std::ranges::all_of(index.kids, is_column)) return nullptr;
+  std::vector<std::string> fields;
+  fields.reserve(index.size());
+  for (const syntax::Node* const name : index.kids)
+    fields.push_back(is_plain_name(name->text) ? fmt::format("r.{}", name->text)
+                                               : fmt::format("\"{0}\": r[\"{0}\"]", name->text));
+  return in.error(index.span, message,
+                  fmt::format("use `map(r => {{{}}})` to keep those columns", fmt::join(fields, ", ")));
+}
+
+Expr* refuse_quoted_columns(Inference& in, const Callable& callable, const std::vector<Arg>& args) {
+  constexpr std::string_view functions[] = {"sortBy", "groupBy", "countBy", "sumBy",       "meanBy", "minBy",
+                                            "maxBy",  "topBy",   "uniqBy",  "summarizeBy", "hist",   "scatter",
+                                            "line",   "bar",     "boxPlot", "fitLine",     "pivot"};
+  if (args.size() < 2 || callable.empty() || !callable.levels[0][0]->context.module->is_library ||
+      std::ranges::count(functions, callable.name) == 0 || !may_be_table(in, args[0].value->type) ||
+      !callable.levels.back()[0]->context.module->is_library || (callable.name == "pivot" && args.size() == 2))
+    return nullptr;
+  std::vector<syntax::Edit> edits;
+  std::vector<std::string> columns;
+  for (std::size_t i = 1; i < args.size(); ++i) {
+    const Arg& arg = args[i];
+    // A later string without a name may be the title of a chart.
+    const bool is_column = arg.name.empty() ? i == columns.size() + 1 : arg.name == "color" || arg.name == "by";
+    if (!is_column || !arg.node || !arg.node->is(Kind::string_lit)) continue;
+    columns.push_back(is_plain_name(arg.node->text) ? fmt::format(".{}", arg.node->text)
+                                                    : fmt::format("r => r[{}]", in.reporter.source_text(arg.span)));
+    edits.push_back({arg.span, columns.back()});
+  }
+  if (edits.empty()) return nullptr;
+  std::string advice = fmt::format("write `{}`", fmt::join(columns, "` and `"));
+  // In pandas, `count` after `groupby` counts the rows of each group. Here it would count the groups.
+  if (callable.name == "groupBy") advice += fmt::format("; `countBy({})` counts the rows of each group", columns[0]);
+  return in.error(edits[0].span, fmt::format("`{}` selects a column with a function, not with a string", callable.name),
+                  std::move(advice), edits);
+}
+
+std::string advice_for_table_call(Inference& in, std::string_view name, const std::vector<Arg>& args) {
+  if (args.empty() || !args[0].value || !in.reporter.is_users_text()) return {};
+  const Type* const first = in.vars.resolve(args[0].value->type);
+  if (first->kind == TypeKind::map && may_be_table(in, first->args[1]))
+    return std::string(advice_for_call(fmt::format("{}:groups", name)));
+  if (args.size() < 2 || !may_be_table(in, first)) return {};
+  return std::string(advice_for_call(fmt::format("{}:table", name)));
+}
+
+}  // namespace m31::types
