@@ -29,19 +29,19 @@ TYPE_MODULES = {"duration", "float", "int", "string"}
 TOPICS = {
     "Strings": "text string regex coding encodings path",
     "Collections and streams":
-        "collections streams live_words flow_ends set_words heap_words "
-        "range_words line_words",
+        "collections streams live_streams flow_ends set_words heap_words "
+        "range_words sorted_lines",
     "Numbers": "numbers int float statistics sums random chance",
-    "Tables": "table_words cell_words gap_words summary_words window_words "
-              "rows",
+    "Tables": "table_operations table_columns missing_values row_statistics "
+              "table_windows rows",
     "Data formats":
-        "interchange format_words document_words pattern_words duck jam",
+        "interchange workbooks_and_sql document_formats log_lines duck jam",
     "Dates and times": "time duration clock",
-    "Plots and notebooks": "drawing plot_words view shown comm",
+    "Plots and notebooks": "drawing group_charts view shown comm",
     "Files, programs and the network":
-        "output script_words host sh code_words quoting python http net "
+        "output script_output host sh code_words quoting python http net "
         "service_words fs",
-    "Concurrency and sandboxes": "parallel_words channels sys sandbox",
+    "Concurrency and sandboxes": "parallel_calls channels sys sandbox",
     "The language and the prompt": f"{BUILT_IN} errors shell",
 }
 INTRODUCTION = """\

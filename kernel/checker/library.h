@@ -62,16 +62,15 @@ class Library {
   static std::string_view text_of(std::string_view name);    // of a module's file; empty when there is none
   static std::vector<std::string_view> module_names();
 
-  static constexpr std::string_view open_names[] = {"text",     "collections", "streams", "numbers", "statistics", "coding",
-                                                      "channels", "output",      "drawing", "view",       "interchange", "sums", "flow_ends",
-                                                      "remote", "remote_files", "remote_flows", "remote_programs",
-                                                      "script_words", "plot_words", "table_words", "format_words", "cell_words", "summary_words",
-                                                      "parallel_words", "key_tables", "group_words", "join_words", "saving_words",
-                                                      "sorting_words", "order_words", "program_streams", "resumed_calls", "live_words", "typed_saving",
-                                                      "group_partitions", "group_stages", "partitions", "join_partitions", "join_shards", "imports", "window_words",
-                                                      "outgrown_streams", "buffered_tables", "line_words", "gap_words", "kept_tables",
-                                                      "document_words", "pattern_words", "quoting", "encodings"};
+  static constexpr std::string_view open_names[] = {
+      "text", "collections", "streams", "numbers", "statistics", "coding", "channels", "output", "drawing", "view", "interchange", "sums",
+      "flow_ends", "remote", "remote_files", "remote_flows", "remote_programs", "script_output", "group_charts", "table_operations",
+      "workbooks_and_sql", "table_columns", "row_statistics", "parallel_calls", "key_tables", "group_summaries", "table_joins", "table_saving",
+      "external_sorts", "declared_orders", "program_streams", "resumed_calls", "live_streams", "typed_saving", "group_partitions", "group_stages",
+      "partitions", "join_partitions", "join_shards", "imports", "table_windows", "outgrown_streams", "buffered_tables", "sorted_lines",
+      "missing_values", "kept_tables", "document_formats", "log_lines", "quoting", "encodings"};
   static constexpr std::size_t open_count = std::size(open_names);
+  // A stored value names the module of its type, so those of Set, Heap, Service, Code and Steps cannot be renamed.
   static constexpr std::string_view open_type_names[] = {"errors", "shown", "set_words", "heap_words", "service_words", "code_words"};
   static constexpr std::string_view by_type_names[] = {"range_words", "set_words", "heap_words", "code_words"};   // nobody names these: their words are found by arguments
 

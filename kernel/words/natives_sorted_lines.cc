@@ -1,5 +1,5 @@
-// Merges or compares two sorted streams of lines, as `sort -m` and `comm` do. share/m31/line_words.m31 has the general
-// form, which this one has to equal.
+// Merges or compares two sorted streams of lines, as `sort -m` and `comm` do. share/m31/sorted_lines.m31 has the
+// general form, which this one has to equal.
 #include <fmt/format.h>
 
 #include "kernel/words/streams/line_stage.h"

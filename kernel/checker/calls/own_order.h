@@ -1,5 +1,5 @@
 // The native functions that sort or select compare values field by field. For a type that defines `<`, the checker
-// calls the functions of share/m31/order_words.m31 in their place.
+// calls the functions of share/m31/declared_orders.m31 in their place.
 #pragma once
 
 #include "kernel/checker/infer/inference.h"

@@ -17,7 +17,7 @@ constexpr WayOut ways_out[] = {
     {"interchange", "toJson", "written as JSON"},
     {"interchange", "toCsv", "written as CSV"},
     {"interchange", "toTsv", "written as TSV"},
-    {"format_words", "toXlsx", "written to a workbook"},
+    {"workbooks_and_sql", "toXlsx", "written to a workbook"},
     {"duck", "", "passed to DuckDB"},
     {"python", "", "passed to Python", true},
     {"output", "sh", "passed to a program", true},

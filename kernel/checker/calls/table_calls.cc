@@ -109,9 +109,9 @@ Expr* projecting_call(Inference& in, const FnDef& def, const std::vector<Expr*>&
   if (fields.empty()) return nullptr;
   const std::string body = fmt::format("row => _cell({{{}}})", fmt::join(fields, ", "));
   const std::string_view name = in.checker.arena.copy(std::string_view("_projection" + syntax::hash_bytes(body).hex()));
-  in.checker.library.add_function(*in.checker.library.find("cell_words"), name,
+  in.checker.library.add_function(*in.checker.library.find("table_columns"), name,
                                   fmt::format("fn {}(): {}\n", name, body));
-  return in.call_word("map", {values[0], in.call_word(name, {}, span, "cell_words")}, span);
+  return in.call_word("map", {values[0], in.call_word(name, {}, span, "table_columns")}, span);
 }
 
 Expr* as_reader_of_batches(Inference& in, const FnDef& def, Expr* call) {

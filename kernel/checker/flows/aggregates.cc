@@ -40,7 +40,7 @@ constexpr Aggregate on_distinct(Aggregate own) {
   return own;
 }
 
-// The functions are those of share/m31/group_words.m31. A program cannot call a name that begins with `_`.
+// The functions are those of share/m31/group_summaries.m31. A program cannot call a name that begins with `_`.
 // clang-format off
 constexpr Aggregate aggregates[] = {
     {.names = "count len", .name_by = "count", .label = "count", .start = "_noCounts()",

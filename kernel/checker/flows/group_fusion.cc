@@ -95,7 +95,7 @@ struct Fusion {
   Expr* accumulated(Expr* stream) const {
     const CallStep& grouper = grouping.grouper;
     const syntax::Span span = grouper.node->span;
-    std::vector<Expr*> values{stream, grouper.name == "summarize" ? in.call_word("_oneKey", {}, span, "group_words")
+    std::vector<Expr*> values{stream, grouper.name == "summarize" ? in.call_word("_oneKey", {}, span, "group_summaries")
                                                                   : in.infer(*grouper.arguments[0])};
     function.inside(in, [&] {
       for (const Node* argument : plan.arguments()) (values.emplace_back(in.infer(*argument)))->span = span;
@@ -218,10 +218,10 @@ Expr* call_of_plan(Inference& in, const GroupPlan& plan, std::string_view writte
   const std::string hash = syntax::hash_bytes(plan.end_named("", has_partitions ? "_" : "", written)).hex();
   const std::string_view absorber = has_partitions ? in.checker.arena.copy(std::string_view("_absorber" + hash)) : "";
   const std::string_view name = in.checker.arena.copy(std::string_view("_accumulate" + hash));
-  Module& module = *in.checker.library.find("group_words");
+  Module& module = *in.checker.library.find("group_summaries");
   if (has_partitions) in.checker.library.add_function(module, absorber, plan.absorber_named(absorber));
   in.checker.library.add_function(module, name, plan.end_named(name, absorber, written));
-  Expr* const call = in.call_word(name, values, span, "group_words");
+  Expr* const call = in.call_word(name, values, span, "group_summaries");
   if (call->op == Op::call) const_cast<core::FnInstance*>(call->callee)->defers_errors = true;
   using enum core::Operator::Kind;
   return described(in, call, {plan.has_one_group() ? other : grouping, written, plan.description()});

@@ -163,7 +163,7 @@ class GroupRewriter {
     const std::string_view reader =
         arena_.copy(std::string_view("_readAggregate" + std::to_string(step.aggregate - all_aggregates().data())));
     Library& library = in_.checker.library;
-    library.add_function(*library.find("group_words"), reader, GroupPlan::reader_named(reader, *step.aggregate));
+    library.add_function(*library.find("group_summaries"), reader, GroupPlan::reader_named(reader, *step.aggregate));
     return group_call(arena_, reader, use.span, {chain.checked, state_of(plan_.add(step))});
   }
 

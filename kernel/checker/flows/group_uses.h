@@ -25,10 +25,10 @@ const syntax::Node* node_with_kids(Arena& arena, const syntax::Node& like,
 // The parameters of a lambda do not count as uses.
 bool uses_name(const syntax::Node& node, std::string_view name);
 
-inline constexpr std::string_view group_function_prefix = "group_words.";
+inline constexpr std::string_view group_function_prefix = "group_summaries.";
 // Returns a call of a function in this module of the library, which may be private.
 const syntax::Node* group_call(Arena& arena, std::string_view name, syntax::Span span,
-                               std::vector<const syntax::Node*> arguments, std::string_view module = "group_words");
+                               std::vector<const syntax::Node*> arguments, std::string_view module = "group_summaries");
 
 // Returns a copy of the lambda or field function, whose parameter `group` is a pair as GroupPlan describes it, and adds
 // what it needs to `plan`. Returns null if it needs the rows themselves.

@@ -41,7 +41,7 @@ Expr* pure_call(Inference& in, std::string_view name, const std::vector<Expr*>& 
   const auto call = [&] {
     return in.call_word(name, kids, list.span,
                         name.starts_with('_')   ? ""
-                        : name == "dropMissing" ? "gap_words"
+                        : name == "dropMissing" ? "missing_values"
                                                 : "streams");
   };
   const Inference::Trial trial = in.try_inferring(call);

@@ -1,5 +1,5 @@
 // `joinBy` as a stage of a flow. Its index is built once, before the flow starts, and the stage only probes it
-// (share/m31/join_words.m31).
+// (share/m31/table_joins.m31).
 //
 // A probe has a little state, such as the names of the added columns. Mappers have copies of it, so their results only
 // count while the join is steady, which means that no row has changed that state since the first ones.
@@ -18,7 +18,7 @@ FlowChain with_probes(const FlowChain& chain, core::FnInstance& function, Arena&
 // Returns the function that has to be called with that argument after the last row.
 const core::FnInstance& end_of_probe(const core::Expr& probe);
 // Returns what takes the place of a probe in each segment of a flow, unless a join reads ahead
-// (share/m31/join_words.m31).
+// (share/m31/table_joins.m31).
 const core::FnInstance& probe_of_segment(const core::Expr& probe);
 
 }  // namespace m31::code

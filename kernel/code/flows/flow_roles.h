@@ -20,7 +20,7 @@ enum class Role : std::uint32_t {
   reads_once = 1 << 9,       // It reads its first argument once, and keeps little of it.
   also_for_lists = 1 << 10,  // It returns the same items for a stream as for a list.
   asks_reader = 1 << 11,     // It asks the reader about each row, so the reader must not be ahead of it.
-  writes_parts = 1 << 12,    // It is an end whose effects only the owner has (share/m31/saving_words.m31).
+  writes_parts = 1 << 12,    // It is an end whose effects only the owner has (share/m31/table_saving.m31).
   reads_sorted = 1 << 13,    // It does the same for a stream as for a list, so a sort before it need not make a list.
   stops_early = 1 << 14,     // It may leave the rest of its stream unread.
   shows_items = 1 << 15,     // It prints all items, and has no other effect.

@@ -1,4 +1,4 @@
-// `renameColumns` and `dropColumns` as stages of a flow (share/m31/cell_words.m31).
+// `renameColumns` and `dropColumns` as stages of a flow (share/m31/table_columns.m31).
 //
 // They check that the first row has the named columns. In a split flow, they check the first row of each split, so they
 // are only split where no row can lack a column that an earlier row had.

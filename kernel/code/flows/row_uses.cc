@@ -114,7 +114,7 @@ struct Frame {
   const FnInstance* script = nullptr;  // If this is the frame of a script, its top-level variables are followed too.
   std::map<std::string_view, Paths> globals;
   Paths result;
-  bool hands_on = false;  // A row has been passed to `_handedOn` (share/m31/join_words.m31).
+  bool hands_on = false;  // A row has been passed to `_handedOn` (share/m31/table_joins.m31).
   bool operator==(const Frame&) const = default;
 };
 

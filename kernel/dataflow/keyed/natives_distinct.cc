@@ -1,5 +1,5 @@
-// The distinct values of each group (rows._Distinct in share/m31/group_words.m31). They are the keys of one table, as
-// pairs of a group and a value. So they stay packed until a group is read, and the collector never looks at them.
+// The distinct values of each group (rows._Distinct in share/m31/group_summaries.m31). They are the keys of one table,
+// as pairs of a group and a value. So they stay packed until a group is read, and the collector never looks at them.
 #include <algorithm>
 #include <array>
 #include <utility>

@@ -1,4 +1,4 @@
-// The native parts of share/m31/join_words.m31.
+// The native parts of share/m31/table_joins.m31.
 #include <fmt/format.h>
 
 #include <algorithm>

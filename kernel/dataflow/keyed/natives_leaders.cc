@@ -1,4 +1,4 @@
-// The best few items of each group (rows._Leaders in share/m31/group_words.m31).
+// The best few items of each group (rows._Leaders in share/m31/group_summaries.m31).
 #include <bit>
 #include <cmath>
 #include <limits>

@@ -1,4 +1,4 @@
-// The native functions with which share/m31/saving_words.m31 lets depots write part files.
+// The native functions with which share/m31/table_saving.m31 lets depots write part files.
 #include "kernel/data/codec.h"
 #include "kernel/dataflow/part_files/exchanged_save.h"
 #include "kernel/dataflow/part_files/sorted_rows_job.h"

@@ -1,4 +1,4 @@
-// The native functions behind `host.save`, `fs.save` and `withKeys` (share/m31/saving_words.m31).
+// The native functions behind `host.save`, `fs.save` and `withKeys` (share/m31/table_saving.m31).
 #include <fmt/format.h>
 
 #include <bit>

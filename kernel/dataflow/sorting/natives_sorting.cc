@@ -1,4 +1,4 @@
-// The native functions that sort a stream of any size (share/m31/sorting_words.m31). A sorter is passed as a list of
+// The native functions that sort a stream of any size (share/m31/external_sorts.m31). A sorter is passed as a list of
 // one handle.
 #include "kernel/dataflow/sorting/stream_sorter.h"
 #include "kernel/dataflow/splits/file_ranges.h"

@@ -1,4 +1,4 @@
-// StreamSorter: sorts the items of a stream for share/m31/sorting_words.m31, in the same order as the sorts of lists.
+// StreamSorter: sorts the items of a stream for share/m31/external_sorts.m31, in the same order as the sorts of lists.
 // In a mapper it only makes records, which it hands to the owner's sorter.
 //
 // `kept` is the list of the items that cannot leave the heap.

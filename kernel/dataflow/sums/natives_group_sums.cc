@@ -1,5 +1,5 @@
-// A sum for each group (rows._Sums in share/m31/group_words.m31). Sums of plain numbers lie side by side in one list of
-// words. A sum that needs more is spilled: it becomes a RunningSum, and the library adds to it.
+// A sum for each group (rows._Sums in share/m31/group_summaries.m31). Sums of plain numbers lie side by side in one
+// list of words. A sum that needs more is spilled: it becomes a RunningSum, and the library adds to it.
 #include <array>
 #include <bit>
 #include <cmath>

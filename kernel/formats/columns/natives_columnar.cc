@@ -1,5 +1,5 @@
 // A table column by column (column_lists.h) to and from its rows, and from a csv stream: what the functions of
-// share/m31/table_words.m31 work on.
+// share/m31/table_operations.m31 work on.
 #include <fmt/format.h>
 
 #include <array>

@@ -5,8 +5,8 @@
 
 namespace m31::words {
 
-// The call has the arguments of `_typedByCells` in share/m31/cell_words.m31. This replaces the first by the converted
-// cells.
+// The call has the arguments of `_typedByCells` in share/m31/table_columns.m31. This replaces the first by the
+// converted cells.
 void convert_by_cells(vm::NativeCall& call);
 
 }  // namespace m31::words

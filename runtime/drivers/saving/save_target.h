@@ -12,7 +12,7 @@
 
 namespace m31::runtime {
 
-// What a save with keys does about files of its name in the folders of other keys (saving_words.m31).
+// What a save with keys does about files of its name in the folders of other keys (table_saving.m31).
 enum class OtherKeys : std::uint8_t { refuse, remove, keep };
 
 class SaveTarget {

@@ -18,7 +18,7 @@ vm::HostStatus FibrilHost::own_operation(vm::HostCall& call, std::string_view na
   if (name == "fibril.fingerprint")
     return call.answer(vm::make_string(vm::heap_of(call.fibril), fingerprint_of_call(call.fibril, call.args[0])));
   if (name == "fibril.mayUseAgents") return call.answer(can_use_agents(call.args[0]));
-  if (name == "fibril.isParallel")  // See share/m31/parallel_words.m31.
+  if (name == "fibril.isParallel")  // See share/m31/parallel_calls.m31.
     return call.answer(fibril.instance && fibril.instance->is_of_library && fibril.instance->name == "_work");
   if (name == "fibril.failedItem") {
     fibril.cell->failed_item.set(

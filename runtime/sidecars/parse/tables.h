@@ -11,7 +11,7 @@ namespace m31::runtime {
 ParseResult read_xlsx(std::string_view which, std::string_view book, std::uint64_t entries_max, Payload& table);
 // Needs temporary files.
 ParseResult write_xlsx(std::string_view tables, Payload& book);
-// The last table is the query (share/m31/format_words.m31). `where` is the local time zone, a line end, and the
+// The last table is the query (share/m31/workbooks_and_sql.m31). `where` is the local time zone, a line end, and the
 // path of a database, which is only read. Both may be empty.
 ParseResult run_sql(std::string_view where, std::string_view tables, Payload& table);
 
