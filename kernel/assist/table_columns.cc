@@ -169,9 +169,9 @@ std::vector<std::string> json_keys(std::string_view text) {
 KnownColumns columns_in_text(std::string_view text, std::string_view reader) {
   if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
   if (reader == "json") return {json_keys(text)};
-  const auto form = words::form_of(text, true, reader == "tsv" ? '\t' : ',', {});
+  const auto form = formats::form_of(text, true, reader == "tsv" ? '\t' : ',', {});
   if (!form || !form->has_names) return {};
-  words::TableCells cells(*form, form->separator == '\t');
+  formats::TableCells cells(*form, form->separator == '\t');
   text.remove_prefix(form->skipped_bytes);
   std::string_view row = text.substr(0, cells.find(text, 0));
   KnownColumns columns{.are_all = row.size() < text.size()};

@@ -4,17 +4,17 @@
 
 #include "kernel/vm/ops.h"
 
-namespace m31::words {
+namespace m31::formats {
 
-RowStream* DerivedColumns::reader_of(Slot source) {
-  const auto* const derived = native_object<DerivedColumns>(source);
-  return derived ? derived->reader.get() : native_object<RowStream>(source);
+words::RowStream* DerivedColumns::reader_of(Slot source) {
+  const auto* const derived = words::native_object<DerivedColumns>(source);
+  return derived ? derived->reader.get() : words::native_object<words::RowStream>(source);
 }
 
 DerivedColumns* DerivedColumns::after(Slot source, const code::RecordParts& mapping) {
-  const auto* const earlier = native_object<DerivedColumns>(source);
+  const auto* const earlier = words::native_object<DerivedColumns>(source);
   auto* const columns = new DerivedColumns;
-  if (RowStream* const rows = reader_of(source)) columns->reader = retained(*rows);
+  if (words::RowStream* const rows = reader_of(source)) columns->reader = words::retained(*rows);
   columns->row = earlier ? earlier->row : nullptr;
   columns->mapping = earlier ? code::composed_parts(earlier->mapping, mapping) : mapping;
   columns->needs_note = earlier && earlier->needs_note;
@@ -42,4 +42,4 @@ const types::Type* DerivedColumns::mapped(const types::Type* input) const {
   return types::record_of(names, cells);
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

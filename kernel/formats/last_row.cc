@@ -11,7 +11,7 @@
 #include "kernel/formats/parquet/parquet_stream.h"
 #include "kernel/formats/records/record_reader.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 // A reader that was abandoned earlier, as by `take`, is also at a row, but has nothing to do with the error.
@@ -21,28 +21,28 @@ bool reads_stream(const vm::FrameInfo& frame) {
          });
 }
 
-bool is_at_row(const RowStream& rows) {
+bool is_at_row(const words::RowStream& rows) {
   return rows.use.is_at_item || rows.mapped_taken > 0 || rows.replayed_place.line > 0;
 }
 
 }  // namespace
 
-RowStream* latest_reader(const vm::Heap& heap) {
-  RowStream* latest = nullptr;
+words::RowStream* latest_reader(const vm::Heap& heap) {
+  words::RowStream* latest = nullptr;
   for (const vm::External* each = heap.externals; each; each = each->next) {
     if (each->kind() != vm::ObjectKind::handle) continue;
-    auto* const rows = dynamic_cast<RowStream*>(static_cast<const vm::Handle*>(each)->object);
+    auto* const rows = dynamic_cast<words::RowStream*>(static_cast<const vm::Handle*>(each)->object);
     if (!rows || rows->texts().source().packed_rows() > 0 || dynamic_cast<RecordReader*>(rows)) continue;
     if ((!latest || rows->use.begun_at > latest->use.begun_at) && is_at_row(*rows)) latest = rows;
   }
   return latest;
 }
 
-std::optional<ItemPlaces::Place> place_of_row(RowStream& rows) {
+std::optional<words::ItemPlaces::Place> place_of_row(words::RowStream& rows) {
   if (!is_at_row(rows)) return std::nullopt;
   if (rows.replayed_place.line > 0) return rows.replayed_place;
   if (rows.mapped_taken > 0) return rows.mapped_places.find(rows.mapped_taken - 1, rows.counts().lines);
-  return ItemPlaces::Place{std::string(rows.file_name()), rows.line(), rows.counts().are_absolute};
+  return words::ItemPlaces::Place{std::string(rows.file_name()), rows.line(), rows.counts().are_absolute};
 }
 
 std::string_view failed_operation(const vm::Fibril& trapped) {
@@ -55,7 +55,7 @@ std::string_view failed_operation(const vm::Fibril& trapped) {
 }
 
 std::string about_last_row(vm::Fibril& trapped, std::string_view headline) {
-  RowStream* const rows = latest_reader(vm::heap_of(trapped));
+  words::RowStream* const rows = latest_reader(vm::heap_of(trapped));
   if (!rows || !std::ranges::any_of(vm::trace(trapped), reads_stream)) return {};
   const auto place = place_of_row(*rows);
   if (!place) return {};
@@ -72,4 +72,4 @@ std::string about_last_row(vm::Fibril& trapped, std::string_view headline) {
   return about;
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

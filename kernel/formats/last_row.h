@@ -9,10 +9,10 @@
 #include "kernel/vm/fibril.h"
 #include "kernel/words/streams/item_places.h"
 
-namespace m31::words {
+namespace m31::formats {
 
-RowStream* latest_reader(const vm::Heap& heap);  // Returns the one on whose row the fibril works, or null.
-std::optional<ItemPlaces::Place> place_of_row(RowStream& rows);
+words::RowStream* latest_reader(const vm::Heap& heap);  // Returns the one on whose row the fibril works, or null.
+std::optional<words::ItemPlaces::Place> place_of_row(words::RowStream& rows);
 
 // Returns the native function or host operation that has raised the error of this fibril, or "".
 std::string_view failed_operation(const vm::Fibril& trapped);
@@ -21,4 +21,4 @@ std::string_view failed_operation(const vm::Fibril& trapped);
 // The result is empty if the fibril was not working on a row, or if `headline` names a line already.
 std::string about_last_row(vm::Fibril& trapped, std::string_view headline);
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -7,7 +7,7 @@
 #include "kernel/vm/empty_table.h"
 #include "kernel/vm/held.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 // args: an empty list of Anys or of records.
@@ -25,7 +25,7 @@ NativeStatus row_source(NativeCall& call) {
   Slot stream = call.args[0];
   code::RecordParts mapping;
   bool is_noted = false, may_stop = false, needs_note = false;
-  for (vm::StreamStage stage; !native_object<RowStream>(stream); stream = stage.input) {
+  for (vm::StreamStage stage; !words::native_object<words::RowStream>(stream); stream = stage.input) {
     stage = vm::stage_of(stream);
     const core::FnInstance* const function = may_change ? vm::unread_function_of(stream) : nullptr;
     const code::RecordParts parts = function ? code::parts_of_mapped_rows(*function) : code::RecordParts();
@@ -36,7 +36,7 @@ NativeStatus row_source(NativeCall& call) {
     may_stop |= stage.library_function.starts_with("take");
     needs_note |= is_noted && may_stop;
   }
-  auto* const rows = native_object<RowStream>(stream);
+  auto* const rows = words::native_object<words::RowStream>(stream);
   if (rows) rows->restore_fields(call.fibril);
   if (mapping.empty() && !needs_note && (rows || !is_noted)) {
     vm::share(stream);
@@ -56,7 +56,7 @@ NativeStatus mapped_source(NativeCall& call) {
 // args: a reader's stream. Returns an empty table with the columns that all of its rows have, which are read first
 // if necessary, or None if they are not known.
 NativeStatus source_columns(NativeCall& call) {
-  auto* const rows = native_object<RowStream>(call.args[0]);
+  auto* const rows = words::native_object<words::RowStream>(call.args[0]);
   const types::Type* row = nullptr;
   bool may_grow = true;
   if (rows)
@@ -68,8 +68,8 @@ NativeStatus source_columns(NativeCall& call) {
 
 // Sets `row` to the type of the rows that a stream with this source has had, if that is known.
 NativeStatus find_row_type(NativeCall& call, Slot source, const types::Type*& row) {
-  const auto* const derived = native_object<DerivedColumns>(source);
-  RowStream* const rows = DerivedColumns::reader_of(source);
+  const auto* const derived = words::native_object<DerivedColumns>(source);
+  words::RowStream* const rows = DerivedColumns::reader_of(source);
   row = rows ? rows->extended_type : derived ? derived->row : nullptr;
   if (bool may_grow = true; rows && !row && !(derived && derived->needs_note))
     if (const NativeStatus status = rows->read_type(call, row, may_grow); status != NativeStatus::done) return status;
@@ -90,7 +90,8 @@ NativeStatus rows_or_columns(NativeCall& call) {
 // args: a reader's stream, and an Any with the columns that a later stage gives to its rows.
 NativeStatus note_extended_row(NativeCall& call) {
   const types::Type* const row = vm::held(call.args[1]).type;
-  if (RowStream* const rows = DerivedColumns::reader_of(call.args[0]); rows && row->kind == types::TypeKind::record)
+  if (words::RowStream* const rows = DerivedColumns::reader_of(call.args[0]);
+      rows && row->kind == types::TypeKind::record)
     rows->extended_type = row;
   return done(call, 0);
 }
@@ -99,28 +100,28 @@ NativeStatus note_extended_row(NativeCall& call) {
 NativeStatus note_mapped_row(NativeCall& call) {
   const types::Type* row = nullptr;
   if (const NativeStatus status = find_row_type(call, call.args[0], row); status != NativeStatus::done) return status;
-  if (RowStream* const rows = DerivedColumns::reader_of(call.args[0])) rows->extended_type = row;
+  if (words::RowStream* const rows = DerivedColumns::reader_of(call.args[0])) rows->extended_type = row;
   return done(call, 0);
 }
 
 // args: a reader's stream. Returns whether only a segment of its flow has ended, and not its input.
 NativeStatus source_is_at_cut(NativeCall& call) {
-  RowStream* const rows = DerivedColumns::reader_of(call.args[0]);
-  const auto* const cuts = rows ? dynamic_cast<const CutSource*>(&rows->texts().source()) : nullptr;
-  return done(call, cuts && cuts->cut() != CutSource::Cut::none);
+  words::RowStream* const rows = DerivedColumns::reader_of(call.args[0]);
+  const auto* const cuts = rows ? dynamic_cast<const words::CutSource*>(&rows->texts().source()) : nullptr;
+  return done(call, cuts && cuts->cut() != words::CutSource::Cut::none);
 }
 
 // args: a reader's stream. Returns the file of the row that was read last, or "".
 NativeStatus source_file(NativeCall& call) {
-  if (const auto* const lines = native_object<TextStream>(call.args[0]))
+  if (const auto* const lines = words::native_object<words::TextStream>(call.args[0]))
     return done(call, vm::make_string(call.heap, lines->file_name()));
-  auto* const rows = native_object<RowStream>(call.args[0]);
+  auto* const rows = words::native_object<words::RowStream>(call.args[0]);
   return done(call, vm::make_string(call.heap, rows ? rows->file_name() : std::string_view()));
 }
 
 // args: the result of `files`. Returns the path and the size of each file.
 NativeStatus inputs_of_lines(NativeCall& call) {
-  const vm::InputSet& inputs = TextStream::behind(call.args[0])->source()->inputs();
+  const vm::InputSet& inputs = words::TextStream::behind(call.args[0])->source()->inputs();
   if (inputs.count() == 0) return call.raise(ErrorKind::io_error, "fs.import only stores regular files");
   std::vector<data::Datum> files(inputs.count());
   for (std::size_t i = 0; i < files.size(); ++i)
@@ -136,25 +137,25 @@ std::vector<std::string> fields_named_in(const NativeCall& call) {
 }
 
 // args: a reader's stream, and the names of the fields that the program looks at (kernel/code/flows/used_fields.h).
-template <void (RowStream::*read)(std::vector<std::string>)>
+template <void (words::RowStream::*read)(std::vector<std::string>)>
 NativeStatus narrow_rows(NativeCall& call) {
-  if (auto* const rows = native_object<RowStream>(call.args[0]); rows->begin_narrowing(call.fibril))
+  if (auto* const rows = words::native_object<words::RowStream>(call.args[0]); rows->begin_narrowing(call.fibril))
     (rows->*read)(fields_named_in(call));
   return done(call, call.args[0]);
 }
 
 // It has the same arguments, but the program also uses the rows as a whole.
 NativeStatus expect_fields(NativeCall& call) {
-  if (auto* const table = native_object<TableStream>(call.args[0])) table->expect_columns(fields_named_in(call));
+  if (auto* const table = words::native_object<TableStream>(call.args[0])) table->expect_columns(fields_named_in(call));
   return done(call, call.args[0]);
 }
 
 // It has the same arguments, but the reader has to report what it would report for whole rows.
 NativeStatus need_fields(NativeCall& call) {
-  auto* const rows = native_object<RowStream>(call.args[0]);
+  auto* const rows = words::native_object<words::RowStream>(call.args[0]);
   if (!rows->begin_narrowing(call.fibril)) return done(call, call.args[0]);
   std::vector<std::string> names = fields_named_in(call);
-  if (!native_object<TableStream>(call.args[0])) names.emplace_back(data::columns_with_warnings);
+  if (!words::native_object<TableStream>(call.args[0])) names.emplace_back(data::columns_with_warnings);
   rows->read_sparse(std::move(names));
   return done(call, call.args[0]);
 }
@@ -163,7 +164,7 @@ NativeStatus need_fields(NativeCall& call) {
 NativeStatus require_fields(NativeCall& call) {
   std::vector<std::string> names(vm::list_count(call.args[1]));
   for (std::size_t i = 0; i < names.size(); ++i) names[i] = vm::text_of(vm::list_at(call.args[1], i));
-  auto* const rows = native_object<RowStream>(call.args[0]);
+  auto* const rows = words::native_object<words::RowStream>(call.args[0]);
   if (rows && !names.empty() && call.types[0]->args[0]->kind == types::TypeKind::any)
     rows->require_fields(std::move(names));
   return done(call, 0);
@@ -171,7 +172,7 @@ NativeStatus require_fields(NativeCall& call) {
 
 // args: a reader's stream. Returns the fields that the program looks at if its rows are sparse, and otherwise None.
 NativeStatus used_fields(NativeCall& call) {
-  const auto* const rows = native_object<RowStream>(call.args[0]);
+  const auto* const rows = words::native_object<words::RowStream>(call.args[0]);
   const std::vector<std::string>* const fields = rows ? rows->sparse_fields() : nullptr;
   if (!fields) return done(call, 0);
   vm::Root names(call.heap, vm::make_list(call.heap, true, fields->size()));
@@ -196,8 +197,8 @@ constexpr vm::NativeEntry row_source_entries[] = {{"rows.source", row_source},
                                                   {"rows.mapped", mapped_source},
                                                   {"rows.columns", source_columns},
                                                   {"rows.orColumns", rows_or_columns},
-                                                  {"rows.only", narrow_rows<&RowStream::read_only>, 1},
-                                                  {"rows.sparse", narrow_rows<&RowStream::read_sparse>, 1},
+                                                  {"rows.only", narrow_rows<&words::RowStream::read_only>, 1},
+                                                  {"rows.sparse", narrow_rows<&words::RowStream::read_sparse>, 1},
                                                   {"rows.needed", need_fields, 1},
                                                   {"rows.expect", expect_fields, 1},
                                                   {"rows.require", require_fields},
@@ -211,9 +212,9 @@ constexpr vm::NativeEntry row_source_entries[] = {{"rows.source", row_source},
                                                   {"rows.withColumnType", with_column_type}};
 
 }  // namespace
-}  // namespace m31::words
+}  // namespace m31::formats
 
 namespace m31::vm {
 extern const NativeTable row_source_natives;
-const NativeTable row_source_natives = words::row_source_entries;
+const NativeTable row_source_natives = formats::row_source_entries;
 }  // namespace m31::vm

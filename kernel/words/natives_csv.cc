@@ -35,7 +35,7 @@ constexpr std::uint64_t footer_rows_max = 1000;
 
 // The args from `first` on: separator, decimal, header, skip and dayFirst are None where they are to be found; then missing, formatted, encoding,
 // ragged, footer, units and continued; and for TSV, escapes and quotes.
-NativeStatus read_said(NativeCall& call, std::uint32_t first, std::uint32_t option_count, FormSaid& said, std::optional<std::string>& encoding) {
+NativeStatus read_said(NativeCall& call, std::uint32_t first, std::uint32_t option_count, formats::FormSaid& said, std::optional<std::string>& encoding) {
   const auto given = [&](std::uint32_t i) { return vm::held(call.types[first + i], call.args[first + i]); };
   said.has_blank_runs = given(0).type->kind == TypeKind::string && vm::text_of(given(0).value) == "blanks";
   if (said.has_blank_runs) said.separator = ' ';
@@ -99,7 +99,7 @@ template <char separator, bool of_text>
 NativeStatus table(NativeCall& call) {
   constexpr std::uint32_t option_count = separator == ',' ? csv_options : tsv_options;
   const bool has_row = call.types[1]->kind == TypeKind::type_value;
-  TableOptions options{.usual = separator, .row = has_row ? call.types[1]->args[0] : types::basic(TypeKind::any), .is_of_text = of_text};
+  formats::TableOptions options{.usual = separator, .row = has_row ? call.types[1]->args[0] : types::basic(TypeKind::any), .is_of_text = of_text};
   if (const vm::Slot listed = has_row ? 0 : call.args[option_count + 1]) {
     options.types = record_of_types(vm::held(listed).type);
     if (!options.types || options.types->kind != TypeKind::record)
@@ -119,24 +119,24 @@ NativeStatus table(NativeCall& call) {
   };
   std::optional<ChunkReader> text = encoding ? decoded_text(call, word, *encoding) : plain_text();
   if (!text) return NativeStatus::raised;
-  auto* const rows = new TableStream(std::move(*text), std::move(options));
+  auto* const rows = new formats::TableStream(std::move(*text), std::move(options));
   rows->texts().has_item_at_hand = std::move(has_item_at_hand);
   return done(call, of_text ? vm::make_handle(call.heap, rows) : vm::make_stream_over(call.heap, call.args[0], rows));
 }
 
 // These three get the head of a flow, which may be any stream (kernel/code/flows/second_attempt.h).
-template <bool (TableStream::*test)() const>
+template <bool (formats::TableStream::*test)() const>
 NativeStatus test_table(NativeCall& call) {
-  const auto* const rows = native_object<TableStream>(call.args[0]);
+  const auto* const rows = native_object<formats::TableStream>(call.args[0]);
   return done(call, rows && (rows->*test)());
 }
 NativeStatus read_table_again(NativeCall& call) {
-  return done(call, vm::make_handle(call.heap, native_object<TableStream>(call.args[0])->read_again()));
+  return done(call, vm::make_handle(call.heap, native_object<formats::TableStream>(call.args[0])->read_again()));
 }
 
 constexpr vm::NativeEntry csv_entries[] = {
-    {"table.isUnread", test_table<&TableStream::is_unread>},
-    {"table.canReadAgain", test_table<&TableStream::can_read_again>},
+    {"table.isUnread", test_table<&formats::TableStream::is_unread>},
+    {"table.canReadAgain", test_table<&formats::TableStream::can_read_again>},
     {"table.readAgain", read_table_again},
     {"csv.stream", table<',', false>},
     {"csv.text", table<',', true>},

@@ -129,7 +129,7 @@ template <class Write>
 NativeStatus write_value(NativeCall& call, std::string_view between, Write write, bool is_json = false) {
   const Type* const type = call.types[0];
   std::string direct;
-  if (is_json && is_one_part(call, true) && (direct.reserve(256), write_json_directly({type, call.args[0]}, direct))) return wrote(call, std::move(direct));
+  if (is_json && is_one_part(call, true) && (direct.reserve(256), formats::write_json_directly({type, call.args[0]}, direct))) return wrote(call, std::move(direct));
   if (is_one_part(call, true)) return wrote(call, write(type, vm::read(type, call.args[0])));
   std::string fault;
   const NativeStatus status = run_text_job(call, [&](TextJob& job) {
@@ -138,7 +138,7 @@ NativeStatus write_value(NativeCall& call, std::string_view between, Write write
     const std::size_t whole = parts_of(value);
     for (const std::size_t before = job.out.size(); job.at < whole && job.out.size() - before < quantum_bytes;) {
       direct = job.out.empty() ? '[' : ',';
-      if (is_json && value.type->kind == TypeKind::list && write_json_directly({value.type->args[0], vm::list_at(value.value, job.at)}, direct)) {
+      if (is_json && value.type->kind == TypeKind::list && formats::write_json_directly({value.type->args[0], vm::list_at(value.value, job.at)}, direct)) {
         job.out.append(direct);
         job.part = ']';
         ++job.at;

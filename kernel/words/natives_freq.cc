@@ -4,7 +4,7 @@
 #include "kernel/vm/layout.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/dataflow/splits/mapper.h"
-#include "kernel/dataflow/splits/counted_texts.h"
+#include "kernel/words/streams/counted_texts.h"
 #include "kernel/dataflow/sums/count_merger.h"
 #include "kernel/words/slot_order.h"
 #include "kernel/words/streams/native_state.h"
@@ -58,7 +58,7 @@ class FreqJob final : public NativeObject {
   std::string received_;
   std::size_t received_count_ = 0;
   std::size_t merged_count_ = 0;         // The parts that it has merged itself had so many words together.
-  std::shared_ptr<CountMerger> merger_;
+  std::shared_ptr<dataflow::CountMerger> merger_;
   std::size_t gathered_ = 0;             // It has taken in so many tables of the merger.
   std::unique_ptr<StreamPass> pass_;     // of the stream that is being added
   bool counted_ = false, is_cleared_ = false;
@@ -169,7 +169,7 @@ bool FreqJob::passes_on(NativeCall& call, FreqJob& other) {
     std::shared_ptr<vm::Scratch> scratch = call.fibril.host->scratch(call.fibril);
     // The words may be in both tables until the end.
     if (!scratch || scratch->thread_count() == 1 || scratch->is_needed_for(4 * table_.bytes())) return false;
-    merger_ = std::make_shared<CountMerger>(std::move(scratch));
+    merger_ = std::make_shared<dataflow::CountMerger>(std::move(scratch));
   }
   return merger_->offer(other.received_);
 }
@@ -196,7 +196,7 @@ NativeStatus FreqJob::merge(NativeCall& call, FreqJob& other) {
 NativeStatus FreqJob::gather(NativeCall& call) {
   if (!merger_) return NativeStatus::done;
   if (const NativeStatus status = merger_->await_jobs(call); status != NativeStatus::done) return status;
-  for (; gathered_ < CountMerger::table_count; next_ = 0) {
+  for (; gathered_ < dataflow::CountMerger::table_count; next_ = 0) {
     if (!merges_table(call, merger_->table(gathered_))) return within_memory(call, NativeStatus::again);
     merger_->free_table(gathered_++);
   }
@@ -232,7 +232,7 @@ NativeStatus freq_texts(NativeCall& call) {
 // A flow takes the same steps one by one. Its table is the only item of a list, since the checker lets a stream be used once.
 FreqJob& job_in(Slot list) { return *native_object<FreqJob>(vm::list_at(list, 0)); }
 
-FreqJob* job_for(Mapper* mapper) {
+FreqJob* job_for(dataflow::Mapper* mapper) {
   constexpr std::size_t kept_max = 4;
   if (!mapper) return new FreqJob;
   std::vector<Counted<NativeObject>>& kept = mapper->kept();
@@ -249,7 +249,7 @@ FreqJob* job_for(Mapper* mapper) {
 
 NativeStatus freq_start(NativeCall& call) {
   vm::Root list(call.heap, vm::make_list(call.heap, true, 1));
-  vm::list_append(call.heap, list, vm::make_handle(call.heap, job_for(dynamic_cast<Mapper*>(call.fibril.host))));
+  vm::list_append(call.heap, list, vm::make_handle(call.heap, job_for(dynamic_cast<dataflow::Mapper*>(call.fibril.host))));
   return done(call, list.get());
 }
 

@@ -31,12 +31,12 @@ NativeStatus read_long(NativeCall& call) {
     state_slot(call, stack) = list;
   }
   LongJson& json = *native_object<LongJson>(state_slot(call, kept));
-  HeapJson events(call.heap, state_slot(call, stack), json.begins);
+  formats::HeapJson events(call.heap, state_slot(call, stack), json.begins);
   for (;;) {
     vm::make_room_to_keep(call.heap, 32 * quantum_bytes, 8 * vm::text_of(state_slot(call, argument)).size());
     const auto goes_on = json.parts.read_part(events);
-    if (events.over_memory()) return call.raise(ErrorKind::limit_exceeded, json_over_memory);
-    if (!goes_on) return call.raise(ErrorKind::bad_data, json_refusal(goes_on.error(), events.name(), vm::text_of(state_slot(call, argument))));
+    if (events.over_memory()) return call.raise(ErrorKind::limit_exceeded, formats::json_over_memory);
+    if (!goes_on) return call.raise(ErrorKind::bad_data, formats::json_refusal(goes_on.error(), events.name(), vm::text_of(state_slot(call, argument))));
     if (!*goes_on) return done(call, events.value());
     if (!spent(call, quantum_bytes * 8)) continue;
     state_slot(call, stack) = events.stack();
@@ -49,10 +49,10 @@ NativeStatus read_at_once(NativeCall& call) {
   call.fuel -= static_cast<std::int64_t>(text.size() / 4);
   std::string copy(text);
   std::vector<std::size_t> begins;
-  HeapJson events(call.heap, vm::make_list(call.heap, true, 16), begins);
+  formats::HeapJson events(call.heap, vm::make_list(call.heap, true, 16), begins);
   const auto read = data::read_json(copy.data(), copy.size(), events);
-  if (events.over_memory()) return call.raise(ErrorKind::limit_exceeded, json_over_memory);
-  if (!read) return call.raise(ErrorKind::bad_data, json_refusal(read.error(), events.name(), vm::text_of(call.args[0])));
+  if (events.over_memory()) return call.raise(ErrorKind::limit_exceeded, formats::json_over_memory);
+  if (!read) return call.raise(ErrorKind::bad_data, formats::json_refusal(read.error(), events.name(), vm::text_of(call.args[0])));
   return done(call, events.value());
 }
 
@@ -74,7 +74,7 @@ NativeStatus lines(NativeCall& call) {
   TextStream* const stream = untouched_stream(call, "json");
   if (!stream) return NativeStatus::raised;
   const Type* const item = call.arg_count > 1 ? call.types[1]->args[0] : types::basic(TypeKind::any);
-  return done(call, vm::make_stream_over(call.heap, call.args[0], new JsonLines(stream->use(), item)));
+  return done(call, vm::make_stream_over(call.heap, call.args[0], new formats::JsonLines(stream->use(), item)));
 }
 
 constexpr vm::NativeEntry json_entries[] = {{"json.read", read}, {"json.lines", lines}};

@@ -45,7 +45,7 @@ std::span<Slot> slots_of(Slot list) { return {items_of(list), vm::list_count(lis
 
 // These two return false after raising an error.
 bool can_sort(NativeCall& call, std::uint32_t keys) {
-  return resumed(call) || OrderCheck::accepts(call.fibril, call.types[keys]->args[0], slots_of(call.args[keys]));
+  return resumed(call) || dataflow::OrderCheck::accepts(call.fibril, call.types[keys]->args[0], slots_of(call.args[keys]));
 }
 
 // A sort puts other text after numerals, but neither of them is the larger one.
@@ -68,16 +68,16 @@ NativeStatus check_ranks(NativeCall& call) {
 }
 
 // Returns the order for the list in argument `keys`. A call that is resumed has it in its job.
-CellOrder order_of_list(NativeCall& call, std::uint32_t keys, CellOrder::Of what, bool is_mirrored) {
+dataflow::CellOrder order_of_list(NativeCall& call, std::uint32_t keys, dataflow::CellOrder::Of what, bool is_mirrored) {
   if (resumed(call)) return native_object<CellJob>(state_slot(call, 1))->cells;
   return {call.types[keys]->args[0], what, is_mirrored, slots_of(call.args[keys])};
 }
 
 // Sorts the first argument by the list in argument `keys`.
-NativeStatus sort_by_list(NativeCall& call, std::uint32_t keys, const CellOrder& cells) {
+NativeStatus sort_by_list(NativeCall& call, std::uint32_t keys, const dataflow::CellOrder& cells) {
   const std::size_t count = vm::list_count(first_argument(call));
   if (!resumed(call) && cells.follows_key_order())
-    if (const auto order = radix_order(cells.type(), slots_of(call.args[keys]), cells.key_order())) return done(call, picked(call, *order, count));
+    if (const auto order = dataflow::radix_order(cells.type(), slots_of(call.args[keys]), cells.key_order())) return done(call, picked(call, *order, count));
   OrderJob& job = job_of<OrderJob>(call, [&] { return new OrderJob(count, cells); });
   const bool sorted = with_less(cells.type(), cells, [&](auto less) {
     const Slot* const items = items_of(keys == 0 ? first_argument(call) : call.args[keys]);
@@ -87,25 +87,25 @@ NativeStatus sort_by_list(NativeCall& call, std::uint32_t keys, const CellOrder&
 }
 
 // args: the list, whether what stands for a missing number comes first.
-NativeStatus sort_items(NativeCall& call, CellOrder::Of what) {
+NativeStatus sort_items(NativeCall& call, dataflow::CellOrder::Of what) {
   if (!resumed(call) && vm::list_count(call.args[0]) == 0) return done(call, picked(call, {}, 0));
-  if (what != CellOrder::Of::plain_values && !can_sort(call, 0)) return NativeStatus::raised;
-  const CellOrder cells = order_of_list(call, 0, what, is_missing_first(call, 1));
+  if (what != dataflow::CellOrder::Of::plain_values && !can_sort(call, 0)) return NativeStatus::raised;
+  const dataflow::CellOrder cells = order_of_list(call, 0, what, is_missing_first(call, 1));
   if (resumed(call) || vm::list_count(call.args[0]) > quantum_items) return sort_by_list(call, 0, cells);
   const Slot list = vm::own(call.heap, call.args[0]);
   with_less(cells.type(), cells, [&](auto less) { std::stable_sort(items_of(list), items_of(list) + vm::list_count(list), less); });
   spent(call, 16 * vm::list_count(list));
   return done(call, list);
 }
-NativeStatus sort_list(NativeCall& call) { return sort_items(call, CellOrder::Of::items); }
-NativeStatus sort_plainly(NativeCall& call) { return sort_items(call, CellOrder::Of::plain_values); }
+NativeStatus sort_list(NativeCall& call) { return sort_items(call, dataflow::CellOrder::Of::items); }
+NativeStatus sort_plainly(NativeCall& call) { return sort_items(call, dataflow::CellOrder::Of::plain_values); }
 
 // args: the list, a key for each of its items, whether what stands for a missing number comes first.
 NativeStatus sort_keys(NativeCall& call) {
   if (vm::list_count(call.args[1]) != vm::list_count(first_argument(call)))
     return call.raise(ErrorKind::value_error, "the number of keys must equal the number of items");
   if (!can_sort(call, 1)) return NativeStatus::raised;
-  return sort_by_list(call, 1, order_of_list(call, 1, CellOrder::Of::keys, is_missing_first(call, 2)));
+  return sort_by_list(call, 1, order_of_list(call, 1, dataflow::CellOrder::Of::keys, is_missing_first(call, 2)));
 }
 
 // Moves the number with this rank to its place, and partitions the others around it. The loop has no branch on their values.
@@ -156,7 +156,7 @@ NativeStatus select_quantiles(NativeCall& call) {
 // The best `limit` of numbered items, kept in a heap while walking over all.
 class BestJob final : public CellJob {
  public:
-  BestJob(std::size_t limit, CellOrder order) : CellJob(order), limit_(limit) {}
+  BestJob(std::size_t limit, dataflow::CellOrder order) : CellJob(order), limit_(limit) {}
 
   // Offers numbers up to `count`; true when all were offered and the kept ones are in order.
   template <class Less>
@@ -189,7 +189,7 @@ class BestJob final : public CellJob {
 
 // Numbers below `count` in the order of `less`, the first `limit` of them, by the cheaper way: null when fuel is used up.
 template <class Less>
-const std::vector<std::uint32_t>* first_by(NativeCall& call, std::size_t count, std::size_t limit, CellOrder cells, Less less) {
+const std::vector<std::uint32_t>* first_by(NativeCall& call, std::size_t count, std::size_t limit, dataflow::CellOrder cells, Less less) {
   if (limit <= kept_max) {
     BestJob& job = job_of<BestJob>(call, [&] { return new BestJob(limit, cells); });
     return job.run(call, count, less) ? &job.order() : nullptr;
@@ -211,7 +211,7 @@ NativeStatus top_list(NativeCall& call) {
   if (!can_sort(call, 0) || (!resumed(call) && !can_rank(call, type, slots_of(call.args[0]))))
     return NativeStatus::raised;
   // Between two calls the first argument may have moved: what the comparison reads is fetched by it each time.
-  const CellOrder cells = order_of_list(call, 0, CellOrder::Of::items, true);
+  const dataflow::CellOrder cells = order_of_list(call, 0, dataflow::CellOrder::Of::items, true);
   const auto* const order = with_less(type, cells, [&](auto less) {
     return first_by(call, count, limit, cells, [&, less](std::uint32_t a, std::uint32_t b) {
       const Slot* const items = items_of(first_argument(call));
@@ -238,10 +238,10 @@ NativeStatus top_map(NativeCall& call) {
   const std::size_t count = vm::entries_of(first_argument(call)).size();
   const auto values =
       !resumed(call) && value_type->kind == types::TypeKind::any ? values_of_map(call.args[0]) : std::vector<Slot>();
-  if (!OrderCheck::accepts(call.fibril, value_type, values) || !can_rank(call, value_type, values))
+  if (!dataflow::OrderCheck::accepts(call.fibril, value_type, values) || !can_rank(call, value_type, values))
     return NativeStatus::raised;
-  const CellOrder cells = resumed(call) ? native_object<CellJob>(state_slot(call, 1))->cells
-                                        : CellOrder(value_type, CellOrder::Of::items, true, values);
+  const dataflow::CellOrder cells = resumed(call) ? native_object<CellJob>(state_slot(call, 1))->cells
+                                        : dataflow::CellOrder(value_type, dataflow::CellOrder::Of::items, true, values);
   const bool has_text_keys = vm::key_kind(key_type) == vm::KeyKind::text;
   const auto* const order = with_less(value_type, cells, [&](auto value_less) {
     return first_by(call, count, limit, cells, [&, value_less](std::uint32_t a, std::uint32_t b) {

@@ -61,7 +61,7 @@ Held example_in(const NativeCall& call, std::size_t argument) {
 // args: a row, an example.
 NativeStatus row_is_like(NativeCall& call) {
   const Held row = held(call.args[0]);
-  if (is_array_of_objects(call.args[0])) return call.raise(ErrorKind::type_error, "count: an item is a whole list of objects; use `json | flatten` to get its items");
+  if (formats::is_array_of_objects(call.args[0])) return call.raise(ErrorKind::type_error, "count: an item is a whole list of objects; use `json | flatten` to get its items");
   const std::optional<bool> like = is_like(call.fibril, row, example_in(call, 1));
   return like ? done(call, *like) : NativeStatus::raised;
 }

@@ -85,7 +85,7 @@ struct Search {
         if (const auto order = vm::compare_outlier_values({a, x}, {b, best})) return sign * *order > 0;
         if (!vm::why_not_comparable(x, best).empty()) return refuse_pair(x, best);
       }
-      if ((spells_quantity(x) || spells_quantity(best)) && !why_misordered(x, best).empty()) return refuse_pair(x, best);
+      if ((dataflow::spells_quantity(x) || dataflow::spells_quantity(best)) && !dataflow::why_misordered(x, best).empty()) return refuse_pair(x, best);
       if (a.type != b.type && !(is_number(a) && is_number(b)) && !(data::is_moment(a.type) && data::is_moment(b.type))) return prefers_across(x, best);
       if (a.type->kind == types::TypeKind::string && is_skipped(x) != is_skipped(best)) return is_skipped(best);
     }
@@ -102,12 +102,12 @@ struct Search {
   // A string never wins against a number.
   bool prefers_across(Slot x, Slot best) {
     const types::Type *const a = vm::held(x).type, *const b = vm::held(best).type;
-    if (is_quantity(a) && vm::is_missing_cell(best)) return true;
-    if (is_quantity(b) && vm::is_missing_cell(x)) return false;
+    if (dataflow::is_quantity(a) && vm::is_missing_cell(best)) return true;
+    if (dataflow::is_quantity(b) && vm::is_missing_cell(x)) return false;
     met_spelt_number = (is_number(vm::held(x)) && vm::spelt_number(best)) || (is_number(vm::held(best)) && vm::spelt_number(x));
     if (met_spelt_number || !only_cells || (vm::cell_format(x) && vm::cell_format(best))) return refuse_pair(x, best);
-    if (is_quantity(a) && b->kind == types::TypeKind::string) return true;
-    if (is_quantity(b) && a->kind == types::TypeKind::string) return false;
+    if (dataflow::is_quantity(a) && b->kind == types::TypeKind::string) return true;
+    if (dataflow::is_quantity(b) && a->kind == types::TypeKind::string) return false;
     return sign * vm::compare(type, x, best) > 0;
   }
   bool refuse_pair(Slot x, Slot best) {
@@ -118,10 +118,10 @@ struct Search {
   NativeStatus refuse(NativeCall& call) const {
     if (const std::string why = vm::why_not_comparable(refused[1], refused[0]); !why.empty())
       return call.raise(ErrorKind::type_error, why);
-    if (const std::string why = why_misordered(refused[1], refused[0]); !why.empty())
+    if (const std::string why = dataflow::why_misordered(refused[1], refused[0]); !why.empty())
       return call.raise(ErrorKind::type_error, why);
     const vm::Held a = vm::held(refused[0]), b = vm::held(refused[1]);
-    return call.raise(ErrorKind::type_error, types::show(a.type) + " and " + types::show(b.type) + " have no order" + vm::about_text(refused[is_quantity(a.type)]));
+    return call.raise(ErrorKind::type_error, types::show(a.type) + " and " + types::show(b.type) + " have no order" + vm::about_text(refused[dataflow::is_quantity(a.type)]));
   }
   bool failed() const { return refused[0] || refused[1]; }
 };
@@ -150,7 +150,7 @@ NativeStatus extreme(NativeCall& call, int sign, bool only_place) {
   if (vm::list_count(first_argument(call)) == 0)
     return call.raise(ErrorKind::value_error, sign > 0 ? "max of an empty list" : "min of an empty list");
   Search search{call.types[0]->args[0], sign, !only_place};
-  if (!resumed(call) && !OrderCheck::accepts(call.fibril, search.type,
+  if (!resumed(call) && !dataflow::OrderCheck::accepts(call.fibril, search.type,
                                              {items_of(call.args[0]),
                                               std::min<std::size_t>(vm::list_count(call.args[0]), items_at_once)}))
     return NativeStatus::raised;

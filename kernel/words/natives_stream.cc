@@ -187,7 +187,7 @@ NativeStatus plan_of_stream(NativeCall& call) {
     for (std::size_t i = 0; i < stream->stages().size(); ++i)
       if (i > 0 || stream->stages()[i] != Stage::lines) (plan += i ? " | " : ", as ") += name_of(stream->stages()[i]);
   }
-  if (const StreamRoot root = root_of(call.heap, call.args[0]); root.has_stages || root.has_rows)
+  if (const dataflow::StreamRoot root = dataflow::root_of(call.heap, call.args[0]); root.has_stages || root.has_rows)
     plan = root.source->host_source().plan() + (root.has_stages ? ", through stages that were added earlier" : ", as rows");
   if (plan.empty()) plan = "a stream";
   return done(call, vm::make_string(call.heap, plan));

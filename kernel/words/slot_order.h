@@ -29,21 +29,21 @@ auto with_less(const types::Type* type, Use use) {
 }
 
 template <class Use>
-auto with_less(const types::Type* type, const CellOrder& order, Use use) {
+auto with_less(const types::Type* type, const dataflow::CellOrder& order, Use use) {
   if (order.key_order() == vm::KeyOrder::plain) return with_less(type, use);
   return use([order](Slot a, Slot b) { return order.less(a, b); });
 }
 
 class CellJob : public NativeObject {
  public:
-  explicit CellJob(CellOrder order) : cells(order) {}
-  const CellOrder cells;
+  explicit CellJob(dataflow::CellOrder order) : cells(order) {}
+  const dataflow::CellOrder cells;
 };
 
 // Sorting of a long list or map by the numbers of its items, which stay valid while it moves.
 class OrderJob final : public CellJob {
  public:
-  explicit OrderJob(std::size_t count, CellOrder order = {}) : CellJob(order), sort_(numbers(count)) {}
+  explicit OrderJob(std::size_t count, dataflow::CellOrder order = {}) : CellJob(order), sort_(numbers(count)) {}
   explicit OrderJob(std::vector<std::uint32_t> items) : CellJob({}), sort_(std::move(items)) {}
 
   // True when all is in order; else the fuel is used up.

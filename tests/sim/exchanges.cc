@@ -15,8 +15,8 @@
 namespace m31::sim {
 namespace {
 
+using dataflow::ShuffleSchedule;
 using vm::DepotId;
-using words::ShuffleSchedule;
 
 // These are assumptions (tests/bench/README.md). Each stage has as many bytes as the input.
 constexpr unsigned depot_cores = 8;
@@ -37,7 +37,7 @@ class SimulatedExchange {
   }
 
   void run() {
-    std::vector<words::ParcelNumber> splits(bytes_ / parcel_bytes);
+    std::vector<dataflow::ParcelNumber> splits(bytes_ / parcel_bytes);
     std::iota(splits.begin(), splits.end(), 0);
     expect_parcels(0, splits.size());
     read(std::move(splits));
@@ -82,7 +82,7 @@ class SimulatedExchange {
     return static_cast<double>(bytes_) / static_cast<double>(stages_[stage].places.size());
   }
 
-  void place(std::size_t stage, words::ParcelNumber parcel, DepotId depot) {
+  void place(std::size_t stage, dataflow::ParcelNumber parcel, DepotId depot) {
     require(std::exchange(stages_[stage].places[parcel], depot) == nowhere, "work was repeated that was not lost");
     require(stages_[stage].schedule.place(parcel, depot).has_value(), "a living depot was not known");
     --stages_[stage].missing;
@@ -97,11 +97,11 @@ class SimulatedExchange {
     return all.empty() ? std::vector{vm::depot_here} : all;
   }
 
-  void read(std::vector<words::ParcelNumber> splits) {
+  void read(std::vector<dataflow::ParcelNumber> splits) {
     const std::size_t waves = splits.size() / living().size() / depot_cores + 1;
     after(static_cast<double>(waves * parcel_bytes) / core_bytes_per_s, [this, splits = std::move(splits)] {
       const std::vector<DepotId> readers = living();
-      for (const words::ParcelNumber split : splits) place(0, split, readers[random_() % readers.size()]);
+      for (const dataflow::ParcelNumber split : splits) place(0, split, readers[random_() % readers.size()]);
       stages_[0].schedule.end_round();
     });
   }
@@ -160,7 +160,7 @@ class SimulatedExchange {
 
   void carry_out(std::size_t stage, ShuffleSchedule::Repeat order) {
     if (stage == 0) return read(std::move(order.parcels));
-    for (const words::ParcelNumber key : order.parcels) stages_[stage - 1].schedule.add({{key, key + 1}});
+    for (const dataflow::ParcelNumber key : order.parcels) stages_[stage - 1].schedule.add({{key, key + 1}});
   }
 
   // The tasks of a depot share its link. One that writes a part sends its bytes, and the others fetch theirs.
@@ -192,7 +192,7 @@ class SimulatedExchange {
     --stages_[stage].running[order.depot];
     if (const auto keys = has_stalled ? std::nullopt : schedule.advanced(order.depot, order.task, order.work.keys.to))
       place(stage + 1, keys->from, order.depot);
-    schedule.ended(order.depot, order.task, has_stalled ? words::TaskEnd::stalled : words::TaskEnd::finished);
+    schedule.ended(order.depot, order.task, has_stalled ? dataflow::TaskEnd::stalled : dataflow::TaskEnd::finished);
   }
 
   const ExchangeSetting setting_;

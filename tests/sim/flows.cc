@@ -12,8 +12,8 @@
 namespace m31::sim {
 namespace {
 
-using words::FlowPlan;
-using words::SplitSchedule;
+using dataflow::FlowPlan;
+using dataflow::SplitSchedule;
 
 // Each node has four cores, and the flow would keep all of them busy for half a minute. One node in ten is 2 to 8
 // times slower than the others, and one in twenty dies, of which the shell hears after 2 s of silence.

@@ -6,7 +6,7 @@
 #include "kernel/vm/work.h"
 #include "kernel/words/streams/native_state.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 BlockingCall* BlockingCall::of(const vm::Fibril& fibril) { return dynamic_cast<BlockingCall*>(fibril.host); }
 
@@ -25,4 +25,4 @@ void BlockingCall::run(vm::Scratch& scratch, const std::function<NativeStatus(Na
   }
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

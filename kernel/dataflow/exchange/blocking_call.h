@@ -8,7 +8,7 @@
 #include "kernel/dataflow/splits/effectless_host.h"
 #include "kernel/vm/scratch.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class BlockingCall final : public EffectlessHost {
  public:
@@ -21,4 +21,4 @@ class BlockingCall final : public EffectlessHost {
   std::shared_ptr<vm::Signal> signal_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

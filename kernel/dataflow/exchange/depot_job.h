@@ -7,7 +7,7 @@
 #include <string_view>
 #include <tuple>
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class DepotJob {
  public:
@@ -23,4 +23,4 @@ class DepotJob {
   virtual Output take_output() = 0;  // It is about the blocks since the last call.
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

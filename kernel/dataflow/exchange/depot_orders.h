@@ -9,7 +9,7 @@
 #include "kernel/dataflow/exchange/shuffle_schedule.h"
 #include "kernel/dataflow/splits/parcels.h"
 
-namespace m31::words::depot {
+namespace m31::dataflow::depot {
 
 using StageId = std::uint32_t;
 
@@ -136,4 +136,4 @@ struct Report {
   auto fields() { return std::tie(stage, what); }
 };
 
-}  // namespace m31::words::depot
+}  // namespace m31::dataflow::depot

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace m31::words {
+namespace m31::dataflow {
 
 bool EarlyParts::expect(FlowRun& flow, vm::Fibril& owner, vm::Scratch& scratch) {
   constexpr std::size_t bytes_max = std::size_t{64} << 20;
@@ -31,4 +31,4 @@ std::shared_ptr<Shuffle> EarlyParts::shuffle(FlowRun& flow, Shuffle::Purpose pur
   return made;
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -6,7 +6,7 @@
 
 #include "kernel/dataflow/exchange/split_repeater.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class EarlyParts {
  public:
@@ -23,4 +23,4 @@ class EarlyParts {
   std::vector<data::Text> parts_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

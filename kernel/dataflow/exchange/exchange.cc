@@ -3,7 +3,7 @@
 #include "kernel/data/codec.h"
 #include "kernel/dataflow/exchange/shuffle.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 depot::StageId Exchange::add(Shuffle& stage) {
   stages_[++last_stage_] = &stage;
@@ -35,4 +35,4 @@ void Exchange::take_report(vm::DepotId from, std::string_view bytes) {
     std::visit([&](auto& what) { stage->second->hear(from, std::move(what)); }, report->what);
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -9,7 +9,7 @@
 #include "kernel/dataflow/exchange/depot_orders.h"
 #include "kernel/vm/flow_budget.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class Shuffle;
 
@@ -41,4 +41,4 @@ class Exchange {
   std::string failure_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -6,7 +6,7 @@
 
 #include "kernel/dataflow/exchange/depot_orders.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class KeySplitters {
  public:
@@ -33,4 +33,4 @@ class KeySplitters {
   std::vector<std::string> firsts_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

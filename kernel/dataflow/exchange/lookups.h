@@ -4,7 +4,7 @@
 
 #include "kernel/dataflow/exchange/depot_orders.h"
 
-namespace m31::words::depot {
+namespace m31::dataflow::depot {
 
 struct ShardQuery {
   std::string hashes;     // Each has four bytes, and they are sorted.
@@ -42,4 +42,4 @@ struct Found {
   auto fields() { return std::tie(are_too_many, records); }
 };
 
-}  // namespace m31::words::depot
+}  // namespace m31::dataflow::depot

@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class PendingAnswer {
  public:
@@ -33,4 +33,4 @@ class PendingAnswer {
   std::function<void()> wake_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -8,7 +8,7 @@
 #include "kernel/vm/rows_lost.h"
 #include "kernel/words/streams/native_state.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 constexpr std::uint64_t unkept_bytes_max = std::uint64_t{8} << 20;
@@ -224,4 +224,4 @@ void Shuffle::show_progress(vm::Fibril& owner, std::uint64_t done, std::uint64_t
                           bytes);
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -13,7 +13,7 @@
 #include "kernel/vm/native.h"
 #include "kernel/vm/scratch.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 // Whatever has made the parcels of a stage, and can make lost ones again.
 class ParcelSupplier {
@@ -137,4 +137,4 @@ class Shuffle {
   bool has_changed_ = false;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -5,7 +5,7 @@
 
 #include "kernel/base/ensure.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 // With several tasks for each core, a slow agent takes fewer of them.
@@ -162,4 +162,4 @@ auto ShuffleSchedule::next_order() -> std::optional<Order> {
   return start(next == idle_.end() ? *idle_.begin() : *next, false);
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -18,7 +18,7 @@
 
 #include "kernel/vm/depot_proxies.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 using LotId = std::uint64_t;
 using TaskId = std::uint64_t;
@@ -123,4 +123,4 @@ class ShuffleSchedule {
   bool is_in_round_ = true, is_stuck_ = false, is_unable_here_ = false, is_kept_whole_ = false;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

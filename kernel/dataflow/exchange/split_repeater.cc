@@ -6,7 +6,7 @@
 #include "kernel/dataflow/exchange/blocking_call.h"
 #include "kernel/dataflow/splits/split_codec.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 constexpr std::size_t repetitions_per_mapper = 3;
@@ -127,4 +127,4 @@ NativeStatus SplitRepeater::supply(NativeCall& call, Shuffle& to) {
   return NativeStatus::again;
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

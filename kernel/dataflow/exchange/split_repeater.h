@@ -9,7 +9,7 @@
 #include "kernel/dataflow/exchange/shuffle.h"
 #include "kernel/dataflow/splits/flow_run.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 // Begins an exchange, and returns its first stage, which gets the parcels of the flow from now on. Returns null if the
 // flow cannot have one at present.
@@ -31,7 +31,7 @@ class SplitRepeater final : public ParcelSupplier {
   struct Recipe {
     ParcelNumber parcel = 0;
     FileRange range;
-    SharedState entry;
+    words::SharedState entry;
     CarrySlot carry;
     std::uint64_t checksum = 0, read_ns = 0;
   };
@@ -54,4 +54,4 @@ class SplitRepeater final : public ParcelSupplier {
   std::shared_ptr<vm::MapperProxies> agents_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -11,7 +11,7 @@
 
 #include "kernel/dataflow/exchange/shuffle_schedule.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class StageAudit {
  public:
@@ -52,4 +52,4 @@ class StageAudit {
   std::string failure_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace m31::words {
+namespace m31::dataflow {
 
 void TaskRepeater::pass_on(const Shuffle::Result& result, Shuffle& to) {
   if (!result.receipt) return;
@@ -41,4 +41,4 @@ vm::NativeStatus TaskRepeater::supply(vm::NativeCall& call, Shuffle& to) {
   return vm::NativeStatus::again;
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -6,7 +6,7 @@
 
 #include "kernel/dataflow/exchange/shuffle.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class TaskRepeater final : public ParcelSupplier {
  public:
@@ -25,4 +25,4 @@ class TaskRepeater final : public ParcelSupplier {
   std::map<ParcelNumber, KeySpan> origins_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

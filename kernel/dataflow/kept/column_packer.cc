@@ -6,7 +6,7 @@
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 using vm::CellForm;
@@ -240,4 +240,4 @@ vm::TableColumn ColumnPacker::finish() && {
           has_codes_ ? std::make_shared<const vm::ValueCodes>(std::move(codes_)) : nullptr};
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

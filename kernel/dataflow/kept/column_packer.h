@@ -4,7 +4,7 @@
 
 #include "kernel/vm/column_table.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 void add_to_store(vm::CellStore& store, const vm::FlatCell& cell);
 
@@ -56,4 +56,4 @@ class ColumnPacker {
   std::vector<std::uint16_t> slots_ = std::vector<std::uint16_t>(16);  // Each has a code plus one, or 0.
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

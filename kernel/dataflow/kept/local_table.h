@@ -4,7 +4,7 @@
 #include "kernel/vm/native.h"
 #include "kernel/vm/packed_list.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 template <vm::NativeFunction function>
 vm::NativeStatus with_local_table(vm::NativeCall& call) {
@@ -12,4 +12,4 @@ vm::NativeStatus with_local_table(vm::NativeCall& call) {
   return function(call);
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

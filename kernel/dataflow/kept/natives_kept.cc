@@ -15,7 +15,7 @@
 #include "kernel/vm/work.h"
 #include "kernel/words/streams/marked_source.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 using vm::ColumnTable;
@@ -53,23 +53,23 @@ vm::RowNumbers row_numbers_in(Slot list, std::size_t limit) {
 }
 
 NativeStatus scan_table(NativeCall& call) {
-  before_flow(call);
+  words::before_flow(call);
   if (!vm::is_packed(call.args[0])) return refuse_rows(call);
   if (vm::DistantRows* const distant = vm::distant_rows_of(call.args[0]))
     return done(call, vm::make_handle(call.heap, static_cast<PersistedTable*>(distant)->scan()));
-  return done(call, vm::make_handle(call.heap, TableScan::open(vm::table_of(call.args[0]), may_pack(call))));
+  return done(call, vm::make_handle(call.heap, formats::TableScan::open(vm::table_of(call.args[0]), may_pack(call))));
 }
 
 NativeStatus scan_names(NativeCall& call) {
-  before_flow(call);
+  words::before_flow(call);
   const ColumnTable* const table = named_table_in(call.args[0]);
-  return table ? done(call, vm::make_handle(call.heap, TableScan::open_names(*table, may_pack(call))))
+  return table ? done(call, vm::make_handle(call.heap, formats::TableScan::open_names(*table, may_pack(call))))
                : refuse_rows(call);
 }
 
 // args: a packed list, the number of the key of each row, the group of each key, and how many groups there are.
 NativeStatus scan_groups(NativeCall& call) {
-  before_flow(call);
+  words::before_flow(call);
   if (!vm::is_packed(call.args[0])) return refuse_rows(call);
   const vm::RowNumbers groups = row_numbers_in(call.args[2], call.args[3]);
   const std::span keys(vm::items_of(call.args[1]), vm::list_count(call.args[1]));
@@ -80,7 +80,7 @@ NativeStatus scan_groups(NativeCall& call) {
   for (std::size_t row = keys.size(); row-- > 0; cancellable_work(sizeof(Slot)))
     rows[--borders[groups[keys[row]]]] = row;
   const ColumnTable table = vm::table_of(call.args[0]).select(std::move(rows));
-  return done(call, vm::make_handle(call.heap, TableScan::open(table, may_pack(call), std::move(borders))));
+  return done(call, vm::make_handle(call.heap, formats::TableScan::open(table, may_pack(call), std::move(borders))));
 }
 
 // args: a list, and one that was made of it and may share its columns.
@@ -272,9 +272,9 @@ constexpr vm::NativeEntry kept_entries[] = {{"kept.scan", scan_table},
                                             {"kept.box", box_as_it_is}};
 
 }  // namespace
-}  // namespace m31::words
+}  // namespace m31::dataflow
 
 namespace m31::vm {
 extern const NativeTable kept_natives;
-const NativeTable kept_natives = words::kept_entries;
+const NativeTable kept_natives = dataflow::kept_entries;
 }  // namespace m31::vm

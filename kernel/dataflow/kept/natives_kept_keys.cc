@@ -15,7 +15,7 @@
 #include "kernel/vm/work.h"
 #include "kernel/words/streams/native_state.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 using vm::CellForm;
@@ -324,9 +324,9 @@ constexpr vm::NativeEntry kept_key_entries[] = {
     {"kept.profile", with_local_table<profile_cells>},      {"kept.extremes", with_local_table<extremes_of_keys>}};
 
 }  // namespace
-}  // namespace m31::words
+}  // namespace m31::dataflow
 
 namespace m31::vm {
 extern const NativeTable kept_key_natives;
-const NativeTable kept_key_natives = words::kept_key_entries;
+const NativeTable kept_key_natives = dataflow::kept_key_entries;
 }  // namespace m31::vm

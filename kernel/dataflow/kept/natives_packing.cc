@@ -14,27 +14,27 @@
 #include "kernel/vm/packed_list.h"
 #include "kernel/words/streams/marked_source.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
-struct Packer final : NativeObject {
+struct Packer final : words::NativeObject {
   Packer(vm::Fibril& fibril, const types::Type* item, bool unites)
       : mapper(dynamic_cast<Mapper*>(fibril.host)), table(item, mapper != nullptr, unites), unites_files(unites) {}
 
   Mapper* const mapper;
   TablePacker table;
   const bool unites_files;
-  Counted<TableStream> reader;  // It learns the line of each row, for the messages of `typed`.
+  words::Counted<formats::TableStream> reader;  // It learns the line of each row, for the messages of `typed`.
   // If there is one, the rows move on to it, and the ordinary list gets the items that cannot be packed.
-  Counted<PersistedTable> persisted;
+  words::Counted<PersistedTable> persisted;
   bool has_loose_items = false, makes_segment = false;
 };
 
 Packer* packer_in(Slot list) {
-  return vm::list_count(list) > 0 ? native_object<Packer>(vm::list_at(list, 0)) : nullptr;
+  return vm::list_count(list) > 0 ? words::native_object<Packer>(vm::list_at(list, 0)) : nullptr;
 }
 
-Slot list_with(vm::Heap& heap, Counted<Packer> packer) {
+Slot list_with(vm::Heap& heap, words::Counted<Packer> packer) {
   vm::Root list(heap, vm::make_list(heap, true, 1));
   vm::list_append(heap, list, vm::make_handle(heap, packer.release()));
   return list.get();
@@ -51,7 +51,7 @@ class Collection {
     if (packer_ || !types::is_packable(call_.types[0]) || vm::list_count(call_.args[0]) > vm::packed_rows_min() ||
         !call_.fibril.host || !call_.fibril.host->may_pack(call_.fibril))
       return packer_ != nullptr;
-    Counted<Packer> packer(new Packer(call_.fibril, call_.types[0]->args[0], false));
+    words::Counted<Packer> packer(new Packer(call_.fibril, call_.types[0]->args[0], false));
     for (std::size_t i = 0; i < vm::list_count(call_.args[0]); ++i)
       if (!packer->table.add(vm::list_at(call_.args[0], i))) return false;
     packer_ = packer.get();
@@ -97,10 +97,10 @@ class Collection {
 // args: a reader's stream, and whether it reads CSV files whose columns are to be united.
 NativeStatus first_packer(NativeCall& call) {
   if (!call.args[1]) return done(call, vm::make_list(call.heap, true, 0));
-  Counted<Packer> packer(new Packer(call.fibril, call.types[0]->args[0], true));
-  if (auto* const reader = native_object<TableStream>(call.args[0])) {
+  words::Counted<Packer> packer(new Packer(call.fibril, call.types[0]->args[0], true));
+  if (auto* const reader = words::native_object<formats::TableStream>(call.args[0])) {
     reader->was_read_as_columns = true;
-    packer->reader = retained(*reader);
+    packer->reader = words::retained(*reader);
   }
   return done(call, list_with(call.heap, std::move(packer)));
 }
@@ -108,7 +108,7 @@ NativeStatus first_packer(NativeCall& call) {
 // The third argument is an item.
 NativeStatus collect_item(NativeCall& call) {
   constexpr std::size_t rows_between_reviews = 16;
-  if (vm::list_count(call.args[0]) + 1 == vm::packed_rows_min()) before_flow(call);
+  if (vm::list_count(call.args[0]) + 1 == vm::packed_rows_min()) words::before_flow(call);
   Collection items(call);
   if (Packer* const packer = items.packer()) {
     if (packer->unites_files)
@@ -166,13 +166,13 @@ NativeStatus finish_collection(NativeCall& call) {
 
 // args: an empty list for the items, and the flow. Returns the list of the packer, if the rows can stay on agents.
 NativeStatus persisting_packer(NativeCall& call) {
-  auto* const run = native_object<FlowRun>(call.args[1]);
-  Counted<Packer> packer(new Packer(call.fibril, call.types[0]->args[0], false));
-  packer->makes_segment = native_object<Mapper>(call.args[1]) && packer->mapper->is_asked_for_records();
+  auto* const run = words::native_object<FlowRun>(call.args[1]);
+  words::Counted<Packer> packer(new Packer(call.fibril, call.types[0]->args[0], false));
+  packer->makes_segment = words::native_object<Mapper>(call.args[1]) && packer->mapper->is_asked_for_records();
   if (run && run->stays_on_agents()) {
     packer->persisted.reset(new PersistedTable(call.types[0]->args[0]));
     run->offer_exchange(
-        std::bind_front(&PersistedTable::begin_exchange, std::shared_ptr(retained(*packer->persisted))));
+        std::bind_front(&PersistedTable::begin_exchange, std::shared_ptr(words::retained(*packer->persisted))));
   }
   const bool is_needed = packer->makes_segment || packer->persisted;
   return done(call, is_needed ? list_with(call.heap, std::move(packer)) : vm::make_list(call.heap, true, 0));
@@ -182,7 +182,8 @@ NativeStatus persisting_packer(NativeCall& call) {
 NativeStatus collect_segment(NativeCall& call) {
   if (Collection items(call); items.is_persisted()) {
     items.send_rows(0);
-    items.packer()->persisted->add(native_object<FlowRun>(call.args[2])->part_aside(), vm::list_count(call.args[0]));
+    items.packer()->persisted->add(words::native_object<FlowRun>(call.args[2])->part_aside(),
+                                   vm::list_count(call.args[0]));
   }
   return done(call, 0);
 }
@@ -233,40 +234,41 @@ NativeStatus pack_values(NativeCall& call) {
   return done(call, 0);
 }
 
-[[gnu::always_inline]] inline vm::FlatCell flattened(const Cell& cell) {
+[[gnu::always_inline]] inline vm::FlatCell flattened(const words::Cell& cell) {
   using enum vm::CellForm::Kind;
-  if (cell.state <= Cell::State::none) return {};
-  const auto format = static_cast<data::CellFormat>(cell.format & ~cell_with_origin);
-  if (cell.state == Cell::State::text)
+  if (cell.state <= words::Cell::State::none) return {};
+  const auto format = static_cast<data::CellFormat>(cell.format & ~words::cell_with_origin);
+  if (cell.state == words::Cell::State::text)
     return {
         {text, format != cell.format, format}, 0, cell.text, format != cell.format ? *cell.origin : std::string_view()};
-  const bool is_real = cell.state == Cell::State::real, is_spelt = data::keeps_text(format);
-  return {{is_real                              ? real
-           : cell.state == Cell::State::integer ? integer
-                                                : boolean,
+  const bool is_real = cell.state == words::Cell::State::real, is_spelt = data::keeps_text(format);
+  return {{is_real                                     ? real
+           : cell.state == words::Cell::State::integer ? integer
+                                                       : boolean,
            is_spelt, format},
           is_real ? vm::slot_of_float(cell.real) : static_cast<Slot>(cell.integer),
           {},
           is_spelt ? cell.text : std::string_view()};
 }
 
-[[gnu::flatten]] bool copy_cells(vm::Heap& heap, const ColumnBlock& block, std::size_t field,
+[[gnu::flatten]] bool copy_cells(vm::Heap& heap, const words::ColumnBlock& block, std::size_t field,
                                  std::span<const Slot> rows, ColumnPacker& to) {
   // The dates or times of a file all have the same form, so only the first needs a box.
   std::vector<Slot> moments;
-  const code::CellKind kind = dynamic_cast<const TableScan*>(&block) ? code::CellKind::other : block.guess(field).kind;
+  const code::CellKind kind =
+      dynamic_cast<const formats::TableScan*>(&block) ? code::CellKind::other : block.guess(field).kind;
   if (kind == code::CellKind::date || kind == code::CellKind::time) {
     moments.resize(block.row_count());
     block.write_words(field, {kind}, moments.data());
   }
   CellBatch batch(to);
-  Cell room;
+  words::Cell room;
   vm::FlatCell boxed;
   for (const Slot row : rows) {
     if (!moments.empty() && moments[row] != code::odd_word && boxed.form.kind >= vm::CellForm::Kind::date &&
         !boxed.form.has_note) {
       batch.next() = {boxed.form, moments[row]};
-    } else if (const Cell* const cell = block.find_cell(field, row, room)) {
+    } else if (const words::Cell* const cell = block.find_cell(field, row, room)) {
       vm::FlatCell& flat = batch.next();
       flat = flattened(*cell);
     } else {
@@ -282,11 +284,11 @@ NativeStatus pack_values(NativeCall& call) {
 // args: the packer, a block, the rows that it has taken from that, and for each column its field in the block, or -1.
 NativeStatus pack_block(NativeCall& call) {
   Packer& packer = *packer_in(call.args[0]);
-  const ColumnBlock& block = *std::bit_cast<const ColumnBlock*>(call.args[1]);
+  const words::ColumnBlock& block = *std::bit_cast<const words::ColumnBlock*>(call.args[1]);
   const std::span<const Slot> taken = take_all(call.args[2]);
   const std::vector<Slot> rows(taken.begin(), taken.end());
   const bool has_all = rows.size() == block.row_count() && std::ranges::adjacent_find(rows) == rows.end();
-  const auto* const scan = has_all ? dynamic_cast<const TableScan*>(&block) : nullptr;
+  const auto* const scan = has_all ? dynamic_cast<const formats::TableScan*>(&block) : nullptr;
   for (std::size_t i = 0; i < vm::list_count(call.args[3]); ++i) {
     const Slot field = vm::list_at(call.args[3], i);
     if (field == SIZE_MAX) continue;
@@ -294,7 +296,7 @@ NativeStatus pack_block(NativeCall& call) {
       packer.table.column(i).append(scan->column_of_block(field), rows.size());
     else if (block.is_blank(field))
       packer.table.column(i).add_nones(rows.size());
-    else if (spent(call, sizeof(Slot) * rows.size());
+    else if (words::spent(call, sizeof(Slot) * rows.size());
              !copy_cells(call.heap, block, field, rows, packer.table.column(i)))
       return packer.mapper->give_up();
   }
@@ -315,9 +317,9 @@ constexpr vm::NativeEntry packing_entries[] = {{"kept.start", first_packer},
                                                {"kept.addBlock", pack_block, 0, 0b100}};
 
 }  // namespace
-}  // namespace m31::words
+}  // namespace m31::dataflow
 
 namespace m31::vm {
 extern const NativeTable packing_natives;
-const NativeTable packing_natives = words::packing_entries;
+const NativeTable packing_natives = dataflow::packing_entries;
 }  // namespace m31::vm

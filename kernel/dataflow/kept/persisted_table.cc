@@ -10,7 +10,7 @@
 #include "kernel/vm/held.h"
 #include "kernel/vm/work.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 constexpr std::chrono::milliseconds uncancelled_wait{10};
@@ -44,13 +44,13 @@ vm::TableColumn repacked(const vm::TableColumn& column, std::size_t rows) {
 
 std::string part_of_table(const vm::ColumnTable& table) {
   if (table.row_count == 0) return {};
-  SegmentSummary summary{static_cast<std::uint32_t>(table.row_count), encode_shape(table)};
+  SegmentSummary summary{static_cast<std::uint32_t>(table.row_count), formats::encode_shape(table)};
   std::string parcel;
   for (std::size_t field = 0; field < table.columns.size(); ++field) {
     const vm::TableColumn column = repacked(table.columns[field], table.row_count);
-    write_segment_column(column, field, parcel);
+    formats::write_segment_column(column, field, parcel);
     summary.column_ends.push_back(parcel.size());
-    summary.key_kinds.push_back(key_kinds_of(*column.values));
+    summary.key_kinds.push_back(formats::key_kinds_of(*column.values));
   }
   return codec::encode(codec::encode(summary)) + parcel;
 }
@@ -62,7 +62,7 @@ bool PersistedTable::begin_exchange(FlowRun& flow, vm::Fibril& owner) {
     shuffle_ = shuffle_of_flow(flow, {{depot::Arrangement::Kind::rows}, "sys.persist", scratch});
   if (!shuffle_) return true;
   shuffle_->figures().activity = "persisting";
-  origin_ = retained(flow.origin());
+  origin_ = words::retained(flow.origin());
   agents_ = flow.repeatable().agents;
   return true;
 }
@@ -71,7 +71,7 @@ bool PersistedTable::begin_exchange(FlowRun& flow, vm::Fibril& owner) {
 void PersistedTable::add(std::string_view part, std::size_t loose_items) {
   if (part.empty()) return;
   auto summary = codec::decode<SegmentSummary>(codec::decode<std::string_view>(part_without_parcel(part)).value_or(""));
-  const std::optional<vm::ColumnTable> shape = summary ? decode_shape(summary->shape) : std::nullopt;
+  const std::optional<vm::ColumnTable> shape = summary ? formats::decode_shape(summary->shape) : std::nullopt;
   if (!summary || !shape || summary->column_ends.size() != shape->columns.size() ||
       shape->is_boxed != vm::is_boxed(item_) || (!shape->is_boxed && shape->row_type != item_))
     throw vm::RowsLost(undecodable_rows);
@@ -101,7 +101,7 @@ vm::Slot PersistedTable::finish(NativeCall& call) {
   last_ = {};
   shuffle_->figures().kept_rows = count;
   shuffle_->scratch().show_as_kept(call.fibril, *origin_);
-  const vm::Root handle(call.heap, vm::make_handle(call.heap, retained(*this).release()));
+  const vm::Root handle(call.heap, vm::make_handle(call.heap, words::retained(*this).release()));
   return vm::make_distant_list(call.heap, std::move(first_rows), count, handle);
 }
 
@@ -201,7 +201,7 @@ vm::ColumnTable PersistedTable::read(std::size_t segment, std::span<const std::u
   while (fields.empty() && wanted.size() < known.column_ends.size()) wanted.push_back(wanted.size());
   if (const std::lock_guard lock(mutex_); last_.segment == segment && std::ranges::includes(last_.fields, wanted))
     return last_.table;
-  const std::optional<vm::ColumnTable> table = read_segment(bytes_of(segment, wanted), *known.shape, wanted);
+  const std::optional<vm::ColumnTable> table = formats::read_segment(bytes_of(segment, wanted), *known.shape, wanted);
   if (!table || table->row_count != known.end_row - known.first_row) throw vm::RowsLost(undecodable_rows);
   const std::lock_guard lock(mutex_);
   last_ = {segment, std::move(wanted), *table};
@@ -229,11 +229,11 @@ vm::ColumnTable PersistedTable::fetch(std::size_t first, std::size_t count, std:
   return all;
 }
 
-RowStream* PersistedTable::scan() {
+words::RowStream* PersistedTable::scan() {
   make_whole();
   const std::lock_guard lock(mutex_);
-  Counted<vm::ChunkSource> files(agents_->source_for(parcels_));
-  return TableScan::open(new SegmentSource(*this, std::move(files)), *segments_[0].shape, key_kinds_);
+  words::Counted<vm::ChunkSource> files(agents_->source_for(parcels_));
+  return formats::TableScan::open(new SegmentSource(*this, std::move(files)), *segments_[0].shape, key_kinds_);
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -9,7 +9,7 @@
 #include "kernel/dataflow/exchange/split_repeater.h"
 #include "kernel/vm/packed_list.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 // Returns a summary and a parcel (parcels.h). Equal rows give equal bytes, so that a repetition can be checked.
 std::string part_of_table(const vm::ColumnTable& table);
@@ -32,7 +32,7 @@ class PersistedTable final : public DistantTable, public vm::DistantRows {
 
   // ---- afterwards
   vm::ColumnTable fetch(std::size_t first, std::size_t count, std::span<const std::uint32_t> fields) override;
-  RowStream* scan();                                                                         // It has one count.
+  words::RowStream* scan();                                                                  // It has one count.
   std::string lookup_for(std::size_t segment, std::span<const std::uint32_t> fields) const;  // It does not block.
   // The second makes no lost segment again. It is for the threads of mappers, which that would need.
   std::string bytes_of(std::size_t segment, std::span<const std::uint32_t> fields);
@@ -66,7 +66,7 @@ class PersistedTable final : public DistantTable, public vm::DistantRows {
   std::vector<Segment> segments_;
   std::vector<unsigned> key_kinds_;
   std::shared_ptr<vm::MapperProxies> agents_;
-  Counted<vm::ChunkSource> origin_;
+  words::Counted<vm::ChunkSource> origin_;
 
   std::timed_mutex exchange_mutex_;  // It guards the next two, and is held while lost segments are made again.
   std::shared_ptr<Shuffle> shuffle_;
@@ -78,4 +78,4 @@ class PersistedTable final : public DistantTable, public vm::DistantRows {
   Fetched last_;  // A loop asks for a few rows at a time.
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

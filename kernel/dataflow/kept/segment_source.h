@@ -7,12 +7,12 @@
 #include "kernel/formats/segments/table_scan.h"
 #include "kernel/vm/layout.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
-class SegmentSource final : public CountedSource<vm::DivisibleSource>, public SegmentFields {
+class SegmentSource final : public words::CountedSource<vm::DivisibleSource>, public formats::SegmentFields {
  public:
-  SegmentSource(PersistedTable& table, Counted<vm::ChunkSource> files)
-      : table_(retained(table)), files_(std::move(files)) {}
+  SegmentSource(PersistedTable& table, words::Counted<vm::ChunkSource> files)
+      : table_(words::retained(table)), files_(std::move(files)) {}
 
   void fetch_only(std::vector<std::uint32_t> fields) override { fields_ = std::move(fields); }
   State poll(vm::Fibril& fibril) override {
@@ -35,7 +35,7 @@ class SegmentSource final : public CountedSource<vm::DivisibleSource>, public Se
     const auto fetch = [table = table_, fields = fields_, is_mapper = wake != nullptr](std::size_t segment) {
       return is_mapper ? table->bytes_unless_lost(segment, fields) : table->bytes_of(segment, fields);
     };
-    return new SegmentReader(fetch, range.first, range.end);
+    return new formats::SegmentReader(fetch, range.first, range.end);
   }
   std::string request_for(const vm::RowRange& range) const override {
     std::vector<std::string> lookups;
@@ -47,10 +47,10 @@ class SegmentSource final : public CountedSource<vm::DivisibleSource>, public Se
 
  private:
   const std::shared_ptr<PersistedTable> table_;
-  const Counted<vm::ChunkSource> files_;
+  const words::Counted<vm::ChunkSource> files_;
   std::vector<std::uint32_t> fields_;
-  Counted<vm::ChunkSource> whole_;
+  words::Counted<vm::ChunkSource> whole_;
   bool is_divided_ = false;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

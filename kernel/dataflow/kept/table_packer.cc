@@ -6,7 +6,7 @@
 #include "kernel/vm/table_schema.h"
 #include "kernel/vm/work.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 const types::Type* record_of_cells(std::span<const std::string_view> names) {
   return types::record_of(names, std::vector(names.size(), types::basic(types::TypeKind::any)));
@@ -93,4 +93,4 @@ std::optional<vm::ColumnTable> table_for(const types::Type* item, vm::Slot list)
   return packer.count() > 0 ? std::optional(std::move(packer).finish()) : std::nullopt;
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

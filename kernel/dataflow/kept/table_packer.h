@@ -6,7 +6,7 @@
 #include "kernel/dataflow/kept/column_packer.h"
 #include "kernel/vm/held.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class TablePacker {
  public:
@@ -44,4 +44,4 @@ class TablePacker {
 std::optional<vm::ColumnTable> table_for(const types::Type* item, vm::Slot list);
 const types::Type* record_of_cells(std::span<const std::string_view> names);
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -6,7 +6,7 @@
 #include "kernel/dataflow/kept/table_packer.h"
 #include "kernel/vm/work.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 // Returns the type that has Any where one of the two has None and the other has Any, or null if they differ otherwise.
@@ -58,4 +58,4 @@ std::optional<vm::ColumnTable> sum_of_tables(const types::Type* item, vm::Column
   return sum;
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

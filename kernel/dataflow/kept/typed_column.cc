@@ -6,7 +6,7 @@
 #include "kernel/formats/columns/typed_cells.h"
 #include "kernel/vm/work.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 using vm::CellForm;
@@ -63,7 +63,7 @@ std::optional<TableColumn> as_plain_numbers(const TableColumn& column) {
 // Returns whether all strings were converted. The call then has the cells.
 bool try_converting(vm::NativeCall& call, const vm::ColumnTable& cells) {
   call.args[0] = cells.make_list(call.heap);
-  convert_by_cells(call);
+  formats::convert_by_cells(call);
   const auto is_string = [](vm::Slot cell) { return vm::held(cell).type->kind == types::TypeKind::string; };
   return std::none_of(vm::items_of(call.args[0]), vm::items_of(call.args[0]) + cells.row_count, is_string);
 }
@@ -99,9 +99,9 @@ std::optional<TableColumn> typed_column(vm::NativeCall& call, vm::ColumnTable ce
     if (const auto distinct = table_for(any, call.args[0]))
       return with_values(column, [&](std::uint32_t value) { return distinct->columns[0].at(value); });
   call.args[0] = cells.make_list(call.heap);
-  convert_by_cells(call);
+  formats::convert_by_cells(call);
   const auto all = table_for(any, call.args[0]);
   return all ? std::optional(all->columns[0]) : std::nullopt;
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -8,7 +8,7 @@
 #include "kernel/vm/key_rules.h"
 #include "kernel/vm/spelt_number.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 using types::TypeKind;
@@ -58,4 +58,4 @@ ExactNumber ExactNumber::of(vm::Held number) {
   return {static_cast<std::int64_t>(real), real - std::trunc(real)};
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

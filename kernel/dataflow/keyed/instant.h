@@ -6,7 +6,7 @@
 
 #include "kernel/vm/held.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 // Only instants of one kind can be compared. The library passes these as Ints.
 enum class InstantKind : std::int8_t { unfit = -1, missing, number, moment, duration };
@@ -27,4 +27,4 @@ struct ExactNumber {
   auto operator<=>(const ExactNumber&) const = default;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

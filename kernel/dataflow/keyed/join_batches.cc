@@ -16,7 +16,7 @@
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 using types::TypeKind;
@@ -228,4 +228,4 @@ Slot bytes_of_words(vm::Heap& heap, std::span<const Slot> words) {
   return vm::make_string(heap, data::Text({reinterpret_cast<const char*>(words.data()), words.size_bytes()}), true);
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -10,7 +10,7 @@
 #include "kernel/dataflow/keyed/join_keys.h"
 #include "kernel/dataflow/keyed/packed_values.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 struct RowHead {
   std::uint64_t size : 24, key_size : 8;  // These count words, without the head.
@@ -47,4 +47,4 @@ bool pack_batches_of_rows(vm::Fibril& fibril, const types::Type* batch_type, Slo
 
 Slot bytes_of_words(vm::Heap& heap, std::span<const Slot> words);
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

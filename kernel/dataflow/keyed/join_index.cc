@@ -13,7 +13,7 @@
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 // A row is known by its offset in words. A slot is 0 if it is free, and otherwise has some bits of a hash and a cursor.
@@ -32,8 +32,8 @@ constexpr std::size_t joined_row_bytes = 256, short_row_words = 8;
 
 std::size_t word_count_of(Slot bytes) { return vm::text_of(bytes).size() / sizeof(Slot); }
 const char* address_in(Slot bytes, std::size_t word) { return vm::text_of(bytes).data() + word * sizeof(Slot); }
-Slot word_in(Slot bytes, std::size_t word) { return load64(address_in(bytes, word)); }
-RowHead head_at(const char* row) { return std::bit_cast<RowHead>(load64(row)); }
+Slot word_in(Slot bytes, std::size_t word) { return words::load64(address_in(bytes, word)); }
+RowHead head_at(const char* row) { return std::bit_cast<RowHead>(words::load64(row)); }
 
 // These take the bits of a hash that a RowSummary has. The number of slots is a power of two.
 Slot slot_tag_of(std::uint64_t hash) { return (hash | 1) << cursor_bits; }
@@ -58,7 +58,7 @@ data::Text room_for_words(std::size_t count) {
 [[gnu::always_inline]] inline bool has_key_words(const char* row, std::span<const Slot> key) {
   if (head_at(row).key_size != key.size()) return false;
   Slot difference = 0;
-  for (std::size_t i = 0; i < key.size(); ++i) difference |= load64(row + (1 + i) * sizeof(Slot)) ^ key[i];
+  for (std::size_t i = 0; i < key.size(); ++i) difference |= words::load64(row + (1 + i) * sizeof(Slot)) ^ key[i];
   return difference == 0;
 }
 
@@ -451,4 +451,4 @@ Slot JoinIndex::all_keys() {
   return keys.get();
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

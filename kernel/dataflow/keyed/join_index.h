@@ -7,7 +7,7 @@
 
 #include "kernel/dataflow/keyed/join_batches.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 // These are the fields of a rows._Join. All but the facts are replaced in place, since the segments of a flow continue
 // the same join.
@@ -85,4 +85,4 @@ class JoinIndex {
   const Slot& table_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

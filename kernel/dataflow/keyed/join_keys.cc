@@ -10,7 +10,7 @@
 #include "kernel/vm/spelt_number.h"
 #include "kernel/vm/value_ops.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 using types::TypeKind;
@@ -249,4 +249,4 @@ std::uint64_t types_of_join_key(Slot key) {
   return mixed;
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

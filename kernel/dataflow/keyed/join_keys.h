@@ -7,7 +7,7 @@
 
 #include "kernel/vm/key_rules.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 // How the parts of keys are compared, once both tables are known. Each part has a bit.
 struct KeyKinds {
@@ -35,4 +35,4 @@ std::uint64_t hash_of_join_key(vm::Slot key);
 // Keys with the same result have the same types in the same places.
 std::uint64_t types_of_join_key(vm::Slot key);
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

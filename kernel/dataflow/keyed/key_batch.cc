@@ -4,7 +4,7 @@
 
 #include "kernel/vm/short_text.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 // Equal signatures mean equal cells. Longer strings only have the same signature if they have the same address.
@@ -51,4 +51,4 @@ std::span<const std::uint32_t> KeyBatch::first_equal_rows() const {
   return firsts;
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -15,7 +15,7 @@
 #include "kernel/dataflow/keyed/word_lists.h"
 #include "kernel/vm/native.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class KeyBatch {
  public:
@@ -92,4 +92,4 @@ class KeyBatch {
   std::array<vm::Slot, code::key_parts_max> parts_{};
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

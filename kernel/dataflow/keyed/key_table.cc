@@ -10,7 +10,7 @@
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 constexpr std::size_t entry_head_words = 2, key_slots_min = 16, sampled_keys = 3;
@@ -364,4 +364,4 @@ void KeyTable::adopt(KeyTable& part, const Slot& numbers) {
   note_facts(part.fields().has_strings != 0, part.fields().has_text_forms != 0, part.fields().needs_order != 0);
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -8,7 +8,7 @@
 #include "kernel/dataflow/keyed/packed_values.h"
 #include "kernel/vm/cell_box.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class KeyBatch;
 
@@ -100,4 +100,4 @@ class KeyTable {
   bool is_match_loose_ = false;  // An earlier table might have had another key for the one that was found last.
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

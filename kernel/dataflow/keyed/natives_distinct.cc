@@ -12,7 +12,7 @@
 #include "kernel/vm/ops.h"
 #include "kernel/vm/work.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 constexpr std::size_t distinct_value_work_bytes = 256, usual_distinct_values = 16;
@@ -173,9 +173,9 @@ constexpr vm::NativeEntry distinct_entries[] = {
     {"distinct.count", count_distinct_values}};
 
 }  // namespace
-}  // namespace m31::words
+}  // namespace m31::dataflow
 
 namespace m31::vm {
 extern const NativeTable distinct_natives;
-const NativeTable distinct_natives = words::distinct_entries;
+const NativeTable distinct_natives = dataflow::distinct_entries;
 }  // namespace m31::vm

@@ -17,7 +17,7 @@
 #include "kernel/vm/reachable_bytes.h"
 #include "kernel/vm/value_ops.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 constexpr JoinIndex::Cursor needs_look = -2;
@@ -374,9 +374,9 @@ constexpr vm::NativeEntry join_entries[] = {{"join.pack", pack_join_rows, 0, 1},
                                             {"join.cell", cell_of_join, 0, 0, vm::for_all_types<fast_cell_of_join>}};
 
 }  // namespace
-}  // namespace m31::words
+}  // namespace m31::dataflow
 
 namespace m31::vm {
 extern const NativeTable join_natives;
-const NativeTable join_natives = words::join_entries;
+const NativeTable join_natives = dataflow::join_entries;
 }  // namespace m31::vm

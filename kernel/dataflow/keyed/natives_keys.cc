@@ -10,7 +10,7 @@
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 constexpr std::size_t entry_work_bytes = 256;
@@ -167,9 +167,9 @@ constexpr vm::NativeEntry keys_entries[] = {{"keys.likelyBest", likely_best_pair
                                             {"keys.toMap", keys_to_map}};
 
 }  // namespace
-}  // namespace m31::words
+}  // namespace m31::dataflow
 
 namespace m31::vm {
 extern const NativeTable keys_natives;
-const NativeTable keys_natives = words::keys_entries;
+const NativeTable keys_natives = dataflow::keys_entries;
 }  // namespace m31::vm

@@ -12,7 +12,7 @@
 #include "kernel/vm/key_rules.h"
 #include "kernel/vm/value_ops.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 using types::TypeKind;
@@ -177,9 +177,9 @@ constexpr vm::NativeEntry leader_entries[] = {
     {"groups.markKind", mark_kind}};
 
 }  // namespace
-}  // namespace m31::words
+}  // namespace m31::dataflow
 
 namespace m31::vm {
 extern const NativeTable leader_natives;
-const NativeTable leader_natives = words::leader_entries;
+const NativeTable leader_natives = dataflow::leader_entries;
 }  // namespace m31::vm

@@ -11,7 +11,7 @@
 #include "kernel/vm/key_rules.h"
 #include "kernel/vm/raise.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 std::optional<data::SpeltMoment> date_spelt_by(std::string_view text) {
@@ -40,7 +40,7 @@ enum class Spelling : std::uint8_t { text, gap, plain_amount, other_amount, padd
 Spelling spelling_of_clock(std::string_view text, std::size_t hour_digits) {
   std::string_view rest = text.substr(hour_digits);
   while (rest.starts_with(':') && leading_digits(rest.substr(1)) == 2) rest.remove_prefix(3);
-  const std::string half = lower(without_blanks(rest));
+  const std::string half = words::lower(without_blanks(rest));
   if (rest.size() + hour_digits == text.size() || (!half.empty() && half != "am" && half != "pm"))
     return Spelling::text;
   return hour_digits == 2 && half.empty() ? Spelling::padded_clock : Spelling::other_clock;
@@ -104,7 +104,7 @@ void OrderCheck::Quantities::add(vm::Slot cell) {
 
 std::string OrderCheck::Quantities::fault() const {
   if (has_text || !(is_misordered || (has_amounts && has_numbers))) return {};
-  const bool has_half = lower(example).ends_with('m');
+  const bool has_half = words::lower(example).ends_with('m');
   const std::string advice =
       has_amounts ? R"*(add `| typed` to read them as numbers, or order by "\(x)" if they are text)*"
                   : fmt::format(R"(order by `time.parseAs(x, "{}:%M{}{}")`)", has_half ? "%I" : "%H",
@@ -212,4 +212,4 @@ bool OrderCheck::accepts(vm::Fibril& fibril, const types::Type* type, std::span<
   return check.finish(fibril);
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

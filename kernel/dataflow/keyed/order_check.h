@@ -10,7 +10,7 @@
 
 #include "kernel/vm/held.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 // Returns whether it is a string whose order may be that of an amount or a time of day.
 bool spells_quantity(vm::Slot boxed);
@@ -70,4 +70,4 @@ class OrderCheck {
   std::vector<Part> parts_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -12,7 +12,7 @@
 #include "kernel/vm/ops.h"
 #include "kernel/vm/value_ops.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 using types::Type;
@@ -319,4 +319,4 @@ Slot ValueUnpacker::next(const Type* type) {
   return record.get();
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

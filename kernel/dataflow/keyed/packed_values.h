@@ -15,7 +15,7 @@
 #include "kernel/vm/held.h"
 #include "kernel/vm/short_text.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 using vm::Slot;
 
@@ -103,4 +103,4 @@ class ValueUnpacker {
   const vm::Root unpacked_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

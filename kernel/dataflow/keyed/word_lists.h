@@ -7,7 +7,7 @@
 
 #include "kernel/vm/layout.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 // Makes a record and all its parts safe to change in place. REQUIRES: `record` is a root. May collect.
 inline void own_with_fields(vm::Heap& heap, vm::Slot& record, std::uint32_t first, std::uint32_t end) {
@@ -42,4 +42,4 @@ inline std::span<const vm::Slot> take_all(vm::Slot list) {
   return {vm::items_of(list), std::exchange(vm::as<vm::List>(list)->count, 0)};
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -5,7 +5,7 @@
 #include "kernel/data/codec.h"
 #include "kernel/formats/saving/row_fields.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 constexpr unsigned expiries_per_part_max = 5;
@@ -19,7 +19,7 @@ NativeStatus await_unchanged(NativeCall& call, Shuffle& stage, bool may_get_stuc
 
 }  // namespace
 
-std::string take_parcel_of_rows(RowEncoder& encoder) {
+std::string take_parcel_of_rows(formats::RowEncoder& encoder) {
   std::string part;
   if (encoder.size_bytes() == 0) return part;
   data::write_sized({}, part);
@@ -27,11 +27,11 @@ std::string take_parcel_of_rows(RowEncoder& encoder) {
   return part;
 }
 
-bool add_encoded_rows(RowEncoder& encoder, std::string_view part) {
-  const std::optional<SavedPart> decoded = codec::decode<SavedPart>(part);
+bool add_encoded_rows(formats::RowEncoder& encoder, std::string_view part) {
+  const std::optional<formats::SavedPart> decoded = codec::decode<formats::SavedPart>(part);
   try {
     if (decoded) encoder.add(*decoded);
-  } catch (const UnsavableRow&) {
+  } catch (const formats::UnsavableRow&) {
     return false;
   }
   return decoded.has_value();
@@ -47,7 +47,7 @@ ExchangedSave::ExchangedSave(const std::shared_ptr<Shuffle>& sorted, std::string
   for (std::uint64_t i = 0; i < sorted_->end_input(plan_->part_bytes); ++i) sorted_->add_work({{i, i + 1}});
 }
 
-NativeStatus ExchangedSave::await_encoding(NativeCall& call, RowEncoder& encoder) {
+NativeStatus ExchangedSave::await_encoding(NativeCall& call, formats::RowEncoder& encoder) {
   sorted_->show_progress(call.fibril, answers_.size(), sorted_->end_input(plan_->part_bytes));
   if (const NativeStatus status = await_unchanged(call, *sorted_, true); status != NativeStatus::done) return status;
   std::optional<Shuffle::Result> result = sorted_->take_result();
@@ -63,7 +63,7 @@ NativeStatus ExchangedSave::await_encoding(NativeCall& call, RowEncoder& encoder
   return NativeStatus::again;
 }
 
-NativeStatus ExchangedSave::add(NativeCall& call, RowEncoder& encoder) {
+NativeStatus ExchangedSave::add(NativeCall& call, formats::RowEncoder& encoder) {
   if (const NativeStatus status = rows_->make_room(call); status != NativeStatus::done) return status;
   rows_->add(take_parcel_of_rows(encoder));
   return done(call, 1);
@@ -87,14 +87,14 @@ void ExchangedSave::plan_parts() {
   }
 }
 
-void ExchangedSave::start_writing(const RowEncoder& encoder) {
-  WritingJob job{plan_->terms};
+void ExchangedSave::start_writing(const formats::RowEncoder& encoder) {
+  formats::WritingJob job{plan_->terms};
   encoder.write_to(job.encoder);
   rows_->assign(codec::encode(job));
   for (std::size_t i = 0; i < plan_->permits.size(); ++i) rows_->add_work({parts_[i].parcels}, parts_[i].near);
 }
 
-NativeStatus ExchangedSave::write(NativeCall& call, const RowEncoder& encoder) {
+NativeStatus ExchangedSave::write(NativeCall& call, const formats::RowEncoder& encoder) {
   if (parts_.empty()) return done(call, 1);
   if (!std::exchange(is_writing_, true)) start_writing(encoder);
   for (std::size_t i = 0; i < plan_->permits.size(); ++i)
@@ -128,7 +128,7 @@ NativeStatus ExchangedSave::leave_to_host(NativeCall& call) {
   return done(call, 0);
 }
 
-NativeStatus ExchangedSave::fetch(NativeCall& call, RowEncoder& encoder) {
+NativeStatus ExchangedSave::fetch(NativeCall& call, formats::RowEncoder& encoder) {
   if (const NativeStatus status = await_unchanged(call, *rows_, false); status != NativeStatus::done) return status;
   const std::optional<Shuffle::Result> result = rows_->take_result();
   if (!result) return done(call, 0);
@@ -138,4 +138,4 @@ NativeStatus ExchangedSave::fetch(NativeCall& call, RowEncoder& encoder) {
              : rows_->raise(call, "an agent returned rows that cannot be decoded");
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -7,16 +7,16 @@
 #include "kernel/formats/saving/row_encoder.h"
 #include "kernel/words/streams/native_state.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 // Returns the encoder's rows as a part with a parcel (parcels.h).
-std::string take_parcel_of_rows(RowEncoder& encoder);
+std::string take_parcel_of_rows(formats::RowEncoder& encoder);
 // Adds an encoded SavedPart, and returns false if it is malformed or does not fit the earlier ones.
-bool add_encoded_rows(RowEncoder& encoder, std::string_view part);
+bool add_encoded_rows(formats::RowEncoder& encoder, std::string_view part);
 
 class ExchangedSave {
  public:
-  using Plan = PartsElsewhere::Plan;
+  using Plan = formats::PartsElsewhere::Plan;
   static Shuffle::Purpose purpose(std::string function, std::shared_ptr<vm::Scratch> scratch) {
     return {{depot::Arrangement::Kind::rows}, std::move(function), std::move(scratch)};
   }
@@ -27,14 +27,15 @@ class ExchangedSave {
                 std::shared_ptr<Plan> plan);
 
   // The result of each native function says whether it has succeeded.
-  NativeStatus await_encoding(NativeCall& call, RowEncoder& encoder);  // After a failure, the sort can still be read.
-  NativeStatus add(NativeCall& call, RowEncoder& encoder);
+  NativeStatus await_encoding(NativeCall& call,
+                              formats::RowEncoder& encoder);  // After a failure, the sort can still be read.
+  NativeStatus add(NativeCall& call, formats::RowEncoder& encoder);
   void plan_parts();
   // With the result `needs_permits`, the host has to make them again before the next call.
   static constexpr vm::Slot needs_permits = 2;
-  NativeStatus write(NativeCall& call, const RowEncoder& encoder);  // REQUIRES: the host has made the permits.
+  NativeStatus write(NativeCall& call, const formats::RowEncoder& encoder);  // REQUIRES: the host has made the permits.
   // After that has failed, this adds the next rows to the encoder. It fails at the end.
-  NativeStatus fetch(NativeCall& call, RowEncoder& encoder);
+  NativeStatus fetch(NativeCall& call, formats::RowEncoder& encoder);
 
  private:
   struct Part {
@@ -42,7 +43,7 @@ class ExchangedSave {
     std::optional<vm::DepotId> near;
     unsigned expiries = 0;
   };
-  void start_writing(const RowEncoder& encoder);
+  void start_writing(const formats::RowEncoder& encoder);
   NativeStatus repeat_part(NativeCall& call, KeySpan parcels);
   NativeStatus leave_to_host(NativeCall& call);
 
@@ -55,4 +56,4 @@ class ExchangedSave {
   bool is_writing_ = false;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

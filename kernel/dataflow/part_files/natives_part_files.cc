@@ -6,49 +6,50 @@
 #include "kernel/formats/saving/saver.h"
 #include "kernel/words/streams/run_report.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
-Saver& saver_of(const NativeCall& call) { return *native_object<Saver>(call.args[0]); }
+formats::Saver& saver_of(const NativeCall& call) { return *words::native_object<formats::Saver>(call.args[0]); }
 
 // Returns null if only the host can write the file in this list.
 std::shared_ptr<ExchangedSave::Plan> plan_of_file(Slot list) {
-  const auto* const file = vm::list_count(list) > 0 ? native_object<PartsElsewhere>(vm::list_at(list, 0)) : nullptr;
+  const auto* const file =
+      vm::list_count(list) > 0 ? words::native_object<formats::PartsElsewhere>(vm::list_at(list, 0)) : nullptr;
   return file && file->plan->part_bytes > 0 ? file->plan : nullptr;
 }
 
 NativeStatus review_save(NativeCall& call) {
   const auto plan = plan_of_file(call.args[1]);
-  auto* const flow = native_object<FlowRun>(call.args[2]);
+  auto* const flow = words::native_object<FlowRun>(call.args[2]);
   const auto scratch =
       plan && flow && flow->may_get_depots(call.fibril) ? call.fibril.host->scratch(call.fibril) : nullptr;
   auto rows = scratch ? shuffle_of_flow(*flow, ExchangedSave::purpose(saver_of(call).name, scratch)) : nullptr;
   if (!rows) return done(call, 0);
-  if (RunReport* const report = RunReport::of(call.fibril)) report->add(scratch);
+  if (words::RunReport* const report = words::RunReport::of(call.fibril)) report->add(scratch);
   saver_of(call).exchanged = std::make_shared<ExchangedSave>(std::move(rows), plan);
   return done(call, 0);
 }
 
 NativeStatus leave_saved_rows(NativeCall& call) {
-  Saver& saver = saver_of(call);
+  formats::Saver& saver = saver_of(call);
   return saver.exchanged ? saver.exchanged->add(call, saver.encoder) : done(call, 0);
 }
 
 NativeStatus is_sorted_in_depots(NativeCall& call) {
-  auto* const sorter = native_object<StreamSorter>(call.args[1]);
+  auto* const sorter = words::native_object<StreamSorter>(call.args[1]);
   if (!sorter || !sorter->unread_shuffle() || saver_of(call).encoder.computes_keys()) return done(call, 0);
   const NativeStatus status = sorter->pass_block_on(call);
   return status == NativeStatus::done ? done(call, 1) : status;
 }
 
 NativeStatus encode_sorted_rows(NativeCall& call) {
-  Saver& saver = saver_of(call);
+  formats::Saver& saver = saver_of(call);
   if (!saver.exchanged) {
     const auto plan = plan_of_file(call.args[1]);
     const auto scratch = plan ? call.fibril.host->scratch(call.fibril) : nullptr;
     if (!scratch) return done(call, 0);
-    if (RunReport* const report = RunReport::of(call.fibril)) report->add(scratch);
-    const StreamSorter& sorter = *native_object<StreamSorter>(call.args[2]);
+    if (words::RunReport* const report = words::RunReport::of(call.fibril)) report->add(scratch);
+    const StreamSorter& sorter = *words::native_object<StreamSorter>(call.args[2]);
     SortedRowsJob job{sorter.records().encode()};
     saver.encoder.write_to(job.encoder);
     saver.exchanged = std::make_shared<ExchangedSave>(sorter.unread_shuffle(), codec::encode(job),
@@ -78,9 +79,9 @@ constexpr vm::NativeEntry part_file_entries[] = {
     {"parts.fetch", fetch_saved_rows},    {"parts.close", close_saver}};
 
 }  // namespace
-}  // namespace m31::words
+}  // namespace m31::dataflow
 
 namespace m31::vm {
 extern const NativeTable part_file_natives;
-const NativeTable part_file_natives = words::part_file_entries;
+const NativeTable part_file_natives = dataflow::part_file_entries;
 }  // namespace m31::vm

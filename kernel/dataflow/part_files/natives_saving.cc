@@ -17,7 +17,7 @@
 #include "kernel/words/streams/folder_keys.h"
 #include "kernel/words/streams/record_stream.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 // The fields of rows._Saving.
@@ -36,21 +36,24 @@ data::FormulaGuard guard_of_saving(vm::Slot saving) {
   return data::formula_guard_of(given.type->kind == types::TypeKind::boolean, given.value != 0);
 }
 
-SaveFormat format_for(std::string_view path, std::string_view named, bool is_for_spreadsheet, const types::Type* row) {
-  const FileKind kind = FileKind::of(named.empty() ? path : "." + std::string(named));
-  if (!named.empty() && named != "lines" && (kind.format == SaveFormat::lines || named.contains('.')))
-    throw UnsavableRow{
+formats::SaveFormat format_for(std::string_view path, std::string_view named, bool is_for_spreadsheet,
+                               const types::Type* row) {
+  const formats::FileKind kind = formats::FileKind::of(named.empty() ? path : "." + std::string(named));
+  if (!named.empty() && named != "lines" && (kind.format == formats::SaveFormat::lines || named.contains('.')))
+    throw formats::UnsavableRow{
         fmt::format(R"(there is no format `{}`; use "lines", "csv", "tsv", "jsonl", "json" or "parquet")", named)};
-  if (named.empty() && lower(path).ends_with(".xlsx"))
-    throw UnsavableRow{"a workbook cannot be written row by row; use `host.write(path, toXlsx(rows))`"};
-  if (kind.format == SaveFormat::parquet && FileKind::of(path).compression != data::FileCompression::none)
-    throw UnsavableRow{
+  if (named.empty() && words::lower(path).ends_with(".xlsx"))
+    throw formats::UnsavableRow{"a workbook cannot be written row by row; use `host.write(path, toXlsx(rows))`"};
+  if (kind.format == formats::SaveFormat::parquet &&
+      formats::FileKind::of(path).compression != data::FileCompression::none)
+    throw formats::UnsavableRow{
         "a Parquet file is compressed inside, and could not be read in another wrapping; end its name in .parquet"};
-  if (is_for_spreadsheet && !is_table_format(kind.format))
-    throw UnsavableRow{"`spreadsheet: True` only applies to CSV and TSV; end the name of the file in .csv or .tsv"};
+  if (is_for_spreadsheet && !formats::is_table_format(kind.format))
+    throw formats::UnsavableRow{
+        "`spreadsheet: True` only applies to CSV and TSV; end the name of the file in .csv or .tsv"};
   // Strings are usually the lines of another file in that format.
   const bool are_lines = row->kind == types::TypeKind::string && named.empty() && !is_for_spreadsheet;
-  return are_lines && kind.format != SaveFormat::parquet ? SaveFormat::lines : kind.format;
+  return are_lines && kind.format != formats::SaveFormat::parquet ? formats::SaveFormat::lines : kind.format;
 }
 
 // args: a rows._Saving, an empty list of rows, and an empty list of keys.
@@ -62,13 +65,13 @@ NativeStatus start_saving(NativeCall& call) {
   try {
     const data::FormulaGuard guard = guard_of_saving(call.args[0]);
     const bool is_for_spreadsheet = guard == data::FormulaGuard::wide;
-    RowEncoder encoder(format_for(vm::text_of(field(path_field)), vm::text_of(field(format_field)), is_for_spreadsheet,
-                                  call.types[1]->args[0]),
-                       guard, RowKeys(std::move(names), call.types[2]->args[0]));
+    formats::RowEncoder encoder(format_for(vm::text_of(field(path_field)), vm::text_of(field(format_field)),
+                                           is_for_spreadsheet, call.types[1]->args[0]),
+                                guard, formats::RowKeys(std::move(names), call.types[2]->args[0]));
     if (field(is_map_field) != 0) encoder.name_entries();
     const bool is_in_mapper = dynamic_cast<Mapper*>(call.fibril.host) != nullptr;
-    return done(call, vm::make_handle(call.heap, new Saver(name, is_in_mapper, std::move(encoder))));
-  } catch (const UnsavableRow& refusal) {
+    return done(call, vm::make_handle(call.heap, new formats::Saver(name, is_in_mapper, std::move(encoder))));
+  } catch (const formats::UnsavableRow& refusal) {
     return call.raise(ErrorKind::value_error, name + ": " + refusal.reason);
   }
 }
@@ -76,14 +79,14 @@ NativeStatus start_saving(NativeCall& call) {
 // The first argument is a list of one Saver. The result says whether it is time to write a part.
 template <class Change>
 NativeStatus change_saver(NativeCall& call, Change change) {
-  Saver& saver = *native_object<Saver>(call.args[0]);
+  formats::Saver& saver = *words::native_object<formats::Saver>(call.args[0]);
   const std::size_t before = saver.encoder.size_bytes();
   try {
     change(saver.encoder);
-  } catch (const UnsavableRow& refusal) {
+  } catch (const formats::UnsavableRow& refusal) {
     return call.raise(ErrorKind::value_error, saver.name + ": " + refusal.reason);
   }
-  spent(call, saver.encoder.size_bytes() - before);
+  words::spent(call, saver.encoder.size_bytes() - before);
   if (saver.is_in_mapper && saver.encoder.size_bytes() > Mapper::items_bytes_max)
     return call.raise(ErrorKind::limit_exceeded, "only the owner can write this split");
   return done(call, !saver.is_in_mapper && saver.encoder.is_full());
@@ -95,14 +98,14 @@ constexpr char array_as_row[] =
 
 // args: an Any that is written as a row.
 NativeStatus check_written_row(NativeCall& call) {
-  return is_array_of_objects(call.args[0]) ? call.raise(ErrorKind::value_error, array_as_row) : done(call, 0);
+  return formats::is_array_of_objects(call.args[0]) ? call.raise(ErrorKind::value_error, array_as_row) : done(call, 0);
 }
 
 // args: the saver, a row, and its key.
 NativeStatus save_row(NativeCall& call) {
-  return change_saver(call, [&](RowEncoder& encoder) {
-    if (encoder.has_columns() && vm::is_boxed(call.types[1]) && is_array_of_objects(call.args[1]))
-      throw UnsavableRow{array_as_row};
+  return change_saver(call, [&](formats::RowEncoder& encoder) {
+    if (encoder.has_columns() && vm::is_boxed(call.types[1]) && formats::is_array_of_objects(call.args[1]))
+      throw formats::UnsavableRow{array_as_row};
     encoder.add({call.types[1], call.args[1]}, {call.types[2], call.args[2]});
   });
 }
@@ -110,7 +113,7 @@ NativeStatus save_row(NativeCall& call) {
 // The next three are for a typed loop (kernel/code/typed/packing_operator.cc). args: the saver, and the first row.
 NativeStatus expect_saved_columns(NativeCall& call) {
   bool takes_columns = false;
-  const NativeStatus status = change_saver(call, [&](RowEncoder& encoder) {
+  const NativeStatus status = change_saver(call, [&](formats::RowEncoder& encoder) {
     takes_columns = encoder.expect_columns({call.types[1], call.args[1]});
   });
   return status == NativeStatus::done ? done(call, takes_columns) : status;
@@ -119,7 +122,7 @@ NativeStatus expect_saved_columns(NativeCall& call) {
 // args: the saver, a field, its values (var), and the boxes for those that are odd (var). It empties both lists.
 NativeStatus save_computed_values(NativeCall& call) {
   const types::Type* const type = call.types[2]->args[0];
-  return change_saver(call, [&](RowEncoder& encoder) {
+  return change_saver(call, [&](formats::RowEncoder& encoder) {
     std::span<const Slot> boxes = take_all(call.args[3]);
     for (std::size_t row = 0; const Slot value : take_all(call.args[2])) {
       const bool is_odd = !boxes.empty() && code::is_odd_word(value, type);
@@ -133,10 +136,10 @@ NativeStatus save_computed_values(NativeCall& call) {
 // args: the saver, a block, the rows that it has taken from that (var), and for each field its number in the block, or
 // -1.
 NativeStatus save_block(NativeCall& call) {
-  const ColumnBlock& block = *std::bit_cast<const ColumnBlock*>(call.args[1]);
+  const words::ColumnBlock& block = *std::bit_cast<const words::ColumnBlock*>(call.args[1]);
   const std::span<const Slot> taken = take_all(call.args[2]);
   const std::vector<Slot> rows(taken.begin(), taken.end());
-  return change_saver(call, [&](RowEncoder& encoder) {
+  return change_saver(call, [&](formats::RowEncoder& encoder) {
     for (std::size_t field = 0; field < vm::list_count(call.args[3]); ++field)
       if (const Slot source = vm::list_at(call.args[3], field); source != SIZE_MAX)
         encoder.add_cells(field, block, source, rows, call.heap);
@@ -146,16 +149,16 @@ NativeStatus save_block(NativeCall& call) {
 
 // args: the saver, and what `save.take` has returned in a mapper.
 NativeStatus save_mapped_part(NativeCall& call) {
-  const auto part = codec::decode<SavedPart>(vm::text_of(call.args[1]));
+  const auto part = codec::decode<formats::SavedPart>(vm::text_of(call.args[1]));
   if (!part) return call.raise(ErrorKind::io_error, "an agent returned rows that cannot be decoded");
-  return change_saver(call, [&](RowEncoder& encoder) { encoder.add(*part); });
+  return change_saver(call, [&](formats::RowEncoder& encoder) { encoder.add(*part); });
 }
 
 // args: the saver, and a list whose type or whose mark may say the columns.
 NativeStatus save_columns(NativeCall& call) {
   const types::Type* row = call.types[1]->args[0];
   if (row->kind == types::TypeKind::any) row = vm::row_type_of_empty(call.args[1]);
-  return change_saver(call, [&](RowEncoder& encoder) {
+  return change_saver(call, [&](formats::RowEncoder& encoder) {
     if (row) encoder.add_columns(row);
     if (const std::string renamed = encoder.about_renamed_column(); !renamed.empty()) vm::warn(call.fibril, renamed);
   });
@@ -165,54 +168,57 @@ NativeStatus save_columns(NativeCall& call) {
 NativeStatus declare_saved_types(NativeCall& call) {
   const types::Type* record = call.types[1]->args[0];
   if (call.types[1]->kind == types::TypeKind::stream) {
-    const RowStream* const reader = DerivedColumns::reader_of(call.args[1]);
+    const words::RowStream* const reader = formats::DerivedColumns::reader_of(call.args[1]);
     record = reader ? reader->declared_type() : nullptr;
-    if (const auto* const derived = native_object<DerivedColumns>(call.args[1])) record = derived->mapped(record);
+    if (const auto* const derived = words::native_object<formats::DerivedColumns>(call.args[1]))
+      record = derived->mapped(record);
   }
-  return record ? change_saver(call, [&](RowEncoder& encoder) { encoder.declare_types(record); }) : done(call, 0);
+  return record ? change_saver(call, [&](formats::RowEncoder& encoder) { encoder.declare_types(record); })
+                : done(call, 0);
 }
 
 NativeStatus take_saved_part(NativeCall& call) {
-  RowEncoder& encoder = native_object<Saver>(call.args[0])->encoder;
+  formats::RowEncoder& encoder = words::native_object<formats::Saver>(call.args[0])->encoder;
   if (auto* const mapper = dynamic_cast<Mapper*>(call.fibril.host); mapper && mapper->leaves_parcel()) {
     const std::string left = mapper->leave_parcel(take_parcel_of_rows(encoder));
     if (std::string_view parcel = parcel_of_part(left), part; data::read_sized(parcel, part))
-      return done_with_bytes(call, std::string(part));
+      return words::done_with_bytes(call, std::string(part));
   }
-  return done_with_bytes(call, encoder.take_part());
+  return words::done_with_bytes(call, encoder.take_part());
 }
 
 // args: a rows._Saving. Returns whether it saves strings as the lines of one file.
 NativeStatus saves_lines(NativeCall& call) {
   const auto field = [&](SavingField which) { return vm::field_slot(call.args[0], which); };
   const std::string_view named = vm::text_of(field(format_field));
-  const bool is_parquet = FileKind::of(vm::text_of(field(path_field))).format == SaveFormat::parquet;
+  const bool is_parquet = formats::FileKind::of(vm::text_of(field(path_field))).format == formats::SaveFormat::parquet;
   return done(call, named.empty() && !is_parquet && guard_of_saving(call.args[0]) != data::FormulaGuard::wide &&
                         !field(parts_field) && vm::list_count(field(keys_field)) == 0);
 }
 
 // args: a string. Returns a part that has exactly these bytes.
 NativeStatus part_of_bytes(NativeCall& call) {
-  return done_with_bytes(call, codec::encode(SavedPart{.sections = {{.text = vm::text_of(call.args[0])}}}));
+  return words::done_with_bytes(call,
+                                codec::encode(formats::SavedPart{.sections = {{.text = vm::text_of(call.args[0])}}}));
 }
 
 // args: a reader's stream, and a row in an Any. Returns a record of the keys in the path of its file for which the row
 // has no column.
 NativeStatus keys_in_path(NativeCall& call) {
-  auto* const reader = native_object<RowStream>(call.args[0]);
+  auto* const reader = words::native_object<words::RowStream>(call.args[0]);
   std::vector<data::FolderKey> keys = data::folder_keys_of(reader ? reader->file_name() : "");
   const data::FolderKinds* const kinds = reader ? reader->texts().source().folder_kinds() : nullptr;
-  if (const vm::Held row = vm::held(call.args[1]); has_named_fields(row))
-    each_field(row, [&](std::string_view name, vm::Held) {
+  if (const vm::Held row = vm::held(call.args[1]); formats::has_named_fields(row))
+    formats::each_field(row, [&](std::string_view name, vm::Held) {
       std::erase_if(keys, [&](const data::FolderKey& key) { return key.name == name; });
     });
   std::vector<std::string> names;
-  std::vector<Cell> cells;
+  std::vector<words::Cell> cells;
   for (const data::FolderKey& key : keys) {
     names.push_back(key.name);
-    cells.push_back(cell_of_key(key, kinds));
+    cells.push_back(words::cell_of_key(key, kinds));
   }
-  const RowShape shape = RowShape::of_cells(names);
+  const words::RowShape shape = words::RowShape::of_cells(names);
   return done(call, vm::make_box(call.heap, shape.type()->id, shape.make(call.heap, cells), true));
 }
 
@@ -231,9 +237,9 @@ constexpr vm::NativeEntry saving_entries[] = {{"save.start", start_saving},
                                               {"rows.check", check_written_row}};
 
 }  // namespace
-}  // namespace m31::words
+}  // namespace m31::dataflow
 
 namespace m31::vm {
 extern const NativeTable saving_natives;
-const NativeTable saving_natives = words::saving_entries;
+const NativeTable saving_natives = dataflow::saving_entries;
 }  // namespace m31::vm

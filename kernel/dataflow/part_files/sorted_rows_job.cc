@@ -7,12 +7,12 @@
 #include "kernel/formats/saving/row_encoder.h"
 #include "kernel/formats/saving/row_fields.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 class SortedRowsEncoder final : public DepotJob {
  public:
-  SortedRowsEncoder(ItemRecords records, RowEncoder encoder)
+  SortedRowsEncoder(ItemRecords records, formats::RowEncoder encoder)
       : records_(std::move(records)), encoder_(std::move(encoder)) {}
 
   bool add(std::uint64_t, std::function<std::string_view()> next_block) override {
@@ -36,17 +36,17 @@ class SortedRowsEncoder final : public DepotJob {
   static constexpr std::size_t room_bytes = std::size_t{128} << 10;
 
   bool encode(vm::Held item) {
-    if (encoder_.has_columns() && vm::is_boxed(item.type) && is_array_of_objects(item.value)) return false;
+    if (encoder_.has_columns() && vm::is_boxed(item.type) && formats::is_array_of_objects(item.value)) return false;
     try {
       encoder_.add(item, {types::basic(types::TypeKind::none), 0});
-    } catch (const UnsavableRow&) {
+    } catch (const formats::UnsavableRow&) {
       return false;
     }
     return true;
   }
 
   ItemRecords records_;
-  RowEncoder encoder_;
+  formats::RowEncoder encoder_;
   code::FnCode no_code_{};
 };
 
@@ -55,8 +55,8 @@ class SortedRowsEncoder final : public DepotJob {
 std::unique_ptr<DepotJob> make_sorted_rows_job(std::string_view job) {
   const SortedRowsJob sent = codec::decode<SortedRowsJob>(job).value_or(SortedRowsJob());
   std::optional<ItemRecords> records = ItemRecords::decode(sent.records);
-  std::optional<RowEncoder> encoder = RowEncoder::decode(sent.encoder);
+  std::optional<formats::RowEncoder> encoder = formats::RowEncoder::decode(sent.encoder);
   return records && encoder ? std::make_unique<SortedRowsEncoder>(std::move(*records), std::move(*encoder)) : nullptr;
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

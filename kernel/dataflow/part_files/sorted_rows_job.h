@@ -6,7 +6,7 @@
 
 #include "kernel/dataflow/exchange/depot_job.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 struct SortedRowsJob {
   std::string records, encoder;  // These are encoded ItemRecords, and an encoded RowEncoder.
@@ -15,4 +15,4 @@ struct SortedRowsJob {
 
 std::unique_ptr<DepotJob> make_sorted_rows_job(std::string_view job);  // Returns null if it is malformed.
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

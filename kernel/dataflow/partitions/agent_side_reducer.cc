@@ -5,7 +5,7 @@
 
 #include "kernel/data/codec.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 std::unique_ptr<AgentSideReducer> AgentSideReducer::make(std::string_view job, vm::FindCode find, void* context,
                                                          data::MakeJsonParser make_json_parser) {
@@ -23,7 +23,7 @@ std::unique_ptr<AgentSideReducer> AgentSideReducer::make(std::string_view job, v
 
 bool AgentSideReducer::add(std::uint64_t bytes, std::function<std::string_view()> next_block) {
   if (findings_->needs_one_table()) return true;
-  reducer_->begin(Counted<PartitionTask>(new PartitionTask(std::move(next_block), types_, findings_)),
+  reducer_->begin(words::Counted<PartitionTask>(new PartitionTask(std::move(next_block), types_, findings_)),
                   std::min(bytes * Reducer::heap_bytes_per_record_byte, room_bytes_max_));
   Reducer::Progress progress = Reducer::Progress::going;
   while (progress == Reducer::Progress::going) progress = reducer_->run();
@@ -47,4 +47,4 @@ auto AgentSideReducer::take_output() -> Output {
   return {codec::encode(found), std::move(parcel)};
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

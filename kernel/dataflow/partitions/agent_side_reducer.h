@@ -10,7 +10,7 @@
 #include "kernel/dataflow/exchange/depot_job.h"
 #include "kernel/dataflow/partitions/reducer.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 struct ReducerJob {
   std::string code;                    // It comes first, because the process reads it before it makes the reducer.
@@ -39,4 +39,4 @@ class AgentSideReducer final : public DepotJob {
   std::optional<StagePlace> failure_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

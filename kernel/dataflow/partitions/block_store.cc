@@ -1,6 +1,6 @@
 #include "kernel/dataflow/partitions/block_store.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 BlockStore::Block BlockStore::put(std::string_view bytes) {
   if (held_bytes_ + bytes.size() > memory_bytes_) {
@@ -27,4 +27,4 @@ void BlockStore::discard(Block block) {
     scratch_->discard(block.offset, block.size);
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

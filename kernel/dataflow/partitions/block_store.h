@@ -10,7 +10,7 @@
 
 #include "kernel/dataflow/sorting/scratch_jobs.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class BlockStore {
  public:
@@ -36,4 +36,4 @@ class BlockStore {
   std::atomic<std::size_t> held_bytes_{0};
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

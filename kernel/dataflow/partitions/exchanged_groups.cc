@@ -6,7 +6,7 @@
 #include "kernel/dataflow/partitions/agent_side_reducer.h"
 #include "kernel/words/streams/bytes_result.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 // A depot can gather so much in its memory.
@@ -88,7 +88,7 @@ NativeStatus ExchangedGroups::fetch(NativeCall& call, PartitionSet& to) {
   if (const NativeStatus status = to.make_room(call); status != NativeStatus::done) return status;
   if (const NativeStatus status = shuffle_->await_result(call); status != NativeStatus::done) return status;
   if (std::optional<Shuffle::Result> result = shuffle_->take_result()) {
-    to.add_records(adopted_text(std::move(result->bytes)));
+    to.add_records(words::adopted_text(std::move(result->bytes)));
     return NativeStatus::again;
   }
   for (const std::string& summary : shuffle_->summaries())
@@ -97,4 +97,4 @@ NativeStatus ExchangedGroups::fetch(NativeCall& call, PartitionSet& to) {
   return NativeStatus::done;
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -9,7 +9,7 @@
 #include "kernel/dataflow/partitions/findings.h"
 #include "kernel/dataflow/partitions/partition_set.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class ExchangedGroups {
  public:
@@ -36,4 +36,4 @@ class ExchangedGroups {
   std::multimap<StagePlace, KeySpan> leftovers_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -5,12 +5,12 @@
 #include "kernel/dataflow/splits/effectless_host.h"
 #include "kernel/words/streams/bytes_result.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 void Findings::add_items(std::string part, std::uint64_t count) {
   if (const std::size_t size = part.size(); size > 0) {
     const std::lock_guard lock(mutex_);
-    parts_.push_back(adopted_text(std::move(part)));
+    parts_.push_back(words::adopted_text(std::move(part)));
     waiting_bytes_ += size;
   }
   item_count_ += count;
@@ -70,4 +70,4 @@ void Findings::report_warnings(vm::Fibril& owner, const StagePlace& last) {
     vm::warn(owner, warnings_.begin()->second);
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -14,7 +14,7 @@
 
 #include "kernel/dataflow/sorting/stream_sorter.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 // Without partitions, each stage would finish before the next, and would take its items in the order of their marks.
 // Errors and warnings have to come in that order.
@@ -78,4 +78,4 @@ class Findings {
   std::map<std::uint64_t, std::uint64_t> facts_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -5,7 +5,7 @@
 #include "kernel/data/codec.h"
 #include "kernel/vm/fibril.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 // A table finds its slots by the upper bits of a hash, so the keys of a partition must still differ in those.
@@ -45,4 +45,4 @@ std::optional<std::string_view> records_of_part(std::string_view part, FlatTypes
   return part;
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -11,7 +11,7 @@
 
 #include "kernel/dataflow/partitions/record_columns.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 struct KeyedRecord {
   static constexpr unsigned hash_bits = 32;
@@ -59,4 +59,4 @@ class RecordWriter {
 // Adds the types of a part to `types`, and returns its records. Returns nothing if it is malformed.
 std::optional<std::string_view> records_of_part(std::string_view part, FlatTypes& types);
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

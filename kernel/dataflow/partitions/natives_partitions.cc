@@ -9,26 +9,26 @@
 #include "kernel/words/streams/bytes_result.h"
 #include "kernel/words/streams/marked_source.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 Partitioner& partitioner_of(const NativeCall& call) {
-  Partitioner& partitioner = *native_object<Partitioner>(vm::list_at(call.args[0], 0));
+  Partitioner& partitioner = *words::native_object<Partitioner>(vm::list_at(call.args[0], 0));
   partitioner.resume_in(call.fibril);
   return partitioner;
 }
-PartitionTask& task_of(const NativeCall& call) { return *native_object<PartitionTask>(call.args[0]); }
+PartitionTask& task_of(const NativeCall& call) { return *words::native_object<PartitionTask>(call.args[0]); }
 StreamSorter& result_sorter_of(const NativeCall& call) {
-  return *native_object<StreamSorter>(vm::list_at(call.args[1], 0));
+  return *words::native_object<StreamSorter>(vm::list_at(call.args[1], 0));
 }
 Reduction& reduction_of(const NativeCall& call) { return partitioner_of(call).reduction(call.fibril); }
 vm::Held argument_of(const NativeCall& call, std::size_t number) { return {call.types[number], call.args[number]}; }
 
 NativeStatus start_partitioner(NativeCall& call) {
-  before_flow(call);
+  words::before_flow(call);
   vm::Root made(call.heap, vm::make_list(call.heap, true, 1));
-  const auto* const mapper = native_object<Mapper>(call.args[0]);
-  const bool keeps_result = call.fibril.host && !native_object<ShareSource>(call.args[0]);
+  const auto* const mapper = words::native_object<Mapper>(call.args[0]);
+  const bool keeps_result = call.fibril.host && !words::native_object<ShareSource>(call.args[0]);
   std::shared_ptr<vm::Scratch> scratch = keeps_result ? call.fibril.host->last_resort_scratch(call.fibril) : nullptr;
   if (scratch || (mapper && mapper->is_asked_for_records())) {
     auto* const partitioner = new Partitioner(std::move(scratch), vm::text_of(call.args[1]), call.fibril);
@@ -49,7 +49,7 @@ NativeStatus review_table(NativeCall& call) {
   Partitioner& partitioner = partitioner_of(call);
   const TableLimits::Size size{call.args[2], call.args[3], call.args[4]};
   const bool is_reluctant = call.args[5] != 0;
-  auto* const run = native_object<FlowRun>(call.args[1]);
+  auto* const run = words::native_object<FlowRun>(call.args[1]);
   const bool is_full = !partitioner.is_stuck() && partitioner.is_full(call.fibril, run, size, is_reluctant);
   if (run) run->ask_for_records(partitioner.keeps_tables_small(size.rows));
   return done(call, is_full ? 0 : size.rows + partitioner.rows_between_reviews());
@@ -66,10 +66,11 @@ NativeStatus is_mappers_partitioner(NativeCall& call) {
 
 NativeStatus put_records(NativeCall& call) { return partitioner_of(call).put(call); }
 NativeStatus take_record_part(NativeCall& call) {
-  return done_with_bytes(call, dynamic_cast<Mapper&>(*call.fibril.host).leave_parcel(partitioner_of(call).take_part()));
+  return words::done_with_bytes(
+      call, dynamic_cast<Mapper&>(*call.fibril.host).leave_parcel(partitioner_of(call).take_part()));
 }
 NativeStatus add_record_part(NativeCall& call) {
-  return partitioner_of(call).add_part(call, counted_text(call.args[1]));
+  return partitioner_of(call).add_part(call, words::counted_text(call.args[1]));
 }
 
 NativeStatus next_leftover(NativeCall& call) {
@@ -104,7 +105,7 @@ NativeStatus reach_place(NativeCall& call) {
 }
 
 std::int64_t fast_reach_place(vm::Stepper&, Slot& result, Slot task, Slot stage, Slot position) noexcept {
-  native_object<PartitionTask>(task)->reach(static_cast<std::int64_t>(stage), position);
+  words::native_object<PartitionTask>(task)->reach(static_cast<std::int64_t>(stage), position);
   result = 0;
   return 1;
 }
@@ -142,9 +143,9 @@ constexpr vm::NativeEntry partition_entries[] = {{"partitioner.memoryError", err
                                                  {"partition.agree", agree_on_fact}};
 
 }  // namespace
-}  // namespace m31::words
+}  // namespace m31::dataflow
 
 namespace m31::vm {
 extern const NativeTable partition_natives;
-const NativeTable partition_natives = words::partition_entries;
+const NativeTable partition_natives = dataflow::partition_entries;
 }  // namespace m31::vm

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <bit>
 
-namespace m31::words {
+namespace m31::dataflow {
 
 // The records of one key stay together, so only the others count.
 unsigned Partition::bits_to_divide(std::size_t wanted_bytes) const {
@@ -88,4 +88,4 @@ std::string_view PartitionReader::next_block() {
   return merged_.view();
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

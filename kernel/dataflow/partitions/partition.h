@@ -12,7 +12,7 @@
 #include "kernel/dataflow/partitions/block_store.h"
 #include "kernel/dataflow/partitions/keyed_records.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 struct HashPrefix {
   std::uint64_t first = 0;  // This is the lowest hash that has it.
@@ -79,4 +79,4 @@ class PartitionReader {
   RecordBytes merged_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -5,7 +5,7 @@
 
 #include "kernel/base/ensure.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 constexpr std::size_t partition_block_bytes_min = 64, partition_block_bytes_max = std::size_t{64} << 10;
@@ -121,4 +121,4 @@ void PartitionSet::keep(std::vector<Partition> made) {
     (each.bits_to_divide(divided_bytes()) > 0 ? to_divide_ : finished_).push_back(std::move(each));
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

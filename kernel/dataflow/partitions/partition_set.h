@@ -10,7 +10,7 @@
 #include "kernel/data/text.h"
 #include "kernel/dataflow/partitions/partition.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class PartitionSet final : public ScratchJobs {
  public:
@@ -54,4 +54,4 @@ class PartitionSet final : public ScratchJobs {
   std::vector<Partition> to_divide_, finished_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -10,7 +10,7 @@
 #include "kernel/vm/ops.h"
 #include "kernel/vm/work.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 constexpr std::size_t unpacked_records_at_once = 256;
@@ -36,7 +36,7 @@ PartitionTask::PartitionTask(std::shared_ptr<const PartitionSet> set, std::span<
     heavy_hash_ = partitions[0]->leading_hash;
 }
 
-void PartitionTask::give_to_owner(Counted<StreamSorter> sorter, Progress before) {
+void PartitionTask::give_to_owner(words::Counted<StreamSorter> sorter, Progress before) {
   owners_sorter_ = std::move(sorter);
   repeated_count_ = before.delivered_count;
   heavy_key_ = std::move(before.heavy_key);
@@ -75,7 +75,7 @@ NativeStatus PartitionTask::next_records(NativeCall& call, std::uint64_t end) {
     if (record.hash == heavy_hash_ && heavy_key_.empty()) heavy_key_ = record.bytes;
     vm::items_of(positions)[count] = record.position;
     records[count++] = record.bytes;
-    spent(call, 4 * record.bytes.size());
+    words::spent(call, 4 * record.bytes.size());
   }
   vm::as<vm::List>(positions)->count = count;
   vm::field_slot(made.get(), 0) = positions;
@@ -133,4 +133,4 @@ NativeStatus PartitionTask::deliver(NativeCall& call, vm::Held items, vm::Held m
   return done(call, 0);
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

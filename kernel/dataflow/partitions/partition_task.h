@@ -10,9 +10,9 @@
 #include "kernel/dataflow/partitions/findings.h"
 #include "kernel/dataflow/partitions/partition_set.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
-class PartitionTask final : public NativeObject {
+class PartitionTask final : public words::NativeObject {
  public:
   struct Progress {
     std::uint64_t delivered_count = 0;
@@ -26,7 +26,7 @@ class PartitionTask final : public NativeObject {
       : next_block_(std::move(next_block)), findings_(std::move(findings)), types_(std::move(types)) {}
   // The owner must not wait for the disk, and passes the items to `sorter` itself. A reducer that has failed on the
   // same partition may have delivered the first ones.
-  void give_to_owner(Counted<StreamSorter> sorter, Progress before);
+  void give_to_owner(words::Counted<StreamSorter> sorter, Progress before);
 
   // Its result has the positions, the keys and the columns of the next records before the position `end`.
   NativeStatus next_records(NativeCall& call, std::uint64_t end);
@@ -53,7 +53,7 @@ class PartitionTask final : public NativeObject {
   const std::shared_ptr<Fetcher> fetcher_;
   const std::function<std::string_view()> next_block_;
   const std::shared_ptr<Findings> findings_;
-  Counted<StreamSorter> owners_sorter_;
+  words::Counted<StreamSorter> owners_sorter_;
   FlatTypes types_;
   std::string_view unread_;
   std::optional<std::uint32_t> heavy_hash_;
@@ -64,4 +64,4 @@ class PartitionTask final : public NativeObject {
   RecordBytes mark_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -10,7 +10,7 @@
 #include "kernel/words/streams/bytes_result.h"
 #include "kernel/words/streams/run_report.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 constexpr std::uint64_t moved_weight_min = 512;  // Moving a smaller table frees nothing.
@@ -31,10 +31,10 @@ std::optional<std::string> Partitioner::encode() const {
   return codec::encode(std::uint64_t{first_heap_bytes_}) + function_;
 }
 
-Counted<vm::HostObject> Partitioner::decode(std::string_view bytes) {
+words::Counted<vm::HostObject> Partitioner::decode(std::string_view bytes) {
   std::uint64_t first_heap_bytes = 0;
-  return Counted<vm::HostObject>(codec::read(bytes, first_heap_bytes) ? new Partitioner(bytes, first_heap_bytes)
-                                                                      : nullptr);
+  return words::Counted<vm::HostObject>(codec::read(bytes, first_heap_bytes) ? new Partitioner(bytes, first_heap_bytes)
+                                                                             : nullptr);
 }
 
 void Partitioner::resume_in(vm::Fibril& fibril) {
@@ -73,7 +73,7 @@ bool Partitioner::is_full(vm::Fibril& fibril, FlowRun* flow, const TableLimits::
                            : (is_large && !is_reluctant) || is_memory_short(fibril, size.weight(), is_reluctant));
   const bool is_early = flow && !set_ && TableLimits::suggests_exchange(size, flow->projected(size.rows));
   if (flow && (is_due || is_early) && !is_reluctant && early_parts_.expect(*flow, fibril, *scratch_))
-    flow->offer_exchange(std::bind_front(&Partitioner::begin_exchange, std::shared_ptr(retained(*this))));
+    flow->offer_exchange(std::bind_front(&Partitioner::begin_exchange, std::shared_ptr(words::retained(*this))));
   else if (!is_due)
     return false;
   limits_.was_emptied(size);
@@ -112,7 +112,7 @@ bool Partitioner::write_records(NativeCall& call) {
 
 PartitionSet& Partitioner::set(vm::Fibril& fibril) {
   if (set_) return *set_;
-  if (RunReport* const report = RunReport::of(fibril)) report->add(scratch_);
+  if (words::RunReport* const report = words::RunReport::of(fibril)) report->add(scratch_);
   return *(set_ = std::make_shared<PartitionSet>(scratch_, function_));
 }
 
@@ -124,7 +124,7 @@ NativeStatus Partitioner::put(NativeCall& call) {
   writer_.clear();
   is_stuck_ = is_stuck_ || !write_records(call);
   if (is_stuck_) writer_ = RecordWriter();
-  keep(adopted_text(writer_.take_part()));
+  keep(words::adopted_text(writer_.take_part()));
   return done(call, !is_stuck_);
 }
 
@@ -164,4 +164,4 @@ Reduction& Partitioner::reduction(vm::Fibril& fibril) {
   return *reduction_;
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

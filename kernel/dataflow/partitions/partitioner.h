@@ -11,9 +11,9 @@
 #include "kernel/dataflow/partitions/reduction.h"
 #include "kernel/dataflow/partitions/table_limits.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
-class Partitioner final : public NativeObject {
+class Partitioner final : public words::NativeObject {
  public:
   // `scratch` is null in a mapper. Errors begin with `function`.
   Partitioner(std::shared_ptr<vm::Scratch> scratch, std::string_view function, const vm::Fibril& fibril);
@@ -23,7 +23,7 @@ class Partitioner final : public NativeObject {
   // ---- for checkpoints, which can save it for as long as it has moved nothing
   void stay_savable() { stays_savable_ = true; }  // It then only moves a table if memory is short.
   std::optional<std::string> encode() const;
-  static Counted<vm::HostObject> decode(std::string_view bytes);
+  static words::Counted<vm::HostObject> decode(std::string_view bytes);
   void resume_in(vm::Fibril& fibril);  // One that was decoded needs this before any other call.
 
   // ---- watching the table
@@ -72,4 +72,4 @@ class Partitioner final : public NativeObject {
   std::uint64_t gap_count_ = 0;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

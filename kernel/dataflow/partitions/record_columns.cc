@@ -3,7 +3,7 @@
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/ops.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 using types::TypeKind;
 using vm::Slot;
@@ -62,4 +62,4 @@ Slot RecordColumns::read(vm::Heap& heap, const types::Type* type, FlatTypes& typ
   return all.get();
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

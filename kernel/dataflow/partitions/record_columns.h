@@ -10,7 +10,7 @@
 
 #include "kernel/dataflow/sorting/flat_values.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class RecordColumns {
  public:
@@ -28,4 +28,4 @@ class RecordColumns {
   std::vector<const types::Type*> types_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

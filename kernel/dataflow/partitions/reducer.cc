@@ -6,7 +6,7 @@
 #include "kernel/vm/environment.h"
 #include "kernel/vm/layout.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 // No program can have a variable of this name.
@@ -63,11 +63,11 @@ std::size_t Reducer::copied_bytes(vm::Fibril& owner, Slot function) {
 
 bool Reducer::holds_handles() const { return handle_count(fibril_->heap) > 0; }
 
-void Reducer::begin(Counted<PartitionTask> task, std::size_t expected_bytes) {
+void Reducer::begin(words::Counted<PartitionTask> task, std::size_t expected_bytes) {
   task_ = std::move(task);
   vm::restart(*fibril_, code_);
   vm::make_room(fibril_->heap, expected_bytes);
-  const Slot handle = vm::make_handle(fibril_->heap, retained(*task_).release());
+  const Slot handle = vm::make_handle(fibril_->heap, words::retained(*task_).release());
   Slot* const slots = vm::argument_slots(*fibril_);
   slots[0] = handle;
   for (std::size_t i = 1; const Slot captured : captures_in(vm::get_global(*fibril_, reducing_symbol))) {
@@ -92,4 +92,4 @@ void Reducer::warn(const vm::Fibril&, std::string_view message) {
   task_->findings().add_warning(message, task_->place());
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

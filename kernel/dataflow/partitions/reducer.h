@@ -9,7 +9,7 @@
 #include "kernel/dataflow/splits/attempt.h"
 #include "kernel/dataflow/splits/effectless_host.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class Reducer final : public EffectlessHost {
  public:
@@ -30,7 +30,7 @@ class Reducer final : public EffectlessHost {
   bool is_broken() const { return vm::is_killed(*fibril_) || vm::is_over_memory(*fibril_); }
 
   // A collection costs nothing between two partitions, so it makes room for so many bytes first.
-  void begin(Counted<PartitionTask> task, std::size_t expected_bytes);
+  void begin(words::Counted<PartitionTask> task, std::size_t expected_bytes);
   enum class Progress : std::uint8_t { going, finished, failed };
   Progress run();  // It takes about a millisecond.
   const PartitionTask& task() const { return *task_; }
@@ -46,7 +46,7 @@ class Reducer final : public EffectlessHost {
   const code::FnCode* const code_;
   const data::MakeJsonParser make_json_parser_;
   const OwnedFibril fibril_;
-  Counted<PartitionTask> task_;
+  words::Counted<PartitionTask> task_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

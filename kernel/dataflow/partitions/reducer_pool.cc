@@ -6,7 +6,7 @@
 
 #include "kernel/base/ensure.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 constexpr std::chrono::milliseconds reducing_job_time{20};
@@ -109,7 +109,7 @@ void ReducerPool::work(Worker& worker) {
 Reducer::Progress ReducerPool::advance(Worker& worker) {
   Reducer& reducer = *worker.reducer;
   if (!std::exchange(worker.has_begun, true))
-    reducer.begin(Counted<PartitionTask>(new PartitionTask(set_, {&worker.partition, 1}, findings_)),
+    reducer.begin(words::Counted<PartitionTask>(new PartitionTask(set_, {&worker.partition, 1}, findings_)),
                   std::min({worker.partition->bytes * Reducer::heap_bytes_per_record_byte,
                             set_->memory_bytes() / 8 / workers_.size(), reducer_room_bytes_max}));
   const Reducer::Progress progress = reducer.run();
@@ -129,4 +129,4 @@ void ReducerPool::end_task(Worker& worker, Reducer::Progress progress) {
   if (worker.reducer->is_broken()) worker.reducer.reset();
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -12,7 +12,7 @@
 
 #include "kernel/dataflow/partitions/reducer.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class ReducerPool final : public ScratchJobs {
  public:
@@ -54,4 +54,4 @@ class ReducerPool final : public ScratchJobs {
   std::multimap<StagePlace, Leftover> leftovers_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

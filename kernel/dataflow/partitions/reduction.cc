@@ -1,6 +1,6 @@
 #include "kernel/dataflow/partitions/reduction.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 Reduction::Reduction(std::shared_ptr<PartitionSet> set, std::shared_ptr<Shuffle> shuffle) : set_(std::move(set)) {
   if (shuffle) exchanged_.emplace(std::move(shuffle), findings_);
@@ -37,14 +37,14 @@ NativeStatus Reduction::owners_task(NativeCall& call, StreamSorter& sorter, cons
   vm::Root tasks(call.heap, vm::make_list(call.heap, true, 1));
   const std::vector<const Partition*> partitions =
       work.partition ? std::vector{work.partition} : work.set->partitions();
-  Counted<PartitionTask> task(new PartitionTask(work.set, partitions, findings_));
-  task->give_to_owner(retained(sorter), work.progress);
+  words::Counted<PartitionTask> task(new PartitionTask(work.set, partitions, findings_));
+  task->give_to_owner(words::retained(sorter), work.progress);
   vm::list_append(call.heap, tasks, vm::make_handle(call.heap, task.release()));
   return done(call, tasks.get());
 }
 
 NativeStatus Reduction::next_leftover(NativeCall& call, StreamSorter& sorter, vm::Held function) {
-  unfinished_ = retained(sorter);
+  unfinished_ = words::retained(sorter);
   NativeStatus status = exchanged_ ? exchanged_->reduce(call, function, sorter) : NativeStatus::done;
   if (status == NativeStatus::done) status = reduce_set(call, sorter, function);
   if (status != NativeStatus::done) return status;
@@ -66,4 +66,4 @@ NativeStatus Reduction::all_as_one(NativeCall& call, StreamSorter& sorter) {
   return status == NativeStatus::done ? owners_task(call, sorter, {set_, nullptr}) : status;
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

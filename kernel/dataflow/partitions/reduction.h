@@ -9,7 +9,7 @@
 #include "kernel/dataflow/partitions/exchanged_groups.h"
 #include "kernel/dataflow/partitions/reducer_pool.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class Reduction {
  public:
@@ -34,8 +34,9 @@ class Reduction {
   std::shared_ptr<PartitionSet> set_;  // With an exchange, it has the records that were fetched last.
   std::shared_ptr<ReducerPool> reducers_;
   std::multimap<StagePlace, ReducerPool::Leftover> leftovers_;
-  Counted<StreamSorter> unfinished_;  // It is cleared unless it gets all items, because it may keep depots alive.
+  words::Counted<StreamSorter>
+      unfinished_;  // It is cleared unless it gets all items, because it may keep depots alive.
   bool fetches_all_ = false;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -9,7 +9,7 @@
 #include <algorithm>
 #include <cstdint>
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class TableLimits {
  public:
@@ -56,4 +56,4 @@ class TableLimits {
   std::uint64_t small_until_rows_ = 0, small_weight_ = small_weight;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -7,7 +7,7 @@
 #include "kernel/words/text/byte_masks.h"
 #include "kernel/words/text/item_limit.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 std::string_view BlockShape::header_of(std::string_view lines) const {
   std::size_t size = 0;
@@ -23,8 +23,8 @@ void BlockCutter::begin_text(std::uint64_t offset) {
   header_.clear();
 }
 
-void BlockCutter::cut(std::vector<Piece>& pieces, bool is_last) {
-  for (const Piece& piece : std::exchange(pieces, {})) {
+void BlockCutter::cut(std::vector<words::Piece>& pieces, bool is_last) {
+  for (const words::Piece& piece : std::exchange(pieces, {})) {
     if (piece.is_its_start) {
       end_block(pieces);
       begin_text(0);
@@ -35,7 +35,7 @@ void BlockCutter::cut(std::vector<Piece>& pieces, bool is_last) {
   if (is_last) end_block(pieces);
 }
 
-void BlockCutter::add(std::string_view bytes, std::vector<Piece>& blocks) {
+void BlockCutter::add(std::string_view bytes, std::vector<words::Piece>& blocks) {
   const std::size_t deciding_bytes = std::max(shape_.marker.size(), shape_.header_prefix.size());
   while (next_line_ || !bytes.empty()) {
     if (next_line_) {
@@ -63,11 +63,11 @@ void BlockCutter::add(std::string_view bytes, std::vector<Piece>& blocks) {
 }
 
 void BlockCutter::append(std::string_view part) {
-  expect_item(open_.size() + part.size());
+  words::expect_item(open_.size() + part.size());
   if (open_.empty()) open_.append(header_);
   open_.append(part);
   place_.bytes += part.size();
-  place_.lines += count_newlines(part);
+  place_.lines += words::count_newlines(part);
 }
 
 // Only a quote at the start of a CSV cell opens it, which the one in `12" disk` does not. A doubled one opens it again.
@@ -87,11 +87,11 @@ bool BlockCutter::is_in_quoted_cell() {
 bool BlockCutter::ends_with_record() {
   if (is_in_quoted_cell()) return false;
   if (place_.offset == 0 && place_.lines < shape_.header_lines) return false;
-  const std::uint64_t header_lines = place_.offset == 0 ? count_newlines(shape_.header_of(open_.view())) : 0;
+  const std::uint64_t header_lines = place_.offset == 0 ? words::count_newlines(shape_.header_of(open_.view())) : 0;
   return (place_.lines - header_lines) % shape_.lines_per_record == 0;
 }
 
-void BlockCutter::end_block(std::vector<Piece>& blocks) {
+void BlockCutter::end_block(std::vector<words::Piece>& blocks) {
   if (const auto rest = std::exchange(next_line_, std::nullopt)) append(*rest);
   if (open_.empty()) return;
   if (!open_.view().ends_with('\n')) {
@@ -102,9 +102,9 @@ void BlockCutter::end_block(std::vector<Piece>& blocks) {
   scanned_bytes_ = 0;
   is_quoted_ = false;
   const std::size_t size = open_.size();
-  blocks.push_back({text_of_storage(open_.release(), size), text_, place_.offset == 0, place_});
+  blocks.push_back({words::text_of_storage(open_.release(), size), text_, place_.offset == 0, place_});
   place_ = {.offset = place_.offset + place_.bytes,
             .first_line = place_.first_line == 0 ? 0 : place_.first_line + place_.lines};
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -11,7 +11,7 @@
 #include "kernel/base/growing_bytes.h"
 #include "kernel/words/streams/piece.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 struct BlockShape {
   std::uint64_t bytes = 0;
@@ -32,20 +32,20 @@ class BlockCutter {
   explicit BlockCutter(BlockShape shape, std::uint64_t offset = 0) : shape_(std::move(shape)) { begin_text(offset); }
 
   // Replaces the next pieces of the input by the blocks that they complete. Each block ends with a newline.
-  void cut(std::vector<Piece>& pieces, bool is_last);
+  void cut(std::vector<words::Piece>& pieces, bool is_last);
 
  private:
   void begin_text(std::uint64_t offset);
-  void add(std::string_view bytes, std::vector<Piece>& blocks);
+  void add(std::string_view bytes, std::vector<words::Piece>& blocks);
   void append(std::string_view part);
   bool ends_with_record();
   bool is_in_quoted_cell();
-  void end_block(std::vector<Piece>& blocks);
+  void end_block(std::vector<words::Piece>& blocks);
 
   const BlockShape shape_;
   std::size_t text_ = 0;
-  BlockPlace place_;  // This is about the open block, without a repeated header.
-  GrowingBytes open_;
+  words::BlockPlace place_;  // This is about the open block, without a repeated header.
+  words::GrowingBytes open_;
   std::string header_;
   std::size_t scanned_bytes_ = 0;  // `is_quoted_` is about this much of the open block.
   bool is_quoted_ = false;
@@ -53,4 +53,4 @@ class BlockCutter {
   std::optional<std::string> next_line_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

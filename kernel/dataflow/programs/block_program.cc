@@ -2,7 +2,7 @@
 
 #include "kernel/data/codec.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 struct SentResult {
@@ -27,4 +27,4 @@ auto BlockProgram::Result::decode(std::string_view bytes) -> std::optional<Resul
   return Result{.failure = Fault{std::string(sent->failure), kind, sent->status, std::string(sent->node)}};
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

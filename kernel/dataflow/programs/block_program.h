@@ -8,7 +8,7 @@
 
 #include "kernel/dataflow/programs/block_cutter.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class BlockProgram {
  public:
@@ -51,4 +51,4 @@ class BlockProgram {
   const Settings settings;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 // These bound the memory of the blocks behind a slow one.
@@ -31,7 +31,7 @@ bool BlockRuns::empty() {
   return runs_.empty();
 }
 
-void BlockRuns::add(Piece block) {
+void BlockRuns::add(words::Piece block) {
   Lock lock(mutex_);
   runs_.push_back({std::move(block)});
   settle(lock);
@@ -167,4 +167,4 @@ void BlockRuns::settle(Lock& lock) {
   if (wake) wake();
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -17,12 +17,12 @@
 #include "kernel/dataflow/programs/block_program.h"
 #include "kernel/vm/mapper_proxies.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class BlockRuns final : public vm::MapperProxies::Events, public std::enable_shared_from_this<BlockRuns> {
  public:
   struct Run {
-    Piece block;
+    words::Piece block;
     BlockProgram::Result result;
     std::optional<BlockProgram::Fault> fault_on_agent;  // It is only set for the first such block of an agent.
     bool is_done = false;
@@ -34,7 +34,7 @@ class BlockRuns final : public vm::MapperProxies::Events, public std::enable_sha
 
   bool has_room();
   bool empty();
-  void add(Piece block);
+  void add(words::Piece block);
   std::optional<Run> take();                   // Returns the first run if it is done.
   void on_change(std::function<void()> wake);  // It is called once, when there may be room or a result.
   void stop();
@@ -75,4 +75,4 @@ class BlockRuns final : public vm::MapperProxies::Events, public std::enable_sha
   std::uint64_t bytes_here_ = 0, ns_here_ = 0;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -5,7 +5,7 @@
 #include "kernel/vm/fibril.h"
 #include "kernel/words/text/text_decoder.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 MappedOutput::MappedOutput(std::shared_ptr<BlockProgram> program, std::unique_ptr<BlockSource> blocks,
                            std::function<void()> wake)
@@ -27,7 +27,7 @@ vm::ChunkSource* MappedOutput::input_for_splits() const {
 void MappedOutput::feed(vm::Fibril& fibril, bool may_wait) {
   if (input_ == State::end || input_ == State::failed) return;
   for (input_ = State::ready; input_ == State::ready && runs_->has_room();) {
-    Piece block;
+    words::Piece block;
     input_ = blocks_->next(fibril, may_wait, block);
     if (input_ != State::ready) break;
     if (program_->settings.shape.has_header()) headers_.note_input(block);
@@ -57,7 +57,7 @@ auto MappedOutput::advance(vm::Fibril& fibril, bool may_wait) -> State {
 void MappedOutput::accept(vm::Fibril& fibril, BlockRuns::Run run) {
   auto& [output, errors, failure] = run.result;
   if (run.fault_on_agent) warn_of_fault_on_agent(fibril, with_place(run.block, *run.fault_on_agent).message);
-  if (is_encoded(output.view()))
+  if (words::is_encoded(output.view()))
     failure = {"the program wrote compressed data or UTF-16, and not lines: use `sh` for binary output",
                ErrorKind::value_error};
   if (failure) return void(failure_ = with_place(run.block, std::move(*failure)));
@@ -71,9 +71,9 @@ void MappedOutput::accept(vm::Fibril& fibril, BlockRuns::Run run) {
   if (verdict.dropped_bytes > 0) output_ = output_.slice(verdict.dropped_bytes);
 }
 
-BlockProgram::Fault MappedOutput::with_place(const Piece& block, BlockProgram::Fault failure) const {
-  const BlockPlace& place = block.place;
-  const std::string_view file = block.text == Piece::no_text ? "" : blocks_->text().text_name(block.text);
+BlockProgram::Fault MappedOutput::with_place(const words::Piece& block, BlockProgram::Fault failure) const {
+  const words::BlockPlace& place = block.place;
+  const std::string_view file = block.text == words::Piece::no_text ? "" : blocks_->text().text_name(block.text);
   const std::string lines = place.first_line > 0
                                 ? fmt::format("lines {} to {}", place.first_line, place.first_line + place.lines - 1)
                                 : fmt::format("the {} lines after byte {}", place.lines, place.offset);
@@ -87,4 +87,4 @@ void warn_of_fault_on_agent(vm::Fibril& fibril, const std::string& message) {
   vm::warn(fibril, message + "; such blocks are run elsewhere, and `reads:` can send a missing script");
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -8,9 +8,9 @@
 #include "kernel/dataflow/programs/repeated_headers.h"
 #include "kernel/words/streams/counted_source.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
-class MappedOutput final : public CountedSource<> {
+class MappedOutput final : public words::CountedSource<> {
  public:
   // A mapper passes `wake`. It runs one copy at a time, and keeps standard error for the owner of its flow.
   MappedOutput(std::shared_ptr<BlockProgram> program, std::unique_ptr<BlockSource> blocks,
@@ -39,7 +39,7 @@ class MappedOutput final : public CountedSource<> {
   State advance(vm::Fibril& fibril, bool may_wait);
   void feed(vm::Fibril& fibril, bool may_wait);
   void accept(vm::Fibril& fibril, BlockRuns::Run run);
-  BlockProgram::Fault with_place(const Piece& block, BlockProgram::Fault failure) const;
+  BlockProgram::Fault with_place(const words::Piece& block, BlockProgram::Fault failure) const;
 
   const std::shared_ptr<BlockProgram> program_;
   const std::unique_ptr<BlockSource> blocks_;
@@ -55,4 +55,4 @@ class MappedOutput final : public CountedSource<> {
 
 void warn_of_fault_on_agent(vm::Fibril& fibril, const std::string& message);
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

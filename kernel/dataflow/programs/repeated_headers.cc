@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cctype>
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 std::string_view line_at_start(std::string_view lines) { return lines.substr(0, lines.find('\n') + 1); }
@@ -40,7 +40,7 @@ std::string about_other_header(std::string_view header, std::string_view first) 
 
 }  // namespace
 
-void RepeatedHeaders::note_input(const Piece& block) {
+void RepeatedHeaders::note_input(const words::Piece& block) {
   if (block.place.offset == 0) inputs_.emplace_back(shape_.header_of(block.bytes.view()));
 }
 
@@ -56,7 +56,7 @@ std::string_view RepeatedHeaders::possible_header(std::string_view output) const
   return output.substr(0, size);
 }
 
-auto RepeatedHeaders::judge(const BlockPlace& place, std::string_view output) -> Verdict {
+auto RepeatedHeaders::judge(const words::BlockPlace& place, std::string_view output) -> Verdict {
   if (place.offset == 0) {
     input_ = std::move(inputs_.front());
     inputs_.pop_front();
@@ -99,4 +99,4 @@ auto RepeatedHeaders::judge_own_header(std::string_view output, bool is_first_of
   return {repeated.size()};
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -7,7 +7,7 @@
 
 #include "kernel/dataflow/programs/block_cutter.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class RepeatedHeaders {
  public:
@@ -18,8 +18,8 @@ class RepeatedHeaders {
 
   explicit RepeatedHeaders(BlockShape shape) : shape_(std::move(shape)) {}
   // Each of these is called for all blocks in order. An output is empty, or ends with a newline.
-  void note_input(const Piece& block);
-  Verdict judge(const BlockPlace& place, std::string_view output);
+  void note_input(const words::Piece& block);
+  Verdict judge(const words::BlockPlace& place, std::string_view output);
 
  private:
   std::string_view possible_header(std::string_view output) const;
@@ -34,4 +34,4 @@ class RepeatedHeaders {
   bool has_dropped_ = false, has_more_lines_ = false;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

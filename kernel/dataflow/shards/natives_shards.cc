@@ -7,21 +7,23 @@
 #include "kernel/vm/layout.h"
 #include "kernel/words/streams/bytes_result.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
-ShardedTable& sharded_table_of(const NativeCall& call) { return *native_object<ShardedTable>(call.args[0]); }
+ShardedTable& sharded_table_of(const NativeCall& call) { return *words::native_object<ShardedTable>(call.args[0]); }
 // Returns null in a mapper.
-ShardedTable* table_of_shards(Slot shards) { return native_object<ShardedTable>(vm::as<ShardFacts>(shards)->table); }
+ShardedTable* table_of_shards(Slot shards) {
+  return words::native_object<ShardedTable>(vm::as<ShardFacts>(shards)->table);
+}
 
 NativeStatus offer_shards(NativeCall& call) {
   vm::Root made(call.heap, vm::make_list(call.heap, true, 1));
-  auto* const run = native_object<FlowRun>(call.args[0]);
+  auto* const run = words::native_object<FlowRun>(call.args[0]);
   const std::shared_ptr<vm::Scratch> scratch = run ? call.fibril.host->scratch(call.fibril) : nullptr;
   if (scratch && run->projected(call.args[1]) >= scratch->sizes().sharded_bytes_min &&
       run->may_get_depots(call.fibril)) {
-    Counted<ShardedTable> table(new ShardedTable(scratch, call.args[2] != 0));
-    run->offer_exchange(std::bind_front(&ShardedTable::begin_exchange, std::shared_ptr(retained(*table))));
+    words::Counted<ShardedTable> table(new ShardedTable(scratch, call.args[2] != 0));
+    run->offer_exchange(std::bind_front(&ShardedTable::begin_exchange, std::shared_ptr(words::retained(*table))));
     vm::list_append(call.heap, made, vm::make_handle(call.heap, table.release()));
   }
   return done(call, made.get());
@@ -40,7 +42,7 @@ NativeStatus records_for_shards(NativeCall& call) {
   std::string part = records_of_batches(call.heap, call.args[1], call.args[0]);
   auto* const mapper = dynamic_cast<Mapper*>(call.fibril.host);
   if (mapper && vm::list_count(call.args[0]) == 0) part = mapper->leave_parcel(std::move(part));
-  return done_with_bytes(call, std::move(part));
+  return words::done_with_bytes(call, std::move(part));
 }
 
 NativeStatus finish_shards(NativeCall& call) {
@@ -58,9 +60,10 @@ NativeStatus enter_shards(NativeCall& call) {
   if (vm::list_count(shards) == 0) return done(call, 0);
   ShardedTable* const table = table_of_shards(vm::list_at(shards, 0));
   if (!table) return dynamic_cast<Mapper&>(*call.fibril.host).expect_lookups(), done(call, 0);
-  auto* const run = native_object<FlowRun>(call.args[0]);
+  auto* const run = words::native_object<FlowRun>(call.args[0]);
   if (run && !run->join_with(*table)) return done(call, 0);
-  const Counted<vm::ChunkSource> source = run ? retained(run->origin()) : root_of(call.heap, call.args[0]).source;
+  const words::Counted<vm::ChunkSource> source =
+      run ? words::retained(run->origin()) : root_of(call.heap, call.args[0]).source;
   table->expect_readers(source ? call.fibril.host->mapper_proxies(call.fibril, *source) : nullptr,
                         run && run->may_get_depots(call.fibril));
   return done(call, 0);
@@ -111,9 +114,9 @@ constexpr vm::NativeEntry shard_entries[] = {{"shards.offer", offer_shards},
                                              {"shards.batchBytes", bytes_of_batch}};
 
 }  // namespace
-}  // namespace m31::words
+}  // namespace m31::dataflow
 
 namespace m31::vm {
 extern const NativeTable shard_natives;
-const NativeTable shard_natives = words::shard_entries;
+const NativeTable shard_natives = dataflow::shard_entries;
 }  // namespace m31::vm

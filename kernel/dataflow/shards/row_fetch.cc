@@ -8,16 +8,16 @@
 #include "kernel/vm/cell_equality.h"
 #include "kernel/vm/layout.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 // The rows of one key, or of one shard, cannot be fetched in parts.
 constexpr std::uint64_t undivided_bytes_max = std::uint64_t{256} << 20;
 
-class RowFetch final : public NativeObject {
+class RowFetch final : public words::NativeObject {
  public:
   static RowFetch& of(NativeCall& call) {
-    return job_of<RowFetch>(call, [&] { return new RowFetch(call); });
+    return words::job_of<RowFetch>(call, [&] { return new RowFetch(call); });
   }
 
   void prepare_for_keys() const {
@@ -48,8 +48,8 @@ class RowFetch final : public NativeObject {
 
  private:
   explicit RowFetch(NativeCall& call)
-      : table_(native_object<ShardedTable>(first_argument(call))),
-        mapper_(native_object<Mapper>(first_argument(call))) {
+      : table_(words::native_object<ShardedTable>(words::first_argument(call))),
+        mapper_(words::native_object<Mapper>(words::first_argument(call))) {
     if (table_) return;
     const std::vector<SentTable>& tables = mapper_->job().tables;
     number_ = std::ranges::find(tables, vm::as<ShardFacts>(call.args[1])->id, &SentTable::id) - tables.begin();
@@ -72,7 +72,7 @@ class RowFetch final : public NativeObject {
     if (found.are_too_many) return done(call, result.get());
     FlatTypes types;
     for (const std::string& summary : map().summaries) records_of_part(summary, types);
-    spent(call, found.records.size());
+    words::spent(call, found.records.size());
     const Slot batches =
         batches_of_records(call.heap, call.result_type->args[0]->args[0], call.args[1], types, found.records);
     vm::list_append(call.heap, result, batches);
@@ -115,4 +115,4 @@ NativeStatus fetch_rows_of_shard(NativeCall& call) {
   });
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

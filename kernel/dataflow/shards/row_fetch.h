@@ -6,9 +6,9 @@
 #include "kernel/dataflow/shards/row_records.h"
 #include "kernel/dataflow/shards/sharded_table.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 NativeStatus fetch_rows_of_keys(NativeCall& call);   // Further args: a list of keys, the table's first key.
 NativeStatus fetch_rows_of_shard(NativeCall& call);  // Further args: the number of a shard.
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -11,7 +11,7 @@
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 // A record begins with this. Its words follow as varints, and then a value for each word that refers to one.
@@ -233,4 +233,4 @@ Slot batches_of_records(vm::Heap& heap, const types::Type* batch_type, const Slo
   return batches.get();
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -9,7 +9,7 @@
 #include "kernel/dataflow/keyed/join_batches.h"
 #include "kernel/dataflow/sorting/flat_values.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 inline std::uint32_t shard_hash(std::uint64_t hash_of_key) { return hash_of_key >> 32; }
 
@@ -29,4 +29,4 @@ struct ShardFacts : vm::Object {
 Slot batches_of_records(vm::Heap& heap, const types::Type* batch_type, const Slot& facts, FlatTypes& types,
                         std::string_view records);
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace m31::words {
+namespace m31::dataflow {
 
 depot::Lookup ShardMap::lookup_of_hashes(std::vector<std::uint32_t> hashes, std::uint64_t bytes_max) const {
   std::ranges::sort(hashes);
@@ -22,4 +22,4 @@ depot::Lookup ShardMap::lookup_of_shard(std::size_t shard, std::uint64_t bytes_m
   return lookup;
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

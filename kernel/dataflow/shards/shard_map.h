@@ -6,7 +6,7 @@
 
 #include "kernel/dataflow/exchange/lookups.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 struct ShardMap {
   depot::StageId stage = 0;
@@ -25,4 +25,4 @@ struct ShardMap {
   std::uint64_t width() const { return depot::all_hashes.to / shards.size(); }
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

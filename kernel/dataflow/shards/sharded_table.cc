@@ -6,7 +6,7 @@
 #include "kernel/data/codec.h"
 #include "kernel/words/streams/run_report.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 // A shard is copied in one message, which should stay in the cache of a core.
@@ -18,7 +18,7 @@ constexpr std::uint32_t in_no_depot = UINT32_MAX;
 bool ShardedTable::begin_exchange(FlowRun& flow, vm::Fibril& owner) {
   using enum depot::Arrangement::Kind;
   if (!is_declined_) shuffle_ = shuffle_of_flow(flow, {{has_cells_ ? table : keys}, "joinBy", scratch_});
-  if (RunReport* const report = shuffle_ ? RunReport::of(owner) : nullptr) report->add(scratch_);
+  if (words::RunReport* const report = shuffle_ ? words::RunReport::of(owner) : nullptr) report->add(scratch_);
   return true;
 }
 
@@ -85,4 +85,4 @@ void ShardedTable::prepare_for_keys() {
   if (const auto readers = std::exchange(readers_, nullptr)) readers->join_with(depots());
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -5,7 +5,7 @@
 #include "kernel/dataflow/exchange/split_repeater.h"
 #include "kernel/dataflow/shards/shard_map.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class ShardedTable final : public DistantTable {
  public:
@@ -48,4 +48,4 @@ class ShardedTable final : public DistantTable {
   bool is_declined_ = false, is_copied_ = false, has_readers_on_agents_ = false;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

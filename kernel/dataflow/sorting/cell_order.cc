@@ -5,7 +5,7 @@
 #include "kernel/data/rows.h"
 #include "kernel/vm/value_ops.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 using types::TypeKind;
 
@@ -73,4 +73,4 @@ bool CellOrder::less(vm::Slot a, vm::Slot b) const {
   return vm::compare_keys(type_, a, b, x.within == y.within ? *x.within : vm::KeyOrder::plain) < 0;
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -7,7 +7,7 @@
 
 #include "kernel/vm/key_rules.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 bool is_quantity(const types::Type* type);  // It is a number, a duration, a date or a time.
 
@@ -54,4 +54,4 @@ class CellOrder {
   unsigned seen_ = 0;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -1,6 +1,6 @@
 #include "kernel/dataflow/sorting/exchanged_sort.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 std::string ExchangedSort::part_of(std::string_view block, std::size_t count) {
   std::string part;
@@ -27,4 +27,4 @@ vm::NativeStatus ExchangedSort::next(vm::NativeCall& call, std::string& block) {
   return block.empty() ? vm::NativeStatus::again : vm::NativeStatus::done;
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -5,7 +5,7 @@
 #include "kernel/dataflow/exchange/shuffle.h"
 #include "kernel/dataflow/sorting/external_sort.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class ExchangedSort final : public RecordSort {
  public:
@@ -23,4 +23,4 @@ class ExchangedSort final : public RecordSort {
   std::uint64_t range_count_ = 0;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -7,7 +7,7 @@
 
 #include "kernel/dataflow/sorting/run_merge.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 constexpr unsigned sort_jobs_max = 8;
@@ -125,4 +125,4 @@ vm::NativeStatus ExternalSort::next(vm::NativeCall& call, std::string& block) {
   return status;
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

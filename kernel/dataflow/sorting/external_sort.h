@@ -14,7 +14,7 @@
 #include "kernel/dataflow/sorting/sorted_run.h"
 #include "kernel/vm/native.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class RecordSort {
  public:
@@ -54,4 +54,4 @@ class ExternalSort final : public RecordSort {
   bool has_input_ended_ = false;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -13,7 +13,7 @@
 #include "kernel/vm/table_schema.h"
 #include "kernel/vm/value_ops.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 using types::Type;
@@ -292,4 +292,4 @@ Slot read_flat_of_each(vm::Heap& heap, const Type* type, FlatTypes& types, std::
   return list.get();
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

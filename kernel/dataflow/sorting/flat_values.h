@@ -12,7 +12,7 @@
 #include "kernel/dataflow/sorting/record_bytes.h"
 #include "kernel/vm/held.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 // The types of the values in Anys. The bytes name such a type by a hash of its structure.
 class FlatTypes {
@@ -46,4 +46,4 @@ vm::Slot read_flat(vm::Heap& heap, const types::Type* type, FlatTypes& types, st
 // Does that for each of them, and returns a list.
 vm::Slot read_flat_of_each(vm::Heap& heap, const types::Type* type, FlatTypes& types, std::span<std::string_view> all);
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

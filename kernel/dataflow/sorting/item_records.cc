@@ -6,7 +6,7 @@
 #include "kernel/dataflow/sorting/sorted_run.h"
 #include "kernel/vm/cell_box.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 struct RecordSummary {
@@ -163,4 +163,4 @@ bool ItemRecords::add_summary(std::string_view bytes, OrderCheck* check) {
   return true;
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

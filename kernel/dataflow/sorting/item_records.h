@@ -18,7 +18,7 @@
 #include "kernel/dataflow/sorting/leading_keys.h"
 #include "kernel/dataflow/sorting/sort_record.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class ItemRecords {
  public:
@@ -71,4 +71,4 @@ class ItemRecords {
   std::vector<LeadingKeys> leaders_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -12,7 +12,7 @@
 #include "kernel/vm/spelt_number.h"
 #include "kernel/vm/value_ops.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 using types::Type;
@@ -212,4 +212,4 @@ void KeyBytes::append(vm::Held key, RecordBytes& to, vm::KeyOrder order) {
   }
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

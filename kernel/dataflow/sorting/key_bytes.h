@@ -8,7 +8,7 @@
 #include "kernel/dataflow/sorting/record_bytes.h"
 #include "kernel/vm/key_rules.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class KeyBytes {
  public:
@@ -32,4 +32,4 @@ class KeyBytes {
 
 void append_key_text(std::string_view text, RecordBytes& to);
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class LeadingKeys {
  public:
@@ -39,4 +39,4 @@ class LeadingKeys {
   std::vector<std::string> heap_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

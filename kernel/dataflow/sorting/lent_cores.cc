@@ -5,7 +5,7 @@
 #include "kernel/base/cancel.h"
 #include "kernel/vm/layout.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 // A thread may start after all is done, so it keeps this alive, and only uses `work` while it has a part.
@@ -79,4 +79,4 @@ void LentCores::run(std::size_t parts, const std::function<void(std::size_t)>& w
   shared->await_others();
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

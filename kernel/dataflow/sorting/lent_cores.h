@@ -4,7 +4,7 @@
 
 #include "kernel/vm/scratch.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class LentCores {
  public:
@@ -20,4 +20,4 @@ class LentCores {
   std::size_t count_ = 1;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

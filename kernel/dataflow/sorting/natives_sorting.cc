@@ -9,13 +9,13 @@
 #include "kernel/words/streams/bytes_result.h"
 #include "kernel/words/streams/marked_source.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
-StreamSorter& sorter_in(Slot list) { return *native_object<StreamSorter>(vm::list_at(list, 0)); }
+StreamSorter& sorter_in(Slot list) { return *words::native_object<StreamSorter>(vm::list_at(list, 0)); }
 
 NativeStatus may_spill(NativeCall& call) {
-  before_flow(call);
+  words::before_flow(call);
   return done(call, call.fibril.host && call.fibril.host->scratch(call.fibril));
 }
 
@@ -38,7 +38,7 @@ NativeStatus must_spill(NativeCall& call) {
 NativeStatus is_small_table(NativeCall& call) {
   constexpr std::uint64_t heap_bytes_per_byte = 40;
   const auto scratch = last_resort_of(call);
-  auto* const table = native_object<TableStream>(call.args[0]);
+  auto* const table = words::native_object<formats::TableStream>(call.args[0]);
   if (!scratch || !table) return done(call, !scratch);
   const vm::ChunkSource& files = table->texts().source();
   return done(call, files.inputs().count() > 0 && !seems_packed(files.inputs(), 0) &&
@@ -66,12 +66,12 @@ NativeStatus may_lead_sort(NativeCall& call) {
 NativeStatus take_sorter_part(NativeCall& call) {
   std::string part = vm::list_count(call.args[0]) > 0 ? sorter_in(call.args[0]).take_part() : "";
   auto* const mapper = dynamic_cast<Mapper*>(call.fibril.host);
-  return done_with_bytes(call, mapper ? mapper->leave_parcel(std::move(part)) : std::move(part));
+  return words::done_with_bytes(call, mapper ? mapper->leave_parcel(std::move(part)) : std::move(part));
 }
 
 // args: the sorter, and what `flow.itself` has returned.
 NativeStatus review_sorter(NativeCall& call) {
-  if (auto* const run = native_object<FlowRun>(call.args[1]))
+  if (auto* const run = words::native_object<FlowRun>(call.args[1]))
     sorter_in(call.args[0]).consider_exchange(*run, call.fibril);
   return done(call, 0);
 }
@@ -83,18 +83,18 @@ NativeStatus sorter_of_stream(NativeCall& call) {
                          vm::list_count(vm::argument_of(stream, 1)) == 0 &&
                          vm::list_count(vm::argument_of(stream, 2)) > 0;
   const Slot found = is_sorted ? vm::list_at(vm::argument_of(stream, 2), 0) : stream;
-  return done(call, vm::make_handle(call.heap, retained(*vm::as<vm::Handle>(found)->object).release()));
+  return done(call, vm::make_handle(call.heap, words::retained(*vm::as<vm::Handle>(found)->object).release()));
 }
 
 // args: what `stream.sorter` has returned.
 NativeStatus close_sorter(NativeCall& call) {
-  if (auto* const sorter = native_object<StreamSorter>(call.args[0])) sorter->clear();
+  if (auto* const sorter = words::native_object<StreamSorter>(call.args[0])) sorter->clear();
   return done(call, 0);
 }
 
 // args: the sorter, and what `sorter.take` has returned in a mapper.
 NativeStatus add_sorter_part(NativeCall& call) {
-  return sorter_in(call.args[0]).add_part(call, counted_text(call.args[1]));
+  return sorter_in(call.args[0]).add_part(call, words::counted_text(call.args[1]));
 }
 
 // args: the items that have stayed in the heap, and the sorter.
@@ -109,7 +109,7 @@ NativeStatus descending_key(NativeCall& call) {
   KeyBytes().append({call.types[0], call.args[0]}, ascending, vm::key_order_for(call.types[0], true, true));
   std::string bytes(ascending.view());
   for (char& byte : bytes) byte = static_cast<char>(~byte);
-  spent(call, bytes.size());
+  words::spent(call, bytes.size());
   return done(call, vm::make_string(call.heap, bytes, true));
 }
 
@@ -124,9 +124,9 @@ constexpr vm::NativeEntry sorting_entries[] = {
     {"sorter.heapBytes", used_heap_bytes},   {"sorter.mustSpill", must_spill}};
 
 }  // namespace
-}  // namespace m31::words
+}  // namespace m31::dataflow
 
 namespace m31::vm {
 extern const NativeTable sorting_natives;
-const NativeTable sorting_natives = words::sorting_entries;
+const NativeTable sorting_natives = dataflow::sorting_entries;
 }  // namespace m31::vm

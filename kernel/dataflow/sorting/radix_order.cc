@@ -13,7 +13,7 @@
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 namespace {
 
@@ -249,4 +249,4 @@ std::vector<std::uint32_t> radix_order_of_parts(std::span<const std::span<const 
   return sort.finish();
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

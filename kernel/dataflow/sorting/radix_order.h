@@ -11,7 +11,7 @@
 #include "kernel/types/type.h"
 #include "kernel/vm/key_rules.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 // Returns the order of vm::compare_keys. Returns nothing if there are few keys, or unless they are all numbers,
 // strings, or tuples and records of those.
@@ -31,4 +31,4 @@ void rank_texts(std::span<std::uint64_t> words, const std::function<RankedText(s
 std::vector<std::uint32_t> radix_order_of_parts(std::span<const std::span<const std::uint64_t>> parts,
                                                 const LentCores& cores);
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

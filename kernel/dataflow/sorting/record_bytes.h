@@ -11,7 +11,7 @@
 
 #include "kernel/data/varint.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class RecordBytes {
  public:
@@ -72,4 +72,4 @@ class RecordBytes {
   return true;
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

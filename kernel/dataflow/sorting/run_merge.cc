@@ -7,7 +7,7 @@
 #include <span>
 #include <utility>
 
-namespace m31::words {
+namespace m31::dataflow {
 
 // A tree of losers: each inner node has the run that lost there, so replacing the winner takes one comparison for each
 // level.
@@ -121,4 +121,4 @@ std::optional<std::string> RunMerge::step() {
   return std::nullopt;
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -12,7 +12,7 @@
 
 #include "kernel/dataflow/sorting/sorted_run.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class RunMerge {
  public:
@@ -39,4 +39,4 @@ class RunMerge {
   bool is_last_pass_ = false;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

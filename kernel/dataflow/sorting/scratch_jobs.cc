@@ -2,7 +2,7 @@
 
 #include <new>
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 template <class Step>
@@ -50,4 +50,4 @@ void ScratchJobs::unlock_and_wake(std::unique_lock<std::mutex>& lock) {
   if (wake) wake();
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -14,7 +14,7 @@
 #include "kernel/vm/native.h"
 #include "kernel/vm/scratch.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 // This is thrown if the scratch file cannot be written or read.
 struct ScratchFailure {
@@ -56,4 +56,4 @@ class ScratchJobs : public std::enable_shared_from_this<ScratchJobs> {
   std::function<void()> wake_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -8,7 +8,7 @@
 
 #include "kernel/dataflow/sorting/record_bytes.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 enum class SortOrder : std::uint8_t {
   ascending,   // Records with equal keys keep their order.
@@ -41,4 +41,4 @@ struct SortRecord {
   }
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

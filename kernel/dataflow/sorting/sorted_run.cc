@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 // Sorts by seven bytes of the keys at a time, which lie beside the records' places. Only records that are equal in
@@ -172,4 +172,4 @@ void sort_into(SortedRun& run, const UnsortedRecords& records, SortOrder order, 
   run.end();
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -11,7 +11,7 @@
 #include "kernel/dataflow/sorting/scratch_jobs.h"
 #include "kernel/dataflow/sorting/sort_record.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class SortedRun {
  public:
@@ -54,4 +54,4 @@ struct UnsortedRecords {
 // With `is_numbered`, each value gets the record's position at its end, as a big-endian number.
 void sort_into(SortedRun& run, const UnsortedRecords& records, SortOrder order, bool is_numbered);
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -7,7 +7,7 @@
 #include "kernel/words/streams/bytes_result.h"
 #include "kernel/words/streams/run_report.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 // So few records are sorted by the fibril itself, which is quicker than asking the host for anything.
@@ -29,7 +29,7 @@ NativeStatus StreamSorter::make_room(NativeCall& call) {
   if (!sort_) {
     std::shared_ptr<vm::Scratch> scratch = call.fibril.host->last_resort_scratch(call.fibril);
     if (!scratch) return call.raise(ErrorKind::denied, "sort: this code may no longer use a scratch file");
-    if (RunReport* const report = RunReport::of(call.fibril)) report->add(scratch);
+    if (words::RunReport* const report = words::RunReport::of(call.fibril)) report->add(scratch);
     sort_ = std::make_unique<ExternalSort>(std::move(scratch), records_.order(),
                                            phase_ == Phase::adding && records_.guesses_places());
   }
@@ -47,14 +47,15 @@ Shuffle::Purpose StreamSorter::purpose(std::shared_ptr<vm::Scratch> scratch, boo
 void StreamSorter::consider_exchange(FlowRun& flow, vm::Fibril& fibril) {
   const std::shared_ptr<vm::Scratch> scratch = fibril.host->scratch(fibril);
   if (scratch && early_parts_.expect(flow, fibril, *scratch))
-    flow.offer_exchange(std::bind_front(&StreamSorter::begin_exchange, std::shared_ptr(retained(*this)), scratch));
+    flow.offer_exchange(
+        std::bind_front(&StreamSorter::begin_exchange, std::shared_ptr(words::retained(*this)), scratch));
 }
 
 bool StreamSorter::begin_exchange(const std::shared_ptr<vm::Scratch>& scratch, FlowRun& flow, vm::Fibril& fibril) {
   if (flow.projected(passed_bytes_ + block_.size()) < scratch->sizes().exchanged_sort_bytes_min) return false;
   std::shared_ptr<Shuffle> shuffle = early_parts_.shuffle(flow, purpose(scratch, true));
   if (!shuffle) return true;
-  if (RunReport* const report = RunReport::of(fibril)) report->add(scratch);
+  if (words::RunReport* const report = words::RunReport::of(fibril)) report->add(scratch);
   sort_ = std::make_unique<ExchangedSort>(std::move(shuffle));
   return true;
 }
@@ -63,7 +64,7 @@ std::shared_ptr<Shuffle> StreamSorter::sort_in(std::shared_ptr<Exchange> exchang
                                                std::shared_ptr<ParcelSupplier> supplier, vm::Fibril& fibril) {
   const std::shared_ptr<vm::Scratch> scratch = fibril.host->scratch(fibril);
   if (!scratch) return nullptr;
-  if (RunReport* const report = RunReport::of(fibril)) report->add(scratch);
+  if (words::RunReport* const report = words::RunReport::of(fibril)) report->add(scratch);
   auto shuffle = std::make_shared<Shuffle>(std::move(exchange), std::move(supplier), purpose(scratch, false));
   sort_ = std::make_unique<ExchangedSort>(shuffle);
   return shuffle;
@@ -77,7 +78,7 @@ std::shared_ptr<Shuffle> StreamSorter::unread_shuffle() const {
 void StreamSorter::keep(data::Text block, std::size_t count) {
   if (count == 0) return;
   passed_bytes_ += block.view().size();
-  early_parts_.add(early_parts_.are_kept() ? adopted_text(ExchangedSort::part_of(block.view(), count)) : block);
+  early_parts_.add(early_parts_.are_kept() ? words::adopted_text(ExchangedSort::part_of(block.view(), count)) : block);
   sort_->add(std::move(block), count);
 }
 
@@ -100,7 +101,7 @@ NativeStatus StreamSorter::add(NativeCall& call, Slot& kept, Slot item, Slot key
   const std::size_t before = block_.size();
   const bool is_flat = records_.append(item, key, vm::list_count(kept), block_);
   ++block_count_;
-  spent(call, block_.size() - before);
+  words::spent(call, block_.size() - before);
   if (is_in_mapper_ && (!is_flat || block_.size() > Mapper::items_bytes_max))
     return call.raise(ErrorKind::limit_exceeded, "only the owner can sort this split");
   if (!is_flat) {
@@ -140,7 +141,7 @@ NativeStatus StreamSorter::end_input(NativeCall& call) {
     sort_into(run, {{&block, 1}, std::exchange(block_count_, 0)}, records_.order(),
               is_first && records_.guesses_places());
     unread_ = sorted_ = run.take_block();
-    spent(call, 4 * sorted_.size());
+    words::spent(call, 4 * sorted_.size());
   }
   phase_ = is_first && records_.needs_new_keys() ? Phase::sorting_again : Phase::reading;
   if (phase_ == Phase::sorting_again) first_sort_ = std::move(sort_);
@@ -165,7 +166,7 @@ NativeStatus StreamSorter::sort_again(NativeCall& call, const vm::Root& kept) {
       return end_input(call);
     }
     records_.append_with_new_key(record, call.heap, kept, block_);
-    spent(call, 4 * record.value.size());
+    words::spent(call, 4 * record.value.size());
   }
   return NativeStatus::again;
 }
@@ -181,8 +182,8 @@ NativeStatus StreamSorter::next(NativeCall& call, Slot kept) {
   const std::size_t before = unread_.size();
   for (SortRecord record; vm::list_count(items.get()) < sorted_items_at_once && record.take_from(unread_);)
     vm::list_append(call.heap, items, records_.item_of(record, call.heap, kept_items));
-  spent(call, before - unread_.size());
+  words::spent(call, before - unread_.size());
   return done(call, items.get());
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

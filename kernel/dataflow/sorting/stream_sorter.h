@@ -15,9 +15,9 @@
 #include "kernel/dataflow/sorting/item_records.h"
 #include "kernel/words/streams/native_state.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
-class StreamSorter final : public NativeObject {
+class StreamSorter final : public words::NativeObject {
  public:
   StreamSorter(ItemRecords records, bool is_in_mapper) : records_(std::move(records)), is_in_mapper_(is_in_mapper) {}
 
@@ -65,4 +65,4 @@ class StreamSorter final : public NativeObject {
   std::string_view unread_;  // This is the rest of `sorted_`.
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -6,13 +6,14 @@
 #include "kernel/dataflow/splits/split_codec.h"
 #include "kernel/words/text/text_source.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 // Stands in for the source of the flow, as far as one split needs it.
-class SentOrigin final : public CutSource, private vm::InputSet {
+class SentOrigin final : public words::CutSource, private vm::InputSet {
  public:
-  SentOrigin(SentTexts texts, Counted<vm::ChunkSource> files) : texts_(std::move(texts)), files_(std::move(files)) {}
+  SentOrigin(SentTexts texts, words::Counted<vm::ChunkSource> files)
+      : texts_(std::move(texts)), files_(std::move(files)) {}
 
   State poll(vm::Fibril&) override { return State::end; }
   data::Text take() override { return {}; }
@@ -34,11 +35,11 @@ class SentOrigin final : public CutSource, private vm::InputSet {
   bool can_seek(std::size_t) const override { return false; }
   ChunkSource* open(const vm::TextRange& range, const std::function<void()>& wake) const override {
     ChunkSource* const opened = files_->inputs().open(range, wake);
-    return opened->gives_bytes() ? new TextSource(opened, range.offset) : opened;
+    return opened->gives_bytes() ? new words::TextSource(opened, range.offset) : opened;
   }
 
   const SentTexts texts_;
-  const Counted<vm::ChunkSource> files_;
+  const words::Counted<vm::ChunkSource> files_;
 };
 
 }  // namespace
@@ -60,7 +61,8 @@ std::unique_ptr<AgentSideMapper> AgentSideMapper::make(std::string_view job, vm:
   return made->mapper_ ? std::move(made) : nullptr;
 }
 
-bool AgentSideMapper::begin(std::string_view split, Counted<vm::ChunkSource> files, const std::function<void()>& wake) {
+bool AgentSideMapper::begin(std::string_view split, words::Counted<vm::ChunkSource> files,
+                            const std::function<void()>& wake) {
   auto attempt = std::make_shared<Attempt>();
   SentTexts texts;
   if (!decode_attempt(split, *attempt, texts)) return false;
@@ -68,7 +70,7 @@ bool AgentSideMapper::begin(std::string_view split, Counted<vm::ChunkSource> fil
   attempt_ = std::move(attempt);
   const FileRange& range = attempt_->split.range;
   if (!range.empty() && (!files || range.first > range.end || range.end > files->inputs().count())) return false;
-  job_.origin = Counted<vm::ChunkSource>(new SentOrigin(std::move(texts), std::move(files)));
+  job_.origin = words::Counted<vm::ChunkSource>(new SentOrigin(std::move(texts), std::move(files)));
   mapper_->begin(attempt_, wake);
   return true;
 }
@@ -81,4 +83,4 @@ std::optional<std::string> AgentSideMapper::take_outcome() {
   return outcome.could_not_read ? std::nullopt : std::optional(encode_outcome(*attempt, outcome));
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

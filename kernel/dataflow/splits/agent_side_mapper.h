@@ -10,7 +10,7 @@
 
 #include "kernel/dataflow/splits/mapper.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class AgentSideMapper {
  public:
@@ -22,7 +22,7 @@ class AgentSideMapper {
 
   // `files` can open the split's bytes or batches, and is null if the split holds its text. Returns false if the
   // split is malformed. The rest is as for a Mapper.
-  bool begin(std::string_view split, Counted<vm::ChunkSource> files, const std::function<void()>& wake);
+  bool begin(std::string_view split, words::Counted<vm::ChunkSource> files, const std::function<void()>& wake);
   void deposit_with(DepositParcel deposit) { job_.deposit = std::move(deposit); }  // It may be null.
   void look_up_with(LookUp look_up) { job_.look_up = std::move(look_up); }
   Mapper::Progress run() { return mapper_->run(); }
@@ -38,4 +38,4 @@ class AgentSideMapper {
   std::shared_ptr<Attempt> attempt_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -17,7 +17,7 @@
 #include "kernel/vm/flow_threads.h"
 #include "kernel/words/streams/item_places.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 inline std::uint64_t ns_since(std::chrono::steady_clock::time_point then) {
   return static_cast<std::uint64_t>(std::chrono::nanoseconds(std::chrono::steady_clock::now() - then).count());
@@ -27,8 +27,8 @@ inline std::uint64_t ns_since(std::chrono::steady_clock::time_point then) {
 struct FlowJob {
   const code::FnCode* code = nullptr;
   std::shared_ptr<vm::ChunkSource> origin;
-  std::vector<Stage> stages;  // These are for a stream of lines.
-  bool gives_items = false;   // The results are the items themselves, which the owner may stop taking at any one.
+  std::vector<words::Stage> stages;  // These are for a stream of lines.
+  bool gives_items = false;  // The results are the items themselves, which the owner may stop taking at any one.
   bool is_on_agent = false;
   data::MakeJsonParser make_json_parser = nullptr;
   bool packs_parts = false;                // See part_packing.h.
@@ -82,13 +82,13 @@ struct Outcome {
   std::optional<Receipt> receipt;
   std::string part_aside;  // In a repetition, or if it is set aside, this takes the result of Mapper::leave_parcel.
 
-  SharedState exit;
-  ReadCounts counts;
+  words::SharedState exit;
+  words::ReadCounts counts;
   std::size_t last_text = 0;
   RangeEnds ends;
   std::vector<std::string> warnings;
   FlowPlan::Work work;
-  ItemPlaces places;
+  words::ItemPlaces places;
   std::vector<std::uint64_t> item_counts;                     // So many items have passed the stages that are counted.
   std::string program_errors, program_failure, program_node;  // These are about FlowJob::program.
 };
@@ -97,7 +97,7 @@ struct Outcome {
 struct Attempt {
   std::uint64_t number = 0;
   Split split;
-  SharedState entry;                    // It is null for lines.
+  words::SharedState entry;             // It is null for lines.
   CarrySlot carry_before, carry_after;  // They are null unless a stage has a carry.
   FlowPlan::Patience patience;
   bool wants_records = false;                         // Its groups go to partitions (kernel/dataflow/partitions).
@@ -110,4 +110,4 @@ struct Attempt {
   Outcome outcome;  // The owner may look at it once the MapperPool reports that it is done.
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

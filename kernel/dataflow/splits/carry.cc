@@ -7,7 +7,7 @@
 #include "kernel/vm/object_walk.h"
 #include "kernel/vm/verify.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 constexpr std::string_view carry_symbol = "carry of the flow";
@@ -58,4 +58,4 @@ std::optional<vm::Slot> Carry::copy_to(vm::Heap& heap, const types::Type* type) 
   return vm::copy_to(heap, vm::get_global(*holder_, carry_symbol), type->is_ref);
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

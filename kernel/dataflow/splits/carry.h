@@ -8,7 +8,7 @@
 
 #include "kernel/dataflow/splits/attempt.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class Carry {
  public:
@@ -25,4 +25,4 @@ class Carry {
   OwnedFibril holder_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

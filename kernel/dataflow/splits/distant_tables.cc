@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
-namespace m31::words {
+namespace m31::dataflow {
 
 bool DistantTables::add(DistantTable& table) {
   if (std::ranges::any_of(entries_, [&](const Entry& each) { return each.table.get() == &table; })) return false;
-  entries_.push_back({retained(table)});
+  entries_.push_back({words::retained(table)});
   return has_other_entries_ = true;
 }
 
@@ -41,4 +41,4 @@ LookUp DistantTables::look_up_here() const {
   };
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -11,7 +11,7 @@
 #include "kernel/vm/mapper_proxies.h"
 #include "kernel/words/streams/text_stream.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 struct SentTable {
   // The answer to a lookup of several keys has at most so many bytes.
@@ -30,7 +30,7 @@ struct SentTable {
 using LookUp = std::function<void(std::size_t table, std::string lookup, std::function<void(std::string)> answered)>;
 
 // In a mapper, each handle of one refers to the Mapper instead. Only the owner uses it.
-class DistantTable : public NativeObject {
+class DistantTable : public words::NativeObject {
  public:
   virtual std::uint64_t loss_count() = 0;
   virtual vm::NativeStatus complete(vm::NativeCall& call) = 0;  // It is done when all lost rows are in depots again.
@@ -58,4 +58,4 @@ class DistantTables {
   bool has_other_entries_ = false;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -1,6 +1,6 @@
 #include "kernel/dataflow/splits/effectless_host.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 // Measuring a large value would take long, so the whole heap counts.
 vm::ValueSize size_of_values(vm::Fibril& owner, const core::FnInstance& function, std::span<const vm::Slot> values) {
@@ -23,4 +23,4 @@ std::size_t handle_count(const vm::Heap& heap) {
   return count;
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

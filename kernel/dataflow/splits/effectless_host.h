@@ -10,7 +10,7 @@
 #include "kernel/vm/message.h"
 #include "kernel/vm/native.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class EffectlessHost : public vm::Host {
  public:
@@ -46,4 +46,4 @@ vm::ValueSize size_of_values(vm::Fibril& owner, const core::FnInstance& function
 // It cannot use the owner's streams and channels.
 std::size_t handle_count(const vm::Heap& heap);
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

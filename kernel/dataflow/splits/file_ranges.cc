@@ -4,7 +4,7 @@
 
 #include "kernel/dataflow/splits/range_cutter.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 // Opening a file takes about as long as reading so much of it.
@@ -104,4 +104,4 @@ FileRange FileRanges::take(std::uint64_t bytes) {
   return range;
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -12,7 +12,7 @@
 #include "kernel/vm/column_source.h"
 #include "kernel/vm/text_holders.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 // The whole texts [first, end), or the part of a single text between two offsets. Whoever reads it moves each offset
 // to the next place where a record probably begins (range_cutter.h).
@@ -77,4 +77,4 @@ class FileRanges {
   bool is_offset_exact_ = false, keeps_texts_whole_ = false;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 constexpr std::uint64_t alone_ns = 5'000'000;
@@ -413,4 +413,4 @@ bool FlowPlan::is_worth_sending(bool is_packed) const {
          ns_per_byte(is_packed) >= 4 * sizes_.cost_factor * sending_ns_per_byte;
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

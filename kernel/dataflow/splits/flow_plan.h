@@ -12,7 +12,7 @@
 #include "kernel/dataflow/splits/row_range_sizes.h"
 #include "kernel/vm/flow_sizes.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class FlowPlan {
  public:
@@ -149,4 +149,4 @@ class FlowPlan {
   std::size_t waiting_bytes_max_ = std::size_t{256} << 20;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -10,7 +10,7 @@
 #include "kernel/words/streams/marked_source.h"
 #include "kernel/words/streams/run_report.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 constexpr unsigned few_threads_max = 8;
@@ -33,20 +33,21 @@ void add_item_counts(std::span<const std::uint64_t> counts, const core::FnInstan
 FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items, code::MapperPlaces places) {
   const bool is_local = places == code::MapperPlaces::here;
   if (!fibril.host) return nullptr;
-  auto* const rows = native_object<RowStream>(head);
+  auto* const rows = words::native_object<words::RowStream>(head);
   const bool may_be_typed = rows && rows->has_blocks() && code::are_typed_loops_on();
   vm::FlowThreads* const threads =
       may_be_typed ? fibril.host->any_flow_threads(fibril) : fibril.host->flow_threads(fibril);
   if (!threads || (is_local && !(may_be_typed && fibril.host->may_pack(fibril)))) return nullptr;
   if (rows) rows->restore_fields(fibril);
-  TextStream* const lines = rows || vm::as<vm::Handle>(head)->object->items() ? nullptr : TextStream::behind(head);
+  words::TextStream* const lines =
+      rows || vm::as<vm::Handle>(head)->object->items() ? nullptr : words::TextStream::behind(head);
   const bool has_whole_lines =
-      lines && lines->can_use() && !lines->stages().empty() && lines->stages()[0] == Stage::lines;
+      lines && lines->can_use() && !lines->stages().empty() && lines->stages()[0] == words::Stage::lines;
   if (rows ? !rows->texts().source().can_look() : !has_whole_lines || !lines->source()->can_look()) return nullptr;
   // Whoever takes the items may write them. A checkpoint then has to save its position, which the mappers would hold.
-  if (gives_items && needs_position(rows ? rows->texts().source() : *lines->source(), fibril)) return nullptr;
+  if (gives_items && words::needs_position(rows ? rows->texts().source() : *lines->source(), fibril)) return nullptr;
 
-  Counted<FlowRun> run(new FlowRun(*threads));
+  words::Counted<FlowRun> run(new FlowRun(*threads));
   const bool is_packed = rows && rows->texts().source().packed_rows() > 0;
   if (places == code::MapperPlaces::agents)
     run->insist_on_agents(fibril, rows ? rows->texts().source() : *lines->source());
@@ -57,22 +58,23 @@ FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items, code::M
   FlowPlan plan(threads->count(), gives_items, threads->sizes());
   if (may_be_typed) plan.rows_may_be_typed(vm::files_behind(rows->texts().source()).size_bytes());
   if (rows) {
-    run->rows_ = retained(*rows);
+    run->rows_ = words::retained(*rows);
     if (!is_local) run->divide_rows(fibril);
-    run->queue_.reset(new SplitQueue(retained(rows->texts().source()), rows->texts().last_fetched(), true, plan));
+    run->queue_.reset(
+        new SplitQueue(words::retained(rows->texts().source()), rows->texts().last_fetched(), true, plan));
     rows->texts().read_through(*run->queue_);
     rows->begin_reading(fibril);
   } else {
-    run->lines_ = retained(*lines);
+    run->lines_ = words::retained(*lines);
     run->job_.stages = lines->stages();
     if (!run->takes_over_program(fibril, plan))
-      run->queue_.reset(new SplitQueue(retained(*lines->use().source()), 0, false, plan));
+      run->queue_.reset(new SplitQueue(words::retained(*lines->use().source()), 0, false, plan));
   }
-  run->job_.origin = retained(run->queue_->origin());
+  run->job_.origin = words::retained(run->queue_->origin());
   run->job_.gives_items = gives_items;
   run->job_.make_json_parser = fibril.host->json_parser_maker();
   run->job_.log = threads->begin_flow(fibril, *run->job_.origin);
-  if (RunReport* const report = RunReport::of(fibril)) report->add(run->job_.log);
+  if (words::RunReport* const report = words::RunReport::of(fibril)) report->add(run->job_.log);
   run->job_.budget = threads->budget_of(fibril, *run->job_.origin);
   if (!is_local) run->look_for_holders(fibril);
   return run.release();
@@ -127,7 +129,7 @@ bool FlowRun::takes_over_program(vm::Fibril& fibril, const FlowPlan& plan) {
   for (std::size_t text = 0; !holders && text < input->inputs().count(); ++text)
     if (!input->inputs().can_seek(text) || seems_packed(input->inputs(), text)) return false;
   job_.program = output->program();
-  queue_.reset(new SplitQueue(retained(*input), 0, false, plan));
+  queue_.reset(new SplitQueue(words::retained(*input), 0, false, plan));
   if (holders) queue_->follow(holders);
   queue_->cut_into_blocks(job_.program->settings.shape.bytes);
   agents->require_logins();
@@ -144,16 +146,16 @@ vm::HostObject* FlowRun::open_segment() {
   if (lines_) {
     lines_->restart(text_of_segment());
     lines_->loop_use().is_continued = true;
-    return retained(*lines_).release();
+    return words::retained(*lines_).release();
   }
   rows_->use.is_continued = true;
-  return retained(*rows_).release();
+  return words::retained(*rows_).release();
 }
 
 bool FlowRun::goes_on() {
   state_ = nullptr;
   is_at_cut_ = false;
-  if (queue_->cut() == CutSource::Cut::none) return false;
+  if (queue_->cut() == words::CutSource::Cut::none) return false;
   queue_->pass();
   return true;
 }
@@ -161,7 +163,7 @@ bool FlowRun::goes_on() {
 void FlowRun::end() {
   if (!queue_ || std::exchange(has_ended_, true)) return;
   dismiss_mappers();
-  if (lines_ && lines_->has_ended() && queue_->cut() != CutSource::Cut::none) lines_->restart(text_of_segment());
+  if (lines_ && lines_->has_ended() && queue_->cut() != words::CutSource::Cut::none) lines_->restart(text_of_segment());
   if (rows_) rows_->use.is_continued = false;
 }
 
@@ -292,18 +294,18 @@ void FlowRun::commit(vm::Fibril& fibril) {
   queue_->flow_plan().committed(outcome.work);
   if (lines_) lines_->loop_use().taken += outcome.counts.taken;
   if (!rows_) return;
-  if (RunReport* const report = outcome.work.is_typed ? RunReport::of(fibril) : nullptr)
+  if (words::RunReport* const report = outcome.work.is_typed ? words::RunReport::of(fibril) : nullptr)
     report->add_typed_rows(outcome.counts.taken);
   rows_->mapped_taken = 0;
   rows_->use.taken += outcome.counts.taken;
   rows_->take_over(*outcome.exit, outcome.counts);
-  rows_->texts().stand_in(outcome.last_text, queue_->cut() == CutSource::Cut::in_text);
+  rows_->texts().stand_in(outcome.last_text, queue_->cut() == words::CutSource::Cut::in_text);
   note_state(outcome.exit);
 }
 
-void FlowRun::note_state(SharedState state) {
+void FlowRun::note_state(words::SharedState state) {
   state_ = std::move(state);
-  if (queue_->cut() == CutSource::Cut::in_text) state_in_text_ = state_;
+  if (queue_->cut() == words::CutSource::Cut::in_text) state_in_text_ = state_;
 }
 
 void FlowRun::set_carry(Carry carry) {
@@ -425,7 +427,7 @@ NativeStatus FlowRun::next_part(NativeCall& call, const code::FnCode* code, std:
     add_item_counts(taken_->outcome.item_counts, *code->instance, arguments);
     commit(call.fibril);
   }
-  if (queue_->cut() == CutSource::Cut::none) return done(call, 0);
+  if (queue_->cut() == words::CutSource::Cut::none) return done(call, 0);
   if (const NativeStatus status = follow_tables(call); status != NativeStatus::done) return status;
   if (!is_within_budget()) {
     dismiss_mappers();
@@ -456,4 +458,4 @@ NativeStatus FlowRun::next_part(NativeCall& call, const code::FnCode* code, std:
   return next == Next::again ? NativeStatus::again : done(call, next == Next::part);
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -21,9 +21,9 @@
 #include "kernel/code/flows/mapper_places.h"
 #include "kernel/dataflow/splits/recruiter.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
-class FlowRun final : public NativeObject {
+class FlowRun final : public words::NativeObject {
  public:
   // Returns null if the stream behind this handle cannot be split, or the host lends no threads.
   static FlowRun* begin(vm::Fibril& fibril, vm::Slot head, bool gives_items, code::MapperPlaces places = {});
@@ -40,7 +40,7 @@ class FlowRun final : public NativeObject {
   void note_keys(std::uint64_t keys, std::uint64_t earlier_keys);  // See SplitWork.
   void refuse_part() { is_refused_ = true; }
   bool goes_on();  // Returns false at the end of the input.
-  bool stands_at_cut() const { return queue_->cut() != CutSource::Cut::none; }
+  bool stands_at_cut() const { return queue_->cut() != words::CutSource::Cut::none; }
   const Carry* carry() const { return carry_ ? &*carry_ : nullptr; }
   void set_carry(Carry carry);               // The owner has read a segment.
   void dismiss_mappers();                    // The owner reads the rest in one segment.
@@ -85,7 +85,7 @@ class FlowRun final : public NativeObject {
   NativeStatus follow_tables(NativeCall& call);
   std::uint64_t merge_ns() const { return since_taken_ ? since_taken_->read().busy_ns : 0; }
   void commit(vm::Fibril& fibril);
-  void note_state(SharedState state);
+  void note_state(words::SharedState state);
   void start_attempts();
   bool link_carry(Attempt& attempt);
   void cancel_attempts();
@@ -98,11 +98,11 @@ class FlowRun final : public NativeObject {
   vm::FlowThreads& threads_;
   FlowJob job_;
   DistantTables tables_;
-  Counted<SplitQueue> queue_;
-  Counted<RowStream> rows_;  // One of these two is null.
-  Counted<TextStream> lines_;
-  SharedState state_;  // The owner's reader is in this state. It is null once that has read on.
-  SharedState state_in_text_;
+  words::Counted<SplitQueue> queue_;
+  words::Counted<words::RowStream> rows_;  // One of these two is null.
+  words::Counted<words::TextStream> lines_;
+  words::SharedState state_;  // The owner's reader is in this state. It is null once that has read on.
+  words::SharedState state_in_text_;
   std::shared_ptr<vm::MapperProxies>
       agents_;  // They are known early for held texts, programs and ranges of rows. The recruiter takes them over.
   std::optional<Carry> carry_, taken_carry_;  // These are at the place where the owner stands, and after `taken_`.
@@ -121,4 +121,4 @@ class FlowRun final : public NativeObject {
   bool has_ended_ = false;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

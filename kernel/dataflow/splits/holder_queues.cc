@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace m31::words {
+namespace m31::dataflow {
 
 void HolderQueues::remove_mapper(vm::HolderId holder, MapperId id) {
   set_idle(holder, id, false);
@@ -38,4 +38,4 @@ auto HolderQueues::first_match() const -> std::optional<Match> {
   return Match{*best->idle.begin(), *best->waiting.begin()};
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

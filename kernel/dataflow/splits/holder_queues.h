@@ -9,7 +9,7 @@
 
 #include "kernel/vm/text_holders.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class HolderQueues {
  public:
@@ -40,4 +40,4 @@ class HolderQueues {
   std::map<vm::HolderId, Queue> queues_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -5,14 +5,14 @@
 #include <utility>
 
 #include "kernel/base/thread_watch.h"
-#include "kernel/dataflow/splits/counted_texts.h"
 #include "kernel/dataflow/splits/split_codec.h"
 #include "kernel/vm/environment.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/ops.h"
 #include "kernel/vm/warning_hold.h"
+#include "kernel/words/streams/counted_texts.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 // No program can have a variable of this name.
@@ -139,14 +139,14 @@ void Mapper::start_split() {
   rows_.reset();
   while (!start_function()) typed_.fall_back();
   const Split& split = attempt_->split;
-  Counted<vm::ChunkSource> files(split.range.empty() ? nullptr : split.range.open(*job_.origin, wake_));
+  words::Counted<vm::ChunkSource> files(split.range.empty() ? nullptr : split.range.open(*job_.origin, wake_));
   source_.reset(new SplitSource(split, std::move(files), *job_.origin, attempt_->entry));
   if (job_.program) output_.reset(new MappedOutput(job_.program, blocks_up_to_cut(*source_), wake_));
   split_began_ = std::chrono::steady_clock::now();
 }
 
 void Mapper::end_program() {
-  const Counted<MappedOutput> output = std::move(output_);
+  const words::Counted<MappedOutput> output = std::move(output_);
   output->stop();
   outcome_.program_errors = output->take_errors();
   outcome_.program_failure = output->program_failure();
@@ -214,21 +214,22 @@ NativeStatus Mapper::publish_carry(const types::Type* type, Slot state) {
 
 NativeStatus Mapper::open_split(NativeCall& call) {
   if (!attempt_->entry) {
-    lines_.reset(
-        new TextStream(ChunkReader(output_ ? retained(*output_).release() : text_up_to_cut(*source_)), job_.stages));
-    return done(call, vm::make_handle(call.heap, retained(*lines_).release()));
+    lines_.reset(new words::TextStream(
+        words::ChunkReader(output_ ? words::retained(*output_).release() : text_up_to_cut(*source_)), job_.stages));
+    return done(call, vm::make_handle(call.heap, words::retained(*lines_).release()));
   }
   if (!rows_) {
-    rows_.reset(attempt_->entry->open(ChunkReader(retained(*source_).release())));
+    rows_.reset(attempt_->entry->open(words::ChunkReader(words::retained(*source_).release())));
     rows_->texts().stop_at_cuts_of(*source_);
     if (!attempt_->split.begins_text()) rows_->texts().stand_in(attempt_->split.first_text(), true);
   }
   if (const NativeStatus status = typed_.open(call, *rows_); status != NativeStatus::done) return status;
-  return typed_.needs_other_code() ? give_up() : done(call, vm::make_handle(call.heap, retained(*rows_).release()));
+  return typed_.needs_other_code() ? give_up()
+                                   : done(call, vm::make_handle(call.heap, words::retained(*rows_).release()));
 }
 
 NativeStatus Mapper::next_block(NativeCall& call) {
-  ColumnBlock* block = nullptr;
+  words::ColumnBlock* block = nullptr;
   if (const NativeStatus status = typed_.next_block(call, *rows_, block); status != NativeStatus::done) return status;
   return block && !typed_.fits(*block) ? give_up() : done(call, std::bit_cast<Slot>(block));
 }
@@ -260,7 +261,7 @@ NativeStatus Mapper::hand_over(NativeCall& call, const types::Type* type, Slot p
   // a block ahead of the stages.
   const bool has_mixed_warnings = (relay_.earlier_warnings > 0 && outcome_.warnings.size() > relay_.earlier_warnings) ||
                                   (typed_.is_on() && outcome_.warnings.size() > 1);
-  if (has_mixed_warnings || source_->cut() == CutSource::Cut::none || outcome_.counts.were_reported ||
+  if (has_mixed_warnings || source_->cut() == words::CutSource::Cut::none || outcome_.counts.were_reported ||
       outcome_.counts.kinds_have_changed || (job_.gives_items && !outcome_.warnings.empty()))
     return give_up();
   const auto began = std::chrono::steady_clock::now();
@@ -270,7 +271,8 @@ NativeStatus Mapper::hand_over(NativeCall& call, const types::Type* type, Slot p
     outcome_.encoded_part = encode_part(job_, type, part);
   else
     outcome_.part.reset(vm::detach(
-        call.heap, job_.compacts_counts && is_count_table(type) ? compact_counts(call.heap, part) : part, true));
+        call.heap, job_.compacts_counts && words::is_count_table(type) ? words::compact_counts(call.heap, part) : part,
+        true));
   outcome_.work.copy_ns += ns_since(began);
   outcome_.has_succeeded = true;
   outcome_.work.is_typed = typed_.is_on();
@@ -284,4 +286,4 @@ void Mapper::warn(const vm::Fibril&, std::string_view message) {
     warnings.emplace_back(message);
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

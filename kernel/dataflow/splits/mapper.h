@@ -18,7 +18,7 @@
 #include "kernel/dataflow/splits/typed_reading.h"
 #include "kernel/words/streams/record_stream.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class Mapper final : public vm::HostObject, public EffectlessHost {
  public:
@@ -69,7 +69,7 @@ class Mapper final : public vm::HostObject, public EffectlessHost {
     ++outcome_.item_counts[stage];
   }
   // A native word may keep objects here from one split to the next.
-  std::vector<Counted<NativeObject>>& kept() { return kept_; }
+  std::vector<words::Counted<words::NativeObject>>& kept() { return kept_; }
   void retain() override {}
   void drop() override {}
   std::uint64_t identity() const override { return reinterpret_cast<std::uint64_t>(this); }
@@ -108,12 +108,12 @@ class Mapper final : public vm::HostObject, public EffectlessHost {
   } relay_;
   std::uint64_t metered_ns_ = 0;
   bool is_patient_ = false;
-  Counted<SplitSource> source_;
-  Counted<MappedOutput> output_;  // It is null unless the job has a program.
+  words::Counted<SplitSource> source_;
+  words::Counted<MappedOutput> output_;  // It is null unless the job has a program.
   std::chrono::steady_clock::time_point split_began_;
-  Counted<RowStream> rows_;
-  Counted<TextStream> lines_;
-  std::vector<Counted<NativeObject>> kept_;
+  words::Counted<words::RowStream> rows_;
+  words::Counted<words::TextStream> lines_;
+  std::vector<words::Counted<words::NativeObject>> kept_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

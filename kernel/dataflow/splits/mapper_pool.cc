@@ -8,7 +8,7 @@
 
 #include "kernel/dataflow/splits/split_codec.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 using Reach = SplitSchedule::Reach;
@@ -335,4 +335,4 @@ void MapperPool::work(Worker& worker) {
   start(worker);
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

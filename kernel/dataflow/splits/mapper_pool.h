@@ -17,7 +17,7 @@
 #include "kernel/vm/flow_threads.h"
 #include "kernel/vm/mapper_proxies.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class MapperPool final : public vm::MapperProxies::Events, public std::enable_shared_from_this<MapperPool> {
  public:
@@ -101,4 +101,4 @@ class MapperPool final : public vm::MapperProxies::Events, public std::enable_sh
   std::vector<std::string> program_failures_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -6,20 +6,22 @@
 #include "kernel/dataflow/splits/flow_run.h"
 #include "kernel/vm/layout.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 NativeStatus refuse_carry(NativeCall& call) {
   return call.raise(ErrorKind::io_error, "an agent returned a state of the wrong type for a stage");
 }
 
-NativeStatus is_in_mapper(NativeCall& call) { return done(call, native_object<Mapper>(call.args[0]) != nullptr); }
+NativeStatus is_in_mapper(NativeCall& call) {
+  return done(call, words::native_object<Mapper>(call.args[0]) != nullptr);
+}
 
 // args: the flow, the state at the start of the input, and the stage's argument. Returns the state before this segment.
 NativeStatus carry_in(NativeCall& call) {
-  auto* const run = native_object<FlowRun>(call.args[0]);
+  auto* const run = words::native_object<FlowRun>(call.args[0]);
   if (run && call.types[1]->is_ref && call.args[2] > Slot{code::carried_items_max}) run->dismiss_mappers();
-  const auto* const mapper = native_object<Mapper>(call.args[0]);
+  const auto* const mapper = words::native_object<Mapper>(call.args[0]);
   const Carry* const carry = run ? run->carry() : mapper ? mapper->carry() : nullptr;
   const std::optional<Slot> state = carry ? carry->copy_to(call.heap, call.types[1]) : call.args[1];
   return state ? done(call, *state) : refuse_carry(call);
@@ -27,8 +29,8 @@ NativeStatus carry_in(NativeCall& call) {
 
 // args: the same, with the state after a segment. Returns whether that was the end of the input.
 NativeStatus carry_out(NativeCall& call) {
-  auto* const run = native_object<FlowRun>(call.args[0]);
-  if (!run || !run->stands_at_cut()) return done(call, native_object<Mapper>(call.args[0]) == nullptr);
+  auto* const run = words::native_object<FlowRun>(call.args[0]);
+  if (!run || !run->stands_at_cut()) return done(call, words::native_object<Mapper>(call.args[0]) == nullptr);
   run->set_carry(Carry(*call.fibril.code, call.types[1], call.args[1]));
   return done(call, 0);
 }
@@ -48,7 +50,7 @@ Slot held_items(NativeCall& call, Slot before, bool is_chunk) {
 // args: the Mapper, all items of its split, the argument of the stage, and its name. It waits for the state before
 // these items, and publishes the state after them, so that the next mapper need not wait for the stages that follow.
 NativeStatus carry_over(NativeCall& call) {
-  Mapper& mapper = *native_object<Mapper>(call.args[0]);
+  Mapper& mapper = *words::native_object<Mapper>(call.args[0]);
   if (mapper.has_published_carry()) return done(call, 0);
   if (!mapper.carry()) return mapper.await_carry();
   const bool is_index = vm::text_of(call.args[3]) == "enumerate", is_chunk = vm::text_of(call.args[3]) == "chunk";
@@ -60,7 +62,7 @@ NativeStatus carry_over(NativeCall& call) {
 }
 
 NativeStatus gives_held_item(NativeCall& call) {
-  native_object<Mapper>(call.args[0])->note_held_item();
+  words::native_object<Mapper>(call.args[0])->note_held_item();
   return done(call, 0);
 }
 
@@ -71,9 +73,9 @@ constexpr vm::NativeEntry carry_entries[] = {{"carry.isMapper", is_in_mapper},
                                              {"carry.givesItem", gives_held_item}};
 
 }  // namespace
-}  // namespace m31::words
+}  // namespace m31::dataflow
 
 namespace m31::vm {
 extern const NativeTable carry_natives;
-const NativeTable carry_natives = words::carry_entries;
+const NativeTable carry_natives = dataflow::carry_entries;
 }  // namespace m31::vm

@@ -15,14 +15,14 @@
 #include "kernel/words/streams/native_state.h"
 #include "kernel/words/streams/run_report.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 // Smaller flows end before they are split.
 constexpr std::uint64_t explained_bytes_min = std::uint64_t{4} << 20;
 
 // The question to the agents whether they see the files.
-struct AgentSurvey final : NativeObject {
+struct AgentSurvey final : words::NativeObject {
   struct Answer {
     std::mutex mutex;
     std::optional<std::string> text;
@@ -86,7 +86,7 @@ enum SplitsArgument : std::uint8_t {
 // args: a source that has not been read, the stages that are split, why none is, the fields that are read, whether
 // mappers hand over items, whether the consumer will take the source apart, and lines that come first.
 NativeStatus explain_splits(NativeCall& call) {
-  const StreamRoot root = root_of(call.heap, first_argument(call));
+  const StreamRoot root = root_of(call.heap, words::first_argument(call));
   vm::ChunkSource* const source = root.source.get();
   const bool runs_program = vm::text_of(call.args[stages_argument]).starts_with("sh.map") ||
                             vm::text_of(call.args[why_argument]).starts_with("sh.map");
@@ -95,7 +95,8 @@ NativeStatus explain_splits(NativeCall& call) {
   const bool is_followed = call.args[followed_argument] != 0;
   const std::string stages(vm::text_of(call.args[stages_argument]));
   // See RowStream::begin_narrowing.
-  const bool has_all_fields = is_followed ? root.has_rows && needs_position(*source, call.fibril) : root.has_rows;
+  const bool has_all_fields =
+      is_followed ? root.has_rows && words::needs_position(*source, call.fibril) : root.has_rows;
   const std::string fields(has_all_fields ? "" : vm::text_of(call.args[fields_argument]));
   const auto say = [&](std::string_view what, std::string_view where, std::string_view agents = {}) {
     return done(call, vm::make_string(call.heap,
@@ -109,7 +110,7 @@ NativeStatus explain_splits(NativeCall& call) {
   if (root.has_stages && !is_followed)
     return say("none", "the consumer cannot take over the stages of this stream; write them in the same pipeline");
   const bool is_parquet = root.is_parquet || stages.starts_with("parquet |");
-  if (call.args[items_argument] && needs_position(*source, call.fibril))
+  if (call.args[items_argument] && words::needs_position(*source, call.fibril))
     return say("none", "the flow has effects, so the checkpoints of this session have to save the reader's position");
   if (const auto budget = threads->budget_of(call.fibril, *source); budget && budget->reserve().mappers == 0)
     return say("none", "the sandbox has too little memory or time left for other cores");
@@ -122,7 +123,7 @@ NativeStatus explain_splits(NativeCall& call) {
       agents && !wants_row_ranges(call.fibril, *threads, files, agents.get()))
     return say(stages, where_it_runs(cores, agents.get()),
                "this machine decodes the Parquet files, and sends rows to agents if that pays");
-  const auto& survey = job_of<AgentSurvey>(
+  const auto& survey = words::job_of<AgentSurvey>(
       call, [&] { return new AgentSurvey(host.mapper_proxies(call.fibril, files), runs_program, is_parquet); });
   const std::optional<std::string> agents = survey.await(call.fibril, *source);
   if (!agents) return NativeStatus::blocked;
@@ -132,16 +133,16 @@ NativeStatus explain_splits(NativeCall& call) {
 
 NativeStatus use_item(NativeCall& call) { return done(call, 0); }
 
-NativeStatus begin_report(NativeCall& call) { return done(call, RunReport::begin(call.fibril)); }
+NativeStatus begin_report(NativeCall& call) { return done(call, words::RunReport::begin(call.fibril)); }
 
 // args: the report, which is lost if the session has moved meanwhile, and the result of the flow.
 NativeStatus report_text(NativeCall& call) {
-  const auto* const report = native_object<RunReport>(call.args[0]);
+  const auto* const report = words::native_object<words::RunReport>(call.args[0]);
   return done(call, vm::make_string(call.heap, report ? report->text(call.fibril) : ""));
 }
 
 NativeStatus end_report(NativeCall& call) {
-  RunReport::end(call.fibril);
+  words::RunReport::end(call.fibril);
   return done(call, 0);
 }
 
@@ -157,9 +158,9 @@ constexpr vm::NativeEntry explain_entries[] = {{"reflect.source", reflect_source
                                                {"explain.report", report_text},    {"explain.end", end_report}};
 
 }  // namespace
-}  // namespace m31::words
+}  // namespace m31::dataflow
 
 namespace m31::vm {
 extern const NativeTable explain_natives;
-const NativeTable explain_natives = words::explain_entries;
+const NativeTable explain_natives = dataflow::explain_entries;
 }  // namespace m31::vm

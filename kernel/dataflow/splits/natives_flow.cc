@@ -6,32 +6,32 @@
 #include "kernel/vm/layout.h"
 #include "kernel/words/streams/marked_source.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 // A reduction over a NodeSource. A node's share of the files may be split among its cores like any other flow.
-struct NodeFlow final : NativeObject {
-  Counted<NodeSource> source;
-  Counted<vm::HostObject> head;
-  Counted<FlowRun> run;
+struct NodeFlow final : words::NativeObject {
+  words::Counted<NodeSource> source;
+  words::Counted<vm::HostObject> head;
+  words::Counted<FlowRun> run;
 };
 
 template <class Source>
 Source* node_source_of(const NativeCall& call) {
-  const auto* const flow = native_object<NodeFlow>(call.args[0]);
+  const auto* const flow = words::native_object<NodeFlow>(call.args[0]);
   return flow ? dynamic_cast<Source*>(flow->source.get()) : nullptr;
 }
 
 FlowRun* run_of(const NativeCall& call) {
-  if (auto* const run = native_object<FlowRun>(call.args[0])) return run;
-  const auto* const flow = native_object<NodeFlow>(call.args[0]);
+  if (auto* const run = words::native_object<FlowRun>(call.args[0])) return run;
+  const auto* const flow = words::native_object<NodeFlow>(call.args[0]);
   return flow ? flow->run.get() : nullptr;
 }
-Mapper* mapper_of(const NativeCall& call) { return native_object<Mapper>(call.args[0]); }
+Mapper* mapper_of(const NativeCall& call) { return words::native_object<Mapper>(call.args[0]); }
 
 // args: the source, whether the parts are items, a MapperPlaces.
 NativeStatus flow_begin(NativeCall& call) {
-  before_flow(call);
+  words::before_flow(call);
   const bool gives_items = call.args[1] != 0;
   NodeSource* const source = gives_items ? nullptr : NodeSource::under(call.args[0]);
   if (!source) {
@@ -40,17 +40,17 @@ NativeStatus flow_begin(NativeCall& call) {
     return done(call, run ? vm::make_handle(call.heap, run) : call.args[0]);
   }
   source->is_reduced = true;
-  Counted<NodeFlow> flow(new NodeFlow);
-  flow->source = retained(*source);
+  words::Counted<NodeFlow> flow(new NodeFlow);
+  flow->source = words::retained(*source);
   flow->run.reset(FlowRun::begin(call.fibril, call.args[0], false));
-  flow->head = retained(*vm::as<vm::Handle>(call.args[0])->object);
+  flow->head = words::retained(*vm::as<vm::Handle>(call.args[0])->object);
   return done(call, vm::make_handle(call.heap, flow.release()));
 }
 
 NativeStatus flow_segment(NativeCall& call) {
   if (FlowRun* const run = run_of(call)) return done(call, vm::make_handle(call.heap, run->open_segment()));
-  if (const auto* const flow = native_object<NodeFlow>(call.args[0]))
-    return done(call, vm::make_handle(call.heap, retained(*flow->head).release()));
+  if (const auto* const flow = words::native_object<NodeFlow>(call.args[0]))
+    return done(call, vm::make_handle(call.heap, words::retained(*flow->head).release()));
   Mapper* const mapper = mapper_of(call);
   return mapper ? mapper->open_split(call) : done(call, call.args[0]);
 }
@@ -117,7 +117,7 @@ NativeStatus flow_is_in_mapper(NativeCall& call) {
   return done(call, dynamic_cast<Mapper*>(call.fibril.host) != nullptr);
 }
 
-class NoItems final : public ItemStream {
+class NoItems final : public words::ItemStream {
  public:
   NativeStatus next(NativeCall& call) override {
     call.args[1] = 0;
@@ -133,7 +133,7 @@ NativeStatus flow_parts(NativeCall& call) { return done(call, vm::make_handle(ca
 NativeStatus flow_itself(NativeCall& call) {
   if (call.arg_count == 0) return flow_parts(call);
   auto* const share = node_source_of<ShareSource>(call);
-  return done(call, share ? vm::make_handle(call.heap, retained(*share).release()) : call.args[0]);
+  return done(call, share ? vm::make_handle(call.heap, words::retained(*share).release()) : call.args[0]);
 }
 
 // args: what `flow.itself` has returned. The files of another node cannot be read again.
@@ -157,9 +157,9 @@ constexpr vm::NativeEntry flow_entries[] = {
     {"flow.takesItem", flow_takes_item}};
 
 }  // namespace
-}  // namespace m31::words
+}  // namespace m31::dataflow
 
 namespace m31::vm {
 extern const NativeTable flow_natives;
-const NativeTable flow_natives = words::flow_entries;
+const NativeTable flow_natives = dataflow::flow_entries;
 }  // namespace m31::vm

@@ -9,13 +9,13 @@
 #include "kernel/vm/warning_hold.h"
 #include "kernel/words/streams/record_stream.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 // A ticket has the number of events before its row, and below that the row's line, or 0.
 constexpr unsigned ticket_line_bits = 40;
 
-class ReadAhead final : public NativeObject, public vm::WarningHold {
+class ReadAhead final : public words::NativeObject, public vm::WarningHold {
  public:
   void hold(std::string_view message) override {
     if (warning_count_ == kept_warnings_max || std::ranges::count(events_, message, &Event::text) > 0) return;
@@ -23,14 +23,14 @@ class ReadAhead final : public NativeObject, public vm::WarningHold {
     ++warning_count_;
   }
 
-  RowStream* reader(const vm::Heap& heap) {
+  words::RowStream* reader(const vm::Heap& heap) {
     if (!std::exchange(has_looked_, true))
-      if (RowStream* const rows = latest_reader(heap)) rows_ = retained(*rows);
+      if (words::RowStream* const rows = formats::latest_reader(heap)) rows_ = words::retained(*rows);
     return rows_.get();
   }
 
   Slot ticket(const vm::Heap& heap) {
-    const auto place = reader(heap) ? place_of_row(*rows_) : std::nullopt;
+    const auto place = reader(heap) ? formats::place_of_row(*rows_) : std::nullopt;
     if (place && (place->file != read_.file || place->is_from_start != read_.is_from_start)) {
       read_ = *place;
       events_.push_back({read_.file, false, read_.is_from_start});
@@ -55,7 +55,7 @@ class ReadAhead final : public NativeObject, public vm::WarningHold {
     if (inner_) rows_->replayed_place = *inner_;
   }
 
-  Counted<vm::HostObject> outer;  // This one held the warnings before, unless it is null.
+  words::Counted<vm::HostObject> outer;  // This one held the warnings before, unless it is null.
 
  private:
   struct Event {
@@ -65,17 +65,17 @@ class ReadAhead final : public NativeObject, public vm::WarningHold {
   std::vector<Event> events_;
   std::size_t warning_count_ = 0, replayed_ = 0;
   bool has_looked_ = false;
-  Counted<RowStream> rows_;
-  ItemPlaces::Place read_, given_;
-  std::optional<ItemPlaces::Place> inner_;  // An earlier stage may be replaying rows too.
+  words::Counted<words::RowStream> rows_;
+  words::ItemPlaces::Place read_, given_;
+  std::optional<words::ItemPlaces::Place> inner_;  // An earlier stage may be replaying rows too.
 };
 
-ReadAhead& read_ahead_of(const NativeCall& call) { return *native_object<ReadAhead>(call.args[0]); }
+ReadAhead& read_ahead_of(const NativeCall& call) { return *words::native_object<ReadAhead>(call.args[0]); }
 
 NativeStatus begin_reading_ahead(NativeCall& call) {
   const Slot handle = vm::make_handle(call.heap, new ReadAhead);
   if (const Slot outer = vm::get_global(call.fibril, vm::WarningHold::symbol))
-    native_object<ReadAhead>(handle)->outer = retained(*vm::as<vm::Handle>(outer)->object);
+    words::native_object<ReadAhead>(handle)->outer = words::retained(*vm::as<vm::Handle>(outer)->object);
   vm::set_global(call.fibril, vm::WarningHold::symbol, call.result_type, handle);
   return done(call, handle);
 }
@@ -95,8 +95,8 @@ NativeStatus end_without_warnings(NativeCall& call) {
 }
 
 NativeStatus reader_behind(NativeCall& call) {
-  RowStream* const rows = read_ahead_of(call).reader(call.heap);
-  return done(call, rows ? vm::make_handle(call.heap, retained(*rows).release()) : call.args[0]);
+  words::RowStream* const rows = read_ahead_of(call).reader(call.heap);
+  return done(call, rows ? vm::make_handle(call.heap, words::retained(*rows).release()) : call.args[0]);
 }
 
 NativeStatus ticket_of_row(NativeCall& call) { return done(call, read_ahead_of(call).ticket(call.heap)); }
@@ -120,9 +120,9 @@ constexpr vm::NativeEntry read_ahead_entries[] = {{"ahead.begin", begin_reading_
                                                   {"ahead.endQuietly", end_without_warnings}};
 
 }  // namespace
-}  // namespace m31::words
+}  // namespace m31::dataflow
 
 namespace m31::vm {
 extern const NativeTable read_ahead_natives;
-const NativeTable read_ahead_natives = words::read_ahead_entries;
+const NativeTable read_ahead_natives = dataflow::read_ahead_entries;
 }  // namespace m31::vm

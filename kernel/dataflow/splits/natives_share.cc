@@ -3,13 +3,13 @@
 #include "kernel/vm/fibril.h"
 #include "kernel/words/streams/native_state.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 // args: an unread stream of files.
 NativeStatus share_make(NativeCall& call) {
-  const ChunkReader reader = TextStream::behind(call.args[0])->use();
-  return done(call, vm::make_handle(call.heap, new ShareSource(retained(*reader.source()))));
+  const words::ChunkReader reader = words::TextStream::behind(call.args[0])->use();
+  return done(call, vm::make_handle(call.heap, new ShareSource(words::retained(*reader.source()))));
 }
 
 NativeStatus share_offer(NativeCall& call) {
@@ -18,20 +18,21 @@ NativeStatus share_offer(NativeCall& call) {
 
 // The stream needs a handle of its own, because reading it replaces the handle's object.
 NativeStatus share_text(NativeCall& call) {
-  return done(call, vm::make_handle(call.heap, retained(*native_object<NodeSource>(call.args[0])).release()));
+  return done(call,
+              vm::make_handle(call.heap, words::retained(*words::native_object<NodeSource>(call.args[0])).release()));
 }
 
 NativeStatus share_is_reduced(NativeCall& call) {
-  return done(call, native_object<NodeSource>(call.args[0])->is_reduced);
+  return done(call, words::native_object<NodeSource>(call.args[0])->is_reduced);
 }
 
 NativeStatus share_parts(NativeCall& call) {
-  const auto parts = data::Datum::of_items(native_object<ShareSource>(call.args[0])->take_parts());
+  const auto parts = data::Datum::of_items(words::native_object<ShareSource>(call.args[0])->take_parts());
   return done(call, vm::build(call.heap, call.result_type, parts));
 }
 
 NativeStatus share_was_refused(NativeCall& call) {
-  return done(call, native_object<PartsSource>(call.args[0])->was_refused());
+  return done(call, words::native_object<PartsSource>(call.args[0])->was_refused());
 }
 
 constexpr vm::NativeEntry share_entries[] = {
@@ -39,9 +40,9 @@ constexpr vm::NativeEntry share_entries[] = {
     {"share.parts", share_parts}, {"share.isReduced", share_is_reduced}, {"share.wasRefused", share_was_refused}};
 
 }  // namespace
-}  // namespace m31::words
+}  // namespace m31::dataflow
 
 namespace m31::vm {
 extern const NativeTable share_natives;
-const NativeTable share_natives = words::share_entries;
+const NativeTable share_natives = dataflow::share_entries;
 }  // namespace m31::vm

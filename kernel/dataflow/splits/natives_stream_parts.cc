@@ -4,7 +4,7 @@
 #include "kernel/dataflow/splits/stream_parts.h"
 #include "kernel/vm/layout.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 // args: a stream and a pattern.
@@ -30,7 +30,7 @@ NativeStatus parts_return(NativeCall& call) {
 NativeStatus parts_count(NativeCall& call) {
   if (vm::ItemSource* const stage = vm::as<vm::Handle>(call.args[0])->object->items())
     ++stage->use.taken;
-  else if (auto* const mapper = native_object<Mapper>(call.args[0]))
+  else if (auto* const mapper = words::native_object<Mapper>(call.args[0]))
     mapper->count_item(call.args[1]);
   return done(call, 0);
 }
@@ -44,9 +44,9 @@ constexpr vm::NativeEntry stream_parts_entries[] = {
     {"tsv.opened", opened_source, 1}, {"json.opened", opened_source, 1},  {"parquet.opened", opened_source, 1}};
 
 }  // namespace
-}  // namespace m31::words
+}  // namespace m31::dataflow
 
 namespace m31::vm {
 extern const NativeTable stream_parts_natives;
-const NativeTable stream_parts_natives = words::stream_parts_entries;
+const NativeTable stream_parts_natives = dataflow::stream_parts_entries;
 }  // namespace m31::vm

@@ -12,9 +12,9 @@
 #include "kernel/words/streams/cut_source.h"
 #include "kernel/words/streams/text_stream.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
-class NodeSource : public CutSource {
+class NodeSource : public words::CutSource {
  public:
   // Returns the one that this stream of lines or rows reads, or null.
   static NodeSource* under(vm::Slot stream);
@@ -33,7 +33,7 @@ class NodeSource : public CutSource {
 
 class ShareSource final : public NodeSource {
  public:
-  explicit ShareSource(Counted<vm::ChunkSource> text) : text_(std::move(text)) {}
+  explicit ShareSource(words::Counted<vm::ChunkSource> text) : text_(std::move(text)) {}
 
   State poll(vm::Fibril& fibril) override { return text_->poll(fibril); }
   data::Text take() override { return text_->take(); }
@@ -54,7 +54,7 @@ class ShareSource final : public NodeSource {
   std::vector<data::Datum> take_parts() { return std::exchange(parts_, {}); }  // It returns one Any, or none.
 
  private:
-  Counted<vm::ChunkSource> text_;
+  words::Counted<vm::ChunkSource> text_;
   std::vector<data::Datum> parts_;
 };
 
@@ -78,4 +78,4 @@ class PartsSource final : public NodeSource {
   bool was_refused_ = false;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

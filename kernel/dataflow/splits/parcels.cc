@@ -5,7 +5,7 @@
 
 #include "kernel/data/varint.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 std::uint64_t checksum_of_parcel(std::string_view parcel) { return XXH3_64bits(parcel.data(), parcel.size()); }
 
@@ -14,4 +14,4 @@ std::string_view parcel_of_part(std::string_view part) {
   return data::read_sized(part, summary) ? part : std::string_view();
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

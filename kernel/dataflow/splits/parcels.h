@@ -12,7 +12,7 @@
 
 #include "kernel/vm/depot_proxies.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 struct Receipt {
   vm::DepotId depot = 0;
@@ -30,4 +30,4 @@ inline std::string_view part_without_parcel(std::string_view part) {
   return part.substr(0, part.size() - parcel_of_part(part).size());
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -7,7 +7,7 @@
 #include "kernel/data/compression.h"
 #include "kernel/data/varint.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 constexpr std::size_t unpacked_part_bytes_max = std::size_t{512} << 20;
@@ -74,4 +74,4 @@ std::optional<std::string> restore_counts(std::string_view sorted) {
   return counts;
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

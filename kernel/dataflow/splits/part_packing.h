@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace m31::words {
+namespace m31::dataflow {
 
 // It takes a result of data::compress.
 std::optional<std::string> decompress_part(std::string_view bytes);
@@ -16,4 +16,4 @@ std::optional<std::string> decompress_part(std::string_view bytes);
 std::string sort_counts(std::string_view counts);
 std::optional<std::string> restore_counts(std::string_view sorted);
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

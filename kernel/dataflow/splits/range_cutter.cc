@@ -4,9 +4,9 @@
 #include <string>
 #include <utility>
 
-namespace m31::words {
+namespace m31::dataflow {
 
-RangeCutter::RangeCutter(const FileRange& range, SharedState guide)
+RangeCutter::RangeCutter(const FileRange& range, words::SharedState guide)
     : from_(range.from),
       to_(range.to),
       guide_(std::move(guide)),
@@ -15,9 +15,9 @@ RangeCutter::RangeCutter(const FileRange& range, SharedState guide)
       at_(range.from),
       knows_offsets_(range.from > 0) {}
 
-void RangeCutter::trim(std::vector<Piece>& pieces, std::optional<std::uint64_t> end_offset, bool is_last) {
+void RangeCutter::trim(std::vector<words::Piece>& pieces, std::optional<std::uint64_t> end_offset, bool is_last) {
   if (from_ == 0 && (to_ == 0 || (!knows_offsets_ && !end_offset))) return;
-  for (Piece& piece : pieces) {
+  for (words::Piece& piece : pieces) {
     piece.is_its_start = piece.is_its_start && from_ == 0;
     held_bytes_ += piece.size();
     held_.push_back(std::move(piece));
@@ -37,7 +37,7 @@ void RangeCutter::trim(std::vector<Piece>& pieces, std::optional<std::uint64_t> 
 }
 
 // Passes the text up to the first record after `offset`. Returns false if it needs more text, or there is no record.
-bool RangeCutter::find_record(std::uint64_t offset, bool is_last, std::vector<Piece>& kept) {
+bool RangeCutter::find_record(std::uint64_t offset, bool is_last, std::vector<words::Piece>& kept) {
   while (!is_at_line_ && !held_.empty()) {
     const std::string_view bytes = held_.front().bytes.view();
     const std::size_t line_end = bytes.find('\n', offset - std::min(offset, at_));
@@ -53,21 +53,21 @@ bool RangeCutter::find_record(std::uint64_t offset, bool is_last, std::vector<Pi
 std::size_t RangeCutter::guess() const {
   if (!guide_) return 0;
   std::string text;
-  for (const Piece& piece : held_) text += piece.bytes.view().substr(0, guess_bytes - text.size());
+  for (const words::Piece& piece : held_) text += piece.bytes.view().substr(0, guess_bytes - text.size());
   const std::size_t record = guide_->guess_begin(text);
   return record < text.size() ? record : 0;
 }
 
 // What lies before the beginning of the range is dropped.
-void RangeCutter::pass(std::size_t bytes, std::vector<Piece>& kept) {
+void RangeCutter::pass(std::size_t bytes, std::vector<words::Piece>& kept) {
   at_ += bytes;
   held_bytes_ -= bytes;
   while (bytes > 0) {
-    Piece front = held_.front().take_front(std::min(bytes, held_.front().size()));
+    words::Piece front = held_.front().take_front(std::min(bytes, held_.front().size()));
     if (held_.front().size() == 0) held_.pop_front();
     bytes -= front.size();
     if (has_begun_) kept.push_back(std::move(front));
   }
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

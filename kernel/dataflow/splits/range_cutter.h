@@ -11,7 +11,7 @@
 #include "kernel/words/streams/piece.h"
 #include "kernel/words/streams/reader_state.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 // Where a range has really begun and ended in its text. An `end` of 0 is the end of the text.
 struct RangeEnds {
@@ -24,29 +24,29 @@ class RangeCutter {
   static constexpr std::size_t guess_bytes = std::size_t{32} << 10;  // A guess looks at so much text.
 
   // `guide` guesses where records begin. Null means that each line is one.
-  RangeCutter(const FileRange& range, SharedState guide);
+  RangeCutter(const FileRange& range, words::SharedState guide);
 
   // Replaces the next pieces of the text by those that belong to the range. It may hold some back for a later call.
   // `end_offset` is where they end in the file, if that is known, and `is_last` says that the text has ended.
-  void trim(std::vector<Piece>& pieces, std::optional<std::uint64_t> end_offset, bool is_last);
+  void trim(std::vector<words::Piece>& pieces, std::optional<std::uint64_t> end_offset, bool is_last);
   bool is_done() const { return ends_.end > 0; }
   // No record begins inside of the range. The reader of the range before it takes care of its text.
   bool is_void() const { return is_void_; }
   RangeEnds ends() const { return ends_; }
 
  private:
-  bool find_record(std::uint64_t offset, bool is_last, std::vector<Piece>& kept);
+  bool find_record(std::uint64_t offset, bool is_last, std::vector<words::Piece>& kept);
   std::size_t guess() const;
-  void pass(std::size_t bytes, std::vector<Piece>& kept);
+  void pass(std::size_t bytes, std::vector<words::Piece>& kept);
 
   const std::uint64_t from_, to_;
-  const SharedState guide_;
+  const words::SharedState guide_;
   RangeEnds ends_;
   bool has_begun_, is_at_line_ = false, is_void_ = false;
   std::uint64_t at_;    // The first held piece lies here.
   bool knows_offsets_;  // It only comes to know them if the file is plain text.
-  std::deque<Piece> held_;
+  std::deque<words::Piece> held_;
   std::size_t held_bytes_ = 0;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -9,7 +9,7 @@
 #include "kernel/vm/layout.h"
 #include "kernel/vm/message.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 // Copying a value to a mapper takes about this long for each byte of the heap.
@@ -196,4 +196,4 @@ void Recruiter::recruit_agents(vm::Fibril& owner, std::span<const Slot> argument
   agents_->want(wanted, sends_blocks(has_packed_files_));
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -10,7 +10,7 @@
 #include "kernel/dataflow/splits/split_queue.h"
 #include "kernel/vm/message.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 // Returns whether these Parquet files are worth a decoder for each mapper. Otherwise one decoder reads all of them.
 // `agents` is null if there are none.
@@ -72,4 +72,4 @@ class Recruiter {
   bool is_starting_ = false, has_packed_files_ = false, has_submitted_ = false;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 constexpr std::uint64_t row_sample_bytes_min = 1 << 10, row_sample_bytes_max = 64 << 10;
@@ -63,4 +63,4 @@ std::uint64_t RowRangeSizes::for_mapper(std::uint64_t bytes_left, std::size_t ma
   return static_cast<std::uint64_t>(bytes) + 1;
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

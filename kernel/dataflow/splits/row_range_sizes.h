@@ -7,7 +7,7 @@
 
 #include "kernel/dataflow/splits/split_work.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class RowRangeSizes {
  public:
@@ -35,4 +35,4 @@ class RowRangeSizes {
   PerByte busy_ns_, all_ns_, decoded_bytes_, result_bytes_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -11,7 +11,7 @@
 #include "kernel/vm/column_source.h"
 #include "kernel/words/streams/marked_source.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 // The sources of the host.
 class StreamOrigins {
@@ -19,9 +19,9 @@ class StreamOrigins {
   // Returns nothing for a source that cannot be opened again, or that should be unread and is not.
   virtual std::optional<std::string> describe(const vm::ChunkSource& source, bool is_unread) = 0;
   // Returns an unread source, or why the files from this mark on cannot be read as they were.
-  virtual std::expected<Counted<vm::ChunkSource>, std::string> reopen(std::string_view description,
-                                                                      const StreamMark& from) = 0;
-  virtual Counted<vm::ColumnSource> open_parquet(vm::ChunkSource& reopened) = 0;
+  virtual std::expected<words::Counted<vm::ChunkSource>, std::string> reopen(std::string_view description,
+                                                                             const words::StreamMark& from) = 0;
+  virtual words::Counted<vm::ColumnSource> open_parquet(vm::ChunkSource& reopened) = 0;
 
  protected:
   ~StreamOrigins() = default;
@@ -37,8 +37,8 @@ bool is_savable_stream(vm::HostObject& object);
 // Returns nothing unless it is such a stream.
 std::optional<SavedStream> save_stream(vm::HostObject& object, StreamOrigins& origins);
 // Returns null if the bytes are malformed.
-Counted<vm::HostObject> restore_stream(std::string_view bytes, StreamOrigins& origins);
+words::Counted<vm::HostObject> restore_stream(std::string_view bytes, StreamOrigins& origins);
 // Returns another reader of the same input, or null if this one has been read or its input cannot be opened again.
-Counted<vm::HostObject> copy_of_unread_stream(vm::HostObject& object, StreamOrigins& origins);
+words::Counted<vm::HostObject> copy_of_unread_stream(vm::HostObject& object, StreamOrigins& origins);
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

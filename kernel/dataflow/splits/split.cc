@@ -3,17 +3,19 @@
 #include <algorithm>
 #include <utility>
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
-CutSource::State poll_up_to_cut(CutSource& source, vm::Fibril& fibril) {
-  const CutSource::State state = source.poll(fibril);
-  return state == CutSource::State::again && source.cut() != CutSource::Cut::none ? CutSource::State::end : state;
+words::CutSource::State poll_up_to_cut(words::CutSource& source, vm::Fibril& fibril) {
+  const words::CutSource::State state = source.poll(fibril);
+  return state == words::CutSource::State::again && source.cut() != words::CutSource::Cut::none
+             ? words::CutSource::State::end
+             : state;
 }
 
-class UpToCut final : public CutSource, public FileOfChunk {
+class UpToCut final : public words::CutSource, public words::FileOfChunk {
  public:
-  explicit UpToCut(PieceSource& source) : source_(retained(source)) {}
+  explicit UpToCut(PieceSource& source) : source_(words::retained(source)) {}
 
   State poll(vm::Fibril& fibril) override { return poll_up_to_cut(*source_, fibril); }
   data::Text take() override { return source_->take(); }
@@ -23,27 +25,27 @@ class UpToCut final : public CutSource, public FileOfChunk {
   std::string_view file_name() const override { return source_->text_name(source_->text_taken()); }
 
  private:
-  Counted<PieceSource> source_;
+  words::Counted<PieceSource> source_;
 };
 
 class BlocksUpToCut final : public BlockSource {
  public:
-  explicit BlocksUpToCut(PieceSource& source) : source_(retained(source)) {}
+  explicit BlocksUpToCut(PieceSource& source) : source_(words::retained(source)) {}
 
-  CutSource::State next(vm::Fibril& fibril, bool, Piece& block) override {
-    const CutSource::State state = poll_up_to_cut(*source_, fibril);
-    if (state == CutSource::State::ready) block = source_->take_piece();
+  words::CutSource::State next(vm::Fibril& fibril, bool, words::Piece& block) override {
+    const words::CutSource::State state = poll_up_to_cut(*source_, fibril);
+    if (state == words::CutSource::State::ready) block = source_->take_piece();
     return state;
   }
   vm::ChunkSource& text() const override { return *source_; }
 
  private:
-  Counted<PieceSource> source_;
+  words::Counted<PieceSource> source_;
 };
 
 }  // namespace
 
-Piece PieceSource::take_piece() {
+words::Piece PieceSource::take_piece() {
   begin_ = {0, piece_.text};
   begins_ = {&begin_, piece_.is_its_start ? 1U : 0U};
   bytes_taken_ += piece_.size();
@@ -52,11 +54,12 @@ Piece PieceSource::take_piece() {
 
 std::uint64_t Split::bytes() const {
   std::uint64_t all = range.bytes;
-  for (const Piece& piece : pieces) all += piece.size();
+  for (const words::Piece& piece : pieces) all += piece.size();
   return all;
 }
 
-SplitSource::SplitSource(Split split, Counted<vm::ChunkSource> files, vm::ChunkSource& origin, SharedState guide)
+SplitSource::SplitSource(Split split, words::Counted<vm::ChunkSource> files, vm::ChunkSource& origin,
+                         words::SharedState guide)
     : PieceSource(origin),
       split_(std::move(split)),
       text_(split_.range.first),
@@ -87,8 +90,8 @@ auto SplitSource::read_files(vm::Fibril& fibril) -> State {
   if (state != State::ready && state != State::end) return state;
   split_.pieces.clear();
   next_ = 0;
-  if (state == State::ready) take_pieces(*files_, text_, split_.pieces);
-  const auto is_beyond = [&](const Piece& piece) { return piece.text >= split_.range.end; };
+  if (state == State::ready) words::take_pieces(*files_, text_, split_.pieces);
+  const auto is_beyond = [&](const words::Piece& piece) { return piece.text >= split_.range.end; };
   const bool is_last = std::erase_if(split_.pieces, is_beyond) > 0 || state == State::end;
   cutter_.trim(split_.pieces, files_->next_offset(), is_last);
   is_overrun_ = cutter_.is_void();
@@ -107,4 +110,4 @@ vm::ChunkSource* text_up_to_cut(PieceSource& source) { return new UpToCut(source
 
 std::unique_ptr<BlockSource> blocks_up_to_cut(PieceSource& source) { return std::make_unique<BlocksUpToCut>(source); }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

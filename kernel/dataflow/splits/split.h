@@ -11,11 +11,11 @@
 #include "kernel/words/streams/cut_source.h"
 #include "kernel/words/streams/text_stream.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 // It has text that was read already, or a range that whoever reads it opens and unpacks, or both in this order.
 struct Split {
-  std::vector<Piece> pieces;
+  std::vector<words::Piece> pieces;
   FileRange range;
   bool ends_text = false;                 // For a range, this only turns out when it is read.
   std::shared_ptr<const void> open_file;  // See CachedFiles.
@@ -28,10 +28,10 @@ struct Split {
 };
 
 // What a source has in common with the one that it takes its pieces from.
-class PieceSource : public CutSource {
+class PieceSource : public words::CutSource {
  public:
   data::Text take() final { return take_piece().bytes; }
-  Piece take_piece();
+  words::Piece take_piece();
   std::span<const TextBegin> text_begins() const final { return begins_; }
   std::string_view text_name(std::size_t text) const final { return origin_->text_name(text); }
   const data::FolderKinds* folder_kinds() const final { return origin_->folder_kinds(); }
@@ -42,19 +42,19 @@ class PieceSource : public CutSource {
   std::size_t bytes_taken() const { return bytes_taken_; }
 
  protected:
-  explicit PieceSource(vm::ChunkSource& origin) : origin_(retained(origin)) {}
+  explicit PieceSource(vm::ChunkSource& origin) : origin_(words::retained(origin)) {}
   vm::ChunkSource& origin() const { return *origin_; }
   std::size_t offered_bytes() const { return piece_.size(); }
   bool has_piece() const { return offered_bytes() > 0; }
   // take() will return this piece.
-  State offer(Piece piece) {
+  State offer(words::Piece piece) {
     piece_ = std::move(piece);
     return State::ready;
   }
 
  private:
-  Counted<vm::ChunkSource> origin_;
-  Piece piece_;
+  words::Counted<vm::ChunkSource> origin_;
+  words::Piece piece_;
   TextBegin begin_{};
   std::span<const TextBegin> begins_;
   std::size_t bytes_taken_ = 0;
@@ -64,7 +64,7 @@ class SplitSource final : public PieceSource {
  public:
   // `files` supplies the text of the split's range and perhaps more, or is null without a range. `guide` is for the
   // RangeCutter.
-  SplitSource(Split split, Counted<vm::ChunkSource> files, vm::ChunkSource& origin, SharedState guide);
+  SplitSource(Split split, words::Counted<vm::ChunkSource> files, vm::ChunkSource& origin, words::SharedState guide);
 
   State poll(vm::Fibril& fibril) override;
   vm::SourceFailure failure() const override;
@@ -84,7 +84,7 @@ class SplitSource final : public PieceSource {
 
   Split split_;
   std::size_t next_ = 0, text_ = 0;
-  Counted<vm::ChunkSource> files_;
+  words::Counted<vm::ChunkSource> files_;
   RangeCutter cutter_;
   std::optional<BlockCutter> blocks_;
   Cut cut_ = Cut::none;
@@ -96,4 +96,4 @@ vm::ChunkSource* text_up_to_cut(PieceSource& source);
 // This is the same for a source whose pieces are blocks.
 std::unique_ptr<BlockSource> blocks_up_to_cut(PieceSource& source);
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -4,7 +4,6 @@
 
 #include "kernel/data/codec.h"
 #include "kernel/data/compression.h"
-#include "kernel/dataflow/splits/counted_texts.h"
 #include "kernel/dataflow/splits/part_packing.h"
 #include "kernel/formats/csv/table_state.h"
 #include "kernel/formats/json/json_lines.h"
@@ -14,8 +13,9 @@
 #include "kernel/vm/layout.h"
 #include "kernel/vm/state_code.h"
 #include "kernel/vm/verify.h"
+#include "kernel/words/streams/counted_texts.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 constexpr std::string_view part_symbol = "part of the flow", table_symbol = "counts of the flow";
@@ -58,7 +58,7 @@ std::string marked_part(const FlowJob& job, char mark, const std::string& bytes)
 
 OwnedFibril decode_table(const FlowJob& job, std::string_view bytes) {
   OwnedFibril carrier(vm::make_fibril(job.code, {}));
-  const vm::Slot table = decode_counts(carrier->heap, bytes);
+  const vm::Slot table = words::decode_counts(carrier->heap, bytes);
   vm::set_global(*carrier, table_symbol, types::list_of(types::basic(types::TypeKind::any)), table);
   return table ? std::move(carrier) : nullptr;
 }
@@ -76,12 +76,13 @@ const code::FnCode* find_code_of_agents(void* agents, std::string_view identity,
   return static_cast<vm::MapperProxies*>(agents)->find_code(identity);
 }
 
-SharedState decode_state(std::string_view bytes) {
-  if (bytes.starts_with(TableState::tag) || bytes.starts_with(TableState::short_tag)) return TableState::decode(bytes);
-  if (bytes.starts_with(ParquetStream::state_tag)) return ParquetStream::decode_state(bytes);
-  if (bytes.starts_with(TableScan::state_tag)) return TableScan::decode_state(bytes);
-  if (bytes.starts_with(RecordReader::state_tag)) return RecordReader::only_state();
-  return bytes.starts_with(JsonLines::state_tag) ? JsonLines::decode_state(bytes) : nullptr;
+words::SharedState decode_state(std::string_view bytes) {
+  if (bytes.starts_with(formats::TableState::tag) || bytes.starts_with(formats::TableState::short_tag))
+    return formats::TableState::decode(bytes);
+  if (bytes.starts_with(formats::ParquetStream::state_tag)) return formats::ParquetStream::decode_state(bytes);
+  if (bytes.starts_with(formats::TableScan::state_tag)) return formats::TableScan::decode_state(bytes);
+  if (bytes.starts_with(formats::RecordReader::state_tag)) return formats::RecordReader::only_state();
+  return bytes.starts_with(formats::JsonLines::state_tag) ? formats::JsonLines::decode_state(bytes) : nullptr;
 }
 
 vm::MapperProxies::Order encode_attempt(const Attempt& attempt, const vm::ChunkSource& origin) {
@@ -96,7 +97,7 @@ vm::MapperProxies::Order encode_attempt(const Attempt& attempt, const vm::ChunkS
                    .picoseconds_per_byte = static_cast<std::uint64_t>(1000 * attempt.patience.ns_per_byte)};
   for (std::size_t text = first; text < end; ++text) sent.texts.names.emplace_back(origin.text_name(text));
   if (const data::FolderKinds* const kinds = origin.folder_kinds()) sent.texts.folder_kinds = *kinds;
-  for (const Piece& piece : split.pieces)
+  for (const words::Piece& piece : split.pieces)
     sent.pieces.push_back({piece.bytes.view(), piece.text - first, piece.is_its_start});
   sent.range.end -= std::exchange(sent.range.first, 0);
   vm::MapperProxies::Order order{codec::encode(sent), split.range.with_margin(), split.bytes()};
@@ -145,12 +146,12 @@ bool decode_outcome(std::string_view bytes, const Attempt& attempt, Outcome& out
   outcome.work.result_bytes = outcome.encoded_part.size();
   outcome.exit = exit.empty() ? attempt.entry : decode_state(exit);
   if (!attempt.entry) return !outcome.exit;
-  const ReaderState *const before = attempt.entry.get(), *const after = outcome.exit.get();
+  const words::ReaderState *const before = attempt.entry.get(), *const after = outcome.exit.get();
   return after && typeid(*after) == typeid(*before);
 }
 
 std::string encode_part(const FlowJob& job, const types::Type* type, vm::Slot part) {
-  if (is_count_table(type)) return marked_part(job, table_mark, encode_counts(part));
+  if (words::is_count_table(type)) return marked_part(job, table_mark, words::encode_counts(part));
   const OwnedFibril carrier(vm::make_fibril(job.code, {}));
   vm::set_global(*carrier, part_symbol, type, vm::copy_to(carrier->heap, part, true));
   std::vector<vm::HostObject*> handles;
@@ -170,7 +171,7 @@ OwnedFibril decode_part(const FlowJob& job, std::string_view bytes, vm::MapperPr
 }
 
 vm::Slot copy_part(vm::Fibril& decoded, const types::Type* type, vm::Heap& to) {
-  if (is_count_table(type)) return vm::copy_to(to, vm::get_global(decoded, table_symbol), true);
+  if (words::is_count_table(type)) return vm::copy_to(to, vm::get_global(decoded, table_symbol), true);
   const vm::Slot part = vm::get_global(decoded, part_symbol);
   if (!type->is_ref || vm::global_type(decoded, part_symbol) != type) return 0;
   return vm::verify_value(decoded, type, part).empty() ? vm::copy_to(to, part, true) : 0;
@@ -185,4 +186,4 @@ std::vector<std::string> identities_in_job(std::string_view job) {
   return identities;
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

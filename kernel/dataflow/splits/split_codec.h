@@ -12,12 +12,12 @@
 #include "kernel/dataflow/splits/attempt.h"
 #include "kernel/vm/mapper_proxies.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 struct SentJob {
   std::string identity;  // This names the flow's function.
   std::string mapper;    // See Mapper::encode.
-  std::vector<Stage> stages;
+  std::vector<words::Stage> stages;
   bool gives_items = false, packs_parts = false;
   vm::FlowBudget::Limits limits;
   std::string program;          // See BlockProgram::encoded. If nothing else is set, the orders are plain blocks.
@@ -57,6 +57,6 @@ vm::Slot copy_part(vm::Fibril& decoded, const types::Type* type, vm::Heap& to);
 const code::FnCode* find_code_of_agents(void* agents, std::string_view identity, std::uint64_t bytecode_hash);
 
 // Reads what ReaderState::encode has written. Returns null if that is malformed.
-SharedState decode_state(std::string_view bytes);
+words::SharedState decode_state(std::string_view bytes);
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -6,7 +6,7 @@
 #include "kernel/vm/column_source.h"
 #include "kernel/words/streams/cached_files.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 // A reader of tables looks 64 KiB ahead at the start of a file, so no cut should be there.
@@ -18,7 +18,7 @@ constexpr int looks_before_cut_max = 8;
 
 }  // namespace
 
-SplitQueue::SplitQueue(Counted<vm::ChunkSource> source, std::size_t text, bool has_rows, FlowPlan plan)
+SplitQueue::SplitQueue(words::Counted<vm::ChunkSource> source, std::size_t text, bool has_rows, FlowPlan plan)
     : PieceSource(*source),
       plan_(plan),
       has_batches_(source->has_batches()),
@@ -165,8 +165,8 @@ auto SplitQueue::fetch(vm::Fibril& fibril, bool may_wait) -> State {
   has_source_ended_ = state == State::end;
   has_source_failed_ = state == State::failed;
   if (state != State::ready) return state;
-  take_pieces(*source_, text_, fetched_);
-  for (Piece& piece : fetched_) {
+  words::take_pieces(*source_, text_, fetched_);
+  for (words::Piece& piece : fetched_) {
     measure_packing(piece);
     uncut_bytes_ += piece.size();
     uncut_.push_back(std::move(piece));
@@ -177,7 +177,7 @@ auto SplitQueue::fetch(vm::Fibril& fibril, bool may_wait) -> State {
 }
 
 // A shell with one processor has no mapper whose result could tell the plan what a packed byte costs.
-void SplitQueue::measure_packing(const Piece& piece) {
+void SplitQueue::measure_packing(const words::Piece& piece) {
   if (piece.is_its_start) {
     if (packed_text_) plan_.owner_unpacked(texts().bytes_of(*packed_text_), unpacked_bytes_);
     packed_text_ = seems_packed(texts(), piece.text) ? std::optional(piece.text) : std::nullopt;
@@ -199,21 +199,21 @@ bool SplitQueue::is_good_place_to_cut(vm::Fibril& fibril) {
   return plan_.is_worth_splitting(uncut_bytes_);
 }
 
-Piece SplitQueue::take_portion(vm::Fibril& fibril) {
+words::Piece SplitQueue::take_portion(vm::Fibril& fibril) {
   const bool wants_cut = is_good_place_to_cut(fibril);
-  Piece& front = uncut_.front();
+  words::Piece& front = uncut_.front();
   std::size_t size = is_cutting_ && !has_batches_ ? std::min(front.size(), plan_.portion_bytes()) : front.size();
   if (const std::size_t record = !wants_cut ? 0 : has_batches_ ? size : front.bytes.view().find('\n') + 1; record > 0) {
     size = record;
     cut_ = Cut::in_text;
   }
   uncut_bytes_ -= size;
-  Piece portion = front.take_front(size);
+  words::Piece portion = front.take_front(size);
   if (front.size() == 0) uncut_.pop_front();
   return portion;
 }
 
-auto SplitQueue::feed(vm::Fibril& fibril, const SharedState& state, std::int64_t& fuel) -> Fed {
+auto SplitQueue::feed(vm::Fibril& fibril, const words::SharedState& state, std::int64_t& fuel) -> Fed {
   guide_ = state;
   if (splits_.size() >= plan_.window()) return Fed::full;
   if (!source_ || begin_whole_files() || begin_ranges()) {
@@ -239,7 +239,7 @@ auto SplitQueue::feed(vm::Fibril& fibril, const SharedState& state, std::int64_t
 std::optional<std::size_t> SplitQueue::find_cut() const {
   const std::size_t wanted = plan_.split_bytes();
   std::size_t at = 0, last_start = 0;
-  for (const Piece& piece : uncut_) {
+  for (const words::Piece& piece : uncut_) {
     const std::size_t begin = std::exchange(at, at + piece.size());
     if (piece.is_its_start && begin >= wanted) return begin;
     if (piece.is_its_start) last_start = begin;
@@ -260,7 +260,7 @@ void SplitQueue::cut_off(std::size_t bytes) {
   Split split;
   uncut_bytes_ -= bytes;
   while (bytes > 0) {
-    Piece& front = uncut_.front();
+    words::Piece& front = uncut_.front();
     split.pieces.push_back(front.take_front(std::min(bytes, front.size())));
     bytes -= split.pieces.back().size();
     if (front.size() == 0) uncut_.pop_front();
@@ -273,7 +273,7 @@ void SplitQueue::cut_off(std::size_t bytes) {
 bool SplitQueue::is_read_whole(std::size_t text) const {
   if (seems_packed(texts(), text)) return true;
   if (text >= texts().count() || prefers_ranges_ || has_batches_ || !plan_.wants_long_ranges()) return false;
-  const auto* const files = dynamic_cast<const CachedFiles*>(&origin().host_source());
+  const auto* const files = dynamic_cast<const words::CachedFiles*>(&origin().host_source());
   return files && files->is_local_file(text) && texts().bytes_of(text) <= small_file_bytes_max;
 }
 
@@ -293,10 +293,10 @@ bool SplitQueue::begin_whole_files() {
 
 bool SplitQueue::holds_file_open() {
   if (asked_text_ == text_ || !plan_.gains_from_own_copies() || !source_->next_offset() ||
-      std::ranges::any_of(uncut_, &Piece::is_its_start))
+      std::ranges::any_of(uncut_, &words::Piece::is_its_start))
     return false;
   asked_text_ = text_;
-  if (const auto* const files = dynamic_cast<const CachedFiles*>(&origin().host_source()))
+  if (const auto* const files = dynamic_cast<const words::CachedFiles*>(&origin().host_source()))
     open_file_ = files->hold_open(text_);
   return open_file_ != nullptr;
 }
@@ -306,7 +306,7 @@ bool SplitQueue::begin_ranges() {
   if (text_ >= texts().count() || !(prefers_ranges_ || holds_file_open())) return false;
   std::size_t text = text_, bytes_before = 0;
   std::uint64_t from = 0;
-  if (const auto start = std::ranges::find(uncut_, true, &Piece::is_its_start); start != uncut_.end()) {
+  if (const auto start = std::ranges::find(uncut_, true, &words::Piece::is_its_start); start != uncut_.end()) {
     text = start->text;
     for (auto piece = uncut_.begin(); piece != start; ++piece) bytes_before += piece->size();
     if (bytes_before > 0) cut_off(bytes_before);
@@ -329,11 +329,11 @@ void SplitQueue::cut_off_range(std::uint64_t bytes) {
 
 void SplitQueue::resume_source() {
   text_ = ranges_.end();
-  source_.reset(divided_rows() ? retained(origin()).release() : texts().open({text_, texts().count()}, nullptr));
+  source_.reset(divided_rows() ? words::retained(origin()).release() : texts().open({text_, texts().count()}, nullptr));
   has_source_ended_ = has_source_failed_ = false;
   packed_text_.reset();
   open_file_.reset();
   count_begun_texts();
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

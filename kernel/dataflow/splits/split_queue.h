@@ -18,12 +18,12 @@
 #include "kernel/dataflow/splits/split.h"
 #include "kernel/words/streams/reader_state.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class SplitQueue final : public PieceSource {
  public:
   // REQUIRES: source->can_look(). `text` is the number of the text in which it stands.
-  SplitQueue(Counted<vm::ChunkSource> source, std::size_t text, bool has_rows, FlowPlan plan);
+  SplitQueue(words::Counted<vm::ChunkSource> source, std::size_t text, bool has_rows, FlowPlan plan);
 
   // ---- for the reader
   State poll(vm::Fibril& fibril) override;
@@ -44,7 +44,7 @@ class SplitQueue final : public PieceSource {
   const Split* split(std::uint64_t number) const;
   enum class Fed : std::uint8_t { some, dry, full };
   // Reads a little more without waiting, or cuts off a split. `state` guesses where records begin; null means lines.
-  Fed feed(vm::Fibril& fibril, const SharedState& state, std::int64_t& fuel);
+  Fed feed(vm::Fibril& fibril, const words::SharedState& state, std::int64_t& fuel);
   // After `dry`. Returns true if the fibril will be woken when there is more.
   bool await_input(vm::Fibril& fibril) { return fetch(fibril, true) == State::wait; }
   // Returns whether a mapper that has read the first split between these ends has begun where the reader stands.
@@ -65,15 +65,15 @@ class SplitQueue final : public PieceSource {
   const vm::InputSet& texts() const { return origin().inputs(); }
   struct Queued {
     Split split;
-    Counted<vm::ChunkSource> files;  // The source was in the middle of the split's file.
+    words::Counted<vm::ChunkSource> files;  // The source was in the middle of the split's file.
   };
   State next_piece(vm::Fibril& fibril);
   State poll_split(vm::Fibril& fibril);
   State fetch(vm::Fibril& fibril, bool may_wait);
   void measure_rows(std::size_t decoded_bytes, std::uint64_t ns);
-  void measure_packing(const Piece& piece);
+  void measure_packing(const words::Piece& piece);
   void count_begun_texts();
-  Piece take_portion(vm::Fibril& fibril);
+  words::Piece take_portion(vm::Fibril& fibril);
   bool is_good_place_to_cut(vm::Fibril& fibril);
   std::optional<std::size_t> find_cut() const;
   void cut_off(std::size_t bytes);
@@ -86,8 +86,8 @@ class SplitQueue final : public PieceSource {
   void resume_source();
 
   FlowPlan plan_;
-  const bool has_batches_;           // Each piece is a batch of columns, which cannot be divided.
-  Counted<vm::ChunkSource> source_;  // It is null while there are ranges to cut off.
+  const bool has_batches_;                  // Each piece is a batch of columns, which cannot be divided.
+  words::Counted<vm::ChunkSource> source_;  // It is null while there are ranges to cut off.
   bool has_source_ended_ = false, has_source_failed_ = false;
   std::size_t text_;  // The source is reading this text.
   // The source has begun so many texts, and their files have so many bytes.
@@ -101,13 +101,13 @@ class SplitQueue final : public PieceSource {
   std::shared_ptr<const void> open_file_;  // The ranges are those of one cached file.
   std::optional<std::size_t> asked_text_;
   std::uint64_t offset_ = 0;  // The last range that was read has really ended here in its text.
-  SharedState guide_;         // It guesses where records begin.
-  std::deque<Piece> uncut_;
+  words::SharedState guide_;  // It guesses where records begin.
+  std::deque<words::Piece> uncut_;
   std::size_t uncut_bytes_ = 0;
-  std::vector<Piece> fetched_;
+  std::vector<words::Piece> fetched_;
   std::deque<Queued> splits_;
   std::uint64_t first_number_ = 0;
-  Counted<SplitSource> reading_;
+  words::Counted<SplitSource> reading_;
   Cut cut_ = Cut::none;
   bool is_cutting_ = true;
   std::size_t taken_at_last_start_ = 0;  // The owner had taken so many bytes at the last cut before a text.
@@ -117,4 +117,4 @@ class SplitQueue final : public PieceSource {
   bool is_waiting_ = false;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 constexpr std::uint64_t round_trip_allowance_ns = 20'000'000;
@@ -219,4 +219,4 @@ auto SplitSchedule::next_order(std::uint64_t now_ns) -> std::optional<Order> {
   return std::nullopt;
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

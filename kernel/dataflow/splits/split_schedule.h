@@ -20,7 +20,7 @@
 
 #include "kernel/dataflow/splits/holder_queues.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class SplitSchedule {
  public:
@@ -100,4 +100,4 @@ class SplitSchedule {
   double slowness_ = 1;  // Splits take so many times as long as expected, for example because storage is slow.
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

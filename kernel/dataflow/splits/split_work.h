@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <tuple>
 
-namespace m31::words {
+namespace m31::dataflow {
 
 struct SplitWork {
   std::size_t bytes = 0;
@@ -26,4 +26,4 @@ struct SplitWork {
   auto fields() { return std::tie(bytes, read_ns, copy_ns, is_typed, decoded_bytes, busy_ns, stalled_ns); }
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -12,22 +12,23 @@
 #include "kernel/vm/ops.h"
 #include "kernel/words/streams/text_stage.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 // Returns the source whose text the stream passes on, if there is one.
 vm::ChunkSource* text_source_of(Slot stream) {
-  if (auto* const lines = native_object<TextStream>(stream)) return lines->can_use() ? lines->source() : nullptr;
-  return native_object<vm::ChunkSource>(stream);
+  if (auto* const lines = words::native_object<words::TextStream>(stream))
+    return lines->can_use() ? lines->source() : nullptr;
+  return words::native_object<vm::ChunkSource>(stream);
 }
 
 bool is_unread_source(Slot stream, std::string_view name) {
   if (name == "files.opened") return text_source_of(stream) && text_source_of(stream)->can_look();
-  const RowStream* const rows = native_object<RowStream>(stream);
+  const words::RowStream* const rows = words::native_object<words::RowStream>(stream);
   if (!rows || rows->use.taken > 0 || rows->use.begun_at > 0) return false;
-  if (name == "json.opened") return native_object<JsonLines>(stream) != nullptr;
-  if (name == "parquet.opened") return native_object<ParquetStream>(stream) != nullptr;
-  return native_object<TableStream>(stream) != nullptr;
+  if (name == "json.opened") return words::native_object<formats::JsonLines>(stream) != nullptr;
+  if (name == "parquet.opened") return words::native_object<formats::ParquetStream>(stream) != nullptr;
+  return words::native_object<formats::TableStream>(stream) != nullptr;
 }
 
 // It only compares the stream with the pattern, unless it has a tuple to fill.
@@ -42,7 +43,8 @@ class PatternWalk {
     const std::string_view name = rest_.substr(0, rest_.find('\n'));
     rest_.remove_prefix(std::min(rest_.size(), name.size() + 1));
     if (name.empty() || name.ends_with(".opened")) return visit_source(handle, name);
-    return native_object<TextStream>(handle) ? visit_text_stage(stream, name) : visit_function(stream, name);
+    return words::native_object<words::TextStream>(handle) ? visit_text_stage(stream, name)
+                                                           : visit_function(stream, name);
   }
 
  private:
@@ -53,13 +55,14 @@ class PatternWalk {
   bool visit_source(Slot stream, std::string_view name) {
     add(stream);
     if (name.empty()) return true;
-    if (auto* const rows = native_object<RowStream>(stream); rows && loan_ != Loan::none) rows->lend(*fibril_);
+    if (auto* const rows = words::native_object<words::RowStream>(stream); rows && loan_ != Loan::none)
+      rows->lend(*fibril_);
     return parts_ || is_unread_source(stream, name);
   }
 
   bool visit_text_stage(const vm::Root& stream, std::string_view name) {
-    auto* const lines = native_object<TextStream>(stream.get());
-    const std::shared_ptr<const TextStage> stage = lines->made_by;
+    auto* const lines = words::native_object<words::TextStream>(stream.get());
+    const std::shared_ptr<const words::TextStage> stage = lines->made_by;
     if (!stage || !stage->is_made_by(name) || !visit(stage->input(heap_, stream.get()))) return false;
     if (!parts_) return true;
     for (std::size_t i = 0; i < stage->argument_count(); ++i) add(stage->argument(heap_, i));
@@ -70,8 +73,8 @@ class PatternWalk {
   bool visit_function(const vm::Root& stream, std::string_view identity) {
     const core::FnInstance* const function = vm::unread_function_of(stream.get());
     if (!function || function->identity != identity) return false;
-    auto* const lazy = native_object<vm::LazyStream>(stream.get());
-    if (parts_) add(vm::make_handle(heap_, retained(*lazy).release()));
+    auto* const lazy = words::native_object<vm::LazyStream>(stream.get());
+    if (parts_) add(vm::make_handle(heap_, words::retained(*lazy).release()));
     for (std::uint32_t i = 0; i < function->parameter_count; ++i) {
       const Slot argument = vm::argument_of(stream.get(), i);
       if (function->locals[i].type->kind != types::TypeKind::stream)
@@ -119,24 +122,24 @@ void end_loan(vm::Fibril& fibril, Slot parts, const types::Type* tuple, bool is_
   for (std::uint32_t i = 0; i < tuple->args.size(); ++i) {
     if (tuple->args[i]->kind != types::TypeKind::stream) continue;
     const Slot stream = vm::field_slot(parts, i);
-    if (auto* const lazy = native_object<vm::LazyStream>(stream)) {
+    if (auto* const lazy = words::native_object<vm::LazyStream>(stream)) {
       if (is_read_to_end && lazy->is_lent()) lazy->end();
       continue;
     }
     end_flow_over(fibril.heap, *vm::as<vm::Handle>(stream)->object);
-    if (auto* const rows = native_object<RowStream>(stream)) rows->end_loan();
+    if (auto* const rows = words::native_object<words::RowStream>(stream)) rows->end_loan();
   }
 }
 
 StreamRoot root_of(vm::Heap& heap, Slot stream) {
   for (bool has_stages = false;; has_stages = true) {
-    auto* const rows = native_object<RowStream>(stream);
+    auto* const rows = words::native_object<words::RowStream>(stream);
     vm::ChunkSource* const source = rows ? &rows->texts().source() : text_source_of(stream);
     if (source && source->can_look())
-      return {retained(*source), has_stages, rows && !native_object<RecordReader>(stream),
-              native_object<ParquetStream>(stream) != nullptr};
-    const auto* const lines = native_object<TextStream>(stream);
-    const std::shared_ptr<const TextStage> stage = lines ? lines->made_by : nullptr;
+      return {words::retained(*source), has_stages, rows && !words::native_object<formats::RecordReader>(stream),
+              words::native_object<formats::ParquetStream>(stream) != nullptr};
+    const auto* const lines = words::native_object<words::TextStream>(stream);
+    const std::shared_ptr<const words::TextStage> stage = lines ? lines->made_by : nullptr;
     stream = stage ? stage->input(heap, stream) : vm::stage_of(stream).input;
     if (!stream) return {};
   }
@@ -153,4 +156,4 @@ std::string source_text_of(vm::Heap& heap, Slot stream) {
   return text.empty() ? "not known" : text;
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -8,7 +8,7 @@
 #include "kernel/code/flows/stream_loans.h"
 #include "kernel/words/streams/record_stream.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 // A pattern has one line for each stream in a tree, in preorder. That is the identity of the function or the name of
 // the native function that has made it, or the name of a source. An empty line matches any stream.
@@ -26,12 +26,13 @@ void end_loan(vm::Fibril& fibril, Slot parts, const types::Type* tuple, bool is_
 
 // What `explain` finds below the stages of a stream.
 struct StreamRoot {
-  Counted<vm::ChunkSource> source;  // It is null if the stream comes from none, or if a stage has been read from.
-  bool has_stages = false;          // There are stages that a flow does not find by itself.
+  words::Counted<vm::ChunkSource>
+      source;               // It is null if the stream comes from none, or if a stage has been read from.
+  bool has_stages = false;  // There are stages that a flow does not find by itself.
   bool has_rows = false, is_parquet = false;
 };
 StreamRoot root_of(vm::Heap& heap, Slot stream);
 // Returns what the stream reads, without reading from it. May collect.
 std::string source_text_of(vm::Heap& heap, Slot stream);
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace m31::words {
+namespace m31::dataflow {
 
 void TypedReading::begin_split() {
   is_wanted_ = paused_splits_ == 0;
@@ -16,7 +16,7 @@ void TypedReading::fall_back() {
   paused_splits_ = std::exchange(pause_, 2 * pause_ + 1);
 }
 
-NativeStatus TypedReading::open(NativeCall& call, RowStream& rows) {
+NativeStatus TypedReading::open(NativeCall& call, words::RowStream& rows) {
   if (!is_wanted_ || first_) return NativeStatus::done;
   if (!is_on_ && !(rows.has_blocks() && code::Variants::of(flow_))) {
     needs_other_code_ = typed_ != nullptr;
@@ -33,7 +33,7 @@ NativeStatus TypedReading::open(NativeCall& call, RowStream& rows) {
   }
   code::RowLayout layout{first_->row_type()};
   for (std::size_t field = 0; field < layout.row->args.size(); ++field) {
-    const ColumnGuess guess = first_->guess(field);
+    const words::ColumnGuess guess = first_->guess(field);
     // A column may be missing in all of the first rows.
     layout.columns.push_back(guess.kind == code::CellKind::other && fits(*first_) ? layout_.columns[field] : guess);
   }
@@ -50,11 +50,11 @@ bool TypedReading::find_other_code() {
   return typed_ != nullptr;
 }
 
-NativeStatus TypedReading::next_block(NativeCall& call, RowStream& rows, ColumnBlock*& block) {
+NativeStatus TypedReading::next_block(NativeCall& call, words::RowStream& rows, words::ColumnBlock*& block) {
   block = std::exchange(first_, nullptr);
   const NativeStatus status = block ? NativeStatus::done : rows.next_block(call, block);
   if (status == NativeStatus::done && block) rows.use.taken += block->row_count();
   return status;
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -8,7 +8,7 @@
 #include "kernel/words/streams/column_block.h"
 #include "kernel/words/streams/record_stream.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class TypedReading {
  public:
@@ -26,21 +26,21 @@ class TypedReading {
   void note_success() { pause_ = is_on_ ? 0 : pause_; }
 
   // The running function has opened the reader. After `done`, it may only go on unless needs_other_code.
-  NativeStatus open(NativeCall& call, RowStream& rows);
+  NativeStatus open(NativeCall& call, words::RowStream& rows);
   bool needs_other_code() const { return needs_other_code_; }
   bool find_other_code();  // Returns false if there is none.
 
   // After `done`, `block` is null at the end of the split.
-  NativeStatus next_block(NativeCall& call, RowStream& rows, ColumnBlock*& block);
-  bool fits(const ColumnBlock& block) const { return block.row_type() == layout_.row; }
+  NativeStatus next_block(NativeCall& call, words::RowStream& rows, words::ColumnBlock*& block);
+  bool fits(const words::ColumnBlock& block) const { return block.row_type() == layout_.row; }
 
  private:
   const code::FnCode& flow_;
   const code::FnCode* typed_ = nullptr;  // It is for `layout_`.
   code::RowLayout layout_;
-  ColumnBlock* first_ = nullptr;
+  words::ColumnBlock* first_ = nullptr;
   bool is_wanted_ = false, is_on_ = false, needs_other_code_ = false;
   std::uint64_t pause_ = 0, paused_splits_ = 0;
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -7,7 +7,7 @@
 #include "kernel/dataflow/sorting/scratch_jobs.h"
 #include "kernel/words/streams/freq_table.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 class CountMerger final : public ScratchJobs {
  public:
@@ -19,14 +19,14 @@ class CountMerger final : public ScratchJobs {
   vm::NativeStatus await_jobs(vm::NativeCall& call);
 
   // ---- REQUIRES: await_jobs has returned `done`.
-  static constexpr std::size_t table_count = FreqTable::share_count;
-  const FreqTable& table(std::size_t index) const { return partitions_[index].table; }
+  static constexpr std::size_t table_count = words::FreqTable::share_count;
+  const words::FreqTable& table(std::size_t index) const { return partitions_[index].table; }
   void free_table(std::size_t index);
 
  private:
   struct Partition {
     std::mutex mutex;
-    FreqTable table;
+    words::FreqTable table;
   };
   void add(std::string_view counts, std::size_t first_partition);
 
@@ -35,4 +35,4 @@ class CountMerger final : public ScratchJobs {
   std::atomic<std::size_t> table_bytes_{0}, waiting_bytes_{0};
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -10,7 +10,7 @@
 #include "kernel/vm/key_rules.h"
 #include "kernel/vm/work.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 using types::TypeKind;
@@ -304,9 +304,9 @@ constexpr vm::NativeEntry group_sum_entries[] = {{"sums.total", flat_total},
                                                  {"sums.merge", merge_groups, 0, 1}};
 
 }  // namespace
-}  // namespace m31::words
+}  // namespace m31::dataflow
 
 namespace m31::vm {
 extern const NativeTable group_sum_natives;
-const NativeTable group_sum_natives = words::group_sum_entries;
+const NativeTable group_sum_natives = dataflow::group_sum_entries;
 }  // namespace m31::vm

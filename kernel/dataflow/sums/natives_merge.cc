@@ -12,7 +12,7 @@
 #include "kernel/vm/work.h"
 #include "kernel/words/streams/native_state.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 // Finding a key in a large Map takes as long as looking at so many bytes.
@@ -186,9 +186,9 @@ constexpr vm::NativeEntry merge_entries[] = {{"keys.areSame", are_same_key},    
                                              {"sum.mergeAll", merge_sums, 0, 1}, {"any.orderKind", order_kind}};
 
 }  // namespace
-}  // namespace m31::words
+}  // namespace m31::dataflow
 
 namespace m31::vm {
 extern const NativeTable merge_natives;
-const NativeTable merge_natives = words::merge_entries;
+const NativeTable merge_natives = dataflow::merge_entries;
 }  // namespace m31::vm

@@ -13,7 +13,7 @@
 #include "kernel/vm/work.h"
 #include "kernel/words/streams/native_state.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 using types::TypeKind;
@@ -21,23 +21,23 @@ using types::TypeKind;
 // args: a List[Float].
 NativeStatus sum_of_floats(NativeCall& call) {
   enum : std::uint8_t { list, wide, high, low, position, slot_count };
-  const auto saved = [&](std::uint32_t slot) { return resumed(call) ? state_slot(call, slot) : 0; };
+  const auto saved = [&](std::uint32_t slot) { return words::resumed(call) ? words::state_slot(call, slot) : 0; };
   data::FloatPair pair{vm::float_of(saved(high)), vm::float_of(saved(low))};
   vm::Root rest(call.heap, saved(wide));
-  const std::size_t count = vm::list_count(first_argument(call));
+  const std::size_t count = vm::list_count(words::first_argument(call));
   for (std::size_t at = saved(position); at < count;) {
-    const Slot* items = vm::items_of(first_argument(call));
-    for (const std::size_t end = std::min(count, at + 4 * quantum_items); at < end; ++at) {
+    const Slot* items = vm::items_of(words::first_argument(call));
+    for (const std::size_t end = std::min(count, at + 4 * words::quantum_items); at < end; ++at) {
       if (pair.try_add(vm::float_of(items[at]))) continue;
       rest.set(add_to_wide(call.heap, rest.get(), vm::float_of(items[at])));
-      items = vm::items_of(first_argument(call));
+      items = vm::items_of(words::first_argument(call));
     }
-    if (at == count || !spent(call, 16 * quantum_items)) continue;
-    if (!resumed(call)) suspend_with(call, slot_count, 2);
-    state_slot(call, wide) = rest.get();
-    state_slot(call, high) = vm::slot_of_float(pair.high);
-    state_slot(call, low) = vm::slot_of_float(pair.low);
-    state_slot(call, position) = at;
+    if (at == count || !words::spent(call, 16 * words::quantum_items)) continue;
+    if (!words::resumed(call)) words::suspend_with(call, slot_count, 2);
+    words::state_slot(call, wide) = rest.get();
+    words::state_slot(call, high) = vm::slot_of_float(pair.high);
+    words::state_slot(call, low) = vm::slot_of_float(pair.low);
+    words::state_slot(call, position) = at;
     return NativeStatus::again;
   }
   return done(call, vm::slot_of_float(rounded_sum(pair, rest.get())));
@@ -246,9 +246,9 @@ constexpr vm::NativeEntry sum_entries[] = {{"sum.tuple", tuple_of_totals},
                                            {"sum.ofCells", sum_of_cells}};
 
 }  // namespace
-}  // namespace m31::words
+}  // namespace m31::dataflow
 
 namespace m31::vm {
 extern const NativeTable sum_natives;
-const NativeTable sum_natives = words::sum_entries;
+const NativeTable sum_natives = dataflow::sum_entries;
 }  // namespace m31::vm

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <limits>
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 using types::TypeKind;
@@ -127,4 +127,4 @@ vm::Held RunningSum::value(bool is_of_cells) const {
   return {types::basic(kind == Kind::durations ? TypeKind::duration : TypeKind::int_), static_cast<Slot>(whole)};
 }
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

@@ -8,7 +8,7 @@
 #include "kernel/data/exact_sum.h"
 #include "kernel/vm/held.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 
 // Adds to the wide part of an exact sum, which is a List[Int]? in a heap, and returns it. May collect.
 vm::Slot add_to_wide(vm::Heap& heap, vm::Slot wide, double x);
@@ -74,4 +74,4 @@ struct RunningSum : vm::Object {
   bool add_whole(std::int64_t x);
 };
 
-}  // namespace m31::words
+}  // namespace m31::dataflow

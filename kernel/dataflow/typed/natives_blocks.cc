@@ -6,11 +6,11 @@
 #include "kernel/dataflow/splits/mapper.h"
 #include "kernel/vm/fast_paths.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 Mapper& mapper_at_work(const NativeCall& call) { return static_cast<Mapper&>(*call.fibril.host); }
-const ColumnBlock& block_at(Slot address) { return *std::bit_cast<const ColumnBlock*>(address); }
+const words::ColumnBlock& block_at(Slot address) { return *std::bit_cast<const words::ColumnBlock*>(address); }
 
 NativeStatus next_block(NativeCall& call) { return mapper_at_work(call).next_block(call); }
 NativeStatus give_up_block(NativeCall& call) { return mapper_at_work(call).give_up(); }
@@ -26,9 +26,10 @@ NativeStatus end_portion_soon(NativeCall& call) {
 
 // args: a list that nothing else refers to (var), a block, a field, a CellKind, the format of Ints.
 NativeStatus words_of_block(NativeCall& call) {
-  const ColumnBlock& block = block_at(call.args[1]);
+  const words::ColumnBlock& block = block_at(call.args[1]);
   if (vm::list_count(call.args[0]) < block.row_count()) lengthen(call.heap, call.args[0], block.row_count());
-  const ColumnGuess wanted{static_cast<code::CellKind>(call.args[3]), static_cast<data::CellFormat>(call.args[4])};
+  const words::ColumnGuess wanted{static_cast<code::CellKind>(call.args[3]),
+                                  static_cast<data::CellFormat>(call.args[4])};
   block.write_words(call.args[2], wanted, vm::items_of(call.args[0]));
   return done(call, 0);
 }
@@ -57,7 +58,7 @@ NativeStatus cell_of_block(NativeCall& call) {
 }
 std::int64_t fast_cell_of_block(vm::Stepper& stepper, Slot& result, Slot block, Slot row, Slot field) noexcept {
   vm::Heap& heap = stepper.fibril->heap;
-  if (!vm::has_room(heap, ColumnBlock::small_cell_bytes) || !block_at(block).is_small(field, row)) return 0;
+  if (!vm::has_room(heap, words::ColumnBlock::small_cell_bytes) || !block_at(block).is_small(field, row)) return 0;
   result = block_at(block).make_cell(heap, field, row);
   return 1;
 }
@@ -79,9 +80,9 @@ constexpr vm::NativeEntry block_entries[] = {{"block.next", next_block},
                                              {"block.collects", collects_from_block}};
 
 }  // namespace
-}  // namespace m31::words
+}  // namespace m31::dataflow
 
 namespace m31::vm {
 extern const NativeTable block_natives;
-const NativeTable block_natives = words::block_entries;
+const NativeTable block_natives = dataflow::block_entries;
 }  // namespace m31::vm

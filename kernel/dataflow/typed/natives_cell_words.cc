@@ -10,7 +10,7 @@
 #include "kernel/vm/short_text.h"
 #include "kernel/words/streams/column_block.h"
 
-namespace m31::words {
+namespace m31::dataflow {
 namespace {
 
 using code::CellKind;
@@ -25,7 +25,7 @@ Slot word_of_moment(vm::Held x, CellKind kind) {
   if (kind == CellKind::time) return vm::field_slot(x.value, 0);
   const data::CivilDay day{part(0), part(1), part(2)};
   if (day.year < 0 || day.year > 9999 || !day.exists()) return code::odd_word;
-  return kind == CellKind::date ? static_cast<Slot>(day.number()) : word_of_midnight(day.number());
+  return kind == CellKind::date ? static_cast<Slot>(day.number()) : words::word_of_midnight(day.number());
 }
 
 // A string in the heap may move, so it has no word.
@@ -35,14 +35,14 @@ Slot word_of_any(Slot boxed, Slot wanted) {
   if (data::keeps_text(vm::cell_format(boxed))) return code::odd_word_of(kind);
   if (kind == CellKind::date || kind == CellKind::time || kind == CellKind::midnight) return word_of_moment(x, kind);
   if (kind == CellKind::number && x.type->kind == TypeKind::int_)
-    return number_word_of(static_cast<std::int64_t>(x.value));
+    return words::number_word_of(static_cast<std::int64_t>(x.value));
   const bool fits = x.type->kind == TypeKind::float_ ? code::is_float_word(kind)
                     : x.type->kind == TypeKind::int_ ? kind == CellKind::integer
                                                      : x.type->kind == TypeKind::boolean && kind == CellKind::boolean;
   return fits ? x.value : code::odd_word_of(kind);
 }
 
-Slot word_of_day_in(Slot string, Slot) { return word_of_spelt_day(vm::text_of(string)); }
+Slot word_of_day_in(Slot string, Slot) { return words::word_of_spelt_day(vm::text_of(string)); }
 
 // Most strings are short, and for those a call of memcmp takes longer than the comparison.
 [[gnu::always_inline]] inline std::int64_t order_of_texts(std::string_view a, std::string_view b) {
@@ -98,8 +98,8 @@ Slot date_of_word(vm::Heap& heap, Slot word) {
 
 template <Slot (*make)(vm::Heap&, Slot), bool is_text>
 std::int64_t fast_value_of_word(vm::Stepper& stepper, Slot& result, Slot word, Slot, Slot) noexcept {
-  if (!vm::has_room(stepper.fibril->heap, ColumnBlock::small_cell_bytes) ||
-      (is_text && TextWord::text(word).size() > ColumnBlock::small_text_bytes))
+  if (!vm::has_room(stepper.fibril->heap, words::ColumnBlock::small_cell_bytes) ||
+      (is_text && TextWord::text(word).size() > words::ColumnBlock::small_text_bytes))
     return 0;
   result = make(stepper.fibril->heap, word);
   return 1;
@@ -119,9 +119,9 @@ constexpr vm::NativeEntry cell_word_entries[] = {
     making_entry<date_of_word, false>("word.date"), vm::quick_entry<order_of_cells>("word.orderCells")};
 
 }  // namespace
-}  // namespace m31::words
+}  // namespace m31::dataflow
 
 namespace m31::vm {
 extern const NativeTable cell_word_natives;
-const NativeTable cell_word_natives = words::cell_word_entries;
+const NativeTable cell_word_natives = dataflow::cell_word_entries;
 }  // namespace m31::vm

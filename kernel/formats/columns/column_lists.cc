@@ -6,7 +6,7 @@
 #include "kernel/vm/key_rules.h"
 #include "kernel/vm/work.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 vm::Slot list_of_nones(vm::Heap& heap, std::size_t count) {
   const vm::Slot list = vm::make_list(heap, true, count);
@@ -38,4 +38,4 @@ bool are_words_missing_in(vm::Slot column) {
   return false;
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

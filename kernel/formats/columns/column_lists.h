@@ -7,7 +7,7 @@
 #include "kernel/vm/held.h"
 #include "kernel/vm/map_ops.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 inline constexpr std::size_t cell_work = 64, shared_boxes = 1 << 15;
 
@@ -34,4 +34,4 @@ inline vm::Slot shared_box(vm::Heap& heap, const types::Type* type, vm::Slot val
 // Returns whether NA and its like are missing values in this column. Among strings they may be codes, as for Namibia.
 bool are_words_missing_in(vm::Slot column);
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -21,7 +21,7 @@
 #include "kernel/vm/work.h"
 #include "kernel/words/streams/native_state.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 using types::Type;
@@ -194,7 +194,7 @@ NativeStatus plain_columns(NativeCall& call) {
 
 // args: a stream.
 NativeStatus is_csv(NativeCall& call) {
-  auto* const table = native_object<TableStream>(call.args[0]);
+  auto* const table = words::native_object<TableStream>(call.args[0]);
   if (table) table->begin_reading(call.fibril);
   if (table && !table->use.refusal.empty()) return call.raise(ErrorKind::value_error, table->use.refusal);
   return done(call, table != nullptr);
@@ -334,9 +334,9 @@ constexpr vm::NativeEntry columns_entries[] = {{"columns.split", split_rows},
                                                {"columns.warn", warn_of_table}};
 
 }  // namespace
-}  // namespace m31::words
+}  // namespace m31::formats
 
 namespace m31::vm {
 extern const NativeTable columns_natives;
-const NativeTable columns_natives = words::columns_entries;
+const NativeTable columns_natives = formats::columns_entries;
 }  // namespace m31::vm

@@ -8,7 +8,7 @@
 #include "kernel/vm/work.h"
 #include "kernel/words/streams/record_stream.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 class DocumentBuilder {
@@ -77,7 +77,7 @@ class DocumentBuilder {
 
 // args: the reply, Type[time.Date], Type[time.Time].
 NativeStatus unpack_document(NativeCall& call) {
-  const data::Text kept = counted_text(call.args[0]);
+  const data::Text kept = words::counted_text(call.args[0]);
   std::string_view bytes = kept.view(), warning;
   const bool has_head = data::read_sized(bytes, warning);
   if (has_head && !warning.empty()) vm::warn(call.fibril, warning);
@@ -88,9 +88,9 @@ NativeStatus unpack_document(NativeCall& call) {
 constexpr vm::NativeEntry document_entries[] = {{"document.unpack", unpack_document}};
 
 }  // namespace
-}  // namespace m31::words
+}  // namespace m31::formats
 
 namespace m31::vm {
 extern const NativeTable document_natives;
-const NativeTable document_natives = words::document_entries;
+const NativeTable document_natives = formats::document_entries;
 }  // namespace m31::vm

@@ -22,7 +22,7 @@
 #include "kernel/words/streams/bytes_result.h"
 #include "kernel/words/streams/native_state.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 using data::sql_quoted;
@@ -146,7 +146,7 @@ class DuckType {
 
   // A batch only holds valid UTF-8, and dates that exist.
   static bool is_odd_scalar(Typed cell) {
-    if (cell.type->kind == TypeKind::string) return !is_valid(cell.value->text.view());
+    if (cell.type->kind == TypeKind::string) return !words::is_valid(cell.value->text.view());
     return kind_of(cell) == Kind::date && !BatchBuilder::can_hold(day_of(*cell.value));
   }
 
@@ -203,7 +203,7 @@ class DuckType {
     if (const auto known = std::ranges::find(names_, name); known != names_.end())
       return &parts_[known - names_.begin()];
     const bool is_taken =
-        std::ranges::any_of(names_, [&](const std::string& each) { return lower(each) == lower(name); });
+        std::ranges::any_of(names_, [&](const std::string& each) { return words::lower(each) == words::lower(name); });
     if (kind_ == Kind::json || names_.size() == fields_max || is_taken || (kind_ == Kind::record && name.empty()))
       return kind_ = Kind::json, nullptr;
     names_.emplace_back(name);
@@ -295,7 +295,7 @@ NativeStatus duck_table(NativeCall& call) try {
     batch.write(names, bytes);
     batch.clear();
   }
-  return done_with_bytes(call, std::move(bytes));
+  return words::done_with_bytes(call, std::move(bytes));
 } catch (const UnsavableRow& refusal) {
   return call.raise(ErrorKind::limit_exceeded, "duck: " + refusal.reason);
 }
@@ -303,9 +303,9 @@ NativeStatus duck_table(NativeCall& call) try {
 constexpr vm::NativeEntry duck_entries[] = {{"duck.table", duck_table}};
 
 }  // namespace
-}  // namespace m31::words
+}  // namespace m31::formats
 
 namespace m31::vm {
 extern const NativeTable duck_natives;
-const NativeTable duck_natives = words::duck_entries;
+const NativeTable duck_natives = formats::duck_entries;
 }  // namespace m31::vm

@@ -9,7 +9,7 @@
 #include "kernel/words/streams/cell_reading.h"
 #include "kernel/words/streams/record_stream.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 class LineRowMaker {
@@ -30,7 +30,7 @@ class LineRowMaker {
     vm::note_work(texts.size());
     std::string_view rest = texts;
     for (std::size_t i = 0; i < cells_.size(); ++i) {
-      const Column& column = shape_.columns()[i];
+      const words::Column& column = shape_.columns()[i];
       const std::string_view text = rest.substr(0, group(i).size());
       rest.remove_prefix(text.size());
       if (!read(call, column, text, cells_[i])) return refuse(call, column, text);
@@ -56,10 +56,10 @@ class LineRowMaker {
     std::vector<std::string> named = names_;
     std::erase(named, "");
     const types::Type* const wanted = call.types[row_type]->args[0];
-    auto shape = wanted->kind == types::TypeKind::any ? RowShape::of_cells(named) : RowShape::of(wanted);
+    auto shape = wanted->kind == types::TypeKind::any ? words::RowShape::of_cells(named) : words::RowShape::of(wanted);
     if (!shape) return shape.error();
     shape_ = std::move(*shape);
-    for (const Column& column : shape_.columns()) {
+    for (const words::Column& column : shape_.columns()) {
       const auto found = std::ranges::find(names_, column.name);
       if (found == names_.end())
         return fmt::format("the pattern has no group for the column `{0}`: add (?P<{0}>..)", column.name);
@@ -77,9 +77,9 @@ class LineRowMaker {
     return false;
   }
 
-  static bool read(const NativeCall& call, const Column& column, std::string_view text, Cell& cell) {
-    const bool is_any = column.kind == Column::Kind::any;
-    cell = {.state = Cell::State::none};
+  static bool read(const NativeCall& call, const words::Column& column, std::string_view text, words::Cell& cell) {
+    const bool is_any = column.kind == words::Column::Kind::any;
+    cell = {.state = words::Cell::State::none};
     if ((is_any || column.optional) && (text.empty() || is_listed_as_missing(call, text))) return true;
     if (is_any) {
       cell = untyped_cell(text);
@@ -88,35 +88,37 @@ class LineRowMaker {
     column.order = data::DayOrder::unknown;
     if (const Slot given = call.args[day_first])
       column.order = vm::held(given).value ? data::DayOrder::day_first : data::DayOrder::month_first;
-    return (column.kind == Column::Kind::text || !is_listed_as_missing(call, text)) && read_cell(column, text, cell);
+    return (column.kind == words::Column::Kind::text || !is_listed_as_missing(call, text)) &&
+           words::read_cell(column, text, cell);
   }
 
   // Programs print an exponent with a sign or after a point, so 1e3 is taken for an identifier.
-  static Cell untyped_cell(std::string_view text) {
+  static words::Cell untyped_cell(std::string_view text) {
     using Of = data::KindOfColumn::Of;
     const bool is_like_hex =
         text.find_first_of("eE") != std::string_view::npos && text.find_first_of("+-.") == std::string_view::npos;
-    static const Column numbers = column_of_kind({.of = Of::number}), texts = column_of_kind({.of = Of::text});
-    Cell cell;
-    if (is_like_hex || !data::may_be_number(text) || data::is_gap(text) || !read_cell(numbers, text, cell))
-      read_cell(texts, text, cell);
+    static const words::Column numbers = words::column_of_kind({.of = Of::number}),
+                               texts = words::column_of_kind({.of = Of::text});
+    words::Cell cell;
+    if (is_like_hex || !data::may_be_number(text) || data::is_gap(text) || !words::read_cell(numbers, text, cell))
+      words::read_cell(texts, text, cell);
     return cell;
   }
 
-  static NativeStatus refuse(NativeCall& call, const Column& column, std::string_view text) {
+  static NativeStatus refuse(NativeCall& call, const words::Column& column, std::string_view text) {
     const std::string type = types::show(column.type);
     const bool is_gap = text.empty() || is_listed_as_missing(call, text);
     return call.raise(ErrorKind::bad_data,
                       fmt::format("parseLines: column `{}`: expected {}, found \"{}\" in \"{}\"{}", column.name, type,
                                   text.substr(0, 80), vm::text_of(vm::list_at(call.args[groups], 0)).substr(0, 200),
-                                  is_gap ? "; " + type + "? allows missing values" : cell_advice(column, text)));
+                                  is_gap ? "; " + type + "? allows missing values" : words::cell_advice(column, text)));
   }
 
   const types::Type* type_ = nullptr;
   std::vector<std::string> names_;
-  RowShape shape_;
+  words::RowShape shape_;
   std::vector<std::size_t> places_;  // Each column has this position in names_.
-  std::vector<Cell> cells_;
+  std::vector<words::Cell> cells_;
 };
 
 NativeStatus row_of_groups(NativeCall& call) {
@@ -129,9 +131,9 @@ NativeStatus row_of_groups(NativeCall& call) {
 constexpr vm::NativeEntry line_row_entries[] = {{"rows.ofGroups", row_of_groups}};
 
 }  // namespace
-}  // namespace m31::words
+}  // namespace m31::formats
 
 namespace m31::vm {
 extern const NativeTable line_row_natives;
-const NativeTable line_row_natives = words::line_row_entries;
+const NativeTable line_row_natives = formats::line_row_entries;
 }  // namespace m31::vm

@@ -20,7 +20,7 @@
 #include "kernel/vm/work.h"
 #include "kernel/words/streams/record_stream.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 using types::TypeKind;
@@ -128,7 +128,7 @@ class ColumnPacker {
 
 // `query` is in lower case.
 bool names_column(std::string_view query, std::string_view column) {
-  const std::string name = lower(column);
+  const std::string name = words::lower(column);
   const auto is_in_name = [&](std::size_t at) {
     return at < query.size() && (std::isalnum(static_cast<unsigned char>(query[at])) != 0 || query[at] == '_');
   };
@@ -139,11 +139,11 @@ bool names_column(std::string_view query, std::string_view column) {
 
 // args: a table by its columns, and a query. SQL would sum and order the spellings of an undecided column.
 NativeStatus check_decided(NativeCall& call) {
-  const std::string query = lower(vm::text_of(call.args[1]));
+  const std::string query = words::lower(vm::text_of(call.args[1]));
   std::unordered_map<std::string, std::string_view> named;
   for (const vm::MapEntry& column : vm::entries_of(call.args[0])) {
     if (!column.hash || !names_column(query, vm::text_of(column.key))) continue;
-    const auto [first, is_new] = named.try_emplace(lower(vm::text_of(column.key)), vm::text_of(column.key));
+    const auto [first, is_new] = named.try_emplace(words::lower(vm::text_of(column.key)), vm::text_of(column.key));
     if (!is_new)
       return call.raise(ErrorKind::value_error, fmt::format("SQL ignores letter case, so the query could mean the "
                                                             "column `{}` or `{}`; rename one with `renameColumns`",
@@ -160,7 +160,7 @@ NativeStatus check_decided(NativeCall& call) {
 
 // args: a Map of tables by their names, and the query that reads them. Each becomes a sized name and a sized table.
 NativeStatus pack_tables(NativeCall& call) {
-  const std::string query = lower(vm::text_of(call.args[1]));
+  const std::string query = words::lower(vm::text_of(call.args[1]));
   std::string all, room;
   for (const vm::MapEntry& table : vm::entries_of(call.args[0])) {
     if (!table.hash) continue;
@@ -201,7 +201,7 @@ Slot unpacked_moment(NativeCall& call, const Packed& cell) {
 
 // args: the helper's answer, which it made of hostile bytes; Type[time.Date], Type[time.Time].
 NativeStatus unpack_table(NativeCall& call) {
-  const data::Text kept = counted_text(call.args[0]);
+  const data::Text kept = words::counted_text(call.args[0]);
   std::string_view bytes = kept.view();
   for (const std::string& warning : data::read_column_names(bytes)) vm::warn(call.fibril, warning);
   std::vector<std::string> names = data::read_column_names(bytes);
@@ -265,9 +265,9 @@ Slot unpacked_cell(NativeCall& call, const Packed& cell) {
                     type->is_ref ? vm::make_string(call.heap, cell.text, cell.kind == Packed::Kind::bytes) : cell.bits);
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats
 
 namespace m31::vm {
 extern const NativeTable packed_natives;
-const NativeTable packed_natives = words::packed_entries;
+const NativeTable packed_natives = formats::packed_entries;
 }  // namespace m31::vm

@@ -12,7 +12,7 @@
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 using types::Type;
@@ -42,7 +42,7 @@ class TypedColumn {
   vm::Heap& heap() const { return call_.heap; }
   const TableStream* reader() const {
     const Slot streams = call_.args[sources];
-    return vm::list_count(streams) ? native_object<TableStream>(vm::list_at(streams, 0)) : nullptr;
+    return vm::list_count(streams) ? words::native_object<TableStream>(vm::list_at(streams, 0)) : nullptr;
   }
   std::size_t failed_row() const { return failed_row_; }
 
@@ -212,26 +212,26 @@ class ColumnContent {
   bool has_others_ = false;
 };
 
-data::CellFormat format_of_read_moment(const Cell& read) {
+data::CellFormat format_of_read_moment(const words::Cell& read) {
   return data::is_time(types::by_id(read.moment_type)) && std::isnan(read.real) ? data::clock_cell : data::plain_cell;
 }
 
 // Equal cells of a column share their box.
-Slot shared_cell(vm::Heap& heap, const Cell& cell) {
-  const Slot made = boxed_cell(heap, cell);
+Slot shared_cell(vm::Heap& heap, const words::Cell& cell) {
+  const Slot made = words::boxed_cell(heap, cell);
   if (vm::held(made).type->is_ref) vm::share(vm::held(made).value);
   return made;
 }
 
 bool convert_strings(TypedColumn& column, const data::KindOfColumn& kind) {
-  const Column reading = column_of_kind(kind);
+  const words::Column reading = words::column_of_kind(kind);
   return column.convert([&](Slot cell) -> std::optional<Slot> {
     if (!TypedColumn::is_string(cell) || vm::cell_format(cell) == data::outlier_cell) return cell;
     if (TypedColumn::is_gap(cell)) return 0;
     const std::string text = TypedColumn::text(cell);
-    Cell read;
-    if (!read_cell(reading, text, read)) return std::nullopt;
-    if (read.state == Cell::State::moment)
+    words::Cell read;
+    if (!words::read_cell(reading, text, read)) return std::nullopt;
+    if (read.state == words::Cell::State::moment)
       read.format = format_of_read_moment(read);
     else if (kind.of == data::KindOfColumn::Of::number)
       read.format = vm::cell_format(cell) != 0 ? standard_format(read.format, text) : 0;
@@ -277,11 +277,11 @@ NativeStatus typed_as_one_kind(NativeCall& call) {
       vm::note_cancellable_work(cell_work);
       if (column.cell(i)) survey.add(TypedColumn::text(column.cell(i)), false, {});
     }
-    const Column reading = column_of_kind(survey.kind({}));
+    const words::Column reading = words::column_of_kind(survey.kind({}));
     column.convert([&](Slot cell) -> std::optional<Slot> {
       const std::string text = cell ? TypedColumn::text(cell) : "";
-      Cell read;
-      return read_cell(reading, text, read) ? std::optional(shared_cell(column.heap(), read)) : std::nullopt;
+      words::Cell read;
+      return words::read_cell(reading, text, read) ? std::optional(shared_cell(column.heap(), read)) : std::nullopt;
     });
   }
   vm::share(call.args[TypedColumn::cells]);
@@ -306,40 +306,40 @@ data::DayOrder first_day_order(Slot cells, bool& has_open) {
 // It reads a cell as `csv` reads it for a column of this type, so that both accept the same cells.
 class AskedType {
  public:
-  AskedType(const TypedColumn& typed, const Column& column) : typed_(typed), column_(column) {
+  AskedType(const TypedColumn& typed, const words::Column& column) : typed_(typed), column_(column) {
     column_.cells.decimal = typed.said().decimal.value_or('.');
     if (typed.said().is_formatted) column_.cells.sign = data::any_sign;
     column_.order = typed.said().order;
   }
 
   std::optional<Slot> operator()(Slot cell) const {
-    if (column_.kind == Column::Kind::any) return cell;
+    if (column_.kind == words::Column::Kind::any) return cell;
     if (!cell) return column_.optional ? std::optional<Slot>(0) : std::nullopt;
-    if (column_.kind == Column::Kind::text)
+    if (column_.kind == words::Column::Kind::text)
       return shared_box(typed_.heap(), column_.type, vm::make_string(typed_.heap(), TypedColumn::text(cell)));
     const vm::Held x = vm::held(cell);
-    data::CellFormat format = column_.kind == Column::Kind::moment ? vm::format_of_moment(cell) : 0;
+    data::CellFormat format = column_.kind == words::Column::Kind::moment ? vm::format_of_moment(cell) : 0;
     if (x.type == column_.type && !TypedColumn::is_number(cell)) return typed_.make_cell(x.type, x.value, format);
-    if (TypedColumn::is_number(cell) && column_.kind <= Column::Kind::real)
+    if (TypedColumn::is_number(cell) && column_.kind <= words::Column::Kind::real)
       if (const auto number = number_as(typed_, column_.type, cell)) return without_spelling(typed_, *number);
     if (vm::cell_format(cell) == data::in_doubt(data::Doubt::decimal) && !typed_.said().decimal && !may_assume_point())
       return std::nullopt;
     const std::string text =
         data::is_moment(x.type) ? data::iso_of(x.type, vm::read(x.type, x.value)) : TypedColumn::text(cell);
-    Cell read;
-    if (!read_cell(column_, text, read)) return std::nullopt;
-    if (read.state == Cell::State::none) return 0;
+    words::Cell read;
+    if (!words::read_cell(column_, text, read)) return std::nullopt;
+    if (read.state == words::Cell::State::none) return 0;
     if (data::is_time(column_.type) && !data::is_time(x.type) && data::lacks_zone(data::kept_text, text))
       format = data::clock_cell;
-    return typed_.make_cell(column_.type, cell_value(typed_.heap(), column_, read), format);
+    return typed_.make_cell(column_.type, words::cell_value(typed_.heap(), column_, read), format);
   }
 
   std::string advice(Slot cell) const {
     if (TypedColumn::is_gap(cell)) return fmt::format("; {}? allows missing values", types::show(column_.type));
-    Column as_read = column_;
+    words::Column as_read = column_;
     if (vm::cell_format(cell) == data::in_doubt(data::Doubt::decimal))
       as_read.cells.of = data::KindOfColumn::Of::doubtful;
-    return cell_advice(as_read, TypedColumn::text(cell));
+    return words::cell_advice(as_read, TypedColumn::text(cell));
   }
 
  private:
@@ -348,16 +348,16 @@ class AskedType {
   }
 
   const TypedColumn& typed_;
-  Column column_;
+  words::Column column_;
 };
 
 // The argument `wanted` is the Type of a record, one of whose fields has the name of the column.
 NativeStatus typed_as_asked(NativeCall& call) {
-  const auto shape = RowShape::of(call.types[TypedColumn::wanted]->args[0]);
+  const auto shape = words::RowShape::of(call.types[TypedColumn::wanted]->args[0]);
   if (!shape) return call.raise(ErrorKind::type_error, "typed: " + shape.error());
   const int number = shape->find(vm::text_of(call.args[TypedColumn::name]));
   ENSURE(number >= 0, shape->columns().size());
-  const Column& wanted = shape->columns()[static_cast<std::size_t>(number)];
+  const words::Column& wanted = shape->columns()[static_cast<std::size_t>(number)];
   TypedColumn column(call);
   const AskedType asked(column, wanted);
   if (!column.convert(std::cref(asked))) {
@@ -384,7 +384,8 @@ NativeStatus typed_day_order(NativeCall& call) {
 
 // args: a list of one stream, and the number of the row that it has just returned.
 NativeStatus typed_note_place(NativeCall& call) {
-  if (auto* const table = native_object<TableStream>(vm::list_at(call.args[0], 0))) table->note_place(call.args[1]);
+  if (auto* const table = words::native_object<TableStream>(vm::list_at(call.args[0], 0)))
+    table->note_place(call.args[1]);
   return done(call, 0);
 }
 
@@ -420,9 +421,9 @@ void convert_by_cells(NativeCall& call) {
   unify_numbers(column);
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats
 
 namespace m31::vm {
 extern const NativeTable typed_natives;
-const NativeTable typed_natives = words::typed_entries;
+const NativeTable typed_natives = formats::typed_entries;
 }  // namespace m31::vm

@@ -4,9 +4,9 @@
 #include "kernel/data/packed_table.h"
 #include "kernel/vm/native.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 // Returns an Any. The second and third arguments of the call are Type[time.Date] and Type[time.Time]. May collect.
 vm::Slot unpacked_cell(vm::NativeCall& call, const data::PackedCell& cell);
 
-}  // namespace m31::words
+}  // namespace m31::formats

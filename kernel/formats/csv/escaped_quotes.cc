@@ -2,7 +2,7 @@
 
 #include "kernel/formats/csv/table_form.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 bool ends_cell(char c, std::string_view separators) { return c == '\n' || c == '\r' || separators.contains(c); }
@@ -53,4 +53,4 @@ std::string QuoteDoubler::operator()(std::string_view piece) {
   return made;
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <utility>
 
-namespace m31::words {
+namespace m31::formats {
 
 // Returns whether the start of a table is malformed under RFC 4180, but well-formed with backslash escapes. Any of the
 // `separators` may divide its cells.
@@ -23,4 +23,4 @@ class QuoteDoubler {
   enum class At : char { cell_begin, plain, quoted, backslash, quote } at_ = At::cell_begin;
 };
 
-}  // namespace m31::words
+}  // namespace m31::formats

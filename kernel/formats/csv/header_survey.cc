@@ -5,7 +5,7 @@
 #include "kernel/base/utf8.h"
 #include "kernel/formats/csv/table_form.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 HeaderSurvey::HeaderSurvey(const vm::InputSet& files, std::vector<std::string> names)
     : files_(files), unseen_files_(vm::surveyed_inputs(files.count())), names_(std::move(names)) {}
@@ -16,7 +16,7 @@ void HeaderSurvey::add_names_in(std::string_view line) {
     const bool is_quoted = line.starts_with('"');
     line.remove_prefix(is_quoted ? 1 : 0);
     const std::string_view cell = line.substr(0, line.find_first_of(is_quoted ? "\"" : ",;\t|"));
-    if (std::erase(names_, trim(cell)) > 0) found_.emplace_back(trim(cell));
+    if (std::erase(names_, words::trim(cell)) > 0) found_.emplace_back(words::trim(cell));
     line.remove_prefix(std::min(line.size(), cell.size() + 1));
   }
 }
@@ -38,4 +38,4 @@ vm::ChunkSource::State HeaderSurvey::run(vm::Fibril& fibril) {
   return State::ready;
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

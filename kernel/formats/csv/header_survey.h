@@ -7,7 +7,7 @@
 
 #include "kernel/words/streams/text_stream.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 class HeaderSurvey {
  public:
@@ -22,8 +22,8 @@ class HeaderSurvey {
   const vm::InputSet& files_;
   std::vector<std::size_t> unseen_files_;
   std::vector<std::string> names_, found_;
-  Counted<vm::ChunkSource> file_;
+  words::Counted<vm::ChunkSource> file_;
   std::string head_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -5,37 +5,37 @@
 #include "kernel/formats/csv/row_scanner.h"
 #include "kernel/words/streams/folder_keys.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 // An error is mostly about one of the first odd cells, and an origin costs a string.
-bool wants_origins(const Column& column) {
+bool wants_origins(const words::Column& column) {
   constexpr std::uint8_t origins_max = 16;
   return column.cells.has_strays && column.origins_given < origins_max;
 }
 
-data::Readings readings_wanted_by(const Column& column) {
-  if (column.kind == Column::Kind::moment) return data::as_moment;
-  return column.kind <= Column::Kind::real ? data::as_number : 0;
+data::Readings readings_wanted_by(const words::Column& column) {
+  if (column.kind == words::Column::Kind::moment) return data::as_moment;
+  return column.kind <= words::Column::Kind::real ? data::as_number : 0;
 }
 
 }  // namespace
 
-void RowScanner::bind_kind(Column& column) const {
+void RowScanner::bind_kind(words::Column& column) const {
   using Of = data::KindOfColumn::Of;
   const data::KindOfColumn kind = options_.kinds.find(column.name, form().separator);
   const bool is_listed = options_.types && types::field_index(options_.types, column.name) >= 0;
   if (is_listed) {
-    const RowShape listed = *RowShape::of(options_.types);
-    const Column& wanted = listed.columns()[static_cast<std::size_t>(listed.find(column.name))];
+    const words::RowShape listed = *words::RowShape::of(options_.types);
+    const words::Column& wanted = listed.columns()[static_cast<std::size_t>(listed.find(column.name))];
     std::tie(column.kind, column.type, column.optional) = std::tuple(wanted.kind, wanted.type, true);
   }
-  if (column.kind == Column::Kind::any) {
-    const Column surveyed = column_of_kind(kind);
+  if (column.kind == words::Column::Kind::any) {
+    const words::Column surveyed = words::column_of_kind(kind);
     std::tie(column.cells, column.type) = std::tie(surveyed.cells, surveyed.type);
-  } else if (column.kind == Column::Kind::text) {
+  } else if (column.kind == words::Column::Kind::text) {
     column.cells.of = is_listed ? Of::text : Of::unknown;
-  } else if (column.kind == Column::Kind::moment) {
+  } else if (column.kind == words::Column::Kind::moment) {
     if (column.order == data::DayOrder::unknown)
       column.order = options_.said.order != data::DayOrder::unknown ? options_.said.order : kind.order;
   } else if (kind.of == Of::number || kind.of == Of::doubtful) {
@@ -58,7 +58,7 @@ void RowScanner::bind_surveys() {
 }
 
 void RowScanner::bind_columns() {
-  const std::span<Column> columns = header_.shape().columns();
+  const std::span<words::Column> columns = header_.shape().columns();
   const std::span<const int> places = header_.places();
   cells_.resize(columns.size());
   targets_.clear();
@@ -71,7 +71,7 @@ void RowScanner::bind_columns() {
   }
   for (std::size_t i = 0; i < columns.size(); ++i) {
     bind_kind(columns[i]);
-    if (!is_in_text[i]) read_cell(columns[i], {}, cells_[i]);
+    if (!is_in_text[i]) words::read_cell(columns[i], {}, cells_[i]);
   }
   bind_used_columns();
   if (survey_) bind_surveys();
@@ -83,19 +83,19 @@ void RowScanner::fill_key_cells(const vm::ChunkSource& source) {
   for (const data::FolderKey& key : keys_)
     if (const int place = header_.shape().find(key.name);
         place >= 0 && std::ranges::count(header_.places(), place) == 0)
-      cells_[static_cast<std::size_t>(place)] = cell_of_key(key, source.folder_kinds());
+      cells_[static_cast<std::size_t>(place)] = words::cell_of_key(key, source.folder_kinds());
 }
 
 // If a column is missing, rows are made whole, so that the error can list the columns that there are.
 void RowScanner::bind_used_columns() {
-  const RowShape& shape = header_.shape();
+  const words::RowShape& shape = header_.shape();
   const auto exists = [&](const std::string& name) { return shape.find(name) >= 0; };
   narrow_type_ = nullptr;
   narrow_cells_.clear();
   block_cells_.clear();
   block_fields_.clear();
   if (options_.only && std::ranges::all_of(*options_.only, exists)) {
-    narrow_type_ = RowShape::of_cells(*options_.only).type();
+    narrow_type_ = words::RowShape::of_cells(*options_.only).type();
     for (const std::string& name : *options_.only)
       narrow_cells_.push_back(&cells_[static_cast<std::size_t>(shape.find(name))]);
   }
@@ -111,7 +111,7 @@ void RowScanner::bind_used_columns() {
   }
 }
 
-bool RowScanner::is_used(const Column& column) const {
+bool RowScanner::is_used(const words::Column& column) const {
   if (options_.filled) return data::may_be_used(column.name, *options_.filled);
   return !narrow_type_ || types::field_index(narrow_type_, column.name) >= 0;
 }
@@ -119,14 +119,14 @@ bool RowScanner::is_used(const Column& column) const {
 void RowScanner::give_origins() {
   origins_.resize(cells_.size());
   for (const auto& [number, column, cell] : watched_) {
-    if (cell->state != Cell::State::text || cell->format != data::plain_cell) continue;
+    if (cell->state != words::Cell::State::text || cell->format != data::plain_cell) continue;
     ++column->origins_given;
     std::string& origin = origins_[static_cast<std::size_t>(cell - cells_.data())];
     origin = report_.line_name() + ", column `" + std::string(column->name) + "`";
     cell->origin = &origin;
-    cell->format |= cell_with_origin;
+    cell->format |= words::cell_with_origin;
   }
   std::erase_if(watched_, [](const Target& target) { return !wants_origins(*target.column); });
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

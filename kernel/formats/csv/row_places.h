@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-namespace m31::words {
+namespace m31::formats {
 
 class RowPlaces {
  public:
@@ -35,4 +35,4 @@ class RowPlaces {
   std::set<std::string> files_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -12,7 +12,7 @@
 #include "kernel/formats/csv/usual_cells.h"
 #include "kernel/vm/ops.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 void RowScanner::begin_text(const TableForm& form) {
   cutter_ = TableCells(form.without_preamble(), options_.is_tsv(form));
@@ -44,7 +44,7 @@ template <class Read>
 [[gnu::always_inline]] inline bool RowScanner::has_usual_form(std::string_view record) const {
   if (!cutter_.marks() || cutter_.marks()->cuts().size() + 1 != header_.width() || record.empty()) return false;
   if (record[0] == form().separator || record[0] == ' ' || header_.is_repeated_by(record)) return false;
-  return cutter_.is_ascii() || is_valid(record);
+  return cutter_.is_ascii() || words::is_valid(record);
 }
 
 bool RowScanner::read_usual(std::string_view record) {
@@ -52,7 +52,7 @@ bool RowScanner::read_usual(std::string_view record) {
   cutter_.begin_row();
   if (survey_) [[unlikely]]
     return is_cut_ = true, survey_row(record);
-  return read_cut_row(record, used_, read_cell);
+  return read_cut_row(record, used_, words::read_cell);
 }
 
 bool RowScanner::survey_row(std::string_view record) {
@@ -76,26 +76,28 @@ bool RowScanner::survey_row(std::string_view record) {
 
 bool RowScanner::check_encoding(std::string_view record) {
   is_cut_ = cutter_.marks() != nullptr;
-  return cutter_.is_ascii() || is_valid(record) ||
+  return cutter_.is_ascii() || words::is_valid(record) ||
          report_.fail("the text is not UTF-8: pass its encoding, such as `encoding: \"windows-1252\"`");
 }
 
 // Only the columns that the program uses can contradict their kinds.
-bool RowScanner::put(const Column& column, std::string_view text, Cell& cell, bool is_quoted) const {
-  if (!options_.said.is_missing(text) && read_cell(column, text, cell, is_quoted)) return true;
+bool RowScanner::put(const words::Column& column, std::string_view text, words::Cell& cell, bool is_quoted) const {
+  if (!options_.said.is_missing(text) && words::read_cell(column, text, cell, is_quoted)) return true;
   if (!options_.said.is_missing(text) && is_used(column)) return false;
-  cell = {.state = Cell::State::none};
-  return accept(column, cell);
+  cell = {.state = words::Cell::State::none};
+  return words::accept(column, cell);
 }
 
-bool RowScanner::refuse_cell(const Column& column, const Cell& cell) {
+bool RowScanner::refuse_cell(const words::Column& column, const words::Cell& cell) {
   misfit_ = &column;
-  return report_.fail(column.kind == Column::Kind::any ? contradiction(column, cell.text) : misfit(column, cell));
+  return report_.fail(column.kind == words::Column::Kind::any ? words::contradiction(column, cell.text)
+                                                              : words::misfit(column, cell));
 }
 
 bool RowScanner::read_empty_row() {
   for (const Target& target : targets_)
-    if (!read_cell(*target.column, {}, *target.cell)) return report_.fail(misfit(*target.column, *target.cell));
+    if (!words::read_cell(*target.column, {}, *target.cell))
+      return report_.fail(words::misfit(*target.column, *target.cell));
   return true;
 }
 
@@ -135,7 +137,7 @@ bool RowScanner::may_be_several_rows(std::string_view record) const {
 
 bool RowScanner::read_cell_by_cell(vm::Fibril& fibril, std::string_view record, bool& is_row) {
   cutter_.begin_row();
-  for (const Target& target : targets_) target.cell->state = Cell::State::absent;
+  for (const Target& target : targets_) target.cell->state = words::Cell::State::absent;
   const std::size_t width = header_.width(), spare = header_.first_spare();
   std::size_t number = 0;
   for (std::size_t at = 0; at <= record.size(); ++number) {
@@ -151,18 +153,18 @@ bool RowScanner::read_cell_by_cell(vm::Fibril& fibril, std::string_view record, 
         report_.warn_at_line(fibril,
                              "the row has more cells than there are columns, so the last column takes the rest");
     }
-    if (number >= width && !trim(text).empty()) {
+    if (number >= width && !words::trim(text).empty()) {
       while (at <= record.size() && cutter_.take(record, at, false, text)) ++number;
       return refuse_count(record, number + 1, is_row);
     }
     if (place < 0) {
-      if (spare == 0 || number < spare || trim(text).empty()) continue;
+      if (spare == 0 || number < spare || words::trim(text).empty()) continue;
       header_.name_spare(fibril, report_);
       bind_columns();
       return read(fibril, record, {}, is_row);
     }
-    const Column& column = header_.shape().columns()[static_cast<std::size_t>(place)];
-    Cell& cell = cells_[static_cast<std::size_t>(place)];
+    const words::Column& column = header_.shape().columns()[static_cast<std::size_t>(place)];
+    words::Cell& cell = cells_[static_cast<std::size_t>(place)];
     if (!put(column, data::without_formula_guard(text), cell, has_quote_at(record, begin)))
       return is_short_remark(record) ? refuse_count(record, 0, is_row) : refuse_cell(column, cell);
   }
@@ -173,7 +175,7 @@ bool RowScanner::read_cell_by_cell(vm::Fibril& fibril, std::string_view record, 
 std::uint64_t RowScanner::figures_in(std::string_view record) const {
   std::uint64_t figures = 0, bit = 1;
   for (const auto cell : std::views::split(record, form().separator)) {
-    if (data::is_figure(trim(std::string_view(cell.begin(), cell.end())))) figures |= bit;
+    if (data::is_figure(words::trim(std::string_view(cell.begin(), cell.end())))) figures |= bit;
     bit <<= 1;
   }
   return figures;
@@ -183,8 +185,9 @@ bool RowScanner::fill_short_row(std::string_view record, std::size_t count, bool
   is_row = !is_remark(record, form());
   if (!is_row) return true;
   for (const auto& [number, column, cell] : targets_) {
-    if (column->kind == Column::Kind::any && cell->state == Cell::State::absent) read_cell(*column, {}, *cell);
-    if (!accept(*column, *cell)) return refuse_count(record, count, is_row);
+    if (column->kind == words::Column::Kind::any && cell->state == words::Cell::State::absent)
+      words::read_cell(*column, {}, *cell);
+    if (!words::accept(*column, *cell)) return refuse_count(record, count, is_row);
   }
   if (options_.said.rows.is_ragged) return true;
   // Spreadsheets omit empty cells at the end of a row, but a line break without quotes makes short rows too.
@@ -216,10 +219,10 @@ bool RowScanner::refuse_count(std::string_view record, std::size_t count, bool& 
   return report_.fail("it has " + std::to_string(count) + " cells, and there are " + width + " columns");
 }
 
-void RowScanner::begin_block(CellBlock& block) {
+void RowScanner::begin_block(words::CellBlock& block) {
   const types::Type* const type = narrow_type_ ? narrow_type_ : header_.shape().type();
   if (block_cells_.empty()) {
-    const std::span<const Column> columns = header_.shape().columns();
+    const std::span<const words::Column> columns = header_.shape().columns();
     std::vector<bool> is_added(columns.size());
     const auto add = [&](std::size_t place) {
       is_added[place] = true;
@@ -233,29 +236,29 @@ void RowScanner::begin_block(CellBlock& block) {
   block.begin(type, block_fields_);
 }
 
-void RowScanner::copy_cells_to(CellBlock& block) const {
-  std::ranges::transform(block_cells_, block.next_cells(), [](const Cell* cell) { return *cell; });
+void RowScanner::copy_cells_to(words::CellBlock& block) const {
+  std::ranges::transform(block_cells_, block.next_cells(), [](const words::Cell* cell) { return *cell; });
   block.keep_strings();
 }
 
-bool RowScanner::read_usual_to(std::string_view record, CellBlock& block) {
+bool RowScanner::read_usual_to(std::string_view record, words::CellBlock& block) {
   if (!watched_.empty() || !has_usual_form(record)) return false;
   cutter_.begin_row();
-  Cell* next = block.next_cells();
+  words::Cell* next = block.next_cells();
   bool is_in_record = true;
-  const CsvMarks& marks = *cutter_.marks();
+  const words::CsvMarks& marks = *cutter_.marks();
   const bool is_read = std::ranges::all_of(used_, [&](const Target& target) {
-    Cell& cell = *next++;
+    words::Cell& cell = *next++;
     std::string_view text = marks.cell(record, target.number);
     if (!text.starts_with('"')) {
       text = data::without_formula_guard(text);
-      return read_usual_cell(*target.column, record, text, cell) || read_cell(*target.column, text, cell);
+      return read_usual_cell(*target.column, record, text, cell) || words::read_cell(*target.column, text, cell);
     }
     const char* const inside = text.data() + 1;
     auto at = static_cast<std::size_t>(text.data() - record.data());
     if (!cutter_.take_quoted(record, at, text)) return false;
     is_in_record &= text.data() == inside;
-    return read_cell(*target.column, data::without_formula_guard(text), cell, true);
+    return words::read_cell(*target.column, data::without_formula_guard(text), cell, true);
   });
   if (!is_read) return false;
   // The text lacks these columns.
@@ -268,7 +271,7 @@ vm::Slot RowScanner::make_row(vm::Heap& heap) const {
   if (narrow_type_) {
     const vm::Root narrow(heap, vm::make_row_record(heap, narrow_type_));
     for (std::uint32_t i = 0; i < narrow_cells_.size(); ++i) {
-      const vm::Slot cell = boxed_cell(heap, *narrow_cells_[i]);
+      const vm::Slot cell = words::boxed_cell(heap, *narrow_cells_[i]);
       vm::field_slot(narrow.get(), i) = cell;
     }
     return vm::make_box(heap, narrow_type_->id, narrow.get(), true);
@@ -276,7 +279,7 @@ vm::Slot RowScanner::make_row(vm::Heap& heap) const {
   if (options_.filled) {
     const vm::Root sparse(heap, vm::make_row_record(heap, header_.shape().type()));
     for (const std::uint32_t i : filled_) {
-      const vm::Slot cell = boxed_cell(heap, cells_[i]);
+      const vm::Slot cell = words::boxed_cell(heap, cells_[i]);
       vm::field_slot(sparse.get(), i) = cell;
     }
     return vm::make_box(heap, header_.shape().type()->id, sparse.get(), true);
@@ -285,4 +288,4 @@ vm::Slot RowScanner::make_row(vm::Heap& heap) const {
   return header_.is_dynamic() ? vm::make_box(heap, header_.shape().type()->id, row, true) : row;
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

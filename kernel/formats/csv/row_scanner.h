@@ -15,7 +15,7 @@
 #include "kernel/words/streams/cell_block.h"
 #include "kernel/words/streams/cell_reading.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 class RowScanner {
  public:
@@ -33,7 +33,7 @@ class RowScanner {
   void bind_keys(const vm::ChunkSource& source) {
     if (!std::exchange(has_keys_bound_, true)) fill_key_cells(source);
   }
-  bool is_used(const Column& column) const;
+  bool is_used(const words::Column& column) const;
   // From now on, the cells are only added to this survey, and the rows are empty. REQUIRES: nothing is bound.
   void survey_into(TableSurvey& survey) { survey_ = &survey; }
   std::uint64_t surveyed_bytes() const { return surveyed_bytes_; }
@@ -51,7 +51,7 @@ class RowScanner {
   bool check_encoding(std::string_view record);
   // Returns false if the report has a fault. `is_row` is cleared for a line without cells, and for a comment.
   bool read(vm::Fibril& fibril, std::string_view record, std::string_view ahead, bool& is_row);
-  const Column* misfit_column() const { return misfit_; }  // After `read` has failed, a cell of it is the cause.
+  const words::Column* misfit_column() const { return misfit_; }  // After `read` has failed, a cell of it is the cause.
   bool read_empty_row();
   bool was_short_row() const { return short_cells_ > 0 && short_row_ == report_.row(); }  // It is about the last one.
   void finish_row() {
@@ -59,13 +59,13 @@ class RowScanner {
       give_origins();
   }
 
-  std::span<const Cell> cells() const { return cells_; }  // There is one for each column of the shape.
+  std::span<const words::Cell> cells() const { return cells_; }  // There is one for each column of the shape.
   vm::Slot make_row(vm::Heap& heap) const;
   // These three are for the rows of a block. REQUIRES: the header is dynamic.
-  void begin_block(CellBlock& block);
-  void copy_cells_to(CellBlock& block) const;  // They are those of the row that was just read.
+  void begin_block(words::CellBlock& block);
+  void copy_cells_to(words::CellBlock& block) const;  // They are those of the row that was just read.
   // This is like read_usual, but writes to the block. It also returns false if finish_row has work to do.
-  bool read_usual_to(std::string_view record, CellBlock& block);
+  bool read_usual_to(std::string_view record, words::CellBlock& block);
 
   // This is what it knows about the text at hand.
   struct Memory {
@@ -81,11 +81,11 @@ class RowScanner {
  private:
   struct Target {
     std::size_t number;  // This counts the columns of the text.
-    Column* column;
-    Cell* cell;
+    words::Column* column;
+    words::Cell* cell;
   };
 
-  void bind_kind(Column& column) const;
+  void bind_kind(words::Column& column) const;
   void bind_surveys();
   void fill_key_cells(const vm::ChunkSource& source);
   void bind_used_columns();
@@ -106,8 +106,8 @@ class RowScanner {
   std::uint64_t figures_in(std::string_view record) const;
   bool fill_short_row(std::string_view record, std::size_t count, bool& is_row);
   bool refuse_count(std::string_view record, std::size_t count, bool& is_row);
-  bool put(const Column& column, std::string_view text, Cell& cell, bool is_quoted) const;
-  bool refuse_cell(const Column& column, const Cell& cell);
+  bool put(const words::Column& column, std::string_view text, words::Cell& cell, bool is_quoted) const;
+  bool refuse_cell(const words::Column& column, const words::Cell& cell);
   void give_origins();  // The first strings among numbers learn their place, so that the error of a sum can name it.
 
   const TableOptions& options_;
@@ -118,7 +118,7 @@ class RowScanner {
   std::size_t short_cells_ = 0;
   std::uint64_t short_figures_ = 0;
   bool has_blank_runs_ = false;
-  const Column* misfit_ = nullptr;
+  const words::Column* misfit_ = nullptr;
   TableSurvey* survey_ = nullptr;
   std::vector<data::ColumnSurvey*> surveys_;  // There is one for each column of the text.
   std::uint64_t surveyed_bytes_ = 0;
@@ -127,14 +127,14 @@ class RowScanner {
   // If the program looks at some columns only, a row is a narrow record of them.
   std::vector<Target> used_, watched_;
   const types::Type* narrow_type_ = nullptr;
-  std::vector<const Cell*> narrow_cells_;
-  std::vector<std::uint32_t> filled_;     // These are the columns of the shape that a sparse row has cells in.
-  std::vector<const Cell*> block_cells_;  // A block gets these. Those of `used_` come first.
+  std::vector<const words::Cell*> narrow_cells_;
+  std::vector<std::uint32_t> filled_;            // These are the columns of the shape that a sparse row has cells in.
+  std::vector<const words::Cell*> block_cells_;  // A block gets these. Those of `used_` come first.
   std::vector<std::uint32_t> block_fields_;
-  std::vector<Cell> cells_;
+  std::vector<words::Cell> cells_;
   bool is_cut_ = false, has_keys_bound_ = false;
   std::vector<data::FolderKey> keys_;  // Their cells point into them.
   std::vector<std::string> origins_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 constexpr std::size_t none = std::string_view::npos;
@@ -236,4 +236,4 @@ void TableCells::unescape(std::string_view row, std::string_view& cell) {
   cell = std::string_view(scratch_).substr(kept);
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

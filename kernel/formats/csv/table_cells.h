@@ -19,9 +19,9 @@
 #include "kernel/words/csv/csv_marks.h"
 #include "kernel/words/streams/record_stream.h"
 
-namespace m31::words {
+namespace m31::formats {
 
-class TableCells final : public RecordEnds {
+class TableCells final : public words::RecordEnds {
  public:
   TableCells(const TableForm& form, bool has_enclosing_quotes)
       : form_(form), encloses_(has_enclosing_quotes), marks_(form.separator) {}
@@ -31,7 +31,7 @@ class TableCells final : public RecordEnds {
   void begin() override { at_ = At::begin; }
   std::size_t find(std::string_view text, std::size_t from) override;
   // The separators between the cells of the row that was found last; null: they are not known.
-  const CsvMarks* marks() const { return cut_ ? &marks_ : nullptr; }
+  const words::CsvMarks* marks() const { return cut_ ? &marks_ : nullptr; }
   std::size_t inner_line_ends(std::string_view row) const {
     return cut_ ? marks_.inner_line_ends() : static_cast<std::size_t>(std::ranges::count(row, '\n'));
   }
@@ -80,11 +80,11 @@ class TableCells final : public RecordEnds {
 
   TableForm form_;
   bool encloses_;
-  CsvMarks marks_;
+  words::CsvMarks marks_;
   bool cut_ = false, ignores_quotes_ = false;
   Backslash backslash_ = Backslash::unknown;
   std::string scratch_;  // cells that stand otherwise in the text
   std::string_view fault_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -7,10 +7,10 @@
 #include "kernel/base/utf8.h"
 #include "kernel/data/figures.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
-std::string folded(std::string_view name) { return fold_case(trim(name)); }
+std::string folded(std::string_view name) { return words::fold_case(words::trim(name)); }
 
 }  // namespace
 
@@ -43,4 +43,4 @@ bool names_columns(std::span<const std::string> row, std::span<const int> matche
   return std::ranges::none_of(row, [](std::string_view cell) { return cell.empty() || data::is_figure(cell); });
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

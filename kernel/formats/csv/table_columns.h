@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-namespace m31::words {
+namespace m31::formats {
 
 // For each of `names` its number in `known`, or -1. A name that differs in letter case or blanks alone is the same,
 // where no other is nearer.
@@ -16,4 +16,4 @@ std::vector<int> match_columns(std::span<const std::string> names, std::span<con
 // -l` writes does. `matches`: what match_columns gave for it.
 bool names_columns(std::span<const std::string> row, std::span<const int> matches);
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -10,7 +10,7 @@
 #include "kernel/data/cell_format.h"
 #include "kernel/data/figures.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 constexpr std::string_view separators = ",;\t|";
@@ -61,8 +61,9 @@ std::size_t end_of_cell(std::string_view text, std::size_t at, char separator) {
 }
 
 std::string_view inside(std::string_view cell) {
-  cell = trim(cell);
-  if (cell.size() >= 2 && cell.front() == '"' && cell.back() == '"') cell = trim(cell.substr(1, cell.size() - 2));
+  cell = words::trim(cell);
+  if (cell.size() >= 2 && cell.front() == '"' && cell.back() == '"')
+    cell = words::trim(cell.substr(1, cell.size() - 2));
   return cell;
 }
 
@@ -331,7 +332,7 @@ bool is_remark(std::string_view line, const TableForm& form) {
 }
 
 bool is_total(std::string_view row, const TableForm& form) {
-  std::string word = lower(inside(row.substr(0, std::min<std::size_t>(row.find(form.separator), 40))));
+  std::string word = words::lower(inside(row.substr(0, std::min<std::size_t>(row.find(form.separator), 40))));
   if (word.ends_with(':')) word.pop_back();
   static constexpr std::string_view totals[] = {"total",  "totals", "grand total", "sum",   "summe",
                                                 "gesamt", "somme",  "suma",        "totale"};
@@ -368,7 +369,7 @@ std::optional<TableForm> form_of(std::string_view text, bool is_whole, char usua
       first = without_end(line_at(text, at));
     }
     if (first.starts_with('"') && first.ends_with('"') && first.size() > 1) first = first.substr(1, first.size() - 2);
-    if (first.size() == 5 && lower(first).starts_with("sep=")) {  // for Excel
+    if (first.size() == 5 && words::lower(first).starts_with("sep=")) {  // for Excel
       if (!is_separator_known) form.separator = first[4];
       is_separator_known = true;
       pass();
@@ -419,4 +420,4 @@ std::optional<TableForm> form_of(std::string_view text, bool is_whole, char usua
   return form;
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -16,7 +16,7 @@
 
 #include "kernel/data/column_kind.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 inline constexpr std::size_t form_bytes_max = std::size_t{64} << 10;  // of a text are looked at
 
@@ -93,4 +93,4 @@ inline bool may_be_total(std::string_view row) {
   return second == 'o' || second == 'u' || second == 'r' || second == 'e';
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -8,7 +8,7 @@
 #include "kernel/data/formula_guard.h"
 #include "kernel/formats/csv/table_columns.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 constexpr std::size_t columns_max = 10'000;
@@ -21,7 +21,7 @@ std::expected<void, std::string> split_names(TableCells& cells, std::string_view
   for (std::size_t at = 0; at <= record.size();) {
     std::string_view cell;
     if (!cells.take(record, at, true, cell)) return std::unexpected(std::string(cells.fault()));
-    names.emplace_back(trim(data::without_formula_guard(cell)));
+    names.emplace_back(words::trim(data::without_formula_guard(cell)));
     if (names.size() > columns_max)
       return std::unexpected("there are more than " + std::to_string(columns_max) + " columns");
   }
@@ -149,8 +149,8 @@ void TableHeader::name_spare(vm::Fibril& fibril, TableReport& report) {
 bool TableHeader::read_nameless(TableReport& report, std::size_t count) {
   std::vector<std::string> names;
   if (!is_dynamic()) {
-    if (const auto shape = RowShape::of(row_))
-      for (const Column& column : shape->columns()) names.emplace_back(column.name);
+    if (const auto shape = words::RowShape::of(row_))
+      for (const words::Column& column : shape->columns()) names.emplace_back(column.name);
     if (names.size() > count)
       return report.fail("it has " + std::to_string(count) + " cells, and " + std::to_string(names.size()) +
                          " columns are required");
@@ -177,12 +177,12 @@ bool TableHeader::read_names(TableReport& report, std::vector<std::string> names
   if (is_dynamic()) {
     make_dynamic_shape(all);
   } else {
-    auto shape = RowShape::of(row_);
+    auto shape = words::RowShape::of(row_);
     if (!shape) return report.fail_anywhere(shape.error());
     shape_ = std::move(*shape);
   }
   std::vector<std::string> declared;
-  for (const Column& column : shape_.columns()) declared.emplace_back(column.name);
+  for (const words::Column& column : shape_.columns()) declared.emplace_back(column.name);
   places_ = match_columns(names, declared);
   for (std::size_t i = 0; i < names.size(); ++i)
     if (places_[i] < 0 && shape_.find(written[i]) >= 0)
@@ -192,8 +192,8 @@ bool TableHeader::read_names(TableReport& report, std::vector<std::string> names
   place_of_name_ = places_;
   for (std::size_t i = 0; i < shape_.columns().size(); ++i) {
     if (has_place(i)) continue;
-    const Column& column = shape_.columns()[i];
-    const bool may_be_empty = column.kind == Column::Kind::any || column.optional;
+    const words::Column& column = shape_.columns()[i];
+    const bool may_be_empty = column.kind == words::Column::Kind::any || column.optional;
     if (!awaited_ || !may_be_empty || !can_await(column.name, names)) return report.fail(no_column(column.name, names));
     awaited_->emplace_back(column.name);
     names_.emplace_back(column.name);
@@ -204,8 +204,9 @@ bool TableHeader::read_names(TableReport& report, std::vector<std::string> names
 
 // A name that only differs from one of the first text in letter case is a mistake of the program.
 bool TableHeader::can_await(std::string_view column, std::span<const std::string> names) const {
-  return first_form_.has_names &&
-         std::ranges::none_of(names, [&](const std::string& name) { return lower(name) == lower(column); });
+  return first_form_.has_names && std::ranges::none_of(names, [&](const std::string& name) {
+           return words::lower(name) == words::lower(column);
+         });
 }
 
 std::string TableHeader::missing_column() const {
@@ -217,7 +218,7 @@ std::string TableHeader::missing_column() const {
 
 // The columns so far keep what is known about their cells.
 void TableHeader::make_dynamic_shape(const std::vector<std::string>& names) {
-  RowShape shape = RowShape::of_cells(names);
+  words::RowShape shape = words::RowShape::of_cells(names);
   std::ranges::copy(shape_.columns(), shape.columns().begin());
   shape_ = std::move(shape);
 }
@@ -247,7 +248,7 @@ bool TableHeader::read_later_names(vm::Fibril& fibril, TableReport& report, std:
     if (awaited_ && has_place(i)) std::erase(*awaited_, columns[i].name);
     if (has_place(i) || is_key(columns[i].name) || (awaited_ && std::ranges::count(*awaited_, columns[i].name) > 0))
       continue;
-    if (columns[i].kind != Column::Kind::any && !columns[i].optional)
+    if (columns[i].kind != words::Column::Kind::any && !columns[i].optional)
       return report.fail(no_column(columns[i].name, names));
     missing += (missing.empty() ? "`" : ", `") + std::string(columns[i].name) + "`";
   }
@@ -257,4 +258,4 @@ bool TableHeader::read_later_names(vm::Fibril& fibril, TableReport& report, std:
   return true;
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

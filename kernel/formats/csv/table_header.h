@@ -16,7 +16,7 @@
 #include "kernel/formats/csv/table_report.h"
 #include "kernel/words/streams/row_shape.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 class TableHeader {
  public:
@@ -30,8 +30,8 @@ class TableHeader {
 
   bool is_dynamic() const { return row_->kind == types::TypeKind::any; }
   bool is_known() const { return shape_.type() != nullptr; }  // The first row has been read.
-  const RowShape& shape() const { return shape_; }
-  RowShape& shape() { return shape_; }
+  const words::RowShape& shape() const { return shape_; }
+  words::RowShape& shape() { return shape_; }
 
   // Decides whether a later text, which starts with `head`, has no names and goes on with the rows of those before.
   // Returns the form in which to read it.
@@ -76,7 +76,7 @@ class TableHeader {
   bool has_place(std::size_t column) const;
 
   const types::Type* row_;
-  RowShape shape_;
+  words::RowShape shape_;
   std::vector<std::string> names_;  // These are all columns so far.
   std::vector<int> place_of_name_;  // For each of them this has the column of the shape, or -1.
   std::vector<int> places_, first_places_;
@@ -90,4 +90,4 @@ class TableHeader {
   std::optional<std::vector<std::string>> awaited_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -4,7 +4,7 @@
 #include <set>
 #include <span>
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 auto key_of_entry(const TableKinds::Entry& entry) {
@@ -72,4 +72,4 @@ std::vector<TableKinds::Entry> TableSurvey::kinds() const {
   return found;
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -11,7 +11,7 @@
 #include "kernel/data/column_kind.h"
 #include "kernel/formats/csv/table_form.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 class TableKinds {
  public:
@@ -51,4 +51,4 @@ class TableSurvey {
   std::map<std::pair<std::string, char>, data::ColumnSurvey> columns_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -8,7 +8,7 @@
 #include "kernel/formats/csv/table_kinds.h"
 #include "kernel/types/type.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 struct TableOptions {
   char usual = ',';                  // This separates the cells where there is a choice. A tab makes it TSV.
@@ -28,4 +28,4 @@ struct TableOptions {
   bool is_tsv(const TableForm& form) const { return usual == '\t' && form.separator == '\t'; }
 };
 
-}  // namespace m31::words
+}  // namespace m31::formats

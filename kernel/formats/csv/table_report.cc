@@ -2,7 +2,7 @@
 
 #include "kernel/vm/fibril.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 void TableReport::begin_text(std::size_t lines_above) {
   line_ = next_line_ = 1 + static_cast<std::int64_t>(lines_above);
@@ -11,7 +11,7 @@ void TableReport::begin_text(std::size_t lines_above) {
   knows_lines_ = true;
 }
 
-void TableReport::take_over(const ReadCounts& counts, std::uint8_t reported) {
+void TableReport::take_over(const words::ReadCounts& counts, std::uint8_t reported) {
   next_line_ = (counts.are_absolute ? 1 : next_line_) + counts.lines;
   row_ = (counts.are_absolute ? 0 : row_) + counts.rows;
   reported_ = reported;
@@ -47,4 +47,4 @@ bool TableReport::fail_anywhere(std::string message) {
   return false;
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

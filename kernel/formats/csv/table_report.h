@@ -10,11 +10,11 @@
 #include "kernel/words/streams/each_text.h"
 #include "kernel/words/streams/reader_state.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 class TableReport {
  public:
-  TableReport(const EachText& texts, const TableOptions& options) : texts_(texts), options_(options) {}
+  TableReport(const words::EachText& texts, const TableOptions& options) : texts_(texts), options_(options) {}
 
   // The first row of a text comes after `lines_above` lines.
   void begin_text(std::size_t lines_above);
@@ -40,10 +40,10 @@ class TableReport {
   std::uint64_t row() const { return row_; }
   std::string_view file() const { return texts_.name(); }
 
-  ReadCounts counts() const { return {next_line_ - 1, row_, knows_lines_, has_guessed_line_}; }
+  words::ReadCounts counts() const { return {next_line_ - 1, row_, knows_lines_, has_guessed_line_}; }
   std::uint8_t reported() const { return reported_; }
   // Goes on after what another reader has read.
-  void take_over(const ReadCounts& counts, std::uint8_t reported);
+  void take_over(const words::ReadCounts& counts, std::uint8_t reported);
   void lose_count() { knows_lines_ = false; }  // It starts in the middle of a text.
 
   // These are reported once for each text.
@@ -68,7 +68,7 @@ class TableReport {
   std::string name() const;
   std::string where() const;
 
-  const EachText& texts_;
+  const words::EachText& texts_;
   const TableOptions& options_;
   std::int64_t line_ = 0, next_line_ = 1;  // The row that was read last begins at line_.
   std::uint64_t row_ = 0;
@@ -77,4 +77,4 @@ class TableReport {
   std::string open_at_, fault_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -2,7 +2,7 @@
 
 #include "kernel/formats/csv/table_form.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 bool has_rows_ending_in_cr(std::string_view start) {
   start = start.substr(0, form_bytes_max);
@@ -52,4 +52,4 @@ std::string BlankSqueezer::operator()(std::string_view piece) {
   return made;
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

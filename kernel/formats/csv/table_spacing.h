@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-namespace m31::words {
+namespace m31::formats {
 
 // Returns whether the rows end in CR although the text has an LF, in a quoted cell or added by an editor at the end.
 bool has_rows_ending_in_cr(std::string_view start);
@@ -23,4 +23,4 @@ class BlankSqueezer {
   enum class At : char { line_begin, gap, cell, quoted, quote } at_ = At::line_begin;
 };
 
-}  // namespace m31::words
+}  // namespace m31::formats

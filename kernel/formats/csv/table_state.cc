@@ -4,13 +4,13 @@
 #include "kernel/formats/csv/table_stream.h"
 #include "kernel/words/csv/csv_marks.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 constexpr std::size_t sound_rows_wanted = 8, lines_tried_max = 256;
 
 // Inside a quoted cell, the lines that follow hardly ever look like several rows of the right width.
-bool starts_with_sound_rows(CsvMarks& marks, std::string_view text, std::size_t width) {
+bool starts_with_sound_rows(words::CsvMarks& marks, std::string_view text, std::size_t width) {
   for (std::size_t row = 0; row < sound_rows_wanted; ++row) {
     const std::size_t size = marks.find(text);
     if (size == 0) return row > 0 && !text.contains('\n');
@@ -22,7 +22,7 @@ bool starts_with_sound_rows(CsvMarks& marks, std::string_view text, std::size_t 
 
 }  // namespace
 
-bool TableState::equals(const ReaderState& other, bool before_text) const {
+bool TableState::equals(const words::ReaderState& other, bool before_text) const {
   const auto& that = static_cast<const TableState&>(other);
   if (options.kinds != that.options.kinds) return false;
   if (!before_text)
@@ -39,7 +39,7 @@ std::string TableState::encode() const {
 }
 
 // A state with the second tag may end in lists of columns that could be skipped, which only saved time.
-SharedState TableState::decode(std::string_view bytes) {
+words::SharedState TableState::decode(std::string_view bytes) {
   auto state = std::make_shared<TableState>(TableOptions(), TableHeader(nullptr));
   const bool has_more = bytes.starts_with(tag);
   bytes.remove_prefix(1);
@@ -48,16 +48,18 @@ SharedState TableState::decode(std::string_view bytes) {
   return codec::read(bytes, *state) && state->options.row && (bytes.empty() || !has_more) ? state : nullptr;
 }
 
-RowStream* TableState::open(ChunkReader input) const {
+words::RowStream* TableState::open(words::ChunkReader input) const {
   auto* const reader = new TableStream(std::move(input), options);
   reader->start_in(*this);
   return reader;
 }
 
-RowStream* TableState::open_at_start(ChunkReader input) const { return new TableStream(std::move(input), options); }
+words::RowStream* TableState::open_at_start(words::ChunkReader input) const {
+  return new TableStream(std::move(input), options);
+}
 
 std::size_t TableState::guess_begin(std::string_view text) const {
-  CsvMarks marks(scanner.form.separator);
+  words::CsvMarks marks(scanner.form.separator);
   std::size_t at = 0;
   for (std::size_t tried = 0; tried < lines_tried_max; ++tried) {
     if (starts_with_sound_rows(marks, text.substr(at), header.width())) return at;
@@ -67,4 +69,4 @@ std::size_t TableState::guess_begin(std::string_view text) const {
   return 0;  // The table is ragged, and mostly a line is a row all the same.
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -4,20 +4,20 @@
 #include "kernel/formats/csv/row_scanner.h"
 #include "kernel/words/streams/reader_state.h"
 
-namespace m31::words {
+namespace m31::formats {
 
-struct TableState final : ReaderState {
+struct TableState final : words::ReaderState {
   TableState(TableOptions its_options, TableHeader its_header)
       : options(std::move(its_options)), header(std::move(its_header)) {}
 
-  bool equals(const ReaderState& other, bool before_text) const override;
-  RowStream* open(ChunkReader input) const override;
-  RowStream* open_at_start(ChunkReader input) const override;
+  bool equals(const words::ReaderState& other, bool before_text) const override;
+  words::RowStream* open(words::ChunkReader input) const override;
+  words::RowStream* open_at_start(words::ChunkReader input) const override;
   std::size_t guess_begin(std::string_view text) const override;
   // A state with the second tag lacks TableOptions::more_fields, and is only found in checkpoints.
   static constexpr char tag = 'T', short_tag = 't';
   std::string encode() const override;
-  static SharedState decode(std::string_view bytes);  // Returns null if they are malformed.
+  static words::SharedState decode(std::string_view bytes);  // Returns null if they are malformed.
 
   TableOptions options;
   TableHeader header;
@@ -27,4 +27,4 @@ struct TableState final : ReaderState {
   auto fields() { return std::tie(options, header, scanner, reported, is_in_text); }
 };
 
-}  // namespace m31::words
+}  // namespace m31::formats

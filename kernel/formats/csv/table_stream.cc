@@ -9,7 +9,7 @@
 #include "kernel/formats/csv/table_state.h"
 #include "kernel/words/streams/marked_source.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 constexpr std::string_view byte_order_mark = "\uFEFF";
@@ -72,21 +72,21 @@ NativeStatus TableStream::read_next(NativeCall& call, bool& found) {
       if (status != NativeStatus::done || !has_text) return status;
     }
     switch (source_->next(call.fibril, scanner_.cutter())) {
-      case RecordSource::Step::some:
+      case words::RecordSource::Step::some:
         break;
-      case RecordSource::Step::wait:
+      case words::RecordSource::Step::wait:
         return NativeStatus::blocked;
-      case RecordSource::Step::again: {
+      case words::RecordSource::Step::again: {
         const bool can_stop = source_->is_between_records() && !is_first_row_ && !is_rewritten_ && holds_nothing_back();
         return answer_to(call, vm::ChunkSource::State::again, can_stop);
       }
-      case RecordSource::Step::failed:
+      case words::RecordSource::Step::failed:
         return call.raise(source_->failure());
-      case RecordSource::Step::too_long:
+      case words::RecordSource::Step::too_long:
         report_.point_at_next_line();
         report_.fail("the row is longer than 64 MiB: perhaps a quote is missing at the end of a cell");
         return call.raise(ErrorKind::limit_exceeded, report_.fault());
-      case RecordSource::Step::end:
+      case words::RecordSource::Step::end:
         if (!end_text(call.fibril)) return call.raise(ErrorKind::bad_data, report_.fault());
         if (call.fuel < 0) return NativeStatus::again;
         continue;
@@ -146,7 +146,7 @@ inline void TableStream::finish_row(std::string_view record) {
 }
 
 // The first row may be of any kind. The others are the usual rows that follow it in the same chunk.
-NativeStatus TableStream::next_block(NativeCall& call, ColumnBlock*& block) {
+NativeStatus TableStream::next_block(NativeCall& call, words::ColumnBlock*& block) {
   bool found = false;
   if (const NativeStatus status = read_next(call, found); status != NativeStatus::done) return status;
   block = found ? &block_ : nullptr;
@@ -211,7 +211,7 @@ NativeStatus TableStream::refuse_end(NativeCall& call) {
                           missing);
 }
 
-SharedState TableStream::state() const {
+words::SharedState TableStream::state() const {
   auto state = std::make_shared<TableState>(options_, header_);
   state->scanner = scanner_.memory();
   state->reported = report_.reported();
@@ -219,7 +219,7 @@ SharedState TableStream::state() const {
   return state;
 }
 
-void TableStream::take_over(const ReaderState& state, const ReadCounts& counts) {
+void TableStream::take_over(const words::ReaderState& state, const words::ReadCounts& counts) {
   const auto& table = static_cast<const TableState&>(state);
   header_ = table.header;
   options_.kinds = table.options.kinds;
@@ -230,7 +230,7 @@ void TableStream::take_over(const ReaderState& state, const ReadCounts& counts) 
   if (table.is_in_text) begin_records(false);
 }
 
-void TableStream::start_in(const ReaderState& state) {
+void TableStream::start_in(const words::ReaderState& state) {
   take_over(state, {});
   origin_.reset();
   report_.lose_count();
@@ -317,8 +317,8 @@ NativeStatus TableStream::read_record(NativeCall& call, std::string_view record,
   }
   const bool was_surveyed = std::exchange(is_surveyed_row_, false);
   if (!scanner_.read(call.fibril, record, ahead_, found)) {
-    const Column* const misfit = scanner_.misfit_column();
-    is_contradicted_ = misfit && misfit->kind == Column::Kind::any && was_surveyed;
+    const words::Column* const misfit = scanner_.misfit_column();
+    is_contradicted_ = misfit && misfit->kind == words::Column::Kind::any && was_surveyed;
     if (!misfit || was_surveyed) return call.raise(ErrorKind::bad_data, report_.fault());
     held_record_ = record;
     wants_kinds_ = true;
@@ -444,7 +444,7 @@ bool TableStream::take_form(vm::Fibril& fibril, const TableForm& found) {
 
 void TableStream::begin_records(bool is_at_start) {
   texts_->retain();
-  source_ = std::make_unique<RecordSource>(ChunkReader(texts_.get()), is_at_start);
+  source_ = std::make_unique<words::RecordSource>(words::ChunkReader(texts_.get()), is_at_start);
 }
 
 bool TableStream::close_row(std::string_view& record) {
@@ -467,4 +467,4 @@ bool TableStream::close_row(std::string_view& record) {
   return true;
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -22,12 +22,14 @@
 #include "kernel/words/streams/each_text.h"
 #include "kernel/words/streams/record_stream.h"
 
-namespace m31::words {
+namespace m31::formats {
 
-class TableStream final : public RowStream {
+class TableStream final : public words::RowStream {
  public:
-  TableStream(ChunkReader reader, TableOptions options)
-      : texts_(new EachText(std::move(reader))), origin_(retained(texts_->source())), options_(std::move(options)) {}
+  TableStream(words::ChunkReader reader, TableOptions options)
+      : texts_(new words::EachText(std::move(reader))),
+        origin_(words::retained(texts_->source())),
+        options_(std::move(options)) {}
 
   NativeStatus next(NativeCall& call) override;
   NativeStatus read_type(NativeCall& call, const types::Type*& row, bool& may_grow) override;
@@ -40,17 +42,17 @@ class TableStream final : public RowStream {
   const std::vector<std::string>* sparse_fields() const override {
     return options_.filled ? &*options_.filled : nullptr;
   }
-  EachText& texts() override { return *texts_; }
-  SharedState state() const override;
-  ReadCounts counts() const override {
-    ReadCounts counts = report_.counts();
+  words::EachText& texts() override { return *texts_; }
+  words::SharedState state() const override;
+  words::ReadCounts counts() const override {
+    words::ReadCounts counts = report_.counts();
     counts.kinds_have_changed = kinds_have_changed_;
     return counts;
   }
-  void take_over(const ReaderState& state, const ReadCounts& counts) override;
+  void take_over(const words::ReaderState& state, const words::ReadCounts& counts) override;
   bool has_blocks() const override { return header_.is_dynamic() && scanner_.has_plain_cells(); }
-  NativeStatus next_block(NativeCall& call, ColumnBlock*& block) override;
-  void start_in(const ReaderState& state);  // It is new, and reads a split for another reader.
+  NativeStatus next_block(NativeCall& call, words::ColumnBlock*& block) override;
+  void start_in(const words::ReaderState& state);  // It is new, and reads a split for another reader.
 
   // A flow without effects can start again if a row has contradicted the guess of the kinds.
   bool is_unread() const { return use.taken == 0 && report_.row() == 0; }
@@ -74,7 +76,7 @@ class TableStream final : public RowStream {
   struct Surveying {
     explicit Surveying(const FormSaid& said) : survey(said) {}
     TableSurvey survey;
-    Counted<TableStream> reader;
+    words::Counted<TableStream> reader;
     bool is_of_all = false;                 // The reader has begun at the start of the input.
     std::uint64_t next_check = UINT64_MAX;  // After so many bytes, it stops unless a column is undecided.
   };
@@ -110,18 +112,18 @@ class TableStream final : public RowStream {
   std::string sample() const;
   bool has_undecided_column() const;
   std::optional<std::uint64_t> bytes_to_survey() const;
-  void begin_survey(ChunkReader input);
+  void begin_survey(words::ChunkReader input);
   NativeStatus run_survey(NativeCall& call);
 
-  Counted<EachText> texts_;
-  Counted<vm::ChunkSource> origin_;  // It is null if this reader has started in the middle of its input.
+  words::Counted<words::EachText> texts_;
+  words::Counted<vm::ChunkSource> origin_;  // It is null if this reader has started in the middle of its input.
   TableOptions options_;
   std::optional<HeaderSurvey> header_survey_;
   std::unique_ptr<Surveying> surveying_;
   TableReport report_{*texts_, options_};
   TableHeader header_{options_.row};
   RowScanner scanner_{options_, header_, report_};
-  std::unique_ptr<RecordSource> source_;  // It is null between two texts.
+  std::unique_ptr<words::RecordSource> source_;  // It is null between two texts.
 
   // These are for the beginning of a text.
   bool is_begun_ = false, is_whole_ = false, is_rewritten_ = false, is_first_row_ = false;
@@ -147,8 +149,8 @@ class TableStream final : public RowStream {
   bool has_all_ahead_ = false;  // The text ends with it.
 
   std::vector<std::string> required_;
-  CellBlock block_;
+  words::CellBlock block_;
   RowPlaces places_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -6,7 +6,7 @@
 #include "kernel/words/streams/one_text.h"
 #include "kernel/words/text/text_source.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 // A survey costs about as much as counting the rows, so larger input is only surveyed when a guess has failed.
@@ -14,26 +14,26 @@ constexpr std::uint64_t always_surveyed_bytes = std::uint64_t{16} << 20;
 constexpr std::uint64_t bytes_between_checks = std::uint64_t{1} << 20;
 
 // Text in another encoding has no inputs of its own, because it cannot be read in parts.
-const TextSource* transcoded(const vm::ChunkSource& source) {
-  const auto* const text = dynamic_cast<const TextSource*>(&source);
+const words::TextSource* transcoded(const vm::ChunkSource& source) {
+  const auto* const text = dynamic_cast<const words::TextSource*>(&source);
   return text && !text->encoding().empty() ? text : nullptr;
 }
 const vm::InputSet& rereadable_inputs(const vm::ChunkSource& source) {
   return transcoded(source) ? source.host_source().inputs() : source.inputs();
 }
 
-const OneText* string_behind(const vm::ChunkSource& source) {
-  return dynamic_cast<const OneText*>(&source.host_source());
+const words::OneText* string_behind(const vm::ChunkSource& source) {
+  return dynamic_cast<const words::OneText*>(&source.host_source());
 }
 
-ChunkReader reopened(const vm::ChunkSource& source) {
+words::ChunkReader reopened(const vm::ChunkSource& source) {
   const std::string encoding = transcoded(source) ? transcoded(source)->encoding() : "";
-  if (const OneText* const string = string_behind(source))
-    return ChunkReader(string == &source ? static_cast<vm::ChunkSource*>(string->copy())
-                                         : new TextSource(string->copy(), encoding));
+  if (const words::OneText* const string = string_behind(source))
+    return words::ChunkReader(string == &source ? static_cast<vm::ChunkSource*>(string->copy())
+                                                : new words::TextSource(string->copy(), encoding));
   const vm::InputSet& inputs = rereadable_inputs(source);
   vm::ChunkSource* const again = inputs.open({0, inputs.count()}, nullptr);
-  return ChunkReader(encoding.empty() ? again : new TextSource(again, encoding));
+  return words::ChunkReader(encoding.empty() ? again : new words::TextSource(again, encoding));
 }
 
 }  // namespace
@@ -97,7 +97,7 @@ NativeStatus TableStream::run_survey(NativeCall& call) {
   return NativeStatus::done;
 }
 
-void TableStream::begin_survey(ChunkReader input) {
+void TableStream::begin_survey(words::ChunkReader input) {
   surveying_->reader.reset(new TableStream(std::move(input), options_));
   surveying_->reader->report_.mute();
   surveying_->reader->scanner_.survey_into(surveying_->survey);
@@ -108,7 +108,7 @@ NativeStatus TableStream::find_kinds(NativeCall& call) {
     if (const NativeStatus status = look_ahead(call); status != NativeStatus::done) return status;
     surveying_ = std::make_unique<Surveying>(options_.said);
     surveying_->is_of_all = has_all_ahead_ && texts_->is_single() && options_.kinds.is_empty() && origin_;
-    begin_survey(reader_of(data::Text(sample())));
+    begin_survey(words::reader_of(data::Text(sample())));
     surveying_->reader->start_in(*state());
     surveying_->reader->scanner_.expect_blank_runs(scanner_.has_blank_runs());
   }
@@ -126,4 +126,4 @@ NativeStatus TableStream::find_kinds(NativeCall& call) {
   return NativeStatus::done;
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -8,7 +8,7 @@
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/value_ops.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 namespace {
 
@@ -70,4 +70,4 @@ bool write_json_text(std::string_view text, std::string& to) {
   return true;
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -4,8 +4,8 @@
 
 #include "kernel/vm/held.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 bool write_json_directly(vm::Held value, std::string& to, unsigned levels_left = 16);  // false: `to` is of no use
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -13,7 +13,7 @@
 #include "kernel/vm/value_ops.h"
 #include "kernel/words/streams/native_state.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 inline constexpr std::string_view json_over_memory = "reading this JSON would exceed the memory limit";
 
@@ -161,4 +161,4 @@ inline std::string json_refusal(const data::JsonError& error, std::string_view n
   return data::describe(named, text, line, bytes_before);
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

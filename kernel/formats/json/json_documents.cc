@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace m31::words {
+namespace m31::formats {
 
 using data::JsonExtent;
 
@@ -21,7 +21,7 @@ JsonDocuments::Step JsonDocuments::begin_text(vm::Fibril& fibril) {
       return Step::failed;
   }
   texts_->retain();
-  source_ = std::make_unique<RecordSource>(ChunkReader(texts_.get()));
+  source_ = std::make_unique<words::RecordSource>(words::ChunkReader(texts_.get()));
   line_ = 0;
   has_begun_text_ = true;
   return Step::some;
@@ -42,13 +42,14 @@ bool JsonDocuments::stops_at_cut() {
   return texts_->stops_at_cut(state_ != State::gathering && (!source_ || source_->is_between_records()));
 }
 
-void JsonDocuments::take_over(const Memory& memory, const ReadCounts& counts) {
+void JsonDocuments::take_over(const Memory& memory, const words::ReadCounts& counts) {
   line_ = (counts.are_absolute ? 0 : line_) + static_cast<std::uint64_t>(counts.lines);
   is_in_list_ = memory.is_in_list;
   indent_ = memory.indent;
   opening_ = memory.opening;
   source_.reset();
-  if (memory.is_in_text) source_ = std::make_unique<RecordSource>(ChunkReader(retained(*texts_).release()), false);
+  if (memory.is_in_text)
+    source_ = std::make_unique<words::RecordSource>(words::ChunkReader(words::retained(*texts_).release()), false);
 }
 
 // End: of the text.
@@ -193,7 +194,7 @@ JsonDocuments::Step JsonDocuments::gather(vm::Fibril& fibril, std::int64_t& fuel
     if (step == Step::end) break;  // the parser says what is missing
     if (step != Step::some) return step;
     const std::string_view line = source_->record();
-    if (lines_.size() + line.size() >= record_bytes_max) return Step::too_long;
+    if (lines_.size() + line.size() >= words::record_bytes_max) return Step::too_long;
     std::size_t used = 0;
     found = extent_.follow(line, used);
     const bool is_cut = found == JsonExtent::Found::whole && is_followed(line, used, 0);
@@ -205,4 +206,4 @@ JsonDocuments::Step JsonDocuments::gather(vm::Fibril& fibril, std::int64_t& fuel
   return Step::some;
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -18,15 +18,15 @@
 #include "kernel/words/streams/each_text.h"
 #include "kernel/words/streams/record_stream.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 class JsonDocuments {
  public:
   // `opens_lists`: the items of a list are wanted, each alone, and not the list.
-  JsonDocuments(ChunkReader reader, bool opens_lists)
-      : texts_(new EachText(std::move(reader))), opens_lists_(opens_lists) {}
+  JsonDocuments(words::ChunkReader reader, bool opens_lists)
+      : texts_(new words::EachText(std::move(reader))), opens_lists_(opens_lists) {}
 
-  using Step = RecordSource::Step;
+  using Step = words::RecordSource::Step;
   // Some: text() is the next line that is not blank, or what look_again found, until the next call. `fuel` is taken
   // off.
   Step next(vm::Fibril& fibril, std::int64_t& fuel);
@@ -55,11 +55,11 @@ class JsonDocuments {
     // Returns the start of the first line that begins like that, or npos.
     std::size_t guess_begin(std::string_view text) const;
   };
-  EachText& texts() { return *texts_; }
+  words::EachText& texts() { return *texts_; }
   bool stops_at_cut();  // after `again`
   Memory memory() const { return {source_ != nullptr, is_in_list_, indent_, opening_}; }
-  ReadCounts counts() const { return {static_cast<std::int64_t>(line_), 0, has_begun_text_}; }
-  void take_over(const Memory& memory, const ReadCounts& counts);
+  words::ReadCounts counts() const { return {static_cast<std::int64_t>(line_), 0, has_begun_text_}; }
+  void take_over(const Memory& memory, const words::ReadCounts& counts);
 
  private:
   enum class State : std::uint8_t {
@@ -77,9 +77,9 @@ class JsonDocuments {
   // Whether anything follows the value that takes the first `used` bytes of `line`; then it is what comes next.
   bool is_followed(std::string_view line, std::size_t used, std::size_t bytes_before);
 
-  Counted<EachText> texts_;
-  std::unique_ptr<RecordSource> source_;  // of the text at hand
-  LineEnds ends_;
+  words::Counted<words::EachText> texts_;
+  std::unique_ptr<words::RecordSource> source_;  // of the text at hand
+  words::LineEnds ends_;
   data::JsonExtent extent_;
   State state_ = State::line;
   const bool opens_lists_;
@@ -92,4 +92,4 @@ class JsonDocuments {
   std::size_t bytes_before_ = 0, rest_at_ = 0, indent_ = 0;
 };
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -11,7 +11,7 @@
 #include "kernel/vm/ops.h"
 #include "kernel/words/streams/folder_keys.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 using TokenKind = data::JsonToken::Kind;
@@ -56,27 +56,27 @@ void replay(std::span<const data::JsonToken> tokens, HeapJson& events) {
 
 }  // namespace
 
-JsonLines::JsonLines(ChunkReader reader, const types::Type* item)
+JsonLines::JsonLines(words::ChunkReader reader, const types::Type* item)
     : documents_(std::move(reader), !types::field_names(item).empty() || item->kind == types::TypeKind::named),
       item_(item) {
   if (item == any_type()) return;
-  auto shape = RowShape::of(item);
-  const auto is_scalar = [](const Column& column) { return column.kind < Column::Kind::moment; };
+  auto shape = words::RowShape::of(item);
+  const auto is_scalar = [](const words::Column& column) { return column.kind < words::Column::Kind::moment; };
   if (shape && std::ranges::all_of(shape->columns(), is_scalar)) want(std::move(*shape));
 }
 
-struct JsonLines::State final : ReaderState {
-  bool equals(const ReaderState& other, bool before_text) const override {
+struct JsonLines::State final : words::ReaderState {
+  bool equals(const words::ReaderState& other, bool before_text) const override {
     const JsonDocuments::Memory& theirs = static_cast<const State&>(other).documents;
     return documents.is_in_list == theirs.is_in_list && (before_text || documents.is_in_text == theirs.is_in_text);
   }
-  JsonLines* open_at_start(ChunkReader input) const override {
+  JsonLines* open_at_start(words::ChunkReader input) const override {
     auto* const reader = new JsonLines(std::move(input), item);
     if (only) reader->read_only(*only);
     reader->exact_ = exact;
     return reader;
   }
-  RowStream* open(ChunkReader input) const override {
+  words::RowStream* open(words::ChunkReader input) const override {
     JsonLines* const reader = open_at_start(std::move(input));
     reader->take_over(*this, {});
     reader->texts().stand_in(0, documents.is_in_text);
@@ -92,13 +92,13 @@ struct JsonLines::State final : ReaderState {
   auto fields() { return std::tie(item, exact, only, documents); }
 };
 
-SharedState JsonLines::decode_state(std::string_view bytes) {
+words::SharedState JsonLines::decode_state(std::string_view bytes) {
   auto state = std::make_shared<State>();
   bytes.remove_prefix(1);
   return codec::read(bytes, *state) && state->item && state->exact ? state : nullptr;
 }
 
-SharedState JsonLines::state() const {
+words::SharedState JsonLines::state() const {
   auto state = std::make_shared<State>();
   state->item = item_;
   state->exact = exact_;
@@ -107,13 +107,13 @@ SharedState JsonLines::state() const {
   return state;
 }
 
-void JsonLines::take_over(const ReaderState& state, const ReadCounts& counts) {
+void JsonLines::take_over(const words::ReaderState& state, const words::ReadCounts& counts) {
   documents_.take_over(static_cast<const State&>(state).documents, counts);
 }
 
-void JsonLines::want(RowShape shape) {
+void JsonLines::want(words::RowShape shape) {
   shape_ = std::move(shape);
-  for (const Column& column : shape_.columns()) names_.push_back(column.name);
+  for (const words::Column& column : shape_.columns()) names_.push_back(column.name);
   row_ = std::make_unique<RowJson>(shape_);
 }
 
@@ -127,7 +127,7 @@ void JsonLines::read_all() {
 
 void JsonLines::read_only(std::vector<std::string> names) {
   read_all();
-  want(RowShape::of_cells(names));
+  want(words::RowShape::of_cells(names));
   is_narrow_ = true;
 }
 
@@ -145,7 +145,7 @@ NativeStatus JsonLines::next(NativeCall& call) {
 }
 
 // A block ends with its chunk, into which its strings point. An error only has the mapper read its split row by row.
-NativeStatus JsonLines::next_block(NativeCall& call, ColumnBlock*& block) {
+NativeStatus JsonLines::next_block(NativeCall& call, words::ColumnBlock*& block) {
   bool found = false;
   if (const NativeStatus status = read_next(call, found); status != NativeStatus::done) return status;
   block = found ? &block_ : nullptr;
@@ -162,27 +162,27 @@ NativeStatus JsonLines::next_block(NativeCall& call, ColumnBlock*& block) {
     block_.add_row(line());
     const std::string_view left = documents_.lines_behind();
     found = !block_.is_full() && left.size() > unfinished_bytes && left[0] == '{' &&
-            documents_.next(call.fibril, call.fuel) == RecordSource::Step::some;
+            documents_.next(call.fibril, call.fuel) == words::RecordSource::Step::some;
   }
   return NativeStatus::done;
 }
 
 NativeStatus JsonLines::read_next(NativeCall& call, bool& found) {
   switch (documents_.next(call.fibril, call.fuel)) {
-    case RecordSource::Step::some:
+    case words::RecordSource::Step::some:
       found = true;
       break;
-    case RecordSource::Step::wait:
+    case words::RecordSource::Step::wait:
       return NativeStatus::blocked;
-    case RecordSource::Step::again:
+    case words::RecordSource::Step::again:
       return documents_.stops_at_cut() ? NativeStatus::done : NativeStatus::again;
-    case RecordSource::Step::failed:
+    case words::RecordSource::Step::failed:
       return call.raise(documents_.failure());
-    case RecordSource::Step::too_long:
+    case words::RecordSource::Step::too_long:
       return call.raise(ErrorKind::limit_exceeded,
                         file() + "the value in line " + std::to_string(documents_.line()) +
                             " is longer than 64 MiB: `json` of a stream holds one value at a time");
-    case RecordSource::Step::end:
+    case words::RecordSource::Step::end:
       break;
   }
   return NativeStatus::done;
@@ -219,7 +219,7 @@ void JsonLines::learn_pattern() {
   // Where most lines differ in their structure, learning is wasted.
   ++unmatched_;
   if (unmatched_ > 32 && unmatched_ % 256 != 0) return;
-  JsonPattern pattern;
+  words::JsonPattern pattern;
   pattern.learn(documents_.text(), shape_);
   if (!pattern.known()) return;
   std::size_t i = 0;
@@ -250,17 +250,17 @@ bool JsonLines::take_scalars(Tokens tokens) {
   row_->begin();
   for (std::size_t i = 0; i < names_.size(); ++i) {
     const data::JsonToken& token = tokens[i];
-    Cell& cell = row_->cells()[i];
+    words::Cell& cell = row_->cells()[i];
     if (token.kind == TokenKind::text) {
-      cell.state = Cell::State::text;
+      cell.state = words::Cell::State::text;
       cell.text = token.text();
     } else if (token.kind == TokenKind::real) {
-      cell.state = Cell::State::real;
+      cell.state = words::Cell::State::real;
       cell.real = token.real;
     } else if (token.kind != TokenKind::absent) {
-      cell.state = token.kind == TokenKind::integer   ? Cell::State::integer
-                   : token.kind == TokenKind::boolean ? Cell::State::boolean
-                                                      : Cell::State::none;
+      cell.state = token.kind == TokenKind::integer   ? words::Cell::State::integer
+                   : token.kind == TokenKind::boolean ? words::Cell::State::boolean
+                                                      : words::Cell::State::none;
       cell.integer = token.integer;
     }
   }
@@ -281,20 +281,22 @@ bool JsonLines::read_cells(NativeCall& call) {
 }
 
 bool JsonLines::has_all_cells() const {
-  return std::ranges::none_of(row_->cells(), [](const Cell& cell) { return cell.state == Cell::State::absent; });
+  return std::ranges::none_of(row_->cells(),
+                              [](const words::Cell& cell) { return cell.state == words::Cell::State::absent; });
 }
 
 JsonLines::Answer JsonLines::give_typed_row(NativeCall& call) {
   if (!read_cells(call)) return refuse(call);
   if (!row_->is_object()) return call.raise(ErrorKind::bad_data, where() + "expected an object");
-  const std::span<const Column> columns = shape_.columns();
-  const std::span<Cell> cells = row_->cells();
+  const std::span<const words::Column> columns = shape_.columns();
+  const std::span<words::Cell> cells = row_->cells();
   for (std::size_t i = 0; i < cells.size(); ++i) {
     if (row_->bad_column() == static_cast<int>(i))
       return call.raise(ErrorKind::bad_data, where() + "column `" + std::string(columns[i].name) + "`: expected " +
                                                  types::show(columns[i].type) + ", found " +
                                                  std::string(row_->found().substr(0, 60)));
-    if (!accept(columns[i], cells[i])) return call.raise(ErrorKind::bad_data, where() + misfit(columns[i], cells[i]));
+    if (!words::accept(columns[i], cells[i]))
+      return call.raise(ErrorKind::bad_data, where() + words::misfit(columns[i], cells[i]));
   }
   return done(call, shape_.make(call.heap, cells));
 }
@@ -336,7 +338,7 @@ Slot JsonLines::with_folder_keys(vm::Heap& heap, Slot value) {
   for (const data::FolderKey& key : keys_) {
     if (vm::map_find_text(map.get(), key.name)) continue;
     const vm::Root name(heap, vm::make_string(heap, key.name));
-    const Slot cell = boxed_cell(heap, cell_of_key(key, texts().source().folder_kinds()));
+    const Slot cell = words::boxed_cell(heap, words::cell_of_key(key, texts().source().folder_kinds()));
     vm::map_set(heap, map, object.type->args[0], name.get(), cell);
   }
   return vm::make_box(heap, object.type->id, map.get(), true);
@@ -366,4 +368,4 @@ JsonLines::Answer JsonLines::give_whole(NativeCall& call) {
   return done(call, vm::build(call.heap, item_, converted));
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

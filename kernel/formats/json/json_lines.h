@@ -19,25 +19,25 @@
 #include "kernel/words/json/json_pattern.h"
 #include "kernel/words/streams/cell_block.h"
 
-namespace m31::words {
+namespace m31::formats {
 
-class JsonLines final : public RowStream {
+class JsonLines final : public words::RowStream {
  public:
-  JsonLines(ChunkReader reader, const types::Type* item);
+  JsonLines(words::ChunkReader reader, const types::Type* item);
 
   NativeStatus next(NativeCall& call) override;
   std::string_view file_name() const override { return documents_.name(); }
   std::int64_t line() const override { return static_cast<std::int64_t>(documents_.line()); }
-  void require_fields(std::vector<std::string> names) override { exact_ = RowShape::of_cells(names).type(); }
+  void require_fields(std::vector<std::string> names) override { exact_ = words::RowShape::of_cells(names).type(); }
   void read_only(std::vector<std::string> names) override;
-  EachText& texts() override { return documents_.texts(); }
-  SharedState state() const override;
-  ReadCounts counts() const override { return documents_.counts(); }
-  void take_over(const ReaderState& state, const ReadCounts& counts) override;
+  words::EachText& texts() override { return documents_.texts(); }
+  words::SharedState state() const override;
+  words::ReadCounts counts() const override { return documents_.counts(); }
+  void take_over(const words::ReaderState& state, const words::ReadCounts& counts) override;
   bool has_blocks() const override { return is_narrow_; }
-  NativeStatus next_block(NativeCall& call, ColumnBlock*& block) override;
+  NativeStatus next_block(NativeCall& call, words::ColumnBlock*& block) override;
   static constexpr char state_tag = 'j';
-  static SharedState decode_state(std::string_view bytes);  // Returns null if they are malformed.
+  static words::SharedState decode_state(std::string_view bytes);  // Returns null if they are malformed.
 
  private:
   struct State;
@@ -49,7 +49,7 @@ class JsonLines final : public RowStream {
   };
 
   void read_all() override;
-  void want(RowShape shape);
+  void want(words::RowShape shape);
   NativeStatus read_next(NativeCall& call, bool& found);
   std::string file() const { return documents_.name().empty() ? "" : std::string(documents_.name()) + ", "; }
   std::string where() const { return file() + "line " + std::to_string(documents_.line()) + ", "; }
@@ -74,22 +74,22 @@ class JsonLines final : public RowStream {
   JsonDocuments documents_;
   const types::Type* item_;
   const types::Type* exact_ = item_;     // Only the numbers that this type has a place for must fit.
-  RowShape shape_;                       // These are the fields that are wanted, if row_ is set.
+  words::RowShape shape_;                // These are the fields that are wanted, if row_ is set.
   std::vector<std::string_view> names_;  // These are their names.
   std::unique_ptr<RowJson> row_;
-  bool is_narrow_ = false;               // read_only was called.
-  std::array<JsonPattern, 4> patterns_;  // Those that are known come first.
-  std::uint64_t unmatched_ = 0;          // So many lines fitted no pattern.
-  unsigned misses_ = 0;                  // This rises with such lines, and falls with the others.
+  bool is_narrow_ = false;                      // read_only was called.
+  std::array<words::JsonPattern, 4> patterns_;  // Those that are known come first.
+  std::uint64_t unmatched_ = 0;                 // So many lines fitted no pattern.
+  unsigned misses_ = 0;                         // This rises with such lines, and falls with the others.
   std::unique_ptr<data::JsonParser, Destroy> quick_parser_;
   std::size_t bytes_before_quick_ = std::size_t{256} << 10;  // Loading it takes as long as reading that much slowly.
   bool has_asked_for_quick_ = false;
   std::vector<data::FolderKey> keys_;
   std::size_t text_of_keys_ = SIZE_MAX;
-  CellBlock block_;
+  words::CellBlock block_;
   std::string text_;
   std::vector<std::size_t> begins_;
   data::JsonError error_;  // This is about the text that was parsed last.
 };
 
-}  // namespace m31::words
+}  // namespace m31::formats

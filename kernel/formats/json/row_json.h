@@ -8,15 +8,15 @@
 #include "kernel/formats/json/heap_json.h"
 #include "kernel/words/streams/row_shape.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 class RowJson final : public data::JsonEvents {
  public:
-  explicit RowJson(const RowShape& shape) : shape_(shape), cells_(shape.columns().size()) {}
+  explicit RowJson(const words::RowShape& shape) : shape_(shape), cells_(shape.columns().size()) {}
 
   void begin() {
-    for (Cell& cell : cells_) {
-      cell.state = Cell::State::absent;
+    for (words::Cell& cell : cells_) {
+      cell.state = words::Cell::State::absent;
       cell.format = 0;
     }
     level_ = 0;
@@ -28,33 +28,33 @@ class RowJson final : public data::JsonEvents {
   // A column whose value is none of the cells that there are, and what it is.
   int bad_column() const { return bad_; }
   std::string_view found() const { return found_; }
-  std::span<Cell> cells() { return cells_; }
+  std::span<words::Cell> cells() { return cells_; }
 
   void none() override {
-    if (Cell* cell = here()) cell->state = Cell::State::none;
+    if (words::Cell* cell = here()) cell->state = words::Cell::State::none;
   }
   void boolean(bool value) override {
-    if (Cell* cell = here()) cell->state = Cell::State::boolean, cell->integer = value;
+    if (words::Cell* cell = here()) cell->state = words::Cell::State::boolean, cell->integer = value;
   }
   void integer(std::int64_t value) override {
-    if (Cell* cell = here()) cell->state = Cell::State::integer, cell->integer = value;
+    if (words::Cell* cell = here()) cell->state = words::Cell::State::integer, cell->integer = value;
   }
   void real(double value) override {
-    if (Cell* cell = here()) cell->state = Cell::State::real, cell->real = value;
+    if (words::Cell* cell = here()) cell->state = words::Cell::State::real, cell->real = value;
   }
   void long_decimal(double rounded, std::string_view digits) override {
-    if (Cell* cell = here())
-      *cell = {.state = Cell::State::real, .format = data::kept_text, .real = rounded, .text = digits};
+    if (words::Cell* cell = here())
+      *cell = {.state = words::Cell::State::real, .format = data::kept_text, .real = rounded, .text = digits};
   }
   void text(std::string_view value) override {
-    if (Cell* cell = here()) cell->state = Cell::State::text, cell->text = value;
+    if (words::Cell* cell = here()) cell->state = words::Cell::State::text, cell->text = value;
   }
   bool unusual_number(std::string_view number) override {
-    Cell* const cell = here();
+    words::Cell* const cell = here();
     if (!cell) return true;
-    if (shape_.columns()[static_cast<std::size_t>(at_)].kind == Column::Kind::real &&
+    if (shape_.columns()[static_cast<std::size_t>(at_)].kind == words::Column::Kind::real &&
         read_unusual_number(number, cell->real)) {
-      cell->state = Cell::State::real;
+      cell->state = words::Cell::State::real;
     } else {
       bad_ = at_;
       found_ = number;
@@ -70,7 +70,7 @@ class RowJson final : public data::JsonEvents {
   }
 
  private:
-  Cell* here() {
+  words::Cell* here() {
     if (level_ == 0) is_object_ = false;
     return level_ == 1 && at_ >= 0 ? &cells_[static_cast<std::size_t>(at_)] : nullptr;
   }
@@ -83,12 +83,12 @@ class RowJson final : public data::JsonEvents {
     ++level_;
   }
 
-  const RowShape& shape_;
-  std::vector<Cell> cells_;
+  const words::RowShape& shape_;
+  std::vector<words::Cell> cells_;
   unsigned level_ = 0;
   int at_ = -1, bad_ = -1;
   std::string_view found_;
   bool is_object_ = true;
 };
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -20,7 +20,7 @@
 #include "kernel/vm/ops.h"
 #include "kernel/vm/short_text.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 using data::ColumnKind;
@@ -41,7 +41,7 @@ bool take_bytes(std::string_view& bytes, std::size_t size, std::string_view& tak
 }
 
 Slot make_outlier(vm::Heap& heap, std::string_view text) {
-  return boxed_cell(heap, {.state = Cell::State::text, .format = data::outlier_cell, .text = text});
+  return words::boxed_cell(heap, {.state = words::Cell::State::text, .format = data::outlier_cell, .text = text});
 }
 
 // Returns a time that time.Time cannot hold, such as the year 9999, in the form of ISO 8601.
@@ -98,7 +98,7 @@ bool BatchColumn::read_fields(std::string_view& bytes, unsigned level) {
   type_ = known;
   if (is_same) return true;
   data::make_names_distinct(names_);
-  type_ = RowShape::of_cells(names_).type();
+  type_ = words::RowShape::of_cells(names_).type();
   return true;
 }
 
@@ -163,32 +163,32 @@ double BatchColumn::power_of_ten() const {
   return tens[scale_];
 }
 
-bool BatchColumn::read_exact_number(std::size_t row, Cell& cell) const {
+bool BatchColumn::read_exact_number(std::size_t row, words::Cell& cell) const {
   const auto digits = digits_at(row);
   cell.integer = static_cast<std::int64_t>(digits);
   if (kind_ == ColumnKind::decimal) cell.format = decimal_format();
-  cell.state = scale_ == 0 ? Cell::State::integer : Cell::State::real;
+  cell.state = scale_ == 0 ? words::Cell::State::integer : words::Cell::State::real;
   if (scale_ == 0) return cell.integer == digits;
   if (scale_ > exact_scale_max || digits <= -exact_digits_limit || digits >= exact_digits_limit) return false;
   cell.real = static_cast<double>(cell.integer) / power_of_ten();
   return true;
 }
 
-bool BatchColumn::read_cell(std::size_t row, Cell& cell) const {
+bool BatchColumn::read_cell(std::size_t row, words::Cell& cell) const {
   cell.format = 0;
-  cell.state = Cell::State::none;
+  cell.state = words::Cell::State::none;
   if (is_null(row) || kind_ == ColumnKind::none) return true;
   switch (kind_) {
     case ColumnKind::boolean:
-      cell.state = Cell::State::boolean;
+      cell.state = words::Cell::State::boolean;
       cell.integer = has_bit(numbers_, row) ? 1 : 0;
       return true;
     case ColumnKind::real:
-      cell.state = Cell::State::real;
+      cell.state = words::Cell::State::real;
       cell.real = number_at<double>(row);
       return true;
     case ColumnKind::text:
-      cell.state = Cell::State::text;
+      cell.state = words::Cell::State::text;
       cell.text = {text_.data() + begin_of(row), text_.data() + end_of(row)};
       return true;
     case ColumnKind::integer:
@@ -339,7 +339,7 @@ Slot BatchColumn::make(vm::Heap& heap, std::size_t row, const MomentTypes& momen
 }
 
 Slot BatchColumn::make_unusual(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const {
-  if (Cell cell; read_cell(row, cell)) return boxed_cell(heap, cell);
+  if (words::Cell cell; read_cell(row, cell)) return words::boxed_cell(heap, cell);
   switch (kind_) {
     case ColumnKind::duration:
       return vm::make_box(heap, types::basic(TypeKind::duration)->id, static_cast<Slot>(integer_at(row)), false);
@@ -365,4 +365,4 @@ Slot BatchColumn::make_unusual(vm::Heap& heap, std::size_t row, const MomentType
   }
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

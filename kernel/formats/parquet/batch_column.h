@@ -14,7 +14,7 @@
 #include "kernel/data/column_batch.h"
 #include "kernel/words/streams/column_block.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 struct MomentTypes {
   const types::Type *date = nullptr, *time = nullptr;
@@ -43,7 +43,7 @@ class BatchColumn {
   }
   bool is_blank() const { return kind_ == data::ColumnKind::none; }
   // Returns false unless the value is None, a Bool, a string, or a number that needs no text.
-  bool read_cell(std::size_t row, Cell& cell) const;
+  bool read_cell(std::size_t row, words::Cell& cell) const;
   // Returns whether a cell differs from the key of a folder. Only strings, integers and dates have one spelling there.
   bool contradicts_key(const std::optional<std::string>& key) const;
   vm::Slot make(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;  // Returns an Any. May collect.
@@ -51,8 +51,8 @@ class BatchColumn {
       const MomentTypes& moments) const;  // Returns the type of its values other than None.
 
   // These are as in ColumnBlock.
-  ColumnGuess guess() const;
-  void write_words(ColumnGuess wanted, vm::Slot* to) const;
+  words::ColumnGuess guess() const;
+  void write_words(words::ColumnGuess wanted, vm::Slot* to) const;
   data::CellFormat format_of_reals() const { return kind_ == data::ColumnKind::decimal ? decimal_format() : 0; }
   bool is_small(std::size_t row) const;
 
@@ -65,7 +65,7 @@ class BatchColumn {
   double power_of_ten() const;  // REQUIRES: the scale is at most exact_scale_max.
   template <class Convert>
   void convert_integers(vm::Slot* to, Convert convert) const;
-  bool write_usual_words(ColumnGuess wanted, vm::Slot* to) const;
+  bool write_usual_words(words::ColumnGuess wanted, vm::Slot* to) const;
   bool read_offsets(std::string_view& bytes, std::size_t& last);
   bool read_integers(std::string_view& bytes, std::size_t width_max);
   bool read_fields(std::string_view& bytes, unsigned level);
@@ -91,7 +91,7 @@ class BatchColumn {
   bool is_null(std::size_t row) const { return !valid_.empty() && !has_bit(valid_, row); }
   std::uint32_t begin_of(std::size_t row) const { return number_at<std::uint32_t>(row); }
   std::uint32_t end_of(std::size_t row) const { return begin_of(row + 1); }
-  bool read_exact_number(std::size_t row, Cell& cell) const;
+  bool read_exact_number(std::size_t row, words::Cell& cell) const;
   vm::Slot make_unusual(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;
   vm::Slot make_long_number(vm::Heap& heap, std::size_t row) const;
   vm::Slot make_moment(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;
@@ -111,4 +111,4 @@ class BatchColumn {
   const types::Type* type_ = nullptr;  // It is set for a list, a map and a record.
 };
 
-}  // namespace m31::words
+}  // namespace m31::formats

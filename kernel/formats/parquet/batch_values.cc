@@ -11,7 +11,7 @@
 #include "kernel/vm/ops.h"
 #include "kernel/vm/table_schema.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 using data::ColumnKind;
 using types::TypeKind;
@@ -131,4 +131,4 @@ Slot BatchColumn::make_set(vm::Heap& heap, std::size_t row, const MomentTypes& m
   return set;
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

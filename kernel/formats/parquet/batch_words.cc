@@ -4,12 +4,12 @@
 
 #include "kernel/formats/parquet/batch_column.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 using code::CellKind;
 using data::ColumnKind;
 
-ColumnGuess BatchColumn::guess() const {
+words::ColumnGuess BatchColumn::guess() const {
   switch (kind_) {
     case ColumnKind::boolean:
       return {CellKind::boolean};
@@ -18,7 +18,7 @@ ColumnGuess BatchColumn::guess() const {
     case ColumnKind::real:
       return {CellKind::real};
     case ColumnKind::decimal:
-      return scale_ > 0 ? ColumnGuess{CellKind::real} : ColumnGuess{CellKind::integer, decimal_format()};
+      return scale_ > 0 ? words::ColumnGuess{CellKind::real} : words::ColumnGuess{CellKind::integer, decimal_format()};
     case ColumnKind::date:
       return {CellKind::date};
     case ColumnKind::time:
@@ -32,10 +32,10 @@ ColumnGuess BatchColumn::guess() const {
 
 bool BatchColumn::is_small(std::size_t row) const {
   if (is_null(row) || kind_ <= ColumnKind::real) return true;
-  if (kind_ == ColumnKind::text) return end_of(row) - begin_of(row) <= ColumnBlock::small_text_bytes;
+  if (kind_ == ColumnKind::text) return end_of(row) - begin_of(row) <= words::ColumnBlock::small_text_bytes;
   if (kind_ == ColumnKind::time)
     return std::abs(static_cast<double>(integer_at(row))) < 9e9 * static_cast<double>(scale_);
-  if (Cell cell; kind_ == ColumnKind::decimal) return read_exact_number(row, cell);
+  if (words::Cell cell; kind_ == ColumnKind::decimal) return read_exact_number(row, cell);
   return kind_ <= ColumnKind::date && width_ <= 8;
 }
 
@@ -53,8 +53,8 @@ void BatchColumn::convert_integers(vm::Slot* to, Convert convert) const {
 }
 
 // Returns false if there is no quicker way than cell by cell. The words of null rows are left undefined.
-bool BatchColumn::write_usual_words(ColumnGuess wanted, vm::Slot* to) const {
-  const ColumnGuess own = guess();
+bool BatchColumn::write_usual_words(words::ColumnGuess wanted, vm::Slot* to) const {
+  const words::ColumnGuess own = guess();
   const bool is_own = wanted.kind == own.kind || (wanted.kind == CellKind::number && own.kind == CellKind::real);
   if (kind_ == ColumnKind::real && is_own) {
     std::memcpy(to, numbers_.data(), numbers_.size());
@@ -64,7 +64,7 @@ bool BatchColumn::write_usual_words(ColumnGuess wanted, vm::Slot* to) const {
   } else if (kind_ == ColumnKind::date && is_own) {
     convert_integers(to, [](std::int64_t day) { return day > -INT32_MAX && day < INT32_MAX ? day : code::odd_word; });
   } else if (kind_ == ColumnKind::date && wanted.kind == CellKind::midnight) {
-    convert_integers(to, word_of_midnight);
+    convert_integers(to, words::word_of_midnight);
   } else if (kind_ == ColumnKind::time && is_own) {
     const std::int64_t factor = ns_per_second / static_cast<std::int64_t>(scale_), limit = INT64_MAX / factor;
     convert_integers(
@@ -72,7 +72,7 @@ bool BatchColumn::write_usual_words(ColumnGuess wanted, vm::Slot* to) const {
   } else if (own.kind == CellKind::integer && width_ <= 8 && wanted == own) {
     convert_integers(to, [](std::int64_t whole) { return whole; });
   } else if (own.kind == CellKind::integer && width_ <= 8 && wanted.kind == CellKind::number) {
-    convert_integers(to, [](std::int64_t whole) { return number_word_of(whole); });
+    convert_integers(to, [](std::int64_t whole) { return words::number_word_of(whole); });
   } else if (kind_ == ColumnKind::decimal && own.kind == CellKind::real && is_own && width_ <= 8 &&
              scale_ <= exact_scale_max) {
     convert_integers(to, [divisor = power_of_ten()](std::int64_t digits) {
@@ -85,11 +85,11 @@ bool BatchColumn::write_usual_words(ColumnGuess wanted, vm::Slot* to) const {
   return true;
 }
 
-void BatchColumn::write_words(ColumnGuess wanted, vm::Slot* to) const {
+void BatchColumn::write_words(words::ColumnGuess wanted, vm::Slot* to) const {
   const vm::Slot odd = code::odd_word_of(wanted.kind);
-  if (Cell cell; !write_usual_words(wanted, to))
-    for (std::size_t row = 0; row < rows_; ++row) to[row] = read_cell(row, cell) ? word_of(cell, wanted) : odd;
+  if (words::Cell cell; !write_usual_words(wanted, to))
+    for (std::size_t row = 0; row < rows_; ++row) to[row] = read_cell(row, cell) ? words::word_of(cell, wanted) : odd;
   for (std::size_t row = 0; !valid_.empty() && row < rows_; ++row) to[row] = has_bit(valid_, row) ? to[row] : odd;
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

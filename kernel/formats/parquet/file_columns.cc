@@ -8,7 +8,7 @@
 #include "kernel/data/folder_names.h"
 #include "kernel/data/varint.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 constexpr std::size_t united_columns_max = 10'000;
@@ -105,4 +105,4 @@ std::string FileColumns::check_keys(const std::string& file, const BatchColumn& 
   return {};
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -8,7 +8,7 @@
 
 #include "kernel/formats/parquet/batch_column.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 // A batch of vm::ColumnSource::open_survey says this. Any other batch has no file and no columns.
 struct SurveyedFile {
@@ -51,4 +51,4 @@ class FileColumns {
   std::vector<Kind> kinds_;  // They are sorted by column.
 };
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -15,22 +15,22 @@
 #include "kernel/vm/keyed_files.h"
 #include "kernel/vm/layout.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 // args: the stream of the files, and a List[(time.Date, time.Time)] that the checker adds for its type.
 NativeStatus parquet_stream(NativeCall& call) {
-  TextStream* const stream = untouched_stream(call, "parquet");
+  words::TextStream* const stream = words::untouched_stream(call, "parquet");
   if (!stream) return NativeStatus::raised;
   const bool has_bytes = stream->is_plain_text() && stream->source()->gives_bytes();
-  const ChunkReader files = stream->hand_on();
+  const words::ChunkReader files = stream->hand_on();
   vm::ColumnSource* const columns =
       has_bytes && call.fibril.host ? call.fibril.host->open_parquet(call.fibril, *files.source()) : nullptr;
   if (!columns)
     return call.raise(
         ErrorKind::value_error,
         "parquet reads whole files: put it directly after `files`, `fs.files`, `http.files` or `stdin`, without `on:`");
-  ChunkReader batches(columns);
+  words::ChunkReader batches(columns);
   if (!columns->refusal().empty())
     return call.raise(ErrorKind::bad_data, fmt::format("parquet: {}", columns->refusal()));
   const auto moments = call.types[1]->args[0]->args;
@@ -40,19 +40,20 @@ NativeStatus parquet_stream(NativeCall& call) {
 
 // With an argument, which is an earlier result, it returns another handle of the same source.
 NativeStatus used_columns(NativeCall& call) {
-  return done(call, vm::make_handle(call.heap, call.arg_count == 0
-                                                   ? new UsedColumns
-                                                   : retained(*native_object<UsedColumns>(call.args[0])).release()));
+  return done(call, vm::make_handle(call.heap,
+                                    call.arg_count == 0
+                                        ? new UsedColumns
+                                        : words::retained(*words::native_object<UsedColumns>(call.args[0])).release()));
 }
 
 // args: the output of `m31-duck --query`, the same list as for `parquet`, and the result of `duck.columns`.
 NativeStatus query_rows(NativeCall& call) {
-  TextStream* const output = untouched_stream(call, "duck.query");
+  words::TextStream* const output = words::untouched_stream(call, "duck.query");
   if (!output) return NativeStatus::raised;
   const auto moments = call.types[1]->args[0]->args;
   auto* const rows =
-      new ParquetStream(ChunkReader(new SizedBatches(output->hand_on())), nullptr, {moments[0], moments[1]});
-  if (call.arg_count > 2) rows->read_query_with(*native_object<UsedColumns>(call.args[2]));
+      new ParquetStream(words::ChunkReader(new SizedBatches(output->hand_on())), nullptr, {moments[0], moments[1]});
+  if (call.arg_count > 2) rows->read_query_with(*words::native_object<UsedColumns>(call.args[2]));
   return done(call, vm::make_handle(call.heap, rows));
 }
 
@@ -69,7 +70,7 @@ bool add_value(data::RowCondition& condition, vm::Held x) {
   const auto part = [&](std::uint32_t i) { return static_cast<std::int64_t>(vm::field_slot(x.value, i)); };
   if (x.type->kind == TypeKind::int_) return add(Kind::integer, static_cast<std::int64_t>(x.value));
   if (x.type->kind == TypeKind::string)
-    return vm::text_of(x.value).size() <= text_bytes_max && is_valid(vm::text_of(x.value)) &&
+    return vm::text_of(x.value).size() <= text_bytes_max && words::is_valid(vm::text_of(x.value)) &&
            add(Kind::text, vm::text_of(x.value));
   if (condition.test == data::RowCondition::Test::among || condition.test == data::RowCondition::Test::joins) {
     if (x.type->kind != TypeKind::list || x.type->args[0]->kind == TypeKind::list ||
@@ -88,12 +89,12 @@ bool add_value(data::RowCondition& condition, vm::Held x) {
 
 // Earlier files determine how a CSV cell without a type is read, and whether the day of a date comes first. Without
 // a row type, any JSON object may have a field that hides a key.
-NativeStatus skip_text_files(NativeCall& call, RowStream& rows, std::vector<data::RowCondition> conditions) {
+NativeStatus skip_text_files(NativeCall& call, words::RowStream& rows, std::vector<data::RowCondition> conditions) {
   vm::KeyedFiles::Filter filter{std::move(conditions)};
-  const auto shape = RowShape::of(call.types[0]->args[0]);
+  const auto shape = words::RowShape::of(call.types[0]->args[0]);
   if (!shape || shape->columns().empty()) return done(call, 0);
-  for (const Column& column : shape->columns()) {
-    if (column.kind == Column::Kind::any || column.kind == Column::Kind::moment) return done(call, 0);
+  for (const words::Column& column : shape->columns()) {
+    if (column.kind == words::Column::Kind::any || column.kind == words::Column::Kind::moment) return done(call, 0);
     std::erase_if(filter.conditions, [&](const data::RowCondition& each) { return each.column == column.name; });
     if (!dynamic_cast<JsonLines*>(&rows)) filter.header.emplace_back(column.name);
   }
@@ -140,7 +141,7 @@ bool take_conditions(std::span<const Slot>& arguments, std::vector<data::RowCond
 
 // args: a reader, and then the conditions.
 NativeStatus parquet_where(NativeCall& call) {
-  auto* const rows = code::are_typed_loops_on() ? native_object<RowStream>(call.args[0]) : nullptr;
+  auto* const rows = code::are_typed_loops_on() ? words::native_object<words::RowStream>(call.args[0]) : nullptr;
   std::vector<data::RowCondition> conditions;
   std::span<const Slot> arguments(call.args + 1, call.arg_count - 1);
   if (rows) take_conditions(arguments, conditions);
@@ -155,9 +156,9 @@ constexpr vm::NativeEntry parquet_entries[] = {{"parquet.where", parquet_where},
                                                {"duck.rows", query_rows}};
 
 }  // namespace
-}  // namespace m31::words
+}  // namespace m31::formats
 
 namespace m31::vm {
 extern const NativeTable parquet_natives;
-const NativeTable parquet_natives = words::parquet_entries;
+const NativeTable parquet_natives = formats::parquet_entries;
 }  // namespace m31::vm

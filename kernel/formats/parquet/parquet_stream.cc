@@ -10,18 +10,18 @@
 #include "kernel/data/column_names.h"
 #include "kernel/vm/ops.h"
 
-namespace m31::words {
+namespace m31::formats {
 
-struct ParquetStream::State final : ReaderState {
-  bool equals(const ReaderState& other, bool before_text) const override {
+struct ParquetStream::State final : words::ReaderState {
+  bool equals(const words::ReaderState& other, bool before_text) const override {
     const auto& state = static_cast<const State&>(other);
     return warnings == state.warnings && all_columns == state.all_columns &&
            (before_text || is_in_text == state.is_in_text);
   }
-  ParquetStream* open_at_start(ChunkReader input) const override {
+  ParquetStream* open_at_start(words::ChunkReader input) const override {
     return new ParquetStream(std::move(input), nullptr, moments);
   }
-  RowStream* open(ChunkReader input) const override {
+  words::RowStream* open(words::ChunkReader input) const override {
     ParquetStream* const reader = open_at_start(std::move(input));
     reader->take_over(*this, {});
     reader->texts().stand_in(0, is_in_text);
@@ -45,19 +45,19 @@ struct ParquetStream::Position {
   auto fields() { return std::tie(state, sparse, named, taken); }
 };
 
-ParquetStream::ParquetStream(ChunkReader reader, vm::ColumnSource* columns, MomentTypes moments)
-    : texts_(new EachText(std::move(reader))),
-      columns_(columns ? retained(*columns) : nullptr),
+ParquetStream::ParquetStream(words::ChunkReader reader, vm::ColumnSource* columns, MomentTypes moments)
+    : texts_(new words::EachText(std::move(reader))),
+      columns_(columns ? words::retained(*columns) : nullptr),
       moments_(moments),
       is_unread_(columns != nullptr) {}
 
-SharedState ParquetStream::decode_state(std::string_view bytes) {
+words::SharedState ParquetStream::decode_state(std::string_view bytes) {
   auto state = std::make_shared<State>();
   bytes.remove_prefix(1);
   return codec::read(bytes, *state) && state->moments.date && state->moments.time ? state : nullptr;
 }
 
-SharedState ParquetStream::state() const {
+words::SharedState ParquetStream::state() const {
   auto state = std::make_shared<State>();
   state->moments = moments_;
   state->is_in_text = is_in_text_;
@@ -67,7 +67,7 @@ SharedState ParquetStream::state() const {
   return state;
 }
 
-void ParquetStream::take_over(const ReaderState& state, const ReadCounts&) {
+void ParquetStream::take_over(const words::ReaderState& state, const words::ReadCounts&) {
   const auto& taken = static_cast<const State&>(state);
   is_in_text_ = taken.is_in_text;
   warnings_ = taken.warnings;
@@ -88,14 +88,14 @@ auto ParquetStream::last_taken() const -> Place {
   return is_resuming_ || next_row_ == 0 ? taken_ : Place{file_, static_cast<std::uint64_t>(line())};
 }
 
-ParquetStream* ParquetStream::resume(Counted<vm::ColumnSource> columns, std::string_view position) {
+ParquetStream* ParquetStream::resume(words::Counted<vm::ColumnSource> columns, std::string_view position) {
   auto saved = codec::decode<Position>(position);
   if (!saved || saved->state.empty()) return nullptr;
-  const SharedState state = decode_state(saved->state);
+  const words::SharedState state = decode_state(saved->state);
   if (!state) return nullptr;
   const bool has_begun = saved->taken.row > 0;
   if (has_begun) columns.reset(columns->reopen());  // No flow can divide that source, which would begin at its start.
-  auto* const rows = new ParquetStream(ChunkReader(retained(*columns).release()), columns.get(),
+  auto* const rows = new ParquetStream(words::ChunkReader(words::retained(*columns).release()), columns.get(),
                                        static_cast<const State&>(*state).moments);
   if (saved->sparse) rows->read_sparse(std::move(*saved->sparse));
   if (saved->named) rows->read_only(std::move(*saved->named));
@@ -137,7 +137,7 @@ NativeStatus ParquetStream::set_conditions(NativeCall& call, std::vector<data::R
 }
 
 std::int64_t ParquetStream::line_of(std::size_t row) const {
-  Cell number;
+  words::Cell number;
   const bool is_listed = has_numbers_ && row < row_count_ && numbers_.read_cell(row, number);
   return static_cast<std::int64_t>((is_listed ? number.integer : earlier_rows_ + row) + 1);
 }
@@ -148,7 +148,7 @@ void ParquetStream::read_all() {
   if (!std::exchange(sparse_, std::nullopt) || texts_->has_ended()) return;
   columns_.reset(columns_->reopen());
   is_in_text_ = false;
-  texts_.reset(new EachText(ChunkReader(retained(*columns_).release())));
+  texts_.reset(new words::EachText(words::ChunkReader(words::retained(*columns_).release())));
   row_count_ = next_row_ = 0;
   repeated_rows_ = use.taken;
 }
@@ -172,9 +172,9 @@ void ParquetStream::find_columns() {
   key_cells_.clear();
   for (const data::FolderKey& key : keys_) {
     names.push_back(key.name);
-    key_cells_.push_back(cell_of_key(key, texts_->source().folder_kinds()));
+    key_cells_.push_back(words::cell_of_key(key, texts_->source().folder_kinds()));
   }
-  row_type_ = RowShape::of_cells(names).type();
+  row_type_ = words::RowShape::of_cells(names).type();
 }
 
 bool ParquetStream::read_rows(std::string_view bytes) {
@@ -217,7 +217,7 @@ bool ParquetStream::read_notice(NativeCall& call, data::BatchTag tag, std::strin
 NativeStatus ParquetStream::read_batch(NativeCall& call) {
   taken_ = last_taken();
   batch_ = texts_->take();
-  spent(call, batch_.view().size());
+  words::spent(call, batch_.view().size());
   row_count_ = next_row_ = 0;
   const auto tag = static_cast<data::BatchTag>(batch_.view()[0]);
   if (read_notice(call, tag, batch_.view().substr(1))) return NativeStatus::done;
@@ -299,7 +299,7 @@ NativeStatus ParquetStream::find_row(NativeCall& call, bool& found) {
   return NativeStatus::done;
 }
 
-NativeStatus ParquetStream::next_block(NativeCall& call, ColumnBlock*& block) {
+NativeStatus ParquetStream::next_block(NativeCall& call, words::ColumnBlock*& block) {
   bool found = false;
   if (const NativeStatus status = find_row(call, found); status != NativeStatus::done) return status;
   next_row_ = row_count_;
@@ -307,17 +307,17 @@ NativeStatus ParquetStream::next_block(NativeCall& call, ColumnBlock*& block) {
   return NativeStatus::done;
 }
 
-ColumnGuess ParquetStream::guess(std::size_t field) const {
-  return key_at(field) ? guess_for(*key_at(field)) : rows_.field(field).guess();
+words::ColumnGuess ParquetStream::guess(std::size_t field) const {
+  return key_at(field) ? words::guess_for(*key_at(field)) : rows_.field(field).guess();
 }
 
-void ParquetStream::write_words(std::size_t field, ColumnGuess wanted, Slot* to) const {
+void ParquetStream::write_words(std::size_t field, words::ColumnGuess wanted, Slot* to) const {
   if (!key_at(field)) return rows_.field(field).write_words(wanted, to);
-  std::fill_n(to, row_count_, word_of(*key_at(field), wanted));
+  std::fill_n(to, row_count_, words::word_of(*key_at(field), wanted));
 }
 
 Slot ParquetStream::make_cell(vm::Heap& heap, std::size_t field, std::size_t row) const {
-  return key_at(field) ? boxed_cell(heap, *key_at(field)) : rows_.field(field).make(heap, row, moments_);
+  return key_at(field) ? words::boxed_cell(heap, *key_at(field)) : rows_.field(field).make(heap, row, moments_);
 }
 
 bool ParquetStream::is_small(std::size_t field, std::size_t row) const {
@@ -332,7 +332,7 @@ Slot ParquetStream::make_row(vm::Heap& heap, std::size_t row) const {
     vm::field_slot(record.get(), i) = cell;
   }
   for (std::uint32_t i = 0; i < key_cells_.size(); ++i) {
-    const Slot cell = boxed_cell(heap, key_cells_[i]);
+    const Slot cell = words::boxed_cell(heap, key_cells_[i]);
     vm::field_slot(record.get(), static_cast<std::uint32_t>(own) + i) = cell;
   }
   return vm::make_box(heap, row_type_->id, record.get(), true);
@@ -345,4 +345,4 @@ NativeStatus ParquetStream::next(NativeCall& call) {
   return done(call, found ? make_row(call.heap, next_row_ - 1) : 0);
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

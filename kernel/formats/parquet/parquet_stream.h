@@ -19,14 +19,14 @@
 #include "kernel/words/streams/folder_keys.h"
 #include "kernel/words/streams/record_stream.h"
 
-namespace m31::words {
+namespace m31::formats {
 
-class ParquetStream final : public RowStream, private ColumnBlock {
+class ParquetStream final : public words::RowStream, private words::ColumnBlock {
  public:
   // `columns` is the source of `reader`, or null if the batches have been asked for already.
-  ParquetStream(ChunkReader reader, vm::ColumnSource* columns, MomentTypes moments);
+  ParquetStream(words::ChunkReader reader, vm::ColumnSource* columns, MomentTypes moments);
 
-  void read_query_with(UsedColumns& input) { query_input_ = retained(input); }
+  void read_query_with(UsedColumns& input) { query_input_ = words::retained(input); }
 
   NativeStatus next(NativeCall& call) override;
   NativeStatus read_type(NativeCall& call, const types::Type*& row, bool& may_grow) override;
@@ -38,20 +38,20 @@ class ParquetStream final : public RowStream, private ColumnBlock {
   std::int64_t line() const override { return line_of(next_row_ - 1); }  // It is the row.
   NativeStatus set_conditions(NativeCall& call, std::vector<data::RowCondition> conditions);
   bool has_several_files() const { return columns_ && columns_->files().is_of_several(); }
-  EachText& texts() override { return *texts_; }
-  SharedState state() const override;
-  ReadCounts counts() const override { return {}; }
-  void take_over(const ReaderState& state, const ReadCounts& counts) override;
+  words::EachText& texts() override { return *texts_; }
+  words::SharedState state() const override;
+  words::ReadCounts counts() const override { return {}; }
+  void take_over(const words::ReaderState& state, const words::ReadCounts& counts) override;
   bool has_blocks() const override { return true; }
-  NativeStatus next_block(NativeCall& call, ColumnBlock*& block) override;
+  NativeStatus next_block(NativeCall& call, words::ColumnBlock*& block) override;
   static constexpr char state_tag = 'p';
-  static SharedState decode_state(std::string_view bytes);  // Returns null if they are malformed.
+  static words::SharedState decode_state(std::string_view bytes);  // Returns null if they are malformed.
 
   // ---- for checkpoints
   std::optional<std::string> position() const;  // Returns nothing if no other reader could go on from here.
   const vm::ChunkSource& files() const { return columns_->files(); }  // REQUIRES: it has a position.
   // Returns a reader of these unread files that goes on at the position, or null if that is malformed.
-  static ParquetStream* resume(Counted<vm::ColumnSource> columns, std::string_view position);
+  static ParquetStream* resume(words::Counted<vm::ColumnSource> columns, std::string_view position);
 
  private:
   struct State;
@@ -82,11 +82,11 @@ class ParquetStream final : public RowStream, private ColumnBlock {
   const types::Type* row_type() const override { return row_type_; }
   std::size_t row_count() const override { return row_count_; }
   std::int64_t line_of(std::size_t row) const override;
-  ColumnGuess guess(std::size_t field) const override;
-  void write_words(std::size_t field, ColumnGuess wanted, Slot* to) const override;
+  words::ColumnGuess guess(std::size_t field) const override;
+  void write_words(std::size_t field, words::ColumnGuess wanted, Slot* to) const override;
   Slot make_row(vm::Heap& heap, std::size_t row) const override;
   Slot make_cell(vm::Heap& heap, std::size_t field, std::size_t row) const override;
-  const Cell* find_cell(std::size_t field, std::size_t row, Cell& room) const override {
+  const words::Cell* find_cell(std::size_t field, std::size_t row, words::Cell& room) const override {
     return key_at(field) ? key_at(field) : rows_.field(field).read_cell(row, room) ? &room : nullptr;
   }
   std::optional<data::CellFormat> format_of_reals(std::size_t field) const override {
@@ -95,19 +95,19 @@ class ParquetStream final : public RowStream, private ColumnBlock {
   bool is_blank(std::size_t field) const override { return !key_at(field) && rows_.field(field).is_blank(); }
   bool is_small(std::size_t field, std::size_t row) const override;
   // Returns null unless the field is a key in the file's folders, or a column of other files.
-  const Cell* key_at(std::size_t field) const {
+  const words::Cell* key_at(std::size_t field) const {
     return field < rows_.names().size() ? nullptr : &key_cells_[field - rows_.names().size()];
   }
 
-  Counted<EachText> texts_;
-  Counted<vm::ColumnSource> columns_;  // It is null in a mapper, and for a query.
-  Counted<UsedColumns> query_input_;
+  words::Counted<words::EachText> texts_;
+  words::Counted<vm::ColumnSource> columns_;  // It is null in a mapper, and for a query.
+  words::Counted<UsedColumns> query_input_;
   std::uint64_t repeated_rows_ = 0;  // After read_all, so many rows come that have been read already.
   std::optional<std::vector<std::string>> sparse_, named_;
   Place taken_;               // This is the last row that was taken from an earlier batch.
   bool is_resuming_ = false;  // The batches have not reached that row yet.
   const MomentTypes moments_;
-  Counted<vm::ColumnSource> survey_;
+  words::Counted<vm::ColumnSource> survey_;
   std::map<std::string, std::string_view> surveyed_kinds_;
   FileColumns all_columns_;
   bool is_unread_, is_in_text_ = false, has_selected_ = false;
@@ -121,8 +121,8 @@ class ParquetStream final : public RowStream, private ColumnBlock {
   std::vector<std::uint32_t> filled_;  // These fields of `rows_` have cells.
   std::uint64_t earlier_rows_ = 0, row_count_ = 0, next_row_ = 0;
   std::vector<data::FolderKey> keys_;
-  std::vector<Cell> key_cells_;
+  std::vector<words::Cell> key_cells_;
   const types::Type* row_type_ = nullptr;  // It has the fields of `rows_`, and then the keys.
 };
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -11,10 +11,10 @@
 #include "kernel/words/streams/counted_source.h"
 #include "kernel/words/streams/text_stream.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 // The input is only read once the first row is wanted, so the reader can still say which columns the program uses.
-class UsedColumns final : public CountedSource<> {
+class UsedColumns final : public words::CountedSource<> {
  public:
   // Returns false if it is too late.
   bool select(const std::vector<std::string>& names) {
@@ -39,9 +39,9 @@ class UsedColumns final : public CountedSource<> {
 };
 
 // Each batch of columns follows its size in four bytes.
-class SizedBatches final : public CountedSource<> {
+class SizedBatches final : public words::CountedSource<> {
  public:
-  explicit SizedBatches(ChunkReader output) : output_(std::move(output)) {}
+  explicit SizedBatches(words::ChunkReader output) : output_(std::move(output)) {}
 
   State poll(vm::Fibril& fibril) override { return fetch(fibril, true); }
   bool can_look() const override { return true; }
@@ -85,10 +85,10 @@ class SizedBatches final : public CountedSource<> {
     }
   }
 
-  const ChunkReader output_;
+  const words::ChunkReader output_;
   std::string bytes_;
   std::size_t at_ = 0;  // The next batch begins here.
   bool is_malformed_ = false;
 };
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -6,7 +6,7 @@
 #include "kernel/base/cancel.h"
 #include "kernel/data/varint.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 using data::ColumnKind;
@@ -18,23 +18,23 @@ bool is_scalar_kind(ColumnKind kind) { return kind < ColumnKind::list || kind ==
 bool is_string_kind(ColumnKind kind) { return kind == ColumnKind::text || kind == ColumnKind::bytes; }
 
 template <class IsSet>
-void append_bits(std::size_t rows, IsSet is_set, GrowingBytes& to) {
+void append_bits(std::size_t rows, IsSet is_set, words::GrowingBytes& to) {
   std::vector<unsigned char> bits((rows + 7) / 8);
   for (std::size_t row = 0; row < rows; ++row) bits[row / 8] |= (is_set(row) ? 1U : 0U) << row % 8;
   to.append(reinterpret_cast<const char*>(bits.data()), bits.size());
 }
 
-void append_head(ColumnKind kind, bool has_nulls, GrowingBytes& to) {
+void append_head(ColumnKind kind, bool has_nulls, words::GrowingBytes& to) {
   to.append(static_cast<char>(kind));
   to.append(static_cast<char>(has_nulls));
 }
 
-void append_nulls(std::size_t rows, GrowingBytes& to) {
+void append_nulls(std::size_t rows, words::GrowingBytes& to) {
   append_head(ColumnKind::none, true, to);
   to.append(std::string((rows + 7) / 8, '\0'));
 }
 
-void append_scalars(const BuiltPart& part, std::string_view numbers, GrowingBytes& to) {
+void append_scalars(const BuiltPart& part, std::string_view numbers, words::GrowingBytes& to) {
   const auto is_true = [&](std::size_t row) { return numbers[row] != 0; };
   if (part.kind == ColumnKind::boolean) return append_bits(numbers.size(), is_true, to);
   if (part.kind == ColumnKind::zoned_time) {
@@ -59,7 +59,7 @@ void ColumnBuilder::Notes::add(const Part& part, std::size_t position) {
   bytes.append(part.note.view());
 }
 
-void ColumnBuilder::write_part(const Part& part, GrowingBytes& to, Notes& notes) {
+void ColumnBuilder::write_part(const Part& part, words::GrowingBytes& to, Notes& notes) {
   cancellable_work(part.numbers.size() + part.text.size(), to.size());
   if (part.is_null()) return append_nulls(part.rows, to);
   notes.add(part, to.size());
@@ -80,7 +80,7 @@ void ColumnBuilder::write_part(const Part& part, GrowingBytes& to, Notes& notes)
   }
 }
 
-void append_count(std::uint64_t count, GrowingBytes& to) {
+void append_count(std::uint64_t count, words::GrowingBytes& to) {
   std::array<char, data::varint_bytes_max> bytes{};
   to.append(std::string_view(bytes.data(), data::write_varint(count, bytes.data())));
 }
@@ -96,7 +96,7 @@ void ColumnBuilder::choose_part(ColumnKind kind, std::uint64_t shape, std::strin
 }
 
 // Arrow's layout has a number for a null row too. For a string, that repeats the offset before it.
-void ColumnBuilder::write_with_nulls(const Part& part, GrowingBytes& to) const {
+void ColumnBuilder::write_with_nulls(const Part& part, words::GrowingBytes& to) const {
   const auto is_valid = [&](std::size_t row) { return &parts_[part_of_row_[row]] == &part; };
   append_head(part.kind, true, to);
   append_bits(rows_, is_valid, to);
@@ -110,14 +110,14 @@ void ColumnBuilder::write_with_nulls(const Part& part, GrowingBytes& to) const {
   append_scalars(part, numbers, to);
 }
 
-void ColumnBuilder::write(GrowingBytes& to) const {
+void ColumnBuilder::write(words::GrowingBytes& to) const {
   Notes notes;
   notes.start = to.size();
   write(to, notes);
   if (!notes.bytes.empty()) to.append(notes.bytes.view());
 }
 
-void ColumnBuilder::write(GrowingBytes& to, Notes& notes) const {
+void ColumnBuilder::write(words::GrowingBytes& to, Notes& notes) const {
   const auto first = std::ranges::find_if_not(parts_, &Part::is_null);
   if (first == parts_.end()) return append_nulls(rows_, to);
   if (parts_.size() == 1) return write_part(*first, to, notes);
@@ -132,4 +132,4 @@ void ColumnBuilder::write(GrowingBytes& to, Notes& notes) const {
   for (const Part& part : parts_) write_part(part, to, notes);
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

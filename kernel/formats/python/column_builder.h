@@ -18,7 +18,7 @@
 #include "kernel/base/growing_bytes.h"
 #include "kernel/data/column_batch.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 class ColumnBuilder {
  public:
@@ -27,10 +27,10 @@ class ColumnBuilder {
     std::uint64_t shape = 0;  // This is the width of an integer, the units of a time, or the type of a record.
     std::string zone;
     std::size_t rows = 0;
-    std::size_t gaps = 0;  // So many strings are empty cells or NA. If all are, they become nulls.
-    GrowingBytes numbers;  // A Bool has a byte here, and text or a list has the offset of its end.
-    GrowingBytes text;
-    GrowingBytes note;
+    std::size_t gaps = 0;         // So many strings are empty cells or NA. If all are, they become nulls.
+    words::GrowingBytes numbers;  // A Bool has a byte here, and text or a list has the offset of its end.
+    words::GrowingBytes text;
+    words::GrowingBytes note;
     std::vector<std::string> names;
     std::vector<ColumnBuilder> fields;  // A list has one for its items, and a map has two.
 
@@ -54,23 +54,23 @@ class ColumnBuilder {
     return parts_[last_];
   }
   std::size_t rows() const { return rows_; }
-  void write(GrowingBytes& to) const;  // Writes it as the outermost column.
+  void write(words::GrowingBytes& to) const;  // Writes it as the outermost column.
 
  private:
   struct Notes {
     std::size_t start = 0;
-    GrowingBytes bytes;
+    words::GrowingBytes bytes;
     void add(const Part& part, std::size_t position);
   };
 
-  void write(GrowingBytes& to, Notes& notes) const;
-  static void write_part(const Part& part, GrowingBytes& to, Notes& notes);
+  void write(words::GrowingBytes& to, Notes& notes) const;
+  static void write_part(const Part& part, words::GrowingBytes& to, Notes& notes);
   static bool fits(const Part& part, data::ColumnKind kind, std::uint64_t shape, std::string_view zone) {
     return part.kind == kind && part.shape == shape && kind != data::ColumnKind::table &&
            (kind != data::ColumnKind::zoned_time || part.zone == zone);
   }
   void choose_part(data::ColumnKind kind, std::uint64_t shape, std::string_view zone);
-  void write_with_nulls(const Part& part, GrowingBytes& to) const;
+  void write_with_nulls(const Part& part, words::GrowingBytes& to) const;
 
   std::vector<Part> parts_;
   std::vector<std::uint32_t> shared_parts_;  // These are all but the tables.
@@ -79,6 +79,6 @@ class ColumnBuilder {
   std::size_t rows_ = 0;
 };
 
-void append_count(std::uint64_t count, GrowingBytes& to);
+void append_count(std::uint64_t count, words::GrowingBytes& to);
 
-}  // namespace m31::words
+}  // namespace m31::formats

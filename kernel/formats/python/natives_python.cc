@@ -6,7 +6,7 @@
 #include "kernel/vm/work.h"
 #include "kernel/words/streams/native_state.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 // args: the bytes that are to come first, a list of values, whether to make tables, and whether to show handles.
@@ -18,13 +18,13 @@ NativeStatus python_encode(NativeCall& call) {
   } catch (const ValueEncoder::Refusal& refusal) {
     return call.raise(refusal.kind, refusal.message);
   }
-  GrowingBytes bytes;
+  words::GrowingBytes bytes;
   bytes.reserve(encoder.bytes() + encoder.bytes() / 2);
   bytes.append(vm::text_of(call.args[0]));
   append_count(column.rows(), bytes);
   column.write(bytes);
   const std::size_t size = bytes.size();
-  return done(call, vm::make_string(call.heap, text_of_storage(bytes.release(), size), true));
+  return done(call, vm::make_string(call.heap, words::text_of_storage(bytes.release(), size), true));
 }
 
 // args: the bytes, and an empty list of the type (time.Date, time.Time, Set[Any]). Returns a List[Any].
@@ -54,9 +54,9 @@ NativeStatus python_decode(NativeCall& call) {
 constexpr vm::NativeEntry python_entries[] = {{"python.encode", python_encode}, {"python.decode", python_decode}};
 
 }  // namespace
-}  // namespace m31::words
+}  // namespace m31::formats
 
 namespace m31::vm {
 extern const NativeTable python_natives;
-const NativeTable python_natives = words::python_entries;
+const NativeTable python_natives = formats::python_entries;
 }  // namespace m31::vm

@@ -15,7 +15,7 @@
 #include "kernel/vm/table_schema.h"
 #include "kernel/vm/work.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 using data::ColumnKind;
@@ -88,7 +88,7 @@ class RowSchemas {
 
   // A derived table only needs the first line of a schema, which has the types. Even that is left out if it is out of
   // proportion, because each of many small groups would otherwise carry all the categories of a large table.
-  void write(GrowingBytes& note, std::size_t rows, std::size_t columns) const {
+  void write(words::GrowingBytes& note, std::size_t rows, std::size_t columns) const {
     if (!is_complete_ || schemas_.empty()) return;
     const bool is_whole = is_whole_ && schemas_.size() == 1;
     const std::size_t line_bytes_max = 32'768 + 512 * (rows + columns);
@@ -325,4 +325,4 @@ void ValueEncoder::add_table(ColumnBuilder& to, vm::Held list, Place inner) {
   count(table.note.size());
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

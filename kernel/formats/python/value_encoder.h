@@ -9,7 +9,7 @@
 #include "kernel/vm/cell_equality.h"
 #include "kernel/vm/column_table.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 class ValueEncoder {
  public:
@@ -45,4 +45,4 @@ class ValueEncoder {
   std::size_t bytes_ = 0, checked_bytes_ = 0;
 };
 
-}  // namespace m31::words
+}  // namespace m31::formats

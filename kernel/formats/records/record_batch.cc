@@ -6,7 +6,7 @@
 #include "kernel/data/codec.h"
 #include "kernel/data/datum.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 // The limit of depth applies to each field.
 bool skip_record(const types::Type* type, std::string_view& bodies) {
@@ -31,4 +31,4 @@ std::vector<std::string> cut_into_batches(const types::Type* type, bool is_boxed
   return batches;
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -10,7 +10,7 @@
 
 #include "kernel/types/type.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 struct RecordBatch {
   std::string_view type;  // This is a result of types::encode_type.
@@ -27,4 +27,4 @@ std::vector<std::string> cut_into_batches(const types::Type* type, bool is_boxed
 // Advances `bodies` over one record. Returns false if vm::build_compact could not read it.
 bool skip_record(const types::Type* type, std::string_view& bodies);
 
-}  // namespace m31::words
+}  // namespace m31::formats

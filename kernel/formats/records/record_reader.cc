@@ -7,21 +7,21 @@
 #include "kernel/vm/fibril.h"
 #include "kernel/vm/heap.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
-struct BetweenRecords final : ReaderState {
-  bool equals(const ReaderState&, bool) const override { return true; }
-  RowStream* open(ChunkReader input) const override { return new RecordReader(std::move(input)); }
-  RowStream* open_at_start(ChunkReader input) const override { return open(std::move(input)); }
+struct BetweenRecords final : words::ReaderState {
+  bool equals(const words::ReaderState&, bool) const override { return true; }
+  words::RowStream* open(words::ChunkReader input) const override { return new RecordReader(std::move(input)); }
+  words::RowStream* open_at_start(words::ChunkReader input) const override { return open(std::move(input)); }
   std::size_t guess_begin(std::string_view) const override { return 0; }
   std::string encode() const override { return {RecordReader::state_tag}; }
 };
 
 }  // namespace
 
-SharedState RecordReader::only_state() {
-  static const SharedState state = std::make_shared<BetweenRecords>();
+words::SharedState RecordReader::only_state() {
+  static const words::SharedState state = std::make_shared<BetweenRecords>();
   return state;
 }
 
@@ -63,4 +63,4 @@ NativeStatus RecordReader::next(NativeCall& call) {
   return done(call, record);
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

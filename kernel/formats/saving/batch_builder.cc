@@ -12,7 +12,7 @@
 #include "kernel/data/varint.h"
 #include "kernel/formats/saving/row_fields.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 using data::ColumnKind;
@@ -33,13 +33,13 @@ void append_row_bits(std::size_t rows, Test is_set, std::string& to) {
 }
 
 template <class Number>
-void append_numbers(std::span<Number> numbers, GrowingBytes& to) {
+void append_numbers(std::span<Number> numbers, words::GrowingBytes& to) {
   to.append(reinterpret_cast<const char*>(numbers.data()), numbers.size_bytes());
 }
 
 // The memory comes from malloc, so it is aligned.
 template <class Number>
-std::span<const Number> numbers_in(const GrowingBytes& bytes) {
+std::span<const Number> numbers_in(const words::GrowingBytes& bytes) {
   return {reinterpret_cast<const Number*>(bytes.view().data()), bytes.size() / sizeof(Number)};
 }
 
@@ -175,4 +175,4 @@ std::string sql_from_json(std::string_view column, std::string_view type) {
   return fmt::format("from_json({}, {})", column, data::sql_quoted(data::json_string(type), '\''));
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -16,7 +16,7 @@
 #include "kernel/data/column_batch.h"
 #include "kernel/data/moment.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 class BatchBuilder {
   // These are the cells of one kind in one column.
@@ -24,8 +24,8 @@ class BatchBuilder {
     data::ColumnKind kind{};
     std::size_t rows = 0;  // The later rows are null.
     std::vector<std::pair<std::size_t, std::size_t>> null_ranges;
-    GrowingBytes numbers;  // A string has the offset of its end here.
-    GrowingBytes more;     // These are the formats of reals, or the bytes of strings.
+    words::GrowingBytes numbers;  // A string has the offset of its end here.
+    words::GrowingBytes more;     // These are the formats of reals, or the bytes of strings.
   };
 
  public:
@@ -56,7 +56,7 @@ class BatchBuilder {
 
    private:
     template <class Number>
-    static void append(Number number, GrowingBytes& to) {
+    static void append(Number number, words::GrowingBytes& to) {
       to.append(reinterpret_cast<const char*>(&number), sizeof number);
     }
     [[gnu::always_inline]] Cells& cells(data::ColumnKind kind, std::size_t count = 1) const {
@@ -104,4 +104,4 @@ class BatchBuilder {
 // Returns the SQL that converts a column of the form `json` to a type.
 std::string sql_from_json(std::string_view column, std::string_view type);
 
-}  // namespace m31::words
+}  // namespace m31::formats

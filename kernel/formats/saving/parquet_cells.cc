@@ -13,7 +13,7 @@
 #include "kernel/vm/cell_equality.h"
 #include "kernel/vm/short_text.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 using data::ColumnKind;
 
@@ -22,8 +22,8 @@ namespace {
 // These are the words of some rows in one column of a block. There are none unless they keep all that is saved of a
 // cell.
 struct ColumnWords {
-  ColumnWords(const ColumnBlock& block, std::size_t field, std::span<const vm::Slot> rows) {
-    const ColumnGuess guess = block.guess(field);
+  ColumnWords(const words::ColumnBlock& block, std::size_t field, std::span<const vm::Slot> rows) {
+    const words::ColumnGuess guess = block.guess(field);
     kind = code::is_text(guess.kind) ? code::CellKind::text : guess.kind;
     const std::optional<data::CellFormat> known =
         kind == code::CellKind::real ? block.format_of_reals(field) : guess.int_format;
@@ -86,15 +86,15 @@ void ParquetType::widen_for_real(data::CellFormat format) {
 
 inline bool ParquetType::add_text(std::string_view text, data::CellFormat format, BatchBuilder::Place to) {
   if (format == data::missing_value_cell) return true;
-  if (format == data::outlier_cell || !is_valid(text)) return false;
+  if (format == data::outlier_cell || !words::is_valid(text)) return false;
   if (format != data::missing_cell) widen(Kind::text);
   to.add_text(format == data::missing_cell ? ColumnKind::missing_word : ColumnKind::text, text);
   return true;
 }
 
-[[gnu::always_inline]] inline bool ParquetType::add(const Cell& cell, BatchBuilder::Place to) {
-  using enum Cell::State;
-  const auto format = static_cast<data::CellFormat>(cell.format & ~cell_with_origin);
+[[gnu::always_inline]] inline bool ParquetType::add(const words::Cell& cell, BatchBuilder::Place to) {
+  using enum words::Cell::State;
+  const auto format = static_cast<data::CellFormat>(cell.format & ~words::cell_with_origin);
   if (cell.state <= none) return true;
   if (cell.state == text) return add_text(cell.text, format, to);
   if (cell.state == boolean) {
@@ -162,7 +162,7 @@ bool ParquetType::add_strings(std::span<const vm::Slot> words, BatchBuilder::Pla
     }
     next += text.size();
   }
-  if (has_cut || !is_valid({bytes.data(), end})) return false;
+  if (has_cut || !words::is_valid({bytes.data(), end})) return false;
   widen(Kind::text);
   to.add_strings({bytes.data(), end}, ends);
   return true;
@@ -205,12 +205,12 @@ bool ParquetType::add_scalar(vm::Held x, vm::Slot box, BatchBuilder::Place to) {
     case TypeKind::none:
       return true;
     case TypeKind::boolean:
-      return add({.state = Cell::State::boolean, .integer = whole}, to);
+      return add({.state = words::Cell::State::boolean, .integer = whole}, to);
     case TypeKind::int_:
     case TypeKind::float_:
       if (format == data::label_cell) return add_text(vm::text_of_cell(box, room), 0, to);
-      return add({x.type->kind == TypeKind::int_ ? Cell::State::integer : Cell::State::real, format, 0, whole,
-                  vm::float_of(x.value), data::keeps_text(format) ? vm::text_of_cell(box, room) : ""},
+      return add({x.type->kind == TypeKind::int_ ? words::Cell::State::integer : words::Cell::State::real, format, 0,
+                  whole, vm::float_of(x.value), data::keeps_text(format) ? vm::text_of_cell(box, room) : ""},
                  to);
     case TypeKind::duration:
       if (format != data::clock_cell || whole % 1000 != 0) return false;  // Only a time of day has a type.
@@ -275,7 +275,7 @@ bool RowEncoder::expect_columns(vm::Held declared) {
   return true;
 }
 
-void RowEncoder::add_cells(std::size_t field, const ColumnBlock& block, std::size_t source,
+void RowEncoder::add_cells(std::size_t field, const words::ColumnBlock& block, std::size_t source,
                            std::span<const vm::Slot> rows, vm::Heap& heap) {
   const std::uint32_t column = last_places_[field];
   ParquetType& type = part_.types[column];
@@ -283,7 +283,7 @@ void RowEncoder::add_cells(std::size_t field, const ColumnBlock& block, std::siz
   const std::size_t before = batch.size_bytes();
   const ColumnWords column_words(block, source, rows);
   const std::span<const vm::Slot> words = column_words.words;
-  Cell room;
+  words::Cell room;
   for (std::size_t i = 0; i < rows.size();) {
     const std::size_t run = column_words.usual_from(i);
     if (run > 0 &&
@@ -292,7 +292,7 @@ void RowEncoder::add_cells(std::size_t field, const ColumnBlock& block, std::siz
       continue;
     }
     for (const std::size_t end = i + std::max<std::size_t>(run, 1); i < end; ++i)
-      if (const Cell* const cell = block.find_cell(source, rows[i], room);
+      if (const words::Cell* const cell = block.find_cell(source, rows[i], room);
           !cell || !type.add(*cell, batch.place(column, i)))
         add_parquet_cell(column, {types::basic(types::TypeKind::any), block.make_cell(heap, source, rows[i])},
                          batch.place(column, i));
@@ -315,4 +315,4 @@ void RowEncoder::end_rows(std::size_t count) {
   size_bytes_ += folder.size_bytes() - before;
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -14,7 +14,7 @@
 #include "kernel/vm/cell_equality.h"
 #include "kernel/vm/outlier.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 constexpr unsigned parquet_levels_max = 32, decimal_digits_max = 38, short_decimal_digits_max = 18;
@@ -41,8 +41,8 @@ void ParquetType::widen_unlike(Kind other) {
 // If a STRUCT cannot have such a field, the type becomes JSON, which has no parts.
 ParquetType& ParquetType::part_named(std::string_view name, ParquetType& unused) {
   if (const auto known = std::ranges::find(names_, name); known != names_.end()) return parts_[known - names_.begin()];
-  const auto differs_in_case = [&](const std::string& each) { return lower(each) == lower(name); };
-  if (names_.size() == struct_fields_max || name.empty() || name.contains('\0') || !is_valid(name) ||
+  const auto differs_in_case = [&](const std::string& each) { return words::lower(each) == words::lower(name); };
+  if (names_.size() == struct_fields_max || name.empty() || name.contains('\0') || !words::is_valid(name) ||
       std::ranges::any_of(names_, differs_in_case))
     widen(Kind::json);
   if (kind_ == Kind::json) return unused;
@@ -326,4 +326,4 @@ data::BatchTable parquet_table(const std::vector<std::string>& columns, const st
   return table;
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

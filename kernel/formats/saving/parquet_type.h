@@ -17,14 +17,14 @@
 #include "kernel/vm/held.h"
 #include "kernel/words/streams/row_shape.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 class ParquetType {
  public:
   // These widen the type for values, and add those to a batch. The first throws UnsavableRow. The others return false,
   // and add nothing, if they need the values in boxes.
   void add(vm::Held declared, BatchBuilder::Place to);
-  bool add(const Cell& cell, BatchBuilder::Place to);  // It is inline in parquet_cells.cc.
+  bool add(const words::Cell& cell, BatchBuilder::Place to);  // It is inline in parquet_cells.cc.
   // These cells of consecutive rows are words of a typed loop, and none is odd. Numbers have this format.
   bool add_words(std::span<const vm::Slot> words, code::CellKind kind, data::CellFormat format, BatchBuilder::Place to);
   // Gives the type to each part that no value has decided yet.
@@ -101,4 +101,4 @@ class ParquetType {
 
 data::BatchTable parquet_table(const std::vector<std::string>& columns, const std::vector<ParquetType>& types);
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -9,7 +9,7 @@
 
 #include "kernel/words/streams/text_stream.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 // Each depot that writes parts gets this once.
 struct WritingJob {
@@ -18,7 +18,7 @@ struct WritingJob {
   auto fields() { return std::tie(terms, encoder); }
 };
 
-struct PartsElsewhere : NativeObject {
+struct PartsElsewhere : words::NativeObject {
   struct Plan {
     std::uint64_t part_bytes = 0;      // A part should have so many bytes of rows. With 0, only the host can write.
     std::vector<std::uint64_t> sizes;  // These parts follow the rows that the host has got.
@@ -29,4 +29,4 @@ struct PartsElsewhere : NativeObject {
   const std::shared_ptr<Plan> plan = std::make_shared<Plan>();
 };
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -12,7 +12,7 @@
 #include "kernel/formats/saving/row_widener.h"
 #include "kernel/vm/cell_box.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 using Rows = SavedPart::Rows;
@@ -305,4 +305,4 @@ std::string RowEncoder::take_part() {
   return bytes;
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -19,7 +19,7 @@
 #include "kernel/formats/saving/saved_part.h"
 #include "kernel/words/streams/column_block.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 class RowEncoder {
  public:
@@ -34,7 +34,7 @@ class RowEncoder {
   // A typed loop can add rows like this one column by column instead, if this returns true. It then adds the same
   // number of cells for each field, and ends the rows.
   bool expect_columns(vm::Held declared);
-  void add_cells(std::size_t field, const ColumnBlock& block, std::size_t source, std::span<const vm::Slot> rows,
+  void add_cells(std::size_t field, const words::ColumnBlock& block, std::size_t source, std::span<const vm::Slot> rows,
                  vm::Heap& heap);
   void add_cell(std::size_t field, std::size_t row, vm::Held cell);
   void end_rows(std::size_t count);
@@ -86,4 +86,4 @@ class RowEncoder {
   bool has_narrow_rows_ = false;  // Some of the texts were written before the last column was known.
 };
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -5,7 +5,7 @@
 #include "kernel/data/exchange.h"
 #include "kernel/formats/json/direct_json.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 void append_json(vm::Held value, std::string& to) {
   thread_local std::string direct;  // write_json_directly gives up once its string is long.
@@ -26,4 +26,4 @@ void append_json_string(std::string_view text, std::string& to) {
     ((to += '"') += text) += '"';
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

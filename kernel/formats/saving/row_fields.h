@@ -10,7 +10,7 @@
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/value_ops.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 // Returns whether it is a record whose fields are columns. Dates, times and Sets are single cells.
 inline bool is_record_row(const types::Type* type) {
@@ -77,4 +77,4 @@ inline bool is_array_of_objects(vm::Slot boxed) {
          has_named_fields(vm::held(row.type->args[0], vm::list_at(row.value, 0)));
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -7,7 +7,7 @@
 #include "kernel/formats/saving/row_fields.h"
 #include "kernel/words/streams/folder_keys.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 constexpr std::size_t folder_name_bytes_max = 255;
@@ -63,7 +63,7 @@ const std::string& RowKeys::folder_of(vm::Held row, vm::Held key) {
                       names_[i], types::show(type))};
     const std::size_t begin = folder_.size();
     const bool is_none = type->kind == types::TypeKind::none;
-    append_key_folder(names_[i], is_none ? std::nullopt : std::optional(name_text(values_[i], room)), folder_);
+    words::append_key_folder(names_[i], is_none ? std::nullopt : std::optional(name_text(values_[i], room)), folder_);
     if (folder_.size() - begin > folder_name_bytes_max + 1)
       throw UnsavableRow{fmt::format("the key `{}` makes the folder {}..., whose name is longer than {} bytes",
                                      names_[i], folder_.substr(begin, 40), folder_name_bytes_max)};
@@ -71,4 +71,4 @@ const std::string& RowKeys::folder_of(vm::Held row, vm::Held key) {
   return folder_;
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

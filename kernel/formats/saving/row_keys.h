@@ -9,7 +9,7 @@
 
 #include "kernel/vm/held.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 // Its functions throw UnsavableRow.
 class RowKeys {
@@ -35,4 +35,4 @@ class RowKeys {
   std::string folder_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -2,7 +2,7 @@
 
 #include "kernel/base/cancel.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 // Undoes what CellWriter::end_row does to a row that would not look like one.
@@ -61,4 +61,4 @@ void RowWidener::write_row(std::string_view row, std::string& to) {
   cancellable_work(to.size() - first, to.size());
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -10,7 +10,7 @@
 
 #include "kernel/data/exchange.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 class RowWidener {
  public:
@@ -40,4 +40,4 @@ class RowWidener {
   std::vector<std::string_view> cells_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -4,7 +4,7 @@
 
 #include "kernel/base/utf8.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 FileKind FileKind::of(std::string_view path) {
   using enum data::FileCompression;
@@ -13,7 +13,7 @@ FileKind FileKind::of(std::string_view path) {
   constexpr std::pair<std::string_view, SaveFormat> formats[] = {
       {".csv", SaveFormat::csv},           {".tsv", SaveFormat::tsv},   {".jsonl", SaveFormat::json_lines},
       {".ndjson", SaveFormat::json_lines}, {".json", SaveFormat::json}, {".parquet", SaveFormat::parquet}};
-  std::string name = lower(path);
+  std::string name = words::lower(path);
   FileKind kind;
   for (const auto& [ending, compression] : compressions) {
     if (!name.ends_with(ending)) continue;
@@ -26,4 +26,4 @@ FileKind FileKind::of(std::string_view path) {
   return kind;
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -12,7 +12,7 @@
 #include "kernel/data/file_compression.h"
 #include "kernel/formats/saving/parquet_type.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 enum class SaveFormat : std::uint8_t { lines, csv, tsv, json_lines, json, parquet, last = parquet };
 
@@ -48,4 +48,4 @@ struct SavedPart {
   auto fields() { return std::tie(format, has_keys, rows, columns, header, types, sections); }
 };
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -5,11 +5,13 @@
 #include "kernel/formats/saving/row_encoder.h"
 #include "kernel/words/streams/text_stream.h"
 
-namespace m31::words {
-
+namespace m31::dataflow {
 class ExchangedSave;
+}
 
-struct Saver final : NativeObject {
+namespace m31::formats {
+
+struct Saver final : words::NativeObject {
   Saver(std::string name, bool is_in_mapper, RowEncoder encoder)
       : name(std::move(name)), is_in_mapper(is_in_mapper), encoder(std::move(encoder)) {}
 
@@ -19,16 +21,16 @@ struct Saver final : NativeObject {
     encoder.write_to(bytes);
     return bytes;
   }
-  static Counted<vm::HostObject> decode(std::string_view bytes) {
+  static words::Counted<vm::HostObject> decode(std::string_view bytes) {
     std::string name;
     auto encoder = codec::read(bytes, name) ? RowEncoder::decode(bytes) : std::nullopt;
-    return Counted<vm::HostObject>(encoder ? new Saver(std::move(name), false, std::move(*encoder)) : nullptr);
+    return words::Counted<vm::HostObject>(encoder ? new Saver(std::move(name), false, std::move(*encoder)) : nullptr);
   }
 
   const std::string name;  // Messages begin with it.
   const bool is_in_mapper;
   RowEncoder encoder;
-  std::shared_ptr<ExchangedSave> exchanged;  // Unless it is null, further rows go there in place of the host.
+  std::shared_ptr<dataflow::ExchangedSave> exchanged;  // Unless it is null, further rows go there in place of the host.
 };
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -4,7 +4,7 @@
 #include "kernel/data/moment.h"
 #include "kernel/vm/held.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 using vm::CellForm;
@@ -155,4 +155,4 @@ std::optional<vm::ColumnTable> decode_shape(std::string_view bytes) {
   return shape;
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

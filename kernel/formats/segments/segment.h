@@ -7,7 +7,7 @@
 
 #include "kernel/vm/column_table.h"
 
-namespace m31::words {
+namespace m31::formats {
 
 // Keys that go by their text and keys that go by their value are equal in a way that is not transitive.
 enum KeyKinds : std::uint8_t { keys_by_text = 1, keys_by_value = 2, loosely_equal_keys = keys_by_text | keys_by_value };
@@ -25,4 +25,4 @@ std::optional<vm::ColumnTable> read_segment(std::string_view bytes, const vm::Co
 std::string encode_shape(const vm::ColumnTable& table);
 std::optional<vm::ColumnTable> decode_shape(std::string_view bytes);
 
-}  // namespace m31::words
+}  // namespace m31::formats

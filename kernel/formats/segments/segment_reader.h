@@ -6,9 +6,9 @@
 #include "kernel/vm/rows_lost.h"
 #include "kernel/words/streams/counted_source.h"
 
-namespace m31::words {
+namespace m31::formats {
 
-class SegmentReader final : public CountedSource<>, private vm::InputSet {
+class SegmentReader final : public words::CountedSource<>, private vm::InputSet {
  public:
   using Fetch = std::function<std::string(std::size_t segment)>;  // It may block, and may throw RowsLost.
   SegmentReader(Fetch fetch, std::size_t first, std::size_t end) : fetch_(std::move(fetch)), next_(first), end_(end) {}
@@ -40,4 +40,4 @@ class SegmentReader final : public CountedSource<>, private vm::InputSet {
   std::string bytes_, failure_;
 };
 
-}  // namespace m31::words
+}  // namespace m31::formats

@@ -8,14 +8,14 @@
 #include "kernel/formats/segments/segment.h"
 #include "kernel/vm/held.h"
 
-namespace m31::words {
+namespace m31::formats {
 namespace {
 
 using code::CellKind;
 using vm::CellForm;
 using ScannedRange = std::array<std::uint64_t, 2>;
 
-class RowRangeSource final : public CountedSource<> {
+class RowRangeSource final : public words::CountedSource<> {
  public:
   // If its items are groups or columns, they take as long as `weight` rows.
   RowRangeSource(std::uint64_t rows, std::uint64_t weight, bool can_be_split)
@@ -46,7 +46,7 @@ class RowRangeSource final : public CountedSource<> {
 };
 
 // Returns whether the stored word of such a cell is the one that the loop wants.
-bool has_wanted_word(CellForm form, ColumnGuess wanted) {
+bool has_wanted_word(CellForm form, words::ColumnGuess wanted) {
   using enum CellForm::Kind;
   if (form.has_note) return false;
   if (wanted.kind == CellKind::integer) return form.kind == integer && form.format == wanted.int_format;
@@ -57,22 +57,23 @@ bool has_wanted_word(CellForm form, ColumnGuess wanted) {
           (form.format == data::clock_cell) == (wanted.int_format == data::clock_cell));
 }
 
-[[gnu::always_inline]] inline Slot word_of_flat(const vm::FlatCell& cell, ColumnGuess wanted) {
+[[gnu::always_inline]] inline Slot word_of_flat(const vm::FlatCell& cell, words::ColumnGuess wanted) {
   using enum CellForm::Kind;
   const CellForm::Kind kind = cell.form.has_note ? none : cell.form.kind;
-  if (kind == text) return word_of({.state = Cell::State::text, .format = cell.form.format, .text = cell.text}, wanted);
+  if (kind == text)
+    return words::word_of({.state = words::Cell::State::text, .format = cell.form.format, .text = cell.text}, wanted);
   const auto whole = static_cast<std::int64_t>(cell.word);
-  if (kind == integer && wanted.kind == CellKind::number) return number_word_of(whole);
-  if (kind == date && wanted.kind == CellKind::midnight) return word_of_midnight(whole);
+  if (kind == integer && wanted.kind == CellKind::number) return words::number_word_of(whole);
+  if (kind == date && wanted.kind == CellKind::midnight) return words::word_of_midnight(whole);
   return has_wanted_word(cell.form, wanted) ? cell.word : code::odd_word_of(wanted.kind);
 }
 
 // A column with any Floats counts as one of Floats, since most operators take Ints in their place.
-ColumnGuess guess_of_store(const vm::CellStore& store) {
+words::ColumnGuess guess_of_store(const vm::CellStore& store) {
   using enum CellKind;
   for (const CellKind kind : {real, integer, boolean, date, time})
     for (const CellForm& form : store.forms)
-      if (const ColumnGuess guess{
+      if (const words::ColumnGuess guess{
               kind, kind == integer || form.format == data::clock_cell ? form.format : data::CellFormat{0}};
           has_wanted_word(form, guess))
         return guess;
@@ -85,12 +86,12 @@ ColumnGuess guess_of_store(const vm::CellStore& store) {
 }  // namespace
 
 // It only changes before the first row is read.
-struct TableScan::State final : ReaderState, std::enable_shared_from_this<State> {
-  bool equals(const ReaderState&, bool) const override { return true; }
-  RowStream* open(ChunkReader input) const override {
+struct TableScan::State final : words::ReaderState, std::enable_shared_from_this<State> {
+  bool equals(const words::ReaderState&, bool) const override { return true; }
+  words::RowStream* open(words::ChunkReader input) const override {
     return new TableScan(std::move(input), std::const_pointer_cast<State>(shared_from_this()));
   }
-  RowStream* open_at_start(ChunkReader input) const override { return open(std::move(input)); }
+  words::RowStream* open_at_start(words::ChunkReader input) const override { return open(std::move(input)); }
   std::size_t guess_begin(std::string_view) const override { return 0; }
   std::string encode() const override {
     return state_tag + codec::encode(used_fields) + codec::encode(key_kinds) + encode_shape(table);
@@ -111,19 +112,19 @@ struct TableScan::State final : ReaderState, std::enable_shared_from_this<State>
   bool gives_names = false;
 };
 
-TableScan::TableScan(ChunkReader reader, std::shared_ptr<State> state)
-    : texts_(new EachText(std::move(reader))), state_(std::move(state)), table_(state_->table) {}
+TableScan::TableScan(words::ChunkReader reader, std::shared_ptr<State> state)
+    : texts_(new words::EachText(std::move(reader))), state_(std::move(state)), table_(state_->table) {}
 
 TableScan* TableScan::open(const vm::ColumnTable& table, bool can_be_split, vm::RowNumbers borders) {
   const auto state = State::of(table);
   for (const vm::TableColumn& column : table.columns) state->key_kinds.push_back(key_kinds_of(*column.values));
   const std::size_t items = borders.empty() ? table.row_count : borders.size() - 1;
   state->borders = std::move(borders);
-  return new TableScan(ChunkReader(new RowRangeSource(items, table.row_count, can_be_split)), state);
+  return new TableScan(words::ChunkReader(new RowRangeSource(items, table.row_count, can_be_split)), state);
 }
 
 TableScan* TableScan::open(vm::ChunkSource* segments, const vm::ColumnTable& shape, std::vector<unsigned> key_kinds) {
-  ChunkReader reader(segments);
+  words::ChunkReader reader(segments);
   const auto state = State::of(shape.slice(0, 0));
   state->key_kinds = std::move(key_kinds);
   dynamic_cast<SegmentFields&>(*segments).fetch_only(state->used_fields);
@@ -133,12 +134,12 @@ TableScan* TableScan::open(vm::ChunkSource* segments, const vm::ColumnTable& sha
 TableScan* TableScan::open_names(const vm::ColumnTable& table, bool can_be_split) {
   const auto state = State::of(table);
   state->gives_names = true;
-  return new TableScan(
-      ChunkReader(new RowRangeSource(table.columns.size(), table.row_count * table.columns.size(), can_be_split)),
-      state);
+  return new TableScan(words::ChunkReader(new RowRangeSource(table.columns.size(),
+                                                             table.row_count * table.columns.size(), can_be_split)),
+                       state);
 }
 
-SharedState TableScan::decode_state(std::string_view bytes) {
+words::SharedState TableScan::decode_state(std::string_view bytes) {
   const auto state = std::make_shared<State>();
   bytes.remove_prefix(1);
   if (!codec::read(bytes, state->used_fields) || !codec::read(bytes, state->key_kinds)) return nullptr;
@@ -151,9 +152,9 @@ SharedState TableScan::decode_state(std::string_view bytes) {
 // A typed loop takes all rows to have one type.
 bool TableScan::has_blocks() const { return has_single_rows() && !table_.has_variants(); }
 bool TableScan::has_single_rows() const { return state_->borders.empty() && !state_->gives_names; }
-SharedState TableScan::state() const { return state_; }
+words::SharedState TableScan::state() const { return state_; }
 
-ReadCounts TableScan::counts() const {
+words::ReadCounts TableScan::counts() const {
   return {.kinds_have_changed = has_single_rows() && std::ranges::any_of(state_->used_fields, [&](std::uint32_t field) {
                                   return state_->key_kinds[field] == loosely_equal_keys;
                                 })};
@@ -225,7 +226,7 @@ NativeStatus TableScan::next(NativeCall& call) {
                                     : table_.make_list(call.heap, borders[first_], borders[next_] - borders[first_]));
 }
 
-NativeStatus TableScan::next_block(NativeCall& call, ColumnBlock*& block) {
+NativeStatus TableScan::next_block(NativeCall& call, words::ColumnBlock*& block) {
   const NativeStatus status = take_rows(call, vm::table_block_rows);
   block = row_count() > 0 ? this : nullptr;
   return status;
@@ -238,15 +239,15 @@ const types::Type* TableScan::row_type() const {
 
 // The number of codes is rounded, so that similar tables share a typed loop. Each segment has its own codes,
 // so a loop could not remember anything by those.
-ColumnGuess TableScan::guess(std::size_t field) const {
+words::ColumnGuess TableScan::guess(std::size_t field) const {
   const vm::TableColumn& column = table_.columns[field];
-  ColumnGuess found = guess_of_store(*column.values);
+  words::ColumnGuess found = guess_of_store(*column.values);
   if (!state_->has_segments() && column.repeats_in(table_.row_count) && column.values->size() <= vm::coded_values_max)
     found.code_count = std::bit_ceil(column.values->size() + 1);
   return found;
 }
 
-void TableScan::write_words(std::size_t field, ColumnGuess wanted, Slot* to) const {
+void TableScan::write_words(std::size_t field, words::ColumnGuess wanted, Slot* to) const {
   const vm::TableColumn& column = table_.columns[field];
   const vm::CellStore& store = *column.values;
   const auto is_as_wanted = [&](CellForm form) { return has_wanted_word(form, wanted); };
@@ -285,4 +286,4 @@ bool TableScan::is_small(std::size_t field, std::size_t row) const {
   return cell.text.size() + cell.note.size() <= small_text_bytes;
 }
 
-}  // namespace m31::words
+}  // namespace m31::formats

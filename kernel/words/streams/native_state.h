@@ -16,12 +16,17 @@
 #include "kernel/vm/native.h"
 #include "kernel/words/streams/text_stream.h"
 
-namespace m31::words {
+namespace m31 {
 
+// The native functions in words, formats and dataflow all use these.
 using vm::done;
 using vm::NativeCall;
 using vm::NativeStatus;
 using vm::Slot;
+
+}  // namespace m31
+
+namespace m31::words {
 
 inline constexpr std::size_t quantum_bytes = 32 << 10;
 inline constexpr std::size_t quantum_items = 2048;

@@ -126,7 +126,7 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
     }
     for (State state{}; sample_ && (state = sample_->poll(fibril)) != State::end && state != State::failed;) {
       if (state != State::ready) return state;
-      pruning_->add_columns(words::SurveyedFile::of(sample_->take().view()).columns);
+      pruning_->add_columns(formats::SurveyedFile::of(sample_->take().view()).columns);
     }
     sample_.reset();
     if (const State state = check_skipped_files(fibril); state != State::end) return state;
@@ -213,7 +213,7 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
       if (state == State::wait || state == State::again) return state;
       if (state == State::end) break;
       if (state == State::ready) {
-        const auto file = words::SurveyedFile::of(footers_->take().view());
+        const auto file = formats::SurveyedFile::of(footers_->take().view());
         if (file.path.empty()) continue;
         pruning_->add_skipped_columns(file.columns);
       } else {

@@ -22,7 +22,7 @@ struct PartPermit {
   };
   struct Upload {  // The proof has the ETags of the pieces that were put to the first of these signed URLs.
     std::vector<std::string> urls;  // There are none if the requests need a header that may be secret.
-    UrlTerms terms;                 // They can be large, so they are sent once for all parts, in a words::WritingJob.
+    UrlTerms terms;                 // They can be large, so they are sent once for all parts, in a formats::WritingJob.
     auto fields() { return std::tie(urls); }
   };
   using Place = std::variant<Folder, Store, Upload>;

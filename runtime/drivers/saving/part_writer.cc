@@ -11,7 +11,7 @@
 namespace m31::runtime {
 namespace {
 
-using words::SaveFormat;
+using formats::SaveFormat;
 
 constexpr std::size_t key_folders_max = 10'000;
 // So many files are complete before the first of them is published. A full disk then usually changes none.
@@ -29,7 +29,7 @@ void write_rows(DraftFile& file, SaveFormat format, std::string_view rows) {
   file.write(rows.substr(is_first_item ? 1 : 0));
 }
 
-void begin_text(DraftFile& file, const words::SavedPart& part) {
+void begin_text(DraftFile& file, const formats::SavedPart& part) {
   file.write(part.format == SaveFormat::json ? "[" : part.header);
 }
 
@@ -39,8 +39,8 @@ void end_text(DraftFile& file, SaveFormat format) {
 }
 
 // Returns a function that writes rows with a cell for each column of `last`.
-DraftFile::Use widening_writer(const SaveContext& context, DraftFile& file, const words::SavedPart& last) {
-  auto widener = std::make_shared<words::RowWidener>(words::table_form_of(last.format), last.columns.size());
+DraftFile::Use widening_writer(const SaveContext& context, DraftFile& file, const formats::SavedPart& last) {
+  auto widener = std::make_shared<formats::RowWidener>(formats::table_form_of(last.format), last.columns.size());
   return [&context, &file, widener](std::string_view rows) {
     for (constexpr std::size_t step_bytes = 16 << 10; !rows.empty();
          rows.remove_prefix(std::min(rows.size(), step_bytes))) {
@@ -57,7 +57,7 @@ std::unique_ptr<DraftFile> PartWriter::new_draft(const std::string& path, bool i
   Fd file;
   context_.block([&] { file = target_->open_draft(); });
   return std::make_unique<DraftFile>(context_, std::move(file), path,
-                                     is_final ? words::FileKind::of(path).compression : data::FileCompression::none);
+                                     is_final ? formats::FileKind::of(path).compression : data::FileCompression::none);
 }
 
 void PartWriter::begin() {
@@ -69,8 +69,8 @@ void PartWriter::begin() {
   if (!is_spooled_) begin_text(*draft_, last_);
 }
 
-void PartWriter::add(words::SavedPart part) {
-  const std::vector<words::SavedPart::Section> sections = std::exchange(part.sections, {});
+void PartWriter::add(formats::SavedPart part) {
+  const std::vector<formats::SavedPart::Section> sections = std::exchange(part.sections, {});
   last_ = std::move(part);
   if (!draft_) begin();
   if (parquet_) parquet_->check_start();
@@ -116,7 +116,7 @@ std::unique_ptr<DraftFile> PartWriter::from_spool(const std::string& path, const
   };
   if (last_.header != first_header_) write = widening_writer(context_, *file, last_);
   if (parquet_)
-    parquet_->begin(words::parquet_table(last_.columns, last_.types), *file);
+    parquet_->begin(formats::parquet_table(last_.columns, last_.types), *file);
   else
     begin_text(*file, last_);
   for (const Extent& extent : extents) draft_->read(extent.offset, extent.size, write);

@@ -23,8 +23,8 @@ class PartWriter {
   PartWriter(const SaveContext& context, std::shared_ptr<SaveTarget> target, ShDriver& programs)
       : context_(context), target_(std::move(target)), programs_(programs) {}
 
-  void add(words::SavedPart part);
-  // These require that a part was added. See words::PartsElsewhere for their values.
+  void add(formats::SavedPart part);
+  // These require that a part was added. See formats::PartsElsewhere for their values.
   std::uint64_t bytes_per_part_elsewhere();
   std::vector<std::string> permit(const std::vector<std::uint64_t>& sizes, std::string& terms);
   void finish(const std::vector<std::string>& written_elsewhere);
@@ -50,7 +50,7 @@ class PartWriter {
   const SaveContext& context_;
   const std::shared_ptr<SaveTarget> target_;
   ShDriver& programs_;
-  words::SavedPart last_;  // It has no sections.
+  formats::SavedPart last_;  // It has no sections.
   std::string first_header_;
   bool is_spooled_ = false;
   std::unique_ptr<DraftFile> draft_;                       // This is the spool or the only file.

@@ -38,7 +38,7 @@ struct SaveJob::Mailbox {
   }
 
   static void add_encoded(PartWriter& writer, std::string_view bytes) {
-    writer.add(codec::decode<words::SavedPart>(bytes).value_or(words::SavedPart()));
+    writer.add(codec::decode<formats::SavedPart>(bytes).value_or(formats::SavedPart()));
   }
 
   void write_logged_parts(const SaveContext& context, PartWriter& writer) const {

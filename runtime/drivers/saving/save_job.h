@@ -14,7 +14,7 @@ namespace m31::runtime {
 // With the last of these, the job also makes the permits of its plan.
 enum SaveStep : std::uint8_t { check_target, add_part, add_last_part, add_and_permit };
 
-class SaveJob final : public words::PartsElsewhere, public LoggedParts {
+class SaveJob final : public formats::PartsElsewhere, public LoggedParts {
  public:
   struct Means {
     IoThread& io;
@@ -27,7 +27,7 @@ class SaveJob final : public words::PartsElsewhere, public LoggedParts {
   explicit SaveJob(Means means, LoggedParts earlier = {});  // It first writes the parts that are in the log.
   ~SaveJob() override;
 
-  // `part` is an encoded words::SavedPart. The answer comes once the job has begun with it, so that the program can
+  // `part` is an encoded formats::SavedPart. The answer comes once the job has begun with it, so that the program can
   // make the next one meanwhile. For the last part it comes when the files are there. REQUIRES: all earlier calls were
   // answered.
   void add(data::Text part, SaveStep step, Answer answer);

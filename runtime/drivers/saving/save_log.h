@@ -47,7 +47,7 @@ struct LoggedParts {
 };
 
 // A restored fibril holds this in place of its unfinished save, until it writes the next part.
-struct InterruptedSave final : words::PartsElsewhere, LoggedParts {
+struct InterruptedSave final : formats::PartsElsewhere, LoggedParts {
   explicit InterruptedSave(LoggedParts parts) : LoggedParts(std::move(parts)) {}
 };
 

@@ -9,7 +9,7 @@
 
 namespace m31::runtime {
 
-class MappedProgram final : public words::BlockProgram {
+class MappedProgram final : public dataflow::BlockProgram {
  public:
   static constexpr std::string_view warning_prefix = "warning: sh.map: ";
 

@@ -38,14 +38,14 @@ BatchedReply as_batches(const Reply& reply, const types::Type* item, std::uint64
   std::string encoded;
   for (const data::Datum& each : list.items) data::encode(item, each, encoded);
   for (std::string_view rest = encoded; !rest.empty();)
-    if (!words::skip_record(item, rest))
+    if (!formats::skip_record(item, rest))
       return std::unexpected(Failure{ErrorKind::limit_exceeded, "a version of this record is nested too deeply"});
   const std::string_view bodies = is_compact ? list.text.view() : encoded;
   const std::uint64_t count = is_compact ? static_cast<std::uint64_t>(list.integer) : list.items.size();
   const bool is_boxed = item->kind == types::TypeKind::any;
   return PageOfBatches{
-      words::cut_into_batches(is_boxed ? list.type : item, is_boxed, count, bodies,
-                              std::max<std::uint64_t>((earlier_records + count) / batches_of_records_so_far, 1)),
+      formats::cut_into_batches(is_boxed ? list.type : item, is_boxed, count, bodies,
+                                std::max<std::uint64_t>((earlier_records + count) / batches_of_records_so_far, 1)),
       count, bodies.size(), std::string(reply->items[1].text.view())};
 }
 
@@ -69,21 +69,21 @@ RecordPages::RecordPages(Driver& fs, Call question, std::shared_ptr<Flow> flow, 
 
 RecordPages::~RecordPages() { flow_->has_ended.store(true, std::memory_order_relaxed); }
 
-words::RecordReader* RecordPages::open(Driver& fs, Call question, std::shared_ptr<Flow> flow, MakeWake make_wake,
-                                       Refusal refusal, Position position) {
+formats::RecordReader* RecordPages::open(Driver& fs, Call question, std::shared_ptr<Flow> flow, MakeWake make_wake,
+                                         Refusal refusal, Position position) {
   auto* const pages =
       new RecordPages(fs, std::move(question), std::move(flow), std::move(make_wake), std::move(position));
   pages->ask(refusal, "fs");
   words::ChunkReader reader(pages);
-  return new words::RecordReader(std::move(reader));
+  return new formats::RecordReader(std::move(reader));
 }
 
 const RecordPages* RecordPages::behind(vm::HostObject& stream) {
-  auto* const reader = dynamic_cast<words::RecordReader*>(&stream);
+  auto* const reader = dynamic_cast<formats::RecordReader*>(&stream);
   return reader ? dynamic_cast<const RecordPages*>(&reader->texts().source()) : nullptr;
 }
 
-auto RecordPages::position_of(const words::RecordReader& reader) const -> Position {
+auto RecordPages::position_of(const formats::RecordReader& reader) const -> Position {
   Position position{{}, from_, is_last_};
   if (std::string rest = reader.rest_of_batch(); !rest.empty()) position.batches.push_back(std::move(rest));
   position.batches.insert(position.batches.end(), batches_.begin(), batches_.end());
@@ -154,7 +154,7 @@ auto RecordPages::next_batch(vm::Fibril& fibril, bool may_wait) -> State {
 }
 
 data::Text RecordPages::take() {
-  const auto batch = codec::decode<words::RecordBatch>(batches_.front());
+  const auto batch = codec::decode<formats::RecordBatch>(batches_.front());
   flow_->done.fetch_add(batch ? batch->count : 0, std::memory_order_relaxed);
   data::Buffer* const bytes = data::Buffer::adopt(std::move(batches_.front()));
   batches_.pop_front();

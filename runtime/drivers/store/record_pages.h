@@ -33,11 +33,11 @@ class RecordPages final : public words::CountedSource<FlowSource> {
   };
   // Returns the stream, with one count. `question` is an fs.page or fs.versions without its last argument, and its
   // result type is a list of the items. The driver has to outlive the stream.
-  static words::RecordReader* open(Driver& fs, Call question, std::shared_ptr<Flow> flow, MakeWake make_wake,
-                                   Refusal refusal, Position position);
+  static formats::RecordReader* open(Driver& fs, Call question, std::shared_ptr<Flow> flow, MakeWake make_wake,
+                                     Refusal refusal, Position position);
   // Returns the source of such a stream. Returns null for any other object, and once mappers may read the stream.
   static const RecordPages* behind(vm::HostObject& stream);
-  Position position_of(const words::RecordReader& reader) const;
+  Position position_of(const formats::RecordReader& reader) const;
   const Call& question() const { return question_; }
 
   State poll(vm::Fibril& fibril) override { return next_batch(fibril, true); }

@@ -14,7 +14,7 @@
 
 namespace m31::runtime::depot {
 
-using namespace words::depot;
+using namespace dataflow::depot;
 
 inline constexpr std::size_t message_bytes_max = std::size_t{640} << 20;
 inline constexpr std::chrono::milliseconds heartbeat{250}, longest_silence_of_peer{4'000};
@@ -28,7 +28,7 @@ void pass_inlets(std::span<const Fd> inlets, std::map<int, int>& descriptors);
 
 struct InletRequest {
   enum class Kind : std::uint8_t {
-    parcel,        // It gets an optional words::Receipt.
+    parcel,        // It gets an optional dataflow::Receipt.
     lookup,        // It gets a Found.
     stored_range,  // See member_store.h.
     last = stored_range
@@ -73,8 +73,8 @@ struct Cursor {
 
 struct Fetch {
   StageId stage = 0;
-  words::LotId lot = 0;
-  words::KeySpan keys;
+  dataflow::LotId lot = 0;
+  dataflow::KeySpan keys;
   KeyBounds bounds;
   Cursor from;
   auto fields() { return std::tie(stage, lot, keys, bounds, from); }

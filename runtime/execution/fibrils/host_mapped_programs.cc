@@ -47,9 +47,9 @@ vm::HostStatus map_through_program(vm::HostCall& call, std::shared_ptr<Sandbox> 
     options,
     jail
   };
-  const words::BlockShape shape{call.args[block], call.args[lines], call.args[header],
-                                std::string(vm::text_of(call.args[prefix])),
-                                std::string(vm::text_of(call.args[marker]))};
+  const dataflow::BlockShape shape{call.args[block], call.args[lines], call.args[header],
+                                   std::string(vm::text_of(call.args[prefix])),
+                                   std::string(vm::text_of(call.args[marker]))};
   if (shape.marker.contains('\n') || (!shape.marker.empty() && shape.lines_per_record != 1))
     return call.raise(ErrorKind::value_error,
                       "sh.map: `marker` is the beginning of one line, and cannot be combined with `lines`");
@@ -68,7 +68,7 @@ vm::HostStatus map_through_program(vm::HostCall& call, std::shared_ptr<Sandbox> 
   if (!given) return call.raise(given.error().kind, given.error().message);
 
   Node& node = node_of(record_of(call.fibril));
-  words::BlockProgram::Settings settings{shape, static_cast<unsigned>(call.args[jobs])};
+  dataflow::BlockProgram::Settings settings{shape, static_cast<unsigned>(call.args[jobs])};
   settings.may_leave = node.constellation() && settings.copies == 0 && lets_programs_leave(sandbox.get()) &&
                        given->secret_labels.empty();
   settings.may_run_twice = call.args[jail] != 0;
@@ -88,12 +88,12 @@ vm::HostStatus map_through_program(vm::HostCall& call, std::shared_ptr<Sandbox> 
   std::vector<std::string> paths(vm::list_count(call.args[reads]));
   for (std::size_t i = 0; i < paths.size(); ++i) paths[i] = vm::text_of(vm::list_at(call.args[reads], i));
   if (const auto packed = program->pack(paths); !packed) return call.raise(packed.error().kind, packed.error().message);
-  auto* const output = new words::MappedOutput(program, words::BlockSource::of(*stream, shape));
+  auto* const output = new dataflow::MappedOutput(program, dataflow::BlockSource::of(*stream, shape));
   if (settings.may_leave) {
     // These agents are only sent blocks, so they need not know about any file.
     const words::Counted<FlowSource> no_files(make_files_source(node.io(), {}, nullptr));
     if (auto agents = call.fibril.host->mapper_proxies(call.fibril, *no_files))
-      output->use_agents(std::move(agents), codec::encode(words::SentJob{.program = program->encoded()}));
+      output->use_agents(std::move(agents), codec::encode(dataflow::SentJob{.program = program->encoded()}));
   }
   return call.answer(vm::make_stream_over(vm::heap_of(call.fibril), call.args[input], output));
 }

@@ -17,7 +17,7 @@ namespace {
 // Returns why a fibril that is waiting could not leave afterwards, or "".
 std::string_view why_immobile(FibrilRecord& fibril) {
   if (vm::holds_stream(*fibril.vm) && !vm::is_reading_stream(*fibril.vm) &&
-      vm::StreamsSetAside(*fibril.vm, words::is_savable_stream).leaves_stream())
+      vm::StreamsSetAside(*fibril.vm, dataflow::is_savable_stream).leaves_stream())
     return describe(TurnEnd::holds_stream);
   return vm::used_bytes(*fibril.vm) > movable_heap_bytes_max ? describe(TurnEnd::too_large) : "";
 }

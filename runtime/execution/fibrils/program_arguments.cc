@@ -46,11 +46,11 @@ std::expected<std::string, Failure> value_of_variable(const vm::HostCall& call, 
 std::expected<void, Failure> read_variables(const vm::HostCall& call, vm::Held env, ProgramOptions& options) {
   if (env.type->kind == types::TypeKind::none) return {};
   const bool is_empty_map = env.type->kind == types::TypeKind::map && vm::entries_of(env.value).empty();
-  if (!is_empty_map && !words::has_named_fields(env))
+  if (!is_empty_map && !formats::has_named_fields(env))
     return wrong_option("`env:` takes a record or a Map, such as {LC_ALL: \"C\"}, and not " + types::show(env.type));
   std::expected<void, Failure> result;
   std::size_t total_bytes = 0;
-  words::each_field(env, [&](std::string_view name, vm::Held declared) {
+  formats::each_field(env, [&](std::string_view name, vm::Held declared) {
     if (result && !is_variable_name(name)) result = wrong_option(about_variable_name(name));
     if (result && total_bytes > variables_bytes_max)
       result =

@@ -20,7 +20,7 @@ std::string unread_mark(std::string_view variable) { return "<unread> " + std::s
 std::string read_mark(std::string_view variable) { return "<read> " + std::string(variable); }
 
 // It describes a source by remembering it, so it serves for one stream.
-class SameInput final : public words::StreamOrigins {
+class SameInput final : public dataflow::StreamOrigins {
  public:
   SameInput(SessionState& session, Sandbox* sandbox) : session_(session), sandbox_(sandbox) {}
 
@@ -55,7 +55,7 @@ vm::Slot independent_copy(vm::Fibril& root, vm::Slot stream, SessionState& sessi
     const auto role = static_cast<vm::HandleRole>(held.role());
     if (role != vm::HandleRole::stream) return role == vm::HandleRole::receiver ? nullptr : &held;
     const auto [reader, is_new] = readers.try_emplace(&held);
-    if (SameInput input(session, sandbox); is_new) reader->second = words::copy_of_unread_stream(held, input);
+    if (SameInput input(session, sandbox); is_new) reader->second = dataflow::copy_of_unread_stream(held, input);
     return reader->second.get();
   });
   return can_restart ? vm::copy_unfrozen(vm::heap_of(root), copy) : 0;

@@ -18,9 +18,9 @@ std::string key_of_error(vm::Fibril& trapped, const std::string& what) {
 }  // namespace
 
 void note_failed_row(FibrilRecord& failed) try {
-  if (!failed.cell || vm::is_killed(*failed.vm) || words::about_last_row(*failed.vm, {}).empty()) return;
+  if (!failed.cell || vm::is_killed(*failed.vm) || formats::about_last_row(*failed.vm, {}).empty()) return;
   const std::string what = headline(vm::error_datum(*failed.vm)), key = key_of_error(*failed.vm, what);
-  const std::string line = words::about_last_row(*failed.vm, what);
+  const std::string line = formats::about_last_row(*failed.vm, what);
   // If two fibrils have the same error in different rows, it is not known which of them is reported.
   const auto [earlier_key, earlier_line] = failed.cell->failed_row.get();
   failed.cell->failed_row.set({key, key == earlier_key && line != earlier_line ? "" : line});
@@ -29,7 +29,7 @@ void note_failed_row(FibrilRecord& failed) try {
 }
 
 std::string about_failed_row(const FibrilRecord& root, const std::string& what) {
-  if (std::string own = words::about_last_row(*root.vm, what); !own.empty()) return own;
+  if (std::string own = formats::about_last_row(*root.vm, what); !own.empty()) return own;
   const auto [key, line] = root.cell->failed_row.get();
   return key == key_of_error(*root.vm, what) ? line : "";
 }

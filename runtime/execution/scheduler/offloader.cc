@@ -233,7 +233,7 @@ bool Offloader::leave(FibrilRecord& fibril, const Reservation& slot) {
   // While the state is written, another thread may take over the processor and change the fibril's wishes.
   const bool leaves_streams = is_sent_away(fibril);
   const TurnEnd written = convert_state(fibril, [&] {
-    const vm::StreamsSetAside streams(*fibril.vm, words::is_savable_stream, leaves_streams && !group);
+    const vm::StreamsSetAside streams(*fibril.vm, dataflow::is_savable_stream, leaves_streams && !group);
     record.has_left_streams = order.has_distant_streams = !streams.empty();
     if (order.has_parent && !group) record.handles = {&fibril.out->sender_end, &fibril.in->receiver_end};
     const auto done = group ? group->write(record.handles, order) : write_state(*fibril.vm, record.handles, order);

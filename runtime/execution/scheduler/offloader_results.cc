@@ -126,7 +126,7 @@ TurnEnd Offloader::apply(FibrilRecord& fibril, const TurnResult& result, WorkerI
   std::unique_ptr<WriteBuffer> writes;
   std::string problem;
   const TurnEnd end = convert_state(fibril, [&] {
-    vm::StreamsSetAside streams(*fibril.vm, words::is_savable_stream, extra.offload->has_left_streams);
+    vm::StreamsSetAside streams(*fibril.vm, dataflow::is_savable_stream, extra.offload->has_left_streams);
     vm::Reach earlier(*fibril.vm, fibril.out ? &fibril.out->sender_end : nullptr,
                       fibril.in ? &fibril.in->receiver_end : nullptr);
     const auto state = read_state(result, extra.offload->handles, *fibril.part->session->code, earlier);

@@ -129,7 +129,7 @@ std::optional<std::string> HostStreams::save_records(vm::HostObject& stream) {
   const Call& question = pages->question();
   return codec::encode(SavedRecords{question.operation, encode_value(data::Datum::of_items(question.args)),
                                     question.types, question.result_type, question.view, question.fibril,
-                                    pages->position_of(static_cast<const words::RecordReader&>(stream))});
+                                    pages->position_of(static_cast<const formats::RecordReader&>(stream))});
 }
 
 words::Counted<vm::HostObject> HostStreams::restore_records(std::string_view bytes) {

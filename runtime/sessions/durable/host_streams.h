@@ -9,7 +9,7 @@ namespace m31::runtime {
 class Sandbox;
 struct SessionState;
 
-class HostStreams final : public words::StreamOrigins {
+class HostStreams final : public dataflow::StreamOrigins {
  public:
   // Local files are only reopened on the same machine.
   HostStreams(SessionState& session, std::uint64_t machine) : session_(session), machine_(machine) {}

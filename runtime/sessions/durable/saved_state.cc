@@ -100,15 +100,15 @@ std::optional<SavedHandle> StateWriter::write_handle(vm::HostObject& object, boo
     return SavedHandle{HandleKind::resident, resident->identity(), resident->node()};
   if (auto call = save_remote_call(object))
     return SavedHandle{HandleKind::remote_call, call->is_of_resident, std::move(call->node)};
-  if (const auto* const saver = dynamic_cast<words::Saver*>(&object); saver && !saver->exchanged)
+  if (const auto* const saver = dynamic_cast<formats::Saver*>(&object); saver && !saver->exchanged)
     return SavedHandle{HandleKind::saver, 0, saver->encode()};
   if (const auto* const parts = dynamic_cast<LoggedParts*>(&object); parts && (parts->log || parts->is_over))
     return SavedHandle{HandleKind::save_log, parts->logged_bytes, parts->log ? parts->log->path().filename() : ""};
-  if (const auto* const partitioner = dynamic_cast<words::Partitioner*>(&object))
+  if (const auto* const partitioner = dynamic_cast<dataflow::Partitioner*>(&object))
     return partitioner->encode().transform([](const auto& bytes) {
       return SavedHandle{HandleKind::partitioner, 0, bytes};
     });
-  auto stream = words::save_stream(object, streams_);
+  auto stream = dataflow::save_stream(object, streams_);
   if (!stream) return std::nullopt;
   is_exact = is_exact && stream->is_exact;
   return SavedHandle{HandleKind::stream, 0, std::move(stream->bytes)};
@@ -247,21 +247,21 @@ words::Counted<vm::HostObject> StateReader::read_handle(const SavedHandle& handl
     case HandleKind::error:
       return read_error(handle.bytes, on);
     case HandleKind::stream:
-      return words::restore_stream(handle.bytes, streams_);
+      return dataflow::restore_stream(handle.bytes, streams_);
     case HandleKind::secret:
       return read_secret(handle);
     case HandleKind::resident:
     case HandleKind::remote_call:
       return read_resident(handle);
     case HandleKind::saver:
-      return words::Saver::decode(handle.bytes);
+      return formats::Saver::decode(handle.bytes);
     case HandleKind::save_log: {
       const bool is_over = handle.bytes.empty();
       return words::Counted<vm::HostObject>(
           new InterruptedSave({is_over ? nullptr : logs_.named(handle.bytes), handle.id, is_over}));
     }
     case HandleKind::partitioner:
-      return words::Partitioner::decode(handle.bytes);
+      return dataflow::Partitioner::decode(handle.bytes);
     case HandleKind::records:
       break;
   }

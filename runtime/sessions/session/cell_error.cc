@@ -40,7 +40,7 @@ std::string about_failed_item(const FibrilRecord& root, std::string_view what) {
 // The user of an attached session may be thinking of the files of another machine.
 std::string about_missing_file(const FibrilRecord& root, Node& node, std::string_view what) {
   const bool is_missing =
-      what.starts_with(name_of(ErrorKind::not_found)) && words::failed_operation(*root.vm).starts_with("host.");
+      what.starts_with(name_of(ErrorKind::not_found)) && formats::failed_operation(*root.vm).starts_with("host.");
   if (!is_missing || node.options().name.empty()) return {};
   return "  this session runs on " + machine_name() + ", and looks for files there, in " +
          words::escape_controls(working_folder().value_or(".")) + "\n";

@@ -56,9 +56,9 @@ assist::KnownColumns columns_of_files(const std::string& pattern, std::string_vi
   const auto paths =
       pattern.contains("**") ? std::vector<std::string>() : list_files(pattern).value_or(std::vector<std::string>());
   if (std::error_code ignored; paths.empty() || !std::filesystem::is_regular_file(paths[0], ignored)) return {};
-  std::string block(words::form_bytes_max, '\0');
+  std::string block(formats::form_bytes_max, '\0');
   block.resize(std::ifstream(paths[0]).read(block.data(), block.size()).gcount());
-  if (block.size() == words::form_bytes_max && block.contains('\n')) block.resize(block.rfind('\n') + 1);
+  if (block.size() == formats::form_bytes_max && block.contains('\n')) block.resize(block.rfind('\n') + 1);
   assist::KnownColumns columns = assist::columns_in_text(block, reader);
   columns.are_all &= paths.size() == 1;
   return columns;

@@ -44,7 +44,7 @@ const Sandbox* sandbox_in(const vm::KeptValue& value) {
 std::string source_of_variable(vm::Fibril& root, std::string_view name) try {
   const bool is_wanted = vm::status_of(root) == vm::RunStatus::done &&
                          vm::global_type(root, name)->kind == types::TypeKind::stream && vm::get_global(root, name);
-  return is_wanted ? words::source_text_of(vm::heap_of(root), vm::get_global(root, name)) : "";
+  return is_wanted ? dataflow::source_text_of(vm::heap_of(root), vm::get_global(root, name)) : "";
 } catch (const std::exception&) {
   return "";
 }

@@ -160,7 +160,7 @@ ParseResult check_last_rows(const Sheet& sheet, std::size_t head) {
     has_gap = has_gap || filled_cells(sheet.rows[last]) == 0;
   const auto has_sum = [&](std::size_t row) { return std::ranges::any_of(sheet.rows[row], &SheetCell::is_sum); };
   for (const std::size_t row : {last, sheet.rows.size() - 1})
-    if (words::is_total(first_text(sheet, sheet.rows[row]), {.separator = '\n'}) ||
+    if (formats::is_total(first_text(sheet, sheet.rows[row]), {.separator = '\n'}) ||
         (row > head + 1 && has_sum(row) && !has_sum(head + 1)))
       return refuse_from(row, "totals");
   return has_gap && !first_text(sheet, sheet.rows.back()).empty() ? refuse_from(last + 1, "notes") : ParseResult();

@@ -142,10 +142,10 @@ TEST_CASE("Each order of keys is total") {
 TEST_CASE("The bytes of a key sort as the key does") {
   Keys keys;
   keys.add_all();
-  words::KeyBytes writer;
+  dataflow::KeyBytes writer;
   for (const KeyOrder order : orders)
     keys.check_pairs([&](Slot a, Slot b) {
-      words::RecordBytes x, y;
+      dataflow::RecordBytes x, y;
       writer.append({any_key(), a}, x, order);
       writer.append({any_key(), b}, y, order);
       const int sign = sign_of(a, b, order);
@@ -164,7 +164,7 @@ TEST_CASE("The radix sort has the order of keys with gaps") {
     std::vector<std::uint32_t> expected(pairs.size());
     std::iota(expected.begin(), expected.end(), 0);
     std::ranges::stable_sort(expected, [&](auto a, auto b) { return sign_of(pairs[a], pairs[b], order) < 0; });
-    CHECK(words::radix_order(any_key(), pairs, order) == expected);
+    CHECK(dataflow::radix_order(any_key(), pairs, order) == expected);
   }
 }
 
@@ -172,11 +172,11 @@ TEST_CASE("Equal keys have equal hashes in maps, key tables and joins") {
   Keys keys;
   keys.add_all();
   keys.check_pairs([](Slot a, Slot b) {
-    words::PackedKey x, y;
+    dataflow::PackedKey x, y;
     x.pack_any(a);
     y.pack_any(b);
     return !is_same(a, b) || (vm::hash_value(any_key(), a) == vm::hash_value(any_key(), b) && x.hash() == y.hash() &&
-                              words::hash_of_join_key(a) == words::hash_of_join_key(b));
+                              dataflow::hash_of_join_key(a) == dataflow::hash_of_join_key(b));
   });
 }
 
@@ -195,7 +195,7 @@ TEST_CASE("Once a join knows of labels, matching is transitive over both tables"
   keys.add_labels();
   keys.add_cells(data::KindOfColumn::Of::number, {"", "3.1", "3.10", "3.100", "1", "1.0"});
   keys.add_pairs(200, false);
-  keys.check_transitive([](Slot a, Slot b) { return words::do_keys_match(a, b, {.spelt = 0b11}); });
+  keys.check_transitive([](Slot a, Slot b) { return dataflow::do_keys_match(a, b, {.spelt = 0b11}); });
 }
 
 }  // namespace m31::test::keys

@@ -7,10 +7,10 @@
 namespace m31::runtime::depot {
 namespace {
 
-using words::BlockStore;
-using words::Divider;
-using words::KeyedRecord;
-using words::Partition;
+using dataflow::BlockStore;
+using dataflow::Divider;
+using dataflow::KeyedRecord;
+using dataflow::Partition;
 
 constexpr std::size_t reduced_partition_bytes = std::size_t{96} << 10;
 constexpr unsigned bucket_shift = KeyedRecord::hash_bits - Divider::first_bits;
@@ -21,8 +21,8 @@ std::vector<Partition> divided(BlockStore& store, Partition whole, unsigned bits
   return divider.finish();
 }
 
-std::string records_within(std::string_view block, words::KeySpan hashes) {
-  words::RecordBytes kept;
+std::string records_within(std::string_view block, dataflow::KeySpan hashes) {
+  dataflow::RecordBytes kept;
   for (KeyedRecord record; record.take_from(block);)
     if (record.hash >= hashes.from && record.hash < hashes.to) record.append_to(kept);
   return std::string(kept.view());
@@ -32,12 +32,12 @@ class GroupLot final : public Lot {
  public:
   explicit GroupLot(BlockStore& store) : store_(store), divider_(store, {}, Divider::first_bits) {}
 
-  void add(words::ParcelNumber number, BlockStore& store, Run blocks) override {
+  void add(dataflow::ParcelNumber number, BlockStore& store, Run blocks) override {
     const std::string bytes = take_run(store, std::move(blocks));
     std::string_view parcel = bytes;
     KeyedRecord record;
     for (std::uint64_t position = number << index_bits; !parcel.empty(); divider_.add(record)) {
-      if (!record.take_from(parcel)) throw words::ScratchFailure{"a mapper returned groups that cannot be decoded"};
+      if (!record.take_from(parcel)) throw dataflow::ScratchFailure{"a mapper returned groups that cannot be decoded"};
       record.position = position++;
       ++record_count;
     }
@@ -99,12 +99,12 @@ std::map<std::uint64_t, std::vector<Partition>> buckets_of(const BlockStore& sto
 void merge_bucket(BlockStore& store, std::vector<Partition>& runs, const std::function<void(std::string_view)>& visit) {
   std::vector<const Partition*> all(runs.size());
   std::ranges::transform(runs, all.begin(), [](const Partition& run) { return &run; });
-  words::PartitionReader reader(store, all);
+  dataflow::PartitionReader reader(store, all);
   for (std::string_view block = reader.next_block(); !block.empty(); block = reader.next_block()) visit(block);
   for (Partition& run : runs) discard_run(store, std::move(run.blocks));
 }
 
-words::HashPrefix common_prefix(std::uint64_t bucket, words::KeySpan hashes) {
+dataflow::HashPrefix common_prefix(std::uint64_t bucket, dataflow::KeySpan hashes) {
   const std::uint64_t first = std::max(hashes.from, bucket << bucket_shift);
   const std::uint64_t last = std::min(hashes.to, (bucket + 1) << bucket_shift) - 1;
   const unsigned differing = std::min<unsigned>(std::bit_width(first ^ last), bucket_shift);
@@ -131,7 +131,7 @@ void each_group_block(BlockStore& store, std::vector<Run> runs, const std::funct
   for (auto& [bucket, its_runs] : buckets_of(store, std::move(runs))) merge_bucket(store, its_runs, visit);
 }
 
-void each_small_partition(BlockStore& store, std::vector<Run> runs, words::KeySpan hashes,
+void each_small_partition(BlockStore& store, std::vector<Run> runs, dataflow::KeySpan hashes,
                           const std::function<void(const Partition&)>& visit) {
   for (auto& [bucket, its_runs] : buckets_of(store, std::move(runs))) {
     Partition whole{.prefix = common_prefix(bucket, hashes)};

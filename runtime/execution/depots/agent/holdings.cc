@@ -48,16 +48,16 @@ Holdings::Holdings(vm::DepotId id, const Means& means)
       for_tasks_(file_, share_of_memory(means), lot_block_bytes),
       shards_(file_, std::min<std::size_t>(means.memory_bytes / 8, 8 * share_of_memory(means))) {}
 
-std::optional<words::Receipt> Holdings::deposit(std::string_view parcel) {
+std::optional<dataflow::Receipt> Holdings::deposit(std::string_view parcel) {
   if (!file_->has_room_for_parcel(for_parcels_.held_bytes() + parcel.size())) return std::nullopt;
   Run blocks;
   append_to_run(for_parcels_, parcel, blocks);
-  words::Receipt receipt = keep(std::move(blocks));
-  receipt.checksum = words::checksum_of_parcel(parcel);
+  dataflow::Receipt receipt = keep(std::move(blocks));
+  receipt.checksum = dataflow::checksum_of_parcel(parcel);
   return receipt;
 }
 
-words::Receipt Holdings::keep(Run parcel) {
+dataflow::Receipt Holdings::keep(Run parcel) {
   const std::uint64_t bytes = bytes_in(parcel);
   const std::lock_guard lock(mutex_);
   parcels_[++last_ticket_] = std::move(parcel);
@@ -67,7 +67,7 @@ words::Receipt Holdings::keep(Run parcel) {
 Run Holdings::withdraw(std::uint64_t ticket) {
   const std::lock_guard lock(mutex_);
   const auto found = parcels_.extract(ticket);
-  if (!found) throw words::ScratchFailure{"a mapper has named records that it has not left here"};
+  if (!found) throw dataflow::ScratchFailure{"a mapper has named records that it has not left here"};
   return std::move(found.mapped());
 }
 
@@ -78,7 +78,7 @@ std::unique_ptr<Lot> Holdings::make_lot(const Arrangement& arrangement) {
 
 void Holdings::commit(StageId stage, const Commit& order) {
   std::unique_ptr<Lot>& lot = open_[{stage, order.lot}];
-  if (open_.size() > open_lots_max) throw words::ScratchFailure{"the shell has begun too many stages"};
+  if (open_.size() > open_lots_max) throw dataflow::ScratchFailure{"the shell has begun too many stages"};
   if (!lot) lot = make_lot(order.arrangement);
   Run parcel = order.ticket == 0 ? Run() : withdraw(order.ticket);
   append_to_run(for_parcels_, order.parcel, parcel);
@@ -88,7 +88,7 @@ void Holdings::commit(StageId stage, const Commit& order) {
 
 Sealed Holdings::seal(StageId stage, const Seal& order, std::string route) {
   auto lot = open_.extract({stage, order.lot});
-  if (!lot) throw words::ScratchFailure{"the shell has named records that are not here"};
+  if (!lot) throw dataflow::ScratchFailure{"the shell has named records that are not here"};
   Sealed report{order.lot, std::move(route), lot.mapped()->seal(order), lot.mapped()->parcel_bytes,
                 lot.mapped()->record_count};
   const std::lock_guard lock(mutex_);
@@ -96,7 +96,7 @@ Sealed Holdings::seal(StageId stage, const Seal& order, std::string route) {
   return report;
 }
 
-const Lot* Holdings::sealed_lot(StageId stage, words::LotId lot) {
+const Lot* Holdings::sealed_lot(StageId stage, dataflow::LotId lot) {
   const std::lock_guard lock(mutex_);
   const auto found = sealed_.find({stage, lot});
   return found == sealed_.end() ? nullptr : found->second.get();

@@ -14,13 +14,13 @@ class Holdings {
   Holdings(vm::DepotId id, const Means& means);
 
   // ---- on any thread
-  std::optional<words::Receipt> deposit(std::string_view parcel);  // Returns nothing if there is no room.
-  std::optional<Fetched> read(const Fetch& fetch);                 // Returns nothing unless the lot is sealed.
-  std::string answer(std::string_view question);                   // Returns an empty string if it cannot.
+  std::optional<dataflow::Receipt> deposit(std::string_view parcel);  // Returns nothing if there is no room.
+  std::optional<Fetched> read(const Fetch& fetch);                    // Returns nothing unless the lot is sealed.
+  std::string answer(std::string_view question);                      // Returns an empty string if it cannot.
   Shards& shards() { return shards_; }
-  words::BlockStore& room_for_tasks() { return for_tasks_; }
-  words::BlockStore& room_for_parcels() { return for_parcels_; }
-  words::Receipt keep(Run parcel);  // A task has made it there.
+  dataflow::BlockStore& room_for_tasks() { return for_tasks_; }
+  dataflow::BlockStore& room_for_parcels() { return for_parcels_; }
+  dataflow::Receipt keep(Run parcel);  // A task has made it there.
 
   // ---- on one thread
   void commit(StageId stage, const Commit& order);
@@ -28,15 +28,15 @@ class Holdings {
 
  private:
   class LimitedFile;
-  using Lots = std::map<std::pair<StageId, words::LotId>, std::unique_ptr<Lot>>;
+  using Lots = std::map<std::pair<StageId, dataflow::LotId>, std::unique_ptr<Lot>>;
   std::unique_ptr<Lot> make_lot(const Arrangement& arrangement);
-  const Lot* sealed_lot(StageId stage, words::LotId lot);  // It may return null.
+  const Lot* sealed_lot(StageId stage, dataflow::LotId lot);  // It may return null.
   Run withdraw(std::uint64_t ticket);
 
   const vm::DepotId id_;
   const std::size_t sorted_run_bytes_;
   const std::shared_ptr<LimitedFile> file_;
-  words::BlockStore for_parcels_, for_lots_, for_tasks_;
+  dataflow::BlockStore for_parcels_, for_lots_, for_tasks_;
   Shards shards_;
   Lots open_;
   std::mutex mutex_;  // It guards the rest.

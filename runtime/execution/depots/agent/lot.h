@@ -13,17 +13,17 @@ namespace m31::runtime::depot {
 inline constexpr std::size_t fetched_bytes_max = std::size_t{1} << 20;
 
 // These are the blocks of one run that a task has fetched, or those of a parcel, which may be cut anywhere.
-using Run = std::vector<words::BlockStore::Block>;
-void append_to_run(words::BlockStore& store, std::string_view bytes, Run& run);
-std::string take_block(words::BlockStore& store, words::BlockStore::Block& block);
-void discard_run(words::BlockStore& store, Run run);
+using Run = std::vector<dataflow::BlockStore::Block>;
+void append_to_run(dataflow::BlockStore& store, std::string_view bytes, Run& run);
+std::string take_block(dataflow::BlockStore& store, dataflow::BlockStore::Block& block);
+void discard_run(dataflow::BlockStore& store, Run run);
 std::uint64_t bytes_in(const Run& run);
-std::string take_run(words::BlockStore& store, Run run);
+std::string take_run(dataflow::BlockStore& store, Run run);
 
 class Lot {
  public:
   virtual ~Lot() = default;
-  virtual void add(words::ParcelNumber number, words::BlockStore& store, Run parcel) = 0;
+  virtual void add(dataflow::ParcelNumber number, dataflow::BlockStore& store, Run parcel) = 0;
   virtual std::vector<std::string> seal(const Seal& order) = 0;            // Returns the samples of a Sealed.
   virtual Fetched read(const Fetch& fetch) const = 0;                      // REQUIRES: it is sealed. Thread: any.
   virtual std::string read_spans(const ParcelQuery&) const { return {}; }  // This has the same conditions.

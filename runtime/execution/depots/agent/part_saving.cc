@@ -52,7 +52,7 @@ std::optional<std::string> failure_of_call(const std::function<void(Answer)>& ca
 
 struct PartSaving::Work {
   std::shared_ptr<PermittedTarget> target;
-  words::RowEncoder encoder;
+  formats::RowEncoder encoder;
   words::Counted<SaveJob> job;
 
   std::optional<std::string> pass_rows_on(SaveStep step) {
@@ -61,14 +61,14 @@ struct PartSaving::Work {
 };
 
 PartSaving::PartSaving(const Means& means, const Setup& setup, std::string_view permit, std::string_view encoded_job) {
-  const auto job = codec::decode<words::WritingJob>(encoded_job).value_or(words::WritingJob());
+  const auto job = codec::decode<formats::WritingJob>(encoded_job).value_or(formats::WritingJob());
   const auto target = std::make_shared<PermittedTarget>(
       decode_part_permit(permit, job.terms),
       PermittedTarget::Rights{means.rights & may_log_in ? saving_drivers().http.get() : nullptr,
                               means.rights & may_use_store ? &member_store() : nullptr, setup.is_beside_shell});
   failure_ = failure_of_call([&](Answer answer) { SaveJob::check(means_for(target), std::move(answer)); });
   if (failure_) return;
-  if (std::optional<words::RowEncoder> decoded = words::RowEncoder::decode(job.encoder))
+  if (std::optional<formats::RowEncoder> decoded = formats::RowEncoder::decode(job.encoder))
     work_ = std::make_unique<Work>(
         Work{target, std::move(*decoded), words::Counted<SaveJob>(new SaveJob(means_for(target)))});
   else
@@ -80,7 +80,7 @@ PartSaving::~PartSaving() = default;
 void PartSaving::add(std::string_view part) {
   if (!failure_)
     failure_ =
-        words::add_encoded_rows(work_->encoder, part) ? work_->pass_rows_on(add_part) : "the rows cannot be decoded";
+        dataflow::add_encoded_rows(work_->encoder, part) ? work_->pass_rows_on(add_part) : "the rows cannot be decoded";
 }
 
 std::string PartSaving::finish() {

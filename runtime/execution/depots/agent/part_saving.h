@@ -10,7 +10,7 @@ namespace m31::runtime::depot {
 
 class PartSaving {
  public:
-  // `encoded_job` is a words::WritingJob.
+  // `encoded_job` is a formats::WritingJob.
   PartSaving(const Means& means, const Setup& setup, std::string_view permit, std::string_view encoded_job);
   ~PartSaving();
   PartSaving(const PartSaving&) = delete;

@@ -47,10 +47,11 @@ class ReducerServer {
       case ReducerOrder::Kind::job:
         reducer_.reset();
         if (std::string_view job = order.text, bundle; codec::read(job, bundle)) code_.add(bundle);
-        reducer_ = words::AgentSideReducer::make(order.text, shipping::ReceivedCode::find_in, &code_, make_json_parser);
+        reducer_ =
+            dataflow::AgentSideReducer::make(order.text, shipping::ReceivedCode::find_in, &code_, make_json_parser);
         return reducer_ && write_frame(socket_, "ready");
       case ReducerOrder::Kind::rows_job:
-        reducer_ = words::make_sorted_rows_job(order.text);
+        reducer_ = dataflow::make_sorted_rows_job(order.text);
         return reducer_ && write_frame(socket_, "ready");
       case ReducerOrder::Kind::partition:
         return reduce(order.bytes);
@@ -76,7 +77,7 @@ class ReducerServer {
   const int socket_;
   FrameReader reader_{message_bytes_max};
   shipping::ReceivedCode code_;
-  std::unique_ptr<words::DepotJob> reducer_;
+  std::unique_ptr<dataflow::DepotJob> reducer_;
   std::uint64_t unread_bytes_ = 0;
 };
 
@@ -113,9 +114,9 @@ void ReducerProcess::begin_partition(std::uint64_t bytes) {
 
 void ReducerProcess::add(std::string_view block) { write_frame(socket_.get(), block); }
 
-words::DepotJob::Output ReducerProcess::take_output() {
+dataflow::DepotJob::Output ReducerProcess::take_output() {
   order_of_reducer(socket_, {ReducerOrder::Kind::findings});
-  return codec::decode<words::DepotJob::Output>(await_answer()).value_or(words::DepotJob::Output());
+  return codec::decode<dataflow::DepotJob::Output>(await_answer()).value_or(dataflow::DepotJob::Output());
 }
 
 // A write to a process that has died is ignored, because this notices the death.

@@ -16,13 +16,13 @@ class ReducerProcess {
  public:
   explicit ReducerProcess(std::size_t memory_bytes_max) : memory_bytes_max_(memory_bytes_max) {}
 
-  // Starts the process unless it runs, and gives it this words::ReducerJob, or a fresh words::SortedRowsJob. Returns
-  // false if it cannot do that.
+  // Starts the process unless it runs, and gives it this dataflow::ReducerJob, or a fresh dataflow::SortedRowsJob.
+  // Returns false if it cannot do that.
   bool prepare(const std::shared_ptr<const std::string>& job, Arrangement::Kind kind);
   // The blocks of a partition have to add up to its bytes.
   void begin_partition(std::uint64_t bytes);
   void add(std::string_view block);
-  words::DepotJob::Output take_output();  // It is empty if the process has died.
+  dataflow::DepotJob::Output take_output();  // It is empty if the process has died.
 
  private:
   std::string await_answer();

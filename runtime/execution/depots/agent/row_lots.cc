@@ -7,7 +7,7 @@ namespace {
 
 class RowLot final : public Lot {
  public:
-  void add(words::ParcelNumber number, words::BlockStore& store, Run parcel) override {
+  void add(dataflow::ParcelNumber number, dataflow::BlockStore& store, Run parcel) override {
     store_ = &store;
     record_count += bytes_in(parcel);
     runs_[number] = std::move(parcel);
@@ -34,7 +34,7 @@ class RowLot final : public Lot {
     std::uint64_t read_to = 0;
     for (const auto [from, to] : query.spans) {
       if (run == runs_.end() || from < std::exchange(read_to, to) || from > to) return {};
-      for (std::uint64_t end = 0; const words::BlockStore::Block& block : run->second)
+      for (std::uint64_t end = 0; const dataflow::BlockStore::Block& block : run->second)
         if (const std::uint64_t begin = std::exchange(end, end + block.size); from < end && begin < to)
           found += store_->get(block, buffer).substr(0, to - begin).substr(from - std::min(from, begin));
     }
@@ -42,25 +42,25 @@ class RowLot final : public Lot {
   }
 
  private:
-  words::BlockStore* store_ = nullptr;
-  std::map<words::ParcelNumber, Run> runs_;
+  dataflow::BlockStore* store_ = nullptr;
+  std::map<dataflow::ParcelNumber, Run> runs_;
 };
 
 }  // namespace
 
 std::unique_ptr<Lot> make_row_lot() { return std::make_unique<RowLot>(); }
 
-void each_saved_part(words::BlockStore& store, std::vector<Run> runs,
+void each_saved_part(dataflow::BlockStore& store, std::vector<Run> runs,
                      const std::function<void(std::string_view)>& visit) {
   std::string pending;
   for (Run& run : runs)
-    for (words::BlockStore::Block& block : run) {
+    for (dataflow::BlockStore::Block& block : run) {
       pending += take_block(store, block);
       for (std::string_view rest = pending, part; data::read_sized(rest, part);
            rest = pending.erase(0, pending.size() - rest.size()))
         visit(part);
     }
-  if (!pending.empty()) throw words::ScratchFailure{"an agent returned rows that cannot be decoded"};
+  if (!pending.empty()) throw dataflow::ScratchFailure{"an agent returned rows that cannot be decoded"};
 }
 
 }  // namespace m31::runtime::depot

@@ -17,9 +17,9 @@ std::span<const std::uint32_t> take_hashes(std::span<const std::uint32_t>& hashe
   return std::exchange(hashes, hashes.subspan(count)).first(count);
 }
 
-void find_in_page(std::string_view page, std::span<const std::uint32_t> hashes, words::RecordBytes& found) {
+void find_in_page(std::string_view page, std::span<const std::uint32_t> hashes, dataflow::RecordBytes& found) {
   auto wanted = hashes.begin();
-  for (words::KeyedRecord record; record.take_from(page);) {
+  for (dataflow::KeyedRecord record; record.take_from(page);) {
     while (wanted != hashes.end() && *wanted < record.hash) ++wanted;
     if (wanted == hashes.end()) return;
     if (*wanted == record.hash) record.append_to(found);
@@ -28,17 +28,17 @@ void find_in_page(std::string_view page, std::span<const std::uint32_t> hashes, 
 
 }  // namespace
 
-auto Shards::make_slab(words::KeySpan hashes, std::string_view records, bool drops_repeats) -> Slab {
+auto Shards::make_slab(dataflow::KeySpan hashes, std::string_view records, bool drops_repeats) -> Slab {
   std::vector<std::string_view> rows;
   std::vector<std::uint64_t> order;
-  for (words::KeyedRecord record; record.take_from(records); rows.push_back(record.bytes))
+  for (dataflow::KeyedRecord record; record.take_from(records); rows.push_back(record.bytes))
     order.push_back(std::uint64_t{record.hash} << 32 | rows.size());
   std::ranges::sort(order);
-  words::RecordBytes sorted;
+  dataflow::RecordBytes sorted;
   std::vector<Page> pages{{0, 0}};
-  words::KeyedRecord last;
+  dataflow::KeyedRecord last;
   for (const std::uint64_t place : order) {
-    const words::KeyedRecord record{static_cast<std::uint32_t>(place >> 32), 0, rows[place & UINT32_MAX]};
+    const dataflow::KeyedRecord record{static_cast<std::uint32_t>(place >> 32), 0, rows[place & UINT32_MAX]};
     if (drops_repeats && record.hash == last.hash && record.bytes == last.bytes) continue;
     if (record.hash != last.hash && sorted.size() >= pages.back().offset + shard_page_bytes)
       pages.push_back({record.hash, static_cast<std::uint32_t>(sorted.size())});
@@ -48,11 +48,11 @@ auto Shards::make_slab(words::KeySpan hashes, std::string_view records, bool dro
   return {hashes, store_.put(sorted.view()), std::move(pages)};
 }
 
-void Shards::add(words::KeySpan hashes, words::BlockStore& from, std::vector<Run> runs, bool drops_repeats) {
+void Shards::add(dataflow::KeySpan hashes, dataflow::BlockStore& from, std::vector<Run> runs, bool drops_repeats) {
   Shard shard{hashes.from};
   std::string records, buffer;
-  each_small_partition(from, std::move(runs), hashes, [&](const words::Partition& partition) {
-    for (const words::BlockStore::Block& block : partition.blocks) {
+  each_small_partition(from, std::move(runs), hashes, [&](const dataflow::Partition& partition) {
+    for (const dataflow::BlockStore::Block& block : partition.blocks) {
       records += from.get(block, buffer);
       if (records.size() < slab_bytes_max && &block != &partition.blocks.back()) continue;
       shard.slabs.push_back(make_slab({partition.prefix.first, partition.prefix.end()}, records, drops_repeats));
@@ -63,7 +63,7 @@ void Shards::add(words::KeySpan hashes, words::BlockStore& from, std::vector<Run
   by_end_[hashes.to] = std::move(shard);
 }
 
-void Shards::find_in_slab(const Slab& slab, Hashes hashes, std::string& buffer, words::RecordBytes& found) const {
+void Shards::find_in_slab(const Slab& slab, Hashes hashes, std::string& buffer, dataflow::RecordBytes& found) const {
   constexpr std::size_t pages_per_read = 4;  // Copying so many takes as long as a system call.
   const bool reads_all = slab.records.bytes || hashes.size() * pages_per_read >= slab.pages.size();
   const std::string_view all = reads_all ? store_.get(slab.records, buffer) : std::string_view();
@@ -78,7 +78,7 @@ void Shards::find_in_slab(const Slab& slab, Hashes hashes, std::string& buffer, 
 }
 
 void Shards::find_in_shard(const Shard& shard, Hashes hashes, const ShardQuery& query,
-                           words::RecordBytes& found) const {
+                           dataflow::RecordBytes& found) const {
   std::string buffer;
   for (auto slab = shard.slabs.begin(); slab != shard.slabs.end() && found.size() <= query.bytes_max; ++slab) {
     take_hashes(hashes, slab->hashes.from);
@@ -93,7 +93,7 @@ std::string Shards::answer(const ShardQuery& query) const {
   std::vector<std::uint32_t> all(query.hashes.size() / sizeof(std::uint32_t));
   query.hashes.copy(reinterpret_cast<char*>(all.data()), all.size() * sizeof(std::uint32_t));
   if (!std::ranges::is_sorted(all) || query.bytes_max > message_bytes_max / 2) return "";
-  words::RecordBytes found;
+  dataflow::RecordBytes found;
   const std::shared_lock lock(mutex_);
   for (Hashes hashes = all; !hashes.empty();) {
     const auto shard = by_end_.upper_bound(hashes.front());

@@ -14,7 +14,7 @@ class Shards {
   Shards(std::shared_ptr<vm::ScratchFile> file, std::size_t memory_bytes) : store_(std::move(file), memory_bytes, 0) {}
 
   // Makes a shard of the runs that a task has gathered, and discards them.
-  void add(words::KeySpan hashes, words::BlockStore& from, std::vector<Run> runs, bool drops_repeats);
+  void add(dataflow::KeySpan hashes, dataflow::BlockStore& from, std::vector<Run> runs, bool drops_repeats);
   std::string answer(const ShardQuery& query) const;  // Returns a Found, or an empty string if a shard is not here.
 
  private:
@@ -23,8 +23,8 @@ class Shards {
   };
   // If one key has very many rows, several slabs in a row have the same hashes, and are in the order of the table.
   struct Slab {
-    words::KeySpan hashes;
-    words::BlockStore::Block records;
+    dataflow::KeySpan hashes;
+    dataflow::BlockStore::Block records;
     std::vector<Page> pages;
   };
   struct Shard {
@@ -32,11 +32,11 @@ class Shards {
     std::vector<Slab> slabs;
   };
   using Hashes = std::span<const std::uint32_t>;
-  Slab make_slab(words::KeySpan hashes, std::string_view records, bool drops_repeats);
-  void find_in_shard(const Shard& shard, Hashes hashes, const ShardQuery& query, words::RecordBytes& found) const;
-  void find_in_slab(const Slab& slab, Hashes hashes, std::string& buffer, words::RecordBytes& found) const;
+  Slab make_slab(dataflow::KeySpan hashes, std::string_view records, bool drops_repeats);
+  void find_in_shard(const Shard& shard, Hashes hashes, const ShardQuery& query, dataflow::RecordBytes& found) const;
+  void find_in_slab(const Slab& slab, Hashes hashes, std::string& buffer, dataflow::RecordBytes& found) const;
 
-  words::BlockStore store_;
+  dataflow::BlockStore store_;
   mutable std::shared_mutex mutex_;
   std::map<std::uint64_t, Shard> by_end_;
 };

@@ -36,7 +36,7 @@ void ShellLink::take_answer(const Letter& answer) {
 void ShellLink::guard(std::move_only_function<void()> work) {
   try {
     work();
-  } catch (const words::ScratchFailure& failure) {
+  } catch (const dataflow::ScratchFailure& failure) {
     fail(failure.message);
   } catch (const std::bad_alloc&) {
     fail("there is not enough memory");

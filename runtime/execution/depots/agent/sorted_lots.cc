@@ -9,8 +9,8 @@
 namespace m31::runtime::depot {
 namespace {
 
-using words::position_bytes;
-using words::SortRecord;
+using dataflow::position_bytes;
+using dataflow::SortRecord;
 
 // A key is below such a bound exactly if its beginning of this length is.
 constexpr std::size_t bound_bytes_max = 256;
@@ -41,7 +41,8 @@ class RecordRestorer {
 
   void append(SortRecord record, std::string& block) {
     const std::size_t tail_bytes = position_bytes + (arrangement_.has_text_keys ? 2 : 0);
-    if (record.key.size() < tail_bytes) throw words::ScratchFailure{"an agent returned items that cannot be decoded"};
+    if (record.key.size() < tail_bytes)
+      throw dataflow::ScratchFailure{"an agent returned items that cannot be decoded"};
     if (arrangement_.is_numbered) {
       record.value = value_.assign(record.value).append(record.key.substr(record.key.size() - position_bytes));
       if (arrangement_.reverses_ties) invert(std::span(value_).last(position_bytes));
@@ -65,15 +66,16 @@ class RecordRestorer {
   std::string key_, value_;
 };
 
-void merge_runs(words::BlockStore& store, std::vector<Run> runs, const std::function<void(std::string_view)>& visit) {
-  std::vector<words::SortedRun> readers;
+void merge_runs(dataflow::BlockStore& store, std::vector<Run> runs,
+                const std::function<void(std::string_view)>& visit) {
+  std::vector<dataflow::SortedRun> readers;
   readers.reserve(runs.size());
   for (Run& run : runs)
     readers.emplace_back([&store, &run, next = std::size_t{0}]() mutable {
       return next < run.size() ? take_block(store, run[next++]) : "";
     });
-  words::RunMerge merge(std::move(readers), words::SortOrder::ascending, store.file(),
-                        {store.wanted_block_bytes(), merging_bytes_max});
+  dataflow::RunMerge merge(std::move(readers), dataflow::SortOrder::ascending, store.file(),
+                           {store.wanted_block_bytes(), merging_bytes_max});
   for (std::optional<std::string> block = merge.step(); !block || !block->empty(); block = merge.step())
     if (block) visit(*block);
 }
@@ -87,10 +89,10 @@ std::string records_between(std::string_view block, const KeyBounds& bounds) {
 
 class SortedLot final : public Lot {
  public:
-  SortedLot(words::BlockStore& store, const Arrangement& arrangement, std::size_t run_bytes)
+  SortedLot(dataflow::BlockStore& store, const Arrangement& arrangement, std::size_t run_bytes)
       : store_(store), arrangement_(arrangement), run_bytes_(run_bytes) {}
 
-  void add(words::ParcelNumber number, words::BlockStore& store, Run blocks) override {
+  void add(dataflow::ParcelNumber number, dataflow::BlockStore& store, Run blocks) override {
     const std::string bytes = take_run(store, std::move(blocks));
     std::string_view parcel = bytes;
     std::uint64_t count = 0;
@@ -99,11 +101,11 @@ class SortedLot final : public Lot {
     std::string key;
     for (std::uint64_t i = 0; i < count; ++i) {
       SortRecord record;
-      if (!record.take_from(parcel)) throw words::ScratchFailure{"a mapper returned items that cannot be decoded"};
+      if (!record.take_from(parcel)) throw dataflow::ScratchFailure{"a mapper returned items that cannot be decoded"};
       make_ascending_key(arrangement_, record.key, (number << index_bits) + i, key);
       if (unsorted_.empty()) unsorted_.reserve(run_bytes_);
       SortRecord{key, record.value}.append_to(unsorted_);
-      if (unsorted_.size() + ++unsorted_count_ * words::sort_bytes_per_record >= run_bytes_) end_run();
+      if (unsorted_.size() + ++unsorted_count_ * dataflow::sort_bytes_per_record >= run_bytes_) end_run();
     }
   }
 
@@ -148,14 +150,15 @@ class SortedLot final : public Lot {
   void end_run() {
     if (unsorted_count_ == 0) return;
     const data::Text records = words::adopted_text(std::exchange(unsorted_, {}));
-    words::SortedRun sorted(nullptr, store_.wanted_block_bytes());
-    words::sort_into(sorted, {{&records, 1}, std::exchange(unsorted_count_, 0)}, words::SortOrder::ascending, false);
+    dataflow::SortedRun sorted(nullptr, store_.wanted_block_bytes());
+    dataflow::sort_into(sorted, {{&records, 1}, std::exchange(unsorted_count_, 0)}, dataflow::SortOrder::ascending,
+                        false);
     Run& run = runs_.emplace_back();
     for (std::string block = sorted.take_block(); !block.empty(); block = sorted.take_block())
       run.push_back(store_.put(block));
   }
 
-  words::BlockStore& store_;
+  dataflow::BlockStore& store_;
   const Arrangement arrangement_;
   const std::size_t run_bytes_;
   std::string unsorted_;
@@ -167,11 +170,12 @@ class SortedLot final : public Lot {
 
 }  // namespace
 
-std::unique_ptr<Lot> make_sorted_lot(words::BlockStore& store, const Arrangement& arrangement, std::size_t run_bytes) {
+std::unique_ptr<Lot> make_sorted_lot(dataflow::BlockStore& store, const Arrangement& arrangement,
+                                     std::size_t run_bytes) {
   return std::make_unique<SortedLot>(store, arrangement, run_bytes);
 }
 
-void each_sorted_block(words::BlockStore& store, std::vector<Run> runs, const Arrangement& arrangement,
+void each_sorted_block(dataflow::BlockStore& store, std::vector<Run> runs, const Arrangement& arrangement,
                        const std::function<void(std::string_view)>& visit) {
   RecordRestorer restorer(arrangement);
   std::string restored;

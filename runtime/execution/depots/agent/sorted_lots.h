@@ -9,10 +9,11 @@
 namespace m31::runtime::depot {
 
 // It sorts `run_bytes` at a time.
-std::unique_ptr<Lot> make_sorted_lot(words::BlockStore& store, const Arrangement& arrangement, std::size_t run_bytes);
+std::unique_ptr<Lot> make_sorted_lot(dataflow::BlockStore& store, const Arrangement& arrangement,
+                                     std::size_t run_bytes);
 
 // Merges and discards the runs. `visit` gets the records as an ExternalSort would return them.
-void each_sorted_block(words::BlockStore& store, std::vector<Run> runs, const Arrangement& arrangement,
+void each_sorted_block(dataflow::BlockStore& store, std::vector<Run> runs, const Arrangement& arrangement,
                        const std::function<void(std::string_view)>& visit);
 
 }  // namespace m31::runtime::depot

@@ -23,13 +23,13 @@ bool TaskQueue::start(StageId stage, Start order) {
   return true;
 }
 
-void TaskQueue::proceed(StageId stage, words::TaskId task) {
+void TaskQueue::proceed(StageId stage, dataflow::TaskId task) {
   const std::lock_guard lock(mutex_);
   if (const auto found = credits_.find({stage, task}); found != credits_.end()) ++found->second;
   changed_.notify_all();
 }
 
-void TaskQueue::cancel(StageId stage, words::TaskId task) {
+void TaskQueue::cancel(StageId stage, dataflow::TaskId task) {
   const std::lock_guard lock(mutex_);
   credits_.erase({stage, task});
   changed_.notify_all();

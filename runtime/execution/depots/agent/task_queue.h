@@ -13,8 +13,8 @@ namespace m31::runtime::depot {
 
 struct Task {
   StageId stage = 0;
-  words::TaskId id = 0;
-  words::KeySpan keys;
+  dataflow::TaskId id = 0;
+  dataflow::KeySpan keys;
   bool is_for_owner = false;
   Arrangement arrangement;
   KeyBounds bounds;
@@ -27,8 +27,8 @@ class TaskQueue {
  public:
   // Returns whether all threads are busy, so that another one is needed.
   bool start(StageId stage, Start order);
-  void proceed(StageId stage, words::TaskId task);
-  void cancel(StageId stage, words::TaskId task);
+  void proceed(StageId stage, dataflow::TaskId task);
+  void cancel(StageId stage, dataflow::TaskId task);
 
   // ---- for the threads that run them. The first two wait.
   Task next();
@@ -36,7 +36,7 @@ class TaskQueue {
   void end(const Task& task);
 
  private:
-  using Name = std::pair<StageId, words::TaskId>;
+  using Name = std::pair<StageId, dataflow::TaskId>;
 
   std::mutex mutex_;
   std::condition_variable changed_;

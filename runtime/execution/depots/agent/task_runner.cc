@@ -18,8 +18,8 @@ constexpr std::size_t reducer_bytes_min = std::size_t{128} << 20;
 std::uint64_t records_in(std::string_view block, Arrangement::Kind kind) {
   if (kind == Arrangement::Kind::rows) return block.size();
   std::uint64_t count = 0;
-  while (kind == Arrangement::Kind::sorted ? words::SortRecord().take_from(block)
-                                           : words::KeyedRecord().take_from(block))
+  while (kind == Arrangement::Kind::sorted ? dataflow::SortRecord().take_from(block)
+                                           : dataflow::KeyedRecord().take_from(block))
     ++count;
   return count;
 }
@@ -37,7 +37,7 @@ void TaskRunner::run() {
     early_end_.reset();
     carry_out();
     depot_.tasks.end(task_);
-    depot_.shell.report({task_.stage, Ended{task_.id, early_end_.value_or(words::TaskEnd::finished)}});
+    depot_.shell.report({task_.stage, Ended{task_.id, early_end_.value_or(dataflow::TaskEnd::finished)}});
   }
 }
 
@@ -82,7 +82,7 @@ void TaskRunner::gather_from(const Source& source, NumberedRuns& runs, Gathered&
     const std::optional<Fetched> fetched =
         depot_.peers.fetch(source, {task_.stage, source.lot, task_.keys, task_.bounds, *at}, moved);
     if (!fetched) {
-      early_end_ = words::TaskEnd::stalled;
+      early_end_ = dataflow::TaskEnd::stalled;
       return;
     }
     for (const auto& [run, records] : fetched->blocks) {
@@ -96,7 +96,7 @@ void TaskRunner::gather_from(const Source& source, NumberedRuns& runs, Gathered&
 }
 
 std::string TaskRunner::take_findings() {
-  words::DepotJob::Output output = reducer_.take_output();
+  dataflow::DepotJob::Output output = reducer_.take_output();
   append_to_run(depot_.holdings.room_for_parcels(), output.parcel, parcel_);
   return std::move(output.findings);
 }
@@ -104,7 +104,7 @@ std::string TaskRunner::take_findings() {
 void TaskRunner::report(std::uint64_t to, std::string bytes) {
   Result result{task_.id, to, std::move(bytes)};
   if (!parcel_.empty()) result.receipt = depot_.holdings.keep(std::exchange(parcel_, {}));
-  if (!early_end_ && !depot_.tasks.may_report(task_)) early_end_ = words::TaskEnd::finished;
+  if (!early_end_ && !depot_.tasks.may_report(task_)) early_end_ = dataflow::TaskEnd::finished;
   if (!early_end_) depot_.shell.report({task_.stage, std::move(result)});
 }
 
@@ -125,21 +125,21 @@ void TaskRunner::send_records(std::vector<Run> runs) {
 }
 
 bool TaskRunner::prepare_reducer() {
-  if (!early_end_ && !reducer_.prepare(task_.job, task_.arrangement.kind)) early_end_ = words::TaskEnd::unable;
+  if (!early_end_ && !reducer_.prepare(task_.job, task_.arrangement.kind)) early_end_ = dataflow::TaskEnd::unable;
   return !early_end_;
 }
 
 void TaskRunner::reduce(std::vector<Run> runs) {
   std::uint64_t unreported_bytes = 0;
   std::string buffer;
-  each_small_partition(store_, std::move(runs), task_.keys, [&](const words::Partition& partition) {
+  each_small_partition(store_, std::move(runs), task_.keys, [&](const dataflow::Partition& partition) {
     if (unreported_bytes > 0 && unreported_bytes + partition.bytes > bytes_per_result) {
       report(partition.prefix.first, take_findings());
       unreported_bytes = 0;
     }
     if (!prepare_reducer()) return;
     reducer_.begin_partition(partition.bytes);
-    for (const words::BlockStore::Block& block : partition.blocks) reducer_.add(store_.get(block, buffer));
+    for (const dataflow::BlockStore::Block& block : partition.blocks) reducer_.add(store_.get(block, buffer));
     unreported_bytes += partition.bytes;
   });
   if (prepare_reducer()) report(task_.keys.to, take_findings());
@@ -172,7 +172,7 @@ void TaskRunner::write() {
   std::string written = early_end_ ? "" : saving.finish();
   if (const std::optional<std::string>& why = saving.failure()) {
     depot_.shell.send({Letter::Kind::remark, "cannot write parts: " + *why});
-    early_end_ = words::TaskEnd::unable;
+    early_end_ = dataflow::TaskEnd::unable;
   }
   report(task_.keys.to, std::move(written));
 }

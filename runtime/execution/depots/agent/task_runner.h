@@ -38,12 +38,12 @@ class TaskRunner {
   void report(std::uint64_t to, std::string bytes);  // The result names that parcel.
 
   Depot& depot_;
-  words::BlockStore& store_;
+  dataflow::BlockStore& store_;
   ReducerProcess reducer_;
   Task task_;
   Run parcel_;
   // Once this is set, the task reports nothing more, and only frees what it has gathered.
-  std::optional<words::TaskEnd> early_end_;
+  std::optional<dataflow::TaskEnd> early_end_;
 };
 
 }  // namespace m31::runtime::depot

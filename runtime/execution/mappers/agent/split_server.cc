@@ -76,7 +76,7 @@ class SplitServer {
     ::_exit(status);
   }
 
-  std::shared_ptr<words::BlockProgram> make_program(std::string_view encoded) {
+  std::shared_ptr<dataflow::BlockProgram> make_program(std::string_view encoded) {
     if (!texts_) return nullptr;
     programs_ = make_sh_driver(texts_->io(), beside_executable("m31-jail"));
     return MappedProgram::unpack(encoded, *programs_, name_, sent_files_);
@@ -94,22 +94,22 @@ class SplitServer {
   }
 
   // The shell only stops a block by closing the tunnel.
-  [[noreturn]] void serve_blocks(const std::shared_ptr<words::BlockProgram>& program) {
+  [[noreturn]] void serve_blocks(const std::shared_ptr<dataflow::BlockProgram>& program) {
     if (!program) leave(1);
     send(MapperReady());
     for (;;)
       if (const ToMapper message = await<ToMapper>(); const auto* const order = std::get_if<ReadSplit>(&message))
         program->start(program->new_group(), data::Text(order->split),
-                       [this](const words::BlockProgram::Result& result) { send(SplitAnswer{result.encode()}); });
+                       [this](const dataflow::BlockProgram::Result& result) { send(SplitAnswer{result.encode()}); });
   }
 
   void start(const StartMapper& request) {
-    const auto job = codec::decode<words::SentJob>(request.job);
+    const auto job = codec::decode<dataflow::SentJob>(request.job);
     if (job && job->identity.empty()) serve_blocks(make_program(job->program));
     if (texts_ && request.needs_decoder) start_decoder(request.duckdb_bytes);
     code_.add(request.code);
-    mapper_ = words::AgentSideMapper::make(request.job, shipping::ReceivedCode::find_in, &code_, make_json_parser,
-                                           std::bind_front(&SplitServer::make_program, this));
+    mapper_ = dataflow::AgentSideMapper::make(request.job, shipping::ReceivedCode::find_in, &code_, make_json_parser,
+                                              std::bind_front(&SplitServer::make_program, this));
     if (!mapper_ && !request.job.empty()) leave(1);
     if (texts_) texts_->set_terms(request.terms);
     const bool shares_files =
@@ -151,8 +151,9 @@ class SplitServer {
     return std::string(*answer);
   }
 
-  std::optional<words::Receipt> deposit(std::string_view parcel) {
-    return codec::decode<std::optional<words::Receipt>>(ask_depot(0, {Request::parcel, parcel})).value_or(std::nullopt);
+  std::optional<dataflow::Receipt> deposit(std::string_view parcel) {
+    return codec::decode<std::optional<dataflow::Receipt>>(ask_depot(0, {Request::parcel, parcel}))
+        .value_or(std::nullopt);
   }
 
   // The table that a flow reads is the first of its distant tables. The request has a lookup for each segment.
@@ -163,11 +164,11 @@ class SplitServer {
       if (bytes.empty()) throw vm::RowsLost("a segment is lost");
       return bytes;
     };
-    return new words::SegmentReader(fetch, 0, lookups.size());
+    return new formats::SegmentReader(fetch, 0, lookups.size());
   }
 
   SplitAnswer read(ReadSplit order) {
-    mapper_->deposit_with(order.has_depot ? std::bind_front(&SplitServer::deposit, this) : words::DepositParcel());
+    mapper_->deposit_with(order.has_depot ? std::bind_front(&SplitServer::deposit, this) : dataflow::DepositParcel());
     words::Counted<vm::ChunkSource> files;
     if (order.sent) files.reset(make_range_source(std::move(*order.sent)));
     if (texts_ && !order.addresses.empty()) files = texts_->open(order.addresses);
@@ -178,7 +179,7 @@ class SplitServer {
     else if (held_ && !order.stored.empty())
       files = open_held_texts(*held_, std::move(order.stored));
     if (!mapper_->begin(order.split, std::move(files), [this] { has_text_.release(); })) return {};
-    using Progress = words::Mapper::Progress;
+    using Progress = dataflow::Mapper::Progress;
     for (Progress progress = mapper_->run(); progress != Progress::finished; progress = mapper_->run()) {
       if (progress == Progress::waiting) await_input();
       if (monotonic_ns() >= looked_ns_ + look_for_stop_every_ns) hear_shell({});
@@ -215,7 +216,7 @@ class SplitServer {
   std::unique_ptr<PrivateFolder> sent_files_;
   FrameReader reader_{split_message_bytes_max};
   shipping::ReceivedCode code_;
-  std::unique_ptr<words::AgentSideMapper> mapper_;
+  std::unique_ptr<dataflow::AgentSideMapper> mapper_;
   std::counting_semaphore<> has_text_{0};
   std::uint64_t looked_ns_ = 0;
 };

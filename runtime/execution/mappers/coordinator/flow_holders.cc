@@ -21,7 +21,7 @@ FlowHolders::FlowHolders(std::shared_ptr<const Flow> flow) : flow_(std::move(flo
 
 std::shared_ptr<const FlowHolders> FlowHolders::find(const FlowSource& source,
                                                      std::span<const Constellation::Working> working) {
-  if (source.inputs().count() == 1 && words::seems_packed(source.inputs(), 0)) return nullptr;
+  if (source.inputs().count() == 1 && dataflow::seems_packed(source.inputs(), 0)) return nullptr;
   const std::shared_ptr<FlowHolders> found(new FlowHolders(source.flow()));
   for (const Constellation::Working& agent : working)
     if (const auto id = found->id_of(agent.name)) {
@@ -59,7 +59,7 @@ std::shared_ptr<const vm::TextHolders> FlowHolders::runs_of(const FlowSource& so
   const auto all = std::make_shared<vm::TextHolders>();
   for (std::size_t text = 0; text < flow_->sizes.size(); ++text) {
     all->add_text();
-    const bool is_packed = words::seems_packed(source.inputs(), text);
+    const bool is_packed = dataflow::seems_packed(source.inputs(), text);
     for (const store::Extent& extent : flow_->layout->extents[text])
       all->add_run(extent.end, is_packed && text == 0 ? vm::HolderSet() : ids_of(extent.holders));
     if (is_packed) all->join_runs();

@@ -24,7 +24,7 @@ void MapperConnections::begin(std::string job, std::weak_ptr<vm::MapperProxies::
   job_ = std::move(job);
   events_ = std::move(events);
   shipping::SentPieces none;
-  code_ = constellation_.code_for(session_, words::identities_in_job(job_), none);
+  code_ = constellation_.code_for(session_, dataflow::identities_in_job(job_), none);
   ++pending_;
   sharing_->take_sample([self = shared_from_this()] {
     self->has_sample_ = true;

@@ -4,7 +4,7 @@
 
 namespace {
 
-using m31::words::TableLimits;
+using m31::dataflow::TableLimits;
 
 // Returns how many groups go to partitions if the keys come round in a cycle.
 std::uint64_t moved_groups(std::uint64_t key_count, std::uint64_t row_count) {

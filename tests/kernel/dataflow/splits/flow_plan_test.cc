@@ -4,7 +4,7 @@
 
 namespace {
 
-using m31::words::FlowPlan;
+using m31::dataflow::FlowPlan;
 constexpr std::size_t megabyte = std::size_t{1} << 20;
 constexpr std::uint64_t ms = 1'000'000;
 

@@ -10,7 +10,7 @@
 
 namespace {
 
-using namespace m31::words;
+using namespace m31::dataflow;
 
 template <class Counts>
 std::string table_bytes(const Counts& counts) {

@@ -4,7 +4,7 @@
 
 namespace {
 
-using m31::words::RowRangeSizes;
+using m31::dataflow::RowRangeSizes;
 using enum RowRangeSizes::Items;
 
 constexpr std::uint64_t row_group = 100'000'000, plenty_of_groups = 1000 * row_group;

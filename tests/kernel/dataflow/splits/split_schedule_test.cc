@@ -5,7 +5,7 @@
 
 namespace {
 
-using m31::words::SplitSchedule;
+using m31::dataflow::SplitSchedule;
 using Reach = SplitSchedule::Reach;
 constexpr std::uint64_t millisecond = 1'000'000, split_ns = 100 * millisecond;
 

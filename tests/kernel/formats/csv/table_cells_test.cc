@@ -2,9 +2,9 @@
 
 #include <catch2/catch.hpp>
 
-using m31::words::TableCells;
-using m31::words::TableForm;
-using Dialect = m31::words::FormSaid::Rows;
+using m31::formats::TableCells;
+using m31::formats::TableForm;
+using Dialect = m31::formats::FormSaid::Rows;
 using Rows = std::vector<std::vector<std::string>>;
 
 namespace {

@@ -2,24 +2,24 @@
 
 #include <catch2/catch.hpp>
 
-namespace words = m31::words;
+namespace formats = m31::formats;
 using Names = std::vector<std::string>;
 
 namespace {
 
 bool names_columns(const Names& row, const Names& known) {
-  return words::names_columns(row, words::match_columns(row, known));
+  return formats::names_columns(row, formats::match_columns(row, known));
 }
 
 }  // namespace
 
 TEST_CASE("columns are matched by their names") {
   const Names known = {"from", "to", "km"};
-  CHECK(words::match_columns(Names{"to", "km", "from"}, known) == std::vector<int>{1, 2, 0});
-  CHECK(words::match_columns(Names{"TO ", "by", "Km"}, known) == std::vector<int>{1, -1, 2});
-  CHECK(words::match_columns(Names{"A", "a"}, Names{"a", "A"}) == std::vector<int>{1, 0});
-  CHECK(words::match_columns(Names{"a", "A"}, Names{"a"}) == std::vector<int>{0, -1});
-  CHECK(words::match_columns(Names{"\u00c4"}, Names{"\u00e4"}) == std::vector<int>{0});
+  CHECK(formats::match_columns(Names{"to", "km", "from"}, known) == std::vector<int>{1, 2, 0});
+  CHECK(formats::match_columns(Names{"TO ", "by", "Km"}, known) == std::vector<int>{1, -1, 2});
+  CHECK(formats::match_columns(Names{"A", "a"}, Names{"a", "A"}) == std::vector<int>{1, 0});
+  CHECK(formats::match_columns(Names{"a", "A"}, Names{"a"}) == std::vector<int>{0, -1});
+  CHECK(formats::match_columns(Names{"\u00c4"}, Names{"\u00e4"}) == std::vector<int>{0});
 }
 
 TEST_CASE("the first row of a later file names columns, or is data") {

@@ -2,9 +2,9 @@
 
 #include <catch2/catch.hpp>
 
-using m31::words::form_of;
-using m31::words::FormSaid;
-using m31::words::TableForm;
+using m31::formats::form_of;
+using m31::formats::FormSaid;
+using m31::formats::TableForm;
 
 namespace {
 

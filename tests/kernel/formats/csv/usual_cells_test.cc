@@ -30,7 +30,9 @@ TEST_CASE("a usual cell is read as any other") {
                                                       .decimal = random() % 9 == 0 ? ',' : '.',
                                                       .is_quoted = random() % 9 == 0});
     Cell quick, expected;
-    if (!read_usual_cell(column, record, std::string_view(record).substr(before.size(), text.size()), quick)) continue;
+    if (!m31::formats::read_usual_cell(column, record, std::string_view(record).substr(before.size(), text.size()),
+                                       quick))
+      continue;
     ++usual;
     const bool is_same = read_cell(column, text, expected) && quick.state == expected.state &&
                          quick.format == expected.format && quick.integer == expected.integer &&

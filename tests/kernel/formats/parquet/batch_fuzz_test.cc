@@ -153,14 +153,14 @@ TEST_CASE("a batch is refused, or all of its rows and words can be made") {
   m31::test::Programs programs;
   REQUIRE(programs.run("(time.date(2026, 1, 1), time.at(2026, 1, 1), Set([json(\"1\")]))").checked);
   const auto types = programs.cell->result->args;
-  const m31::words::MomentTypes moments{types[0], types[1], types[2]};
+  const m31::formats::MomentTypes moments{types[0], types[1], types[2]};
   BatchMaker maker;
   const std::uint64_t rounds = m31::tests::rounds(10'000);
   std::uint64_t read = 0, refused = 0;
   for (std::uint64_t round = 0; round < rounds; ++round) {
-    const m31::words::OwnedFibril fibril(vm::make_fibril(programs.made, {}));
-    const m31::words::Counted<m31::words::ParquetStream> rows(
-        new m31::words::ParquetStream(m31::words::reader_of(m31::data::Text(maker.make())), nullptr, moments));
+    const m31::dataflow::OwnedFibril fibril(vm::make_fibril(programs.made, {}));
+    const m31::words::Counted<m31::formats::ParquetStream> rows(
+        new m31::formats::ParquetStream(m31::words::reader_of(m31::data::Text(maker.make())), nullptr, moments));
     std::int64_t fuel = INT32_MAX;
     vm::NativeCall call{*fibril, fibril->heap, nullptr, 0, {}, nullptr, nullptr, fuel};
     m31::words::ColumnBlock* block = nullptr;

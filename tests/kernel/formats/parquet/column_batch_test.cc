@@ -13,7 +13,7 @@
 namespace {
 
 using m31::data::ColumnKind;
-using m31::words::BatchColumn;
+using m31::formats::BatchColumn;
 using m31::words::Cell;
 
 template <class Number>

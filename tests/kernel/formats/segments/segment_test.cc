@@ -9,9 +9,9 @@
 
 namespace {
 
+using m31::formats::read_segment;
 using m31::vm::ColumnTable;
 using m31::vm::FlatCell;
-using m31::words::read_segment;
 using CellKindOfSegment = m31::vm::CellForm::Kind;
 
 constexpr std::uint32_t both_segment_fields[] = {0, 1};
@@ -24,9 +24,9 @@ ColumnTable table_for_segment() {
                             {{CellKindOfSegment::boolean}, 1},
                             {{CellKindOfSegment::real}, m31::vm::slot_of_float(2.5)}};
   constexpr std::string_view names[] = {"a", "b"};
-  ColumnTable table{m31::words::record_of_cells(names), true, 9};
+  ColumnTable table{m31::dataflow::record_of_cells(names), true, 9};
   for (const std::uint32_t field : both_segment_fields) {
-    m31::words::ColumnPacker column;
+    m31::dataflow::ColumnPacker column;
     for (std::size_t row = 0; row < table.row_count; ++row) column.add(cells[row % (4 + field)]);
     table.columns.push_back(std::move(column).finish());
   }
@@ -35,7 +35,7 @@ ColumnTable table_for_segment() {
 
 std::string segment_of(const ColumnTable& table, std::span<const std::uint32_t> fields) {
   std::string bytes;
-  for (const std::uint32_t field : fields) m31::words::write_segment_column(table.columns[field], field, bytes);
+  for (const std::uint32_t field : fields) m31::formats::write_segment_column(table.columns[field], field, bytes);
   return bytes;
 }
 
