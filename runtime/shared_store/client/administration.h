@@ -10,7 +10,7 @@ struct Survey {
   struct Answer {
     std::string agent;
     Description description;
-    FolderReport folder;  // These two are empty for an older build.
+    FolderReport folder;
     ShardsReport shards{};
   };
   std::vector<Answer> answers;
