@@ -33,6 +33,7 @@ bool is_of_library(const Callable& callable) {
   });
 }
 
+// NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): the tree owns all nodes
 const Node& leftmost(const Node& node) { return node.size() > 0 ? leftmost(node[0]) : node; }
 
 // Handles `xs.count(1)` and `xs.map((x, i) => ..)`. The parameters have no types, so the error would otherwise be found

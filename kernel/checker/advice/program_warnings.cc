@@ -5,13 +5,10 @@
 #include <algorithm>
 
 #include "kernel/checker/flows/written_rows.h"
+#include "kernel/code/flows/flow_shape.h"
 
 namespace m31::types {
 namespace {
-
-const Expr& last_value(const Expr& expr) {
-  return expr.op == Op::block && !expr.kids.empty() ? last_value(*expr.kids.back()) : expr;
-}
 
 bool is_whole_output(Inference& in, const Expr& value) {
   return library_callee(value) == "sh" && in.vars.resolve(value.type)->kind == TypeKind::string;
@@ -20,7 +17,7 @@ bool is_whole_output(Inference& in, const Expr& value) {
 // Returns whether the value is the `lines` or `chars` of such a string.
 bool is_part_of_output(Inference& in, const Expr& value, std::string_view function) {
   const bool is_call = library_callee(value) == function || (value.op == Op::native && value.text.contains(function));
-  return is_call && is_whole_output(in, last_value(*value.kids[0]));
+  return is_call && is_whole_output(in, code::value_of(*value.kids[0]));
 }
 
 // Taking the first lines of a command that ends is common and correct, so only these signs cause a warning.
@@ -48,12 +45,12 @@ void warn_of_misleading_call(Inference& in, const FnDef& def, const Expr& call, 
                              syntax::Span at) {
   if (!in.reporter.is_users_text() || call.kids.empty() || in.checker.environment.is_stored) return;
   const std::string_view module = def.context.module->name, name = def.name;
-  const Expr& first = last_value(*call.kids[0]);
+  const Expr& first = code::value_of(*call.kids[0]);
   if (name == "count" && def.params.size() == 1 && is_part_of_output(in, first, "chars")) {
     in.reporter.warn(at, "`sh` returns one String here, so `count` counts its characters",
                      "`sh.lines(..) | count` counts lines, and `len` counts characters");
   } else if ((name == "take" || name == "first" || name == "takeWhile") && is_part_of_output(in, first, "lines") &&
-             seems_endless(*last_value(*first.kids[0]).kids[0])) {
+             seems_endless(*code::value_of(*first.kids[0]).kids[0])) {
     in.reporter.warn(at, "`sh` waits until its program has ended, and this one may never end",
                      "`sh.lines(..)` returns the lines as they arrive");
   } else if (name == "each" && module == "collections" && call.callee && call.callee->body &&

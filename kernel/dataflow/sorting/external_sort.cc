@@ -37,8 +37,9 @@ struct ExternalSort::Work final : ScratchJobs {
     if (!merge)
       merge.emplace(std::vector(std::make_move_iterator(runs.begin()), std::make_move_iterator(runs.end())), order,
                     *scratch, RunMerge::Sizes{block_bytes, memory_bytes / 2});
+    RunMerge& running = *merge;
     for (std::size_t i = 0; i < merge_steps_per_job && !is_merged; ++i) {
-      std::optional<std::string> block = merge->step();
+      std::optional<std::string> block = running.step();
       if (!block) continue;
       std::unique_lock lock(mutex);
       is_merged = block->empty();
