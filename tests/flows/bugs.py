@@ -20,7 +20,7 @@ BUGS = {
     "the lines of a split are not counted": [(
         "take_over(*outcome.exit, outcome.counts);",
         "take_over(*outcome.exit,"
-        " PLANTED ? ReadCounts() : outcome.counts);")],
+        " PLANTED ? words::ReadCounts() : outcome.counts);")],
     "the warnings of a mapper are lost": [(
         "vm::warn(fibril, warning);",
         "if (!PLANTED) vm::warn(fibril, warning);")],
