@@ -11,7 +11,7 @@ namespace {
 
 bool has_format_in_tag(const types::Type* type) {
   return type->kind == TypeKind::int_ || type->kind == TypeKind::float_ || type->kind == TypeKind::string ||
-         type->kind == TypeKind::boolean;
+         type->kind == TypeKind::boolean || type->kind == TypeKind::duration;
 }
 
 }  // namespace

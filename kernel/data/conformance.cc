@@ -18,7 +18,9 @@ bool fields_conform(std::span<const Type* const> fields, const Datum& value) {
 
 bool may_have_format(const Type* type, CellFormat format) {
   return format == 0 || type->kind == TypeKind::int_ || type->kind == TypeKind::float_ ||
-         type->kind == TypeKind::boolean || is_moment(type) || (type->kind == TypeKind::string && !keeps_text(format));
+         type->kind == TypeKind::boolean || is_moment(type) ||
+         (type->kind == TypeKind::string && !keeps_text(format)) ||
+         (type->kind == TypeKind::duration && format == clock_cell);
 }
 
 bool box_conforms(const Type* type, const Datum& value) {
