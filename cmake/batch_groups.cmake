@@ -6,6 +6,8 @@
 set(M31_OPTIONS_FOR_hot -O2)
 # A large batch can use up the default budget for inlining, and then even calls the functions that hash a short key.
 set(M31_OPTIONS_FOR_hottest -O2 --param=inline-unit-growth=100)
+# Loops over whole columns need vector instructions.
+set(M31_OPTIONS_FOR_vectorised -O2 -fvect-cost-model=dynamic -funswitch-loops)
 # These passes take much of the remaining time in large functions.
 set(M31_OPTIONS_FOR_cold -O1 -fno-inline-functions-called-once -fno-ipa-modref -fno-lifetime-dse -fno-tree-pta)
 # This compiles faster than -O0, because it drops the many small functions of the standard library early.
@@ -22,6 +24,7 @@ m31_batch_group(data hot "kernel/(data|calendar)/")
 m31_batch_group(text hot "kernel/words/(text|streams|regex)/" kernel/words/natives_freq)
 m31_batch_group(columns hot kernel/formats/columns/ kernel/dataflow/sums/ "kernel/dataflow/.*/natives_(carry|read_ahead|saving|stream_parts)")
 m31_batch_group(kept hottest kernel/dataflow/kept/ kernel/formats/segments/)
+m31_batch_group(parquet vectorised kernel/formats/parquet/)
 m31_batch_group(formats hot kernel/formats/ "kernel/words/(csv|json)/" kernel/dataflow/typed/)
 m31_batch_group(keyed hottest "kernel/dataflow/(keyed|partitions|shards|sorting)/")
 m31_batch_group(flows cold kernel/dataflow/ kernel/words/natives_plot kernel/words/outline/)
@@ -35,6 +38,7 @@ m31_batch_group(mappers cold "runtime/execution/(mappers|depots)/")
 m31_batch_group(execution cold runtime/execution/ runtime/isolation/)
 m31_batch_group(store-drivers hot "runtime/drivers/(store|sources)/")
 m31_batch_group(network-drivers cold "runtime/drivers/(http|objects|publish|saving)/")
+m31_batch_group(table-drivers cold "runtime/drivers/(parquet|tables)/")
 m31_batch_group(drivers cold runtime/drivers/)
 m31_batch_group(remote-sessions cold "runtime/sessions/(remote|services)/")
 m31_batch_group(sessions cold runtime/sessions/)
