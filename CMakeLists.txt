@@ -186,7 +186,8 @@ endif()
 m31_batches(kernel_sources kernel/vm/interpreter.cc kernel/vm/step.cc kernel/words/natives_tokens.cc)
 m31_library(m31_kernel SOURCES ${kernel_sources} ${jit_sources} ${library_cc} ${manual_cc} ${zones_cc}
             LINK ${M31_ASMJIT} ${UTF8PROC_ARCHIVE} ${XXHASH_ARCHIVE} m31_re2 ${SODIUM_ARCHIVE}
-                 ${ZLIB_ARCHIVE} ${ZSTD_ARCHIVE} ${LZMA_ARCHIVE} ${BZIP2_ARCHIVE} Threads::Threads)
+                 ${ZLIB_ARCHIVE} ${ZSTD_ARCHIVE} ${LZMA_ARCHIVE} ${BZIP2_ARCHIVE} ${SNAPPY_ARCHIVE} ${LZ4_ARCHIVE}
+                 ${BROTLI_DECODER_ARCHIVE} ${BROTLI_COMMON_ARCHIVE} Threads::Threads)
 target_compile_definitions(m31_kernel PUBLIC UTF8PROC_STATIC)
 
 # LMDB's locks are taken through store/lmdb/lmdb.cc, which makes them last as long as LMDB keeps the file open. As they come, a process

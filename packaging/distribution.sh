@@ -7,9 +7,10 @@ distribution=$(release_field ID)-$(release_field VERSION_ID)
 
 # `a|b`: either will do. Debian's SciPy needs the headers of its default Boost, which exclude those of another version.
 required_libraries="libfmt-dev liblmdb-dev zlib1g-dev libzstd-dev liblzma-dev libbz2-dev libboost-context-dev|libboost-context1.81-dev
-libutf8proc-dev libcli11-dev libxxhash-dev libre2-dev libsodium-dev libmd-dev nlohmann-json3-dev rapidjson-dev"
+libutf8proc-dev libcli11-dev libxxhash-dev libre2-dev libsodium-dev libmd-dev nlohmann-json3-dev rapidjson-dev
+libsnappy-dev liblz4-dev libbrotli-dev"
 # Without one of these, CMake leaves out a part (cmake/libraries.cmake).
-optional_libraries="libzip-dev libgumbo-dev libexpat1-dev libsqlite3-dev libxlsxwriter-dev libcurl4-openssl-dev libbrotli-dev
+optional_libraries="libzip-dev libgumbo-dev libexpat1-dev libsqlite3-dev libxlsxwriter-dev libcurl4-openssl-dev
 libarchive-dev libyaml-dev libtomlplusplus-dev
 libmicrohttpd-dev libgnutls28-dev libsimdjson-dev xeus-dev uuid-dev cppzmq-dev libzmq3-dev libssl-dev"
 required_packages="libc6-dev binutils ninja-build pkg-config python3 tzdata $required_libraries"
