@@ -1,6 +1,6 @@
-// The form in which m31-duck sends the rows of Parquet files and of queries. Each batch describes itself, so a flow can
-// be split between any two of them. Values on their way to or from Python are a count and one column
-// (python/m31/_format.py).
+// The form of the rows that are decoded from Parquet files, or that m31-duck sends for a query. Each batch describes
+// itself, so a flow can be split between any two of them. Values on their way to or from Python are a count and one
+// column (python/m31/_format.py).
 //
 //   batch     a BatchTag, and then rows, a warning, or the name of a wanted column that a file was found to have
 //   warning   the file's name, and then the message
@@ -22,16 +22,21 @@ namespace m31::data {
 inline constexpr std::size_t batch_bytes_max = std::size_t{64} << 20, batch_rows_max = 2048;
 inline constexpr std::size_t python_value_bytes_max = std::size_t{1} << 30;
 
-enum class BatchTag : std::uint8_t { rows, warning, found_column };
+enum class BatchTag : std::uint8_t {
+  rows,
+  warning,
+  found_column,
+  rows_without_keys  // The folders in the file's name are not columns, because its table has renamed those.
+};
 
 enum class ColumnKind : std::uint8_t {
   none,      // Every row is null, and there is no data. Inside of a cell, it has to have its bits.
   boolean,   // Each row has a bit.
   real,      // Each row has 8 bytes.
-  integer,   // This kind and the next four have integers. Only this one and a decimal may be 16 bytes wide.
+  integer,   // This kind and the next four have integers. Those of a duration or a date have at most 8 bytes.
   duration,  // nanoseconds
   date,      // days since 1970; the least and the greatest number of 32 bits mean infinity
-  time,      // A varint with the units in a second comes first. Infinity is as for a date, but in 64 bits.
+  time,      // A varint with the units in a second comes first. With 8 bytes, it has infinities too.
   decimal,   // A varint with the scale comes first.
   text,      // The offsets are followed by the bytes.
   bytes,
@@ -48,6 +53,7 @@ enum class ColumnKind : std::uint8_t {
   mixed,  // The number of parts and the part of each row (integers) are followed by a column of each part's own rows.
   time_of_day,  // This is a duration since midnight.
   json,  // This is text with JSON. On its way to m31-duck, it is a collection or a value that no other kind holds.
+  long_decimal,  // This is text with a number that may have more than 38 digits. Only Parquet files have it.
   // Only the tables that are sent to m31-duck have the following kinds (batch_table.h).
   spelt_real,    // The numbers are followed by a CellFormat of 2 bytes for each row.
   missing_word,  // This is text such as NA, in a column whose type was not known yet.
