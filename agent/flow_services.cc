@@ -3,8 +3,6 @@
 
 #include "agent/agent.h"
 #include "kernel/data/codec.h"
-#include "runtime/drivers/decoder_environment.h"
-#include "runtime/execution/mappers/agent/confined_decoder.h"
 #include "runtime/execution/mappers/agent/split_server.h"
 
 namespace m31::agent {
@@ -39,9 +37,7 @@ Agent::Served Agent::start_mapper(Client& client, const MapRequest& request, std
   if (request.reads_stored_files) lender = lend_blocks(client.identity);
   if (!lender) return std::unexpected(lender.error());
   HelperCommand command = turn_command("/proc/self/exe", bytes_per_slot(), true, confined_mapper_flag);
-  for (const bool flag : {request.reads_stored_files, request.needs_decoder})
-    command.process.arguments.emplace_back(flag ? "1" : "0");
-  if (request.needs_decoder) command.process.environment = environment_for_decoder();
+  command.process.arguments.emplace_back(request.reads_stored_files ? "1" : "0");
   command.process.descriptors[lender_fd] = lender->get();
   depot::pass_inlets(inlets, command.process.descriptors);
   auto socket = client.confined_mappers.emplace_back().start(std::move(command));

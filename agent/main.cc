@@ -227,8 +227,8 @@ int main(int argc, char** argv) {
   if (argc == 4 && std::string_view(argv[1]) == turn_process_flag)
     turn_process_main(number(2), std::strtoull(argv[3], nullptr, 10));
   if (argc == 5 && std::string_view(argv[1]) == call_process_flag) call_process_main(argv + 2);
-  if (argc == 6 && std::string_view(argv[1]) == confined_mapper_flag)
-    confined_mapper_main(number(2), std::strtoull(argv[3], nullptr, 10), argv[4][0] == '1', argv[5][0] == '1');
+  if (argc == 5 && std::string_view(argv[1]) == confined_mapper_flag)
+    confined_mapper_main(number(2), std::strtoull(argv[3], nullptr, 10), argv[4][0] == '1');
   if (argc == 7 && std::string_view(argv[1]) == depot::process_flag) depot::process_main(argv + 2);
   if (argc == 4 && std::string_view(argv[1]) == depot::reducer_flag)
     depot::reducer_main(number(2), std::strtoull(argv[3], nullptr, 10));

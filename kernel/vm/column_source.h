@@ -29,13 +29,8 @@ class DivisibleSource : public ChunkSource {
   virtual bool divide() = 0;
   // The rest is for a source that was divided, and may be called on any thread.
   virtual ChunkSource* open_rows(const RowRange& range, const std::function<void()>& wake) const = 0;  // See InputSet.
-  virtual std::string request_for(const RowRange& range) const = 0;  // A decoder on an agent is sent this.
-  // The ranges that were opened here have shown this.
-  struct Decoding {
-    std::string version;            // Another version of the decoder might return other cells.
-    std::uint64_t group_bytes = 0;  // This is the size of the largest row group.
-  };
-  virtual Decoding decoding() const = 0;
+  virtual std::string request_for(const RowRange& range) const = 0;  // A mapper on an agent is sent this.
+  virtual std::uint64_t group_bytes() const = 0;  // Returns the size of the largest row group that was seen here.
 
  protected:
   ~DivisibleSource() = default;

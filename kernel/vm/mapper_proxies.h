@@ -42,10 +42,10 @@ class MapperProxies {
     // The mapper reads these texts itself if it shares them, and otherwise the host sends their bytes along. The range
     // is empty if `split` holds the text.
     TextRange texts;
-    std::uint64_t bytes = 0;      // This is the size of the split.
-    bool is_resumption = false;   // The mapper goes on with the split of its last order.
-    std::string decoder_request;  // It is empty unless the split is a range of rows (column_source.h).
-    bool leaves_parcel = false;   // The mapper should use the depot of its agent.
+    std::uint64_t bytes = 0;     // This is the size of the split.
+    bool is_resumption = false;  // The mapper goes on with the split of its last order.
+    std::string row_request;     // It is empty unless the split is a range of rows (column_source.h).
+    bool leaves_parcel = false;  // The mapper should use the depot of its agent.
   };
 
   virtual ~MapperProxies() = default;
@@ -61,7 +61,7 @@ class MapperProxies {
 
   // The flow runs a program, so only agents that allow logins can help. Call it before `begin` or `describe`.
   virtual void require_logins() = 0;
-  virtual void require_decoders() = 0;  // Likewise, each mapper needs a decoder for Parquet.
+  virtual void require_parquet() = 0;  // Likewise, its splits are ranges of Parquet files.
   virtual void begin(std::string job, std::weak_ptr<Events> events) = 0;
   // Starts mappers until there are so many, or one for each core. The flow repeats this call for as long as it runs.
   // Without `sends_blocks`, only agents that share the files are of use.

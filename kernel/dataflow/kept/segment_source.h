@@ -43,7 +43,7 @@ class SegmentSource final : public words::CountedSource<vm::DivisibleSource>, pu
       lookups.push_back(table_->lookup_for(segment, fields_));
     return codec::encode(lookups);
   }
-  Decoding decoding() const override { return {}; }
+  std::uint64_t group_bytes() const override { return 0; }
 
  private:
   const std::shared_ptr<PersistedTable> table_;

@@ -68,7 +68,7 @@ void FlowPlan::owner_unpacked(std::uint64_t packed_bytes, std::uint64_t bytes) {
 }
 
 // Splits of a fixed duration would shrink on a busy machine, and their results would seem to cost more than they gain.
-// With a decoder or a program, the mapper's own time says nothing.
+// A mapper that fetches ranges of rows, or runs a program, may wait without being stalled.
 FlowPlan::Work FlowPlan::without_stalls(Work work) {
   if (row_ranges_ || runs_programs()) return work;
   const auto passed_ns = static_cast<double>(work.read_ns + work.copy_ns + 1);

@@ -100,7 +100,7 @@ void FlowRun::look_for_holders(vm::Fibril& fibril) {
   agents_ = std::move(agents);
 }
 
-// A decoder that has been given all files cannot hand over the rest, so this is decided before the first row.
+// A source that has begun to read all files cannot hand over the rest, so this is decided before the first row.
 void FlowRun::divide_rows(vm::Fibril& fibril) {
   auto* const columns = dynamic_cast<vm::DivisibleSource*>(&rows_->texts().source());
   if (!columns) return;
@@ -113,7 +113,7 @@ void FlowRun::divide_rows(vm::Fibril& fibril) {
   }
   job_.reads_depots = table != nullptr;
   if (table) tables_.add(*table);
-  if (!table && agents) agents->require_decoders();
+  if (!table && agents) agents->require_parquet();
   agents_ = std::move(agents);
 }
 

@@ -33,7 +33,7 @@ struct AgentSurvey final : words::NativeObject {
     if (!agents) answer->text.emplace();
     if (!agents) return;
     if (runs_program) agents->require_logins();
-    if (is_parquet) agents->require_decoders();
+    if (is_parquet) agents->require_parquet();
     agents->describe([answer = answer](std::string text) {
       std::unique_lock lock(answer->mutex);
       answer->text = std::move(text);

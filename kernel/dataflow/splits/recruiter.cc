@@ -8,6 +8,7 @@
 #include "kernel/dataflow/splits/split_codec.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/message.h"
+#include "kernel/words/streams/cached_files.h"
 
 namespace m31::dataflow {
 namespace {
@@ -25,13 +26,13 @@ constexpr std::uint64_t block_bytes_max = std::uint64_t{64} << 20, job_bytes_max
 
 bool wants_row_ranges(vm::Fibril& owner, vm::FlowThreads& threads, const vm::ChunkSource& files,
                       const vm::MapperProxies* agents) {
-  constexpr std::uint64_t bytes_min = std::uint64_t{64} << 20, bytes_for_agents_min = std::uint64_t{256} << 10;
-  // One decoder keeps about two mappers busy. Each further one costs a start of DuckDB, and its memory.
-  constexpr std::size_t cores_for_decoders_min = 4;
+  constexpr std::uint64_t bytes_for_agents_min = std::uint64_t{256} << 10;
+  // The first row group is fetched twice, because the owner reads a sample of it.
+  const auto* const cached = dynamic_cast<const words::CachedFiles*>(&files);
+  const std::uint64_t bytes_min = std::uint64_t{!agents && cached && cached->is_local_file(0) ? 1U : 64U} << 20;
   const bool is_for_agents = agents && (agents->is_exclusive() || agents->holding().holders);
   const bool adds_cores =
-      agents ? agents->adds_cores()
-             : threads.count() >= cores_for_decoders_min && threads.has_free_memory(threads.count() * spare_bytes_min);
+      agents ? agents->adds_cores() : threads.count() > 1 && threads.has_free_memory(threads.count() * spare_bytes_min);
   if (!files.inputs().can_seek(0) || !adds_cores || (!is_for_agents && threads.budget_of(owner, files))) return false;
   return files.size_bytes() >= threads.sizes().cost_factor * (is_for_agents ? bytes_for_agents_min : bytes_min);
 }
@@ -148,7 +149,7 @@ std::unique_ptr<Mapper> Recruiter::make_mapper(vm::Fibril& owner, std::span<cons
 }
 
 void Recruiter::recruit_here(vm::Fibril& owner, std::span<const Slot> arguments, std::size_t wanted) {
-  // Their decoders would not keep within the limits.
+  // The pages that they decode would not keep within the limits.
   if ((job_.budget || job_.limits.heap_bytes != SIZE_MAX) && queue_.divided_rows()) return;
   if (job_.stays_on_agents && !threads_.has_free_memory(spare_bytes_min)) return;
   if (!job_.tables.empty()) return;  // If the owner has much to read, it copies them, and its mappers share that copy.
@@ -171,7 +172,7 @@ void Recruiter::recruit_agents(vm::Fibril& owner, std::span<const Slot> argument
   if (job_.is_local || job_.tables.size() > vm::distant_tables_max) return;
   if (!agents_ && job_.tables.empty()) {
     agents_ = owner.host->mapper_proxies(owner, *job_.origin);
-    if (agents_ && queue_.divided_rows() && !job_.reads_depots) agents_->require_decoders();
+    if (agents_ && queue_.divided_rows() && !job_.reads_depots) agents_->require_parquet();
   }
   if (!agents_) return;
   const FlowPlan::Input left = queue_.input_left();
@@ -184,8 +185,7 @@ void Recruiter::recruit_agents(vm::Fibril& owner, std::span<const Slot> argument
     try {
       auto job = std::make_shared<const std::string>(
           codec::encode(SentJob{job_.code->identity, mapper->encode(), job_.stages, job_.gives_items, is_held(),
-                                job_.limits, job_.program ? job_.program->encoded() : "",
-                                queue_.divided_rows() ? queue_.divided_rows()->decoding().version : "", job_.tables}));
+                                job_.limits, job_.program ? job_.program->encoded() : "", job_.tables}));
       mappers_->add_agents(agents_, *job);
       sent_job_ = std::move(job);
     } catch (const std::bad_alloc&) {

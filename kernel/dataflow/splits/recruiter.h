@@ -12,7 +12,7 @@
 
 namespace m31::dataflow {
 
-// Returns whether these Parquet files are worth a decoder for each mapper. Otherwise one decoder reads all of them.
+// Returns whether each mapper should decode its own ranges of these Parquet files. Otherwise the owner decodes them.
 // `agents` is null if there are none.
 bool wants_row_ranges(vm::Fibril& owner, vm::FlowThreads& threads, const vm::ChunkSource& files,
                       const vm::MapperProxies* agents);

@@ -18,7 +18,7 @@ void RowRangeSizes::PerByte::add(std::uint64_t more, std::uint64_t more_bytes) {
   bytes = bytes * 3 / 4 + static_cast<double>(more_bytes);
 }
 
-// The owner's time for its first range is mostly the start of its decoder.
+// The owner's time for its first range is mostly that for the footer and the first pages.
 void RowRangeSizes::owner_read(const SplitWork& work, std::uint64_t group_bytes) {
   group_bytes_ = static_cast<double>(group_bytes);
   owners_ns_per_decoded_byte_ =

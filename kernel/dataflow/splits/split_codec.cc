@@ -103,7 +103,7 @@ vm::MapperProxies::Order encode_attempt(const Attempt& attempt, const vm::ChunkS
   vm::MapperProxies::Order order{codec::encode(sent), split.range.with_margin(), split.bytes()};
   order.leaves_parcel = attempt.leaves_parcel;
   if (split.range.has_rows)
-    order.decoder_request = static_cast<const vm::DivisibleSource&>(origin).request_for(split.range.rows());
+    order.row_request = static_cast<const vm::DivisibleSource&>(origin).request_for(split.range.rows());
   return order;
 }
 

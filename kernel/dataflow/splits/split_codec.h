@@ -20,12 +20,9 @@ struct SentJob {
   std::vector<words::Stage> stages;
   bool gives_items = false, packs_parts = false;
   vm::FlowBudget::Limits limits;
-  std::string program;          // See BlockProgram::encoded. If nothing else is set, the orders are plain blocks.
-  std::string decoder_version;  // See vm::DivisibleSource::Decoding.
+  std::string program;  // See BlockProgram::encoded. If nothing else is set, the orders are plain blocks.
   std::vector<SentTable> tables;
-  auto fields() {
-    return std::tie(identity, mapper, stages, gives_items, packs_parts, limits, program, decoder_version, tables);
-  }
+  auto fields() { return std::tie(identity, mapper, stages, gives_items, packs_parts, limits, program, tables); }
 };
 
 // Returns the identities of the functions that an encoded SentJob needs.

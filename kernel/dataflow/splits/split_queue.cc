@@ -51,7 +51,7 @@ void SplitQueue::measure_rows(std::size_t decoded_bytes, std::uint64_t ns) {
   own_rows_.busy_ns += decoded_bytes > 0 ? ns : 0;
   own_rows_.read_ns += ns;
   if (reading_ || own_rows_.bytes == 0) return;
-  plan_.owner_read_rows(std::exchange(own_rows_, {}), divided_rows()->decoding().group_bytes);
+  plan_.owner_read_rows(std::exchange(own_rows_, {}), divided_rows()->group_bytes());
   ranges_.keep_groups_whole(plan_.group_bytes());
 }
 

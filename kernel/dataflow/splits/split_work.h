@@ -16,7 +16,7 @@ struct SplitWork {
   std::uint64_t merge_ns = 0;      // The owner needed this much processor time to take and merge that.
   std::uint64_t elapsed_ns = 0;    // The owner got over the split in this time, including what it waited.
   bool is_typed = false;           // The mapper has run a typed loop, which the owner cannot.
-  // For a range of Parquet files, `bytes` are those of the files, and `read_ns` includes waiting for the decoder. These
+  // For a range of Parquet files, `bytes` are those of the files, and `read_ns` includes fetching them. These
   // two are about the batches alone.
   std::uint64_t decoded_bytes = 0, busy_ns = 0;
   std::uint64_t parcel_bytes = 0;  // The mapper has left so much in a depot.

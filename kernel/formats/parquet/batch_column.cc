@@ -5,19 +5,21 @@
 #include <algorithm>
 #include <array>
 #include <bit>
-#include <charconv>
 #include <chrono>
 #include <ranges>
 #include <sstream>
 #include <utility>
 
 #include "kernel/base/cancel.h"
+#include "kernel/base/strings.h"
 #include "kernel/data/column_names.h"
 #include "kernel/data/moment.h"
 #include "kernel/data/varint.h"
+#include "kernel/formats/parquet/file/stored_values.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/ops.h"
+#include "kernel/vm/outlier.h"
 #include "kernel/vm/short_text.h"
 
 namespace m31::formats {
@@ -44,15 +46,9 @@ Slot make_outlier(vm::Heap& heap, std::string_view text) {
   return words::boxed_cell(heap, {.state = words::Cell::State::text, .format = data::outlier_cell, .text = text});
 }
 
-// Returns a time that time.Time cannot hold, such as the year 9999, in the form of ISO 8601.
-std::string distant_time(std::int64_t seconds, std::int64_t ns) {
-  const std::int64_t in_day = (seconds % data::seconds_per_day + data::seconds_per_day) % data::seconds_per_day;
-  const data::CivilDay day =
-      data::CivilDay::of_number(seconds / data::seconds_per_day - (seconds % data::seconds_per_day < 0 ? 1 : 0));
-  std::string fraction = fmt::format(".{:09}", ns);
-  fraction.erase(fraction.find_last_not_of(".0") + 1);
-  return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}{}", day.year, day.month, day.day, in_day / 3600,
-                     in_day / 60 % 60, in_day % 60, fraction);
+Slot make_spelt_decimal(vm::Heap& heap, std::string_view text) {
+  return vm::make_cell(heap, types::basic(TypeKind::float_), vm::slot_of_float(whole_number<double>(text).value_or(0)),
+                       data::kept_text | data::decimal_mark, text);
 }
 
 }  // namespace
@@ -103,7 +99,7 @@ bool BatchColumn::read_fields(std::string_view& bytes, unsigned level) {
 }
 
 bool BatchColumn::read_time(std::string_view& bytes) {
-  return data::read_varint(bytes, scale_) && scale_ > 0 && ns_per_second % scale_ == 0 && read_integers(bytes, 8);
+  return data::read_varint(bytes, scale_) && scale_ > 0 && ns_per_second % scale_ == 0 && read_integers(bytes, 16);
 }
 
 bool BatchColumn::read_items(std::string_view& bytes, unsigned level) {
@@ -121,7 +117,7 @@ bool BatchColumn::read(std::string_view& bytes, std::size_t rows, unsigned level
   if (level > column_levels_max || rows > batch_items_max || !take_bytes(bytes, 2, head)) return false;
   kind_ = static_cast<ColumnKind>(head[0]);
   rows_ = rows;
-  const bool is_known = kind_ <= ColumnKind::json;
+  const bool is_known = kind_ <= ColumnKind::long_decimal;
   if (!is_known || !take_bytes(bytes, head[1] != 0 ? (rows + 7) / 8 : 0, valid_)) return false;
   // Otherwise a few bytes could stand for a list of millions of items.
   const bool may_lack_data = level <= 1 || rows == 0 || !valid_.empty();
@@ -146,6 +142,7 @@ bool BatchColumn::read(std::string_view& bytes, std::size_t rows, unsigned level
     case ColumnKind::text:
     case ColumnKind::bytes:
     case ColumnKind::json:
+    case ColumnKind::long_decimal:
       return read_offsets(bytes, last) && take_bytes(bytes, last, text_);
     case ColumnKind::list:
     case ColumnKind::map:
@@ -229,6 +226,7 @@ const types::Type* BatchColumn::declared_type(const MomentTypes& moments) const 
       return types::basic(TypeKind::int_);
     case ColumnKind::real:
     case ColumnKind::decimal:
+    case ColumnKind::long_decimal:
       return types::basic(TypeKind::float_);
     case ColumnKind::duration:
     case ColumnKind::time_of_day:
@@ -259,30 +257,41 @@ Slot BatchColumn::make_long_number(vm::Heap& heap, std::size_t row) const {
   std::string text = fmt::format("{:0{}}", digits, scale_ + (digits < 0 ? 2 : 1));
   if (scale_ == 0) return make_outlier(heap, text);
   text.insert(text.size() - scale_, 1, '.');
-  double rounded = 0;
-  std::from_chars(text.data(), text.data() + text.size(), rounded);
-  return vm::make_cell(heap, types::basic(TypeKind::float_), vm::slot_of_float(rounded),
-                       data::kept_text | data::decimal_mark, text);
+  return make_spelt_decimal(heap, text);
+}
+
+// Such a column is declared for any number at all, so the zeros at the end of a fraction mean nothing.
+Slot BatchColumn::make_long_decimal(vm::Heap& heap, std::size_t row) const {
+  std::string_view text = text_.substr(begin_of(row), end_of(row) - begin_of(row));
+  const std::size_t point = text.find('.');
+  if (point == std::string_view::npos) {
+    const std::optional<std::int64_t> whole = whole_number<std::int64_t>(text);
+    if (whole) return words::boxed_cell(heap, {.state = words::Cell::State::integer, .integer = *whole});
+    return vm::Outlier::read(text) ? make_outlier(heap, text) : make_spelt_decimal(heap, text);
+  }
+  text = text.substr(0, std::max(point + 1, text.find_last_not_of('0')) + 1);
+  std::string_view digits = text.substr(std::min(text.find_first_of("123456789"), text.size()));
+  digits = digits.substr(0, digits.find_last_of("123456789") + 1);
+  if (digits.size() - (digits.contains('.') ? 1 : 0) > exact_scale_max) return make_spelt_decimal(heap, text);
+  return words::boxed_cell(heap, {.state = words::Cell::State::real, .real = whole_number<double>(text).value_or(0)});
 }
 
 Slot BatchColumn::make_moment(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const {
   const auto number = integer_at(row);
   const std::int64_t finite_max = kind_ == ColumnKind::date ? INT32_MAX - 1 : INT64_MAX - 1;
-  if (number < -finite_max || number > finite_max) return make_outlier(heap, number < 0 ? "-infinity" : "infinity");
+  if (width_ <= 8 && (number < -finite_max || number > finite_max))
+    return make_outlier(heap, number < 0 ? "-infinity" : "infinity");
   if (kind_ == ColumnKind::date) {
     const data::CivilDay day = data::CivilDay::of_number(number);
     const Slot date = vm::make_fixed(heap, 3, 0);
     std::ranges::copy(std::array{day.year, day.month, day.day}, vm::as<vm::Fixed>(date)->slots);
     return vm::make_cell(heap, moments.date, date, data::plain_cell);
   }
-  const auto units = static_cast<std::int64_t>(scale_);
-  std::int64_t ns = 0;
-  if (__builtin_mul_overflow(number, ns_per_second / units, &ns)) {
-    const std::int64_t part = (number % units + units) % units;
-    return make_outlier(heap,
-                        distant_time(number / units - (number % units < 0 ? 1 : 0), part * (ns_per_second / units)) +
-                            (text_.empty() ? "" : "Z"));
-  }
+  __int128 wide_ns = 0;
+  if (__builtin_mul_overflow(digits_at(row), ns_per_second / scale_, &wide_ns) || wide_ns >> 120 != wide_ns >> 127)
+    return make_outlier(heap, digits_at(row) < 0 ? "-infinity" : "infinity");
+  const auto ns = static_cast<std::int64_t>(wide_ns);
+  if (ns != wide_ns) return make_outlier(heap, parquet::time_text(wide_ns) + (text_.empty() ? "" : "Z"));
   const vm::Root zone(heap, vm::make_string(heap, text_.empty() ? "UTC" : text_));
   const Slot time = vm::make_record(heap, moments.time, 0);
   vm::field_slot(time, 0) = static_cast<Slot>(ns);
@@ -346,6 +355,8 @@ Slot BatchColumn::make_unusual(vm::Heap& heap, std::size_t row, const MomentType
     case ColumnKind::time_of_day:
       return vm::make_cell(heap, types::basic(TypeKind::duration), static_cast<Slot>(integer_at(row)),
                            data::clock_cell);
+    case ColumnKind::long_decimal:
+      return make_long_decimal(heap, row);
     case ColumnKind::json:
       return make_json(heap, row);
     case ColumnKind::date:

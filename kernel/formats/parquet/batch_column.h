@@ -1,5 +1,5 @@
-// BatchColumn: one column of a batch from m31-duck or from Python (kernel/data/column_batch.h). The first has parsed a
-// foreign file, and the second runs foreign code, so nothing that they send is trusted.
+// BatchColumn: one column of a batch (kernel/data/column_batch.h). Batches also come from m31-duck, from Python and
+// from other nodes, so nothing in them is trusted.
 #pragma once
 
 #include <cstddef>
@@ -94,6 +94,7 @@ class BatchColumn {
   bool read_exact_number(std::size_t row, words::Cell& cell) const;
   vm::Slot make_unusual(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;
   vm::Slot make_long_number(vm::Heap& heap, std::size_t row) const;
+  vm::Slot make_long_decimal(vm::Heap& heap, std::size_t row) const;
   vm::Slot make_moment(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;
   vm::Slot make_list(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;
   vm::Slot make_map(vm::Heap& heap, std::size_t row, const MomentTypes& moments) const;

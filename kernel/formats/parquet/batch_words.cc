@@ -34,7 +34,7 @@ bool BatchColumn::is_small(std::size_t row) const {
   if (is_null(row) || kind_ <= ColumnKind::real) return true;
   if (kind_ == ColumnKind::text) return end_of(row) - begin_of(row) <= words::ColumnBlock::small_text_bytes;
   if (kind_ == ColumnKind::time)
-    return std::abs(static_cast<double>(integer_at(row))) < 9e9 * static_cast<double>(scale_);
+    return std::abs(static_cast<double>(digits_at(row))) < 9e9 * static_cast<double>(scale_);
   if (words::Cell cell; kind_ == ColumnKind::decimal) return read_exact_number(row, cell);
   return kind_ <= ColumnKind::date && width_ <= 8;
 }
@@ -65,7 +65,7 @@ bool BatchColumn::write_usual_words(words::ColumnGuess wanted, vm::Slot* to) con
     convert_integers(to, [](std::int64_t day) { return day > -INT32_MAX && day < INT32_MAX ? day : code::odd_word; });
   } else if (kind_ == ColumnKind::date && wanted.kind == CellKind::midnight) {
     convert_integers(to, words::word_of_midnight);
-  } else if (kind_ == ColumnKind::time && is_own) {
+  } else if (kind_ == ColumnKind::time && is_own && width_ <= 8) {
     const std::int64_t factor = ns_per_second / static_cast<std::int64_t>(scale_), limit = INT64_MAX / factor;
     convert_integers(
         to, [=](std::int64_t units) { return units > -limit && units < limit ? units * factor : code::odd_word; });

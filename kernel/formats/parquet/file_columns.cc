@@ -22,6 +22,7 @@ std::string_view values_of_kind(data::ColumnKind kind) {
     case real:
     case integer:
     case decimal:
+    case long_decimal:
       return "numbers";
     case duration:
     case time_of_day:
@@ -42,7 +43,8 @@ std::string_view values_of_kind(data::ColumnKind kind) {
 }  // namespace
 
 SurveyedFile SurveyedFile::of(std::string_view batch) {
-  if (!batch.starts_with(static_cast<char>(data::BatchTag::rows))) return {};
+  const bool has_keys = batch.starts_with(static_cast<char>(data::BatchTag::rows));
+  if (!has_keys && !batch.starts_with(static_cast<char>(data::BatchTag::rows_without_keys))) return {};
   batch.remove_prefix(1);
   std::string_view file;
   std::uint64_t earlier_rows = 0, count = 0;
@@ -50,7 +52,7 @@ SurveyedFile SurveyedFile::of(std::string_view batch) {
   if (!data::read_sized(batch, file) || !data::read_varint(batch, earlier_rows) || !data::read_varint(batch, count) ||
       !row.read(batch, 0))
     return {};
-  SurveyedFile surveyed{std::string(file), row.names()};
+  SurveyedFile surveyed{std::string(has_keys ? file : file.substr(file.rfind('/') + 1)), row.names()};
   for (std::size_t i = 0; i < row.names().size(); ++i)
     surveyed.kinds.push_back(row.field(i).is_blank() ? "" : values_of_kind(row.field(i).kind()));
   return surveyed;

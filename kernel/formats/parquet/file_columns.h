@@ -12,7 +12,7 @@ namespace m31::formats {
 
 // A batch of vm::ColumnSource::open_survey says this. Any other batch has no file and no columns.
 struct SurveyedFile {
-  std::string path;
+  std::string path;  // It only has its folders if those may be keys.
   std::vector<std::string> columns;
   std::vector<std::string_view> kinds;  // Each column has a word such as "numbers", or none if it was not selected.
   static SurveyedFile of(std::string_view batch);

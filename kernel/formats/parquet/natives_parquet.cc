@@ -57,7 +57,7 @@ NativeStatus query_rows(NativeCall& call) {
   return done(call, vm::make_handle(call.heap, rows));
 }
 
-// Returns false if the decoder cannot be told such a value.
+// Returns false if a condition cannot hold such a value.
 bool add_value(data::RowCondition& condition, vm::Held x) {
   using Kind = data::RowCondition::Kind;
   using types::TypeKind;

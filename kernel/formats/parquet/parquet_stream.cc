@@ -142,7 +142,7 @@ std::int64_t ParquetStream::line_of(std::size_t row) const {
   return static_cast<std::int64_t>((is_listed ? number.integer : earlier_rows_ + row) + 1);
 }
 
-// The decoder is ahead of the reader, so another one has to start over.
+// The source is ahead of the reader, so another one has to start over.
 void ParquetStream::read_all() {
   is_unread_ = is_unread_ && !has_selected_;
   if (!std::exchange(sparse_, std::nullopt) || texts_->has_ended()) return;
@@ -165,7 +165,7 @@ NativeStatus ParquetStream::read_type(NativeCall& call, const types::Type*& row,
 
 void ParquetStream::find_columns() {
   std::vector<std::string> names = rows_.names();
-  keys_ = data::folder_keys_of(file_);
+  keys_ = data::folder_keys_of(path_with_keys());
   for (const std::string& name : all_columns_.names()) keys_.push_back({name});
   std::set<std::string> known(names.begin(), names.end());
   std::erase_if(keys_, [&](const data::FolderKey& key) { return !known.insert(key.name).second; });
@@ -221,13 +221,13 @@ NativeStatus ParquetStream::read_batch(NativeCall& call) {
   row_count_ = next_row_ = 0;
   const auto tag = static_cast<data::BatchTag>(batch_.view()[0]);
   if (read_notice(call, tag, batch_.view().substr(1))) return NativeStatus::done;
-  if (tag != data::BatchTag::rows || !read_rows(batch_.view().substr(1))) {
+  has_folder_keys_ = tag == data::BatchTag::rows;
+  if ((!has_folder_keys_ && tag != data::BatchTag::rows_without_keys) || !read_rows(batch_.view().substr(1))) {
     row_type_ = nullptr;
-    return call.raise(ErrorKind::bad_data,
-                      fmt::format("parquet: cannot read {}: DuckDB has sent rows that cannot be decoded",
-                                  file_.empty() ? "the input" : file_));
+    return call.raise(ErrorKind::bad_data, fmt::format("parquet: cannot read {}: its rows cannot be decoded",
+                                                       file_.empty() ? "the input" : file_));
   }
-  if (const std::string conflict = all_columns_.check_keys(file_, rows_); !conflict.empty()) {
+  if (const std::string conflict = all_columns_.check_keys(path_with_keys(), rows_); !conflict.empty()) {
     row_count_ = next_row_ = 0;
     return call.raise(ErrorKind::bad_data, conflict);
   }
@@ -280,7 +280,7 @@ NativeStatus ParquetStream::survey_files(NativeCall& call) {
 
 NativeStatus ParquetStream::find_row(NativeCall& call, bool& found) {
   using Source = vm::ChunkSource::State;
-  // If only some columns are selected, the decoder itself supplies those that a file lacks.
+  // If only some columns are selected, the source itself supplies those that a file lacks.
   if (is_unread_ && (!has_selected_ || sparse_)) begin_survey();
   is_unread_ = false;
   if (survey_) [[unlikely]]

@@ -1,4 +1,4 @@
-// ParquetStream: the rows of Parquet files or of a query, made from the batches of columns that the host's DuckDB sends
+// ParquetStream: the rows of Parquet files or of a query, made from the batches of columns that the host supplies
 // (kernel/data/column_batch.h). The keys in the folders of a file are further columns, and those that only other files
 // have are None.
 #pragma once
@@ -77,6 +77,7 @@ class ParquetStream final : public words::RowStream, private words::ColumnBlock 
   bool read_notice(NativeCall& call, data::BatchTag tag, std::string_view bytes);
   void note_found(std::string_view column);
   void find_columns();
+  std::string path_with_keys() const { return has_folder_keys_ ? file_ : ""; }
 
   // The batch at hand is a block.
   const types::Type* row_type() const override { return row_type_; }
@@ -111,13 +112,13 @@ class ParquetStream final : public words::RowStream, private words::ColumnBlock 
   std::map<std::string, std::string_view> surveyed_kinds_;
   FileColumns all_columns_;
   bool is_unread_, is_in_text_ = false, has_selected_ = false;
-  // The decoder of a range does not know what those of the earlier ranges have said.
+  // The source of a range does not know what those of the earlier ranges have said.
   std::vector<std::string> warnings_, found_columns_;
 
   data::Text batch_;
   std::string file_;
   BatchColumn rows_, numbers_;
-  bool has_numbers_ = false;
+  bool has_numbers_ = false, has_folder_keys_ = true;
   std::vector<std::uint32_t> filled_;  // These fields of `rows_` have cells.
   std::uint64_t earlier_rows_ = 0, row_count_ = 0, next_row_ = 0;
   std::vector<data::FolderKey> keys_;

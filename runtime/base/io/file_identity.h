@@ -1,4 +1,4 @@
-// Distinguishes a file from one that has taken its place. m31-duck uses this too, so it needs nothing but headers.
+// Distinguishes a file from one that has taken its place.
 #pragma once
 
 #include <fcntl.h>

@@ -1,8 +1,5 @@
 #include "runtime/drivers/parquet/parquet_source.h"
 
-#include <fmt/format.h>
-#include <fmt/ranges.h>
-
 #include <algorithm>
 #include <deque>
 #include <iterator>
@@ -12,7 +9,7 @@
 #include "kernel/data/codec.h"
 #include "kernel/formats/parquet/file_columns.h"
 #include "kernel/vm/fibril.h"
-#include "runtime/drivers/parquet/batch_source.h"
+#include "runtime/drivers/parquet/parquet_batches.h"
 #include "runtime/drivers/sources/file_pruning.h"
 #include "runtime/drivers/tables/table_folder.h"
 
@@ -23,14 +20,6 @@ using words::Counted;
 using words::CountedSource;
 using words::retained;
 
-// Returns whether the program can open the files by itself. In the jail, /dev and /proc mean other things.
-bool has_plain_paths(const Flow& flow) {
-  return flow.from == Flow::From::files && !flow.stamps.empty() &&
-         std::ranges::none_of(flow.paths, [](const std::string& path) {
-           return path.starts_with("/dev/") || path.starts_with("/proc/");
-         });
-}
-
 // If no file would be left, the first one is read for the sake of its error.
 std::deque<std::size_t> files_with_rows(const Flow& flow) {
   const bool wants_unfinished = std::ranges::all_of(flow.paths, is_of_unfinished_task);
@@ -40,11 +29,6 @@ std::deque<std::size_t> files_with_rows(const Flow& flow) {
       files.push_back(i);
   if (files.empty() && !flow.paths.empty()) files.push_back(0);
   return files;
-}
-
-FileOrder::Way way_of(const FlowSource& files) {
-  if (has_plain_paths(*files.flow())) return FileOrder::Way::opened;
-  return files.inputs().can_seek(0) ? FileOrder::Way::fetched : FileOrder::Way::streamed;
 }
 
 // Ranges go by the sizes that the files had when they were listed.
@@ -59,58 +43,18 @@ bool are_as_listed(const Flow& flow) {
 // What the readers of one source have in common.
 struct ParquetFlow {
   const Counted<FlowSource> files;
-  const ParquetReader reader;
-  std::mutex mutex;  // It guards the next two.
+  const Refusal refusal;
+  const std::shared_ptr<RecentFooters> footers = std::make_shared<RecentFooters>();
+  std::mutex mutex;  // It guards the selection.
   ColumnSelection selection;
-  vm::ColumnSource::Decoding decoding;
-};
-
-class LocalBatches final : public BatchSource {
- public:
-  // `wake` is that of a mapper, or null.
-  LocalBatches(Counted<DecoderRequest> request, std::shared_ptr<ParquetFlow> flow, std::function<void()> wake)
-      : BatchSource(std::move(request)), flow_(std::move(flow)), wake_(std::move(wake)) {}
-
- private:
-  Decoder& begin_request(vm::Fibril& fibril, Counted<vm::ChunkSource> request) override {
-    const ParquetReader& reader = flow_->reader;
-    if (const auto idle = reader.idle.lock()) jailed_ = idle->take();
-    if (!jailed_ || !jailed_->can_serve_again(fibril))
-      jailed_ = std::make_shared<JailedDecoder>(reader.programs, reader.sandbox);
-    jailed_->begin(std::move(request), wake_ ? [wake = wake_](vm::Fibril&) { return wake; } : reader.make_wake);
-    return *jailed_;
-  }
-
-  void end_request(vm::Fibril& fibril) override {
-    if (const std::string errors = jailed_->finish(); !errors.empty() && !wake_)
-      flow_->reader.show_errors(fibril, errors);
-    const std::lock_guard lock(flow_->mutex);
-    flow_->decoding.version = jailed_->version();
-    if (const auto idle = flow_->reader.idle.lock()) idle->keep(jailed_, flow_->reader.io);
-    jailed_.reset();
-  }
-
-  void note(const FileLayout& layout) override {
-    const std::lock_guard lock(flow_->mutex);
-    flow_->decoding.group_bytes = std::max(flow_->decoding.group_bytes, layout.group_bytes);
-  }
-
-  // Any other source asks for its capability whenever its bytes are read.
-  std::string refusal(vm::Fibril& fibril) override {
-    return !wake_ && flow_->files->flow()->from == Flow::From::files ? flow_->reader.refusal(fibril, "host") : "";
-  }
-
-  const std::shared_ptr<ParquetFlow> flow_;
-  const std::function<void()> wake_;
-  std::shared_ptr<JailedDecoder> jailed_;
 };
 
 class ParquetSource final : public CountedSource<vm::ColumnSource> {
  public:
-  ParquetSource(FlowSource& files, ParquetReader reader, bool reads_again = false)
-      : flow_(new ParquetFlow{retained(files), std::move(reader)}),
+  ParquetSource(FlowSource& files, Refusal refusal, bool reads_again = false)
+      : flow_(new ParquetFlow{retained(files), refusal}),
         texts_(files_with_rows(*files.flow())),
-        way_(way_of(files)),
+        is_streamed_(!files.inputs().can_seek(0)),
         reads_again_(reads_again) {}
 
   void select(const std::vector<std::string>& names, bool is_sparse) override {
@@ -120,8 +64,7 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
   State set_conditions(vm::Fibril& fibril, std::vector<data::RowCondition> conditions) override {
     if (!pruning_) {
       pruning_ = std::make_unique<FilePruning>(*files().flow(), texts_, conditions);
-      if (way_ != FileOrder::Way::streamed && pruning_->needs_sample())
-        sample_.reset(survey_of({pruning_->kept().front()}));
+      if (!is_streamed_ && pruning_->needs_sample()) sample_.reset(survey_of({pruning_->kept().front()}));
       if (sample_ && can_check_footers()) unchecked_ = pruning_->skipped();
     }
     for (State state{}; sample_ && (state = sample_->poll(fibril)) != State::end && state != State::failed;) {
@@ -132,7 +75,7 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
     if (const State state = check_skipped_files(fibril); state != State::end) return state;
     if (can_prune()) {
       texts_ = pruning_->kept();
-      // The decoder would give up at the first condition on a column that is not in the file.
+      // The scan would give up at the first condition on a column that is not in the file.
       std::erase_if(conditions, [&](const data::RowCondition& each) { return pruning_->has_used(each.column); });
     }
     pruning_.reset();
@@ -142,11 +85,10 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
   }
   std::string_view refusal() const override { return files().flow()->tables.refusal; }
   FlowSource& files() const override { return *flow_->files; }
-  ColumnSource* reopen() const override { return new ParquetSource(files(), flow_->reader, true); }
+  ColumnSource* reopen() const override { return new ParquetSource(files(), flow_->refusal, true); }
   ColumnSource* open_survey() const override {
     const std::deque<std::size_t> all = files_with_rows(*files().flow());  // A filter does not change the columns.
-    if (all.size() < 2 || files().flow()->tables.is_one_table(all.size()) || way_ == FileOrder::Way::streamed)
-      return nullptr;
+    if (all.size() < 2 || files().flow()->tables.is_one_table(all.size()) || is_streamed_) return nullptr;
     // The parts of one save have the same columns, and only those have the same version.
     const auto version_of = [&](std::size_t text) { return version_of_part(files().text_name(text)).value_or(""); };
     const auto is_like_first = [&](std::size_t text) {
@@ -165,28 +107,27 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
   data::Text take() override { return whole_->take(); }
   vm::SourceFailure failure() const override { return whole_ ? whole_->failure() : vm::SourceFailure(); }
   // A streamed file has arrived whole before its first row, but a later one may take any time.
-  bool is_all_there() const override { return way_ != FileOrder::Way::streamed || texts_.size() <= 1; }
-  std::function<void()> wake_of(vm::Fibril& fibril) override { return flow_->reader.make_wake(fibril); }
+  bool is_all_there() const override { return !is_streamed_ || texts_.size() <= 1; }
+  std::function<void()> wake_of(vm::Fibril& fibril) override { return files().wake_of(fibril); }
   const data::FolderKinds* folder_kinds() const override { return files().folder_kinds(); }
   std::string plan() const override { return files().plan(); }
 
   bool divide() override {
-    if (whole_ || reads_again_ || way_ == FileOrder::Way::streamed || !are_as_listed(*files().flow())) return false;
-    way_ = FileOrder::Way::fetched;
-    whole_.reset(new LocalBatches(nullptr, flow_, nullptr));
+    if (whole_ || reads_again_ || is_streamed_ || !are_as_listed(*files().flow())) return false;
+    whole_.reset(batches_for({}, nullptr));
     return is_divided_ = true;
   }
   const vm::InputSet& inputs() const override { return is_divided_ ? files().inputs() : vm::InputSet::empty(); }
   ChunkSource* open_rows(const vm::RowRange& range, const std::function<void()>& wake) const override {
-    std::string frames = frames_for(range, wake ? Reader::mapper : Reader::owner);
-    return new LocalBatches(Counted<DecoderRequest>(new FetchingRequest(std::move(frames), files(), range.first, wake)),
-                            flow_, wake);
+    return batches_for(request_for_rows(range, wake ? Reader::mapper : Reader::owner), wake);
   }
-  std::string request_for(const vm::RowRange& range) const override { return frames_for(range, Reader::mapper); }
-  Decoding decoding() const override {
-    const std::lock_guard lock(flow_->mutex);
-    return flow_->decoding;
+  // The inputs of a mapper on an agent are only the files of its range.
+  std::string request_for(const vm::RowRange& range) const override {
+    RowRequest request = request_for_rows(range, Reader::mapper);
+    for (FileOrder& file : request.files) file.text -= range.first;
+    return codec::encode(request);
   }
+  std::uint64_t group_bytes() const override { return flow_->footers->largest_group_bytes(); }
   void set_found_columns(const std::vector<std::string>& names) override {
     const std::lock_guard lock(flow_->mutex);
     flow_->selection.found = names;
@@ -227,56 +168,48 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
   }
 
   ParquetSource* survey_of(std::deque<std::size_t> texts) const {
-    Counted<ParquetSource> survey(new ParquetSource(files(), flow_->reader, true));
+    Counted<ParquetSource> survey(new ParquetSource(files(), flow_->refusal, true));
     survey->select({}, true);
     survey->flow_->selection.has_rows = false;
     survey->texts_ = std::move(texts);
     return survey.release();
   }
 
-  std::deque<FileOrder> orders_for(const vm::RowRange& range) const {
-    std::deque<FileOrder> orders;
+  RowRequest request_for_rows(const vm::RowRange& range, Reader reader) const {
+    RowRequest request;
     const TableFacts& tables = files().flow()->tables;
-    std::optional<std::uint64_t> sent_schema;
+    std::optional<std::uint64_t> last_schema;
     for (auto text = std::ranges::lower_bound(texts_, range.first); text != texts_.end() && *text < range.end; ++text) {
-      orders.push_back({way_, path_from(files().flow()->folder, std::string(files().text_name(*text))),
-                        *text == texts_.back(), files().identity(), *text - range.first,
-                        way_ != FileOrder::Way::streamed ? files().inputs().bytes_of(*text) : 0, range.earlier_from,
-                        range.from, range.to, files().producer()->pinned_identity(*text)});
+      FileOrder& file =
+          request.files.emplace_back(path_from(files().flow()->folder, std::string(files().text_name(*text))), *text,
+                                     *text == texts_.back(), range.earlier_from, range.from, range.to);
       const TableFacts::File* const logged = tables.find(*text);
       if (!logged) continue;
-      orders.back().table_keys = logged->keys;
-      if (sent_schema != logged->schema) orders.back().table_columns = tables.schemas[logged->schema];
-      sent_schema = logged->schema;
+      if (last_schema != logged->schema) request.schemas.push_back(tables.schemas[logged->schema]);
+      last_schema = logged->schema;
+      file.schema = request.schemas.size() - 1;
+      file.keys = logged->keys;
+      file.deleted_rows = logged->deleted_rows;
     }
-    if (texts_.empty() && !tables.schemas.empty())
-      orders.push_back({.way = FileOrder::Way::absent, .table_columns = tables.schemas[0]});
-    return orders;
-  }
-
-  std::string selection_frame(Reader reader) const {
+    if (texts_.empty() && !tables.schemas.empty()) request.schemas = {tables.schemas[0]};
     const std::lock_guard lock(flow_->mutex);
-    flow_->selection.reader = reader;
-    return duck_frame(DuckFrame::selection, codec::encode(flow_->selection));
+    request.selection = flow_->selection;
+    request.selection.reader = reader;
+    return request;
   }
 
-  std::string frames_for(const vm::RowRange& range, Reader reader) const {
-    std::string frames = selection_frame(reader);
-    for (const FileOrder& order : orders_for(range)) append_duck_frame(DuckFrame::file, codec::encode(order), frames);
-    return frames + duck_frame(DuckFrame::end_of_request);
+  // `wake` is that of a mapper, or null. Other sources than local files ask for their capability by themselves.
+  ParquetBatches* batches_for(RowRequest request, const std::function<void()>& wake) const {
+    using Way = ParquetBatches::Way;
+    const Way streamed = files().is_of_several() || reads_again_ ? Way::streamed : Way::streamed_itself;
+    return new ParquetBatches(
+        std::move(request),
+        {retained<ChunkSource>(files()), flow_->footers, wake, is_streamed_ ? streamed : Way::fetched,
+         !wake && files().flow()->from == Flow::From::files ? flow_->refusal : nullptr});
   }
 
-  DecoderRequest* request_for_all() const {
-    const vm::RowRange all{0, SIZE_MAX};
-    if (texts_.empty()) return new DecoderRequest(frames_for(all, Reader::only_one));
-    if (way_ != FileOrder::Way::streamed)
-      return new FetchingRequest(frames_for(all, Reader::only_one), files(), 0, nullptr);
-    return new StreamingRequest(selection_frame(Reader::only_one), files(), orders_for(all),
-                                files().is_of_several() || reads_again_);
-  }
-
-  BatchSource& whole() {
-    if (!whole_) whole_.reset(new LocalBatches(Counted<DecoderRequest>(request_for_all()), flow_, nullptr));
+  ParquetBatches& whole() {
+    if (!whole_) whole_.reset(batches_for(request_for_rows({0, SIZE_MAX}, Reader::only_one), nullptr));
     return *whole_;
   }
 
@@ -288,10 +221,9 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
 
   const std::shared_ptr<ParquetFlow> flow_;
   std::deque<std::size_t> texts_;
-  FileOrder::Way way_;
-  const bool reads_again_;
+  const bool is_streamed_, reads_again_;
   bool is_divided_ = false;
-  Counted<BatchSource> whole_;
+  Counted<ParquetBatches> whole_;
   std::unique_ptr<FilePruning> pruning_;
   Counted<ColumnSource> sample_, footers_;
   std::deque<std::size_t> unchecked_;  // The footers of these skipped files have yet to be read.
@@ -299,10 +231,10 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
 
 }  // namespace
 
-vm::ColumnSource* make_parquet_source(FlowSource& files, ParquetReader reader) {
+vm::ColumnSource* make_parquet_source(FlowSource& files, Refusal refusal) {
   const Flow& flow = *files.flow();
   if (flow.paths.size() > 1 && flow.sizes.empty()) return nullptr;
-  return new ParquetSource(files, std::move(reader));
+  return new ParquetSource(files, refusal);
 }
 
 }  // namespace m31::runtime

@@ -7,13 +7,25 @@
 #include "kernel/data/codec.h"
 #include "kernel/words/streams/bytes_result.h"
 #include "kernel/words/streams/text_stream.h"
-#include "runtime/drivers/parquet/jailed_decoder.h"
+#include "runtime/base/processes/beside.h"
+#include "runtime/drivers/sh/program_flow.h"
 #include "runtime/sidecars/plugins/duck/duck_frames.h"
 
 namespace m31::runtime {
 namespace {
 
 constexpr std::size_t answer_bytes_max = std::size_t{2} << 20;
+
+ShCommand writer_command() {
+  const std::string program = beside_executable("m31-duck");
+  ShCommand command{
+      .text = "m31-duck --write", .words = {program, "--write"}, .confined_words = {program, "--write-confined"}};
+  // If its jail were killed, the time of the program would be missing from what `time` reports for the shell.
+  command.options.may_clean_up = true;
+  // DuckDB makes and frees many small objects while it starts. A larger cache for those saves a seventh of that time.
+  command.options.variables["GLIBC_TUNABLES"] = "glibc.malloc.tcache_count=2000";
+  return command;
+}
 
 }  // namespace
 
@@ -47,7 +59,7 @@ struct ParquetWriter::Program {
 
 ParquetWriter::ParquetWriter(const SaveContext& context, ShDriver& programs, std::string path)
     : context_(context), path_(std::move(path)), program_(std::make_shared<Program>()) {
-  programs.open(duck_command("--write"), context.sandbox, [program = program_, wake = context.waker()](auto opened) {
+  programs.open(writer_command(), context.sandbox, [program = program_, wake = context.waker()](auto opened) {
     if (opened) {
       (*opened)->collect_errors();
       program->hold.reset(new ProgramHold(*opened));

@@ -34,8 +34,6 @@ class ProgramFlow final : public words::ProgramOutput {
   State look(vm::Fibril& fibril) override;              // It feeds no input, and leaves the end to poll.
   data::Text take() override { return output_->take(); }
   vm::SourceFailure failure() const override;
-  // Returns whether the program still runs, and all that it has written has been taken.
-  bool is_silent(vm::Fibril& fibril) { return !hold_->program().was_stopped() && output_->look(fibril) == State::wait; }
 
  private:
   struct Shared;                                         // with the I/O thread

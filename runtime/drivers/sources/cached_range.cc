@@ -67,6 +67,10 @@ class CachedRange final : public ChunkProducer, public std::enable_shared_from_t
 
 }  // namespace
 
+std::size_t read_if_cached(const Fd& file, std::span<char> to, std::uint64_t offset) {
+  return std::max<ssize_t>(read_at_offset(file, to, offset, RWF_NOWAIT), 0);
+}
+
 bool seems_cached(const Fd& file, std::uint64_t size_bytes) {
   constexpr std::uint64_t samples = 8;
   char byte = 0;

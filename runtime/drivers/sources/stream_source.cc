@@ -87,7 +87,7 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
     auto files = std::make_shared<FileList>(items_at(files_->paths(), texts), items_at(files_->stamps(), texts));
     files->set_folder(files_->folder());
     std::vector<std::uint64_t> identities(texts.size());
-    std::ranges::transform(texts, identities.begin(), [&](std::size_t text) { return pinned_identity(text); });
+    std::ranges::transform(texts, identities.begin(), [&](std::size_t text) { return files_->pinned_identity(text); });
     files->pin(std::move(identities));
     files->charge_to(files_->sandbox());
     return std::make_shared<Reader>(io_, std::move(files), vm::TextRange{0, texts.size()});
@@ -98,7 +98,14 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
   }
   bool is_local_file(std::size_t text) const override { return can_seek(text); }
   bool can_seek(std::size_t text) const override { return files_ && files_->can_seek(text); }
-  std::uint64_t pinned_identity(std::size_t text) const override { return files_ ? files_->pinned_identity(text) : 0; }
+  std::optional<LocalFile> open_local(std::size_t text, bool is_whole) const override {
+    if (!files_) return std::nullopt;
+    struct stat status{};
+    auto opened = open_listed(text, is_whole ? 0 : 1, status);
+    if (!opened) throw Failure{ErrorKind::io_error, opened.error()};
+    auto file = std::make_shared<const Fd>(*opened);
+    return LocalFile{file, static_cast<std::uint64_t>(status.st_size), make_cached_range(io_, file, files_->paths()[text], {})};
+  }
   std::optional<TextAddress> address_of(std::size_t text, bool) const override {
     const std::string& path = files_->paths()[text];
     if (!path.starts_with('/') && files_->folder().empty()) return std::nullopt;
@@ -117,6 +124,21 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
   }
 
  private:
+  // Returns a new descriptor of a file that is to be read from this offset on, or the message for the user. Any thread.
+  std::expected<int, std::string> open_listed(std::size_t text, std::uint64_t offset, struct stat& status) const {
+    const std::string& path = files_->paths()[text];
+    const int fd = open(path_from(files_->folder(), path).c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+    const auto refuse = [&](std::string_view why) {
+      if (fd >= 0) close(fd);
+      return std::unexpected("cannot read " + path + ": " + std::string(why));
+    };
+    if (fd < 0 || fstat(fd, &status) != 0)
+      return errno == ENOENT && files_->pinned_identity(text) != 0 ? refuse(table_was_replaced) : refuse(system_message(errno));
+    if (!may_use_open(files_->sandbox().get(), fd)) return refuse(not_granted_text);
+    if (const std::string_view refusal = files_->admit(text, fd, status, offset); !refusal.empty()) return refuse(refusal);
+    return fd;
+  }
+
   // Finds out how the descriptor is to be read, and returns its status.
   struct stat look_at_fd() {
     struct stat status{};
@@ -203,23 +225,15 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
       return false;
     }
     shown_ = files_->paths()[next_++];
-    fd_ = open(path_from(files_->folder(), shown_).c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
-    if (fd_ < 0) {
-      const std::string why = errno == ENOENT && pinned_identity(next_ - 1) != 0 ? std::string(table_was_replaced) : system_message(errno);
-      intake.fail("cannot read " + shown_ + ": " + why);
+    struct stat status{};
+    auto opened = open_listed(next_ - 1, range_.offset, status);
+    if (!opened) {
+      intake.fail(opened.error());
       return false;
     }
-    if (!may_use_open(files_->sandbox().get(), fd_)) {
-      close(std::exchange(fd_, -1));
-      intake.fail("cannot read " + shown_ + ": " + not_granted_text);
-      return false;
-    }
+    fd_ = *opened;
     is_new_file_ = true;
-    const struct stat status = look_at_fd();
-    if (const std::string_view refusal = files_->admit(next_ - 1, fd_, status, range_.offset); !refusal.empty()) {
-      intake.fail("cannot read " + shown_ + ": " + std::string(refusal));
-      return false;
-    }
+    look_at_fd();
     if (range_.offset > 0) lseek(fd_, static_cast<off_t>(range_.offset), SEEK_SET);
     last_bytes_.reset();
     if (range_.expected_end > range_.offset && can_seek(range_.first)) last_bytes_ = range_.expected_end - range_.offset;

@@ -95,6 +95,14 @@ std::string plan_of(const Flow& flow);
 // Returns a name such as "stored files", which contains no path.
 std::string_view kind_of(const Flow& flow);
 
+class ChunkProducer;
+
+struct LocalFile {
+  std::shared_ptr<const Fd> file;
+  std::uint64_t size_bytes = 0;
+  std::shared_ptr<ChunkProducer> ranges;   // It reopens this very file.
+};
+
 // Who fills the intake of a source.
 class ChunkProducer {
  public:
@@ -103,7 +111,8 @@ class ChunkProducer {
   virtual void read_at_once() {}           // The consumer is about to ask for a chunk.
   virtual std::shared_ptr<const void> hold_open(std::size_t) const { return nullptr; }   // See words::CachedFiles.
   virtual bool is_local_file(std::size_t) const { return false; }                        // See words::CachedFiles.
-  virtual std::uint64_t pinned_identity(std::size_t) const { return 0; }                 // See FileList.
+  // Returns nothing unless the text is a local file. Only one that is read whole may have been replaced. Throws Failure. Any thread.
+  virtual std::optional<LocalFile> open_local(std::size_t, bool /*is_whole*/) const { return std::nullopt; }
   virtual void abandon() { intake.close(); }
   virtual bool is_all_there() const { return true; }   // See vm::ChunkSource.
   // These three require that the flow has sizes. The first returns another producer, which ends at the range's

@@ -70,8 +70,8 @@ std::vector<data::FolderKey> keys_of_file(const std::string& path, std::size_t t
   std::size_t next = 0;
   for (const TableColumn& column : tables.schemas[logged->schema]) {
     if (!column.is_key || next == logged->keys.size()) continue;
-    if (column.type == "varchar" || column.type == "date" || column.type.contains("int"))
-      keys.push_back({column.name, logged->keys[next]});
+    const std::string_view type = std::string_view(column.type).substr(column.type.rfind(' ') + 1);
+    if (type == "varchar" || type == "date" || type.contains("int")) keys.push_back({column.name, logged->keys[next]});
     ++next;
   }
   return keys;

@@ -177,7 +177,11 @@ class TableSearch {
       }
     std::expected<DeltaSnapshot, std::string> snapshot = std::unexpected("the program is ending");
     storage_.run_blocking([&] { snapshot = replay_log(*names, *contents); });
-    return snapshot;
+    if (!snapshot) return snapshot;
+    return read_deletions(std::move(*snapshot), [&](Names vectors) {
+      for (std::string& path : vectors) path.insert(0, folder, 0, folder.size() - delta_log_folder.size());
+      return storage_.read(vectors);
+    });
   }
 
   bool is_current(const std::string& path) {
@@ -283,7 +287,7 @@ class TableSearch {
       return false;
     }
     log.is_listed[file - files.begin()] = true;
-    chosen_.tables.files.push_back({chosen_.numbers.size(), log.schema, file->keys});
+    chosen_.tables.files.push_back({chosen_.numbers.size(), log.schema, file->keys, file->deleted_rows});
     return true;
   }
 

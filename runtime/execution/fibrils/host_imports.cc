@@ -37,6 +37,10 @@ std::expected<std::shared_ptr<ChunkProducer>, const char*> add_listed_files(vm::
   if (stream->stages() != std::vector{words::Stage::lines})
     return std::unexpected("fs.import stores whole files: pass it `files(..)` directly, with no stages after it");
   const Flow& flow = *source->flow();
+  if (flow.tables.needs_log())
+    return std::unexpected(
+        "without its log, the files of this Delta table have deleted rows or other names of columns; import its log "
+        "too, with a pattern such as \"table/**\", or store its rows with `parquet | fs.save(..)`");
   for (std::size_t i = 0; i < flow.paths.size(); ++i)
     request.items.push_back({path_from(flow.folder, flow.paths[i]),
                              {},

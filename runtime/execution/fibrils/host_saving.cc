@@ -114,19 +114,11 @@ vm::HostStatus FibrilHost::save_part(vm::HostCall& call, std::string_view name) 
   return vm::HostStatus::blocked;
 }
 
-vm::ColumnSource* FibrilHost::open_parquet(vm::Fibril& vm, vm::ChunkSource& files) {
+vm::ColumnSource* FibrilHost::open_parquet(vm::Fibril&, vm::ChunkSource& files) {
   const AttachedSection attached;
   auto* const source = dynamic_cast<FlowSource*>(&files);
   if (!source) return nullptr;
-  const FibrilRecord& fibril = record_of(vm);
-  return decode_parquet(*source, *fibril.part->session, fibril.sandbox);
-}
-
-vm::ColumnSource* decode_parquet(FlowSource& files, SessionState& session, Sandbox* sandbox) {
-  Node& node = *session.node;
-  return make_parquet_source(
-      files, {static_cast<ShDriver&>(*node.driver("sh")), sandbox ? hold(*sandbox) : nullptr, make_wake, show_errors,
-              node.io(), sandbox ? nullptr : session.idle_decoders, refusal_to_read});
+  return make_parquet_source(*source, refusal_to_read);
 }
 
 }  // namespace m31::runtime

@@ -41,7 +41,4 @@ enum WrittenArgument : std::uint8_t { written_path, written_part, written_draft,
 std::optional<LoggedParts> parts_to_begin_with(vm::Slot unfinished, FibrilRecord& fibril, Journal* journal);
 vm::Slot list_with_handle(vm::Heap& heap, vm::HostObject* adopted);  // For null, the list is empty.
 
-// The result has one count. `sandbox` may be null.
-vm::ColumnSource* decode_parquet(FlowSource& files, SessionState& session, Sandbox* sandbox);
-
 }  // namespace m31::runtime

@@ -8,8 +8,8 @@
 #include "kernel/vm/frozen.h"
 #include "kernel/vm/look.h"
 #include "kernel/vm/saved_state.h"
-#include "runtime/drivers/sources/stream_source.h"
-#include "runtime/execution/fibrils/host_saving.h"
+#include "runtime/drivers/parquet/parquet_source.h"
+#include "runtime/execution/fibrils/host_streams.h"
 #include "runtime/execution/scheduler/session_state.h"
 
 namespace m31::runtime {
@@ -37,7 +37,7 @@ class SameInput final : public dataflow::StreamOrigins {
   }
 
   words::Counted<vm::ColumnSource> open_parquet(vm::ChunkSource& reopened) override {
-    return words::Counted<vm::ColumnSource>(decode_parquet(static_cast<FlowSource&>(reopened), session_, sandbox_));
+    return words::Counted<vm::ColumnSource>(make_parquet_source(static_cast<FlowSource&>(reopened), refusal_to_read));
   }
 
  private:

@@ -11,9 +11,8 @@ struct MapRequest {
   bool is_import = false;           // The process stores files for `fs.import`, and reads no splits.
   bool reads_stored_files = false;  // It reads those that its member holds.
   bool runs_programs = false;       // With stored files, it then needs the role `login`.
-  bool needs_decoder = false;       // A confined process starts a decoder before it confines itself.
   std::vector<std::string> flows;   // These name the depots of the flow and of its distant tables (depot::Opening).
-  auto fields() { return std::tie(is_import, reads_stored_files, runs_programs, needs_decoder, flows); }
+  auto fields() { return std::tie(is_import, reads_stored_files, runs_programs, flows); }
 };
 
 }  // namespace m31::runtime

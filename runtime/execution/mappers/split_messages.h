@@ -9,11 +9,11 @@
 #include <vector>
 
 #include "runtime/drivers/objects/url_terms.h"
+#include "runtime/drivers/parquet/wanted_bytes.h"
 #include "runtime/drivers/sources/stream_source.h"
 #include "runtime/drivers/store/stored_texts.h"
 #include "runtime/execution/mappers/sent_range.h"
 #include "runtime/shared_store/protocol/store_formats.h"
-#include "runtime/sidecars/plugins/duck/decoder_messages.h"
 
 namespace m31::runtime {
 
@@ -26,16 +26,14 @@ struct StartMapper {
   std::string sample_hash;
   std::string code;
   std::string job;  // If it is empty, the shell only wants to know about the sample.
-  bool needs_decoder = false;
-  std::uint64_t duckdb_bytes = 0;  // The shell offers a library of this size (runtime/cluster/launchers/duckdb_copy.h).
+  bool reads_parquet = false;
   UrlTerms terms;
-  auto fields() { return std::tie(sample, sample_hash, code, job, needs_decoder, duckdb_bytes, terms); }
+  auto fields() { return std::tie(sample, sample_hash, code, job, reads_parquet, terms); }
 };
 
 struct MapperReady {
   bool shares_files = false;
-  std::string obstacle;  // Unless it is empty, it says why the agent cannot decode Parquet, and the process ends.
-  auto fields() { return std::tie(shares_files, obstacle); }
+  auto fields() { return std::tie(shares_files); }
 };
 
 // If the split does not hold its text, it comes with addresses, a sent, or the stored files that the agent holds.
@@ -45,10 +43,10 @@ struct ReadSplit {
   std::optional<SentRange> sent;
   std::vector<StoredText> stored;
   // A range of rows has these two. Its mapper fetches from the shell whatever it cannot read by itself.
-  std::string decoder_request;
+  std::string row_request;
   std::vector<std::uint64_t> sizes;
   bool has_depot = false;  // The mapper leaves its parcel there.
-  auto fields() { return std::tie(split, addresses, sent, stored, decoder_request, sizes, has_depot); }
+  auto fields() { return std::tie(split, addresses, sent, stored, row_request, sizes, has_depot); }
 };
 
 struct StopSplit {  // It may cross the answer on its way, and then means nothing.
@@ -59,11 +57,6 @@ struct FetchBytes {
   std::uint64_t number = 0;
   WantedBytes wanted;  // Its text is one of the present split.
   auto fields() { return std::tie(number, wanted); }
-};
-
-struct FetchDuckdb {  // It comes before MapperReady.
-  std::uint64_t offset = 0;
-  auto fields() { return std::tie(offset); }
 };
 
 struct FetchedBytes {
@@ -79,6 +72,6 @@ struct SplitAnswer {
   auto fields() { return std::tie(outcome); }
 };
 
-using FromMapper = std::variant<MapperReady, SplitAnswer, FetchBytes, FetchDuckdb>;
+using FromMapper = std::variant<MapperReady, SplitAnswer, FetchBytes>;
 
 }  // namespace m31::runtime

@@ -16,7 +16,6 @@
 
 #include "runtime/base/concurrency/guarded.h"
 #include "runtime/execution/fibrils/fibril_record.h"
-#include "runtime/drivers/parquet/idle_decoders.h"
 #include "runtime/execution/fibrils/told_warnings.h"
 #include "runtime/execution/fibrils/unreceived.h"
 #include "runtime/execution/liveness/deadlock.h"
@@ -125,7 +124,6 @@ struct SessionState {
   PlacementPolicies policies;                    // any thread
   ToldWarnings warnings;                         // any thread
   RevealLog reveals;                             // any thread
-  const std::shared_ptr<IdleDecoders> idle_decoders = std::make_shared<IdleDecoders>();   // any thread
 
   std::mutex flows_mutex;                        // guards:
   std::vector<std::weak_ptr<Flow>> flows;        // that its fibrils opened, for the progress of what is read

@@ -5,10 +5,10 @@
 #include "kernel/data/codec.h"
 #include "kernel/data/rows.h"
 #include "runtime/cluster/wire/value_codec.h"
+#include "runtime/drivers/parquet/parquet_source.h"
 #include "runtime/drivers/sources/follow_source.h"
 #include "runtime/drivers/store/record_pages.h"
 #include "runtime/drivers/store/stored_driver.h"
-#include "runtime/execution/fibrils/host_saving.h"
 #include "runtime/execution/fibrils/host_streams.h"
 #include "runtime/execution/node/node.h"
 #include "runtime/execution/scheduler/session_state.h"
@@ -68,16 +68,14 @@ std::optional<std::string> HostStreams::describe(const vm::ChunkSource& source, 
       return codec::encode(SavedFiles{.machine = machine_, .followed = position});
     });
   return codec::encode(SavedFiles{flow.from == Flow::From::stored, machine_, flow.paths, flow.stamps, flow.folder}) +
-         (flow.tables.empty() ? "" : codec::encode(flow.tables));
+         flow.tables.encode();
 }
 
 std::expected<words::Counted<vm::ChunkSource>, std::string> HostStreams::reopen(std::string_view description,
                                                                                 const words::StreamMark& from) {
   SavedFiles saved;
-  TableFacts tables;  // They only follow if there are any, so a checkpoint of an earlier release has the same form.
-  if (!codec::read(description, saved) || (!description.empty() && !codec::read(description, tables)) ||
-      !description.empty())
-    saved = {};
+  TableFacts tables;
+  if (!codec::read(description, saved) || !tables.decode(description)) saved = {};
   const std::size_t count = saved.paths.size();
   if (saved.followed.empty() && (from.text >= count || saved.stamps.size() != count))
     return std::unexpected("its position is malformed");
@@ -120,7 +118,7 @@ std::expected<words::Counted<vm::ChunkSource>, std::string> HostStreams::resume_
 }
 
 words::Counted<vm::ColumnSource> HostStreams::open_parquet(vm::ChunkSource& reopened) {
-  return words::Counted<vm::ColumnSource>(decode_parquet(static_cast<FlowSource&>(reopened), session_, sandbox_));
+  return words::Counted<vm::ColumnSource>(make_parquet_source(static_cast<FlowSource&>(reopened), refusal_to_read));
 }
 
 std::optional<std::string> HostStreams::save_records(vm::HostObject& stream) {

@@ -127,7 +127,6 @@ class SessionImplementation final : public LocalSession, private KeptRoots {
     state_.entering = {};
     state_.forget_sandboxes();
     state_.policies.clear();
-    state_.idle_decoders->take();
     state_.stdin_stream.reset();
     if (node_->remote_calls()) node_->remote_calls()->forget(state_.id());
     if (Driver* net = node_->driver_if_made("net")) static_cast<publish::NetDriver*>(net)->retire(state_.id());

@@ -95,7 +95,6 @@ inline const std::set<std::string_view> short_words = {
     "join.readsAhead",
     "join.setTable",
     "join.shards",
-    "join.table",
     "shards.offer",
     "shards.decline",
     "shards.haveBegun",

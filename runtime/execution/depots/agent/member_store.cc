@@ -1,8 +1,8 @@
 #include "runtime/execution/depots/agent/member_store.h"
 
 #include "kernel/data/codec.h"
+#include "runtime/drivers/parquet/wanted_bytes.h"
 #include "runtime/shared_store/client/remote_store.h"
-#include "runtime/sidecars/plugins/duck/decoder_messages.h"
 
 namespace m31::runtime::depot {
 

@@ -15,15 +15,15 @@
 #include "runtime/base/concurrency/event_count.h"
 #include "runtime/base/io/frame_stream.h"
 #include "runtime/base/processes/beside.h"
-#include "runtime/cluster/launchers/duckdb_copy.h"
 #include "runtime/cluster/offload/turn_process.h"
 #include "runtime/drivers/drivers.h"
 #include "runtime/drivers/json_loader.h"
+#include "runtime/drivers/parquet/parquet_batches.h"
 #include "runtime/drivers/sh/mapped_program.h"
 #include "runtime/execution/depots/depot_messages.h"
-#include "runtime/execution/mappers/agent/confined_decoder.h"
 #include "runtime/execution/mappers/agent/relayed_files.h"
 #include "runtime/execution/mappers/agent/shared_texts.h"
+#include "runtime/execution/mappers/agent/split_inputs.h"
 #include "runtime/execution/mappers/split_messages.h"
 #include "runtime/shared_store/client/held_files.h"
 
@@ -31,7 +31,7 @@ namespace m31::runtime {
 namespace {
 
 constexpr std::uint64_t look_for_stop_every_ns = 1'000'000;
-constexpr std::chrono::milliseconds longest_wait_for_text{10}, longest_wait_beside_decoder{2};
+constexpr std::chrono::milliseconds longest_wait_for_text{10}, longest_wait_for_range{2};
 
 words::Counted<vm::ChunkSource> open_held_texts(replication::HeldFiles& held, std::vector<StoredText> texts) {
   auto flow = std::make_shared<Flow>();
@@ -46,12 +46,30 @@ words::Counted<vm::ChunkSource> open_held_texts(replication::HeldFiles& held, st
   return words::Counted<vm::ChunkSource>(make_source(std::move(producer), std::move(flow), nullptr));
 }
 
+// Whichever range of its inputs is opened, it gives the rows that the shell has asked for.
+class RequestedRows final : public SplitInputs {
+ public:
+  RequestedRows(words::Counted<vm::ChunkSource> files, RowRequest request, std::shared_ptr<RecentFooters> footers)
+      : SplitInputs(std::vector<std::uint64_t>(files->inputs().count())),
+        files_(std::move(files)),
+        request_(std::move(request)),
+        footers_(std::move(footers)) {}
+
+ private:
+  ChunkSource* open(const vm::TextRange&, const std::function<void()>& wake) const override {
+    return new ParquetBatches(request_, {words::retained(*files_), footers_, wake});
+  }
+
+  const words::Counted<vm::ChunkSource> files_;
+  const RowRequest request_;
+  const std::shared_ptr<RecentFooters> footers_;
+};
+
 class SplitServer {
  public:
   // `texts` is null in a confined process, and `held` in any but that of a holder.
-  SplitServer(int socket, SharedTexts* texts, replication::HeldFiles* held, std::unique_ptr<ConfinedDecoder> decoder,
-              std::string name = {})
-      : socket_(socket), texts_(texts), held_(held), name_(std::move(name)), decoder_(std::move(decoder)) {}
+  SplitServer(int socket, SharedTexts* texts, replication::HeldFiles* held, std::string name = {})
+      : socket_(socket), texts_(texts), held_(held), name_(std::move(name)) {}
 
   // The shell takes the end of this process for any kind of failure, and has the split read elsewhere.
   [[noreturn]] void serve() {
@@ -106,7 +124,6 @@ class SplitServer {
   void start(const StartMapper& request) {
     const auto job = codec::decode<dataflow::SentJob>(request.job);
     if (job && job->identity.empty()) serve_blocks(make_program(job->program));
-    if (texts_ && request.needs_decoder) start_decoder(request.duckdb_bytes);
     code_.add(request.code);
     mapper_ = dataflow::AgentSideMapper::make(request.job, shipping::ReceivedCode::find_in, &code_, make_json_parser,
                                               std::bind_front(&SplitServer::make_program, this));
@@ -114,32 +131,12 @@ class SplitServer {
     if (texts_) texts_->set_terms(request.terms);
     const bool shares_files =
         held_ || (texts_ && request.sample && texts_->has_sample(*request.sample, request.sample_hash));
-    const std::string obstacle = job && decoder_ ? obstacle_to_decoding(job->decoder_version) : "";
-    send(MapperReady{shares_files, obstacle});
-    if (!mapper_ || !obstacle.empty()) leave(0);
+    if (request.reads_parquet) footers_ = std::make_shared<RecentFooters>();
+    send(MapperReady{shares_files});
+    if (!mapper_) leave(0);
     mapper_->look_up_with([this](std::size_t table, const std::string& lookup, const auto& answered) {
       answered(ask_depot(1 + table, {Request::lookup, lookup}));
     });
-  }
-
-  void start_decoder(std::uint64_t offered_bytes) {
-    const std::string failure = complete_copy_with_duckdb(offered_bytes, [this](std::uint64_t offset) {
-      send(FetchDuckdb{offset});
-      ToMapper answer = await<ToMapper>();
-      auto* const fetched = std::get_if<FetchedBytes>(&answer);
-      return fetched ? std::move(fetched->bytes) : "";
-    });
-    if (!failure.empty()) {
-      send(MapperReady{.obstacle = failure});
-      leave(0);
-    }
-    decoder_ = std::make_unique<ConfinedDecoder>(SIZE_MAX);
-  }
-
-  std::string obstacle_to_decoding(const std::string& shells_version) {
-    const auto version = decoder_->await_start();
-    if (!version) return version.error();
-    return *version == shells_version ? "" : "it has DuckDB " + *version + ", and the shell has " + shells_version;
   }
 
   // If the depot has ended, only a new process gets a connection to the next one.
@@ -167,15 +164,24 @@ class SplitServer {
     return new formats::SegmentReader(fetch, 0, lookups.size());
   }
 
+  vm::ChunkSource* rows_of(words::Counted<vm::ChunkSource> files, std::string_view encoded) {
+    auto request = codec::decode<RowRequest>(encoded);
+    const auto is_known = [&](const FileOrder& file) {
+      return file.text < files->inputs().count() && (!file.schema || *file.schema < request->schemas.size());
+    };
+    if (!request || !std::ranges::all_of(request->files, is_known)) leave(1);
+    return new RequestedRows(std::move(files), std::move(*request), footers_);
+  }
+
   SplitAnswer read(ReadSplit order) {
     mapper_->deposit_with(order.has_depot ? std::bind_front(&SplitServer::deposit, this) : dataflow::DepositParcel());
     words::Counted<vm::ChunkSource> files;
     if (order.sent) files.reset(make_range_source(std::move(*order.sent)));
     if (texts_ && !order.addresses.empty()) files = texts_->open(order.addresses);
-    if (decoder_)
-      files = decoder_->rows_of(files ? std::move(files) : relayed_.open(order), std::move(order.decoder_request));
-    else if (!order.decoder_request.empty())
-      files.reset(segments_of(order.decoder_request));
+    if (footers_)
+      files.reset(rows_of(files ? std::move(files) : relayed_.open(order), order.row_request));
+    else if (!order.row_request.empty())
+      files.reset(segments_of(order.row_request));
     else if (held_ && !order.stored.empty())
       files = open_held_texts(*held_, std::move(order.stored));
     if (!mapper_->begin(order.split, std::move(files), [this] { has_text_.release(); })) return {};
@@ -184,15 +190,12 @@ class SplitServer {
       if (progress == Progress::waiting) await_input();
       if (monotonic_ns() >= looked_ns_ + look_for_stop_every_ns) hear_shell({});
     }
-    // An answer would say that agents cannot get this text, and the shell would not offer it to another one.
-    if (decoder_ && decoder_->has_ended()) leave(1);
     return {mapper_->take_outcome()};
   }
 
   void await_input() {
-    if (decoder_ && !decoder_->lacks_bytes()) return decoder_->await(longest_wait_for_text);
-    if (relayed_.is_waiting()) return hear_shell(longest_wait_beside_decoder);
-    has_text_.try_acquire_for(decoder_ ? longest_wait_beside_decoder : longest_wait_for_text);
+    if (relayed_.is_waiting()) return hear_shell(longest_wait_for_range);
+    has_text_.try_acquire_for(longest_wait_for_text);
   }
 
   // While a split is being read, the shell sends no other one.
@@ -211,7 +214,7 @@ class SplitServer {
   RelayedFiles relayed_{socket_, held_, [this](std::string_view range) {
                           return ask_depot(0, {Request::stored_range, range});
                         }};
-  std::unique_ptr<ConfinedDecoder> decoder_;
+  std::shared_ptr<RecentFooters> footers_;  // It is null unless the flow reads Parquet files.
   std::unique_ptr<Driver> programs_;
   std::unique_ptr<PrivateFolder> sent_files_;
   FrameReader reader_{split_message_bytes_max};
@@ -223,21 +226,20 @@ class SplitServer {
 
 }  // namespace
 
-void confined_mapper_main(int parent_pid, std::size_t memory_bytes_max, bool has_lender, bool has_decoder) {
+void confined_mapper_main(int parent_pid, std::size_t memory_bytes_max, bool has_lender) {
   const int lender = has_lender ? lender_fd : -1;
   ::prctl(PR_SET_NAME, lender >= 0 ? "m31d-stored" : "m31d-blocks");
   load_json_plugin();
-  auto decoder = has_decoder ? std::make_unique<ConfinedDecoder>(memory_bytes_max) : nullptr;
   replication::HeldFiles held{Fd(lender)};
   const int socket = confine_as_turn_process(parent_pid, memory_bytes_max, lender);
-  SplitServer(socket, nullptr, lender >= 0 ? &held : nullptr, std::move(decoder)).serve();
+  SplitServer(socket, nullptr, lender >= 0 ? &held : nullptr).serve();
 }
 
 void serve_splits_with_files(int socket, const std::string& agent_name, bool has_lender) {
   ::prctl(PR_SET_NAME, has_lender ? "m31d-stored" : "m31d-splits");
   SharedTexts texts;
   replication::HeldFiles held{Fd(has_lender ? lender_fd : -1)};
-  SplitServer(socket, &texts, has_lender ? &held : nullptr, nullptr, agent_name).serve();
+  SplitServer(socket, &texts, has_lender ? &held : nullptr, agent_name).serve();
 }
 
 }  // namespace m31::runtime

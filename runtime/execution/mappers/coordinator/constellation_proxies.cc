@@ -137,7 +137,7 @@ void ConstellationProxies::describe(std::function<void(std::string)> done) {
     for (const Constellation::Working& agent : constellation_.working(sharing_->slice()))
       if (sharing_->needs_logins() && !agent.gives_login)
         unused.push_back({agent.name, AgentReport::Kind::runs_no_program});
-    return done(holders->describe(sharing_->needs_decoders()) +
+    return done(holders->describe(sharing_->reads_parquet()) +
                 (unused.empty() ? "" : "; but " + describe_agents(unused, {})));
   }
   const SurveyOptions survey{uses_this_machine(), options_.is_exclusive ? 0 : options_.cores_here};

@@ -30,7 +30,7 @@ class ConstellationProxies final : public vm::MapperProxies {
   const code::FnCode* find_code(std::string_view identity) override { return options_.code->find(identity); }
   const Holding& holding() const override;
   void require_logins() override { sharing_->require_logins(); }
-  void require_decoders() override { sharing_->require_decoders(); }
+  void require_parquet() override { sharing_->require_parquet(); }
   void begin(std::string job, std::weak_ptr<Events> events) override;
   void want(std::size_t mappers, bool sends_blocks) override;
   bool is_starting() const override { return connections_->is_starting(); }

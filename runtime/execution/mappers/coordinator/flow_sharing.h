@@ -30,8 +30,8 @@ class FlowSharing : public std::enable_shared_from_this<FlowSharing> {
 
   void require_logins() { needs_logins_ = true; }  // REQUIRES: the I/O thread has not used it yet.
   bool needs_logins() const { return needs_logins_; }
-  void require_decoders() { needs_decoders_ = true; }  // It has the same condition.
-  bool needs_decoders() const { return needs_decoders_; }
+  void require_parquet() { reads_parquet_ = true; }  // It has the same condition.
+  bool reads_parquet() const { return reads_parquet_; }
   bool is_in_depots() const { return flow_->from == Flow::From::depots; }
   // Returns itself, or for a flow over depots one that knows which of its holders are working now. Any thread.
   std::shared_ptr<FlowSharing> renewed(Constellation& constellation);
@@ -60,7 +60,7 @@ class FlowSharing : public std::enable_shared_from_this<FlowSharing> {
   const std::shared_ptr<ChunkProducer> files_;
   const std::shared_ptr<const FlowHolders> holders_;
   const Bounds bounds_;
-  bool needs_logins_ = false, needs_decoders_ = false;
+  bool needs_logins_ = false, reads_parquet_ = false;
   std::size_t sample_text_ = 0;
   std::string sample_hash_;  // It is empty if there is no sample.
 };

@@ -7,7 +7,6 @@
 #include "kernel/dataflow/splits/split_codec.h"
 #include "runtime/base/concurrency/event_count.h"
 #include "runtime/base/io/descriptor_limit.h"
-#include "runtime/cluster/launchers/duckdb_copy.h"
 #include "runtime/execution/mappers/map_request.h"
 #include "runtime/isolation/recording/flow_log.h"
 
@@ -98,11 +97,9 @@ bool MapperConnections::launch(const Constellation::Working& agent, StartMapper 
       processes_[id] = {.agent = agent, .holder = holder, .slot = *slot, .since = std::chrono::steady_clock::now()};
   ++agents_[agent.worker].processes;
   ++pending_;
-  request.needs_decoder = sharing_->needs_decoders();
-  if (request.needs_decoder) request.duckdb_bytes = own_duckdb_bytes();
+  request.reads_parquet = sharing_->reads_parquet();
   MapRequest asked{.reads_stored_files = holder && !sharing_->is_in_depots(),
                    .runs_programs = sharing_->needs_logins(),
-                   .needs_decoder = request.needs_decoder,
                    .flows = {depots_->flow()}};
   for (const auto& table : tables_) asked.flows.push_back(table->flow());
   TunnelEnd end = constellation_.open(agent.worker, Service::map, codec::encode(asked));
@@ -160,7 +157,6 @@ void MapperConnections::on_frame(MapperId id, std::string_view frame) {
   auto message = codec::decode<FromMapper>(frame);
   if (message && process.state == Process::State::starting) {
     if (const auto* const ready = std::get_if<MapperReady>(&*message)) return on_ready(id, process, *ready);
-    if (const auto* const fetch = std::get_if<FetchDuckdb>(&*message)) return on_fetch(id, process, *fetch);
   } else if (message && process.state == Process::State::busy) {
     if (auto* const answer = std::get_if<SplitAnswer>(&*message))
       return answer->outcome ? on_answer(id, std::move(answer->outcome)) : on_unread(id, process);
@@ -170,7 +166,7 @@ void MapperConnections::on_frame(MapperId id, std::string_view frame) {
 }
 
 void MapperConnections::on_fetch(MapperId id, Process& process, FetchBytes fetch) {
-  if (!sharing_->needs_decoders() || fetch.wanted.text >= process.texts.end - process.texts.first ||
+  if (!sharing_->reads_parquet() || fetch.wanted.text >= process.texts.end - process.texts.first ||
       ++process.fetches + process.stream->unsent_bytes() / WantedBytes::size_max > unanswered_fetches_max)
     return remove(id);
   fetch.wanted.text += process.texts.first;
@@ -183,23 +179,7 @@ void MapperConnections::on_fetch(MapperId id, Process& process, FetchBytes fetch
   });
 }
 
-void MapperConnections::on_fetch(MapperId id, Process& process, FetchDuckdb fetch) {
-  if (!sharing_->needs_decoders() || fetch.offset < process.duckdb_offset || fetch.offset >= own_duckdb_bytes())
-    return remove(id);
-  if (std::exchange(process.duckdb_offset, fetch.offset + duckdb_piece_bytes) == 0)
-    constellation_.log("nodes", "DuckDB is being copied to " + process.agent.name);
-  process.since = std::chrono::steady_clock::now();
-  process.stream->send(codec::encode(ToMapper(FetchedBytes{.bytes = piece_of_own_duckdb(fetch.offset)})));
-}
-
 void MapperConnections::on_ready(MapperId id, Process& process, const MapperReady& ready) {
-  if (!ready.obstacle.empty()) {
-    if (std::exchange(agents_[process.agent.worker].retry_at, SteadyTime::max()) != SteadyTime::max())
-      constellation_.log("nodes", process.agent.name + " cannot decode Parquet: " + printable(ready.obstacle));
-    ++pending_;  // The flow is to wait for the agent that takes its place.
-    remove(id);
-    return want(wanted_, sends_blocks_);
-  }
   const bool is_news = !std::exchange(agents_[process.agent.worker].shares_files, ready.shares_files).has_value();
   process.shares_files = ready.shares_files || process.holder;
   process.state = Process::State::idle;
@@ -225,7 +205,7 @@ void MapperConnections::on_answer(MapperId id, std::optional<std::string> outcom
     if (const auto log = flow.splits.get()) log->was_read(process.agent.name, process.sent_ns, process.bytes);
     flow.traffic.add(process.agent.name,
                      process.is_range && process.shares_files ? FlowTraffic::Way::read_there
-                     : sharing_->needs_decoders()             ? FlowTraffic::Way::decoded
+                     : sharing_->reads_parquet()              ? FlowTraffic::Way::decoded
                                                               : FlowTraffic::Way::sent,
                      process.bytes);
   }
@@ -275,7 +255,7 @@ void MapperConnections::send_split(MapperId id, Process& process, vm::MapperProx
   process.is_range = order.texts.first < order.texts.end;
   process.key_generation = process.is_range && process.shares_files && !process.holder ? sharing_->key_generation() : 0;
   if (process.key_generation > 0) process.signed_order = order;
-  if (!order.decoder_request.empty()) return send_rows(process, std::move(order));
+  if (!order.row_request.empty()) return send_rows(process, std::move(order));
   if (process.holder)
     return order_reading(process, {.split = std::move(order.split), .stored = sharing_->holders()->texts(order.texts)});
   if (!process.is_range || process.shares_files) {
@@ -293,7 +273,7 @@ void MapperConnections::send_split(MapperId id, Process& process, vm::MapperProx
 
 void MapperConnections::send_rows(Process& process, vm::MapperProxies::Order order) {
   process.texts = order.texts;
-  ReadSplit split{.split = std::move(order.split), .decoder_request = std::move(order.decoder_request)};
+  ReadSplit split{.split = std::move(order.split), .row_request = std::move(order.row_request)};
   for (std::size_t text = order.texts.first; text < order.texts.end; ++text)
     split.sizes.push_back(sharing_->flow().sizes[text]);
   if (process.holder)

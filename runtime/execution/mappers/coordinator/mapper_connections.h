@@ -59,8 +59,7 @@ class MapperConnections : public std::enable_shared_from_this<MapperConnections>
     std::optional<vm::HolderId> holder;
     TurnId slot = 0;
     std::unique_ptr<FrameStream> stream;
-    SteadyTime since;                 // It has been starting or idle since then.
-    std::uint64_t duckdb_offset = 0;  // It has been sent the library up to here.
+    SteadyTime since;  // It has been starting or idle since then.
     bool shares_files = false, is_leaving = false;
     // These are about the split that it is reading.
     std::uint64_t bytes = 0, sent_ns = 0;
@@ -84,7 +83,6 @@ class MapperConnections : public std::enable_shared_from_this<MapperConnections>
   static void order_reading(const Process& process, ReadSplit split);
   void send_rows(Process& process, vm::MapperProxies::Order order);
   void on_fetch(MapperId id, Process& process, FetchBytes fetch);
-  void on_fetch(MapperId id, Process& process, FetchDuckdb fetch);
   void on_frame(MapperId id, std::string_view frame);
   void keep_ticking();
   void tell_tick();

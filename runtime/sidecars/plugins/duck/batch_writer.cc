@@ -1,12 +1,12 @@
 #include "runtime/sidecars/plugins/duck/batch_writer.h"
 
 #include <algorithm>
-#include <charconv>
-#include <cmath>
+#include <bit>
 #include <cstring>
 #include <optional>
 #include <type_traits>
 
+#include "kernel/data/batch_values.h"
 #include "kernel/data/varint.h"
 
 namespace m31::duck {
@@ -40,37 +40,20 @@ std::string taken_string(char* made) {
   return text;
 }
 
+// DuckDB flips the first bit, so that they sort as their texts do.
 std::string uuid_text(DuckHuge id) {
-  // DuckDB flips the first bit, so that they sort as their texts do.
-  const auto bits =
-      static_cast<unsigned __int128>(static_cast<std::uint64_t>(id.high) ^ std::uint64_t{1} << 63) << 64 | id.low;
-  std::string text;
-  for (int digit = 0; digit < 32; ++digit) {
-    if (digit == 8 || digit == 12 || digit == 16 || digit == 20) text += '-';
-    text += "0123456789abcdef"[static_cast<unsigned>(bits >> (124 - 4 * digit)) & 15];
-  }
-  return text;
-}
-
-// Returns the Float that has the same shortest decimal. The exact value of the cell 0.7 is less than the literal 0.7.
-double widened(float narrow) {
-  double wide = narrow;
-  if (!std::isfinite(narrow) || std::trunc(narrow) == narrow) return wide;
-  char digits[32];
-  std::from_chars(digits, std::to_chars(digits, std::end(digits), narrow).ptr, wide);
-  return wide;
+  const std::uint64_t halves[] = {std::byteswap(static_cast<std::uint64_t>(id.high) ^ std::uint64_t{1} << 63),
+                                  std::byteswap(id.low)};
+  return data::uuid_text({reinterpret_cast<const char*>(halves), sizeof halves});
 }
 
 class ColumnWriter {
  public:
-  ColumnWriter(void* vector, const SchemaNode& schema, const SentColumn& column, Rows rows, bool is_run,
-               std::string& to)
+  ColumnWriter(void* vector, Rows rows, bool is_run, std::string& to)
       : vector_(vector),
         type_(owned_type(call<void*>("duckdb_vector_get_column_type", vector))),
         values_(call<void*>("duckdb_vector_get_data", vector)),
         valid_(call<const std::uint64_t*>("duckdb_vector_get_validity", vector)),
-        schema_(schema),
-        column_(column),
         rows_(rows),
         is_run_(is_run),
         to_(to) {}
@@ -102,10 +85,9 @@ class ColumnWriter {
       case int128:
         return begin(ColumnKind::integer).huge_integers();
       case float32:
-        return begin(ColumnKind::real).fill<double>([&](std::uint64_t row) { return widened(at<float>(row)); });
+        return begin(ColumnKind::real).fill<double>([&](std::uint64_t row) { return data::widened(at<float>(row)); });
       case float64:
-        begin(ColumnKind::real);
-        return schema_.is_wide_decimal ? wide_decimals() : numbers<double, double>();
+        return begin(ColumnKind::real).numbers<double, double>();
       case date:
         return begin(ColumnKind::date).integers<std::int32_t>();
       case interval:
@@ -253,24 +235,6 @@ class ColumnWriter {
     }
   }
 
-  // DuckDB rounds up to four times on its way to a DOUBLE, so that 1.5 arrives as 1.4999999999999998. That error is
-  // smaller than half a unit of the 15th digit.
-  void wide_decimals() {
-    constexpr double relative_error_max = 5e-16;
-    fill<double>([&](std::uint64_t row) {
-      const double given = is_valid(row) ? at<double>(row) : 0;
-      char text[32];
-      double rounded = given;
-      std::from_chars(text,
-                      std::to_chars(text, std::end(text), given, std::chars_format::general, exact_decimal_digits).ptr,
-                      rounded);
-      if (std::fabs(rounded - given) <= std::fabs(given) * relative_error_max) return rounded;
-      throw Error("the column `" + column_.name +
-                  "` is a DECIMAL of more than 38 digits, of which only 15 can be read; leave it out with "
-                  "`dropColumns`, or read the file with `duck.query`, which rounds it to a Float");
-    });
-  }
-
   // Writes the offsets, and returns the number of bytes. A batch whose offsets overflow is far too large to be sent,
   // and is written again in parts.
   template <class Size>
@@ -315,7 +279,7 @@ class ColumnWriter {
       });
     ((to_ += static_cast<char>(ColumnKind::mixed)) += '\0') += static_cast<char>(std::size(parts));
     width(1).fill<std::int8_t>(is_text);
-    for (const Rows part : parts) ColumnWriter(vector_, schema_, column_, part, false, to_).write();
+    for (const Rows part : parts) ColumnWriter(vector_, part, false, to_).write();
   }
 
   void strings() {
@@ -343,7 +307,7 @@ class ColumnWriter {
     });
     void* const child =
         call<void*>(is_array ? "duckdb_array_vector_get_child" : "duckdb_list_vector_get_child", vector_);
-    ColumnWriter(child, schema_, column_, items, false, to_).write();
+    ColumnWriter(child, items, false, to_).write();
   }
 
   void fields() {
@@ -351,10 +315,8 @@ class ColumnWriter {
     data::write_varint(count, to_);
     for (std::uint64_t i = 0; i < count; ++i) {
       const std::string name = taken_string(call<char*>("duckdb_struct_type_child_name", type_.get(), i));
-      data::write_sized(schema_.name_of_field(i, count, name), to_);
-      ColumnWriter(call<void*>("duckdb_struct_vector_get_child", vector_, i), schema_.field(i, count), column_, rows_,
-                   is_run_, to_)
-          .write();
+      data::write_sized(name, to_);
+      ColumnWriter(call<void*>("duckdb_struct_vector_get_child", vector_, i), rows_, is_run_, to_).write();
     }
   }
 
@@ -362,8 +324,6 @@ class ColumnWriter {
   const Owned type_;
   const void* const values_;
   const std::uint64_t* valid_;  // It is null if no row is.
-  const SchemaNode& schema_;
-  const SentColumn& column_;  // The vector is this column, or a part of it.
   const Rows rows_;
   const bool is_run_;  // The rows are consecutive.
   std::string& to_;
@@ -388,21 +348,14 @@ bool can_write_column(void* type) {
          id == TypeId::time_ns || id == TypeId::timestamp_tz_ns || id == TypeId::null;
 }
 
-void write_row_numbers(void* chunk, Rows rows, std::string& to) {
-  const std::uint64_t last = call<std::uint64_t>("duckdb_data_chunk_get_column_count", chunk) - 1;
-  const SentColumn column;
-  ColumnWriter(call<void*>("duckdb_data_chunk_get_vector", chunk, last), SchemaNode(), column, rows, true, to).write();
-}
-
 void write_chunk(void* chunk, std::span<const SentColumn> columns, Rows rows, std::string& to) {
   (to += static_cast<char>(ColumnKind::record)) += '\0';
   data::write_varint(columns.size(), to);
   std::uint64_t next = 0;
   for (const SentColumn& column : columns) {
     data::write_sized(column.name, to);
-    if (column.schema)
-      ColumnWriter(call<void*>("duckdb_data_chunk_get_vector", chunk, next++), *column.schema, column, rows, true, to)
-          .write();
+    if (column.is_used)
+      ColumnWriter(call<void*>("duckdb_data_chunk_get_vector", chunk, next++), rows, true, to).write();
     else
       (to += static_cast<char>(ColumnKind::none)) += '\0';
   }

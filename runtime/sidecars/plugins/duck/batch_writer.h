@@ -8,13 +8,12 @@
 
 #include "kernel/data/column_batch.h"
 #include "runtime/sidecars/plugins/duck/duck_library.h"
-#include "runtime/sidecars/plugins/duck/file_schema.h"
 
 namespace m31::duck {
 
 struct SentColumn {
   std::string name;
-  const SchemaNode* schema = nullptr;  // Without one, the column is null, and is not in the chunk.
+  bool is_used = true;  // Otherwise the column is null, and is not in the chunk.
 };
 
 // Returns whether a column of this type can be written as it is. Any other has to be cast to a string.
@@ -22,7 +21,5 @@ bool can_write_column(void* type);
 // Appends these consecutive rows of the first columns of the chunk, as one record column. Throws Error.
 void write_chunk(void* chunk, std::span<const SentColumn> columns, std::span<const std::uint64_t> rows,
                  std::string& to);
-// Appends them from its last column.
-void write_row_numbers(void* chunk, std::span<const std::uint64_t> rows, std::string& to);
 
 }  // namespace m31::duck

@@ -8,7 +8,6 @@
 #include <unordered_map>
 #include <vector>
 
-#include "kernel/base/strings.h"
 #include "runtime/base/processes/confine.h"
 
 namespace m31::duck {
@@ -64,10 +63,6 @@ void* find_function(const char* name) {
   return function ? function : function = ::dlsym(library, name);
 }
 
-std::string text_literal(const std::string& text) {
-  return "decode(unhex('" + hexadecimal({reinterpret_cast<const unsigned char*>(text.data()), text.size()}) + "'))";
-}
-
 // DuckDB calls its streaming function deprecated, but has no other that avoids holding the whole result.
 Result::Result(void* connection, const std::string& statement, Rows rows) {
   if (rows == Rows::streamed && call<int>("duckdb_prepare", connection, statement.c_str(), &prepared_) != 0)
@@ -95,10 +90,6 @@ Owned Result::empty_chunk() {
   for (void*& type : types) call("duckdb_destroy_logical_type", &type);
   if (!chunk) throw Error("a column has an unknown type");
   return {chunk, "duckdb_destroy_data_chunk"};
-}
-
-void Result::require_type(std::uint64_t column, TypeId id) {
-  if (id_of(type(column).get()) != id) throw Error("this version of DuckDB describes it in an unknown way");
 }
 
 void* connect(const std::optional<SelfConfinement>& confinement) {

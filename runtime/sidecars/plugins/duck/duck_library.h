@@ -68,8 +68,6 @@ struct Error : std::runtime_error {
 
 inline void* library = nullptr;  // `connect` sets this.
 
-std::string text_literal(const std::string& text);  // No byte of the string is part of the query's syntax.
-
 void* find_function(const char* name);  // The name must be a literal. Returns null if the library lacks it.
 
 template <class Result = void, class... Args>
@@ -94,16 +92,6 @@ class Owned {
 inline Owned owned_type(void* type) { return {type, "duckdb_destroy_logical_type"}; }
 inline TypeId id_of(void* type) { return call<TypeId>("duckdb_get_type_id", type); }
 
-// Returns a value of zeros for null.
-template <class Value>
-const Value* value_in(void* chunk, std::uint64_t column, std::uint64_t row) {
-  static const Value none{};
-  void* const vector = call<void*>("duckdb_data_chunk_get_vector", chunk, column);
-  const auto* const valid = call<const std::uint64_t*>("duckdb_vector_get_validity", vector);
-  return valid && (valid[row / 64] >> row % 64 & 1) == 0 ? &none
-                                                         : call<const Value*>("duckdb_vector_get_data", vector) + row;
-}
-
 // The result of a statement. The constructor throws Error if that fails.
 class Result {
  public:
@@ -117,15 +105,6 @@ class Result {
   Owned type(std::uint64_t column) { return owned_type(call<void*>("duckdb_column_logical_type", &raw_, column)); }
   void* next_chunk();  // It is null at the end. Throws Error.
   Owned empty_chunk();
-  void require_type(std::uint64_t column, TypeId id);  // Throws Error.
-  template <class Visit>
-  void each_row(Visit visit) {
-    while (void* const next = next_chunk()) {
-      const Owned chunk(next, "duckdb_destroy_data_chunk");
-      for (std::uint64_t row = 0, count = call<std::uint64_t>("duckdb_data_chunk_get_size", next); row < count; ++row)
-        visit(next, row);
-    }
-  }
 
  private:
   struct Raw {

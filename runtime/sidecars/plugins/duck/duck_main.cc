@@ -1,8 +1,7 @@
 // m31-duck runs DuckDB in the jail. The library may bring its own libstdc++, so this program links that statically.
 //
-//   m31-duck --read, m31-duck --write    read and write Parquet files (parquet_files.h)
-//   m31-duck --delta                     replays the log of a Delta table (delta_messages.h)
-//   m31-duck --JOB-confined PID BYTES    does such a job outside the jail, and confines itself instead
+//   m31-duck --write                     writes Parquet files (file_writer.h)
+//   m31-duck --write-confined PID BYTES  does that outside the jail, and confines itself instead
 //   m31-duck [--rows] --query SQL        runs a query (query.h)
 //   m31-duck --rows                      turns a table into a Parquet file (query.h)
 //   m31-duck STATEMENT...                runs the statements, for tests and benchmarks
@@ -14,7 +13,7 @@
 #include <vector>
 
 #include "runtime/sidecars/plugins/duck/duck_library.h"
-#include "runtime/sidecars/plugins/duck/parquet_files.h"
+#include "runtime/sidecars/plugins/duck/file_writer.h"
 #include "runtime/sidecars/plugins/duck/query.h"
 
 namespace m31::duck {
@@ -36,19 +35,11 @@ void keep_freed_memory() {
 int run(const std::vector<std::string>& arguments) {
   keep_freed_memory();
   try {
-    constexpr std::string_view confined = "-confined";
-    std::optional<SelfConfinement> confinement;
-    std::string job = arguments.size() == 1 ? arguments[0] : "";
-    if (arguments.size() == 3 && arguments[0].starts_with("--") && arguments[0].ends_with(confined)) {
-      job = arguments[0].substr(0, arguments[0].size() - confined.size());
-      confinement = {std::stoi(arguments[1]), std::stoull(arguments[2])};
-    }
-    if (job == "--read")
-      read_parquet_files(confinement);
-    else if (job == "--write")
-      write_parquet_files(confinement);
-    else if (job == "--delta")
-      replay_delta_log(confinement);
+    const std::string job = arguments.size() == 1 ? arguments[0] : "";
+    if (job == "--write")
+      write_parquet_files(std::nullopt);
+    else if (arguments.size() == 3 && arguments[0] == "--write-confined")
+      write_parquet_files(SelfConfinement{std::stoi(arguments[1]), std::stoull(arguments[2])});
     else if (job == "--rows")
       run_query(std::nullopt, true);
     else if (arguments.size() >= 2 && arguments[arguments.size() - 2] == "--query")

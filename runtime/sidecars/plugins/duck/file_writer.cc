@@ -1,10 +1,11 @@
+#include "runtime/sidecars/plugins/duck/file_writer.h"
+
 #include <fcntl.h>
 
 #include <cstdlib>
 
 #include "runtime/sidecars/plugins/duck/arrow_table.h"
 #include "runtime/sidecars/plugins/duck/frame_io.h"
-#include "runtime/sidecars/plugins/duck/parquet_files.h"
 #include "runtime/sidecars/plugins/duck/virtual_path.h"
 
 namespace m31::duck {

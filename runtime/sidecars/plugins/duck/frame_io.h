@@ -17,9 +17,7 @@ struct Frame {
   std::string contents;
 };
 
-std::optional<Frame> next_frame();  // Returns nothing at the end of the input.
-// Returns the contents of the next `bytes`, or nothing at `stop`. Other frames are kept for next_frame.
-std::optional<std::string> next_reply();
+std::optional<Frame> next_frame();       // Returns nothing at the end of the input.
 void send(std::string_view bytes);       // Exits if nobody reads them. Thread: any.
 std::optional<std::string> next_data();  // Returns the next bytes of a file, or nothing at `end_of_data`.
 

@@ -83,7 +83,7 @@ class ResultWriter {
     std::string selected;
     for (std::uint64_t i = 0; i < all.column_count(); ++i) {
       const bool is_used = !used || data::may_be_used(all.name(i), *used);
-      columns_.push_back({all.name(i), is_used ? &plain_schema_ : nullptr});
+      columns_.push_back({all.name(i), is_used});
       if (is_used)
         selected += "#" + std::to_string(i + 1) + (can_write_column(all.type(i).get()) ? ", " : "::varchar, ");
     }
@@ -124,7 +124,6 @@ class ResultWriter {
     add_batches(chunk, rows.subspan(rows.size() / 2));
   }
 
-  const SchemaNode plain_schema_;
   std::unique_ptr<Result> result_;
   std::vector<SentColumn> columns_;
   std::uint64_t earlier_rows_ = 0;
