@@ -7,6 +7,7 @@ import unittest
 
 import durable
 import shell
+from delta_tables import Table
 
 COUNT = 30_000 // shell.SLOW
 # The program kills its own session, so the call always ends with Unknown.
@@ -175,6 +176,16 @@ for id in 0..{COUNT}: fs.put({{id, n: 2 * id}})"""))
 try: sh("kill -9 $PPID", jail: False)
 catch (e: errors.Unknown): print(listed | parquet | list)""")
         self.assertEqual(done.text, "[{k: 7, n: 1}]\n", done.complaint)
+
+    @unittest.skipUnless(shell.HAS_DUCKDB, "needs duckdb")
+    def test_deletion_vectors_and_column_mapping(self):
+        table = Table(self, "t", {"n": ("long", 1, "c1")}, mapping="name")
+        rows = f"from range({COUNT}) t(c1)"
+        table.commit(
+            table.add("a", rows, deleted=range(0, COUNT, 3)),
+            table.add("b", rows, table.stored_vector(range(1, COUNT, 2))))
+        self.check('files("t") | parquet',
+                   'files("t") | parquet | filter(r => r.n > 9) | map(.n)')
 
     def test_a_file_that_has_changed_is_not_read_on(self):
         self.assert_fails(

@@ -2,6 +2,8 @@
 
 After each step, it copies the table to FOLDER/NAME, and writes the rows that
 deltalake reads from it to FOLDER/NAME.parquet.
+
+`delta_peer.py --read TABLE..` only writes the rows of existing tables.
 """
 import datetime
 import decimal
@@ -79,6 +81,8 @@ def steps(path, keys, count):
 def save_rows_of(path):
     """`to_pyarrow_table` can lose a column of lists, so this uses SQL."""
     query = deltalake.QueryBuilder().register("t", deltalake.DeltaTable(path))
+    # On several threads, deltalake 1.5 applies a vector to the wrong rows.
+    query.execute("set datafusion.execution.target_partitions = 1").read_all()
     names = [it.name for it in deltalake.DeltaTable(path).schema().fields]
     table = pyarrow.table(query.execute("select * from t").read_all())
     pyarrow.parquet.write_table(table.select(names), path + ".parquet")
@@ -96,4 +100,8 @@ def main(folder):
 
 
 if __name__ == "__main__":
-    main(sys.argv[1])
+    if sys.argv[1] == "--read":
+        for name in sys.argv[2:]:
+            save_rows_of(name)
+    else:
+        main(sys.argv[1])

@@ -167,8 +167,8 @@ class Logs(DeltaTest):
 
     def test_what_is_not_read_is_refused_by_name(self):
         for action, said in [
-                (add(8, deletionVector={"cardinality": 1}), "deletion vector"),
-                (metadata(**{"delta.columnMapping.mode": "name"}), "mapping"),
+                (add(8, deletionVector={"cardinality": 1}), "log is damaged"),
+                (metadata(**{"delta.columnMapping.mode": "x"}), "mapping `x`"),
                 (metadata("variant"), "`variant`"),
                 (metadata("decimal(1)), (select 1)"), "the type `decimal"),
                 (protocol("typeWidening"), "`typeWidening`"),

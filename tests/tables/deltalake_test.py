@@ -4,6 +4,7 @@ import pathlib
 import subprocess
 import unittest
 
+import delta_features_test as features
 from delta_test import DeltaTest
 from flow_agents import bytes_that_agents
 
@@ -15,7 +16,7 @@ print(FILES | parquet | filter(r => r.day < time.date(2000, 1, 1)) | count)
 print(FILES | parquet | filter(r => r.city == "x:y") | count)"""
 SUMMARY = """FILES | parquet | filter(r => r.code in ["1", "20"])
   | summarizeBy(.code, g => {n: g.sumBy(.n), tip: g.sumBy(.tip)})
-  | sortBy(.code) | map(show)"""
+  | map(show) | sort"""
 
 
 @unittest.skipUnless(PYTHON.exists(), "needs deltalake")
@@ -42,6 +43,23 @@ class Peer(DeltaTest):
             self.assertEqual(done.text, expected, done.complaint)
             self.assertGreater(bytes_that_agents(
                 "read|decoded", done.complaint), 0, done.complaint)
+
+    def test_deletion_vectors_and_column_mapping_give_the_same_rows(self):
+        # deltalake 1.5 panics on column mapping by id.
+        tables = [features.with_vectors(self, "vectors"),
+                  features.with_vectors(self, "checkpointed"),
+                  features.with_mapping(self, "name")]
+        tables[1].checkpoint()
+        for table in tables:
+            with self.subTest(table.name):
+                subprocess.run([PYTHON, HERE / "delta_peer.py", "--read",
+                                table.root], check=True,
+                               stdout=subprocess.DEVNULL)
+                ours, theirs = (self.assert_ok(self.code(
+                    f'files("{name}") | parquet | sortBy(.n) | map(show)'))
+                    for name in (table.name, table.name + ".parquet"))
+                self.assertTrue(ours.text == theirs.text,
+                                (ours.text[:500], theirs.text[:500]))
 
 
 if __name__ == "__main__":
