@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 """The splits of a lost mapper go to another agent, and not to the shell."""
 import os
-import pathlib
 import signal
 import subprocess
 import unittest
@@ -11,13 +10,7 @@ import parquet_test
 import shell
 import wide_table
 from flow_agents import FlowAgentTest, bytes_that_agents, mappers_of
-from parquet_flows_test import ROWS, SLOW_SUM, decoders_of
-
-
-def is_reading(mapper):
-    """Starting takes a mapper far less than ten ticks of processor time."""
-    status = pathlib.Path(f"/proc/{mapper}/stat").read_text()
-    return int(status.rpartition(")")[2].split()[11]) >= 10
+from parquet_flows_test import ROWS, SLOW_SUM, is_reading
 
 
 @unittest.skipUnless(shell.RELEASE, "needs a release build")
@@ -43,9 +36,9 @@ class LostMappers(parquet_test.WithDuckDB, FlowAgentTest):
         self.assertGreater(bytes_that_agents("read", trace.decode()),
                            0.98 * self.size, trace)
 
-    def test_a_decoder_is_killed(self):
+    def test_a_mapper_is_killed(self):
         self.let_victim_read()
-        os.kill(*decoders_of(self.victim), signal.SIGKILL)
+        os.kill(*mappers_of(self.victim), signal.SIGKILL)
         self.assert_agents_finish()
 
     def test_a_mapper_is_killed_before_the_other_one_has_started(self):

@@ -23,9 +23,9 @@ SLOW_SUM = f"""fn work(n: Int) -> Int:
 {TABLE} | map(r => work(r.n)) | sum"""
 
 
-def decoders_of(agent):
-    return [decoder for mapper in mappers_of(agent)
-            for decoder in agents.children_named(mapper, "m31-duck")]
+def is_reading(mapper):
+    """Starting takes a mapper far less than a tenth of a second."""
+    return shell.process_s(mapper) >= 0.1
 
 
 class ParquetFlows(parquet_test.WithDuckDB, FlowAgentTest):
@@ -128,47 +128,43 @@ class ParquetFlows(parquet_test.WithDuckDB, FlowAgentTest):
         self.assertEqual(int(self.assert_ok(done).text), sum(range(ROWS)))
         self.assertEqual(traffic(done.complaint), (set(), {"a"}))
 
-    def test_a_confined_decoder_or_its_agent_may_be_killed(self):
+    def test_without_a_login_the_mapper_that_decodes_is_confined(self):
+        far = self.without_login("far")
+        run = self.start("--connect", far.address, "--trace=nodes",
+                         "--place=agents", "-c", SLOW_SUM)
+        mapper, = agents.eventually(
+            lambda: list(filter(is_reading, mappers_of(far))))
+        self.assertEqual(agents.status_of(mapper, "Seccomp"), "2")
+        self.assertEqual(agents.status_of(mapper, "NoNewPrivs"), "1")
+        output, trace = run.communicate(timeout=60 * shell.PATIENCE)
+        self.assertEqual(int(output), sum(range(ROWS)))
+        self.assert_done_by_agents(trace.decode())
+
+    def test_a_mapper_or_its_agent_may_be_killed(self):
         victim = self.local("a")
         self.local("b")
         for kills_agent in False, True:
             run = self.start("--connect", "--trace=nodes", "--place=agents",
                              "-c", SLOW_SUM)
-            decoder, = agents.eventually(lambda: [
-                pid for pid in decoders_of(victim)
-                if agents.status_of(pid, "Seccomp") == "2"
-                and agents.status_of(pid, "NoNewPrivs") == "1"])
-            self.assertEqual(agents.status_of(decoder, "Threads"), "1")
-            os.kill(victim.pid if kills_agent else decoder, signal.SIGKILL)
+            mapper, = agents.eventually(
+                lambda: list(filter(is_reading, mappers_of(victim))))
+            self.assertEqual(parquet_test.descendants(mapper), {})
+            os.kill(victim.pid if kills_agent else mapper, signal.SIGKILL)
             output, trace = run.communicate(timeout=60 * shell.PATIENCE)
             self.assertEqual(int(output), sum(range(ROWS)))
             self.assert_done_by_agents(trace.decode())
-            agents.eventually(lambda: not decoders_of(victim) and
-                              agents.status_of(decoder, "State") in ("", "Z"))
+            agents.eventually(lambda: not mappers_of(victim) and
+                              agents.status_of(mapper, "State") in ("", "Z"))
 
-    def test_an_agent_without_duckdb_is_left_out(self):
+    def test_an_agent_needs_no_duckdb(self):
         self.local("a", M31_DUCKDB="/none.so")
-        self.assertIn("a cannot decode Parquet: /none.so cannot be loaded",
-                      self.same_as_alone(SUMS))
-        self.local("b")
         self.assert_done_by_agents(self.same_as_alone(SUMS))
 
-    def test_a_launched_agent_gets_duckdb_when_it_first_needs_it(self):
-        far = {"connect": "exec:far=env"}
-        self.assert_ok(self.on_agents("sys.agents()", **far))
+    def test_duckdb_is_not_copied_to_a_launched_agent(self):
+        trace = self.same_as_alone(SUMS, connect="exec:far=env")
+        self.assert_done_by_agents(trace)
         copy, = pathlib.Path(self.path("cache/m31")).glob("m31d-*")
-        library = copy / "libduckdb.so"
-        self.assertFalse(library.exists())
-        for is_copied in True, False:
-            trace = self.same_as_alone(SUMS, **far)
-            self.assert_done_by_agents(trace)
-            self.assertEqual("DuckDB is being copied" in trace, is_copied)
-        # A copy that was interrupted is continued.
-        whole = library.read_bytes()
-        draft = library.rename(f"{library}.{len(whole)}")
-        os.truncate(draft, len(whole) - 3_000_001)
-        self.assert_done_by_agents(self.same_as_alone(SUMS, **far))
-        self.assertTrue(library.read_bytes() == whole)
+        self.assertEqual(list(copy.glob("libduckdb*")), [])
 
 
 if __name__ == "__main__":

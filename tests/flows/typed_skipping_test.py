@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The decoder leaves out the rows and row groups of a Parquet file that a
+"""The reader leaves out the rows and row groups of a Parquet file that a
 filter would drop, and nothing else changes."""
 import itertools
 import os
@@ -10,9 +10,7 @@ import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "support"))
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "tables"))
-import decoder_test  # noqa: E402
 import parquet_test  # noqa: E402
-import jail  # noqa: E402
 import seeds  # noqa: E402
 import shell  # noqa: E402
 import typed_tables as tables  # noqa: E402
@@ -54,9 +52,12 @@ def condition(chance):
           f"{value} {operator} r.{column}"] * 4])
 
 
+def bytes_read_by(pid):
+    return int(pathlib.Path(f"/proc/{pid}/io").read_text().split()[1])
+
+
 class Skipping(parquet_test.WithDuckDB):
     def test_under_a_tenth_of_a_sorted_file_is_read(self):
-        jail.require()
         self.duck(SORTED)
         counts = {
             "r.n < 0": 0, "r.n >= limit": 1000, "1000 <= r.n < 1500": 500,
@@ -74,23 +75,23 @@ class Skipping(parquet_test.WithDuckDB):
             "r.z.date() == time.date(1970, 1, 5) and r.n > 390000": 9999}
         process = self.start(
             "-c", "limit = 399000\nfn is_late(r): r.n >= limit\n"
-            "for line in stdin:\n" + "".join(
+            'print("ready")\nfor line in stdin:\n' + "".join(
                 f'  if line == "{i}": '
                 f'(rows{i} = files("s.parquet") | parquet; print(rows{i} | '
                 f"filter(r => {test}) | map(show) | list | len))\n"
                 for i, test in enumerate(counts)),
             stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-        read_before = {}
+        self.assertEqual(process.stdout.readline(), b"ready\n")
+        size = os.path.getsize(self.path("s.parquet"))
         for i, (test, count) in enumerate(counts.items()):
+            before = bytes_read_by(process.pid)
             process.stdin.write(b"%d\n" % i)
             process.stdin.flush()
             self.assertEqual(int(process.stdout.readline()), count, test)
-            decoder = decoder_test.decoders_below(process.pid)[-1]
-            read = int(
-                pathlib.Path(f"/proc/{decoder}/io").read_text().split()[1])
-            self.assertLess(read - read_before.get(decoder, 0),
-                            os.path.getsize(self.path("s.parquet")) / 10, test)
-            read_before[decoder] = read
+            read = bytes_read_by(process.pid) - before
+            self.assertLess(read, size / 10, test)
+            # Each row has a hash of 16 bytes, which cannot be compressed.
+            self.assertGreater(read, 16 * count, test)
         process.communicate()
 
     def test_each_spelling_skips_rows(self):
@@ -105,14 +106,14 @@ class Skipping(parquet_test.WithDuckDB):
                 f"explain({flow}, run: True)"))
             self.assertRegex(done.text, r"rows +7 read")
 
-    def test_the_decoder_drops_rows_for_alternatives_of_two_columns(self):
+    def test_the_reader_drops_rows_for_alternatives_of_two_columns(self):
         self.duck("copy (select n, -n m from range(9000) t(n)) to 't.parquet'")
         done = self.assert_ok(self.code(
             'explain(files("t.parquet") | parquet | '
             "filter(r => r.n < 4 or r.m < -8996) | count, run: True)"))
         self.assertRegex(done.text, r"rows +7 read")
 
-    def test_the_decoder_drops_the_strings_that_lack_a_part(self):
+    def test_the_reader_drops_the_strings_that_lack_a_part(self):
         self.duck("copy (select if(n % 2 = 0, null, 'a%' || n) s, [s] list "
                   "from range(9000) t(n)) to 't.parquet'")
         for test, count, read in [('"%899" in r.s', 6, 6),

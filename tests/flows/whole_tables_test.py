@@ -28,7 +28,7 @@ class Local(shell.ShellTest):
             self.assert_notices_later_saves("csv", f", replace: {rule}")
 
     @needs_duckdb
-    def test_the_decoder_checks_the_files_that_it_opens(self):
+    def test_parquet_parts_that_were_replaced_are_not_read(self):
         self.assert_notices_later_saves("parquet", ", parts: True")
 
     def test_a_kill_before_the_rename_adds_no_rows(self):

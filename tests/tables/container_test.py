@@ -5,8 +5,9 @@ import pathlib
 import subprocess
 import unittest
 
-from decoder_test import decoders_below
-from parquet_test import COUNT, SAVE_MANY, WithDuckDB, shell
+from delta_tables import Table
+from parquet_test import (COUNT, SAVE_MANY, SAVE_INPUT, WithDuckDB, shell,
+                          writer_of)
 import container
 
 
@@ -41,19 +42,26 @@ class InContainer(WithDuckDB):
         self.assert_fails(self.code('files("empty") | parquet'),
                           "not a Parquet file")
 
-    def test_the_decoder_has_a_filter_of_its_own(self):
-        process = self.launch(
-            '[{a: 1}] | host.save("t.parquet")\n'
-            'print(files("t.parquet") | parquet | count); count(stdin)')
-        self.assertEqual(process.stdout.readline(), b"1\n")
+    def test_reading_needs_no_duckdb(self):
+        table = Table(self, "t", {"n": "long"})
+        table.commit(table.add("a", "from range(5) t(n)", deleted=[1, 2]))
+        table.checkpoint()
+        for name, total in ("t/a.parquet", "10"), ("t", "7"):
+            flow = f'files("{name}") | parquet | sumBy(.n)'
+            for code in flow, f"sandbox({{host}}).run(() => {flow})":
+                self.assert_prints(code, total, M31_DUCKDB="/none.so")
+
+    def test_the_writer_has_a_filter_of_its_own(self):
+        process = self.launch(SAVE_INPUT)
+        writer = writer_of(process)
 
         def filters(pid):
             status = pathlib.Path(f"/proc/{pid}/status").read_text()
             return int(status.partition("Seccomp_filters:")[2].split()[0])
-        self.assertEqual(filters(decoders_below(process.pid)[-1]),
-                         filters(process.pid) + 1)
+        shell.eventually(lambda: filters(writer) == filters(process.pid) + 1,
+                         "the writer confines itself")
 
-    def test_a_sandbox_pays_for_its_decoder(self):
+    def test_the_memory_limit_of_a_sandbox_applies_to_reading(self):
         self.duck("copy (select repeat(unnest(['a', 'z']), 50_000_000) s)"
                   " to 't.parquet'")
         self.assert_fails(self.code(

@@ -25,8 +25,7 @@ class Queries(WithDuckDB):
                    'char* duckdb_library_version() {return "v1.5.6";}')
         subprocess.run(["cc", "-shared", "-fPIC", "-o", "old.so", "old.c"],
                        cwd=self.folder, check=True)
-        self.duck("copy (select 1) to 'a.parquet'")
-        for code in ('files("a.parquet") | parquet', 'duck.query("select 1")',
+        for code in ('duck.query("select 1")',
                      '[{a: 1}] | host.save("b.parquet")'):
             self.assert_fails(self.code(code, M31_DUCKDB=self.path("old.so")),
                               "v1.5.6 is too old", "unset M31_DUCKDB")

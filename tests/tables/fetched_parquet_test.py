@@ -102,7 +102,7 @@ class Fetching(parquet_test.WithDuckDB, ObjectTest):
             changed = bytearray(whole)
             changed[-9 - chance.randrange(footer)] ^= 1 << chance.randrange(8)
             self.write(f"{number}.p", bytes(changed))
-        # DuckDB reads a file with such a path of a column, but cannot list it.
+        # The path of a column in its chunks is not valid UTF-8.
         self.write("path.p", whole.replace(b"\x19\x18\1m", b"\x19\x18\1\xff"))
         self.assert_prints(f"""_ = fs.import(files("*.p"))
 for name in host.list("*.p"):

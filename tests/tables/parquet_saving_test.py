@@ -5,11 +5,12 @@ import itertools
 import json
 import os
 import pathlib
+import signal
 import subprocess
 import unittest
 from struct import pack
 
-from parquet_test import WithDuckDB, shell
+from parquet_test import SAVE_INPUT, WithDuckDB, shell, writer_of
 import jail
 
 DAY, NOON = "time.date(1969, 12, 31)", "time.at(1969, 12, 31, 12)"
@@ -44,6 +45,10 @@ SOURCE = f"""select i, case when i % 7 > 0 then i / 8 end x,
   date '1969-01-01' + (i % 999)::int as day, to_timestamp(i - 500) as moment,
   case when i % 5000 = 1 then [i, null] end items
   from range({ROWS}) t(i)"""
+
+
+def sized(contents):
+    return len(contents).to_bytes(4, "little") + contents
 
 
 class Saving(WithDuckDB):
@@ -146,9 +151,6 @@ class Saving(WithDuckDB):
             "from rows where a is distinct from 'abc'\") | map(.t)", "x")
 
     def test_a_damaged_batch_is_refused(self):
-        def sized(contents):
-            return len(contents).to_bytes(4, "little") + contents
-
         def load(batch):
             table = sized(b"\1\1s\x0a\0\0\0\2c0")
             return subprocess.run(
@@ -174,6 +176,47 @@ class Saving(WithDuckDB):
             f'[{{n: i, s: "k\\(i % 3)"}} for i in 0..{ROWS}] | duck.query('
             '"select count(*) c, max(b.s) s from rows a join rows b using (n)"'
             ") | map(r => (r.c, r.s))", f"{ROWS}\tk2")
+
+
+class Writer(WithDuckDB):
+    def begin_to_save(self):
+        """Returns the shell and the process id of its writer."""
+        process = self.start("-c", SAVE_INPUT, stdin=subprocess.PIPE)
+        return process, writer_of(process)
+
+    def test_it_runs_in_the_jail_and_ends_with_the_shell(self):
+        jail.require()
+        process, writer = self.begin_to_save()
+        status = pathlib.Path(f"/proc/{writer}/status").read_text()
+        self.assertIn("Seccomp:\t2", status)
+        self.assertNotEqual(os.readlink(f"/proc/{writer}/ns/net"),
+                            os.readlink("/proc/self/ns/net"))
+        process.communicate()
+        self.assertEqual(process.returncode, 0)
+        self.assertFalse(os.path.exists(f"/proc/{writer}"))
+
+    def test_outside_the_jail_it_cannot_open_a_file(self):
+        # These are the tags of DuckFrame.
+        table, data, end_of_data = b"\0", b"\2", b"\3"
+
+        def written(selected):
+            head = b"\1\1a\1\0\0\0" + bytes([len(selected)]) + selected
+            return subprocess.run(
+                [os.path.join(shell.BUILD_DIR, "m31-duck"),
+                 "--write-confined", "0", str(1 << 31)],
+                cwd=self.folder, capture_output=True, timeout=60,
+                input=(table + sized(b"") + data + sized(sized(head))
+                       + end_of_data + sized(b""))).stdout
+        self.duck("copy (select 1 a) to 't.parquet'")
+        self.assertIn(b"PAR1", written(b"c0"))
+        self.assertIn(b"No files found", written(b"(from 't.parquet')"))
+
+    def test_its_death_is_an_error_that_names_the_file(self):
+        process, writer = self.begin_to_save()
+        os.kill(writer, signal.SIGKILL)
+        self.assertIn(b"cannot write t.parquet", process.communicate()[1])
+        self.assertEqual(process.returncode, 1)
+        self.assertFalse(os.path.exists(self.path("t.parquet")))
 
 
 if __name__ == "__main__":

@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""`parquet` and `host.save` with the real DuckDB."""
+"""`parquet` reads the files that `host.save` writes with the real DuckDB."""
+import contextlib
 import os
 import pathlib
 import subprocess
@@ -13,6 +14,29 @@ import shell  # noqa: E402
 COUNT = 5_000 if shell.TORMENT else 300_000
 SAVE_MANY = (f'0..{COUNT} | spread | map(i => {{n: i, k: "k\\(i % 3)"}}) | '
              'host.save("t.parquet")')
+SAVE_INPUT = 'stdin | map(a => {a}) | host.save("t.parquet")'
+
+
+def descendants(pid):
+    """Returns the name of each process below `pid`, by its process id."""
+    found = {}
+    for children in pathlib.Path(f"/proc/{pid}/task").glob("*/children"):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            for child in map(int, children.read_text().split()):
+                name = pathlib.Path(f"/proc/{child}/comm").read_text()
+                found |= {child: name.strip(), **descendants(child)}
+    return found
+
+
+def writer_of(process):
+    """Sends rows to a shell that runs SAVE_INPUT, and leaves its input open.
+    Returns the process id of its writer."""
+    process.stdin.write((b"a" * 99 + b"\n") * 50_000)
+    process.stdin.flush()
+    writer, = shell.eventually(lambda: [
+        pid for pid, name in descendants(process.pid).items()
+        if name == "m31-duck"], "the writer starts")
+    return writer
 
 
 class WithDuckDB(shell.ShellTest):
@@ -118,6 +142,48 @@ class Flows(WithDuckDB):
             f'sandbox({{host: host.only("{path}")}}).run(() => ('
             f'host.save([{{a: 1}}], "{path}"); '
             f'files("{path}") | parquet | count))', "1")
+
+
+class Rereading(WithDuckDB):
+    def setUp(self):
+        super().setUp()
+        self.assert_ok(self.code(
+            '[{a: 1, b: 2}] | host.save("t.parquet")\n'
+            '[{a: 3}, {a: 4}] | host.save("u.parquet")'))
+
+    def test_the_shell_reads_by_itself_also_after_an_error(self):
+        self.write("bad.parquet", b"PAR1")
+        self.environment["M31_DUCKDB"] = "/none.so"
+        process = self.start(
+            "-c", "for name in stdin: print(try: files(name) | parquet | "
+            "sumBy(.a) catch e: e.message)", stdin=subprocess.PIPE, bufsize=0)
+        for name, answer in [(b"t", b"^1$"), (b"u", b"^7$"),
+                             (b"bad", b"cannot read bad.parquet"),
+                             (b"t", b"^1$")]:
+            process.stdin.write(name + b".parquet\n")
+            self.assertRegex(process.stdout.readline(), answer)
+            self.assertEqual(descendants(process.pid), {})
+
+    def test_many_cores_share_one_file(self):
+        self.duck("copy (from range(200000) t(a)) to 'many.parquet' "
+                  "(row_group_size 4096)")
+        for cores in "2", "4":
+            done = self.assert_ok(self.run_shell(
+                "--processors", cores, "-c",
+                'for _ in 0..2: print(files("many.parquet") | parquet | '
+                "sumBy(.a))", M31_SPLIT_BYTES="30000"))
+            self.assertEqual(done.text, f"{sum(range(200000))}\n" * 2)
+
+    def test_a_name_is_looked_up_again_for_each_read(self):
+        os.mkdir(self.path("below"))
+        os.rename(self.path("u.parquet"), self.path("below/t.parquet"))
+        self.assert_prints(
+            'print(files("t.parquet") | parquet | sumBy(.a))\n'
+            'print(files("t.parquet") | parquet | list)\n'
+            '[{a: 5}] | host.save("t.parquet")\n'
+            'print(files("t.parquet") | parquet | sumBy(.a))\n'
+            'shell.cd("below")\nfiles("t.parquet") | parquet | sumBy(.a)',
+            "1\n[{a: 1, b: 2}]\n5\n7")
 
 
 if __name__ == "__main__":

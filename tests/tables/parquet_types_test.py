@@ -25,10 +25,14 @@ class AwkwardColumns(WithDuckDB):
         self.assertEqual((done.text, done.complaint),
                          ("[(1.5, [{n: 1, N: 0.1}]), (-20.25, [])]\n", ""))
 
-    def test_digits_that_cannot_be_read_are_an_error(self):
-        for stages in "sumBy(.long)", "list", 'host.save("o.csv")':
-            self.assert_fails(self.code(f"{ROWS} | {stages}"),
-                              "`long` is a DECIMAL", "`dropColumns`")
+    def test_a_wide_decimal_keeps_all_its_digits(self):
+        digits = "1.234567890123456789"
+        self.assert_prints(ROWS + " | map(.long)", digits + "\nNone")
+        self.assert_prints(ROWS + " | list | map(.long) | first", digits)
+        for form in "csv", "parquet":
+            self.assert_prints(
+                f'{ROWS} | host.save("o.{form}")\n'
+                f'files("o.{form}") | {form} | map(.long) | first', digits)
         self.assert_prints(ROWS + ' | dropColumns(["long"]) | list | len', "2")
 
     def test_names_that_differ_in_case(self):
@@ -43,6 +47,51 @@ class AwkwardColumns(WithDuckDB):
 
     def test_lists_of_nulls(self):
         self.assert_prints(ROWS + " | map(.nones) | toJson", "[[null],[]]")
+
+
+class TypesOfDuckDB(WithDuckDB):
+    def test_a_variant_is_read_like_json(self):
+        values = ["{a: 1, b: [1.5::double, null], c: {d: 'é'}}", "7", "'s'",
+                  "null", "[true, false]", "{a: 'x'}"]
+        lines = ['{"a":1,"b":[1.5,null],"c":{"d":"é"}}', "7", '"s"', "null",
+                 "[true,false]", '{"a":"x"}']
+        # DuckDB stores the most common type in columns of its own.
+        for common in range(len(values)):
+            order = [*range(len(values)), *[common] * 9]
+            cells = ", ".join(f"({values[i]}::variant)" for i in order)
+            self.duck(f"copy (from (values {cells}) t(v)) to 't.parquet'")
+            self.assert_prints(ROWS + " | map(r => toJson(r.v))",
+                               "\n".join(lines[i] for i in order))
+        self.assert_prints(ROWS + " | take(1) | map(r => r.v.b[0] + r.v.a)",
+                           "2.5")
+
+    def test_a_geometry_is_read_as_well_known_text(self):
+        shapes = ["POINT (1 -2.5)", "LINESTRING Z (0 0 1, 1.5 2 3)",
+                  "POLYGON EMPTY",
+                  "POLYGON ((0 0, 9 0, 0 9, 0 0), (1 1, 2 1, 1 2, 1 1))",
+                  "MULTILINESTRING ((0 0, 1 1), (2 2, 3 3))",
+                  "MULTIPOLYGON (((0 0, 1 0, 0 1, 0 0)))",
+                  "GEOMETRYCOLLECTION (POINT (1 2), MULTIPOINT (1 2, 3 4))"]
+        measured = [*shapes, "POINT M (1 2 4)", "POINT ZM (1 2 3 4)"]
+        # Version 1 of GeoParquet has no measures. It marks the column only in
+        # the metadata of the file, and NONE marks it only by its logical type.
+        for version, texts in [("V1", shapes), ("V2", measured),
+                               ("NONE", measured)]:
+            self.duck(f"copy (select unnest({texts} || [null])::geometry g) "
+                      f"to 't.parquet' (geoparquet_version '{version}')")
+            self.assert_prints(ROWS + " | map(.g)",
+                               "\n".join([*texts, "None"]))
+
+    def test_a_time_of_day_is_a_duration(self):
+        self.duck("copy (select time '01:30:00' c, {c: c} r, [c] l) "
+                  "to 't.parquet'")
+        for end, text in [
+                ("map(r => r.c == 90min)", "True"),
+                ("map(show)", "{c: 90min, r: {c: 90min}, l: [90min]}"),
+                ("toJson", '[{"c":"90min","r":{"c":"90min"},"l":["90min"]}]')]:
+            self.assert_prints(f"{ROWS} | {end}", text)
+        written = self.code("print([{c: 90min, r: {c: 90min}, l: [90min]}])")
+        self.assert_prints(f"print({ROWS} | list)", written.text.rstrip())
 
 
 class DeclaredTypes(WithDuckDB):

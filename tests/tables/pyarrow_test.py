@@ -51,7 +51,7 @@ print(toJson(nulls) == toJson([name: None for name in keys(a)]))
     def test_values_without_a_type_of_ours(self):
         self.assert_prints(
             'files("others.parquet") | parquet | first | toJson',
-            '{"huge":"18446744073709551615","far":"9999-12-31T23:59:59Z",'
+            '{"huge":"18446744073709551615","far":"9999-12-31T23:59:59",'
             '"clock":"90min","kind":"a",'
             '"id":"f0f1f2f3-f4f5-f6f7-f8f9-fafbfcfdfeff","nothing":null}')
 
@@ -65,11 +65,13 @@ print(toJson(nulls) == toJson([name: None for name in keys(a)]))
             self.assertEqual(ours["types"][name], theirs["types"][name])
         self.assertEqual(ours["types"]["price"], "decimal128(18, 2)")
 
-    def test_a_rounded_decimal_is_reported(self):
-        read = 'files("types.parquet") | parquet | map(.%s) | count'
-        self.assertIn("`long` has a DECIMAL",
-                      self.code(read % "long").complaint)
-        self.assertEqual(self.code(read % "price").complaint, "")
+    def test_a_long_decimal_is_never_rounded_silently(self):
+        read = 'files("types.parquet") | parquet | '
+        done = self.code(read + "map(.long) | first")
+        self.assertEqual((done.text, done.complaint),
+                         ("1234567890123456789012345678.0123456789\n", ""))
+        self.assert_fails(self.code(read + "sumBy(.long)"), "`toFloat(x)`")
+        self.assertEqual(self.code(read + "sumBy(.price)").complaint, "")
 
     def test_a_column_gets_the_type_of_all_its_cells(self):
         self.write("t.csv", "n,x,v,code,s\n1,1,3.10,007,NA\n,2.50,3.9.2,1,b\n")

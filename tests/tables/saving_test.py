@@ -186,12 +186,16 @@ class Formats(Saving):
         self.assertEqual(self.files(), [])
 
     def test_a_missing_duckdb_is_explained(self):
-        self.write("t.parquet", "PAR1")
-        for code in ('[{a: 1}] | host.save("o.parquet")',
-                     'files("t.parquet") | parquet | count'):
-            self.assert_fails(self.code(code, M31_DUCKDB="/"), "NotFound",
-                              "npm install --prefix ~/.local/lib/m31 @duckdb")
-        self.assertEqual(self.files(), ["t.parquet"])
+        self.assert_fails(
+            self.code('[{a: 1}] | host.save("o.parquet")', M31_DUCKDB="/"),
+            "NotFound", "npm install --prefix ~/.local/lib/m31 @duckdb")
+        self.assertEqual(self.files(), [])
+
+    def test_parquet_is_read_without_duckdb(self):
+        path = os.path.join(shell.SOURCE_DIR, "tests/tables/awkward.parquet")
+        flow = f'files("{path}") | parquet | sumBy(.T)'
+        for code in flow, f"sandbox({{host}}).run(() => {flow})":
+            self.assert_prints(code, "601", M31_DUCKDB="/none.so")
 
 
 class Keys(Saving):
