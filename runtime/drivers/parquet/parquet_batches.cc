@@ -37,21 +37,22 @@ std::vector<OutputColumn> columns_of_table(std::span<const TableColumn> schema, 
 
 }  // namespace
 
-std::shared_ptr<const parquet::Footer> RecentFooters::find(const std::string& name, std::uint64_t file_bytes) const {
+std::shared_ptr<const parquet::Footer> RangeCache::find_footer(const std::string& name,
+                                                               std::uint64_t file_bytes) const {
   const std::lock_guard lock(mutex_);
   const auto found = std::ranges::find(entries_, name, &Entry::name);
   return found != entries_.end() && found->file_bytes == file_bytes ? found->footer : nullptr;
 }
 
-void RecentFooters::add(std::string name, std::uint64_t file_bytes, std::shared_ptr<const parquet::Footer> footer,
-                        bool is_kept) {
+void RangeCache::add_footer(std::string name, std::uint64_t file_bytes, std::shared_ptr<const parquet::Footer> footer,
+                            bool is_kept) {
   const std::lock_guard lock(mutex_);
   largest_group_bytes_ = std::max(largest_group_bytes_, footer->largest_group_bytes());
   if (is_kept) entries_.push_front({std::move(name), file_bytes, std::move(footer)});
   if (entries_.size() > recent_footers_max) entries_.pop_back();
 }
 
-std::uint64_t RecentFooters::largest_group_bytes() const {
+std::uint64_t RangeCache::largest_group_bytes() const {
   const std::lock_guard lock(mutex_);
   return largest_group_bytes_;
 }
@@ -131,7 +132,7 @@ void ParquetBatches::open_file(vm::Fibril& fibril) {
     const bool is_whole = request_.selection.reader == ColumnSelection::Reader::only_one;
     FetchedFile& opened =
         *later_files_.emplace_back(std::make_unique<FetchedFile>(files, next.text, is_whole, setting_.wake));
-    if (!setting_.footers->find(next.name, opened.size())) opened.ask_for_footer();
+    if (!setting_.cache->find_footer(next.name, opened.size())) opened.ask_for_footer();
     opened.advance(fibril);
   }
   file.fetched = later_files_.front().get();
@@ -159,10 +160,10 @@ auto ParquetBatches::receive_file(OpenFile& file, vm::Fibril& fibril, bool may_w
 // Returns null while bytes are missing.
 std::shared_ptr<const parquet::Footer> ParquetBatches::find_footer(OpenFile& file) {
   const std::uint64_t size = file.bytes->size();
-  if (auto known = setting_.footers->find(order().name, size)) return known;
+  if (auto known = setting_.cache->find_footer(order().name, size)) return known;
   if (!file.footer_window) file.footer_window.emplace(*file.bytes, budget_);
   auto footer = parquet::read_footer(*file.footer_window);
-  if (footer) setting_.footers->add(order().name, size, footer, order().from > 0 || order().to > 0);
+  if (footer) setting_.cache->add_footer(order().name, size, footer, order().from > 0 || order().to > 0);
   return footer;
 }
 

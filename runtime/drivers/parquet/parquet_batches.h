@@ -17,12 +17,15 @@
 
 namespace m31::runtime {
 
-// The footers of the files whose ranges a flow has read last. Thread: any.
-class RecentFooters {
+// What the ranges of one flow share, which is the footers that they have read last, and spare memory. Thread: any.
+class RangeCache {
  public:
-  std::shared_ptr<const parquet::Footer> find(const std::string& name, std::uint64_t file_bytes) const;
-  void add(std::string name, std::uint64_t file_bytes, std::shared_ptr<const parquet::Footer> footer, bool is_kept);
+  std::shared_ptr<const parquet::Footer> find_footer(const std::string& name, std::uint64_t file_bytes) const;
+  void add_footer(std::string name, std::uint64_t file_bytes, std::shared_ptr<const parquet::Footer> footer,
+                  bool is_kept);
   std::uint64_t largest_group_bytes() const;
+
+  const std::shared_ptr<parquet::SpareBlocks> spares = std::make_shared<parquet::SpareBlocks>();
 
  private:
   struct Entry {
@@ -44,7 +47,7 @@ class ParquetBatches final : public words::CountedSource<> {
   };
   struct Setting {
     words::Counted<vm::ChunkSource> files;
-    std::shared_ptr<RecentFooters> footers;
+    std::shared_ptr<RangeCache> cache;
     std::function<void()> wake;  // See vm::InputSet::open.
     Way way = Way::fetched;
     Refusal refusal = nullptr;  // Unless it is null, it is asked for `host` before each batch.
@@ -84,7 +87,7 @@ class ParquetBatches final : public words::CountedSource<> {
 
   RowRequest request_;
   const Setting setting_;
-  parquet::Budget budget_;
+  parquet::Budget budget_{setting_.cache->spares};
   std::size_t next_file_ = 0;
   std::deque<std::unique_ptr<FetchedFile>> later_files_;  // Their footers are being fetched.
   std::optional<OpenFile> file_;

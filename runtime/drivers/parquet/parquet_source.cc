@@ -44,7 +44,7 @@ bool are_as_listed(const Flow& flow) {
 struct ParquetFlow {
   const Counted<FlowSource> files;
   const Refusal refusal;
-  const std::shared_ptr<RecentFooters> footers = std::make_shared<RecentFooters>();
+  const std::shared_ptr<RangeCache> cache = std::make_shared<RangeCache>();
   std::mutex mutex;  // It guards the selection.
   ColumnSelection selection;
 };
@@ -127,7 +127,7 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
     for (FileOrder& file : request.files) file.text -= range.first;
     return codec::encode(request);
   }
-  std::uint64_t group_bytes() const override { return flow_->footers->largest_group_bytes(); }
+  std::uint64_t group_bytes() const override { return flow_->cache->largest_group_bytes(); }
   void set_found_columns(const std::vector<std::string>& names) override {
     const std::lock_guard lock(flow_->mutex);
     flow_->selection.found = names;
@@ -203,9 +203,8 @@ class ParquetSource final : public CountedSource<vm::ColumnSource> {
     using Way = ParquetBatches::Way;
     const Way streamed = files().is_of_several() || reads_again_ ? Way::streamed : Way::streamed_itself;
     return new ParquetBatches(
-        std::move(request),
-        {retained<ChunkSource>(files()), flow_->footers, wake, is_streamed_ ? streamed : Way::fetched,
-         !wake && files().flow()->from == Flow::From::files ? flow_->refusal : nullptr});
+        std::move(request), {retained<ChunkSource>(files()), flow_->cache, wake, is_streamed_ ? streamed : Way::fetched,
+                             !wake && files().flow()->from == Flow::From::files ? flow_->refusal : nullptr});
   }
 
   ParquetBatches& whole() {

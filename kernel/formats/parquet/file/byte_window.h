@@ -15,8 +15,13 @@ class ByteWindow {
   std::string_view view() const { return bytes_.view().substr(used_); }
 
   void move_to(std::uint64_t offset) {
+    constexpr std::size_t large_bytes = std::size_t{64} << 10;
     used_ = offset >= offset_ && offset - offset_ <= view().size() ? used_ + (offset - offset_) : bytes_.size();
     offset_ = offset;
+    // All leaves then read their large pages through the same memory.
+    if (used_ < large_bytes || view().size() > large_bytes / 4) return;
+    bytes_.drop_first(std::exchange(used_, 0));
+    bytes_.shrink();
   }
 
   // Returns whether it holds so many bytes. If it has to read, it tries to get `ahead` further ones.

@@ -217,8 +217,7 @@ void CellTest::test_strings(std::span<const std::string_view> strings, std::span
   const auto test_each = [&](auto test) { std::ranges::transform(strings, to.begin(), test); };
   const std::string_view value = strings_.front();
   if (test_ == Test::contains)
-    test_each(
-        [&](std::string_view cell) { return memmem(cell.data(), cell.size(), value.data(), value.size()) != nullptr; });
+    test_each([&](std::string_view cell) { return cell.contains(value); });
   else if (test_ >= Test::equal && strings_.size() <= 4)
     test_each([&](std::string_view cell) { return std::ranges::contains(strings_, cell); });
   else

@@ -49,20 +49,20 @@ words::Counted<vm::ChunkSource> open_held_texts(replication::HeldFiles& held, st
 // Whichever range of its inputs is opened, it gives the rows that the shell has asked for.
 class RequestedRows final : public SplitInputs {
  public:
-  RequestedRows(words::Counted<vm::ChunkSource> files, RowRequest request, std::shared_ptr<RecentFooters> footers)
+  RequestedRows(words::Counted<vm::ChunkSource> files, RowRequest request, std::shared_ptr<RangeCache> cache)
       : SplitInputs(std::vector<std::uint64_t>(files->inputs().count())),
         files_(std::move(files)),
         request_(std::move(request)),
-        footers_(std::move(footers)) {}
+        cache_(std::move(cache)) {}
 
  private:
   ChunkSource* open(const vm::TextRange&, const std::function<void()>& wake) const override {
-    return new ParquetBatches(request_, {words::retained(*files_), footers_, wake});
+    return new ParquetBatches(request_, {words::retained(*files_), cache_, wake});
   }
 
   const words::Counted<vm::ChunkSource> files_;
   const RowRequest request_;
-  const std::shared_ptr<RecentFooters> footers_;
+  const std::shared_ptr<RangeCache> cache_;
 };
 
 class SplitServer {
@@ -131,7 +131,7 @@ class SplitServer {
     if (texts_) texts_->set_terms(request.terms);
     const bool shares_files =
         held_ || (texts_ && request.sample && texts_->has_sample(*request.sample, request.sample_hash));
-    if (request.reads_parquet) footers_ = std::make_shared<RecentFooters>();
+    if (request.reads_parquet) cache_ = std::make_shared<RangeCache>();
     send(MapperReady{shares_files});
     if (!mapper_) leave(0);
     mapper_->look_up_with([this](std::size_t table, const std::string& lookup, const auto& answered) {
@@ -170,7 +170,7 @@ class SplitServer {
       return file.text < files->inputs().count() && (!file.schema || *file.schema < request->schemas.size());
     };
     if (!request || !std::ranges::all_of(request->files, is_known)) leave(1);
-    return new RequestedRows(std::move(files), std::move(*request), footers_);
+    return new RequestedRows(std::move(files), std::move(*request), cache_);
   }
 
   SplitAnswer read(ReadSplit order) {
@@ -178,7 +178,7 @@ class SplitServer {
     words::Counted<vm::ChunkSource> files;
     if (order.sent) files.reset(make_range_source(std::move(*order.sent)));
     if (texts_ && !order.addresses.empty()) files = texts_->open(order.addresses);
-    if (footers_)
+    if (cache_)
       files.reset(rows_of(files ? std::move(files) : relayed_.open(order), order.row_request));
     else if (!order.row_request.empty())
       files.reset(segments_of(order.row_request));
@@ -214,7 +214,7 @@ class SplitServer {
   RelayedFiles relayed_{socket_, held_, [this](std::string_view range) {
                           return ask_depot(0, {Request::stored_range, range});
                         }};
-  std::shared_ptr<RecentFooters> footers_;  // It is null unless the flow reads Parquet files.
+  std::shared_ptr<RangeCache> cache_;  // It is null unless the flow reads Parquet files.
   std::unique_ptr<Driver> programs_;
   std::unique_ptr<PrivateFolder> sent_files_;
   FrameReader reader_{split_message_bytes_max};
