@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -107,9 +108,12 @@ ParquetStream* ParquetStream::resume(words::Counted<vm::ColumnSource> columns, s
   return rows;
 }
 
+// A batch lacks the rows that its table has deleted.
 void ParquetStream::skip_to_resumed_row() {
-  is_resuming_ = file_ != taken_.file || earlier_rows_ + row_count_ < taken_.row;
-  next_row_ = is_resuming_ ? row_count_ : taken_.row - std::min(taken_.row, earlier_rows_);
+  const auto is_taken = [&](std::size_t row) { return std::cmp_less_equal(line_of(row), taken_.row); };
+  next_row_ = file_ == taken_.file ? std::ranges::count_if(std::views::iota(0UZ, row_count_), is_taken) : row_count_;
+  is_resuming_ = next_row_ == row_count_ &&
+                 (file_ != taken_.file || row_count_ == 0 || std::cmp_less(line_of(row_count_ - 1), taken_.row));
 }
 
 void ParquetStream::note_found(std::string_view column) {

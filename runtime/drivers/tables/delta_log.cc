@@ -66,6 +66,8 @@ std::expected<DeltaSnapshot, std::string> read_deletions(DeltaSnapshot snapshot,
   std::ranges::sort(paths);
   paths.erase(std::ranges::unique(paths).begin(), paths.end());
   const auto contents = or_failure([&] { return paths.empty() ? paths : read(paths); });
+  if (!contents && contents.error().kind == ErrorKind::denied)
+    return std::unexpected("the sandbox does not grant the folder of its deletion vectors; grant all of the table");
   if (!contents) return std::unexpected(contents.error().message);
   std::size_t all_bytes = 0;
   for (DeltaSnapshot::File& file : snapshot.files) {
