@@ -12,6 +12,7 @@
 #include "kernel/formats/parquet/batch_column.h"
 #include "kernel/formats/parquet/file/row_scan.h"
 #include "kernel/formats/parquet/file/table_types.h"
+#include "tests/support/places.h"
 #include "tests/support/seed.h"
 
 namespace {
@@ -21,7 +22,8 @@ using m31::data::RowCondition;
 
 std::vector<std::string> parquet_samples() {
   std::vector<std::string> samples;
-  for (const auto& entry : std::filesystem::directory_iterator(M31_SOURCE_DIR "/tests/kernel/formats/parquet/samples"))
+  for (const auto& entry :
+       std::filesystem::directory_iterator(m31::tests::source_path("tests/kernel/formats/parquet/samples")))
     if (entry.path().extension() == ".parquet")
       samples.push_back((std::ostringstream() << std::ifstream(entry.path()).rdbuf()).str());
   std::ranges::sort(samples);
