@@ -71,7 +71,7 @@ HOMES = [
     (r"curl/.*", r"runtime/sidecars/plugins/http/.*\.cc"),
     (r"(zip|gumbo|expat|sqlite3|xlsxwriter|yaml|archive|archive_entry)\.h", r"runtime/sidecars/parse/.*\.cc"),
     (r"toml\+\+/.*", r"runtime/sidecars/parse/toml_library\.h"),
-    (r"zlib\.h", r"(runtime/sidecars/parse/.*|kernel/words/text/codecs|kernel/data/file_compression|kernel/formats/parquet/file/page_codecs)\.cc"),
+    (r"zlib\.h", r"(kernel/words/text/codecs|kernel/data/file_compression|kernel/formats/parquet/file/page_codecs)\.cc"),
     (r"(zstd_errors|lzma|bzlib)\.h", r"kernel/(words/text/codecs|data/file_compression)\.cc"),
     (r"zstd\.h", r"kernel/(words/text/codecs|data/(file_)?compression|formats/parquet/file/page_codecs)\.cc"),
     (r"(snappy-c|lz4)\.h", r"kernel/formats/parquet/file/page_codecs\.cc"),

@@ -3,12 +3,12 @@
 #include <strings.h>
 #include <sys/stat.h>
 #include <zip.h>
-#include <zlib.h>
 
 #include <algorithm>
 #include <memory>
 #include <unordered_set>
 
+#include "kernel/words/text/unpacker.h"
 #include "runtime/sidecars/parse/members.h"
 
 namespace m31::runtime {
@@ -168,38 +168,16 @@ ParseResult unzip_files(std::string_view bytes, std::uint64_t entries_max, Paylo
 }
 
 ParseResult gunzip(std::string_view gzip, Payload& to) {
-  z_stream stream{};
-  if (inflateInit2(&stream, 16 + MAX_WBITS) != Z_OK) return std::unexpected(bad_data("out of memory"));
-  std::unique_ptr<z_stream, int (*)(z_stream*)> closing(&stream, inflateEnd);
-  std::string_view left = gzip;
-  std::string& bytes = to.bytes();
-  for (;;) {
-    stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(left.data()));
-    stream.avail_in = static_cast<uInt>(std::min<std::size_t>(left.size(), std::size_t{1} << 30));
-    uInt given = stream.avail_in;
-    std::size_t before = bytes.size();
-    std::size_t step = std::min<std::uint64_t>(std::uint64_t{256} << 10, to.room_bytes() + 1);
-    bytes.resize(before + step);
-    stream.next_out = reinterpret_cast<Bytef*>(bytes.data() + before);
-    stream.avail_out = static_cast<uInt>(step);
-    int status = inflate(&stream, Z_NO_FLUSH);
-    left.remove_prefix(given - stream.avail_in);
-    bytes.resize(before + step - stream.avail_out);
-    if (to.overfull()) return std::unexpected(to.too_large());
-    if (is_bomb(gzip.size(), bytes.size())) return std::unexpected(bomb(gzip.size(), bytes.size()));
-    if (status == Z_STREAM_END) {
-      // Another member may follow; padding before it is skipped, as `files` skips it.
-      left.remove_prefix(std::min(left.size(), left.find_first_not_of(std::string_view("\0\n\r\t ", 5))));
-      if (left.empty()) return {};
-      if (!left.starts_with("\x1f\x8b")) return std::unexpected(bad_data("the gzip data is followed by unexpected bytes"));
-      if (inflateReset(&stream) != Z_OK) return std::unexpected(bad_data("out of memory"));
-      continue;
-    }
-    if (status == Z_BUF_ERROR || (status == Z_OK && left.empty() && stream.avail_out > 0))
-      return std::unexpected(bad_data(gzip.empty() ? "not gzip data: the input is empty" : "the gzip data is cut off"));
-    if (status != Z_OK)
-      return std::unexpected(bad_data(std::string("not readable gzip data: ") + (stream.msg ? stream.msg : "damaged")));
+  if (gzip.empty()) return std::unexpected(bad_data("not gzip data: the input is empty"));
+  words::Unpacker unpacker(words::gzip_compression);
+  std::string step(std::size_t{256} << 10, '\0');
+  for (std::string_view left = gzip; unpacker.fault().empty() && (!left.empty() || unpacker.has_more());) {
+    if (!to.add({step.data(), unpacker.read(left, step)})) return std::unexpected(to.too_large());
+    if (is_bomb(gzip.size(), to.bytes().size())) return std::unexpected(bomb(gzip.size(), to.bytes().size()));
   }
+  unpacker.end();
+  if (!unpacker.fault().empty()) return std::unexpected(bad_data("the " + unpacker.fault()));
+  return {};
 }
 
 }  // namespace m31::runtime
