@@ -196,17 +196,13 @@ class Writer(WithDuckDB):
         self.assertFalse(os.path.exists(f"/proc/{writer}"))
 
     def test_outside_the_jail_it_cannot_open_a_file(self):
-        # These are the tags of DuckFrame.
-        table, data, end_of_data = b"\0", b"\2", b"\3"
-
         def written(selected):
             head = b"\1\1a\1\0\0\0" + bytes([len(selected)]) + selected
             return subprocess.run(
                 [os.path.join(shell.BUILD_DIR, "m31-duck"),
                  "--write-confined", "0", str(1 << 31)],
                 cwd=self.folder, capture_output=True, timeout=60,
-                input=(table + sized(b"") + data + sized(sized(head))
-                       + end_of_data + sized(b""))).stdout
+                input=sized(head) + sized(b"")).stdout
         self.duck("copy (select 1 a) to 't.parquet'")
         self.assertIn(b"PAR1", written(b"c0"))
         self.assertIn(b"No files found", written(b"(from 't.parquet')"))

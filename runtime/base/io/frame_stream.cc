@@ -29,8 +29,12 @@ void append_frame(std::string_view frame, std::string& to) {
 }
 
 std::expected<void, std::string> FrameReader::read_some(int fd) {
-  drop_used();
   std::array<char, read_at_once_bytes> some;
+  return read_some(fd, some);
+}
+
+std::expected<void, std::string> FrameReader::read_some(int fd, std::span<char> some) {
+  drop_used();
   const ssize_t count = ::read(fd, some.data(), some.size());
   if (count == 0) return std::unexpected(empty() ? "the connection was closed" : "an unfinished frame");
   if (count < 0 && errno != EINTR && errno != EAGAIN) return std::unexpected(system_message(errno));

@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -18,8 +19,10 @@ class FrameReader {
  public:
   explicit FrameReader(std::size_t bytes_max) : bytes_max_(bytes_max) {}
   std::expected<void, std::string> read_some(int fd);  // with one system call; an error: the stream has ended
-  std::optional<std::string_view> next();              // valid until the next read
-  bool is_oversized() const;                           // the frame that comes next
+  std::expected<void, std::string> read_some(int fd,
+                                             std::span<char> some);  // for a native fibril, whose stack is small
+  std::optional<std::string_view> next();                            // valid until the next read
+  bool is_oversized() const;                                         // the frame that comes next
   bool empty() const { return used_ == bytes_.size(); }
   std::size_t held_bytes() const { return bytes_.size(); }
   void drop_used();  // frees what `next` gave

@@ -2,14 +2,13 @@
 
 #include <sys/epoll.h>
 
-#include <cerrno>
-
 #include "kernel/data/codec.h"
 #include "kernel/words/streams/bytes_result.h"
 #include "kernel/words/streams/text_stream.h"
+#include "runtime/base/io/frame_stream.h"
 #include "runtime/base/processes/beside.h"
 #include "runtime/drivers/sh/program_flow.h"
-#include "runtime/sidecars/plugins/duck/duck_frames.h"
+#include "runtime/sidecars/plugins/duck/file_writer.h"
 
 namespace m31::runtime {
 namespace {
@@ -33,23 +32,20 @@ ShCommand writer_command() {
 struct ParquetWriter::Program {
   words::Counted<ProgramHold> hold;
   Failure failure;  // Its message is empty until the program has failed.
-  std::string answers;
+  FrameReader answers{answer_bytes_max};
   bool has_answered_all = false, is_sending = false;
 
   // The program stops reading unless its output is read too, so that has a fibril of its own.
   static void listen(NativeFibril& self, const std::weak_ptr<Program>& weak, const Fd& output,
                      const std::function<void()>& wake) {
+    std::string step(pipe_step_bytes, '\0');
     for (Wake reason = Wake::ready; reason != Wake::cancelled;) {
       std::shared_ptr<Program> program = weak.lock();
       if (!program) return;
-      const std::size_t before = program->answers.size();
-      program->answers.resize(before + pipe_step_bytes);
-      const ssize_t got = ::read(output.get(), program->answers.data() + before, pipe_step_bytes);
-      program->has_answered_all = got == 0 || (got < 0 && errno != EAGAIN && errno != EINTR);
-      program->answers.resize(before + static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
+      program->has_answered_all = !program->answers.read_some(output.get(), step);
       wake();
       if (program->has_answered_all) return;
-      const bool is_full = program->answers.size() > 2 * answer_bytes_max;
+      const bool is_full = program->answers.held_bytes() > 2 * answer_bytes_max;
       program.reset();
       reason = is_full ? self.sleep_until(deadline_after(std::chrono::milliseconds(10)))
                        : self.await_fd(output.get(), EPOLLIN);
@@ -91,19 +87,16 @@ void ParquetWriter::fail_with_verdict() {
 
 // Returns false if no whole frame has arrived.
 bool ParquetWriter::take_frame() {
-  std::string& answers = program_->answers;
-  if (answers.size() < duck_frame_head_bytes) return false;
-  const std::size_t size = duck_frame_size(answers.data());
-  if (size > answer_bytes_max)
+  const std::optional<std::string_view> frame = program_->answers.next();
+  if (frame ? frame->empty() : program_->answers.is_oversized())
     throw Failure{ErrorKind::io_error, "cannot write " + path_ + ": DuckDB's answer is malformed"};
-  if (answers.size() < duck_frame_head_bytes + size) return false;
-  const auto tag = static_cast<DuckFrame>(answers[0]);
-  const std::string contents = answers.substr(duck_frame_head_bytes, size);
-  answers.erase(0, duck_frame_head_bytes + size);
-  if (tag == DuckFrame::failure)
+  if (!frame) return false;
+  const auto answer = static_cast<duck::Answer>(frame->front());
+  const std::string contents(frame->substr(1));  // More may arrive while the draft is being written.
+  if (answer == duck::Answer::failure)
     throw Failure{is_ready_ ? ErrorKind::io_error : ErrorKind::not_found, "cannot write " + path_ + ": " + contents};
-  if (tag == DuckFrame::data && draft_) draft_->write(contents);
-  if (tag == DuckFrame::end_of_data) draft_ = nullptr;
+  if (answer == duck::Answer::data && draft_) draft_->write(contents);
+  if (answer == duck::Answer::end_of_file) draft_ = nullptr;
   is_ready_ = true;
   return true;
 }
@@ -117,10 +110,10 @@ void ParquetWriter::receive_until(const std::function<bool()>& is_done) {
 }
 
 // If the program has stopped reading, its answer says why.
-void ParquetWriter::send(std::string frame) {
+void ParquetWriter::send(std::string bytes) {
   receive_until([&] { return !program_->is_sending; });
   program_->is_sending = true;
-  program_->hold->program().write(words::adopted_text(std::move(frame)),
+  program_->hold->program().write(words::adopted_text(std::move(bytes)),
                                   [weak = std::weak_ptr(program_), wake = context_.waker()](const Reply& sent) {
                                     if (const auto program = weak.lock()) program->is_sending = !sent;
                                     wake();
@@ -132,13 +125,13 @@ void ParquetWriter::begin(const data::BatchTable& table, DraftFile& to) {
   draft_ = &to;
   std::string head;
   data::append_with_size(codec::encode(table), head);
-  send(duck_frame(DuckFrame::table) + duck_frame(DuckFrame::data, head));
+  send(std::move(head));
 }
 
-void ParquetWriter::add(std::string_view batches) { send(duck_frame(DuckFrame::data, batches)); }
+void ParquetWriter::add(std::string_view batches) { send(std::string(batches)); }
 
 void ParquetWriter::end() {
-  send(duck_frame(DuckFrame::end_of_data));
+  send(std::string(sizeof(std::uint32_t), '\0'));
   receive_until([&] { return draft_ == nullptr; });
 }
 

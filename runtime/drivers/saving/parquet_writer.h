@@ -23,7 +23,7 @@ class ParquetWriter {
 
  private:
   struct Program;
-  void send(std::string frame);
+  void send(std::string bytes);
   // Takes the program's answers until the condition holds.
   void receive_until(const std::function<bool()>& is_done);
   bool take_frame();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdio>
 #include <utility>
 
 #include "kernel/data/codec.h"
@@ -38,7 +39,7 @@ struct ArrowTable::Chunk {
   }
 };
 
-ArrowTable::ArrowTable(std::function<std::optional<std::string>()> next_piece) : next_piece_(std::move(next_piece)) {
+ArrowTable::ArrowTable() {
   table_ = codec::decode<data::BatchTable>(next_item().value_or("")).value_or(data::BatchTable());
   if (table_.columns.empty()) refuse_sent_rows();
   for (const data::BatchTable::Column& column : table_.columns) {
@@ -55,21 +56,17 @@ ArrowTable::~ArrowTable() = default;
 
 // The result is valid until the next call. The buffer only grows with the bytes that really arrive.
 std::optional<std::string_view> ArrowTable::next_item() {
-  const auto has_bytes = [&](std::size_t count) {
-    while (unread_.size() - read_bytes_ < count && !has_ended_) {
-      const std::optional<std::string> piece = next_piece_();
-      has_ended_ = !piece;
-      unread_.erase(0, std::exchange(read_bytes_, 0));
-      if (piece) unread_ += *piece;
-    }
-    return unread_.size() - read_bytes_ >= count;
-  };
-  if (!has_bytes(1)) return std::nullopt;
+  constexpr std::size_t step_bytes = std::size_t{1} << 20;
   std::uint32_t size = 0;
-  if (has_bytes(sizeof size)) std::memcpy(&size, unread_.data() + read_bytes_, sizeof size);
-  if (!has_bytes(sizeof size + size)) refuse_sent_rows();
-  read_bytes_ += sizeof size + size;
-  return std::string_view(unread_).substr(read_bytes_ - size, size);
+  const std::size_t head_bytes = has_ended_ ? 0 : std::fread(&size, 1, sizeof size, stdin);
+  if (head_bytes % sizeof size != 0) refuse_sent_rows();
+  has_ended_ = size == 0;
+  for (std::size_t at = 0; at < size; at += step_bytes) {
+    const std::size_t count = std::min(size - at, step_bytes);
+    item_.resize(std::max(item_.size(), at + count));
+    if (std::fread(&item_[at], count, 1, stdin) != 1) refuse_sent_rows();
+  }
+  return has_ended_ ? std::nullopt : std::optional(std::string_view(item_).substr(0, size));
 }
 
 bool ArrowTable::next_batch() {

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -21,8 +20,7 @@ class ArrowTable {
  public:
   static constexpr const char* view_name = "m31_sent_rows";
 
-  // `next_piece` returns the next bytes of the table, or nothing at their end. Throws Error.
-  explicit ArrowTable(std::function<std::optional<std::string>()> next_piece);
+  ArrowTable();  // It reads from the standard input, up to an empty item or the end. Throws Error.
   ~ArrowTable();
   ArrowTable(const ArrowTable&) = delete;
 
@@ -39,9 +37,7 @@ class ArrowTable {
   void fill(ArrowArray& array);
   std::unique_ptr<Chunk> idle_chunk();
 
-  const std::function<std::optional<std::string>()> next_piece_;
-  std::string unread_;
-  std::size_t read_bytes_ = 0;
+  std::string item_;
   bool has_ended_ = false;
 
   data::BatchTable table_;

@@ -52,16 +52,10 @@ class ScratchFolder {
   std::string path_;
 };
 
-std::optional<std::string> next_input() {
-  std::string piece(std::size_t{1} << 20, '\0');
-  piece.resize(std::fread(piece.data(), 1, piece.size(), stdin));
-  return piece.empty() ? std::nullopt : std::optional(std::move(piece));
-}
-
 // A query may read the rows several times, so they are copied. `rows` is a view of that copy, because a table
 // would turn a column of nulls into integers, which cannot be compared with strings.
 void load_rows(void* connection) {
-  ArrowTable table(next_input);
+  ArrowTable table;
   table.create_view(connection);
   const std::string sent = ArrowTable::view_name;
   const Result loaded(connection, "create schema m31; create table m31.copied as from " + sent + "; drop view " + sent +

@@ -7,7 +7,7 @@
 
 #include <algorithm>
 
-#include "runtime/sidecars/plugins/duck/frame_io.h"
+#include "runtime/sidecars/plugins/duck/file_writer.h"
 
 namespace m31::duck {
 namespace {
@@ -48,7 +48,7 @@ int m31_xstat(int, const char* path, struct stat* status) { return m31_stat(path
 ssize_t m31_write(int fd, const char* bytes, std::size_t count) {
   if (fd != virtual_fd) return ::syscall(SYS_write, fd, bytes, count);
   count = std::min(count, written_frame_bytes_max);
-  send(runtime::duck_frame(DuckFrame::data, {bytes, count}));
+  send_answer(Answer::data, {bytes, count});
   return static_cast<ssize_t>(count);
 }
 
