@@ -47,6 +47,30 @@ NativeStatus row_source(NativeCall& call) {
   return done(call, vm::make_handle(call.heap, columns));
 }
 
+// args: a stream of which no item is wanted. If its stages only note their columns when they end, this makes their
+// reader end at once, and returns True.
+NativeStatus cut_off_reader(NativeCall& call) {
+  Slot stream = call.args[0];
+  bool is_noted = false;
+  for (vm::StreamStage stage; !words::native_object<words::RowStream>(stream); stream = stage.input) {
+    stage = vm::stage_of(stream);
+    const core::FnInstance* const function = vm::unread_function_of(stream);
+    if (!function) return done(call, 0);
+    if (!code::parts_of_mapped_rows(*function).empty()) continue;
+    if (!code::keeps_columns(stage.library_function, true)) return done(call, 0);
+    is_noted |= !code::keeps_columns(stage.library_function, false);
+  }
+  auto* const rows = words::native_object<words::RowStream>(stream);
+  rows->is_cut_off = is_noted && !rows->is_lent() && rows->use.taken == 0;
+  // A collection may still hold a stage. Its next reader then gets an error, instead of no rows.
+  for (Slot each = call.args[0]; rows->is_cut_off && each != stream; each = vm::stage_of(each).input) {
+    vm::StreamUse& use = vm::as<vm::Handle>(each)->object->items()->use;
+    use.taken = 1;
+    use.is_continued = true;
+  }
+  return done(call, rows->is_cut_off);
+}
+
 // args: a source, and an empty list of tuples whose types are the code::RecordParts of a `map` after it.
 NativeStatus mapped_source(NativeCall& call) {
   const code::RecordParts mapping(std::from_range, call.types[1]->args[0]->args);
@@ -194,6 +218,7 @@ NativeStatus with_column_type(NativeCall& call) {
 
 constexpr vm::NativeEntry row_source_entries[] = {{"rows.source", row_source},
                                                   {"rows.asSource", columns_as_source},
+                                                  {"rows.cutOff", cut_off_reader},
                                                   {"rows.mapped", mapped_source},
                                                   {"rows.columns", source_columns},
                                                   {"rows.orColumns", rows_or_columns},

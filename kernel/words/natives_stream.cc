@@ -79,6 +79,10 @@ NativeStatus read_on(NativeCall& call) {
 
 NativeStatus next_item(NativeCall& call, vm::ItemSource& items) {
   items.use.is_at_item = false;
+  if (auto* const rows = items.use.taken == 0 ? dynamic_cast<RowStream*>(&items) : nullptr; rows && rows->is_cut_off) {
+    rows->is_cut_off = false;
+    return done(call, call.args[1] = 0);
+  }
   const NativeStatus status = items.next(call);
   if (status == NativeStatus::done) items.use.note(call.args[1] != 0);
   return status;

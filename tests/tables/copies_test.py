@@ -204,6 +204,30 @@ class Columns(shell.ShellTest):
                     'host.save("o.csv")\nfirst(files("o.csv"))', header,
                     M31_SPLIT_BYTES=split)
 
+    def test_taking_no_rows_keeps_the_columns(self):
+        self.write("a.csv", "a,b,c\n1,2,3\n")
+        self.assert_ok(self.code(
+            'files("a.csv") | csv | host.save("a.parquet")'))
+        for (stages, header), reader in itertools.product([
+                ('dropColumns(["b"])', "a,c"), ('keepColumns(["c"])', "c"),
+                ('renameColumns(["a": "z"])', "z,b,c"),
+                ("map(r => {...r, z: 1 // (r.a - 1)})", "a,b,c,z"),
+                ('withFile | dropColumns(["a"])', "b,c,file"),
+                ('filter(r => (print(r); True)) | dropColumns(["a"])', "b,c"),
+                ("joinBy([{a: 1, z: 2}], .a)", "a,b,c,z")],
+                ["csv", "parquet"]):
+            with self.subTest(stages, reader=reader):
+                self.assert_prints(f'files("a.{reader}") | {reader} | {stages}'
+                                   " | take(0) | toCsv", header)
+
+    def test_taking_no_rows_never_hides_them_from_a_later_reader(self):
+        self.write("a.csv", "a,b\n1,2\n3,4\n")
+        code = ('held = [files("a.csv") | csv%s]\n'
+                "print(held[0]%s | take(0) | count, held[0] | count)")
+        drop = ' | dropColumns(["a"])'
+        self.assert_prints(code % ("", drop), "0 2")
+        self.assert_fails(self.code(code % (drop, "")), "read to its end")
+
     def test_a_map_has_a_header(self):
         self.assert_prints('toCsv(["a": 1])', "key,value\na,1")
         self.assert_prints('toTsv(["a": 1])', "key\tvalue\na\t1")

@@ -198,7 +198,7 @@ bool is_split_call(const Expr& expr) {
 
 bool only_asks_stream(std::string_view native) {
   return native == "rows.source" || native == "rows.require" || native == "stream.isOutput" ||
-         native == "stream.sorter";
+         native == "stream.sorter" || native == "rows.cutOff";
 }
 
 bool asks_for_reader(const Expr& expr) {

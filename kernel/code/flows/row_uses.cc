@@ -85,6 +85,7 @@ constexpr Move moves[] = {
     {"parts.take", 0, "", "", nowhere},  // The other form of the flow makes the same use of the rows.
     {"reverse.list", 0, "", ""},
     {"rows.asSource", 0, "", "", nowhere},
+    {"rows.cutOff", 0, "", "", nowhere},
     {"rows.mapped", 0, "", "", nowhere},
     {"rows.none", 0, "", ""},
     {"rows.note", 0, "", "", nowhere},

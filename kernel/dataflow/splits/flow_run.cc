@@ -34,6 +34,7 @@ FlowRun* FlowRun::begin(vm::Fibril& fibril, Slot head, bool gives_items, code::M
   const bool is_local = places == code::MapperPlaces::here;
   if (!fibril.host) return nullptr;
   auto* const rows = words::native_object<words::RowStream>(head);
+  if (rows && rows->is_cut_off) return nullptr;
   const bool may_be_typed = rows && rows->has_blocks() && code::are_typed_loops_on();
   vm::FlowThreads* const threads =
       may_be_typed ? fibril.host->any_flow_threads(fibril) : fibril.host->flow_threads(fibril);

@@ -44,6 +44,7 @@ class RowStream : public ItemStream {
   virtual const types::Type* declared_type() const { return nullptr; }
   // Stages that change columns, such as a join, leave the type of their rows here when they end. An empty result then has a header.
   const types::Type* extended_type = nullptr;
+  bool is_cut_off = false;   // Its next reader gets the end at once, so that those stages end without a row.
   // The program looks at these fields only, so `next` may give records that have no others. The other fields are still checked. REQUIRES: the
   // items are Anys, and nothing has been read.
   virtual void read_only(std::vector<std::string> names) = 0;

@@ -255,6 +255,7 @@ inline const std::set<std::string_view> short_words = {
     "sum.tuple",
     "sum.merge",
     "rows.needed",
+    "rows.cutOff",
     "rows.mapped",
     "rows.note",
     "rows.only",
