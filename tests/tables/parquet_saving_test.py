@@ -202,7 +202,7 @@ class Writer(WithDuckDB):
                 [os.path.join(shell.BUILD_DIR, "m31-duck"),
                  "--write-confined", "0", str(1 << 31)],
                 cwd=self.folder, capture_output=True, timeout=60,
-                input=sized(head) + sized(b"")).stdout
+                input=sized(head) + b"\xff" * 4).stdout
         self.duck("copy (select 1 a) to 't.parquet'")
         self.assertIn(b"PAR1", written(b"c0"))
         self.assertIn(b"No files found", written(b"(from 't.parquet')"))

@@ -65,7 +65,7 @@ ParquetWriter::ParquetWriter(const SaveContext& context, ShDriver& programs, std
     wake();
   });
   context.wait_until([&] { return program_->hold || !program_->failure.message.empty(); });
-  if (!program_->hold) throw program_->failure;
+  if (!program_->hold) throw Failure(program_->failure);
   context.io.fibrils().start(
       [weak = std::weak_ptr(program_), output = program_->hold->program().take_pipe(false),
        wake = context.waker()](NativeFibril& self) { Program::listen(self, weak, output, wake); });
@@ -82,7 +82,7 @@ void ParquetWriter::fail_with_verdict() {
   });
   context_.wait_until([&] { return !program_->failure.message.empty(); });
   program_->failure.message.insert(0, "cannot write " + path_ + ": ");
-  throw program_->failure;
+  throw Failure(program_->failure);
 }
 
 // Returns false if no whole frame has arrived.
@@ -131,7 +131,7 @@ void ParquetWriter::begin(const data::BatchTable& table, DraftFile& to) {
 void ParquetWriter::add(std::string_view batches) { send(std::string(batches)); }
 
 void ParquetWriter::end() {
-  send(std::string(sizeof(std::uint32_t), '\0'));
+  send(std::string(reinterpret_cast<const char*>(&duck::end_of_table), sizeof duck::end_of_table));
   receive_until([&] { return draft_ == nullptr; });
 }
 

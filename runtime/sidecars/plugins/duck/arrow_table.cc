@@ -8,6 +8,7 @@
 #include "kernel/data/codec.h"
 #include "runtime/sidecars/plugins/duck/arrow_column.h"
 #include "runtime/sidecars/plugins/duck/duck_library.h"
+#include "runtime/sidecars/plugins/duck/file_writer.h"
 
 namespace m31::duck {
 namespace {
@@ -57,16 +58,17 @@ ArrowTable::~ArrowTable() = default;
 // The result is valid until the next call. The buffer only grows with the bytes that really arrive.
 std::optional<std::string_view> ArrowTable::next_item() {
   constexpr std::size_t step_bytes = std::size_t{1} << 20;
-  std::uint32_t size = 0;
+  std::uint32_t size = end_of_table;
   const std::size_t head_bytes = has_ended_ ? 0 : std::fread(&size, 1, sizeof size, stdin);
   if (head_bytes % sizeof size != 0) refuse_sent_rows();
-  has_ended_ = size == 0;
+  has_ended_ = size == end_of_table;
+  if (has_ended_) return std::nullopt;
   for (std::size_t at = 0; at < size; at += step_bytes) {
     const std::size_t count = std::min(size - at, step_bytes);
     item_.resize(std::max(item_.size(), at + count));
     if (std::fread(&item_[at], count, 1, stdin) != 1) refuse_sent_rows();
   }
-  return has_ended_ ? std::nullopt : std::optional(std::string_view(item_).substr(0, size));
+  return std::string_view(item_).substr(0, size);
 }
 
 bool ArrowTable::next_batch() {

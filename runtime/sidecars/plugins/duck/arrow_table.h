@@ -20,7 +20,7 @@ class ArrowTable {
  public:
   static constexpr const char* view_name = "m31_sent_rows";
 
-  ArrowTable();  // It reads from the standard input, up to an empty item or the end. Throws Error.
+  ArrowTable();  // It reads from the standard input, up to `end_of_table` or its end. Throws Error.
   ~ArrowTable();
   ArrowTable(const ArrowTable&) = delete;
 

@@ -1,5 +1,5 @@
 // The job with which m31-duck writes Parquet files. Its standard input has one table after another
-// (kernel/data/batch_table.h), each of which ends with an empty item. It answers on its standard output, in the frames
+// (kernel/data/batch_table.h), each of which ends with `end_of_table`. It answers on its standard output, in the frames
 // of runtime/base/io/frame_stream.h.
 #pragma once
 
@@ -10,6 +10,8 @@
 #include "runtime/sidecars/plugins/duck/duck_library.h"
 
 namespace m31::duck {
+
+inline constexpr std::uint32_t end_of_table = UINT32_MAX;  // It takes the place of the size of a batch.
 
 // This is the first byte of a frame.
 enum class Answer : std::uint8_t {
