@@ -10,6 +10,8 @@ namespace m31::parquet {
 namespace {
 
 constexpr std::uint64_t footer_bytes_max = std::uint64_t{128} << 20, trailer_bytes = 8, magic_bytes = 4;
+// `count` only reads the footer. Even a page of nothing but nulls stays below this.
+constexpr std::uint64_t rows_per_byte_max = std::uint64_t{1} << 22;
 
 void collect_leaves(const Field& field, std::vector<Field>& leaves) {
   if (field.is_primitive() && field.leaf) leaves.push_back(field);
@@ -70,7 +72,8 @@ void read_group(Thrift& in, std::uint64_t file_bytes, Footer& footer) {
   });
   if (group.rows == 0) return;
   if (group.chunks.size() != footer.leaves.size()) fail_damaged("a row group has fewer columns than the schema");
-  if (std::ranges::none_of(group.chunks, [&](const Chunk& chunk) { return chunk.entries >= group.rows; }))
+  if (group.rows / rows_per_byte_max > group.bytes ||
+      std::ranges::none_of(group.chunks, [&](const Chunk& chunk) { return chunk.entries >= group.rows; }))
     fail_damaged("a row group has more rows than its columns");
   footer.groups.push_back(std::move(group));
 }
