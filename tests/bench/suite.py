@@ -5,7 +5,7 @@ import subprocess
 
 import summaries
 
-GOALS = {"csv": 0.5, "parquet": 1.5}
+GOALS = {"csv": 0.5, "parquet": 1.0}
 
 
 def write_parquet(bench, duck):

@@ -78,7 +78,7 @@ void FetchedFile::ask_ahead(std::uint64_t offset) {
 
 std::size_t FetchedFile::read(std::uint64_t offset, std::span<char> to) {
   ENSURE(!to.empty() && offset + to.size() <= size_bytes_, offset, to.size(), size_bytes_);
-  if (local_ && piece_at(offset) == pieces_.end())
+  if (piece_at(offset) == pieces_.end() && local_)
     if (const std::size_t count = read_if_cached(*local_->file, to, offset); count > 0) {
       static_cast<FlowSource&>(files_).flow()->done.fetch_add(count, std::memory_order_relaxed);
       return count;

@@ -94,8 +94,7 @@ auto ParquetBatches::find_batch(vm::Fibril& fibril, bool may_wait) -> State {
 // Returns `ready` if it can be called again at once.
 auto ParquetBatches::step(vm::Fibril& fibril, bool may_wait) -> State {
   using Step = parquet::RowScan::Step;
-  if (!file_) open_file(fibril);
-  OpenFile& file = file_.value();
+  OpenFile& file = file_ ? *file_ : open_file(fibril);
   if (file.stream) return receive_file(file, fibril, may_wait);
   if (!file.scan) {
     auto footer = find_footer(file);
@@ -116,13 +115,13 @@ auto ParquetBatches::step(vm::Fibril& fibril, bool may_wait) -> State {
 }
 
 // It looks further ahead as the flow lasts, so that `take(3)` costs few requests.
-void ParquetBatches::open_file(vm::Fibril& fibril) {
+auto ParquetBatches::open_file(vm::Fibril& fibril) -> OpenFile& {
   vm::ChunkSource& files = *setting_.files;
   OpenFile& file = file_.emplace(budget_);
   if (setting_.way != Way::fetched) {
     file.stream.reset(setting_.way == Way::streamed ? files.inputs().open({order().text, order().text + 1}, nullptr)
                                                     : words::retained(files).release());
-    return;
+    return file;
   }
   const auto* const source = dynamic_cast<const FlowSource*>(&files);
   const bool has_objects = source && source->flow()->from == Flow::From::objects;
@@ -138,6 +137,7 @@ void ParquetBatches::open_file(vm::Fibril& fibril) {
   file.fetched = later_files_.front().get();
   file.bytes = std::move(later_files_.front());
   later_files_.pop_front();
+  return file;
 }
 
 auto ParquetBatches::receive_file(OpenFile& file, vm::Fibril& fibril, bool may_wait) -> State {

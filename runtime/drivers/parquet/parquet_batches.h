@@ -75,7 +75,7 @@ class ParquetBatches final : public words::CountedSource<> {
   const FileOrder& order() const { return request_.files[next_file_]; }
   State find_batch(vm::Fibril& fibril, bool may_wait);
   State step(vm::Fibril& fibril, bool may_wait);
-  void open_file(vm::Fibril& fibril);
+  OpenFile& open_file(vm::Fibril& fibril);
   State receive_file(OpenFile& file, vm::Fibril& fibril, bool may_wait);
   std::shared_ptr<const parquet::Footer> find_footer(OpenFile& file);
   bool has_folder_keys() const;

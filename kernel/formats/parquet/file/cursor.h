@@ -41,13 +41,15 @@ class Cursor {
   std::string_view take(std::uint64_t size) {
     if (size > rest_.size()) [[unlikely]]
       fail_damaged("some of its data ends too early", Unreadable::Reason::cut_short);
-    const std::string_view taken(rest_.data(), size);
+    const std::string_view taken(rest_.begin(), rest_.begin() + size);
     rest_.remove_prefix(size);
     return taken;
   }
   template <class Number>
   Number fixed() {
-    return load<Number>(take(sizeof(Number)).data());
+    Number number{};
+    std::memcpy(static_cast<void*>(&number), take(sizeof number).data(), sizeof number);
+    return number;
   }
   std::string_view sized() { return take(fixed<std::uint32_t>()); }  // The size comes first, in four bytes.
 

@@ -65,6 +65,7 @@ void RowScan::expect_reads(FileBytes& file) const {
     return static_cast<double>(part) / static_cast<double>(whole);
   };
   std::vector<std::size_t> numbers;
+  numbers.reserve(leaves_.size());
   for (const Leaf& leaf : leaves_) numbers.push_back(leaf.number);
   std::ranges::sort(numbers);
   std::vector<ExpectedRead> reads;

@@ -28,7 +28,7 @@ std::optional<__int128> decimal_digits(std::string_view stored) {
   if (is_negative(stored) != has_sign) return std::nullopt;
   __uint128_t bits = has_sign ? ~__uint128_t{0} : 0;
   for (; stored.size() >= 8; stored.remove_prefix(8))
-    bits = bits << 64 | std::byteswap(load<std::uint64_t>(stored.data()));
+    bits = bits << 64 | std::byteswap(Cursor(stored).fixed<std::uint64_t>());
   for (const char byte : stored) bits = bits << 8 | static_cast<std::uint8_t>(byte);
   return static_cast<__int128>(bits);
 }
