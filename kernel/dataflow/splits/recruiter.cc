@@ -8,7 +8,6 @@
 #include "kernel/dataflow/splits/split_codec.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/message.h"
-#include "kernel/words/streams/cached_files.h"
 
 namespace m31::dataflow {
 namespace {
@@ -26,13 +25,13 @@ constexpr std::uint64_t block_bytes_max = std::uint64_t{64} << 20, job_bytes_max
 
 bool wants_row_ranges(vm::Fibril& owner, vm::FlowThreads& threads, const vm::ChunkSource& files,
                       const vm::MapperProxies* agents) {
-  constexpr std::uint64_t bytes_for_agents_min = std::uint64_t{256} << 10;
-  // The first row group is fetched twice, because the owner reads a sample of it.
-  const auto* const cached = dynamic_cast<const words::CachedFiles*>(&files);
-  const std::uint64_t bytes_min = std::uint64_t{!agents && cached && cached->is_local_file(0) ? 1U : 64U} << 20;
+  constexpr std::uint64_t bytes_min = std::uint64_t{64} << 20, bytes_for_agents_min = std::uint64_t{256} << 10;
+  // The owner can decode for about two mappers. Its splits are smaller than row groups, which suits large groupings.
+  constexpr std::size_t cores_for_ranges_min = 4;
   const bool is_for_agents = agents && (agents->is_exclusive() || agents->holding().holders);
   const bool adds_cores =
-      agents ? agents->adds_cores() : threads.count() > 1 && threads.has_free_memory(threads.count() * spare_bytes_min);
+      agents ? agents->adds_cores()
+             : threads.count() >= cores_for_ranges_min && threads.has_free_memory(threads.count() * spare_bytes_min);
   if (!files.inputs().can_seek(0) || !adds_cores || (!is_for_agents && threads.budget_of(owner, files))) return false;
   return files.size_bytes() >= threads.sizes().cost_factor * (is_for_agents ? bytes_for_agents_min : bytes_min);
 }
