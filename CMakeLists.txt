@@ -255,8 +255,7 @@ if(M31_HAS_PARSE)
 endif()
 m31_sources(duck_sources IN runtime/sidecars/plugins/duck)
 m31_batches(duck_sources runtime/sidecars/plugins/duck/batch_writer.cc)
-m31_executable(m31-duck SOURCES ${duck_sources} kernel/data/cell_format.cc runtime/base/processes/confine.cc
-               LINK ${CMAKE_DL_LIBS} Threads::Threads)
+m31_executable(m31-duck SOURCES ${duck_sources} runtime/base/processes/confine.cc LINK m31_kernel ${CMAKE_DL_LIBS} Threads::Threads)
 # Its loops over columns need vector instructions.
 set_source_files_properties(runtime/sidecars/plugins/duck/batch_writer.cc PROPERTIES COMPILE_OPTIONS -O3)
 include(cmake/duckdb.cmake)

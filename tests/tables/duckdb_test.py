@@ -16,7 +16,8 @@ TYPES = ["true", "(-128)::tinyint", "18446744073709551615::ubigint",
          "timestamp_ns '2026-01-05 10:00:00.000000001'",
          "timestamp '9999-12-31 23:59:59'", "interval 90 minute",
          "interval 1 month", "[1.50, null]", "{a: 1, b: [date '2026-01-05']}",
-         "map {1: 'a'}", "'{\"a\": [1]}'::json"]
+         "map {1: 'a'}", "'{\"a\": [1]}'::json",
+         "{a: [1, 2], b: 'x'}::variant"]
 
 
 class Queries(WithDuckDB):

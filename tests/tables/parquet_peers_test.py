@@ -12,6 +12,19 @@ from parquet_test import WithDuckDB, shell
 PEER = os.path.join(os.path.dirname(os.path.abspath(__file__)),
                     "parquet_peer.py")
 PYTHON = os.environ.get("M31_PYARROW_PYTHON", "")
+# Only the second file has nanoseconds.
+CHANGED_BY_DUCKDB = """import decimal, pyarrow as pa, pyarrow.parquet as pq
+for n in 0, 1:
+    whole, time = 1700000000123456000, pa.timestamp("ns")
+    pq.write_table(pa.table({
+        "n": [n], "whole": pa.array([whole], time),
+        "at": pa.array([whole + n], time),
+        "ats": pa.array([[whole + n]], pa.list_(time)),
+        "wide": pa.array([decimal.Decimal("1." + "0" * 21 + "1")],
+                         pa.decimal256(50, 25)),
+        "wait": pa.array([1500], pa.duration("ms"))}), f"{n}.parquet",
+        use_deprecated_int96_timestamps=True)
+"""
 
 
 def shown_rows(columns, numbers):
@@ -131,6 +144,33 @@ class DuckDB(WithPeer, WithDuckDB):
         self.copy_source("v2")
         with self.subTest(version="v2"):
             self.assert_reads(tables)
+
+    def test_a_query_refuses_columns_that_it_would_change(self):
+        subprocess.run([PYTHON, "-c", CHANGED_BY_DUCKDB], cwd=self.folder,
+                       check=True, timeout=300 * shell.PATIENCE)
+
+        def query(text):
+            return f'duck.query("{text}", jail: False)'
+
+        for name, change in [("at", "drop the nanoseconds"),
+                             ("ats", "drop the nanoseconds"),
+                             ("wide", "round the decimals"),
+                             ("wait", "turn the durations into integers")]:
+            with self.subTest(name):
+                code = query("from '*.parquet'") + f" | map(.{name}) | list"
+                self.assertRegex(self.run_shell("-c", code).complaint,
+                                 f"DuckDB would {change}.* `{name}`")
+        for text, fields in [
+                ("from '*.parquet'", "r.n, r.whole"),
+                ("from read_parquet('*.parquet', int96_as = 'timestamp_ns')",
+                 "r.at, r.ats"),
+                ("select n, to_microseconds(wait * 1000) as wait "
+                 "from '*.parquet'", "r.n, r.wait")]:
+            shown = f" | map(r => show(({fields}))) | printLines"
+            with self.subTest(text):
+                self.assertEqual(
+                    self.lines(query(text) + shown),
+                    self.lines('files("*.parquet") | parquet' + shown))
 
 
 if __name__ == "__main__":

@@ -331,19 +331,25 @@ class ColumnWriter {
 
 }  // namespace
 
-bool can_write_column(void* type) {
-  const auto can_write = [](void* part) { return can_write_column(owned_type(part).get()); };
+std::set<TypeId> leaf_types(void* type) {
   const TypeId id = id_of(type);
-  if (id == TypeId::list) return can_write(call<void*>("duckdb_list_type_child_type", type));
-  if (id == TypeId::array) return can_write(call<void*>("duckdb_array_type_child_type", type));
-  if (id == TypeId::map)
-    return can_write(call<void*>("duckdb_map_type_key_type", type)) &&
-           can_write(call<void*>("duckdb_map_type_value_type", type));
-  if (id == TypeId::structure) {
+  std::set<TypeId> found;
+  const auto add = [&](void* part) { found.merge(leaf_types(owned_type(part).get())); };
+  if (id == TypeId::list || id == TypeId::array) {
+    add(call<void*>(id == TypeId::list ? "duckdb_list_type_child_type" : "duckdb_array_type_child_type", type));
+  } else if (id == TypeId::map) {
+    add(call<void*>("duckdb_map_type_key_type", type));
+    add(call<void*>("duckdb_map_type_value_type", type));
+  } else if (id == TypeId::structure) {
     for (std::uint64_t i = 0; i < call<std::uint64_t>("duckdb_struct_type_child_count", type); ++i)
-      if (!can_write(call<void*>("duckdb_struct_type_child_type", type, i))) return false;
-    return true;
+      add(call<void*>("duckdb_struct_type_child_type", type, i));
+  } else {
+    found.insert(id);
   }
+  return found;
+}
+
+bool can_write_leaf(TypeId id) {
   return (id >= TypeId::boolean && id <= TypeId::enumeration) || id == TypeId::uuid || id == TypeId::timestamp_tz ||
          id == TypeId::time_ns || id == TypeId::timestamp_tz_ns || id == TypeId::null;
 }

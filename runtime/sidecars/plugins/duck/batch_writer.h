@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -16,8 +17,9 @@ struct SentColumn {
   bool is_used = true;  // Otherwise the column is null, and is not in the chunk.
 };
 
-// Returns whether a column of this type can be written as it is. Any other has to be cast to a string.
-bool can_write_column(void* type);
+// Returns the types of the values inside of any lists, maps and structs.
+std::set<TypeId> leaf_types(void* type);
+bool can_write_leaf(TypeId id);  // Columns with other types have to be cast.
 // Appends these consecutive rows of the first columns of the chunk, as one record column. Throws Error.
 void write_chunk(void* chunk, std::span<const SentColumn> columns, std::span<const std::uint64_t> rows,
                  std::string& to);

@@ -13,6 +13,8 @@
 namespace m31::duck {
 namespace {
 
+void* database = nullptr;
+
 std::string variable(const char* name) {
   const char* const value = std::getenv(name);
   return value ? value : "";
@@ -96,7 +98,7 @@ void* connect(const std::optional<SelfConfinement>& confinement) {
   library = load_library();
   require_version();
   ::setenv("HOME", variable("TMPDIR").c_str(), 1);
-  void *database = nullptr, *connection = nullptr, *config = nullptr;
+  void *connection = nullptr, *config = nullptr;
   if (confinement && call<int>("duckdb_create_config", &config) == 0) {
     call<int>("duckdb_set_config", config, "threads", "1");
     call<int>("duckdb_set_config", config, "async_threads", "0");
@@ -109,6 +111,12 @@ void* connect(const std::optional<SelfConfinement>& confinement) {
                         "set autoinstall_known_extensions = false; set autoload_known_extensions = false; "
                         "set memory_limit = '2GB'; set temp_directory = '~/spill'");
   if (confinement) confine_self(*confinement);
+  return connection;
+}
+
+void* another_connection() {
+  static void* connection = nullptr;
+  if (!connection && call<int>("duckdb_connect", database, &connection) != 0) throw Error("DuckDB cannot start");
   return connection;
 }
 

@@ -47,6 +47,7 @@ enum class TypeId : int {  // NOLINT(performance-enum-size): the library returns
   any = 34,
   null = 36,
   time_ns = 39,
+  variant = 41,
   timestamp_tz_ns = 42,
 };
 
@@ -121,5 +122,8 @@ struct SelfConfinement {
 
 // Loads the library, and returns a connection to a database in memory. `~` is $TMPDIR there. Throws Error.
 void* connect(const std::optional<SelfConfinement>& confinement = std::nullopt);
+
+// A statement would end the streamed result of the same connection. REQUIRES: `connect` has been called.
+void* another_connection();
 
 }  // namespace m31::duck

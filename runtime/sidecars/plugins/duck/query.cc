@@ -18,6 +18,8 @@
 #include "runtime/base/io/fd.h"
 #include "runtime/sidecars/plugins/duck/arrow_table.h"
 #include "runtime/sidecars/plugins/duck/batch_writer.h"
+#include "runtime/sidecars/plugins/duck/changed_columns.h"
+#include "runtime/sidecars/plugins/duck/virtual_path.h"
 
 namespace m31::duck {
 namespace {
@@ -69,6 +71,11 @@ std::optional<std::vector<std::string>> read_used_columns() {
   return names;
 }
 
+const char* cast_for(const std::set<TypeId>& leaves) {
+  if (std::ranges::all_of(leaves, can_write_leaf)) return "";
+  return leaves.contains(TypeId::variant) ? "::json" : "::varchar";
+}
+
 class ResultWriter {
  public:
   ResultWriter(void* connection, const std::string& query, const std::optional<std::vector<std::string>>& used) {
@@ -78,8 +85,9 @@ class ResultWriter {
     for (std::uint64_t i = 0; i < all.column_count(); ++i) {
       const bool is_used = !used || data::may_be_used(all.name(i), *used);
       columns_.push_back({all.name(i), is_used});
-      if (is_used)
-        selected += "#" + std::to_string(i + 1) + (can_write_column(all.type(i).get()) ? ", " : "::varchar, ");
+      if (!is_used) continue;
+      const std::set<TypeId>& leaves = used_types_[all.name(i)] = leaf_types(all.type(i).get());
+      selected += "#" + std::to_string(i + 1) + cast_for(leaves) + ", ";
     }
     result_ = std::make_unique<Result>(connection, "select " + (selected.empty() ? "null" : selected) + source,
                                        Result::Rows::streamed);
@@ -90,6 +98,7 @@ class ResultWriter {
     bool is_read = true;
     for (void* next = nullptr; is_read && (next = result_->next_chunk());) {
       const Owned chunk(next, "duckdb_destroy_data_chunk");
+      check_new_files();
       std::vector<std::uint64_t> rows(call<std::uint64_t>("duckdb_data_chunk_get_size", next));
       std::ranges::iota(rows, 0);
       add_batches(next, rows);
@@ -101,6 +110,11 @@ class ResultWriter {
   }
 
  private:
+  void check_new_files() {
+    for (const std::string& path : take_read_paths())
+      if (checked_paths_.insert(path).second) refuse_changed_columns(path, used_types_);
+  }
+
   void add_batches(void* chunk, std::span<const std::uint64_t> rows) {
     std::string batch(1, static_cast<char>(data::BatchTag::rows));
     data::write_sized("", batch);
@@ -120,6 +134,8 @@ class ResultWriter {
 
   std::unique_ptr<Result> result_;
   std::vector<SentColumn> columns_;
+  ColumnTypes used_types_;
+  std::set<std::string> checked_paths_;
   std::uint64_t earlier_rows_ = 0;
   std::string unsent_;
 };

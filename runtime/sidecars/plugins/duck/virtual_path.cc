@@ -6,6 +6,8 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <mutex>
+#include <utility>
 
 #include "runtime/sidecars/plugins/duck/file_writer.h"
 
@@ -17,13 +19,26 @@ constexpr std::size_t written_frame_bytes_max = std::size_t{1} << 20;
 
 bool is_virtual(std::string_view path) { return path == virtual_output_path; }
 
+std::mutex read_paths_mutex;
+std::set<std::string> read_paths;
+
 }  // namespace
+
+std::set<std::string> take_read_paths() {
+  const std::lock_guard lock(read_paths_mutex);
+  return std::exchange(read_paths, {});
+}
 
 // The linker gives these the names of the C library (cmake/duckdb.cmake).
 extern "C" {
 
 int m31_open(const char* path, int flags, mode_t mode) {
-  return is_virtual(path) ? virtual_fd : ::openat(AT_FDCWD, path, flags, mode);
+  if (is_virtual(path)) return virtual_fd;
+  if ((flags & O_ACCMODE) == O_RDONLY) {
+    const std::lock_guard lock(read_paths_mutex);
+    read_paths.insert(path);
+  }
+  return ::openat(AT_FDCWD, path, flags, mode);
 }
 
 int m31_access(const char* path, int mode) {
