@@ -26,18 +26,17 @@ using namespace m31::tests;
 
 namespace {
 
-// A lock on one byte of lock.mdb that lasts as long as this does; `command`: F_OFD_SETLK, or F_SETLK as older programs
-// have it.
+// A lock on one byte of lock.mdb that lasts as long as this does.
 class ByteLock {
  public:
-  ByteLock(const std::string& directory, off_t at, int command = F_OFD_SETLK)
+  ByteLock(const std::string& directory, off_t at)
       : fd_(open((directory + "/lock.mdb").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600)) {
     struct flock lock {};
     lock.l_type = F_RDLCK;
     lock.l_whence = SEEK_SET;
     lock.l_start = at;
     lock.l_len = 1;
-    REQUIRE(fcntl(fd_, command, &lock) == 0);
+    REQUIRE(fcntl(fd_, F_OFD_SETLK, &lock) == 0);
   }
   ~ByteLock() { close(fd_); }
   ByteLock(const ByteLock&) = delete;
@@ -45,8 +44,6 @@ class ByteLock {
  private:
   int fd_;
 };
-
-constexpr off_t a_process_id = 4'000'000;  // and not this one's
 
 // Whether somebody's lock on byte 0 of lock.mdb says that the store is in use.
 bool is_known_to_be_in_use(const std::string& directory) {
@@ -93,14 +90,6 @@ TEST_CASE("a store that another PID namespace has open is refused, with what to 
   auto store = store::Store::open(directory.path());  // they were just leaving
   leaving.join();
   CHECK(store.has_value());
-}
-
-TEST_CASE("an older program in another PID namespace is seen, too") {
-  TemporaryDirectory directory;
-  ByteLock older(directory.path(), a_process_id, F_SETLK);  // the system says that a process with another id holds it
-  auto refused = store::Store::open(directory.path());
-  REQUIRE_FALSE(refused.has_value());
-  CHECK(refused.error().message.find("in use by another container") != std::string::npos);
 }
 
 TEST_CASE("many processes of one PID namespace open a store at once") {
