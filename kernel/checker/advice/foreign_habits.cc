@@ -27,12 +27,6 @@ const Node* without_first(Arena& arena, const Node& node, Kind kind, std::string
   return copy;
 }
 
-bool is_of_library(const Callable& callable) {
-  return std::ranges::all_of(callable.levels, [](const auto& level) {
-    return std::ranges::all_of(level, [](const FnDef* def) { return def->context.module->is_library; });
-  });
-}
-
 // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): the tree owns all nodes
 const Node& leftmost(const Node& node) { return node.size() > 0 ? leftmost(node[0]) : node; }
 
@@ -43,7 +37,7 @@ Expr* wrong_callback(Inference& in, const Callable& callable, std::vector<Arg>& 
   constexpr std::string_view functions[] = {"map", "each", "flatMap", "filter",   "any",
                                             "all", "find", "count",   "partition"};
   if (args.size() != 2 || !args[0].node || !args[1].node || std::ranges::count(functions, callable.name) == 0 ||
-      !is_of_library(callable) || !in.reporter.is_users_text())
+      !callable.is_of_library() || !in.reporter.is_users_text())
     return nullptr;
   const auto is_scalar = [](const Type* type) {
     return type->kind == TypeKind::int_ || type->kind == TypeKind::float_ || type->kind == TypeKind::string ||
@@ -128,7 +122,7 @@ Expr* advise_on_arguments(Inference& in, std::string_view name, const std::vecto
   std::string types;
   for (const Arg& arg : args) types += (types.empty() ? "" : ", ") + in.show(arg.value->type);
   const std::string message = "no overload of `" + std::string(name) + "` takes (" + types + ")";
-  if (!module && is_of_library(callable)) {
+  if (!module && callable.is_of_library()) {
     if (Expr* said = several_affixes(in, name, args, node, name_span)) return said;
     if (Expr* said = wrong_default(in, name, args)) return said;
     const Type* first = args.size() == 1 ? in.vars.zonk(args[0].value->type) : nullptr;
@@ -161,7 +155,7 @@ Expr* Inference::function_first(const Callable& callable, std::vector<Arg>& args
     const Type* type = vars.resolve(value_of(arg)->type);
     return is_template(type) || type->kind == TypeKind::fn;
   };
-  if (!is_of_library(callable) || !is_fn(args[0]) || is_fn(args[1])) return nullptr;
+  if (!callable.is_of_library() || !is_fn(args[0]) || is_fn(args[1])) return nullptr;
   const std::string first = reporter.source_text(args[0].span), second = reporter.source_text(args[1].span);
   return error(name_span, "`" + std::string(callable.name) + "` takes the values first, then the function",
                "write `" + second + " | " + std::string(callable.name) + "(" + first + ")`",

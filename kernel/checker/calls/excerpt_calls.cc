@@ -27,9 +27,7 @@ Expr* target_of_cast(Inference& in, const Expr* cast) {
 void pass_end_of_any(Inference& in, const Callable& callable, std::vector<Arg>& args) {
   const bool is_last = callable.name == "last";
   if (args.size() > 2 || (!is_last && callable.name != (args.size() == 1 ? "first" : "take"))) return;
-  const auto is_of_library = [](const FnDef* def) { return def->context.module->is_library; };
-  for (const auto& level : callable.levels)
-    if (!std::ranges::all_of(level, is_of_library)) return;
+  if (!callable.is_of_library()) return;
   if (callable.levels.empty() || std::ranges::none_of(callable.levels[0], is_of_collections)) return;
   const Type *const any = basic(TypeKind::any), *const integer = basic(TypeKind::int_);
   if (!args[0].name.empty() || (args.size() == 2 && in.vars.resolve(args[1].value->type) != integer)) return;

@@ -13,12 +13,6 @@ constexpr std::string_view string_predicates[] = {"contains", "endsWith", "isAln
                                                   "isDigit",  "isEmpty",  "isLetter", "isLower",
                                                   "isSpace",  "isUpper",  "matches",  "startsWith"};
 
-bool is_only_in_library(const Callable& callable) {
-  return std::ranges::all_of(callable.levels, [](const auto& level) {
-    return std::ranges::all_of(level, [](const FnDef* def) { return def->context.module->is_library; });
-  });
-}
-
 }  // namespace
 
 Expr* call_unless_missing(Inference& in, const Callable& callable, std::vector<Arg>& args, syntax::Span span,
@@ -26,7 +20,7 @@ Expr* call_unless_missing(Inference& in, const Callable& callable, std::vector<A
   const Type *const any = basic(TypeKind::any), *const truth = basic(TypeKind::boolean);
   if (args.empty() || !args[0].name.empty() || in.vars.resolve(args[0].value->type) != any) return call();
   const bool is_predicate = std::ranges::count(string_predicates, callable.name) > 0;
-  if ((!is_predicate && std::ranges::count(passing_functions, callable.name) == 0) || !is_only_in_library(callable))
+  if ((!is_predicate && std::ranges::count(passing_functions, callable.name) == 0) || !callable.is_of_library())
     return call();
   const Arg given = args[0];
   std::uint32_t local = 0;

@@ -81,10 +81,7 @@ void adapt_saving(Inference& in, TypeKind saved, std::vector<Arg>& args) {
 
 void adapt_table_arguments(Inference& in, const Callable& callable, std::vector<Arg>& args) {
   if (args.size() < 2 || !args[0].name.empty() || callable.empty() || in.context.module->is_library) return;
-  const auto is_library_level = [](const auto& level) {
-    return std::ranges::all_of(level, [](const FnDef* def) { return def->context.module->is_library; });
-  };
-  if (!std::ranges::all_of(callable.levels, is_library_level)) return;
+  if (!callable.is_of_library()) return;
   const std::string_view name = callable.name;
   const Type* const first = in.vars.resolve(args[0].value->type);
   if (name == "sortBy" || name == "countBy" || name == "uniqBy") combine_key_functions(in, args);
