@@ -1,6 +1,7 @@
 #include "kernel/calendar/zone.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstdio>
 #include <cstring>
 
@@ -46,20 +47,6 @@ Parts parts_of(std::string_view data) {
 LocalTime type_at(const Parts& parts, std::uint32_t index) {
   const char* type = parts.types + 6 * std::size_t{index};
   return {static_cast<std::int32_t>(be32(type)), type[4] != 0, parts.chars + static_cast<unsigned char>(type[5])};
-}
-
-// ---- the proleptic Gregorian calendar ----
-std::int64_t floor_div(std::int64_t a, std::int64_t b) { return a / b - (a % b < 0); }
-bool is_leap(std::int64_t year) { return year % 4 == 0 && (year % 100 != 0 || year % 400 == 0); }
-std::int64_t days_before_year(std::int64_t year) {   // from 1970-01-01
-  const std::int64_t y = year - 1;
-  return 365 * (year - 1970) + floor_div(y, 4) - floor_div(y, 100) + floor_div(y, 400) - 477;
-}
-std::int64_t year_of(std::int64_t utc_s) {
-  std::int64_t year = 1970 + floor_div(utc_s, 31'556'952);
-  while (days_before_year(year) * day_s > utc_s) --year;
-  while (days_before_year(year + 1) * day_s <= utc_s) ++year;
-  return year;
 }
 
 // ---- the rule after the last change: "CET-1CEST,M3.5.0,M10.5.0/3" ----
@@ -151,25 +138,27 @@ class RuleReader {
 };
 
 // Seconds of the wall clock, in the year.
-std::int64_t local_change(const Change& change, std::int64_t year) {
-  const std::int64_t first = days_before_year(year);
-  if (change.kind == 'J') return (first + change.day - 1 + (is_leap(year) && change.day >= 60)) * day_s + change.time_s;
-  if (change.kind == '0') return (first + change.day) * day_s + change.time_s;
-  static constexpr int before[] = {0, 31, 59, 90, 120, 151, 181, 212, 243, 273, 304, 334, 365};
-  const int month = change.month;
-  const std::int64_t month_first = first + before[month - 1] + (is_leap(year) && month > 2);
-  const std::int64_t month_days = before[month] - before[month - 1] + (is_leap(year) && month == 2);
-  const std::int64_t weekday = ((month_first + 4) % 7 + 7) % 7;    // 0 Sunday
-  std::int64_t day = (change.day - weekday + 7) % 7 + 7 * (change.week - 1);
-  while (day >= month_days) day -= 7;
-  return (month_first + day) * day_s + change.time_s;
+std::int64_t local_change(const Change& change, std::chrono::year year) {
+  using std::chrono::sys_days;
+  sys_days date = year / std::chrono::January / 1;
+  if (change.kind == 'M') {
+    const auto month = year / change.month;
+    const std::chrono::weekday weekday(static_cast<unsigned>(change.day));
+    date = change.week == 5 ? sys_days(month / weekday[std::chrono::last])
+                            : sys_days(month / weekday[static_cast<unsigned>(change.week)]);
+  } else {
+    date += std::chrono::days(change.kind == 'J' ? change.day - 1 + (year.is_leap() && change.day >= 60) : change.day);
+  }
+  return date.time_since_epoch().count() * day_s + change.time_s;
 }
 
 LocalTime by_rule(std::string_view text, std::int64_t utc_s) {
   const Rule rule = RuleReader(text).read();
   const LocalTime standard{static_cast<std::int32_t>(rule.standard_s), false, rule.standard};
   if (!rule.has_summer) return standard;
-  const std::int64_t year = year_of(utc_s + rule.standard_s);
+  utc_s %= 146'097 * day_s;  // The calendar repeats every 400 years, and the years of std::chrono end at 32767.
+  const std::chrono::sys_seconds local{std::chrono::seconds(utc_s + rule.standard_s)};
+  const std::chrono::year year = std::chrono::year_month_day(std::chrono::floor<std::chrono::days>(local)).year();
   const std::int64_t begin = local_change(rule.begin, year) - rule.standard_s, end = local_change(rule.end, year) - rule.summer_s;
   const bool summer = begin < end ? begin <= utc_s && utc_s < end : !(end <= utc_s && utc_s < begin);
   return summer ? LocalTime{static_cast<std::int32_t>(rule.summer_s), true, rule.summer} : standard;
