@@ -20,19 +20,12 @@ namespace {
 
 // The protocol counts code points.
 std::uint32_t byte_offset(std::string_view text, std::int64_t code_points) {
-  std::size_t at = 0;
-  while (at < text.size() && code_points > 0) {
-    ++at;
-    while (at < text.size() && (static_cast<unsigned char>(text[at]) & 0xC0) == 0x80) ++at;
-    --code_points;
-  }
-  return static_cast<std::uint32_t>(at);
+  const auto index = static_cast<std::size_t>(std::max<std::int64_t>(code_points, 0));
+  return static_cast<std::uint32_t>(words::offset_of(text, index).value_or(text.size()));
 }
 
 std::int64_t code_points(std::string_view text, std::size_t bytes) {
-  std::int64_t count = 0;
-  for (char c : text.substr(0, bytes)) count += (static_cast<unsigned char>(c) & 0xC0) != 0x80;
-  return count;
+  return static_cast<std::int64_t>(words::count_code_points(text.substr(0, bytes)));
 }
 
 bool is_blank(std::string_view text) { return text.find_first_not_of(" \t\r\n") == text.npos; }

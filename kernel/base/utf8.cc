@@ -1,5 +1,7 @@
 #include "kernel/base/utf8.h"
 
+#include <utf8proc.h>
+
 #include <array>
 #include <cstring>
 
@@ -76,26 +78,8 @@ Decoded decode_multibyte(const char* p, const char* end) {
 }
 
 size_t encode(char32_t cp, char out[4]) {
-  if (cp < 0x80) {
-    out[0] = static_cast<char>(cp);
-    return 1;
-  }
-  if (cp < 0x800) {
-    out[0] = static_cast<char>(0xC0 | (cp >> 6));
-    out[1] = static_cast<char>(0x80 | (cp & 0x3F));
-    return 2;
-  }
-  if (cp < 0x10000) {
-    out[0] = static_cast<char>(0xE0 | (cp >> 12));
-    out[1] = static_cast<char>(0x80 | ((cp >> 6) & 0x3F));
-    out[2] = static_cast<char>(0x80 | (cp & 0x3F));
-    return 3;
-  }
-  out[0] = static_cast<char>(0xF0 | (cp >> 18));
-  out[1] = static_cast<char>(0x80 | ((cp >> 12) & 0x3F));
-  out[2] = static_cast<char>(0x80 | ((cp >> 6) & 0x3F));
-  out[3] = static_cast<char>(0x80 | (cp & 0x3F));
-  return 4;
+  auto* const bytes = reinterpret_cast<utf8proc_uint8_t*>(out);
+  return static_cast<size_t>(utf8proc_encode_char(static_cast<utf8proc_int32_t>(cp), bytes));
 }
 
 size_t boundary_before(std::string_view text, size_t at) {

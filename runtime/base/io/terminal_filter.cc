@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <bit>
 #include <utility>
 
 #include "kernel/base/utf8.h"
@@ -12,14 +11,6 @@ namespace m31::runtime {
 namespace {
 
 constexpr std::size_t color_bytes_max = 64;
-
-// Returns how many bytes at the end are the beginning of a character.
-std::size_t incomplete_character_bytes(std::string_view text) {
-  for (std::size_t bytes = 1; bytes <= std::min<std::size_t>(text.size(), 3); ++bytes)
-    if (const auto ones = std::countl_one(static_cast<unsigned char>(text[text.size() - bytes])); ones != 1)
-      return std::cmp_less(bytes, ones) ? bytes : 0;
-  return 0;
-}
 
 }  // namespace
 
@@ -43,7 +34,7 @@ void TerminalFilter::add(std::string_view text, std::string& to, bool is_last) {
       to += is_color ? std::string(text.substr(0, size)) : words::escape_controls("\x1b");
     } else {
       size = std::ranges::find_if(text, [](char c) { return c == '\r' || c == '\x1b'; }) - text.begin();
-      if (size == text.size() && !is_last) size -= incomplete_character_bytes(text);
+      if (size == text.size() && !is_last) size -= words::incomplete_tail(text);
       if (size == 0) break;
       to += words::escape_controls(text.substr(0, size));
     }
