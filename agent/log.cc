@@ -1,5 +1,7 @@
 #include "agent/log.h"
 
+#include <fmt/chrono.h>
+
 #include <cstdio>
 
 namespace m31::agent {
@@ -14,9 +16,7 @@ void AgentLog::operator()(std::string_view category, const std::string& line) {
   auto& [kind, rate] = *rates_.try_emplace(std::string(category)).first;
   if (rate.second != now) rate = {now};
   if (rate.lines++ > lines_per_second) return;
-  std::tm parts{};
-  char time[32];
-  std::strftime(time, sizeof time, "%FT%TZ ", ::gmtime_r(&now, &parts));
+  const std::string time = fmt::format("{:%FT%TZ} ", fmt::gmtime(now));
   if (kept_.size() == kept_lines_max) kept_.pop_front();
   kept_.push_back(time + name_ + " " + kind + ": " +
                   (rate.lines > lines_per_second ? "too many log lines: the rest are dropped for this second" : line) +

@@ -1,6 +1,5 @@
 // --dump=tokens and --dump=ast: stable text.
-#include <cinttypes>
-#include <cstdio>
+#include <fmt/format.h>
 
 #include "kernel/syntax/lexer.h"
 #include "kernel/syntax/parser.h"
@@ -17,23 +16,17 @@ void quote(std::string& to, std::string_view text) {
 }
 
 void payload(std::string& to, const Node& node) {
-  char number[40];
   switch (node.kind) {
     case Kind::float_lit:
-      std::snprintf(number, sizeof number, " %.17g", node.real);
-      to += number;
+      to += fmt::format(" {:.17g}", node.real);
       break;
     case Kind::int_lit:
     case Kind::duration_lit:
     case Kind::bool_lit:
-      std::snprintf(number, sizeof number, " %" PRId64, node.number);
-      to += number;
+      to += fmt::format(" {}", node.number);
       break;
     default:
-      if (node.number) {
-        std::snprintf(number, sizeof number, " #%" PRId64, node.number);
-        to += number;
-      }
+      if (node.number) to += fmt::format(" #{}", node.number);
   }
 }
 
@@ -84,12 +77,9 @@ std::string dump_tokens(const Source& source) {
       case Tok::duration:
         out += " " + std::to_string(token.magnitude);
         break;
-      case Tok::float_number: {
-        char number[40];
-        std::snprintf(number, sizeof number, " %.17g", token.real);
-        out += number;
+      case Tok::float_number:
+        out += fmt::format(" {:.17g}", token.real);
         break;
-      }
       default:
         if (!token.text.empty() || token.kind == Tok::string) {
           out += ' ';

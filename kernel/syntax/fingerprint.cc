@@ -1,5 +1,6 @@
 #include "kernel/syntax/fingerprint.h"
 
+#include <fmt/format.h>
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
@@ -7,14 +8,7 @@
 
 namespace m31::syntax {
 
-std::string Fingerprint::hex() const {
-  static constexpr char digits[] = "0123456789abcdef";
-  std::string out;
-  out.reserve(32);
-  for (std::uint64_t part : {high, low})
-    for (int shift = 60; shift >= 0; shift -= 4) out += digits[(part >> shift) & 15];
-  return out;
-}
+std::string Fingerprint::hex() const { return fmt::format("{:016x}{:016x}", high, low); }
 
 Fingerprint hash_bytes(std::string_view bytes) {
   XXH128_hash_t hash = XXH3_128bits(bytes.data(), bytes.size());

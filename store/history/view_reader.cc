@@ -1,9 +1,10 @@
 #include "store/history/view_reader.h"
 
+#include <fmt/chrono.h>
+
 #include <algorithm>
 #include <map>
 
-#include "kernel/data/moment.h"
 #include "store/history/expiry.h"
 #include "store/lmdb/key.h"
 
@@ -13,11 +14,7 @@ namespace {
 std::string time_text(std::uint64_t stamp) {
   constexpr std::uint64_t second_ns = 1'000'000'000;
   // It is rounded up, so that the time which is shown can be used.
-  const auto seconds = static_cast<std::int64_t>(stamp / second_ns + 1);
-  const auto day = data::CivilDay::of_number(seconds / data::seconds_per_day);
-  const auto digits = [](std::int64_t number) { return std::to_string(100 + number).substr(1); };
-  return std::to_string(day.year) + "-" + digits(day.month) + "-" + digits(day.day) + "T" +
-         digits(seconds / 3600 % 24) + ":" + digits(seconds / 60 % 60) + ":" + digits(seconds % 60) + "Z";
+  return fmt::format("{:%FT%TZ}", fmt::gmtime(static_cast<std::time_t>(stamp / second_ns + 1)));
 }
 
 }  // namespace

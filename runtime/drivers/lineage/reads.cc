@@ -1,5 +1,6 @@
 #include "runtime/drivers/lineage/reads.h"
 
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -53,14 +54,6 @@ std::string absolute(const std::string& folder, const std::string& path) {
   return (std::filesystem::path(folder) / path).lexically_normal().string();
 }
 
-std::string utc_text(std::uint64_t ns) {
-  const auto seconds = static_cast<std::time_t>(ns / 1'000'000'000);
-  std::tm moment{};
-  char text[32] = "";
-  if (gmtime_r(&seconds, &moment)) std::strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &moment);
-  return text;
-}
-
 Read read_of_objects(const Flow& flow) {
   Read read{.asked = without_credentials(flow.pattern)};
   for (std::size_t i = 0; i < flow.paths.size(); ++i) read.inputs.push_back(input_of_object(flow, i));
@@ -112,7 +105,8 @@ Read read_of_local(std::string_view asked, std::span<const std::string> paths, s
         Input{.kind = Input::Kind::local, .name = absolute(folder, paths[i]), .machine = this_machine()});
     if (is_folded && i % (paths.size() / steps_of_pattern_max) == 0) read.paths.push_back(input.name);
     if (stamps.size() != paths.size()) continue;
-    if (!is_folded) input.version = utc_text(stamps[i].modified_ns);
+    const auto modified = static_cast<std::time_t>(stamps[i].modified_ns / 1'000'000'000);
+    if (!is_folded) input.version = fmt::format("{:%FT%TZ}", fmt::gmtime(modified));
     input.contents = fmt::format("{} {}", stamps[i].size_bytes, stamps[i].modified_ns);
   }
   if (!is_folded) return read;

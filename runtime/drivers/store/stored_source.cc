@@ -1,7 +1,8 @@
 #include "runtime/drivers/store/stored_source.h"
 
+#include <fmt/chrono.h>
+
 #include <algorithm>
-#include <cstdio>
 #include <ctime>
 #include <ranges>
 #include <set>
@@ -57,12 +58,8 @@ vm::About about_files(const std::vector<store::FileRecord>& files) {
   about.uri += data::as_uri_path(file.path());
   about.labels = file.labels;
   const auto seconds = static_cast<std::time_t>(file.stamp / 1'000'000'000);
-  std::tm moment{};
-  char text[32] = "";
-  if (gmtime_r(&seconds, &moment)) std::strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &moment);
-  about.provenance.emplace_back("stored", text);
-  std::snprintf(text, sizeof text, "/fibril/%016llx", static_cast<unsigned long long>(file.provenance.fibril));
-  about.provenance.emplace_back("by", text);
+  about.provenance.emplace_back("stored", fmt::format("{:%FT%TZ}", fmt::gmtime(seconds)));
+  about.provenance.emplace_back("by", fmt::format("/fibril/{:016x}", file.provenance.fibril));
   if (!file.provenance.origin.empty()) about.provenance.emplace_back("origin", file.provenance.origin);
   about.provenance.emplace_back("version", std::to_string(file.version));
   return about;

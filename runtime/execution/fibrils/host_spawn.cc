@@ -15,7 +15,7 @@
 #include "runtime/execution/scheduler/session_state.h"
 #include "runtime/isolation/sandbox/sandbox.h"
 
-#include <cstdio>
+#include <fmt/format.h>
 #include <optional>
 #include <string>
 
@@ -30,9 +30,7 @@ std::string plain_name_of(const FibrilRecord& fibril) {
 }
 
 std::string name_of(const FibrilRecord& fibril) {
-  char id[24];
-  std::snprintf(id, sizeof id, "#%llx", static_cast<unsigned long long>(fibril.id >> 32));
-  return (fibril.instance ? plain_name_of(fibril) : std::string("fibril")) + id;
+  return fmt::format("{}#{:x}", fibril.instance ? plain_name_of(fibril) : std::string("fibril"), fibril.id >> 32);
 }
 
 bool is_muted(const FibrilRecord& fibril) { return fibril.sandbox && !fibril.sandbox->may_print(); }
