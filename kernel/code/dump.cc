@@ -6,25 +6,16 @@
 #include "kernel/code/call_site.h"
 #include "kernel/code/opcodes.h"
 #include "kernel/code/symbols.h"
+#include "kernel/syntax/printer.h"
 
 namespace m31::code {
 namespace {
-
-std::string quoted(std::string_view text) {
-  std::string result = "\"";
-  for (char c : text) {
-    if (c == '"' || c == '\\') result += '\\';
-    if (c == '\n') result += "\\n";
-    else result += c;
-  }
-  return result + '"';
-}
 
 std::string what_number_means(const FnCode& code, Op op, std::int32_t number) {
   auto i = static_cast<std::size_t>(number);
   switch (op) {
     case Op::load_const: return fmt::format("  ; {}", static_cast<std::int64_t>(code.constants[i]));
-    case Op::load_string: return "  ; " + quoted(std::string_view(code.strings[i]).substr(0, code.strings[i].size() - 1));
+    case Op::load_string: return "  ; " + syntax::quoted_for_dump(std::string_view(code.strings[i]).substr(0, code.strings[i].size() - 1));
     case Op::get_global:
     case Op::has_global:
     case Op::set_global: return fmt::format("  ; {}", symbol_name(code.symbols[i]));
@@ -38,7 +29,7 @@ std::string cases_of(const FnCode& code, std::size_t pc, const TextSwitch& choic
     const std::int64_t to = static_cast<std::int64_t>(pc) + choice.distances[i];
     bool is_case = i < choice.texts.size();
     std::string_view constant = is_case ? code.strings[choice.texts[i]] : std::string_view();
-    text += is_case ? fmt::format(" {} -> {},", quoted(constant.substr(0, constant.size() - 1)), to) : fmt::format(" else -> {}", to);
+    text += is_case ? fmt::format(" {} -> {},", syntax::quoted_for_dump(constant.substr(0, constant.size() - 1)), to) : fmt::format(" else -> {}", to);
   }
   return text;
 }

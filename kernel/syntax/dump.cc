@@ -9,12 +9,6 @@ namespace m31::syntax {
 
 namespace {
 
-void quote(std::string& to, std::string_view text) {
-  to += '"';
-  append_escaped(text, to, "\n");
-  to += '"';
-}
-
 void payload(std::string& to, const Node& node) {
   switch (node.kind) {
     case Kind::float_lit:
@@ -48,12 +42,12 @@ std::string dump(const Node& root) {
     out += name;
     if (!node->text.empty() || node->is(Kind::string_lit) || node->is(Kind::bytes_lit)) {
       out += ' ';
-      quote(out, node->text);
+      out += quoted_for_dump(node->text);
     }
     payload(out, *node);
     if (!node->doc.empty()) {
       out += " doc ";
-      quote(out, node->doc);
+      out += quoted_for_dump(node->doc);
     }
     out += '\n';
     for (std::size_t i = node->size(); i-- > 0;) frames.push_back({node->kids[i], depth + 1});
@@ -83,12 +77,18 @@ std::string dump_tokens(const Source& source) {
       default:
         if (!token.text.empty() || token.kind == Tok::string) {
           out += ' ';
-          quote(out, token.text);
+          out += quoted_for_dump(token.text);
         }
     }
     out += '\n';
   }
   return out;
+}
+
+std::string quoted_for_dump(std::string_view text) {
+  std::string literal = "\"";
+  append_escaped(text, literal, "\n");
+  return literal + '"';
 }
 
 }  // namespace m31::syntax

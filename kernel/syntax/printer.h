@@ -14,6 +14,8 @@ std::string print(const Node& node);   // ends with a newline for a program and 
 // Appends the inside of a string literal. Control characters are written in hexadecimal, except for a newline or a tab
 // that is in `named`. With `is_bytes`, so is all that is not ASCII.
 void append_escaped(std::string_view text, std::string& to, std::string_view named = "\n\t", bool is_bytes = false);
+// Returns a string literal as `--dump` shows it.
+std::string quoted_for_dump(std::string_view text);
 
 // Equal but for spans, ids and sources.
 bool same_tree(const Node& a, const Node& b);

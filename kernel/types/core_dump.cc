@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "kernel/base/ensure.h"
+#include "kernel/syntax/printer.h"
 
 namespace m31::core {
 namespace {
@@ -30,17 +31,6 @@ Prim prim_named(std::string_view name) {
 }
 
 namespace {
-
-std::string quoted(std::string_view text) {
-  std::string out = "\"";
-  for (char c : text) {
-    if (c == '"' || c == '\\') out += '\\';
-    if (c == '\n') out += "\\n";
-    else if (static_cast<unsigned char>(c) < 0x20) out += fmt::format("\\x{:02x}", static_cast<unsigned char>(c));
-    else out += c;
-  }
-  return out + '"';
-}
 
 struct Dumper {
   const FnInstance& fn;
@@ -82,7 +72,7 @@ struct Dumper {
       case Op::integer: out += fmt::format(" {}", expr.integer); break;
       case Op::real: out += fmt::format(" {}", expr.real); break;
       case Op::string:
-      case Op::bytes: out += " " + quoted(expr.text); break;
+      case Op::bytes: out += " " + syntax::quoted_for_dump(expr.text); break;
       case Op::local:
       case Op::set_local:
       case Op::for_range:
