@@ -3,6 +3,7 @@
 #include <unistd.h>
 #include <CLI/CLI.hpp>
 
+#include "kernel/base/strings.h"
 #include "runtime/cluster/wire/address_list.h"
 #include "shell/tools/tools.h"
 
@@ -22,16 +23,6 @@ constexpr const char* examples =
     "  m31sh --connect ssh:big,ssh:old script.m31    run on this machine and two others\n"
     "  m31sh --connect ssh:big --attach work         open a persistent session on big\n"
     "Tools (each has its own --help):\n";
-
-std::vector<std::string> split_list(const std::string& text) {
-  std::vector<std::string> items;
-  for (std::size_t from = 0; from <= text.size();) {
-    const std::size_t comma = std::min(text.find(',', from), text.size());
-    if (comma > from) items.push_back(text.substr(from, comma - from));
-    from = comma + 1;
-  }
-  return items;
-}
 
 // A misspelt `shared` must not create an empty store.
 std::string fault_of_store(const std::string& text) {
@@ -175,7 +166,8 @@ std::expected<Options, Usage> parse_options(int argc, const char* const* argv) {
   if (csv) options.form = Form::csv;
   if (json) options.form = Form::json;
   if (m31) options.form = Form::m31;
-  options.trace = split_list(trace);
+  for (std::string_view rest = trace; !rest.empty();)
+    if (const std::string_view item = take_part(rest, ','); !item.empty()) options.trace.emplace_back(item);
   if (code->count() > 0) {
     options.input = Options::Input::code;
     options.arguments = rest;

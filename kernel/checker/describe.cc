@@ -38,11 +38,9 @@ std::string whole_text_of(const Node& node, const syntax::SourcePtr& source) {
 std::string opening_doc(std::string_view text) {
   std::string doc;
   while (text.starts_with("##")) {
-    const std::size_t end = std::min(text.find('\n'), text.size());
-    std::string_view line = text.substr(2, end - 2);
+    std::string_view line = take_part(text, '\n').substr(2);
     if (line.starts_with(' ')) line.remove_prefix(1);
     doc += std::string(line) + "\n";
-    text.remove_prefix(std::min(end + 1, text.size()));
   }
   while (doc.ends_with('\n')) doc.pop_back();
   return doc;
@@ -50,10 +48,8 @@ std::string opening_doc(std::string_view text) {
 
 void indented(std::string& to, std::string_view text) {
   while (!text.empty()) {
-    const std::size_t end = std::min(text.find('\n'), text.size());
-    if (end > 0) to += "  " + std::string(text.substr(0, end));
+    if (const std::string_view line = take_part(text, '\n'); !line.empty()) to += "  " + std::string(line);
     to += '\n';
-    text.remove_prefix(std::min(end + 1, text.size()));
   }
 }
 
@@ -67,8 +63,7 @@ void shown_doc(std::string& to, std::string_view doc) {
   std::string prose;
   std::uint32_t number = 0;
   for (std::string_view rest = doc; !rest.empty(); ++number) {
-    const std::size_t end = std::min(rest.find('\n'), rest.size());
-    std::string_view line = rest.substr(0, end);
+    std::string_view line = take_part(rest, '\n');
     bool has_example = false;
     for (const Example& example : examples) {
       if (example.line != number) continue;
@@ -78,7 +73,6 @@ void shown_doc(std::string& to, std::string_view doc) {
     }
     while (line.ends_with(' ')) line.remove_suffix(1);
     if (!line.empty() || !has_example) prose += std::string(line) + "\n";
-    rest.remove_prefix(std::min(end + 1, rest.size()));
   }
   if (!prose.empty()) {
     to += '\n';
@@ -145,9 +139,7 @@ std::string first_sentence(std::string_view doc) {
 std::vector<Example> examples_of(std::string_view doc) {
   std::vector<Example> all;
   for (std::uint32_t number = 0; !doc.empty(); ++number) {
-    const std::size_t end = std::min(doc.find('\n'), doc.size());
-    std::string_view line = doc.substr(0, end);
-    doc.remove_prefix(std::min(end + 1, doc.size()));
+    std::string_view line = take_part(doc, '\n');
     while (line.ends_with(' ')) line.remove_suffix(1);
     constexpr std::string_view as_in = "as in ";
     const std::size_t as_in_at = line.starts_with(as_in) ? 0 : line.rfind("  as in ");
@@ -176,21 +168,14 @@ std::vector<Example> examples_of(std::string_view doc) {
 }
 
 std::string shown_effects(const std::vector<std::string>& effects) {
-  if (effects.empty()) return {};
-  std::string text = " uses {";
-  for (std::size_t i = 0; i < effects.size(); ++i) text += (i ? ", " : "") + effects[i];
-  return text + "}";
+  return effects.empty() ? "" : " uses {" + m31::listed(effects) + "}";
 }
 
 FnDescription describe(const FnDef& def, Checker& checker) {
   const syntax::SourcePtr& source = def.context.source;
   FnDescription made;
   made.signature = def.name;
-  if (!def.type_params.empty()) {
-    made.signature += '[';
-    for (std::size_t i = 0; i < def.type_params.size(); ++i) made.signature += (i ? ", " : "") + std::string(def.type_params[i]);
-    made.signature += ']';
-  }
+  if (!def.type_params.empty()) made.signature += "[" + m31::listed(def.type_params) + "]";
   made.signature += '(';
   for (std::size_t i = 0; i < def.params.size(); ++i) {
     const ParamDef& param = def.params[i];

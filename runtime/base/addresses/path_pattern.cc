@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cwctype>
 
+#include "kernel/base/strings.h"
+
 namespace m31::runtime {
 namespace {
 
@@ -11,15 +13,13 @@ constexpr std::string_view meaningful = "*?[{\\";
 
 std::vector<std::string> parts_of(std::string_view path) {
   std::vector<std::string> parts;
-  for (std::size_t at = 0; at <= path.size();) {
-    const std::size_t end = std::min(path.find('/', at), path.size());
-    const std::string_view part = path.substr(at, end - at);
+  while (!path.empty()) {
+    const std::string_view part = take_part(path, '/');
     if (part == "..") {
       if (!parts.empty()) parts.pop_back();
     } else if (!part.empty() && part != ".") {
       parts.emplace_back(part);
     }
-    at = end + 1;
   }
   return parts;
 }

@@ -1,6 +1,7 @@
 // Sandboxes as a running fibril sees them: making one, and being asked, at each use, whether one grants it.
 #include <algorithm>
 #include <filesystem>
+#include <ranges>
 
 #include "kernel/base/ensure.h"
 #include "kernel/code/operations.h"
@@ -27,16 +28,6 @@ using vm::HostCall;
 using vm::HostStatus;
 
 namespace {
-
-std::vector<std::string> names_in(std::string_view listed) {
-  std::vector<std::string> names;
-  while (!listed.empty()) {
-    const std::size_t comma = listed.find(", ");
-    names.emplace_back(listed.substr(0, comma));
-    listed = comma == listed.npos ? std::string_view() : listed.substr(comma + 2);
-  }
-  return names;
-}
 
 // What an operation is about: the space, path or address that it names first.
 std::string_view subject_of(const HostCall& call, std::string_view operation) {
@@ -145,7 +136,8 @@ HostStatus FibrilHost::make_sandbox(HostCall& call) {
   std::vector<Grant> granted;
   std::vector<std::string> own;                          // functions of the maker's, who needs no leave to give them
   std::vector<std::pair<std::string, std::shared_ptr<Callback>>> callbacks;
-  for (std::string& name : names_in(vm::text_of(call.args[0]))) granted.push_back({std::move(name)});
+  for (const auto name : std::views::split(vm::text_of(call.args[0]), std::string_view(", ")))
+    granted.push_back({std::string(name.begin(), name.end())});
   for (std::uint32_t i = plain_count; i < call.arg_count; i += 2) {
     const std::string name(vm::text_of(call.args[i]));
     const types::Type* type = call.types[i + 1];

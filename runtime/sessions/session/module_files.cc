@@ -8,6 +8,8 @@
 #include <unistd.h>
 #include <vector>
 
+#include "kernel/base/strings.h"
+
 namespace m31::runtime {
 
 namespace {
@@ -54,14 +56,10 @@ std::optional<types::ModuleText> ModuleFiles::load(std::string_view name, std::s
   if (from.ends_with(".m31"))
     if (const std::size_t slash = from.rfind('/'); slash != std::string_view::npos) folders.emplace_back(from.substr(0, slash + 1));
   folders.emplace_back();
-  if (const char* path = std::getenv("M31_PATH")) {
-    std::string_view rest = path;
-    while (!rest.empty()) {
-      const std::size_t end = std::min(rest.find(':'), rest.size());
-      if (end > 0) folders.push_back(std::string(rest.substr(0, end)) + "/");
-      rest.remove_prefix(std::min(end + 1, rest.size()));
-    }
-  }
+  if (const char* path = std::getenv("M31_PATH"))
+    for (std::string_view rest = path; !rest.empty();)
+      if (const std::string_view folder = take_part(rest, ':'); !folder.empty())
+        folders.push_back(std::string(folder) + "/");
   for (const std::string& folder : folders) {
     const std::string path = folder + file + ".m31";
     if (std::optional<types::ModuleText> module = read_file(path)) return module;
