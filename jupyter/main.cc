@@ -44,13 +44,6 @@ constexpr const char* usage =
     "  --durable           save that session in its store if it is new, so that it survives a crash or a reboot\n";
 constexpr std::size_t text_bytes_default = std::size_t{2} << 20;
 
-std::string this_executable() {
-  std::string path(4096, '\0');
-  const ssize_t size = ::readlink("/proc/self/exe", path.data(), path.size());
-  path.resize(size > 0 ? static_cast<std::size_t>(size) : 0);
-  return path;
-}
-
 int wrong(const std::string& what) {
   std::fprintf(stderr, "m31-kernel: %s\n%s", what.c_str(), usage);
   return 2;
@@ -76,7 +69,9 @@ int install(const std::vector<std::string>& options, jupyter::Agents agents) {
     if (options[i] != "--prefix" || i + 1 == options.size()) return wrong("--install takes --user or --prefix DIR");
     prefix = options[++i];
   }
-  const auto folder = jupyter::install_kernelspec(jupyter::data_directory(prefix), this_executable(), agents);
+  std::error_code ignored;
+  const std::string executable = std::filesystem::read_symlink("/proc/self/exe", ignored).string();
+  const auto folder = jupyter::install_kernelspec(jupyter::data_directory(prefix), executable, agents);
   if (!folder) {
     std::fprintf(stderr, "m31-kernel: %s\n", folder.error().c_str());
     return 1;

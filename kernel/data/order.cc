@@ -1,16 +1,9 @@
 #include "kernel/data/order.h"
 
 #include <algorithm>
-#include <cstring>
 
 namespace m31::data {
 namespace {
-
-int compare_bytes(std::string_view a, std::string_view b) {
-  std::size_t shorter = std::min(a.size(), b.size());
-  int order = shorter ? std::memcmp(a.data(), b.data(), shorter) : 0;
-  return order ? order : three_way(a.size(), b.size());
-}
 
 int compare_items(const std::vector<Datum>& a, const std::vector<Datum>& b) {
   for (std::size_t i = 0; i < a.size() && i < b.size(); ++i)
@@ -46,12 +39,12 @@ int compare(const Datum& a, const Datum& b) {
     case DatumKind::real: return compare_floats(a.real, b.real);
     case DatumKind::text:
     case DatumKind::compact_list:
-    case DatumKind::handle: return compare_bytes(a.text.view(), b.text.view());
+    case DatumKind::handle: return a.text.view().compare(b.text.view());
     case DatumKind::items: return a.tag != b.tag ? three_way(a.tag, b.tag) : compare_items(a.items, b.items);
     case DatumKind::pairs: return compare_maps(a, b);
     case DatumKind::boxed:
       if (a.type != b.type) {
-        int order = compare_bytes(types::show(a.type), types::show(b.type));
+        int order = types::show(a.type).compare(types::show(b.type));
         return order ? order : three_way(a.type->id, b.type->id);
       }
       return compare_items(a.items, b.items);
