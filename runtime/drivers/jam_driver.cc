@@ -7,7 +7,6 @@
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/lineage/reads.h"
 #include "runtime/drivers/parse_client.h"
-#include "runtime/drivers/payload_items.h"
 #include "runtime/isolation/sandbox/file_guard.h"
 
 namespace m31::runtime {

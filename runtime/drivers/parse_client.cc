@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstring>
 
 #include "runtime/base/processes/beside.h"
 #include "runtime/drivers/call_queue.h"
@@ -229,6 +230,22 @@ std::unique_ptr<ParseClient> ParseClient::another(bool opens_files) const {
   ParseLimits limits = limits_;
   limits.opens_files = opens_files;
   return std::make_unique<ParseClient>(io_, helper_path_, limits);
+}
+
+std::expected<std::vector<data::Datum>, Failure> items_of(const data::Text& payload) {
+  std::vector<data::Datum> items;
+  std::string_view left = payload.view();
+  while (!left.empty()) {
+    std::uint64_t size_bytes = 0;
+    if (left.size() < sizeof size_bytes) return std::unexpected(Failure{ErrorKind::bad_data, "the parser's answer is damaged"});
+    std::memcpy(&size_bytes, left.data(), sizeof size_bytes);
+    left.remove_prefix(sizeof size_bytes);
+    if (size_bytes > left.size()) return std::unexpected(Failure{ErrorKind::bad_data, "the parser's answer is damaged"});
+    payload.buffer()->retain();
+    items.push_back(data::Datum::of_text(data::Text(payload.buffer(), left.substr(0, size_bytes))));
+    left.remove_prefix(size_bytes);
+  }
+  return items;
 }
 
 std::shared_ptr<ParseClient> make_parse_client(IoThread& io, const NodeOptions& options) {

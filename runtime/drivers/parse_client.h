@@ -86,4 +86,7 @@ class ParseClient {
   std::vector<Helper> helpers_;                           // helpers_max of them, running or not
 };
 
+// Returns the items of a payload (parse_frame.h) as strings that share its buffer. The helper is not trusted.
+std::expected<std::vector<data::Datum>, Failure> items_of(const data::Text& payload);
+
 }  // namespace m31::runtime

@@ -3,7 +3,6 @@
 #include "runtime/drivers/drivers.h"
 #include "runtime/drivers/http/http_client.h"
 #include "runtime/drivers/parse_client.h"
-#include "runtime/drivers/payload_items.h"
 
 namespace m31::runtime {
 namespace {

@@ -6,7 +6,6 @@
 #include "kernel/data/query_text.h"
 #include "runtime/drivers/call_queue.h"
 #include "runtime/drivers/or_throw.h"
-#include "runtime/drivers/payload_items.h"
 #include "runtime/drivers/tables/save_marks.h"
 #include "runtime/drivers/tables/table_folder.h"
 
