@@ -1,16 +1,15 @@
 #include "runtime/base/addresses/url.h"
 
 #include <algorithm>
-#include <charconv>
 #include <vector>
 
+#include "kernel/base/strings.h"
 #include "kernel/data/query_text.h"
 
 namespace m31::runtime {
 namespace {
 
 bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
 bool is_slash(char c) { return c == '/' || c == '\\'; }
 char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; }
 
@@ -80,12 +79,10 @@ void set_path_and_query(Url& url, std::string_view path, std::string_view query)
 }
 
 std::expected<void, std::string> set_port(Url& url, std::string_view digits) {
-  unsigned port = 0;
   if (digits.empty()) return {};
-  auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), port);
-  if (error != std::errc() || end != digits.data() + digits.size() || port > 65535)
-    return std::unexpected("'" + std::string(digits) + "' is not a valid port (0 to 65535)");
-  if (port != (url.scheme == "http" ? 80u : 443u)) url.port = std::to_string(port);
+  const auto port = whole_number<std::uint16_t>(digits);
+  if (!port) return std::unexpected("'" + std::string(digits) + "' is not a valid port (0 to 65535)");
+  if (*port != (url.scheme == "http" ? 80 : 443)) url.port = std::to_string(*port);
   return {};
 }
 
@@ -95,7 +92,7 @@ std::expected<void, std::string> set_host(Url& url, std::string_view host) {
   if (bracketed && (host.back() != ']' || host.size() < 4)) return std::unexpected("its IPv6 address has no closing ']'");
   std::string_view inner = bracketed ? host.substr(1, host.size() - 2) : host;
   for (char c : inner) {
-    bool refused = bracketed ? !(is_digit(c) || (lower(c) >= 'a' && lower(c) <= 'f') || c == ':' || c == '.')
+    bool refused = bracketed ? !(is_ascii_digit(c) || (lower(c) >= 'a' && lower(c) <= 'f') || c == ':' || c == '.')
                              : static_cast<unsigned char>(c) <= ' ' || c == 0x7f ||
                                    std::string_view("#%/:<>?@[\\]^|\"`{}").find(c) != std::string_view::npos;
     if (refused) return std::unexpected("'" + std::string(host) + "' is not a valid host name");
@@ -161,7 +158,7 @@ std::expected<Url, std::string> parse_url(std::string_view written, const Url* b
   std::size_t colon = text.find(':');
   bool has_scheme = colon != std::string_view::npos && colon > 0 && is_letter(text[0]) &&
                     std::all_of(text.begin(), text.begin() + static_cast<std::ptrdiff_t>(colon), [](char c) {
-                      return is_letter(c) || is_digit(c) || c == '+' || c == '-' || c == '.';
+                      return is_letter(c) || is_ascii_digit(c) || c == '+' || c == '-' || c == '.';
                     });
   if (!has_scheme) {
     if (!base) return std::unexpected("it does not begin with https:// or //");
@@ -190,20 +187,10 @@ std::expected<Url, std::string> parse_request_url(std::string_view text) {
 
 bool is_loopback(std::string_view host) {
   if (host == "localhost" || host.ends_with(".localhost") || host == "[::1]") return true;
-  int parts = 0;
-  bool first = true;
-  while (!host.empty() || first) {
-    std::size_t dot = std::min(host.find('.'), host.size());
-    unsigned part = 256;
-    auto [end, error] = std::from_chars(host.data(), host.data() + dot, part);
-    if (error != std::errc() || end != host.data() + dot || part > 255 || (first && part != 127)) return false;
-    ++parts;
-    first = false;
-    if (dot == host.size()) break;
-    host.remove_prefix(dot + 1);
-    if (host.empty()) return false;
-  }
-  return parts == 4;
+  if (std::ranges::count(host, '.') != 3 || whole_number(take_part(host, '.')) != 127U) return false;
+  for (int part = 1; part < 4; ++part)
+    if (!whole_number<std::uint8_t>(take_part(host, '.'))) return false;
+  return true;
 }
 
 std::string without_secrets(Url url) {

@@ -23,12 +23,8 @@ std::optional<double> number_in_key(std::string_view text) {
 }
 
 std::optional<double> day_in_key(std::string_view text) {
-  if (text.size() != 10 || text[4] != '-' || text[7] != '-') return std::nullopt;
-  const auto part = [&](std::size_t at, std::size_t size) {
-    return whole_number<unsigned>(text.substr(at, size)).value_or(0);
-  };
-  const data::CivilDay day{part(0, 4), part(5, 2), part(8, 2)};
-  return day.year > 0 && day.exists() ? std::optional(static_cast<double>(day.number())) : std::nullopt;
+  const std::optional<data::CivilDay> day = data::read_iso_day(text);
+  return day && day->year > 0 ? std::optional(static_cast<double>(day->number())) : std::nullopt;
 }
 
 std::partial_ordering order_of_known(std::optional<double> a, std::optional<double> b) {

@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
 #include <random>
 #include <utility>
 
+#include "kernel/base/strings.h"
 #include "kernel/base/utf8.h"
 
 namespace m31::runtime {
@@ -20,10 +20,7 @@ std::string_view without_last(std::string_view text, std::string_view set) {
   return text.substr(0, text.find_last_not_of(set) + 1);
 }
 
-unsigned hexadecimal(std::string_view digits) {
-  unsigned value = 0;
-  return std::from_chars(digits.begin(), digits.end(), value, 16).ptr == digits.end() ? value : 0;
-}
+unsigned hexadecimal(std::string_view digits) { return whole_number<unsigned>(digits, 16).value_or(0); }
 
 // JSON writes an emoji as two escapes. Returns its code point, or 0.
 unsigned escaped_pair_in(std::string_view text) {
