@@ -1,6 +1,7 @@
 #include "kernel/calendar/zone.h"
 
 #include <algorithm>
+#include <bit>
 #include <chrono>
 #include <cstdio>
 #include <cstring>
@@ -12,15 +13,11 @@ namespace {
 
 constexpr std::int64_t day_s = 86'400;
 
-std::uint32_t be32(const char* at) {
-  std::uint32_t word;
-  std::memcpy(&word, at, 4);
-  return __builtin_bswap32(word);
-}
-std::int64_t be64(const char* at) {
-  std::uint64_t word;
-  std::memcpy(&word, at, 8);
-  return static_cast<std::int64_t>(__builtin_bswap64(word));
+template <class Word = std::uint32_t>
+Word big_endian(const char* at) {
+  Word word;
+  std::memcpy(&word, at, sizeof word);
+  return std::byteswap(word);
 }
 
 struct Parts {                       // of TZif data
@@ -31,10 +28,11 @@ struct Parts {                       // of TZif data
 
 Parts parts_of(std::string_view data) {
   Parts parts;
-  const std::uint32_t isut = be32(data.data() + 20), isstd = be32(data.data() + 24), leap = be32(data.data() + 28);
-  parts.time_count = be32(data.data() + 32);
-  parts.type_count = be32(data.data() + 36);
-  parts.char_count = be32(data.data() + 40);
+  const std::uint32_t isut = big_endian(data.data() + 20), isstd = big_endian(data.data() + 24);
+  const std::uint32_t leap = big_endian(data.data() + 28);
+  parts.time_count = big_endian(data.data() + 32);
+  parts.type_count = big_endian(data.data() + 36);
+  parts.char_count = big_endian(data.data() + 40);
   parts.times = data.data() + 44;
   parts.indices = parts.times + 8 * std::size_t{parts.time_count};
   parts.types = parts.indices + parts.time_count;
@@ -46,7 +44,7 @@ Parts parts_of(std::string_view data) {
 
 LocalTime type_at(const Parts& parts, std::uint32_t index) {
   const char* type = parts.types + 6 * std::size_t{index};
-  return {static_cast<std::int32_t>(be32(type)), type[4] != 0, parts.chars + static_cast<unsigned char>(type[5])};
+  return {static_cast<std::int32_t>(big_endian(type)), type[4] != 0, parts.chars + static_cast<unsigned char>(type[5])};
 }
 
 // ---- the rule after the last change: "CET-1CEST,M3.5.0,M10.5.0/3" ----
@@ -220,7 +218,7 @@ LocalTime Zone::at(std::int64_t utc_s) const {
   std::uint32_t low = 0, high = parts.time_count;                  // the first change behind utc_s
   while (low < high) {
     const std::uint32_t middle = low + (high - low) / 2;
-    if (be64(parts.times + 8 * std::size_t{middle}) <= utc_s) low = middle + 1;
+    if (big_endian<std::int64_t>(parts.times + 8 * std::size_t{middle}) <= utc_s) low = middle + 1;
     else high = middle;
   }
   if (low == parts.time_count && !parts.rule.empty()) return by_rule(parts.rule, utc_s);

@@ -34,8 +34,7 @@ bool equal_in_any_case(std::string_view a, std::string_view b) {
 QueryPairs read_query_pairs(std::string_view query) {
   QueryPairs pairs;
   while (!query.empty()) {
-    std::string pair(query.substr(0, query.find('&')));
-    query.remove_prefix(std::min(query.size(), pair.size() + 1));
+    std::string pair(take_part(query, '&'));
     if (pair.empty()) continue;
     std::ranges::replace(pair, '+', ' ');
     const std::size_t sign = std::min(pair.find('='), pair.size());

@@ -1,7 +1,6 @@
 #include "kernel/syntax/source.h"
 
 #include <algorithm>
-#include <cstring>
 
 namespace m31::syntax {
 
@@ -9,14 +8,8 @@ namespace {
 
 std::vector<std::uint32_t> find_line_begins(std::string_view text) {
   std::vector<std::uint32_t> begins{0};
-  const char* at = text.data();
-  const char* end = at + text.size();
-  while (at != end) {
-    const void* hit = std::memchr(at, '\n', static_cast<std::size_t>(end - at));
-    if (!hit) break;
-    at = static_cast<const char*>(hit) + 1;
-    begins.push_back(static_cast<std::uint32_t>(at - text.data()));
-  }
+  for (std::size_t at = text.find('\n'); at != text.npos; at = text.find('\n', at + 1))
+    begins.push_back(static_cast<std::uint32_t>(at + 1));
   return begins;
 }
 

@@ -11,6 +11,7 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "kernel/base/strings.h"
 #include "kernel/checker/library.h"
 #include "kernel/data/datum.h"
 #include "kernel/syntax/parser.h"
@@ -182,11 +183,8 @@ void FileTests::report(const std::string& place, const std::string& what, const 
   ++failed;
   std::printf("%s: FAILED %s\n", place.c_str(), what.c_str());
   const auto lines = [](const std::string& text) {
-    for (std::size_t at = 0; at < text.size();) {
-      const std::size_t end = std::min(text.find('\n', at), text.size());
-      std::printf("  %s\n", runtime::filtered_for(1, text.substr(at, end - at)).c_str());
-      at = end + 1;
-    }
+    for (std::string_view rest = text; !rest.empty();)
+      std::printf("  %s\n", runtime::filtered_for(1, take_part(rest, '\n')).c_str());
   };
   lines(problem);
   if (!output.empty()) {

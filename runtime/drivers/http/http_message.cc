@@ -82,8 +82,7 @@ HttpHeaders HttpResponse::headers() const {
   HttpHeaders all;
   std::unordered_map<std::string, std::size_t> places;
   for (std::string_view rest = header_lines; !rest.empty();) {
-    const std::string_view line = rest.substr(0, rest.find('\n'));
-    rest.remove_prefix(std::min(rest.size(), line.size() + 1));
+    const std::string_view line = take_part(rest, '\n');
     const std::size_t colon = line.find(':');
     if (colon == line.npos) continue;
     const auto [place, is_new] = places.try_emplace(words::lower(line.substr(0, colon)), all.size());

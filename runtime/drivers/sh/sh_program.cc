@@ -16,6 +16,7 @@
 #include <system_error>
 #include <utility>
 
+#include "kernel/base/utf8.h"
 #include "runtime/drivers/call_queue.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/sh/jail_refusal.h"
@@ -328,11 +329,8 @@ std::string shown_command(const std::string& command) {
   constexpr std::size_t part_bytes = 57;
   std::string text = SecretMask(ProgramOptions()).masked(command);
   if (text.size() <= 2 * part_bytes + 6) return text;
-  const auto at_character = [&](std::size_t at) {
-    for (int steps = 0; steps < 3 && (text[at] & 0xc0) == 0x80; ++steps) --at;
-    return at;
-  };
-  return text.substr(0, at_character(part_bytes)) + "..." + text.substr(at_character(text.size() - part_bytes));
+  return text.substr(0, words::boundary_before(text, part_bytes)) + "..." +
+         text.substr(words::boundary_before(text, text.size() - part_bytes));
 }
 
 Failure stopped_failure(const std::string& command) { return {ErrorKind::killed, "`" + shown_command(command) + "` was stopped before the end of its output"}; }
