@@ -5,6 +5,8 @@
 #include <set>
 #include <string>
 
+#include "kernel/base/utf8.h"
+
 namespace m31::syntax {
 
 namespace {
@@ -36,9 +38,7 @@ std::string skeleton(std::string_view name) {
   return found;
 }
 
-bool is_ascii(std::string_view text) {
-  return std::all_of(text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) < 0x80; });
-}
+bool is_ascii(std::string_view text) { return words::ascii_prefix(text) == text.size(); }
 
 }  // namespace
 

@@ -4,6 +4,7 @@
 #include <cstring>
 #include <unistd.h>
 
+#include "kernel/base/strings.h"
 #include "kernel/checker/library.h"
 #include "kernel/checker/program.h"
 #include "shell/tools/tools.h"
@@ -17,12 +18,10 @@ void show(const std::string& text) {
   const char* no_color = std::getenv("NO_COLOR");
   const bool color = ::isatty(1) == 1 && !(no_color && *no_color);
   bool heads = color;
-  for (std::size_t at = 0; at < text.size();) {
-    const std::size_t end = std::min(text.find('\n', at), text.size());
-    const std::string line = text.substr(at, end - at);
+  for (std::string_view rest = text; !rest.empty();) {
+    const std::string line(take_part(rest, '\n'));
     if (line.empty()) heads = false;
     std::printf(heads ? "\x1b[1m%s\x1b[0m\n" : "%s\n", line.c_str());
-    at = end + 1;
   }
 }
 

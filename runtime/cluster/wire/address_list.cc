@@ -26,13 +26,6 @@ std::string_view trimmed(std::string_view text) {
   return text.substr(0, text.find_last_not_of(" \t\r") + 1);
 }
 
-// Removes the text up to `end` and the separator there, and returns that text.
-std::string_view take(std::string_view& text, std::size_t end) {
-  const std::string_view taken = text.substr(0, end);
-  text.remove_prefix(std::min(text.size(), taken.size() + 1));
-  return taken;
-}
-
 std::optional<std::size_t> range_bound(std::string_view digits) { return whole_number<std::uint32_t>(digits); }
 
 // Returns where the first address of a line ends.
@@ -89,7 +82,8 @@ class ListParser {
       line = trimmed(line);
       const std::size_t end = end_of_address(line);
       has_more = end < line.size();
-      if (Done added = add_item(trimmed(take(line, end))); !added) return added;
+      if (Done added = add_item(trimmed(line.substr(0, end))); !added) return added;
+      if (has_more) line.remove_prefix(end + 1);
     }
     return {};
   }
@@ -113,7 +107,7 @@ class ListParser {
     is_in_file_ = true;
     std::string_view rest = *text;
     for (std::size_t number = 1; !rest.empty(); ++number) {
-      std::string_view line = trimmed(take(rest, rest.find('\n')));
+      std::string_view line = trimmed(take_part(rest, '\n'));
       if (!line.starts_with("exec:")) line = trimmed(line.substr(0, line.find('#')));
       if (const Done added = line.empty() ? Done() : add_line(line); !added)
         return std::unexpected(fmt::format("{}, line {}: {}", printable(path), number, added.error()));
@@ -131,9 +125,9 @@ class ListParser {
         close == std::string::npos ? ":" : std::string_view(item).substr(open + 1, close - open - 1);
     if (ranges.contains(':')) return add_one(item);
     do {
-      std::string_view last = take(ranges, ranges.find(','));
+      std::string_view last = take_part(ranges, ',');
       const bool is_single = !last.contains('-');
-      const std::string_view first = is_single ? last : take(last, last.find('-'));
+      const std::string_view first = is_single ? last : take_part(last, '-');
       const auto from = range_bound(first), to = range_bound(last);
       if (!from || !to || *from > *to)
         return std::unexpected("`" + printable(item) +
@@ -160,7 +154,7 @@ class ListParser {
   // list_of writes `[K]` in place of a count, which stands for the agent of that number alone. `[K/N]` adds its
   // job_shares.
   Done add_slurm(std::string_view rest) {
-    std::string_view count = take(rest, rest.find(' '));
+    std::string_view count = take_part(rest, ' ');
     const auto options = split_words(rest);
     if (!options) return std::unexpected(options.error());
     if (count.empty()) count = tasks_of_job();
@@ -169,7 +163,7 @@ class ListParser {
           "`slurm:` alone only works inside an allocation: write the number of agents, as in slurm:4");
     const bool is_numbered = count.starts_with('[') && count.ends_with(']');
     std::string_view numbers = is_numbered ? count.substr(1, count.size() - 2) : count;
-    const auto number = range_bound(is_numbered ? take(numbers, numbers.find('/')) : count);
+    const auto number = range_bound(is_numbered ? take_part(numbers, '/') : count);
     const std::size_t shares = is_numbered ? std::min(range_bound(numbers).value_or(0), addresses_max) : 0;
     has_numbered_agents |= is_numbered;
     if (!number || *number == 0)
@@ -185,7 +179,7 @@ class ListParser {
 
   // list_of writes `[FIRST/INDEX/PODS]` in place of a count, which stands for one pod of a Job.
   Done add_kubernetes(std::string_view rest) {
-    std::string_view count = take(rest, rest.find(' '));
+    std::string_view count = take_part(rest, ' ');
     const auto words = split_words(rest);
     const auto options = words ? KubernetesOptions::parse(*words) : std::unexpected(words.error());
     if (!options) return std::unexpected(options.error());
@@ -194,9 +188,7 @@ class ListParser {
         "`k8s:" + printable(count) + "` has no number of agents: write one, as in 'k8s:4 --image IMAGE'";
     const bool is_numbered = count.starts_with('[') && count.ends_with(']');
     if (is_numbered) count = count.substr(1, count.size() - 2);
-    const auto next_number = [&] {
-      return range_bound(is_numbered ? take(count, count.find('/')) : count).value_or(0);
-    };
+    const auto next_number = [&] { return range_bound(is_numbered ? take_part(count, '/') : count).value_or(0); };
     const std::size_t first = is_numbered ? next_number() : kubernetes_agents_ + 1,
                       index = is_numbered ? next_number() : 0;
     const std::size_t pods = next_number();
@@ -261,7 +253,7 @@ std::string spelling_of(const Address& address) {
 std::expected<std::vector<Address>, std::string> parse_addresses(std::string_view list, const IsKnownAgent& is_known) {
   ListParser parser(is_known);
   do {
-    if (const Done added = parser.add_line(take(list, list.find('\n'))); !added) return std::unexpected(added.error());
+    if (const Done added = parser.add_line(take_part(list, '\n')); !added) return std::unexpected(added.error());
   } while (!list.empty());
   if (!parser.has_numbered_agents) share_job(parser.addresses);
   return std::move(parser.addresses);
