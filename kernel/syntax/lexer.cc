@@ -1,10 +1,10 @@
 #include "kernel/syntax/lexer.h"
 
+#include <fmt/format.h>
 #include <utf8proc.h>
 
 #include <algorithm>
 #include <array>
-#include <cstdio>
 #include <cstring>
 
 #include "kernel/base/cancel.h"
@@ -260,23 +260,21 @@ void Lexer::stray() {
   }
   at_ += bytes;
   if (!stray_reported_) {
-    char text[96];
-    std::string advice;
+    std::string text, advice;
     if (code_point < 0) {
-      std::snprintf(text, sizeof text, "byte 0x%02x is not valid UTF-8", c);
+      text = fmt::format("byte 0x{:02x} is not valid UTF-8", c);
       advice = "a program must be UTF-8, except inside strings and comments";
     } else if (code_point < 0x20 || code_point == 0x7f) {
-      std::snprintf(text, sizeof text, "byte 0x%02x is not allowed in a program", c);
+      text = fmt::format("byte 0x{:02x} is not allowed in a program", c);
       advice = "check that this file is a program; inside a string, write the byte as an escape sequence";
     } else if (code_point >= 0x80) {
-      std::snprintf(text, sizeof text, "the character `%.*s` (U+%04X) is not allowed here", static_cast<int>(bytes),
-                    text_.data() + begin, static_cast<unsigned>(code_point));
+      text = fmt::format("the character `{}` (U+{:04X}) is not allowed here", text_.substr(begin, bytes), code_point);
       if (code_point == 0xA0 || (code_point >= 0x2000 && code_point <= 0x200B) || code_point == 0x3000)
         advice = "replace this Unicode space with an ordinary space";
       else if (code_point >= 0x2018 && code_point <= 0x201F)
         advice = "strings use straight quotes: \" or '";
     } else {
-      std::snprintf(text, sizeof text, "the character `%c` has no meaning here", c);
+      text = fmt::format("the character `{}` has no meaning here", static_cast<char>(c));
       const std::size_t before = text_.substr(0, begin).find_last_not_of(' ');
       if (c == '@' && is_name_char(peek()) && (before == text_.npos || text_[before] == '\n'))
         advice = "M31 has no decorators: delete this line, and pass the function to its wrapper, as in `g = wrapper(f)`";

@@ -99,8 +99,7 @@ std::string wait_of(const FibrilRecord& fibril, std::uint64_t now_ns) {
 std::vector<vm::FrameInfo> trace_of(const FibrilRecord& fibril) { return fibril.is_detached ? std::vector<vm::FrameInfo>() : vm::trace(*fibril.vm); }
 
 std::vector<Field> fields_of(const FibrilRecord& fibril, const Scope& scope, std::uint64_t now_ns, const std::string& recalled_from = {}) {
-  char parent[32] = "";
-  if (fibril.parent) std::snprintf(parent, sizeof parent, "/fibril/%016llx", static_cast<unsigned long long>(fibril.parent));
+  const std::string parent = fibril.parent ? fmt::format("/fibril/{:016x}", fibril.parent) : "";
   std::vector<Field> fields;
   fields.push_back({"uri", text(uri_of(fibril))});
   fields.push_back({"name", text(plain_name_of(fibril))});
