@@ -82,10 +82,9 @@ void refuse_changed_columns(const std::string& path, const ColumnTypes& result) 
     if (const Field* const leaf = leaf_read_as(TypeId::int64, is_duration))
       refuse("turn the durations into integers",
              fmt::format("write `to_microseconds({0}{1}) as {0}`", quoted(column.name, '"'),
-                         leaf->units_per_second > 1'000'000 ? " // 1000"
-                         : leaf->units_per_second < 1'000'000
-                             ? fmt::format(" * {}", 1'000'000 / leaf->units_per_second)
-                             : ""));
+                         leaf->units_per_second > 1'000'000   ? " // 1000"
+                         : leaf->units_per_second < 1'000'000 ? fmt::format(" * {}", 1'000'000 / leaf->units_per_second)
+                                                              : ""));
     if (leaf_read_as(TypeId::timestamp, is_int96) && has_nanoseconds(path, column.name))
       refuse("drop the nanoseconds", "with `read_parquet(.., int96_as = 'timestamp_ns')`");
   }
