@@ -41,8 +41,12 @@ class ItemMaker {
     for (const std::uint32_t field : filled_) {
       const TableColumn& column = table_.columns[field];
       column.write_value_numbers(first, {values_[field].data(), count});
-      for (std::size_t i = 0; column.rows && i < count; ++i)
-        if (values_[field][i] != no_row) __builtin_prefetch(&column.values->words[values_[field][i]]);
+      for (std::size_t i = 0; column.rows && i < count; ++i) {
+        const std::uint32_t value = values_[field][i];
+        if (value == no_row) continue;
+        __builtin_prefetch(&column.values->words[value]);
+        if (!column.values->form_numbers.empty()) __builtin_prefetch(&column.values->form_numbers[value]);
+      }
     }
   }
 

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <numeric>
+#include <ranges>
 
 #include "kernel/data/codec.h"
 #include "kernel/data/column_names.h"
@@ -247,29 +248,56 @@ words::ColumnGuess TableScan::guess(std::size_t field) const {
   return found;
 }
 
+// Returns the word of each value of a column with codes.
+const Slot* TableScan::words_of_values(const vm::TableColumn& column, words::ColumnGuess wanted) const {
+  if (state_->has_segments())
+    std::erase_if(translations_, [](const auto& each) { return each.values.use_count() == 1; });
+  for (const Translation& known : translations_)
+    if (known.values == column.values && known.wanted == wanted) return known.words.data();
+  std::vector<Slot> words(column.values->size());
+  for (std::uint32_t value = 0; value < words.size(); ++value)
+    words[value] = word_of_flat(column.values->at(value), wanted);
+  return translations_.emplace_back(column.values, wanted, std::move(words)).words.data();
+}
+
 void TableScan::write_words(std::size_t field, words::ColumnGuess wanted, Slot* to) const {
   const vm::TableColumn& column = table_.columns[field];
   const vm::CellStore& store = *column.values;
+  const auto write = [&](Slot of_none, auto word_of_value) {
+    const std::size_t from = column.first + first_, count = row_count();
+    if (column.rows) {
+      std::array<std::uint32_t, vm::table_block_rows> values;  // NOLINT(*-member-init): the next line fills it
+      column.write_value_numbers(first_, {values.data(), count});
+      for (std::size_t i = 0; i < count; ++i) to[i] = values[i] == vm::no_row ? of_none : word_of_value(values[i]);
+    } else if (column.codes) {
+      std::transform(&(*column.codes)[from], &(*column.codes)[from] + count, to, word_of_value);
+    } else {
+      for (std::size_t i = 0; i < count; ++i) to[i] = word_of_value(from + i);
+    }
+  };
+  if (wanted.kind == CellKind::code) return write(0, [](Slot value) { return value + 1; });
+  const Slot odd = code::odd_word_of(wanted.kind), *const stored = store.words.begin();
   const auto is_as_wanted = [&](CellForm form) { return has_wanted_word(form, wanted); };
   const bool are_as_wanted = std::ranges::all_of(store.forms, is_as_wanted);
   if (are_as_wanted && !column.rows && !column.codes)
-    return void(std::copy_n(&store.words[column.first + first_], row_count(), to));
-  std::array<std::uint32_t, vm::table_block_rows> numbers;  // NOLINT(*-member-init): the next lines fill it
-  const std::span values(numbers.data(), row_count());
-  column.write_value_numbers(first_, values);
-  const auto write = [&](auto word_of_value) {
-    for (const Slot odd = code::odd_word_of(wanted.kind); const std::uint32_t value : values)
-      *to++ = value == vm::no_row ? odd : word_of_value(value);
-  };
-  if (wanted.kind == CellKind::code)
-    return void(std::ranges::transform(values, to, [](auto value) { return value + 1; }));
-  if (are_as_wanted) return write([words = store.words.begin()](std::uint32_t value) { return words[value]; });
+    return void(std::copy_n(stored + column.first + first_, row_count(), to));
+  if (are_as_wanted || column.codes)
+    return write(
+        odd, [words = are_as_wanted ? stored : words_of_values(column, wanted)](Slot value) { return words[value]; });
+  const auto is_stored_or_gap = [&](CellForm form) { return is_as_wanted(form) || form.is_missing_number(); };
+  if (!is_text(wanted.kind) && store.forms.size() > 1 && std::ranges::all_of(store.forms, is_stored_or_gap)) {
+    const std::vector<char> is_usual(std::from_range, store.forms | std::views::transform(is_as_wanted));
+    return write(odd, [=, usual = is_usual.data(), forms = store.form_numbers.begin()](Slot value) {
+      const Slot word = stored[value];
+      return usual[forms[value]] ? word : odd;
+    });
+  }
   // The common kinds get loops of their own.
   if (wanted.kind == CellKind::text)
-    return write([&](auto value) { return word_of_flat(store.at(value), {CellKind::text}); });
+    return write(odd, [&](auto value) { return word_of_flat(store.at(value), {CellKind::text}); });
   if (wanted.kind == CellKind::number)
-    return write([&](auto value) { return word_of_flat(store.at(value), {CellKind::number}); });
-  write([&](std::uint32_t value) { return word_of_flat(store.at(value), wanted); });
+    return write(odd, [&](auto value) { return word_of_flat(store.at(value), {CellKind::number}); });
+  write(odd, [&](auto value) { return word_of_flat(store.at(value), wanted); });
 }
 
 Slot TableScan::make_row(vm::Heap& heap, std::size_t row) const {

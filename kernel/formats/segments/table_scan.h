@@ -55,6 +55,12 @@ class TableScan final : public words::RowStream, public words::ColumnBlock {
   bool is_small(std::size_t field, std::size_t row) const override;
 
  private:
+  struct Translation {
+    std::shared_ptr<const vm::CellStore> values;
+    words::ColumnGuess wanted;
+    std::vector<Slot> words;
+  };
+  const Slot* words_of_values(const vm::TableColumn& column, words::ColumnGuess wanted) const;
   struct State;
   TableScan(words::ChunkReader reader, std::shared_ptr<State> state);
   bool has_single_rows() const;  // Its items are not groups or names.
@@ -66,6 +72,7 @@ class TableScan final : public words::RowStream, public words::ColumnBlock {
   const std::shared_ptr<State> state_;
   vm::ColumnTable table_;                       // This is the segment at hand, if there are segments.
   std::size_t first_ = 0, next_ = 0, end_ = 0;  // The block ends before `next_`, and the chunk before `end_`.
+  mutable std::vector<Translation> translations_;
 };
 
 }  // namespace m31::formats
