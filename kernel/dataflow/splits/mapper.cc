@@ -103,6 +103,7 @@ void Mapper::begin(std::shared_ptr<Attempt> attempt, const std::function<void()>
   // The last attempt may have been cancelled while it was reading ahead.
   if (!job_.tables.empty()) vm::set_global(*fibril_, vm::WarningHold::symbol, types::basic(types::TypeKind::none), 0);
   typed_.begin_split();
+  vectors_.begin_split();
   start_split();
 }
 

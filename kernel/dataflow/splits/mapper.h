@@ -16,6 +16,7 @@
 #include "kernel/dataflow/splits/carry.h"
 #include "kernel/dataflow/splits/effectless_host.h"
 #include "kernel/dataflow/splits/typed_reading.h"
+#include "kernel/dataflow/typed/vector_run.h"
 #include "kernel/words/streams/record_stream.h"
 
 namespace m31::dataflow {
@@ -58,6 +59,7 @@ class Mapper final : public vm::HostObject, public EffectlessHost {
       relay_.given > 0 ? outcome_.places.add_derived(relay_.given - 1) : outcome_.places.add_row_at_hand(*rows_);
   }
   NativeStatus next_block(NativeCall& call);
+  VectorRun& vectors() { return vectors_; }
   void note_item_in(std::int64_t line) { outcome_.places.add(*rows_, line); }
   void note_held_item() { ++relay_.given; }
   const Carry* carry() const { return relay_.before ? &*relay_.before : nullptr; }
@@ -98,6 +100,7 @@ class Mapper final : public vm::HostObject, public EffectlessHost {
   std::shared_ptr<Attempt> attempt_;
   std::function<void()> wake_;
   TypedReading typed_{*job_.code};
+  VectorRun vectors_;
   Outcome outcome_;
   // This is how far the attempt has come with its carry.
   struct Relay {

@@ -48,6 +48,36 @@ NativeStatus put_for_code(NativeCall& call) {
   return done(call, 0);
 }
 
+// args: a VectorPlan, the number of rows, the arguments of the plan. Returns the VectorRun.
+NativeStatus run_vectors(NativeCall& call) {
+  VectorRun& run = mapper_at_work(call).vectors();
+  run.run(*std::bit_cast<const code::VectorPlan*>(call.args[0]), call.args[1], call, 2);
+  return done(call, std::bit_cast<Slot>(&run));
+}
+
+NativeStatus count_of_output(NativeCall& call) { return done(call, VectorRun::at(call.args[0]).count(call.args[1])); }
+
+NativeStatus has_more_rows(NativeCall& call) { return done(call, VectorRun::at(call.args[0]).has_more_rows()); }
+
+NativeStatus append_words(NativeCall& call, std::span<const Slot> words) {
+  call.args[0] = vm::own(call.heap, call.args[0]);
+  const std::size_t before = vm::list_count(call.args[0]);
+  lengthen(call.heap, call.args[0], before + words.size());
+  std::ranges::copy(words, vm::items_of(call.args[0]) + before);
+  return done(call, words.size());
+}
+
+// args: a list (var), a run, an output.
+NativeStatus append_output(NativeCall& call) {
+  return append_words(call, VectorRun::at(call.args[1]).words(call.args[2]));
+}
+
+// args: a list that nothing else refers to (var), a run. Returns the number of the rows that it gets.
+NativeStatus list_left_rows(NativeCall& call) {
+  take_all(call.args[0]);
+  return append_words(call, VectorRun::at(call.args[1]).left_rows());
+}
+
 // The arguments of the others begin with a block and the number of a row.
 NativeStatus row_of_block(NativeCall& call) {
   return done(call, block_at(call.args[0]).make_row(call.heap, call.args[1]));
@@ -75,6 +105,11 @@ constexpr vm::NativeEntry block_entries[] = {{"block.next", next_block},
                                              {"block.words", words_of_block, 0, 1},
                                              {"block.blanks", list_of_blanks},
                                              {"block.put", put_for_code, 0b100, 1},
+                                             {"block.runVectors", run_vectors},
+                                             {"block.outputCount", count_of_output},
+                                             {"block.hasMoreRows", has_more_rows},
+                                             {"block.append", append_output, 0, 1},
+                                             {"block.leftRows", list_left_rows, 0, 1},
                                              {"block.row", row_of_block},
                                              {"block.cell", cell_of_block, 0, 0, vm::for_all_types<fast_cell_of_block>},
                                              {"block.collects", collects_from_block}};
