@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <bit>
 #include <charconv>
 #include <limits>
 #include <optional>
@@ -54,6 +55,24 @@ DecimalPlaces DecimalPlaces::places_of(double term) {
   for (unsigned places = 0; places <= places_max; ++places)
     if (has_places(term, places)) return DecimalPlaces(places + 1);
   return DecimalPlaces(0);
+}
+
+// The test of a whole run of terms needs no branch, so it takes vector instructions.
+DecimalPlaces DecimalPlaces::of_all(std::span<const std::uint64_t> terms) {
+  constexpr std::size_t run_terms = 16;
+  constexpr double rounder = 0x1.8p52;
+  DecimalPlaces most = of_integers();
+  for (; !terms.empty() && most.code_ != 0; terms = terms.subspan(std::min(run_terms, terms.size()))) {
+    std::uint64_t misfits = terms.size() < run_terms ? 1 : 0;
+    for (std::size_t i = 0; i < run_terms && terms.size() >= run_terms; ++i) {
+      const double x = std::bit_cast<double>(terms[i]), digits = (x * tens[most.code_ - 1] + rounder) - rounder;
+      misfits |= std::bit_cast<std::uint64_t>(digits / tens[most.code_ - 1] - x) << 1 |
+                 std::bit_cast<std::uint64_t>(1e15 - 1 - std::fabs(digits)) >> 63;
+    }
+    for (std::size_t i = 0; misfits != 0 && i < std::min(run_terms, terms.size()); ++i)
+      most.add(std::bit_cast<double>(terms[i]));
+  }
+  return most;
 }
 
 double DecimalPlaces::rounded(double sum) const {

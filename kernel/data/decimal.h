@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdint>
+#include <span>
 #include <string>
 
 namespace m31::data {
@@ -19,6 +20,7 @@ class DecimalPlaces {
  public:
   static constexpr unsigned code_bits = 5;
   static DecimalPlaces of_integers() { return DecimalPlaces(1); }
+  static DecimalPlaces of_all(std::span<const std::uint64_t> terms);  // These are the bits of Floats.
   explicit DecimalPlaces(unsigned code) : code_(code <= places_max + 1 ? code : 0) {}
   unsigned code() const { return code_; }  // It is 0 after a term with more than 15 digits.
 

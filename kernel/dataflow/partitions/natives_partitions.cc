@@ -4,6 +4,7 @@
 #include "kernel/dataflow/splits/flow_run.h"
 #include "kernel/dataflow/splits/node_sources.h"
 #include "kernel/vm/empty_table.h"
+#include "kernel/vm/fast_paths.h"
 #include "kernel/vm/layout.h"
 #include "kernel/vm/raise.h"
 #include "kernel/words/streams/bytes_result.h"
@@ -120,12 +121,15 @@ NativeStatus agree_on_fact(NativeCall& call) {
   return done(call, 0);
 }
 
+Slot is_review_due(Slot rows, Slot due) { return static_cast<std::int64_t>(rows) >= static_cast<std::int64_t>(due); }
+
 NativeStatus error_of_memory(NativeCall& call) { return done(call, vm::memory_error()); }
 
 constexpr vm::NativeEntry partition_entries[] = {{"partitioner.memoryError", error_of_memory},
                                                  {"partitioner.start", start_partitioner},
                                                  {"partitioner.hasFolder", has_scratch_folder},
                                                  {"partitioner.review", review_table},
+                                                 vm::quick_entry<is_review_due>("partitioner.isDue"),
                                                  {"partitioner.reviewJoin", review_join},
                                                  {"partitioner.isInMapper", is_mappers_partitioner},
                                                  {"partitioner.put", put_records},

@@ -1,13 +1,9 @@
 // A sum for each group (rows._Sums in share/m31/group_summaries.m31). Sums of plain numbers lie side by side in one
 // list of words. A sum that needs more is spilled: it becomes a RunningSum, and the library adds to it.
-#include <array>
 #include <bit>
-#include <cmath>
-#include <cstring>
 
 #include "kernel/dataflow/keyed/word_lists.h"
-#include "kernel/dataflow/sums/running_sum.h"
-#include "kernel/vm/key_rules.h"
+#include "kernel/dataflow/sums/block_terms.h"
 #include "kernel/vm/work.h"
 
 namespace m31::dataflow {
@@ -16,74 +12,6 @@ namespace {
 using types::TypeKind;
 using vm::Slot;
 
-// While a sum of Ints stays below this, the Floats of a FlatSum hold it exactly, so it needs no Int of its own.
-constexpr double flat_ints_max = 0x1p52;
-
-struct FlatSum {
-  data::FloatPair pair;
-  std::uint64_t count : 55;                                    // For a spilled sum, this is its index in their list.
-  std::uint64_t places_code : data::DecimalPlaces::code_bits;  // It is 0 until there are Floats.
-  std::uint64_t has_floats : 1, is_spilled : 1;
-  std::uint64_t has_items : 1;  // Missing cells count here.
-  std::uint64_t unused : 1;
-
-  data::DecimalPlaces places() const {
-    return has_floats ? data::DecimalPlaces(places_code) : data::DecimalPlaces::of_integers();
-  }
-
-  // Each returns false and changes nothing if the sum has to be spilled first.
-  [[gnu::always_inline]] bool add(const FlatSum& more) {
-    data::FloatPair sum = pair;
-    const auto [high, low] = more.pair;
-    if (is_spilled || more.is_spilled || !sum.try_add(high) || (low != 0 && !sum.try_add(low))) return false;
-    if (!has_floats && !more.has_floats && std::max(std::abs(sum.high), std::abs(high)) >= flat_ints_max) return false;
-    data::DecimalPlaces most = places();
-    most.add(more.places());
-    pair = sum;
-    count += more.count;
-    has_floats |= more.has_floats;
-    places_code = has_floats ? most.code() : 0;
-    return true;
-  }
-  // Changing one bit field after another would make each wait for the store before it.
-  [[gnu::always_inline]] bool add_item(TypeKind kind, Slot x) {
-    constexpr auto bits_of = [](const FlatSum& sum) { return std::bit_cast<std::array<Slot, 3>>(sum)[2]; };
-    const bool is_float = kind == TypeKind::float_;
-    const double number = is_float ? vm::float_of(x) : static_cast<double>(static_cast<std::int64_t>(x));
-    if ((!is_float && kind != TypeKind::int_) || is_spilled) return false;
-    if (!is_float && !has_floats) {
-      if (std::abs(pair.high) + std::abs(number) >= flat_ints_max) return false;
-      pair.high += number;  // Nothing is rounded.
-    } else if (!pair.try_add(number)) {
-      return false;
-    }
-    if (is_float) {
-      data::DecimalPlaces most = places();
-      most.add(number);
-      if (most.code() != places_code) [[unlikely]]
-        places_code = most.code();
-    }
-    const Slot bits = (bits_of(*this) + bits_of({.count = 1})) | bits_of({.has_floats = is_float, .has_items = 1});
-    std::memcpy(reinterpret_cast<char*>(this) + sizeof pair, &bits, sizeof bits);
-    return true;
-  }
-  [[gnu::always_inline]] bool add_cell(Slot x) {
-    return vm::is_missing_number(x) || (!vm::loses_cents(x) && add_item(vm::held(x).type->kind, vm::held(x).value));
-  }
-  // REQUIRES: it is not spilled.
-  RunningSum widened() const {
-    if (count == 0) return {};
-    return {{},
-            has_floats ? RunningSum::Kind::floats : RunningSum::Kind::ints,
-            static_cast<std::uint32_t>(places_code),
-            static_cast<std::int64_t>(count),
-            has_floats ? 0 : static_cast<std::int64_t>(pair.high),
-            static_cast<std::uint64_t>(2 * flat_ints_max),
-            pair,
-            0,
-            0};
-  }
-};
 constexpr std::size_t flat_sum_words = sizeof(FlatSum) / sizeof(Slot);
 
 // These are the first fields of the record in share/m31/rows.m31.
@@ -173,6 +101,32 @@ vm::FastPath fast_path_of_add(std::span<const types::Type* const> types) {
   if (vm::is_boxed(types[2])) return fast_add_to_group<TypeKind::any>;
   if (types[2]->kind == TypeKind::float_) return fast_add_to_group<TypeKind::float_>;
   return types[2]->kind == TypeKind::int_ ? fast_add_to_group<TypeKind::int_> : nullptr;
+}
+
+// The sums of argument 0, as BlockTerms needs them.
+struct SumsForBlock {
+  vm::NativeCall& call;
+  FlatSum* flat = &sums_in(call, 0).flat(0);
+
+  const void* address_of(std::size_t group) const { return flat + group; }
+  [[gnu::always_inline]] bool add_item(std::size_t group, TypeKind kind, Slot x) const {
+    return flat[group].add_item(kind, x);
+  }
+  bool add(std::size_t group, const FlatSum& more) {
+    flat[group].has_items = 1;
+    if (flat[group].add(more)) return true;
+    const std::size_t index = own_spilled_sum(call, group);
+    const bool fits = RunningSum::try_merge(call.heap, vm::list_at(sums_in(call, 0).spilled, index), more.widened());
+    flat = &sums_in(call, 0).flat(0);
+    return fits;
+  }
+  data::DecimalPlaces places(std::size_t group) const { return sums_in(call, 0).at(group).places(); }
+};
+
+vm::NativeStatus add_block_to_groups(vm::NativeCall& call) {
+  const BlockTerms terms(call);
+  own_flat_sum(call, terms.group_count() - 1);
+  return terms.add_to(SumsForBlock{call}, call);
 }
 
 // args: the sums (var), a group.
@@ -297,6 +251,7 @@ constexpr vm::NativeEntry group_sum_entries[] = {{"sums.total", flat_total},
                                                  {"sums.entry", sum_of_entry},
                                                  {"sums.continue", continue_group, 0, 1},
                                                  {"sums.add", add_to_group, 0, 1, fast_path_of_add},
+                                                 {"sums.addBlock", add_block_to_groups, 0, 1},
                                                  {"sums.spill", spill_group, 0, 1},
                                                  {"sums.at", sum_of_group},
                                                  {"sums.hasItems", group_has_items},

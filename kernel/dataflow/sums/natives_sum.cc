@@ -97,7 +97,7 @@ template <TypeKind kind>
 std::int64_t fast_sum_add(vm::Stepper&, Slot& result, Slot sum, Slot value, Slot) noexcept {
   const vm::Held x = kind == TypeKind::any ? vm::held(value) : vm::Held{types::basic(kind), value};
   if (kind == TypeKind::any && vm::loses_cents(value)) return 0;
-  if (vm::object(sum)->shared() || !vm::as<RunningSum>(sum)->add_in_place(x)) return 0;
+  if (vm::object(sum)->shared() || !vm::as<RunningSum>(sum)->add_in_place(x.type->kind, x.value)) return 0;
   result = 1;
   return 1;
 }

@@ -97,22 +97,28 @@ bool RunningSum::can_merge(const RunningSum& part) const {
   if (part.kind == Kind::nothing) return true;
   if (kind == Kind::other || (kind != Kind::nothing && (kind == Kind::durations) != (part.kind == Kind::durations)))
     return false;
-  constexpr std::uint64_t largest = std::numeric_limits<std::int64_t>::max();
+  // A mapper adds the small Ints of a block before the others, so its sums on the way may be off by this margin.
+  constexpr std::uint64_t margin = std::uint64_t{1} << 56, largest = std::numeric_limits<std::int64_t>::max() - margin;
   return kind == Kind::floats || (part.reach <= largest && magnitude_of(whole) <= largest - part.reach);
+}
+
+void RunningSum::add_plain(vm::Heap& heap, Slot sum, const RunningSum& part) {
+  const vm::Root all(heap, sum);
+  RunningSum& self = *all.as<RunningSum>();
+  if (self.kind != Kind::floats) self.add_whole(part.whole);
+  self.count += part.count;
+  data::DecimalPlaces most = self.places();
+  most.add(part.places());
+  self.kind = std::max(self.kind, part.kind);
+  self.places_code = self.kind == Kind::floats ? most.code() : 0;
+  add_float(heap, all.get(), part.pair.high);
+  add_float(heap, all.get(), part.pair.low);
 }
 
 void RunningSum::merge(vm::Heap& heap, Slot sum, Slot part) {
   const vm::Root all(heap, sum), more(heap, part);
-  RunningSum& self = *all.as<RunningSum>();
   const RunningSum added = *more.as<RunningSum>();
-  if (self.kind != Kind::floats) self.add_whole(added.whole);
-  self.count += added.count;
-  data::DecimalPlaces most = self.places();
-  most.add(added.places());
-  self.kind = std::max(self.kind, added.kind);
-  self.places_code = self.kind == Kind::floats ? most.code() : 0;
-  add_float(heap, all.get(), added.pair.high);
-  add_float(heap, all.get(), added.pair.low);
+  add_plain(heap, sum, added);
   if (!is_wide_part(more.as<RunningSum>()->wide)) return;
   const Slot wide = owned_wide(heap, all.as<RunningSum>()->wide);
   all.as<RunningSum>()->wide = wide;

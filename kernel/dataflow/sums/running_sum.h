@@ -37,13 +37,13 @@ struct RunningSum : vm::Object {
   // After an overflow `whole` is as it was. REQUIRES: `sum` is not shared. May collect.
   static Added add(vm::Heap& heap, vm::Slot sum, vm::Held x);
   // Adds a number if that needs no memory and does not change the kind of the sum. Otherwise it changes nothing.
-  [[gnu::always_inline]] bool add_in_place(vm::Held x) {
-    const auto integer = static_cast<std::int64_t>(x.value);
+  [[gnu::always_inline]] bool add_in_place(types::TypeKind type, vm::Slot x) {
+    const auto integer = static_cast<std::int64_t>(x);
     std::int64_t total = 0;
-    if (x.type->kind == types::TypeKind::float_ && kind == Kind::floats) {
-      if (!pair.try_add(vm::float_of(x.value))) return false;
-      add_places(vm::float_of(x.value));
-    } else if (x.type->kind == types::TypeKind::int_ && kind == Kind::ints) {
+    if (type == types::TypeKind::float_ && kind == Kind::floats) {
+      if (!pair.try_add(vm::float_of(x))) return false;
+      add_places(vm::float_of(x));
+    } else if (type == types::TypeKind::int_ && kind == Kind::ints) {
       if (__builtin_add_overflow(whole, integer, &total) || !pair.try_add(static_cast<double>(integer))) return false;
       add_whole(integer);
     } else {
@@ -56,20 +56,28 @@ struct RunningSum : vm::Object {
   bool can_merge(const RunningSum& part) const;
   // REQUIRES: can_merge, and `sum` is not shared. May collect.
   static void merge(vm::Heap& heap, vm::Slot sum, vm::Slot part);
+  // This one is for a part without references. It returns false and changes nothing unless can_merge.
+  static bool try_merge(vm::Heap& heap, vm::Slot sum, const RunningSum& part) {
+    if (!vm::as<RunningSum>(sum)->can_merge(part)) return false;
+    add_plain(heap, sum, part);
+    return true;
+  }
 
   // A sum of cells is a decimal if all of them are. Declared Floats keep their binary sum.
   // REQUIRES: it is of Ints, Floats or Durations, or of nothing, which counts as the Int 0.
   vm::Held value(bool is_of_cells) const;
 
- private:
   data::DecimalPlaces places() const {
     return kind == Kind::floats ? data::DecimalPlaces(places_code) : data::DecimalPlaces::of_integers();
   }
+
+ private:
   [[gnu::always_inline]] void add_places(double x) {
     data::DecimalPlaces most = places();
     most.add(x);
     places_code = most.code();
   }
+  static void add_plain(vm::Heap& heap, vm::Slot sum, const RunningSum& part);
   static void add_float(vm::Heap& heap, vm::Slot sum, double x);
   bool add_whole(std::int64_t x);
 };
