@@ -19,7 +19,7 @@ set(shortened
     architecture/build_test cli/streams_test cli/workflow_test:8 docs/examples_test
     flows/cuts_test:150 flows/objects_test flows/partitions_test:30 flows/resumed_summaries_test flows/scratch_test flows/sorting_test
     flows/batch_lookups_test:9000 flows/little_memory_test flows/object_tables_test flows/whole_tables_test:3 tables/delta_test tables/folders_test
-    flows/spellings_test:3 flows/summaries_test:30 flows/typed_flows_test:3 flows/typed_operators_test:10 flows/typed_skipping_test:20
+    flows/spellings_test:3 flows/summaries_test:30 flows/typed_flows_test:3 flows/typed_operators_test:10 flows/typed_skipping_test:20 flows/vector_steps_test:8000
     fuzz/programs_test:300 jit/compiled_test:1500 jupyter/kernel_test kernel/data/compact_fuzz_test:100000 kernel/vm/heap_test:3
     lang/as_cells_test lang/generated_test:1000 lang/notebooks_test:40 lang/programs_test lang/programs_test_compiled python/values_test:60
     replica/block_simulation_test:8 replica/restores_test:12 replica/shard_simulation_test:15 replica/shard_twins_test:3 replica/simulation_test:30 sim/simulator_test:400

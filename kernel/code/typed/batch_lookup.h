@@ -17,7 +17,8 @@ struct BatchLookup {
   const core::Expr* is_table_unchanged = nullptr;  // Otherwise, the results of the batch are out of date.
   ExprBuilder::Kids columns;                       // These are the lists of the words of the key's parts.
 
-  // Returns the result for the row at hand. A batch is only looked up if most rows of the block seem to get here.
+  // Returns the result for the row at hand. Batches are looked up from the first block on in which most rows seem to
+  // get here.
   const core::Expr* result(LoopBuilder& build) const;
 };
 

@@ -33,6 +33,12 @@ constexpr WordOperator word_operators[] = {{"==", Prim::int_eq, Prim::float_eq},
                                            {"//", Prim::int_floordiv, Prim::float_floordiv},
                                            {"%", Prim::int_mod, Prim::float_mod}};
 
+struct TextTest {
+  std::string_view of_string, of_word;
+};
+constexpr TextTest text_tests[] = {
+    {"contains.string", "word.isIn"}, {"startsWith.string", "word.isPrefix"}, {"endsWith.string", "word.isSuffix"}};
+
 const Expr* apply_to_words(LoopBuilder& build, std::string_view name, const types::Type* result, const Expr* a,
                            const Expr* b) {
   const WordOperator& found = *std::ranges::find(word_operators, name, &WordOperator::name);
@@ -261,6 +267,26 @@ std::optional<LoopValue> replace_fits(const LoopOperation& operation) {
 
 const Expr* equal_cells(LoopBuilder& build, const LoopValue& a, const LoopValue& b, const Expr* ordinary) {
   return compared(build, "==", a, b, ordinary);
+}
+
+bool is_test_of_text(const Expr& expr) {
+  return expr.op == Op::native && std::ranges::contains(text_tests, expr.text, &TextTest::of_string) &&
+         expr.kids[0]->op == Op::cast;
+}
+
+LoopValue replace_test_of_text(const LoopOperation& operation) {
+  LoopBuilder& build = operation.build;
+  const LoopValue &any = operation.operands[0], &part = operation.operands[1];
+  const Expr* const ordinary = build.like(
+      operation.original, {build.like(*operation.original.kids[0], {build.code_of(any)}), build.code_of(part)});
+  if (!any.has_word() || !is_text(any.kind)) return LoopValue::of(ordinary);
+  const Word word = build.word_of(any, CellKind::text);
+  const Expr* const found =
+      build.native(std::ranges::find(text_tests, operation.original.text, &TextTest::of_string)->of_word,
+                   LoopBuilder::int_type(), {build.code_of(part), build.use(word)});
+  return LoopValue::of(build.if_else(build.are_usual({word}),
+                                     apply_to_words(build, "!=", LoopBuilder::bool_type(), found, build.integer(0)),
+                                     ordinary));
 }
 
 Replacement cell_replacement(const Expr& expr) {

@@ -13,30 +13,6 @@ using core::Op;
 using core::Prim;
 using types::TypeKind;
 
-namespace {
-
-// Adds the statements that may have an effect.
-void add_effects(const Expr& expr, ExprBuilder::Kids& statements) {
-  if (expr.op == Op::block)
-    for (const Expr* kid : expr.kids) add_effects(*kid, statements);
-  else if (expr.op != Op::none)
-    statements.push_back(&expr);
-}
-
-// Returns the local to which the code adds one, if it does nothing else.
-std::optional<std::uint32_t> counter_of(const Expr& for_row) {
-  ExprBuilder::Kids statements;
-  add_effects(for_row, statements);
-  if (statements.size() != 1 || statements[0]->op != Op::set_local) return std::nullopt;
-  const Expr& sum = *statements[0]->kids[0];
-  const bool counts = sum.op == Op::prim && static_cast<Prim>(sum.index) == Prim::int_add &&
-                      sum.kids[0]->op == Op::local && sum.kids[0]->index == statements[0]->index &&
-                      sum.kids[1]->op == Op::integer && sum.kids[1]->integer == 1;
-  return counts ? std::optional(statements[0]->index) : std::nullopt;
-}
-
-}  // namespace
-
 LoopBuilder::Piece LoopBuilder::apart(const std::function<LoopValue()>& generate) {
   Kids outer = std::exchange(statements_, {});
   LoopValue value = generate();
@@ -51,43 +27,65 @@ const Expr* LoopBuilder::code_of(Piece piece) const {
 void LoopBuilder::add_row_loop(const std::function<void()>& body) {
   if (std::exchange(has_row_loop_, true)) throw NoTypedLoop();
   block_ = add_local(int_type());
-  row_ = add_local(int_type());
+  loop_.row = add_local(int_type());
   is_in_row_loop_ = true;
-  const Expr* const for_row = code_of(apart([&] {
+  loop_.body = code_of(apart([&] {
     body();
     return LoopValue::of(none());
   }));
   is_in_row_loop_ = false;
   const std::uint32_t is_first_block = local_of_loop(boolean(true));
   for (const Expr* statement : before_loop_) add(statement);
-  Kids for_block = before_block_;
+  Kids for_block;
   for (const auto& [column, list] : columns_) {
     const auto [field, kind] = column;
-    add(set(list, make(Op::make_list, read(list)->type)));
     for_block.push_back(native("block.words", none_type(),
                                {read(list), read(block_), integer(field), integer(std::to_underlying(kind)),
                                 integer(layout_.columns[field].int_format)}));
   }
+  for_block.append_range(before_block_);
   for_block.push_back(if_else(read(is_first_block),
                               block({set(is_first_block, boolean(false)), native("block.hurry", none_type(), {})}),
                               none()));
-  const Expr* const count = native("block.count", int_type(), {read(block_)});
-  const Expr* const rows = make(Op::make_range, types::basic(TypeKind::range), {integer(0), count});
-  const std::optional<std::uint32_t> counter = counter_of(*for_row);
-  for_block.push_back(counter ? set(*counter, prim(Prim::int_add, int_type(), {read(*counter), count}))
-                              : make(Op::for_range, none_type(), {rows, for_row}, row_));
+  const std::optional<VectorCode> vectors = layout_.columns.empty() ? std::nullopt : vectorize(loop_, *this, arena_);
+  for_block.push_back(vectors ? vectors_and_loop(*vectors) : loop_up_to(row_count(), loop_.row, loop_.body));
   if (after_block_) for_block.push_back(after_block_);
   const Expr* const has_block = block(
       {set(block_, native("block.next", int_type(), {})), prim(Prim::int_ne, bool_type(), {read(block_), integer(0)})});
   add(make(Op::while_, none_type(), {has_block, block(for_block)}));
 }
 
-std::uint32_t LoopBuilder::local_of_loop(const Expr* start) {
-  return before_loop_.emplace_back(set(add_local(start->type), start))->index;
+const Expr* LoopBuilder::loop_up_to(const Expr* end, std::uint32_t index, const Expr* body) const {
+  const Expr* const range = make(Op::make_range, types::basic(TypeKind::range), {integer(0), end});
+  return make(Op::for_range, none_type(), {range, body}, index);
 }
 
-std::uint32_t LoopBuilder::local_of_block(const Expr* start) {
-  return before_block_.emplace_back(set(add_local(start->type), start))->index;
+const Expr* LoopBuilder::vectors_and_loop(const VectorCode& vectors) {
+  const std::uint32_t left = add_local(types::list_of(int_type())), place = add_local(int_type());
+  add(set(left, make(Op::make_list, read(left)->type)));
+  Kids for_block, for_run, after, for_row{set(loop_.row, make(Op::list_get, int_type(), {read(left), read(place)}))};
+  for (const std::uint32_t counter : vectors.row_counters) {
+    const std::uint32_t start = add_local(int_type());
+    for_block.push_back(set(start, read(counter)));
+    for_run.push_back(set(counter, read(start)));
+    for_row.push_back(set(counter, prim(Prim::wrap_add, int_type(), {read(start), row_at_hand()})));
+    after.push_back(set(counter, prim(Prim::int_add, int_type(), {read(start), row_count()})));
+  }
+  for_row.push_back(loop_.body);
+  Kids arguments{integer(std::bit_cast<std::int64_t>(vectors.plan)), row_count()};
+  arguments.append_range(vectors.arguments);
+  for_run.push_back(set(vectors.run, native("block.runVectors", int_type(), arguments)));
+  for_run.append_range(vectors.commits);
+  for_run.push_back(
+      loop_up_to(native("block.leftRows", int_type(), {read(left), read(vectors.run)}), place, block(for_row)));
+  for_run.push_back(native("block.hasMoreRows", bool_type(), {read(vectors.run)}));
+  for_block.push_back(make(Op::while_, none_type(), {block(for_run), none()}));
+  for_block.append_range(after);
+  return block(for_block);
+}
+
+std::uint32_t LoopBuilder::local_of_loop(const Expr* start) {
+  return *loop_.caches.insert(before_loop_.emplace_back(set(add_local(start->type), start))->index).first;
 }
 
 void LoopBuilder::after_block(const Expr* statement) {
@@ -96,7 +94,7 @@ void LoopBuilder::after_block(const Expr* statement) {
 
 const Expr* LoopBuilder::at_row(std::string_view name, const types::Type* type, Kids more) const {
   if (!is_in_row_loop_) throw NoTypedLoop();
-  more.insert(more.begin(), {read(block_), read(row_)});
+  more.insert(more.begin(), {read(block_), read(loop_.row)});
   return native(name, type, more);
 }
 
@@ -135,8 +133,7 @@ LoopValue LoopBuilder::fixed(LoopValue value) {
 }
 
 LoopValue LoopBuilder::once(const Expr* expr) {
-  const std::uint32_t is_due = add_local(bool_type()), value = add_local(expr->type);
-  before_loop_.insert(before_loop_.end(), {set(is_due, boolean(true)), set(value, make(Op::none, expr->type))});
+  const std::uint32_t is_due = local_of_loop(boolean(true)), value = local_of_loop(make(Op::none, expr->type));
   add_if(read(is_due), block({set(value, expr), set(is_due, boolean(false))}));
   return {.type = expr->type, .expr = read(value), .is_invariant = true};
 }
@@ -231,13 +228,15 @@ LoopBuilder::Word LoopBuilder::as_number(const Word& whole) {
 
 const Expr* LoopBuilder::words_of(const LoopValue& cell, CellKind kind) {
   const auto [column, is_new] = columns_.try_emplace({cell.index, kind});
-  if (is_new) column->second = add_local(types::list_of(is_float_word(kind) ? float_type() : int_type()));
+  if (is_new)
+    column->second =
+        local_of_loop(make(Op::make_list, types::list_of(is_float_word(kind) ? float_type() : int_type())));
   return read(column->second);
 }
 
 LoopBuilder::Word LoopBuilder::word_of(const LoopValue& any, CellKind kind) {
   const types::Type* const type = is_float_word(kind) ? float_type() : int_type();
-  if (any.form == LoopValue::Form::cell) return kept(make(Op::list_get, type, {words_of(any, kind), read(row_)}));
+  if (any.form == LoopValue::Form::cell) return kept(make(Op::list_get, type, {words_of(any, kind), read(loop_.row)}));
   if (const CellKind own = kind_of(any); own == CellKind::integer || own == CellKind::real) {
     const Expr& atom = *any.unboxed().expr;
     const bool is_known =

@@ -10,13 +10,14 @@
 
 #include "kernel/code/expr_builder.h"
 #include "kernel/code/typed/loop_value.h"
+#include "kernel/code/typed/vectorizer.h"
 
 namespace m31::code {
 
 class LoopBuilder : public ExprBuilder {
  public:
   LoopBuilder(Arena& arena, core::FnInstance& function, const RowLayout& layout)
-      : ExprBuilder(arena, function, {.span = function.span}), layout_(layout) {}
+      : ExprBuilder(arena, function, {.span = function.span}), arena_(arena), layout_(layout) {}
 
   static const types::Type* int_type() { return types::basic(types::TypeKind::int_); }
   static const types::Type* float_type() { return types::basic(types::TypeKind::float_); }
@@ -38,13 +39,15 @@ class LoopBuilder : public ExprBuilder {
   const Expr* code_of(Piece piece) const;
   // Adds the loop over the reader's rows, with the statements that `body` adds.
   void add_row_loop(const std::function<void()>& body);
-  // Returns a new local that is set before the loop.
+  // Returns a new local that is set before the loop. A VectorPlan reads the value that it has at the start of a block.
   std::uint32_t local_of_loop(const Expr* start);
-  std::uint32_t local_of_block(const Expr* start);  // This one is set before the rows of each block.
+  const Expr* cache_test(const Expr* test) { return *loop_.cache_tests.insert(test).first; }  // That is read so too.
+  void before_block(const Expr* statement) { before_block_.push_back(statement); }  // The words have been read by then.
   // The statement runs after the rows of each block. There can only be one, since it takes all rows in their order.
   void after_block(const Expr* statement);
   const Expr* block_at_hand() const { return read(block_); }
-  const Expr* row_at_hand() const { return read(row_); }
+  const Expr* row_at_hand() const { return read(loop_.row); }
+  const Expr* row_count() const { return native("block.count", int_type(), {read(block_)}); }
   bool has_row_loop() const { return has_row_loop_; }
   bool is_in_row_loop() const { return is_in_row_loop_; }
   // Calls a native function with the block, the number of the row in it, and these arguments.
@@ -79,12 +82,16 @@ class LoopBuilder : public ExprBuilder {
  private:
   Word kept(const Expr* word) { return {fixed(LoopValue::of(word)).expr}; }
   Word as_number(const Word& whole);
+  const Expr* loop_up_to(const Expr* end, std::uint32_t index, const Expr* body) const;
+  const Expr* vectors_and_loop(const VectorCode& vectors);
 
+  Arena& arena_;
   const RowLayout& layout_;
   Kids statements_, before_loop_, before_block_;
   const Expr* after_block_ = nullptr;
   bool has_row_loop_ = false, is_in_row_loop_ = false;
-  std::uint32_t block_ = 0, row_ = 0;                                    // These are locals.
+  RowLoop loop_;
+  std::uint32_t block_ = 0;                                              // This is a local.
   std::map<std::pair<std::uint32_t, CellKind>, std::uint32_t> columns_;  // Each has a local for the list of its words.
 };
 

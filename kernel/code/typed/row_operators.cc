@@ -268,8 +268,19 @@ std::optional<LoopValue> replace_leader(const LoopOperation& operation) {
   const Expr* const is_behind =
       build.native(is_date ? "groups.isDateBehind" : "groups.isNumberBehind", LoopBuilder::bool_type(),
                    {build.code_of(operation.operands[0]), build.code_of(operation.operands[1]), build.use(word)});
+  const auto offer = [&] {
+    std::vector<LoopValue> operands(operation.operands.begin(), operation.operands.end());
+    const LoopValue &mark = operands[2], &item = operands[3];
+    if (mark.form == LoopValue::Form::cell && item.form == mark.form && item.index == mark.index) {
+      CodedFields inputs;
+      const bool has_codes = is_date && build.add_inputs(mark, inputs);  // Making a date takes long.
+      operands[2] = operands[3] = has_codes ? build.once_for_each(inputs, build.code_of(mark))
+                                            : build.fixed(LoopValue::of(build.code_of(mark)));
+    }
+    return LoopValue::of(build.ordinary(operation.original, operands));
+  };
   // An odd word is behind no bar.
-  return LoopValue::of(build.if_else(is_behind, build.boolean(true), operation.ordinary()));
+  return LoopValue::of(build.if_else(is_behind, build.boolean(true), build.code_of(build.apart(offer))));
 }
 
 // A sum does not care how a number was spelt. `position` is that of the summand among the arguments.
@@ -296,6 +307,7 @@ constexpr std::pair<std::string_view, Replacement> replaced_natives[] = {{"any.f
                                                                          {"rows.isLike", replace_likeness},
                                                                          {"save.row", replace_saving},
                                                                          {"sum.add", replace_addition<1, false>},
+                                                                         {"sum.addAt", replace_addition<2, false>},
                                                                          {"sum.addCell", replace_addition<1, true>},
                                                                          {"sums.add", replace_addition<2, false>}};
 

@@ -282,6 +282,10 @@ class Specializer {
     if (expr.text == "flow.collectsItem") return LoopValue::of(build_.at_row("block.collects", expr.type));
     if (expr.text.starts_with("carry.") || (gives_item(expr) && !frame.taker)) throw NoTypedLoop();
     if (gives_item(expr)) return (*frame.taker)(visit(*expr.kids[0], frame)), nothing();
+    if (is_test_of_text(expr) && build_.is_in_row_loop()) {
+      const LoopValue any = build_.fixed(visit(*expr.kids[0]->kids[0], frame));
+      return replace_test_of_text({build_, expr, std::vector{any, build_.fixed(visit(*expr.kids[1], frame))}});
+    }
     // A join only tells the reader its columns. Other stages would ask it about the row at hand.
     if (expr.text == "rows.source" && frame.function.name == "_probedRows") return with_type(reader_, expr.type);
     if (expr.text != "flow.segment") return operation(expr, frame);

@@ -56,6 +56,8 @@ std::int64_t texts_differ(std::string_view a, std::string_view b) {
   return a.size() != b.size() || order_of_texts(a, b) != 0;
 }
 std::int64_t text_is_in(std::string_view part, std::string_view whole) { return whole.contains(part); }
+std::int64_t is_prefix(std::string_view part, std::string_view whole) { return whole.starts_with(part); }
+std::int64_t is_suffix(std::string_view part, std::string_view whole) { return whole.ends_with(part); }
 
 using TextOperation = std::int64_t (*)(std::string_view, std::string_view);
 
@@ -115,7 +117,8 @@ constexpr vm::NativeEntry making_entry(std::string_view name) {
 constexpr vm::NativeEntry cell_word_entries[] = {
     vm::quick_entry<word_of_any>("word.of"),        vm::quick_entry<word_of_day_in>("word.speltDay"),
     entry_on_texts<order_of_texts>("word.order"),   entry_on_texts<texts_differ>("word.differs"),
-    entry_on_texts<text_is_in>("word.isIn"),        making_entry<string_of_word, true>("word.string"),
+    entry_on_texts<text_is_in>("word.isIn"),        entry_on_texts<is_prefix>("word.isPrefix"),
+    entry_on_texts<is_suffix>("word.isSuffix"),     making_entry<string_of_word, true>("word.string"),
     making_entry<date_of_word, false>("word.date"), vm::quick_entry<order_of_cells>("word.orderCells")};
 
 }  // namespace
