@@ -22,7 +22,7 @@ constexpr Aggregate on_leaders(Aggregate own) {
   own.add = "if not _lead({s}, at, {x}, {item}): _leadOddly({s}, at, {x}, {item})";
   own.can_merge = "_commonKind({s}.kind, more.{s}.kind) >= 0";
   own.merge = "_mergeLeaders({s}, more.{s}, places)";
-  own.moved = "{{states.{s}.marks, states.{s}.items, states.{s}.others}}";
+  own.moved = "_movedLeaders(states.{s})";
   own.absorb = "_absorbLeaders({s}, more.{s}, places)";
   own.read = "_leadersOf(at, {s})";
   own.is_applied_again = true;
@@ -44,15 +44,15 @@ constexpr Aggregate on_distinct(Aggregate own) {
 // clang-format off
 constexpr Aggregate aggregates[] = {
     {.names = "count len", .name_by = "count", .label = "count", .start = "_noCounts()",
-     .add = "if at < len({s}): {s}[at] += 1 else: _countFirst({s}, at)",
+     .add = "_countRow({s}, at)",
      .merge = "_mergeGroupCounts({s}, more.{s}, places)", .read = "{s}.get(at, 0)", .stage = GroupStage::filter},
     {.names = "isEmpty", .label = "count", .start = "_noCounts()",
-     .add = "if at < len({s}): {s}[at] += 1 else: _countFirst({s}, at)",
+     .add = "_countRow({s}, at)",
      .merge = "_mergeGroupCounts({s}, more.{s}, places)", .read = "{s}.get(at, 0) == 0"},
     on_sums({.names = "sum", .name_by = "sumBy", .label = "sum", .read = "_groupSum(at, {s})"}),
     on_sums({.names = "mean", .name_by = "meanBy", .label = "mean", .read = "_groupMean(at, {s})"}),
-    on_leaders({.names = "min", .name_by = "minBy", .label = "min", .start = "_noLeaders({like}, {likeItem}, 1, 0)"}),
-    on_leaders({.names = "max", .name_by = "maxBy", .label = "max", .start = "_noLeaders({like}, {likeItem}, 1, 1)"}),
+    on_leaders({.names = "min", .name_by = "minBy", .label = "min", .start = "_noLeaders({like}, {likeItem}, 1, 0, {isItem})"}),
+    on_leaders({.names = "max", .name_by = "maxBy", .label = "max", .start = "_noLeaders({like}, {likeItem}, 1, 1, {isItem})"}),
     on_leaders({.names = "top", .name_by = "topBy", .label = "top", .start = "_noLeaders({like}, {likeItem}, {f}, 2)",
                 .stage = GroupStage::map_backwards, .takes_count = true, .returns_list = true}),
     {.names = "first", .label = "first", .start = "_noLists({like})", .add = "_keepFirst({s}, at, {x})",
@@ -80,7 +80,7 @@ constexpr Aggregate aggregates[] = {
                     "_ = _checkedSum(at, {s}, \"meanBy\")",
              .read = "_meanOfCells(_checkedSum(at, {s}, \"meanBy\"), True)"}),
     {.names = "_keyedSum", .label = "sum", .start = "[_firstSum(x) for x in {like}]",
-     .add = "if at == len({s}): {s}.append(_firstSum({x})) else: _addTo({s}[at], {x})",
+     .add = "if not _addInPlace({s}, at, {x}): _addAt({s}, at, {x})",
      .can_merge = "_mergeSumsAt({s}, more.{s}, places)",
      .absorb = "_absorbTotals({s}, more.{s}, places, partition, block[0])", .read = "_finalSum({s}[at])"},
 };

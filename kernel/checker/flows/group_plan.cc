@@ -29,7 +29,7 @@ constexpr std::string_view end_pattern = R"(fn {name}[T](xs: Stream[T], key{para
   for x0 in xs:
     at = _numberOf(keys, key(x0))
 {adds}    {p}rowCount += 1
-    {p}if rowCount >= due:
+    {p}if _isReviewDue(rowCount, due):
       {p}due = {review}
       {p}if watch.isFull: {move}
   for part in _parts(_partOfGroups(watch, {table}, form, (rowCount, valueCount))):
@@ -94,7 +94,7 @@ std::string GroupPlan::expand(std::string_view pattern, std::size_t step) const 
   return fmt::format(fmt::runtime(pattern), fmt::arg("n", step), fmt::arg("s", field_of(step)),
                      fmt::arg("f", named("f", step)), fmt::arg("x", named("x", input)),
                      fmt::arg("item", named("x", item)), fmt::arg("like", named("like", input)),
-                     fmt::arg("likeItem", named("like", item)));
+                     fmt::arg("likeItem", named("like", item)), fmt::arg("isItem", item == input ? "True" : "False"));
 }
 
 // A stage keeps the input on which it has failed, so that reading the group can raise the same error again.
@@ -158,7 +158,7 @@ std::string GroupPlan::end_named(std::string_view name, std::string_view absorbe
   const bool stays = absorber.empty();
   return fmt::format(
       end_pattern, fmt::arg("name", name), fmt::arg("p", stays ? "# " : ""),
-      fmt::arg("k", groups_worth_making() > 0 ? "# " : ""),
+      fmt::arg("k", grows_with_rows() ? "# " : ""),
       fmt::arg("watch", stays ? "None" : fmt::format("_watch(\"{}\", mayPartition)", written)),
       fmt::arg("form", stays ? "None" : form), fmt::arg("value", value), fmt::arg("parameters", parameters),
       fmt::arg("starts", starts), fmt::arg("adds", statements_below(0, "    ")), fmt::arg("table", table),
@@ -181,17 +181,16 @@ std::string GroupPlan::reader_named(std::string_view name, const Aggregate& aggr
                      fmt::format(fmt::runtime(aggregate.read), fmt::arg("s", "s")));
 }
 
-// Lists of values grow with the rows. Leaders only become slow once most rows are among the first of their group.
-std::int64_t GroupPlan::groups_worth_making() const {
-  constexpr std::int64_t for_values = 16, for_leaders = 2048;
-  std::int64_t least = 0;
-  for (const Step& step : steps_) {
-    if (!step.aggregate) continue;
-    if (step.aggregate->start == aggregate_named("distinct").start || step.aggregate->has_name("_values"))
-      return for_values;
-    if (step.aggregate->is_applied_again) least = for_leaders;
-  }
-  return least;
+bool GroupPlan::grows_with_rows() const {
+  return std::ranges::any_of(steps_, [](const Step& step) {
+    return step.aggregate &&
+           (step.aggregate->start == aggregate_named("distinct").start || step.aggregate->has_name("_values"));
+  });
+}
+
+std::optional<std::string_view> GroupPlan::only_leader() const {
+  if (steps_.size() != 3 || !steps_[2].keeps_source || steps_[1].stage == GroupStage::filter) return std::nullopt;
+  return steps_[2].aggregate->label;
 }
 
 std::string GroupPlan::description() const {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -38,8 +39,9 @@ class GroupPlan {
   // Returns the source of a function that takes a group and the state, and returns the result.
   static std::string reader_named(std::string_view name, const Aggregate& aggregate);
   static std::string field_of(std::size_t step) { return "s" + std::to_string(step); }
-  // With so many groups, it is quicker to make the rows of each group of a packed list. It is 0 if that never is.
-  std::int64_t groups_worth_making() const;
+  // Returns "min", "max" or "top" if all it does is to pick rows by one function. The arguments are that, and a count.
+  std::optional<std::string_view> only_leader() const;
+  bool grows_with_rows() const;     // It keeps all values, or the distinct ones.
   std::string description() const;  // This is for `explain`.
 
  private:
