@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "kernel/checker/flows/column_steps.h"
 #include "kernel/checker/flows/flow_operators.h"
 #include "kernel/checker/flows/flow_rewrites.h"
 #include "kernel/checker/flows/group_uses.h"
@@ -53,34 +54,6 @@ Expr* pure_call(Inference& in, std::string_view name, const std::vector<Expr*>& 
   return call();
 }
 
-// Returns the `steps` of `_columnsFlow` for a function such as `t => {...t, total: cumulative(t.n)}`, or else null.
-Expr* running_columns(Inference& in, const Expr& function) {
-  using syntax::Kind;
-  constexpr std::string_view running[] = {"cumulative", "fill", "deltas", "lag"};
-  const Template* const written =
-      is_template(in.vars.resolve(function.type)) ? template_of(in.vars.resolve(function.type)) : nullptr;
-  if (!written || written->kind != Template::Kind::lambda || !written->captures.empty() ||
-      written->context.module != in.context.module || written->context.local_fns || (*written->node)[0][1])
-    return nullptr;
-  const syntax::Node* record = written->node->kids[1];
-  while ((record->is(Kind::block) || record->is(Kind::expr_stmt)) && record->size() == 1) record = record->kids[0];
-  if (!record->is(Kind::record) || record->kids.empty()) return nullptr;
-  const auto text = [&](std::string_view name) { return in.string_const(name, function.span); };
-  std::vector<Expr*> steps;
-  for (const syntax::Node* part : record->kids) {
-    const bool is_spread = part->is(Kind::spread);
-    const CallStep call = CallStep::of((*part)[0]).value_or(CallStep{.input = part->kids[0]});
-    if (call.node && (is_spread || !call.arguments.empty() || std::ranges::count(running, call.name) == 0 ||
-                      !means_library_function(in, call.name)))
-      return nullptr;
-    const syntax::Node& table = is_spread ? *call.input : call.input->is(Kind::member) ? (*call.input)[0] : *part;
-    if (!table.is(Kind::name) || table.text != (*written->node)[0].text) return nullptr;
-    steps.push_back(in.make(Op::make_tuple, tuple_of(std::vector(3, basic(TypeKind::string))), function.span,
-                            {text(is_spread ? "" : part->text), text(call.name), text(call.input->text)}));
-  }
-  return in.make_with(Op::make_list, list_of(steps[0]->type), function.span, steps);
-}
-
 Expr* flow_of(Inference& in, const Expr& list, ListReader reader);
 
 // `list` is a call such as a sort, which reads all of its input before it returns an item.
@@ -94,8 +67,12 @@ Expr* gathered_flow(Inference& in, const Expr& list, std::string_view form, List
   if (input != TypeKind::stream)
     kids[0] = sorts && input == TypeKind::map ? stream_of_groups(in, *kids[0]) : flow_of(in, *kids[0], {});
   if (!kids[0]) return nullptr;
-  if (name == "columns" && !kids.emplace_back(running_columns(in, *kids[1])))
-    return declined(in, list, "its function does more than apply `cumulative`, `fill`, `deltas` or `lag` to columns");
+  if (name == "columns") {
+    const std::optional<ColumnSteps> steps = ColumnSteps::of(in, *kids[1]);
+    if (!steps || !steps->are_running())
+      return declined(in, list, "its function does more than apply `cumulative`, `fill`, `deltas` or `lag` to columns");
+    kids.push_back(steps->steps_as_list(in, list.span));
+  }
   if (sorts && kids.size() == (name == "sort" ? 1 : 2)) kids.push_back(in.bool_const(false, list.span));
   Expr* const flow = pure_call(in, form, kids, list, true);
   using enum core::Operator::Kind;
