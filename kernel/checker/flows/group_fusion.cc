@@ -87,8 +87,14 @@ Expr* infer_as_written(Inference& in, const Node& node) {
 // Each of its functions checks its part of the fused program again.
 struct Fusion {
   Expr* input() const {
-    return packed ? in.call_word("_scan", {packed}, packed->span)
-                  : as_read_once(in, in.infer(*grouping.grouper.input), false);
+    if (!packed) return as_read_once(in, in.infer(*grouping.grouper.input), false);
+    if (plan.has_one_group() || !plan.only_leader()) return in.call_word("_scan", {packed}, packed->span);
+    std::vector<Expr*> values{packed, in.infer(*grouping.grouper.arguments[0]),
+                              in.bool_const(plan.only_leader() != "min", packed->span)};
+    function.inside(in, [&] {
+      for (const Node* argument : plan.arguments()) values.push_back(in.infer(*argument));
+    });
+    return in.call_word("_scan", {in.call_word("_likelyLeaders", values, packed->span)}, packed->span);
   }
 
   // Returns the call that takes the place of `groupBy`.
@@ -144,9 +150,7 @@ struct Fusion {
 
   Expr* by_number_of_groups(const Type* group) const {
     const syntax::Span span = grouping.consumer.node->span;
-    Expr* const are_many = in.call_word(
-        "_hasManyGroups",
-        {table(), in.infer(*grouping.grouper.arguments[0]), in.int_const(plan.groups_worth_making(), span)}, span);
+    Expr* const are_many = in.call_word("_hasManyGroups", {table(), in.infer(*grouping.grouper.arguments[0])}, span);
     Expr *const made = groupwise(), *const fused = whole(group);
     return in.vars.zonk(made->type) == in.vars.zonk(fused->type) ? in.if_expr(are_many, made, fused, fused->type, span)
                                                                  : in.error(span, "the two forms differ");
@@ -163,8 +167,7 @@ struct Fusion {
         add_packed_form(in, *written, depth, [&](Expr* list) { return packed = list, form(); });
     };
     if (!plan.has_one_group() && !rewritten) offer([&] { return groupwise(); });
-    if (!plan.has_one_group() && rewritten && plan.groups_worth_making() > 0)
-      offer([&] { return by_number_of_groups(group); });
+    if (!plan.has_one_group() && rewritten && plan.grows_with_rows()) offer([&] { return by_number_of_groups(group); });
     if (rewritten) offer([&] { return whole(group); });
     // The form of `groupBy` alone would hide the list from this one.
     const Expr* inner = written;

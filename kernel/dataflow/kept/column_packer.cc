@@ -65,6 +65,12 @@ void add_to_store(CellStore& store, const FlatCell& cell) {
   store.words.push_back(word);
 }
 
+vm::Slot* extend_store(CellStore& store, CellForm form, std::size_t count) {
+  const std::uint16_t number = number_of_form(store, form);
+  if (store.forms.size() > 1) std::fill_n(store.form_numbers.extend(count), count, number);
+  return store.words.extend(count);
+}
+
 inline std::size_t ColumnPacker::Key::hash() const {
   const auto product =
       static_cast<unsigned __int128>(low ^ 0xa076'1d64'78bd'642f) * ((high + form) ^ 0xe703'7ed1'a0b4'28db);
@@ -157,6 +163,18 @@ void ColumnPacker::add_batch(std::span<const FlatCell> cells) {
   if (has_codes_ && coded < cells.size()) drop_codes();
   add_all_to_store(store_, cells.subspan(coded));
   count_ += cells.size();
+}
+
+void ColumnPacker::add_words(CellForm form, std::span<const vm::Slot> words) {
+  if (waiting_nones_ > 0) store_nones();
+  if (shared_.values) copy_shared();
+  const std::size_t before = count_;
+  const auto cell_at = [&](std::size_t i) { return FlatCell{form, words[i]}; };
+  if (has_codes_) all_batches(words.size(), cell_at, [this](auto cells) { return add_batch(cells), has_codes_; });
+  words = words.subspan(count_ - before);
+  if (words.empty()) return;
+  std::ranges::copy(words, extend_store(store_, form, words.size()));
+  count_ += words.size();
 }
 
 // The owner of a flow makes its first rows one by one, and only its mappers know where their cells come from.

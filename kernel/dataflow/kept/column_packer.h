@@ -7,6 +7,8 @@
 namespace m31::dataflow {
 
 void add_to_store(vm::CellStore& store, const vm::FlatCell& cell);
+// Adds so many cells without strings, and returns the place for their words.
+vm::Slot* extend_store(vm::CellStore& store, vm::CellForm form, std::size_t count);
 
 class ColumnPacker {
  public:
@@ -24,7 +26,8 @@ class ColumnPacker {
   // Cells are much cheaper in batches of up to this size, since their lookups wait for memory at the same time.
   static constexpr std::size_t batch_cells = 128;
   void add_batch(std::span<const vm::FlatCell> cells);
-  void append(const vm::TableColumn& column, std::size_t count);  // It adds so many rows from the column's start.
+  void add_words(vm::CellForm form, std::span<const vm::Slot> words);  // REQUIRES: such cells have no strings.
+  void append(const vm::TableColumn& column, std::size_t count);       // It adds so many rows from the column's start.
   void append_copy(const vm::TableColumn& column, std::size_t count);
   vm::TableColumn finish() &&;
 

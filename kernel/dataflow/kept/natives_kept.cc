@@ -3,11 +3,12 @@
 #include <numeric>
 #include <set>
 
-#include "kernel/dataflow/kept/local_table.h"
+#include "kernel/dataflow/kept/packed_arguments.h"
 #include "kernel/dataflow/kept/persisted_table.h"
 #include "kernel/dataflow/kept/table_packer.h"
 #include "kernel/dataflow/kept/table_sum.h"
 #include "kernel/dataflow/kept/typed_column.h"
+#include "kernel/dataflow/keyed/word_lists.h"
 #include "kernel/formats/segments/table_scan.h"
 #include "kernel/vm/direct_cast.h"
 #include "kernel/vm/map_ops.h"
@@ -24,32 +25,10 @@ using vm::ColumnTable;
 const ColumnTable* named_table_in(Slot list) {
   return vm::is_packed(list) && vm::first_rows_of(list).has_names() ? &vm::first_rows_of(list) : nullptr;
 }
-bool may_pack(const NativeCall& call) { return call.fibril.host && call.fibril.host->may_pack(call.fibril); }
-NativeStatus declined(NativeCall& call) { return done(call, vm::make_list(call.heap, true, 0)); }
-NativeStatus refuse_rows(NativeCall& call) {
-  return call.raise(ErrorKind::type_error, "these rows cannot be read as columns");
-}
-
-NativeStatus derived_from_first(NativeCall& call, ColumnTable table) {
-  if (!may_pack(call)) return done(call, table.make_list(call.heap));
-  return done(call, vm::list_of_table(call.heap, std::move(table), {call.args}));
-}
-
 // Its rows are records of Anys in boxes, as all functions on columns return them.
 ColumnTable table_of_cells(std::span<const std::string_view> names, std::vector<vm::TableColumn> columns,
                            std::size_t rows) {
   return {record_of_cells(names), true, rows, std::move(columns)};
-}
-
-// A row of -1 stays None.
-vm::RowNumbers row_numbers_in(Slot list, std::size_t limit) {
-  vm::RowNumbers rows(vm::list_count(list));
-  vm::note_work(rows.size() * sizeof(Slot));
-  for (std::size_t i = 0; i < rows.size(); ++i) {
-    ENSURE(vm::list_at(list, i) + 1 <= limit, vm::list_at(list, i), limit);
-    rows[i] = static_cast<std::uint32_t>(vm::list_at(list, i));
-  }
-  return rows;
 }
 
 NativeStatus scan_table(NativeCall& call) {
@@ -67,20 +46,28 @@ NativeStatus scan_names(NativeCall& call) {
                : refuse_rows(call);
 }
 
-// args: a packed list, the number of the key of each row, the group of each key, and how many groups there are.
+// args: the number of the key of each row, the group of each key, how many groups there are, an empty list (var).
+NativeStatus rows_by_group(NativeCall& call) {
+  const vm::RowNumbers groups = row_numbers_in(call.args[1], call.args[2]);
+  const std::size_t count = vm::list_count(call.args[0]);
+  lengthen(call.heap, call.args[3] = vm::make_list(call.heap, false, 0), call.args[2] + 1);
+  const Slot rows = vm::make_list(call.heap, false, count);
+  vm::as<vm::List>(rows)->count = count;
+  const std::span keys(vm::items_of(call.args[0]), count), borders(vm::items_of(call.args[3]), call.args[2] + 1);
+  for (const Slot key : keys) ++borders[groups[key]];
+  std::partial_sum(borders.begin(), borders.end(), borders.begin());
+  for (std::size_t row = count; row-- > 0; cancellable_work(sizeof(Slot)))
+    vm::items_of(rows)[--borders[groups[keys[row]]]] = row;
+  return done(call, rows);
+}
+
+// args: a list, the first row of each group and then the end.
 NativeStatus scan_groups(NativeCall& call) {
   words::before_flow(call);
-  if (!vm::is_packed(call.args[0])) return refuse_rows(call);
-  const vm::RowNumbers groups = row_numbers_in(call.args[2], call.args[3]);
-  const std::span keys(vm::items_of(call.args[1]), vm::list_count(call.args[1]));
-  vm::RowNumbers borders(call.args[3] + 1), rows(keys.size());
-  std::ranges::fill(borders, 0);
-  for (const Slot key : keys) cancellable_work(sizeof key), ++borders[groups[key]];
-  std::partial_sum(borders.begin(), borders.end(), borders.begin());
-  for (std::size_t row = keys.size(); row-- > 0; cancellable_work(sizeof(Slot)))
-    rows[--borders[groups[keys[row]]]] = row;
-  const ColumnTable table = vm::table_of(call.args[0]).select(std::move(rows));
-  return done(call, vm::make_handle(call.heap, formats::TableScan::open(table, may_pack(call), std::move(borders))));
+  const std::optional<ColumnTable> table = table_for(call.types[0]->args[0], call.args[0]);
+  if (!table) return refuse_rows(call);
+  vm::RowNumbers borders = row_numbers_in(call.args[1], table->row_count + 1);
+  return done(call, vm::make_handle(call.heap, formats::TableScan::open(*table, may_pack(call), std::move(borders))));
 }
 
 // args: a list, and one that was made of it and may share its columns.
@@ -133,18 +120,21 @@ NativeStatus cells_of_column(NativeCall& call) {
   return !table || field < 0 ? refuse_rows(call) : derived_from_first(call, table->only_column(field));
 }
 
-// args: a list, a Map with new cells for some of its columns.
-NativeStatus replace_columns(NativeCall& call) {
-  const ColumnTable* const table = named_table_in(call.args[0]);
-  if (!table) return declined(call);
-  std::vector<vm::TableColumn> columns = table->columns;
-  for (const vm::MapEntry& entry : vm::entries_of(call.args[1])) {
-    const std::optional<ColumnTable> cells = table_for(types::basic(types::TypeKind::any), entry.value);
-    if (!cells || cells->row_type) return declined(call);
-    ENSURE(cells->row_count == table->row_count, cells->row_count, table->row_count);
-    columns.at(types::field_index(table->row_type, vm::text_of(entry.key))) = cells->columns[0];
-  }
-  return derived_from_first(call, table_of_cells(table->row_type->names, std::move(columns), table->row_count));
+// args: a table or an empty list, the name of a column to replace or to add, its cells.
+NativeStatus set_column(NativeCall& call) {
+  const std::optional<ColumnTable> cells = table_for(types::basic(types::TypeKind::any), call.args[2]);
+  const bool is_first = vm::list_count(call.args[0]) == 0;
+  std::optional<ColumnTable> table = is_first ? ColumnTable() : table_for(call.types[0]->args[0], call.args[0]);
+  if (!cells || cells->row_type || !table || (!is_first && !table->has_names())) return declined(call);
+  ENSURE(is_first || cells->row_count == table->row_count, cells->row_count, table->row_count);
+  std::vector<std::string_view> names;
+  if (!is_first) names.append_range(table->row_type->names);
+  const auto field = static_cast<std::size_t>(std::ranges::find(names, vm::text_of(call.args[1])) - names.begin());
+  if (field == names.size()) names.push_back(vm::text_of(call.args[1]));
+  table->columns.resize(names.size());
+  table->columns[field] = cells->columns[0];
+  return derived_from(call, table_of_cells(names, std::move(table->columns), cells->row_count),
+                      {call.args, call.args + 2});
 }
 
 // args: a list, a Map[String, String?] with the new name of some columns, or None for those to leave out.
@@ -257,13 +247,14 @@ NativeStatus box_as_it_is(NativeCall& call) {
 
 constexpr vm::NativeEntry kept_entries[] = {{"kept.scan", scan_table},
                                             {"kept.scanNames", scan_names},
-                                            {"kept.scanGroups", with_local_table<scan_groups>},
+                                            {"kept.rowsByGroup", rows_by_group, 0, 0b1000},
+                                            {"kept.scanGroups", scan_groups},
                                             {"kept.scanDistant", scan_table},
                                             {"kept.derived", count_as_derived, 0b10},
                                             {"kept.select", select_rows},
                                             {"kept.names", names_of_columns},
                                             {"kept.column", cells_of_column},
-                                            {"kept.withColumns", with_local_table<replace_columns>},
+                                            {"kept.withColumn", with_local_table<set_column>},
                                             {"kept.reshape", with_local_table<reshape_table>},
                                             {"kept.typed", with_local_table<type_table>},
                                             {"kept.join", with_local_table<join_tables>},

@@ -2,12 +2,11 @@
 // only accept tidy columns, whose cells all have one kind or are missing. For any other they return an empty result,
 // and the rules for ordinary lists decide.
 #include <bit>
-#include <cmath>
 #include <queue>
 #include <ranges>
 
-#include "kernel/code/typed/cell_words.h"
-#include "kernel/dataflow/kept/local_table.h"
+#include "kernel/dataflow/kept/packed_arguments.h"
+#include "kernel/dataflow/kept/tidy_columns.h"
 #include "kernel/dataflow/keyed/order_check.h"
 #include "kernel/dataflow/sorting/radix_order.h"
 #include "kernel/vm/packed_list.h"
@@ -21,34 +20,6 @@ namespace {
 using vm::CellForm;
 using vm::ColumnTable;
 using vm::FlatCell;
-using OrderWords = GrowingArray<std::uint64_t>;
-
-// Calls visit(row, value number).
-template <class Visit>
-void for_each_value(const ColumnTable& table, std::size_t field, Visit visit) {
-  std::array<std::uint32_t, vm::table_block_rows> values;  // NOLINT(*-member-init): each block fills it
-  for (std::size_t first = 0; first < table.row_count; first += values.size()) {
-    const std::size_t count = std::min(values.size(), table.row_count - first);
-    vm::note_cancellable_work(count * 4 * sizeof(Slot));
-    table.columns[field].write_value_numbers(first, {values.data(), count});
-    for (std::size_t i = 0; i < count; ++i) visit(first + i, values[i]);
-  }
-}
-
-// Returns `none` unless the column is tidy. Ints among Floats count as Floats.
-CellForm::Kind tidy_kind_of(const vm::CellStore& store) {
-  using enum CellForm::Kind;
-  CellForm common;
-  for (const CellForm& form : store.forms) {
-    if (form.is_unordered()) continue;
-    const bool is_odd = form.kind == text ? form.format == data::outlier_cell || form.format == data::missing_cell
-                                          : form.has_note && form.kind != date && form.kind != boolean;
-    if (is_odd || (common.kind != none && form.kind != common.kind && !(form.is_number() && common.is_number())))
-      return none;
-    if (common.kind != real) common = form;
-  }
-  return common.kind;
-}
 
 bool has_numerals(const vm::CellStore& store) {
   return std::ranges::any_of(store.forms, data::is_numeral, &CellForm::format);
@@ -61,42 +32,6 @@ bool needs_list_order(const vm::CellStore& store, bool is_top) {
     if (form.is_unordered() || data::is_numeral(form.format)) return false;
     return data::is_doubtful(form.format) || (is_numeric && (is_top || form.is_missing_number()));
   });
-}
-
-// Returns a word that sorts as the cell does, or 0 if there is none. REQUIRES: it is neither a string nor missing.
-inline std::uint64_t order_word_of(const FlatCell& cell, CellForm::Kind kind) {
-  if (kind != CellForm::Kind::real) return cell.word ^ code::odd_word;
-  const double number = cell.number();
-  const bool is_exact =
-      cell.form.kind == kind ? !std::isnan(number) : std::abs(number) < static_cast<double>(code::exact_int_max);
-  return is_exact ? ordered_bits(number) : 0;
-}
-
-// Missing cells get the largest word, in either direction.
-OrderWords order_words_of(const ColumnTable& table, std::size_t field, bool is_descending) {
-  const vm::TableColumn& column = table.columns[field];
-  const vm::CellStore& store = *column.values;
-  const CellForm::Kind kind = tidy_kind_of(store);
-  if (kind == CellForm::Kind::none) return {};
-  const bool is_by_value = store.size() <= table.row_count;
-  OrderWords words(table.row_count), ranks(kind == CellForm::Kind::text ? std::min(store.size(), table.row_count) : 0);
-  for (std::size_t i = 0; i < ranks.size(); ++i) ranks[i] = is_by_value ? i : column.value_number(i);
-  const auto text_of = [&](std::uint64_t value) {
-    const FlatCell cell = store.at(value);
-    return RankedText{cell.text, data::is_numeral(cell.form.format)};
-  };
-  if (!ranks.empty()) rank_texts(ranks, text_of, is_descending);
-  std::uint64_t largest = 0;
-  bool is_valid = true, has_gaps = false;
-  for_each_value(table, field, [&](std::size_t row, std::uint32_t value) {
-    const FlatCell cell = store.at(value);
-    if (cell.form.is_unordered()) return has_gaps = true, void(words[row] = 0);
-    const std::uint64_t word = ranks.empty() ? order_word_of(cell, kind) : ranks[is_by_value ? value : row] + 1;
-    is_valid &= word != 0 && word != UINT64_MAX;
-    largest = std::max(largest, words[row] = is_descending ? ~word : word);
-  });
-  if (has_gaps) std::ranges::replace(words, 0, largest + 1);
-  return is_valid ? std::move(words) : OrderWords();
 }
 
 // Returns the rows that can be among the first `limit`, and leaves only their words in the parts.
@@ -187,6 +122,40 @@ NativeStatus number_keys(NativeCall& call) {
   return done(call, list.get());
 }
 
+const ColumnTable* lone_column_in(Slot list) {
+  return vm::is_packed(list) && !vm::table_of(list).row_type ? &vm::table_of(list) : nullptr;
+}
+
+// args: a packed list, its marks, the number of the key of each row, the group of each key, how many groups there are,
+// whether the largest marks are wanted, and how many of them. The result stays packed, however short it is.
+NativeStatus leading_rows(NativeCall& call) {
+  const std::size_t count = vm::list_count(call.args[0]), group_count = call.args[4], limit = call.args[6];
+  const ColumnTable* const marks = lone_column_in(call.args[1]);
+  const bool is_of_use = vm::is_packed(call.args[0]) && marks && limit >= 1 &&
+                         limit <= std::min<std::size_t>(count / group_count / 2, 64) &&
+                         tidy_kind_of(*marks->columns[0].values) != CellForm::Kind::text &&
+                         tidy_kind_of(*marks->columns[0].values) != CellForm::Kind::time;
+  const OrderWords words = is_of_use ? order_words_of(*marks, 0, call.args[5] != 0) : OrderWords();
+  if (words.empty()) return done(call, call.args[0]);
+  const vm::RowNumbers groups = row_numbers_in(call.args[3], group_count);
+  const Slot* const numbers = vm::items_of(call.args[2]);
+  // Each group has its best words, the worst one first.
+  std::vector<std::uint64_t> best(group_count * limit, UINT64_MAX);
+  for (std::size_t row = 0; row < count; ++row, cancellable_work(2 * sizeof(Slot))) {
+    std::uint64_t *place = &best[groups[numbers[row]] * limit], *const last = place + limit - 1;
+    if (words[row] >= *place) continue;
+    for (; place < last && place[1] > words[row]; ++place) place[0] = place[1];
+    *place = words[row];
+  }
+  vm::RowNumbers rows;
+  for (std::uint32_t row = 0, next_group = 0; row < count; ++row) {
+    const std::uint32_t group = groups[numbers[row]];
+    if (group == next_group || words[row] <= best[group * limit]) rows.push_back(row);
+    next_group += group == next_group ? 1 : 0;
+  }
+  return done(call, vm::make_packed_list(call.heap, vm::table_of(call.args[0]).select(std::move(rows)), {call.args}));
+}
+
 // args: a list, the names of some columns. Returns the rows for which `isMissing` is False in all of those.
 NativeStatus complete_rows(NativeCall& call) {
   const ColumnTable* const table = vm::is_packed(call.args[0]) ? &vm::table_of(call.args[0]) : nullptr;
@@ -210,10 +179,6 @@ NativeStatus complete_rows(NativeCall& call) {
                 while (!is_complete[row]) ++row;
                 return row++;
               }));
-}
-
-const ColumnTable* lone_column_in(Slot list) {
-  return vm::is_packed(list) && !vm::table_of(list).row_type ? &vm::table_of(list) : nullptr;
 }
 
 NativeStatus numbers_of_boxes(NativeCall& call) {
@@ -318,10 +283,13 @@ NativeStatus extremes_of_keys(NativeCall& call) {
                                     [&](std::size_t i) { return i == 0 ? found.least : found.greatest; }));
 }
 
-constexpr vm::NativeEntry kept_key_entries[] = {
-    {"kept.order", with_local_table<order_of_keys>},        {"kept.numberKeys", with_local_table<number_keys>, 0, 0b10},
-    {"kept.completeRows", with_local_table<complete_rows>}, {"kept.numbers", with_local_table<numbers_of_cells>},
-    {"kept.profile", with_local_table<profile_cells>},      {"kept.extremes", with_local_table<extremes_of_keys>}};
+constexpr vm::NativeEntry kept_key_entries[] = {{"kept.leadingRows", leading_rows, 1},
+                                                {"kept.order", with_local_table<order_of_keys>},
+                                                {"kept.numberKeys", with_local_table<number_keys>, 0, 0b10},
+                                                {"kept.completeRows", with_local_table<complete_rows>},
+                                                {"kept.numbers", with_local_table<numbers_of_cells>},
+                                                {"kept.profile", with_local_table<profile_cells>},
+                                                {"kept.extremes", with_local_table<extremes_of_keys>}};
 
 }  // namespace
 }  // namespace m31::dataflow

@@ -221,6 +221,10 @@ NativeStatus pack_values(NativeCall& call) {
   std::span<const Slot> boxes = take_all(call.args[3]);
   vm::FlatCell scalar;
   const bool is_scalar = !type->is_ref && scalar.read(type, 0);
+  if (is_scalar && boxes.empty()) {
+    packer.table.column(call.args[1]).add_words(scalar.form, take_all(call.args[2]));
+    return done(call, 0);
+  }
   for (const Slot value : take_all(call.args[2])) {
     const bool is_odd = !boxes.empty() && code::is_odd_word(value, type);
     vm::FlatCell& cell = batch.next();
