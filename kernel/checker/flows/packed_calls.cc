@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "kernel/checker/flows/column_steps.h"
 #include "kernel/checker/flows/flow_rewrites.h"
 #include "kernel/checker/flows/written_rows.h"
 #include "kernel/code/flows/packed_roles.h"
@@ -78,9 +79,13 @@ void add_packed_form(Inference& in, Expr& call) {
   if (call.kids.empty() || in.context.module->is_library || !expects_packed(in, *call.kids[0])) return;
   const std::string_view form = code::packed_role_of(list_function_of(call)).form;
   if (form.empty() || call.text == "count.list") return;
+  const std::size_t function = form == "_packedColumns" ? 1 : form == "_packedColumnsBy" ? 2 : 0;
+  const std::optional<ColumnSteps> steps = function > 0 ? ColumnSteps::of(in, *call.kids[function]) : std::nullopt;
+  if (form == "_packedColumns" && !steps) return;
   add_packed_form(in, call, 1, [&](Expr* list) {
     std::vector<Expr*> values = changeable_kids(call);
     values[0] = list;
+    if (steps) values.insert(values.end(), {steps->steps_as_list(in, call.span), steps->used_as_list(in, call.span)});
     return in.call_word(form, values, call.span);
   });
 }

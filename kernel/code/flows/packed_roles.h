@@ -8,7 +8,7 @@ namespace m31::code {
 
 struct PackedRole {
   std::string_view name;
-  std::string_view form;       // This is in share/m31/kept_tables.m31. Without one, the function itself knows columns.
+  std::string_view form;       // This is in share/m31/kept_*.m31. Without one, the function itself knows columns.
   bool returns_table = false;  // Its result may be packed too.
 };
 
@@ -25,6 +25,7 @@ inline constexpr PackedRole packed_roles[] = {
     {"columnsBy", "_packedColumnsBy", true}, {"keepColumns", "", true}, {"sample", "", true}, {"shuffle", "", true},
     {"list", "", true}, {"typed", "", true}, {"dropColumns", "", true}, {"renameColumns", "", true},
     {"fillMissing", "", true}, {"take", "", true}, {"drop", "", true}, {"last", "", true}, {"reverse", "", true},
+    {"columns", "_packedColumns", true}, {"unpivot", "_packedUnpivot", true}, {"pivot", "_packedPivot"},
     {"describe", "_packedDescribe"}, {"median"}, {"quantile"}, {"stdev"}, {"variance"}, {"first"}, {"isEmpty"}, {"sql"},
 };
 // clang-format on
