@@ -255,7 +255,14 @@ if(M31_HAS_PARSE)
 endif()
 m31_sources(duck_sources IN runtime/sidecars/plugins/duck)
 m31_batches(duck_sources runtime/sidecars/plugins/duck/batch_writer.cc)
-m31_executable(m31-duck SOURCES ${duck_sources} runtime/base/processes/confine.cc LINK m31_kernel ${CMAKE_DL_LIBS} Threads::Threads)
+# It reads the footers of Parquet files too, but cannot link m31_kernel, which may have a sanitizer.
+list(APPEND duck_sources runtime/base/processes/confine.cc)
+foreach(name base/cancel base/fmt_library base/memory base/prefault data/cell_format data/column_names data/json_events data/json_zeros
+             data/rounded_numbers formats/parquet/file/arrow_schema formats/parquet/file/budget formats/parquet/file/footer
+             formats/parquet/file/geometry formats/parquet/file/schema)
+  list(APPEND duck_sources kernel/${name}.cc)
+endforeach()
+m31_executable(m31-duck SOURCES ${duck_sources} LINK ${SODIUM_ARCHIVE} ${CMAKE_DL_LIBS} Threads::Threads)
 # Its loops over columns need vector instructions.
 set_source_files_properties(runtime/sidecars/plugins/duck/batch_writer.cc PROPERTIES COMPILE_OPTIONS -O3)
 include(cmake/duckdb.cmake)

@@ -160,6 +160,9 @@ class DuckDB(WithPeer, WithDuckDB):
                 code = query("from '*.parquet'") + f" | map(.{name}) | list"
                 self.assertRegex(self.run_shell("-c", code).complaint,
                                  f"DuckDB would {change}.* `{name}`")
+        latest = query("select max(\\"at\\") as last from '*.parquet'")
+        self.assertIn("drop the nanoseconds",
+                      self.run_shell("-c", latest).complaint)
         for text, fields in [
                 ("from '*.parquet'", "r.n, r.whole"),
                 ("from read_parquet('*.parquet', int96_as = 'timestamp_ns')",

@@ -37,11 +37,10 @@ std::shared_ptr<const parquet::Footer> footer_of(const std::string& path) try {
   return nullptr;
 }
 
-const Field* find_leaf(const Field& field, bool (*test)(const Field&)) {
-  if (field.is_primitive()) return test(field) ? &field : nullptr;
-  for (const Field& part : field.parts)
-    if (const Field* const found = find_leaf(part, test)) return found;
-  return nullptr;
+bool has_leaf(const Field& field, bool (*test)(const Field&)) {
+  return field.is_primitive()
+             ? test(field)
+             : std::ranges::any_of(field.parts, [&](const Field& part) { return has_leaf(part, test); });
 }
 
 bool is_int96(const Field& leaf) { return leaf.physical == parquet::Physical::int96; }
@@ -54,6 +53,15 @@ std::string quoted(std::string_view text, char quote) {
   return result + quote;
 }
 
+// An INTERVAL ends at microseconds.
+std::string remedy_for_durations(const Field& column) {
+  constexpr std::int64_t microseconds = 1'000'000;
+  if (!column.is_primitive() || column.units_per_second > microseconds)
+    return "give the column another name to accept integers";
+  return fmt::format("write `to_microseconds({0} * {1}) as {0}`", quoted(column.name, '"'),
+                     microseconds / column.units_per_second);
+}
+
 // Spark writes INT96 times by default, and those end at microseconds.
 bool has_nanoseconds(const std::string& path, const std::string& column) {
   Result found(another_connection(), fmt::format(R"(select 1 from read_parquet({}, int96_as = 'struct')
@@ -64,28 +72,26 @@ bool has_nanoseconds(const std::string& path, const std::string& column) {
 
 }  // namespace
 
-void refuse_changed_columns(const std::string& path, const ColumnTypes& result) {
+void refuse_changed_columns(const std::string& path, std::string_view query, const ColumnTypes& result) {
   const auto footer = footer_of(path);
   if (!footer) return;
+  const bool may_cut_times = !query.contains("int96_as") && std::ranges::any_of(result, [](const auto& column) {
+    return column.second.contains(TypeId::timestamp);
+  });
   for (const Field& column : footer->root.parts) {
-    const auto found = result.find(column.name);
-    if (found == result.end()) continue;
-    const auto leaf_read_as = [&](TypeId type, bool (*test)(const Field&)) {
-      return found->second.contains(type) ? find_leaf(column, test) : nullptr;
+    const auto is_returned_as = [&](TypeId type) {
+      return result.contains(column.name) && result.at(column.name).contains(type);
     };
     const auto refuse = [&](std::string_view change, std::string_view remedy) {
       throw Error(fmt::format("DuckDB would {} in the column `{}` of {}; read the file with `parquet`, or {}", change,
                               column.name, path, remedy));
     };
-    if (leaf_read_as(TypeId::float64, is_wide_decimal))
+    if (is_returned_as(TypeId::float64) && has_leaf(column, is_wide_decimal))
       refuse("round the decimals of over 38 digits", "give the column another name to accept Floats");
-    if (const Field* const leaf = leaf_read_as(TypeId::int64, is_duration))
-      refuse("turn the durations into integers",
-             fmt::format("write `to_microseconds({0}{1}) as {0}`", quoted(column.name, '"'),
-                         leaf->units_per_second > 1'000'000   ? " // 1000"
-                         : leaf->units_per_second < 1'000'000 ? fmt::format(" * {}", 1'000'000 / leaf->units_per_second)
-                                                              : ""));
-    if (leaf_read_as(TypeId::timestamp, is_int96) && has_nanoseconds(path, column.name))
+    if (is_returned_as(TypeId::int64) && has_leaf(column, is_duration))
+      refuse("turn the durations into integers", remedy_for_durations(column));
+    const bool may_be_cut = is_returned_as(TypeId::timestamp) || (may_cut_times && query.contains(column.name));
+    if (may_be_cut && has_leaf(column, is_int96) && has_nanoseconds(path, column.name))
       refuse("drop the nanoseconds", "with `read_parquet(.., int96_as = 'timestamp_ns')`");
   }
 }

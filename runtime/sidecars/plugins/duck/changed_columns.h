@@ -13,7 +13,7 @@ namespace m31::duck {
 using ColumnTypes = std::map<std::string, std::set<TypeId>>;  // Each name has the types of its leaves.
 
 // Throws Error if `path` is a Parquet file with such a column, and the result has a column of the same name and of the
-// type that DuckDB reads it as. A query that converts or renames the column has chosen its value.
-void refuse_changed_columns(const std::string& path, const ColumnTypes& result);
+// type that DuckDB reads it as. Nanoseconds are also missed if the query only names their column, and returns times.
+void refuse_changed_columns(const std::string& path, std::string_view query, const ColumnTypes& result);
 
 }  // namespace m31::duck

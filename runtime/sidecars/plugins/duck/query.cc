@@ -78,7 +78,8 @@ const char* cast_for(const std::set<TypeId>& leaves) {
 
 class ResultWriter {
  public:
-  ResultWriter(void* connection, const std::string& query, const std::optional<std::vector<std::string>>& used) {
+  ResultWriter(void* connection, const std::string& query, const std::optional<std::vector<std::string>>& used)
+      : query_(query) {
     const std::string source = " from (" + query + "\n)";
     Result all(connection, "select *" + source + " limit 0");
     std::string selected;
@@ -112,7 +113,7 @@ class ResultWriter {
  private:
   void check_new_files() {
     for (const std::string& path : take_read_paths())
-      if (checked_paths_.insert(path).second) refuse_changed_columns(path, used_types_);
+      if (checked_paths_.insert(path).second) refuse_changed_columns(path, query_, used_types_);
   }
 
   void add_batches(void* chunk, std::span<const std::uint64_t> rows) {
@@ -132,6 +133,7 @@ class ResultWriter {
     add_batches(chunk, rows.subspan(rows.size() / 2));
   }
 
+  const std::string query_;
   std::unique_ptr<Result> result_;
   std::vector<SentColumn> columns_;
   ColumnTypes used_types_;
