@@ -79,6 +79,27 @@ class SameAsRows(Session):
         self.assertIn("2024-", self.compare(
             'files("NAME.parquet") | parquet | list', MODES[1])[0])
 
+    def test_strings_that_equal_times_are_all_counted(self):
+        self.write("t.csv", "a,b\n" + "x,2026-01-01T00:00:00Z\n"
+                   "2026-01-01,\n1.0,2026-01-01T01:00:00+01:00\n" * 3)
+        start = 't = files("t.csv") | csv | typed | unpivot([]) | map(.value)'
+        cells = ["print(freq(t))", "print(uniq(t))",
+                 "print(t | summarizeBy(x => x, g => {n: len(g)}))"]
+        self.assertEqual(self.answers(start, cells, **ALWAYS),
+                         self.answers(start, cells, **NEVER))
+
+    def test_best_rows_of_many_groups(self):
+        rng = seeds.generator("best rows")
+        self.write("t.csv", "id,k,v,n\n" + "".join(
+            f"{i},{rng.randrange(5000)},{rng.choice(['', 1, 2.5, '2.50'])},"
+            f"{rng.randrange(99)}\n" for i in range(40_000)))
+        start = "t = " + LOADS[0].replace("NAME", "t")
+        cells = [f"print(t | groupBy(.k) | mapValues(g => g.{pick}) | show)"
+                 for pick in ("maxBy(.v).id", "minBy(.n).id",
+                              "topBy(.v, 2).map(.id)", "topBy(.n, 3)")]
+        self.assertTrue(self.answers(start, cells, M31_PACKED_ROWS="1000")
+                        == self.answers(start, cells, **NEVER))
+
     def test_files_with_different_columns(self):
         rng = seeds.generator("files")
         for name in "tu":

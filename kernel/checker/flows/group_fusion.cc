@@ -88,13 +88,10 @@ Expr* infer_as_written(Inference& in, const Node& node) {
 struct Fusion {
   Expr* input() const {
     if (!packed) return as_read_once(in, in.infer(*grouping.grouper.input), false);
-    if (plan.has_one_group() || !plan.only_leader()) return in.call_word("_scan", {packed}, packed->span);
-    std::vector<Expr*> values{packed, in.infer(*grouping.grouper.arguments[0]),
-                              in.bool_const(plan.only_leader() != "min", packed->span)};
-    function.inside(in, [&] {
-      for (const Node* argument : plan.arguments()) values.push_back(in.infer(*argument));
-    });
-    return in.call_word("_scan", {in.call_word("_likelyLeaders", values, packed->span)}, packed->span);
+    if (plan.has_one_group()) return in.call_word("_scan", {packed}, packed->span);
+    Expr* const checked =
+        in.call_word("_withPlainKeys", {packed, in.infer(*grouping.grouper.arguments[0])}, packed->span);
+    return in.call_word("_scan", {checked}, packed->span);
   }
 
   // Returns the call that takes the place of `groupBy`.
@@ -141,16 +138,28 @@ struct Fusion {
     }
     const std::string_view form = is_summary               ? "_groupwiseSummaries"
                                   : keeps_keys             ? "_groupwiseMap"
-                                  : consumer.name == "map" ? "_groupwiseValues"
+                                  : consumer.name == "map" ? "_ofEachGroup"
                                                            : "_groupwiseFlatValues";
-    return in.call_word(form, {table(), key(), each}, span);
+    std::vector<Expr*> values{table(), key()};
+    const bool picks_rows = rewritten && plan.only_leader();
+    if (picks_rows) {
+      values.push_back(in.bool_const(plan.only_leader() != "min", span));
+      function.inside(in, [&] {
+        for (const Node* argument : plan.arguments()) values.push_back(in.infer(*argument));
+      });
+    }
+    Expr* const groups = in.call_word(picks_rows ? "_likelyLeaders" : "_groupsOf", values, span);
+    return is_summary ? in.call_word(form, {table(), groups, key(), each}, span)
+                      : in.call_word(form, {table(), groups, each}, span);
   }
 
   Expr* table() const { return &(*in.none_const(packed->span) = *packed); }
 
   Expr* by_number_of_groups(const Type* group) const {
     const syntax::Span span = grouping.consumer.node->span;
-    Expr* const are_many = in.call_word("_hasManyGroups", {table(), in.infer(*grouping.grouper.arguments[0])}, span);
+    Expr* const are_many = in.call_word(
+        "_hasManyGroups",
+        {table(), in.infer(*grouping.grouper.arguments[0]), in.int_const(plan.groups_worth_making(), span)}, span);
     Expr *const made = groupwise(), *const fused = whole(group);
     return in.vars.zonk(made->type) == in.vars.zonk(fused->type) ? in.if_expr(are_many, made, fused, fused->type, span)
                                                                  : in.error(span, "the two forms differ");
@@ -167,7 +176,8 @@ struct Fusion {
         add_packed_form(in, *written, depth, [&](Expr* list) { return packed = list, form(); });
     };
     if (!plan.has_one_group() && !rewritten) offer([&] { return groupwise(); });
-    if (!plan.has_one_group() && rewritten && plan.grows_with_rows()) offer([&] { return by_number_of_groups(group); });
+    if (!plan.has_one_group() && rewritten && plan.groups_worth_making() > 0)
+      offer([&] { return by_number_of_groups(group); });
     if (rewritten) offer([&] { return whole(group); });
     // The form of `groupBy` alone would hide the list from this one.
     const Expr* inner = written;

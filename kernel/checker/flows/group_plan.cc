@@ -158,7 +158,7 @@ std::string GroupPlan::end_named(std::string_view name, std::string_view absorbe
   const bool stays = absorber.empty();
   return fmt::format(
       end_pattern, fmt::arg("name", name), fmt::arg("p", stays ? "# " : ""),
-      fmt::arg("k", grows_with_rows() ? "# " : ""),
+      fmt::arg("k", groups_worth_making() > 0 ? "# " : ""),
       fmt::arg("watch", stays ? "None" : fmt::format("_watch(\"{}\", mayPartition)", written)),
       fmt::arg("form", stays ? "None" : form), fmt::arg("value", value), fmt::arg("parameters", parameters),
       fmt::arg("starts", starts), fmt::arg("adds", statements_below(0, "    ")), fmt::arg("table", table),
@@ -181,11 +181,19 @@ std::string GroupPlan::reader_named(std::string_view name, const Aggregate& aggr
                      fmt::format(fmt::runtime(aggregate.read), fmt::arg("s", "s")));
 }
 
-bool GroupPlan::grows_with_rows() const {
-  return std::ranges::any_of(steps_, [](const Step& step) {
-    return step.aggregate &&
-           (step.aggregate->start == aggregate_named("distinct").start || step.aggregate->has_name("_values"));
-  });
+// Lists of values grow with the rows. Leaders become slow once most rows are among the first of their group, unless
+// they are flat.
+std::int64_t GroupPlan::groups_worth_making() const {
+  constexpr std::int64_t for_values = 16, for_leaders = 2048;
+  std::int64_t least = 0;
+  for (const Step& step : steps_) {
+    if (!step.aggregate) continue;
+    if (step.aggregate->start == aggregate_named("distinct").start || step.aggregate->has_name("_values"))
+      return for_values;
+    const bool is_flat = !step.keeps_source && (step.aggregate->has_name("min") || step.aggregate->has_name("max"));
+    if (step.aggregate->is_applied_again && !is_flat) least = for_leaders;
+  }
+  return least;
 }
 
 std::optional<std::string_view> GroupPlan::only_leader() const {

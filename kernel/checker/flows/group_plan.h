@@ -41,7 +41,8 @@ class GroupPlan {
   static std::string field_of(std::size_t step) { return "s" + std::to_string(step); }
   // Returns "min", "max" or "top" if all it does is to pick rows by one function. The arguments are that, and a count.
   std::optional<std::string_view> only_leader() const;
-  bool grows_with_rows() const;     // It keeps all values, or the distinct ones.
+  // With so many groups, it is quicker to make the rows of each group of a packed list. It is 0 if that never is.
+  std::int64_t groups_worth_making() const;
   std::string description() const;  // This is for `explain`.
 
  private:

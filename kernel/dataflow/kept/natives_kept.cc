@@ -46,18 +46,19 @@ NativeStatus scan_names(NativeCall& call) {
                : refuse_rows(call);
 }
 
-// args: the number of the key of each row, the group of each key, how many groups there are, an empty list (var).
+// args: the number of the key of each row or -1, the group of each key, how many groups there are, an empty list (var).
 NativeStatus rows_by_group(NativeCall& call) {
   const vm::RowNumbers groups = row_numbers_in(call.args[1], call.args[2]);
   const std::size_t count = vm::list_count(call.args[0]);
   lengthen(call.heap, call.args[3] = vm::make_list(call.heap, false, 0), call.args[2] + 1);
   const Slot rows = vm::make_list(call.heap, false, count);
-  vm::as<vm::List>(rows)->count = count;
   const std::span keys(vm::items_of(call.args[0]), count), borders(vm::items_of(call.args[3]), call.args[2] + 1);
-  for (const Slot key : keys) ++borders[groups[key]];
+  for (const Slot key : keys)
+    if (key != SIZE_MAX) ++borders[groups[key]];
   std::partial_sum(borders.begin(), borders.end(), borders.begin());
+  vm::as<vm::List>(rows)->count = borders.back();
   for (std::size_t row = count; row-- > 0; cancellable_work(sizeof(Slot)))
-    vm::items_of(rows)[--borders[groups[keys[row]]]] = row;
+    if (keys[row] != SIZE_MAX) vm::items_of(rows)[--borders[groups[keys[row]]]] = row;
   return done(call, rows);
 }
 

@@ -126,19 +126,20 @@ const ColumnTable* lone_column_in(Slot list) {
   return vm::is_packed(list) && !vm::table_of(list).row_type ? &vm::table_of(list) : nullptr;
 }
 
-// args: a packed list, its marks, the number of the key of each row, the group of each key, how many groups there are,
-// whether the largest marks are wanted, and how many of them. The result stays packed, however short it is.
+// args: marks, the number of the key of each row, the group of each key, how many groups there are, whether the largest
+// marks are wanted, and how many of them. Returns those numbers, with -1 for the rows that cannot be among the best.
 NativeStatus leading_rows(NativeCall& call) {
-  const std::size_t count = vm::list_count(call.args[0]), group_count = call.args[4], limit = call.args[6];
-  const ColumnTable* const marks = lone_column_in(call.args[1]);
-  const bool is_of_use = vm::is_packed(call.args[0]) && marks && limit >= 1 &&
-                         limit <= std::min<std::size_t>(count / group_count / 2, 64) &&
-                         tidy_kind_of(*marks->columns[0].values) != CellForm::Kind::text &&
-                         tidy_kind_of(*marks->columns[0].values) != CellForm::Kind::time;
-  const OrderWords words = is_of_use ? order_words_of(*marks, 0, call.args[5] != 0) : OrderWords();
-  if (words.empty()) return done(call, call.args[0]);
-  const vm::RowNumbers groups = row_numbers_in(call.args[3], group_count);
-  const Slot* const numbers = vm::items_of(call.args[2]);
+  constexpr std::size_t limit_max = 64;
+  const std::size_t count = vm::list_count(call.args[0]), group_count = call.args[3], limit = call.args[5];
+  const ColumnTable* const marks = lone_column_in(call.args[0]);
+  const CellForm::Kind kind = marks ? tidy_kind_of(*marks->columns[0].values) : CellForm::Kind::none;
+  const bool has_order =
+      kind == CellForm::Kind::integer || kind == CellForm::Kind::real || kind == CellForm::Kind::date;
+  const OrderWords words =
+      has_order && limit >= 1 && limit <= limit_max ? order_words_of(*marks, 0, call.args[4] != 0) : OrderWords();
+  if (words.empty()) return done(call, call.args[1]);
+  const vm::RowNumbers groups = row_numbers_in(call.args[2], group_count);
+  Slot* const numbers = vm::items_of(call.args[1] = vm::own(call.heap, call.args[1]));
   // Each group has its best words, the worst one first.
   std::vector<std::uint64_t> best(group_count * limit, UINT64_MAX);
   for (std::size_t row = 0; row < count; ++row, cancellable_work(2 * sizeof(Slot))) {
@@ -147,13 +148,28 @@ NativeStatus leading_rows(NativeCall& call) {
     for (; place < last && place[1] > words[row]; ++place) place[0] = place[1];
     *place = words[row];
   }
-  vm::RowNumbers rows;
   for (std::uint32_t row = 0, next_group = 0; row < count; ++row) {
     const std::uint32_t group = groups[numbers[row]];
-    if (group == next_group || words[row] <= best[group * limit]) rows.push_back(row);
+    if (group != next_group && words[row] > best[group * limit]) numbers[row] = SIZE_MAX;
     next_group += group == next_group ? 1 : 0;
   }
-  return done(call, vm::make_packed_list(call.heap, vm::table_of(call.args[0]).select(std::move(rows)), {call.args}));
+  return done(call, call.args[1]);
+}
+
+// args: a list, whether numbers count. Returns whether it is packed here, and has a column with both strings and other
+// values that a string may equal.
+NativeStatus mixes_text(NativeCall& call) {
+  if (!vm::is_packed(call.args[0]) || vm::distant_rows_of(call.args[0])) return done(call, 0);
+  const auto is_text = [](CellForm form) {
+    return form.format == data::label_cell || (form.kind == CellForm::Kind::text && !form.is_missing_number());
+  };
+  const auto is_other = [&](CellForm form) {
+    return !is_text(form) && !form.is_missing_number() && (call.args[1] != 0 || !form.is_number());
+  };
+  return done(call, std::ranges::any_of(vm::table_of(call.args[0]).columns, [&](const vm::TableColumn& column) {
+                return std::ranges::any_of(column.values->forms, is_text) &&
+                       std::ranges::any_of(column.values->forms, is_other);
+              }));
 }
 
 // args: a list, the names of some columns. Returns the rows for which `isMissing` is False in all of those.
@@ -283,7 +299,8 @@ NativeStatus extremes_of_keys(NativeCall& call) {
                                     [&](std::size_t i) { return i == 0 ? found.least : found.greatest; }));
 }
 
-constexpr vm::NativeEntry kept_key_entries[] = {{"kept.leadingRows", leading_rows, 1},
+constexpr vm::NativeEntry kept_key_entries[] = {{"kept.leadingRows", leading_rows, 0b10},
+                                                {"kept.mixesText", mixes_text},
                                                 {"kept.order", with_local_table<order_of_keys>},
                                                 {"kept.numberKeys", with_local_table<number_keys>, 0, 0b10},
                                                 {"kept.completeRows", with_local_table<complete_rows>},

@@ -39,7 +39,7 @@ const std::map<std::string_view, std::string_view> long_words = {
     {"kept.repeatRows", PACKED_TABLE "len(unpivot(t, [\"b\"]))"},
     {"kept.cycle", PACKED_TABLE "len(unpivot(t, [\"b\"]))"},
     {"kept.cellsByRow", PACKED_TABLE "len(unpivot(t, [\"b\"]))"},
-    {"kept.leadingRows", PACKED_TABLE "len(summarizeBy(t, r => (r.a ?? 0) % 1009, g => g.maxBy(.a).b))"},
+    {"kept.leadingRows", PACKED_TABLE "len(summarizeBy(t, r => (r.a ?? 0) % 5003, g => g.maxBy(.a).b))"},
     {"kept.typed", PACKED_TABLE "len(typed(t))"},
     {"list.unpack", PACKED_TABLE "len([t])"},
     {"sort.quantiles", "median([(i * 7919) % 100003 for i in 0..200000])"},

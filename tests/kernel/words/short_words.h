@@ -229,6 +229,7 @@ inline const std::set<std::string_view> short_words = {
     "kept.select",
     "kept.start",
     "kept.withColumn",
+    "kept.mixesText",
     "kept.scanGroups",
     "block.append",
     "block.hasMoreRows",
