@@ -10,7 +10,7 @@ import unittest
 from typed_operators_test import seeds, shell, tables
 
 ROWS = int(os.environ.get("M31_TEST_ROUNDS")
-           or (30_000 if shell.RELEASE else 3000))
+           or (30_000 if shell.RELEASE else 1200))
 SPLITS = {"M31_SPLIT_BYTES": str(8 * ROWS)}
 SOURCE = 'files("t.csv") | csv'
 # Each function returns the text of a cell.

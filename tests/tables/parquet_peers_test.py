@@ -160,7 +160,7 @@ class DuckDB(WithPeer, WithDuckDB):
                 code = query("from '*.parquet'") + f" | map(.{name}) | list"
                 self.assertRegex(self.run_shell("-c", code).complaint,
                                  f"DuckDB would {change}.* `{name}`")
-        latest = query("select max(\\"at\\") as last from '*.parquet'")
+        latest = query("select max(ats[1]) as last from '*.parquet'")
         self.assertIn("drop the nanoseconds",
                       self.run_shell("-c", latest).complaint)
         for text, fields in [

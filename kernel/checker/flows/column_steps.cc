@@ -85,6 +85,7 @@ Expr* ColumnSteps::steps_as_list(Inference& in, syntax::Span span) const {
 
 Expr* ColumnSteps::used_as_list(Inference& in, syntax::Span span) const {
   std::vector<Expr*> names;
+  names.reserve(used.size());
   for (const std::string_view name : used) names.push_back(in.string_const(name, span));
   return in.make_with(Op::make_list, list_of(basic(TypeKind::string)), span, names);
 }

@@ -57,7 +57,7 @@ class Vectorizer {
 
   std::optional<VectorCode> run(Arena& arena) && {
     code_.run = build_.add_local(int_type());
-    locals_[loop_.row] = steps_.add({.kind = StepKind::row_number});
+    locals_[loop_.row] = row_number_;
     find_row_counters(*loop_.body);
     visit(*loop_.body);
     if (rows_ == VectorSteps::no_rows || is_too_large()) return std::nullopt;
@@ -91,8 +91,8 @@ class Vectorizer {
     const auto assigns = [&](const Expr& expr) { return expr.op == Op::set_local && expr.index == statement.index; };
     if (count_parts(*loop_.body, assigns) > 1) return;
     code_.row_counters.insert(statement.index);
-    locals_[statement.index] = steps_.add(
-        {StepKind::arithmetic, Prim::wrap_add, {argument(*statement.kids[0]->kids[0]), *locals_[loop_.row]}});
+    locals_[statement.index] =
+        steps_.add({StepKind::arithmetic, Prim::wrap_add, {argument(*statement.kids[0]->kids[0]), row_number_}});
   }
 
   // The expression is evaluated before each block.
@@ -168,9 +168,11 @@ class Vectorizer {
   }
 
   Value assign(const Expr& expr) {
-    if (outlives_row(expr.index) && code_.row_counters.contains(expr.index))
-      return locals_[expr.index] =
-                 steps_.add({StepKind::arithmetic, Prim::wrap_add, {*locals_[expr.index], steps_.constant(1)}});
+    if (outlives_row(expr.index) && code_.row_counters.contains(expr.index)) {
+      const Value before = locals_[expr.index];
+      if (!before) return leave();
+      return locals_[expr.index] = steps_.add({StepKind::arithmetic, Prim::wrap_add, {*before, steps_.constant(1)}});
+    }
     if (!outlives_row(expr.index)) {
       const Value value = visit(*expr.kids[0]);
       return locals_[expr.index] = value;
@@ -239,7 +241,7 @@ class Vectorizer {
     const Expr& list = *expr.kids[0];
     const Value index = visit(*expr.kids[1]);
     if (!index || depth_ > 0 || list.op != Op::local || !loop_.caches.contains(list.index)) return leave();
-    const bool is_column = index == locals_[loop_.row];
+    const bool is_column = index == row_number_;
     return of_words(expr, steps_.add({.kind = is_column ? StepKind::column : StepKind::gather,
                                       .inputs = {is_column ? StepNumber{0} : *index},
                                       .value = number_of_argument(list)}));
@@ -308,6 +310,7 @@ class Vectorizer {
   const RowLoop& loop_;
   const ExprBuilder& build_;
   VectorSteps steps_;
+  const StepNumber row_number_ = steps_.add({.kind = StepKind::row_number});
   VectorCode code_;
   std::map<std::uint32_t, Value> locals_;
   std::set<std::uint32_t> appended_;

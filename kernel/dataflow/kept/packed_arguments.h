@@ -1,7 +1,9 @@
 // What the native functions on packed lists share for their arguments and results.
 #pragma once
 
-#include "kernel/vm/fibril.h"
+#include "kernel/base/ensure.h"
+#include "kernel/vm/host.h"
+#include "kernel/vm/layout.h"
 #include "kernel/vm/native.h"
 #include "kernel/vm/packed_list.h"
 #include "kernel/vm/work.h"

@@ -54,7 +54,7 @@ struct Operands {
   }
   // fails(x, y, &result) may set any result if it returns true.
   void compute_checked(auto fails) const {
-    set_bits([fails, x = a, y = b, to = std::bit_cast<std::int64_t*>(words)](std::size_t i) {
+    set_bits([fails, x = a, y = b, to = reinterpret_cast<std::int64_t*>(words)](std::size_t i) {
       return fails(std::bit_cast<std::int64_t>(x[i]), std::bit_cast<std::int64_t>(y[i]), to + i);
     });
   }
