@@ -1,5 +1,5 @@
 // VectorPlan: the body of a typed loop as steps that each work on many rows. vectorizer.h makes it, and
-// kernel/dataflow/typed/vector_run.h runs it.
+// kernel/dataflow/splits/vector_run.h runs it.
 #pragma once
 
 #include <array>
@@ -7,7 +7,6 @@
 #include <span>
 
 #include "kernel/types/core.h"
-#include "kernel/vm/native.h"
 
 namespace m31::code {
 
@@ -31,7 +30,7 @@ struct VectorStep {
     choose,      // It takes input 1 where the bit of input 0 is set, and otherwise input 2.
     // These compute words, and set the bit of each row for which they have none.
     arithmetic,  // `prim`
-    call,        // It calls `path` with the inputs from 1 on, where the bit of input 0 is set.
+    call,        // It calls the fast path of `native` with the inputs from 1 on, where the bit of input 0 is set.
     // These compute bits.
     bit,       // `value`
     flag,      // The argument is a Bool.
@@ -46,7 +45,7 @@ struct VectorStep {
   core::Prim prim{};
   std::array<StepNumber, 4> inputs{};
   std::uint64_t value = 0;
-  vm::FastPath path = nullptr;
+  const core::Expr* native = nullptr;
   bool operator==(const VectorStep&) const = default;
 };
 

@@ -268,16 +268,13 @@ class Vectorizer {
         found != std::end(accumulators) && has_state)
       return accumulate(expr, *found);
     if (std::ranges::count(natives_for_each_row, expr.text) == 0) return leave();
-    VectorStep step{.kind = StepKind::call};
-    std::vector<const types::Type*> types;
-    for (const Expr* kid : expr.kids) {
-      const Value value = types.empty() && has_state ? argument(*kid) : visit(*kid);
+    VectorStep step{.kind = StepKind::call, .native = &expr};
+    for (std::size_t i = 0; i < expr.kids.size(); ++i) {
+      const Value value = i == 0 && has_state ? argument(*expr.kids[0]) : visit(*expr.kids[i]);
       if (!value) return leave();
-      types.push_back(kid->type);
-      step.inputs.at(types.size()) = *value;
+      step.inputs.at(i + 1) = *value;
     }
     step.inputs[0] = steps_.first_only(rows_, left_);
-    step.path = vm::find_native_entry(expr.text)->fast_path(types);
     const StepNumber result = steps_.add(step);
     leave_where(result);
     return of_words(expr, result);

@@ -16,7 +16,7 @@
 #include "kernel/dataflow/splits/carry.h"
 #include "kernel/dataflow/splits/effectless_host.h"
 #include "kernel/dataflow/splits/typed_reading.h"
-#include "kernel/dataflow/typed/vector_run.h"
+#include "kernel/dataflow/splits/vector_run.h"
 #include "kernel/words/streams/record_stream.h"
 
 namespace m31::dataflow {

@@ -1,7 +1,7 @@
 // The native functions that add a row, or the outputs of a VectorRun, to counts and to RunningSums by group.
 #include "kernel/dataflow/keyed/word_lists.h"
+#include "kernel/dataflow/splits/vector_run.h"
 #include "kernel/dataflow/sums/block_terms.h"
-#include "kernel/dataflow/typed/vector_run.h"
 #include "kernel/vm/fast_paths.h"
 
 namespace m31::dataflow {

@@ -8,6 +8,7 @@
 
 #include "kernel/base/growing_array.h"
 #include "kernel/code/typed/vector_plan.h"
+#include "kernel/vm/native.h"
 
 namespace m31::dataflow {
 

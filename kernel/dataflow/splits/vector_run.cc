@@ -1,4 +1,4 @@
-#include "kernel/dataflow/typed/vector_run.h"
+#include "kernel/dataflow/splits/vector_run.h"
 
 #include <algorithm>
 #include <functional>
@@ -124,6 +124,12 @@ void compute_words(const Operands& operands, Prim prim) {
   }
 }
 
+vm::FastPath fast_path_of(const core::Expr& native) {
+  std::array<const types::Type*, 3> types{};
+  std::ranges::transform(native.kids, types.begin(), &core::Expr::type);
+  return vm::find_native_entry(native.text)->fast_path(std::span(types).first(native.kids.size()));
+}
+
 Bits first_bits(std::size_t count) {
   Bits bits{};
   std::fill_n(bits.begin(), count / 64, UINT64_MAX);
@@ -178,9 +184,10 @@ void VectorRun::run_step(const VectorStep& step, Result& result, vm::Fibril& fib
       return compute_words(operands, step.prim);
     case call: {
       vm::Stepper stepper{&fibril};
+      const vm::FastPath path = fast_path_of(*step.native);
       const Slot *const x = input(1).words, *const y = input(2).words, *const z = input(3).words;
       return for_each_bit(input(0).bits, [&](std::size_t i) {
-        if (step.path(stepper, room[i], x[i], y[i], z[i]) == 0) result.bits[i / 64] |= std::uint64_t{1} << i % 64;
+        if (path(stepper, room[i], x[i], y[i], z[i]) == 0) result.bits[i / 64] |= std::uint64_t{1} << i % 64;
       });
     }
     case bit:
