@@ -210,7 +210,6 @@ t | unpivot(["id", "k", "v", "n"])
 t | unpivot(["id"]) | countBy(.value)
 t | unpivot(["id"]) | map(.value) | uniq
 t | unpivot(["id"]) | sumBy(.value, .id)
-t | map(r => if r.n == 0: "\\(r.k)" else: r.k) | freq
 t | pivot(.n, .k, .v, len)
 t | pivot(.id, .n, .k)
 t | groupBy(r => r.id % 17) | values | flatMap(g => g.topBy(.v, 2))

@@ -88,6 +88,17 @@ class SameAsRows(Session):
         self.assertEqual(self.answers(start, cells, **ALWAYS),
                          self.answers(start, cells, **NEVER))
 
+    def test_computed_strings_among_other_keys(self):
+        """A persisted table is counted as a stream, so this is not among the
+        questions of kept_cases.py."""
+        rng = seeds.generator("mixed keys")
+        start = "t = " + LOADS[0].replace("NAME", "t")
+        cells = ['t | map(r => if r.n == 0: "\\(r.k)" else: r.k) | freq']
+        for kind in kept_cases.KINDS:
+            self.write("t.csv", kept_cases.table(rng, 90, [kind, "ints"]))
+            self.assertEqual(self.answers(start, cells, **ALWAYS),
+                             self.answers(start, cells, **NEVER), kind)
+
     def test_best_rows_of_many_groups(self):
         rng = seeds.generator("best rows")
         self.write("t.csv", "id,k,v,n\n" + "".join(
