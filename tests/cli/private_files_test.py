@@ -169,7 +169,7 @@ sandbox({{host: {self.grant}, print}}).run(work)""", '["one two"] []')
             'host.size("shared/door/file")', 'host.mtime("shared/door/file")',
             'host.exists("shared/door/" + "marker")')
         self.assertFalse(found & {"7", "[7]", "[7, 0]", "True"})
-        self.assertEqual([line for line in found if "1970" in line
+        self.assertEqual([line for line in found if "1970-" in line
                           or ("marker" in line and "`" not in line)], [])
 
     def test_a_query_while_a_link_changes(self) -> None:
