@@ -48,6 +48,8 @@ class SizedBatches final : public words::CountedSource<> {
   State look(vm::Fibril& fibril) override { return fetch(fibril, false); }
   std::function<void()> wake_of(vm::Fibril& fibril) override { return fibril.host->wake_of(fibril); }
   bool has_batches() const override { return true; }
+  // A query ends, so a flow waits for a whole split. Its owner would take five times as long as a mapper.
+  bool is_all_there() const override { return true; }
   std::string plan() const override { return "the result of a query"; }
 
   data::Text take() override {
