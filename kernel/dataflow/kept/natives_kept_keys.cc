@@ -228,6 +228,11 @@ NativeStatus numbers_of_cells(NativeCall& call) {
   return done(call, list);
 }
 
+// It has half of the hash of a string, and the number of its value.
+std::uint64_t word_of_text(std::string_view text, std::uint32_t value) {
+  return (vm::hash_text(text) >> 32 | 1) << 32 | value;
+}
+
 // Finds the first rows with the least and the greatest cell of a tidy column. Empty strings are missing here.
 struct Extremes {
   explicit Extremes(const ColumnTable& cells, OrderWords* hashes = nullptr) {
@@ -245,9 +250,7 @@ struct Extremes {
       is_valid &= key.first != 0;
       if (is_first || key < low) low = key, least = row;
       if (is_first || high < key) high = key, greatest = row;
-      if (hashes)
-        hashes->push_back(kind == CellForm::Kind::text ? (vm::hash_text(cell.text) >> 32 | 1) << 32 | value
-                                                       : key.first);
+      if (hashes) hashes->push_back(kind == CellForm::Kind::text ? word_of_text(cell.text, value) : key.first);
     });
     is_valid &= present > 0;
   }
@@ -256,14 +259,14 @@ struct Extremes {
   bool is_valid = false;
 };
 
-// The word of a string has half of its hash, and the number of its value. No word is 0.
-std::size_t count_distinct(const OrderWords& words, const vm::CellStore* texts) {
+// Returns the place of the first of each distinct word, or of each string in `texts`. No word is 0.
+vm::RowNumbers first_places(const OrderWords& words, const vm::CellStore* texts) {
   constexpr std::size_t ahead = 16;
   OrderWords slots(std::bit_ceil(words.size() + words.size() / 2 + 2));
   std::ranges::fill(slots, 0);
   const unsigned ignored_bits = texts ? 32 : 0, shift = std::countl_zero(slots.size() - 1);
   const auto first_slot = [&](std::uint64_t word) { return vm::hash_scalar(word >> ignored_bits) >> shift; };
-  std::size_t count = 0;
+  vm::RowNumbers firsts;
   for (std::size_t i = 0; i < words.size(); ++i) {
     cancellable_work(4 * sizeof(Slot));
     if (i + ahead < words.size()) __builtin_prefetch(&slots[first_slot(words[i + ahead])]);
@@ -272,9 +275,29 @@ std::size_t count_distinct(const OrderWords& words, const vm::CellStore* texts) 
     };
     std::size_t at = first_slot(words[i]);
     while (slots[at] != 0 && is_other(slots[at])) at = (at + 1) & (slots.size() - 1);
-    count += std::exchange(slots[at], words[i]) == 0 ? 1 : 0;
+    if (std::exchange(slots[at], words[i]) == 0) firsts.push_back(i);
   }
-  return count;
+  return firsts;
+}
+
+// args: the keys. Returns the first row of each, if they are plain strings that are not stored as a dictionary.
+NativeStatus first_rows_of_texts(NativeCall& call) {
+  const ColumnTable* const keys = lone_column_in(call.args[0]);
+  if (!keys || keys->columns[0].repeats_in(keys->row_count)) return no_numbers(call);
+  const vm::CellStore& store = *keys->columns[0].values;
+  const auto is_plain = [](CellForm form) {
+    return form.kind == CellForm::Kind::text && form.format <= data::plain_cell;
+  };
+  if (!std::ranges::all_of(store.forms, is_plain)) return no_numbers(call);
+  OrderWords words(keys->row_count);
+  bool has_gaps = false;
+  for_each_value(*keys, 0, [&](std::size_t row, std::uint32_t value) {
+    has_gaps |= value == vm::no_row;
+    words[row] = word_of_text(store.at(value).text, value);
+  });
+  if (has_gaps) return no_numbers(call);
+  const vm::RowNumbers firsts = first_places(words, &store);
+  return done(call, list_of_numbers(call.heap, firsts.size(), [&](std::size_t i) { return firsts[i]; }));
 }
 
 // args: a List[Any]. Returns the rows of its extremes, and the numbers of its present and its distinct cells.
@@ -286,7 +309,7 @@ NativeStatus profile_cells(NativeCall& call) {
   if (!found.is_valid) return no_numbers(call);
   const vm::CellStore& store = *cells->columns[0].values;
   const std::array facts{found.least, found.greatest, found.present,
-                         count_distinct(words, tidy_kind_of(store) == CellForm::Kind::text ? &store : nullptr)};
+                         first_places(words, tidy_kind_of(store) == CellForm::Kind::text ? &store : nullptr).size()};
   return done(call, list_of_numbers(call.heap, facts.size(), [&](std::size_t i) { return facts[i]; }));
 }
 
@@ -301,6 +324,7 @@ NativeStatus extremes_of_keys(NativeCall& call) {
 
 constexpr vm::NativeEntry kept_key_entries[] = {{"kept.leadingRows", leading_rows, 0b10},
                                                 {"kept.mixesText", mixes_text},
+                                                {"kept.firstTexts", with_local_table<first_rows_of_texts>},
                                                 {"kept.order", with_local_table<order_of_keys>},
                                                 {"kept.numberKeys", with_local_table<number_keys>, 0, 0b10},
                                                 {"kept.completeRows", with_local_table<complete_rows>},

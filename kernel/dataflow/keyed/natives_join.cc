@@ -206,6 +206,17 @@ std::int64_t fast_probe_join(vm::Stepper&, Slot& result, Slot join, Slot key, Sl
   return 1;
 }
 
+// args: a join, some keys. Loads what the lookups of the first 32 will read into the cache.
+vm::NativeStatus expect_join_keys(vm::NativeCall& call) {
+  const Slot table = vm::as<Join>(call.args[0])->table;
+  std::array<std::uint64_t, 32> hashes{};
+  for (std::size_t i = 0; i < std::min(hashes.size(), vm::list_count(call.args[1])); ++i)
+    if (PackedKey key; vm::list_at(call.args[1], i) && key.pack_scalar(vm::list_at(call.args[1], i)))
+      JoinIndex::prefetch_slot(table, hashes[i] = key.hash());
+  for (const std::uint64_t hash : hashes) JoinIndex::prefetch_row(table, hash);
+  return done(call, 0);
+}
+
 // Copies the fields of argument 1 to the start of a record of Anys. May collect.
 void copy_row(vm::NativeCall& call, const vm::Root& record) {
   const vm::Held row = vm::held(call.args[1]);
@@ -352,6 +363,7 @@ constexpr vm::NativeEntry join_entries[] = {{"join.pack", pack_join_rows, 0, 1},
                                             {"join.cells", cells_of_join},
                                             {"join.orderByTime", order_join_by_time, 1},
                                             {"join.latest", latest_match},
+                                            {"join.expect", expect_join_keys},
                                             {"join.instant", number_of_instant},
                                             {"join.kindOfInstant", kind_of_instant},
                                             {"join.typesOfKey", types_of_key},

@@ -29,6 +29,7 @@ const std::map<std::string_view, std::string_view> long_words = {
     {"kept.completeRows", PACKED_TABLE "len(dropMissing(t))"},
     {"kept.extend", PACKED_TABLE "len(t + t)"},
     {"kept.extremes", PACKED_TABLE "maxBy(t, .a)"},
+    {"kept.firstTexts", PACKED_TABLE "len(uniqBy(t, .c))"},
     {"kept.join", PACKED_TABLE "len(joinBy(t, [{b: 1, c: 2}], .b))"},
     {"kept.numberKeys", PACKED_TABLE "len(uniqBy(t, .b))"},
     {"kept.numbers", PACKED_TABLE "median(map(t, .a))"},

@@ -71,6 +71,7 @@ inline const std::set<std::string_view> short_words = {
     "sort.descending",
     "join.kindOfInstant",
     "join.instant",
+    "join.expect",
     "join.latest",
     "join.isLate",
     "join.ownCursor",
