@@ -66,6 +66,7 @@ class Window {
   Result moving(std::int64_t size, bool wants_mean) const {
     if (size < 1 || !has_only(is_plain_number)) return std::nullopt;
     const Numbers numbers = read_numbers();
+    if (Result sums = moving_decimals(numbers, size, wants_mean)) return sums;
     vm::CellStore store;
     std::vector<FlatSum> ends;
     bool fits = true;
@@ -87,7 +88,8 @@ class Window {
           add(beginning, row);
           FlatSum sum = ends[first > from ? size - 1 - (row - first) : 0];
           if (!fits || !sum.add(beginning)) return std::nullopt;
-          add_to_store(store, cell_of(sum, wants_mean));
+          const CellForm form{sum.has_floats ? CellForm::Kind::real : CellForm::Kind::integer};
+          add_to_store(store, cell_of({form, sum.widened().value(true).value}, sum.count, wants_mean));
         }
       }
     return column_of(std::move(store));
@@ -156,13 +158,42 @@ class Window {
     return numbers;
   }
 
-  static FlatCell cell_of(const FlatSum& sum, bool wants_mean) {
-    if (sum.count == 0) return {};
-    const FlatCell total{{sum.has_floats ? CellForm::Kind::real : CellForm::Kind::integer},
-                         sum.widened().value(true).value};
-    return wants_mean
-               ? FlatCell{{CellForm::Kind::real}, vm::slot_of_float(total.number() / static_cast<double>(sum.count))}
-               : total;
+  // Short decimals are whole numbers of their last place, so a window can subtract those that leave it.
+  Result moving_decimals(const Numbers& numbers, std::size_t size, bool wants_mean) const {
+    using enum CellForm::Kind;
+    const auto number_at = [&](std::size_t row) { return FlatCell{{numbers.kinds[row]}, numbers.words[row]}.number(); };
+    data::DecimalPlaces places = data::DecimalPlaces::of_integers();
+    double largest = 0;
+    for (std::size_t row = 0; row < cells_.row_count; ++row, cancellable_work(sizeof(Slot))) {
+      places.add(number_at(row));
+      largest = std::max(largest, std::abs(number_at(row)));
+    }
+    const double scale = places.code() == 0 ? HUGE_VAL : std::pow(10, places.code() - 1);
+    if (!(largest * scale * static_cast<double>(std::min(size, cells_.row_count)) < 1e14)) return std::nullopt;
+    vm::CellStore store;
+    for (const auto [from, to] : groups()) {
+      std::int64_t units = 0, count = 0, floats = 0;
+      const auto change = [&](std::size_t row, std::int64_t sign) {
+        const double scaled = number_at(row) * scale;
+        units += sign * static_cast<std::int64_t>(scaled + std::copysign(0.5, scaled));
+        count += numbers.kinds[row] == none ? 0 : sign;
+        floats += numbers.kinds[row] == real ? sign : 0;
+      };
+      for (std::size_t row = from; row < to; ++row, cancellable_work(4 * sizeof(Slot))) {
+        change(row, 1);
+        if (row - from >= size) change(row - size, -1);
+        const double sum = static_cast<double>(units) / scale;
+        const Slot word = floats > 0 ? vm::slot_of_float(sum) : static_cast<Slot>(static_cast<std::int64_t>(sum));
+        add_to_store(store, cell_of({{floats > 0 ? real : integer}, word}, count, wants_mean));
+      }
+    }
+    return column_of(std::move(store));
+  }
+
+  static FlatCell cell_of(const FlatCell& total, std::size_t count, bool wants_mean) {
+    if (count == 0) return {};
+    return wants_mean ? FlatCell{{CellForm::Kind::real}, vm::slot_of_float(total.number() / static_cast<double>(count))}
+                      : total;
   }
   ColumnTable column_of(vm::CellStore store) const {
     store.words.shrink_to_fit();
