@@ -28,6 +28,7 @@ constexpr FigureSign currencies_with_point = 6;  // They come first.
 
 // Removes `mark`, and the blanks beside it, from the front or the end.
 bool take_mark(std::string_view& cell, std::string_view mark, bool at_end) {
+  if (cell.empty() || (at_end ? cell.back() != mark.back() : cell[0] != mark[0])) return false;
   if (!(at_end ? cell.ends_with(mark) : cell.starts_with(mark))) return false;
   cell = words::trim(at_end ? cell.substr(0, cell.size() - mark.size()) : cell.substr(mark.size()));
   return true;
@@ -40,7 +41,10 @@ bool take_minus(std::string_view& cell) { return take_mark(cell, "-", false) || 
 bool implies_point(FigureSign sign) { return sign > no_sign && sign <= currencies_with_point; }
 
 bool read_formatted(std::string_view cell, char decimal, CellNumber& number, FigureSign* sign) {
-  if (std::ranges::none_of(cell, [](char c) { return c >= '0' && c <= '9'; })) return false;
+  // Most strings end here, before all the currencies are tried.
+  const auto is_foreign = [](char c) { return (c >= 'a' && c <= 'z' && c != 'e') || c == '/' || c == ':'; };
+  if (std::ranges::any_of(cell, is_foreign) || std::ranges::none_of(cell, [](char c) { return c >= '0' && c <= '9'; }))
+    return false;
   cell = words::trim(cell);
   const bool is_in_brackets = cell.ends_with(')') && take_mark(cell, "(", false) && take_mark(cell, ")", true);
   bool is_negative = is_in_brackets || take_minus(cell);
