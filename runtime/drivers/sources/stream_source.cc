@@ -148,7 +148,7 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
     is_terminal_ = waits_for_events_ && isatty(fd_) == 1;
     // A larger pipe lets its writer run on while we work. Refused is as well.
     if (waits_for_events_ && S_ISFIFO(status.st_mode)) fcntl(fd_, F_SETPIPE_SZ, 1 << 20);
-    if (!waits_for_events_) posix_fadvise(fd_, 0, 0, POSIX_FADV_SEQUENTIAL);
+    if (!waits_for_events_ && status.st_size > 64 << 10) posix_fadvise(fd_, 0, 0, POSIX_FADV_SEQUENTIAL);
     return status;
   }
 
