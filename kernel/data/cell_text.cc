@@ -32,16 +32,14 @@ bool lacks_zone(CellFormat format, std::string_view spelling) {
   return spelt ? !spelt->offset_s : format == clock_cell;
 }
 
-std::string iso_of_cell(const types::Type* type, const Datum& value) {
-  std::string text = iso_of(type, value);
-  if (text.ends_with('Z') && lacks_zone(format_of_cell(type, value), value.text.view())) text.pop_back();
-  return text;
-}
-
 std::string cell_text(const types::Type* type, const Datum& value) {
   const CellFormat format = format_of_cell(type, value);
   if (keeps_text(format)) return std::string(value.text.view());
-  if (is_moment(type)) return iso_of_cell(type, value);
+  if (is_moment(type)) {
+    std::string text = iso_of(type, value);
+    if (text.ends_with('Z') && format == clock_cell) text.pop_back();
+    return text;
+  }
   if (!format || type->kind != TypeKind::float_) return show(type, value);
   char text[number_bytes_max];
   return std::string(write_number(value.real, static_cast<CellFormat>(value.tag), text));

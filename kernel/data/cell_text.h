@@ -21,7 +21,5 @@ bool write_cell_digits(const Datum& value, std::string& to);
 
 // Returns whether the cell of a time was read without a zone. The spelling only counts if the format keeps it.
 bool lacks_zone(CellFormat format, std::string_view spelling);
-// Returns a date or time in ISO 8601, with a zone unless its cell had none.
-std::string iso_of_cell(const types::Type* type, const Datum& value);
 
 }  // namespace m31::data

@@ -94,7 +94,7 @@ struct JsonWriter {
       case TypeKind::none: write_json_string(cell_text(key.type, *key.value), text); return true;
       case TypeKind::named:
         if (is_moment(key.type)) {
-          write_json_string(iso_of_cell(key.type, *key.value), text);
+          write_json_string(cell_text(key.type, *key.value), text);
           return true;
         }
         [[fallthrough]];
@@ -159,7 +159,7 @@ struct JsonWriter {
       case TypeKind::named: {
         if (types::is_set(type)) return write_list(types::list_of(type->args[0]), list_of_set(value), level);
         if (is_moment(type)) {
-          write_json_string(iso_of_cell(type, value), text);
+          write_json_string(cell_text(type, value), text);
           return true;
         }
         const types::Constructor& constructor = type->constructors[value.tag];

@@ -282,6 +282,8 @@ Slot build_compact(Heap& to, const Type* type, std::string_view& bytes) {
 bool convert_boxed(Heap& heap, Slot boxed, const Type* to, Slot* result, std::string* misfit) {
   const Root kept_box(heap, boxed);
   if (Slot made = 0; cast_directly(heap, {types::basic(TypeKind::any), boxed}, to, made)) return *result = made, true;
+  if (CellText room; to->kind == TypeKind::string && data::keeps_text(cell_format(kept_box.get())))
+    return *result = make_string(heap, std::string(text_of_cell(kept_box.get(), room))), true;
   const auto whole = [&](std::vector<Slot>& handles) {
     Reading reading{&handles};
     return read_value(types::basic(TypeKind::any), kept_box.get(), 0, reading);

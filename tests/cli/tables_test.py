@@ -134,7 +134,8 @@ class Tables(shell.ShellTest):
                           "b.csv, line 1: this line names no column of the")
 
     def test_days_are_no_such_numbers(self):
-        found, complaint = self.read("day;m\n03.01.2026;1,5\n14.02.2026;2,5\n")
+        found, complaint = self.read("day;m\n03.01.2026;1,5\n14.02.2026;2,5\n",
+                                     code="| map(r => {day: r.day + 0})")
         self.assertEqual([each["day"] for each in found],
                          ["2026-01-03", "2026-02-14"])
         self.assertEqual(complaint, "")

@@ -14,6 +14,10 @@ import shuffled_tables  # noqa: E402
 
 ROUNDS = int(os.environ.get("M31_TEST_ROUNDS") or 30 // shell.SLOW)
 # Each has a separator, the cells of a column, and their values in JSON.
+UNSPELT = """map(r => (match r.v:
+  (day: time.Date) => (x: Any = day + 0; x)
+  (at: time.Time) => (x: Any = at + 0s; x)
+  other => other))"""
 DECIDED = [
     (",", ["1", "2.5", "", "NA", "#N/A", " "], [1, 2.5] + [None] * 4),
     (",", ["NA", "DE", "", '""'], ["NA", "DE", None, ""]),
@@ -74,7 +78,7 @@ class Kinds(shell.ShellTest):
                 self.write("a.csv", table(separator, cells))
                 rows = 'files("a.csv") | csv'
                 self.assertEqual(
-                    json.loads(self.printed(f"{rows} | map(.v) | toJson")),
+                    json.loads(self.printed(f"{rows} | {UNSPELT} | toJson")),
                     values,
                 )
                 spelt = self.printed(f"{rows} | map(r => [r.v]) | toTsv")
@@ -109,7 +113,7 @@ class Kinds(shell.ShellTest):
         rows = 'files("?.csv") | csv'
         self.assertEqual(self.printed(f"{rows} | sumBy(.v)"), "2500.75")
         self.assertEqual(
-            self.printed(f"{rows} | map(.day) | toJson"),
+            self.printed(f"{rows} | map(r => r.day + 0) | toJson"),
             '["2024-12-30","2024-11-30"]',
         )
 

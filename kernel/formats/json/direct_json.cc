@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "kernel/data/exchange.h"
+#include "kernel/data/moment.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/value_ops.h"
@@ -34,9 +35,14 @@ bool write_json_text(std::string_view text, std::string& to) {
   using types::TypeKind;
   const auto [type, value] = vm::held(declared.type, declared.value);
   if (levels_left == 0 || to.size() > direct_bytes_max) return false;
+  const data::CellFormat format = vm::is_boxed(declared.type) ? vm::cell_format(declared.value) : 0;
+  if (vm::CellText room; type->kind == TypeKind::float_ && format != 0 && !data::keeps_text(format))
+    return to += vm::text_of_cell(declared.value, room), true;
+  if (vm::CellText room; type->kind == TypeKind::named && data::is_moment(type))
+    return data::keeps_text(format) ? write_json_text(vm::text_of_cell(declared.value, room), to)
+                                    : write_by_datum(declared.type, vm::read(declared.type, declared.value), to);
   if (!type->is_ref) {
-    if (type->kind != TypeKind::int_ ||
-        (vm::is_boxed(declared.type) && vm::cell_format(declared.value) > data::plain_cell))
+    if (type->kind != TypeKind::int_ || format > data::plain_cell)
       return write_by_datum(declared.type, vm::read(declared.type, declared.value), to);
     char digits[24];
     to.append(digits, std::to_chars(digits, std::end(digits), static_cast<std::int64_t>(value)).ptr - digits);
