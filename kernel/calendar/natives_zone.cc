@@ -17,11 +17,17 @@ using vm::Slot;
 // Calendars end here: beyond, sums of seconds would leave an Int.
 constexpr std::int64_t seconds_max = std::int64_t{1} << 55;
 
-std::optional<Zone> zone_of(NativeCall& call) {
+const Zone utc_zone = *Zone::find("UTC");
+
+// The rows of a table mostly have the same zone, and looking it up takes longer than using it.
+const Zone* zone_of(NativeCall& call) {
+  thread_local std::string last_name;
+  thread_local std::optional<Zone> zone;
   const std::string_view name = vm::text_of(call.args[0]);
-  auto zone = Zone::find(name);
+  if (name == "UTC") return &utc_zone;
+  if (name != last_name) zone = Zone::find(last_name = name);
   if (!zone) call.raise(ErrorKind::value_error, "there is no time zone \"" + std::string(name.substr(0, 60)) + "\"");
-  return zone;
+  return zone ? &*zone : nullptr;
 }
 
 std::int64_t seconds_of(NativeCall& call) {
@@ -57,7 +63,7 @@ NativeStatus names(NativeCall& call) {
 
 constexpr vm::NativeEntry zone_entries[] = {
     {"zone.offset", offset, 0, 0, vm::for_all_types<fast_offset>},
-    {"zone.offsetOfLocal", offset_of_local},
+    {"zone.offsetOfLocal", offset_of_local, 0, 0, vm::for_all_types<fast_offset>},
     {"zone.abbreviation", abbreviation},
     {"zone.names", names},
 };
