@@ -238,7 +238,7 @@ class ChangedLines final : public LineStage {
     std::int64_t fuel = fuel_per_poll;
     while (is_in_line_ || may_pull(input())) {
       if (!is_in_line_) {
-        if (change_ == Change::keep && regex_->simple && !skips_to_match() && !output().empty()) break;
+        if (change_ == Change::keep && !skips_to_match(fuel) && !output().empty()) break;
         if (const Pull pulled = input().pull(fibril, fuel); pulled != Pull::item) return state_after(pulled);
         at_ = end_before_ = 0;
         changed_.clear();
@@ -261,11 +261,36 @@ class ChangedLines final : public LineStage {
 
  private:
   // One search through all lines at hand is quicker than one for each. Returns whether a line is left.
-  bool skips_to_match() {
+  bool skips_to_match(std::int64_t& fuel) {
     const std::string_view lines = input().bytes_at_hand().substr(0, quantum_bytes);
-    const std::string_view found = regex_->simple->begin_in(lines);
+    const std::string_view found = regex_->simple ? regex_->simple->begin_in(lines) : first_candidate_in(lines, fuel);
     input().skip_items_within(found.empty() ? lines.size() : static_cast<std::size_t>(found.data() - lines.data()));
     return input().has_more_at_hand();
+  }
+  // Returns the rest of the lines from a place before which none can match. While most match, it does not search.
+  std::string_view first_candidate_in(std::string_view lines, std::int64_t& fuel) {
+    constexpr unsigned pause_lines = 16;
+    if (paused_lines_ > 0) return --paused_lines_, lines;
+    if (required_) return from_required_text(lines);
+    std::size_t at = 0, worked = 0;
+    if (in_lines_ && input().has_whole_lines_at_hand() && !(regex_->pattern().contains('$') && lines.contains('\r'))) {
+      StringPiece match;
+      const Found found = search_regex(*in_lines_, lines, 0, {&match, 1}, worked);
+      if (found == Found::too_hard) return in_lines_ = nullptr, lines;
+      at = found == Found::yes ? static_cast<std::size_t>(match.data() - lines.data()) : lines.size();
+    }
+    fuel -= static_cast<std::int64_t>((worked + at) / 16);
+    if (lines.find('\n') >= at) paused_lines_ = pause_lines;
+    return lines.substr(at);
+  }
+  // If that text is frequent, RE2 is quicker on many lines than on each that has it.
+  std::string_view from_required_text(std::string_view lines) {
+    constexpr std::ptrdiff_t call_bytes = 600;
+    const std::string_view found = required_->begin_in(lines);
+    const char* const begin = found.empty() ? lines.end() : found.begin();
+    saved_bytes_ += begin - lines.begin() - call_bytes;
+    if (saved_bytes_ < -32 * call_bytes && in_lines_) required_.reset();
+    return {begin, lines.end()};
   }
   // Returns nothing if there is more to do in this line.
   std::optional<Found> change(std::string_view line) {
@@ -299,6 +324,11 @@ class ChangedLines final : public LineStage {
 
   const Change change_;
   const std::shared_ptr<const Regex> regex_;
+  const bool skips_lines_ = change_ == Change::keep && !regex_->simple;
+  std::ptrdiff_t saved_bytes_ = 0;
+  std::optional<SimplePattern> required_ = skips_lines_ ? SimplePattern::required_by(*regex_) : std::nullopt;
+  std::unique_ptr<const Regex> in_lines_ = skips_lines_ ? for_many_lines(*regex_) : nullptr;
+  unsigned paused_lines_ = 0;
   const std::string with_;
   std::vector<StringPiece> groups_;
   std::size_t worked_ = 0;                                // in this call of `change`

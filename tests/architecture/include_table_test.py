@@ -85,6 +85,7 @@ HOMES = [
     (r"sodium/.*", r"(kernel/(data|words|formats/parquet/file)|store/sessions|runtime/(cluster/(wire|constellation)|drivers/(lineage|objects|publish|sources)|sidecars/serve|sessions/durable))/.*\.cc"),
     (r"re2/re2\.h", r"kernel/words/regex/regex_cache\.h|(kernel/words/.*|runtime/sessions/session/typed_lines)\.cc"),
     (r"re2/stringpiece\.h", r"kernel/words/regex/regex_search\.h"),
+    (r"re2/filtered_re2\.h", r"kernel/words/regex/simple_pattern\.cc"),
     (r"CLI/.*", r"(shell|agent)/.*\.cc"),
     (r"nlohmann/.*", r"(shell/.*\.cc|agent/kubernetes/.*\.cc|jupyter/.*|runtime/drivers/tables/delta_replay\.cc)"),
     (r"xeus/.*", r"jupyter/.*"),

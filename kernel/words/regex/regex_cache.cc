@@ -39,4 +39,14 @@ std::expected<std::shared_ptr<const Regex>, std::string> compiled(std::string_vi
   return regex;
 }
 
+std::unique_ptr<const Regex> for_many_lines(const Regex& regex) {
+  static const re2::RE2 ends_of_text(R"(\\[Az]|\(\?\w*-)");
+  // A leading ^ is better left to the single lines, where RE2 gives up after a few bytes.
+  if (regex.pattern().starts_with('^') || re2::RE2::PartialMatch(regex.pattern(), ends_of_text)) return nullptr;
+  re2::RE2::Options options = regex.options();
+  options.set_never_nl(true);
+  auto many = std::make_unique<const Regex>("(?m)" + regex.pattern(), options);
+  return many->ok() ? std::move(many) : nullptr;
+}
+
 }  // namespace m31::words

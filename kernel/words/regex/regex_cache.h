@@ -27,5 +27,7 @@ struct Regex : re2::RE2 {
 
 // The pattern, or why it is none. What it points to lives as long as the pointer.
 std::expected<std::shared_ptr<const Regex>, std::string> compiled(std::string_view pattern);
+// Returns a pattern that matches in a text of many lines wherever this one matches in one of them, or else null.
+std::unique_ptr<const Regex> for_many_lines(const Regex& regex);
 
 }  // namespace m31::words

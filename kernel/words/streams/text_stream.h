@@ -178,6 +178,7 @@ class TextStream final : public NativeObject {
   std::string_view item() const { return item_; }
   bool has_more_at_hand() const { return next_piece_ != sizes_.size() || !lines_.empty(); }   // the next pull gives an item
   std::string_view bytes_at_hand() const { return lines_.empty() ? queued_.view().substr(next_byte_) : lines_; }
+  bool has_whole_lines_at_hand() const { return !lines_.empty(); }   // Those bytes then have their line ends.
   void skip_items_within(std::size_t bytes);   // Drops the items that end within so many of those bytes.
   std::string_view file_name() const { return source() ? reader_.file_name() : std::string_view(); }   // It is about item().
   vm::SourceFailure failure() const { return reader_.failure(); }
