@@ -10,8 +10,9 @@ bool ends_scalar(char c) {
          c == '\r';
 }
 
-// Behind the text or scalar that begins at `at`; 0: no quote ends it in this line, as JSON wants.
-std::size_t scalar_end(std::string_view line, std::size_t at) {
+}  // namespace
+
+std::size_t json_scalar_end(std::string_view line, std::size_t at) {
   std::size_t i = at + 1;
   if (line[at] == '"') {
     while (i < line.size() && line[i] != '"') i += line[i] == '\\' ? 2 : 1;
@@ -20,8 +21,6 @@ std::size_t scalar_end(std::string_view line, std::size_t at) {
   while (i < line.size() && !ends_scalar(line[i])) ++i;
   return i;
 }
-
-}  // namespace
 
 void JsonExtent::begin() {
   open_.clear();
@@ -68,7 +67,7 @@ JsonExtent::Found JsonExtent::follow(std::string_view line, std::size_t& used) {
     }
     // A scalar alone is a line's business.
     if (open_.empty() || (is_name && c != '"') || c == ',' || c == ':') return Found::malformed;
-    i = scalar_end(line, i);
+    i = json_scalar_end(line, i);
     if (i == 0) return Found::malformed;
     next_ = is_name ? Next::colon : Next::comma;
   }

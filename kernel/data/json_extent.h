@@ -12,6 +12,9 @@
 
 namespace m31::data {
 
+// Returns the end of the string or other scalar that begins at `at`, or 0 if no quote ends it in this line.
+std::size_t json_scalar_end(std::string_view line, std::size_t at);
+
 class JsonExtent {
  public:
   enum class Found : std::uint8_t {

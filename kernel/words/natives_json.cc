@@ -69,12 +69,13 @@ NativeStatus read(NativeCall& call) {
   return text.size() > short_json_bytes ? read_long(call) : read_at_once(call);
 }
 
-// args: the stream, and the type of an item unless it is Any.
+// args: the stream, and perhaps the type of an item, or True for the items of arrays.
 NativeStatus lines(NativeCall& call) {
   TextStream* const stream = untouched_stream(call, "json");
   if (!stream) return NativeStatus::raised;
-  const Type* const item = call.arg_count > 1 ? call.types[1]->args[0] : types::basic(TypeKind::any);
-  return done(call, vm::make_stream_over(call.heap, call.args[0], new formats::JsonLines(stream->use(), item)));
+  const bool flattens = call.arg_count > 1 && call.types[1]->kind == TypeKind::boolean;
+  const Type* const item = call.arg_count > 1 && !flattens ? call.types[1]->args[0] : types::basic(TypeKind::any);
+  return done(call, vm::make_stream_over(call.heap, call.args[0], new formats::JsonLines(stream->use(), item, flattens)));
 }
 
 constexpr vm::NativeEntry json_entries[] = {{"json.read", read}, {"json.lines", lines}};

@@ -7,6 +7,25 @@ namespace m31::formats {
 
 using data::JsonExtent;
 
+std::size_t JsonPieceEnds::find(std::string_view text, std::size_t from) {
+  constexpr std::size_t line_bytes_max = std::size_t{32} << 10;
+  const std::size_t end = words::LineEnds().find(text, from);
+  if (end != std::string_view::npos || !cuts_lines_ || text.size() < line_bytes_max) return end;
+  // Between escapes, it is enough to count the quotes.
+  for (const std::size_t least = std::max(from, line_bytes_max); scanned_ < least;) {
+    const std::size_t escape = std::min(text.substr(0, least).find('\\', scanned_), least);
+    std::uint8_t quotes = 0;
+    for (const char c : text.substr(scanned_, escape - scanned_)) quotes ^= c == '"' ? 1 : 0;
+    is_in_string_ ^= quotes != 0;
+    scanned_ = escape < least ? escape + 2 : least;
+  }
+  for (; scanned_ < text.size(); scanned_ += text[scanned_] == '\\' ? 2 : 1) {
+    is_in_string_ ^= text[scanned_] == '"';
+    if (text[scanned_] == ',' && !is_in_string_) return is_cut_ = true, scanned_ + 1;
+  }
+  return std::string_view::npos;
+}
+
 JsonDocuments::Step JsonDocuments::begin_text(vm::Fibril& fibril) {
   switch (texts_->begin(fibril)) {
     case vm::ChunkSource::State::ready:
@@ -22,7 +41,7 @@ JsonDocuments::Step JsonDocuments::begin_text(vm::Fibril& fibril) {
   }
   texts_->retain();
   source_ = std::make_unique<words::RecordSource>(words::ChunkReader(texts_.get()));
-  line_ = 0;
+  line_ = next_piece_at_ = 0;
   has_begun_text_ = true;
   return Step::some;
 }
@@ -30,7 +49,7 @@ JsonDocuments::Step JsonDocuments::begin_text(vm::Fibril& fibril) {
 std::size_t JsonDocuments::Memory::guess_begin(std::string_view text) const {
   if (opening != '{' && opening != '[') return 0;
   for (std::size_t at = 0; at < text.size(); ++at) {
-    const std::size_t value = text.find_first_not_of(is_in_list ? " \t," : " \t", at);
+    const std::size_t value = text.find_first_not_of(place != Place::outside ? " \t," : " \t", at);
     if (value == at + indent && text[value] == opening) return at;
     at = text.find('\n', at);
     if (at == std::string_view::npos) break;
@@ -39,12 +58,13 @@ std::size_t JsonDocuments::Memory::guess_begin(std::string_view text) const {
 }
 
 bool JsonDocuments::stops_at_cut() {
-  return texts_->stops_at_cut(state_ != State::gathering && (!source_ || source_->is_between_records()));
+  return texts_->stops_at_cut(state_ != State::gathering && next_piece_at_ == 0 &&
+                              (!source_ || source_->is_between_records()));
 }
 
 void JsonDocuments::take_over(const Memory& memory, const words::ReadCounts& counts) {
   line_ = (counts.are_absolute ? 0 : line_) + static_cast<std::uint64_t>(counts.lines);
-  is_in_list_ = memory.is_in_list;
+  place_ = memory.place;
   indent_ = memory.indent;
   opening_ = memory.opening;
   source_.reset();
@@ -56,16 +76,18 @@ void JsonDocuments::take_over(const Memory& memory, const words::ReadCounts& cou
 JsonDocuments::Step JsonDocuments::next_line(vm::Fibril& fibril, std::int64_t& fuel) {
   const Step step = source_->next(fibril, ends_);
   if (step == Step::end) source_.reset();
-  if (step == Step::too_long && state_ != State::gathering) first_line_ = line_ + 1;
+  if (step == Step::too_long && state_ != State::gathering) first_line_ = line_ + (next_piece_at_ == 0 ? 1 : 0);
   if (step != Step::some) return step;
-  ++line_;
+  piece_at_ = next_piece_at_;
+  next_piece_at_ = ends_.is_cut() ? piece_at_ + source_->record().size() : 0;
+  line_ += piece_at_ == 0 ? 1 : 0;
   fuel -= static_cast<std::int64_t>(source_->record().size() / 16 + 1);
   return step;
 }
 
 JsonDocuments::Step JsonDocuments::next(vm::Fibril& fibril, std::int64_t& fuel) {
   for (;;) {
-    if (is_in_list_ || !rest_.empty() || state_ >= State::found) [[unlikely]] {
+    if (is_in_list() || !rest_.empty() || state_ >= State::found) [[unlikely]] {
       if (const std::optional<Step> step = go_on(fibril, fuel)) return *step;
       if (fuel < 0) return Step::again;
       continue;
@@ -81,7 +103,7 @@ JsonDocuments::Step JsonDocuments::next(vm::Fibril& fibril, std::int64_t& fuel) 
     const std::size_t begin = is_indented ? text_.find_first_not_of(" \t\r") : 0;
     if (begin == std::string_view::npos) continue;
     first_line_ = line_;
-    bytes_before_ = 0;
+    bytes_before_ = piece_at_;
     indent_ = begin;
     opening_ = text_[begin];
     state_ = State::line;
@@ -93,7 +115,7 @@ JsonDocuments::Step JsonDocuments::next(vm::Fibril& fibril, std::int64_t& fuel) 
 // What comes of the line or value at hand. Nothing: look again.
 std::optional<JsonDocuments::Step> JsonDocuments::go_on(vm::Fibril& fibril, std::int64_t& fuel) {
   if (state_ == State::gathering) return gather(fibril, fuel);
-  if (is_in_list_) return next_item(fibril, fuel);
+  if (is_in_list()) return next_item(fibril, fuel);
   if (state_ == State::found) {
     state_ = State::value;
     return Step::some;
@@ -112,24 +134,28 @@ std::optional<JsonDocuments::Step> JsonDocuments::go_on(vm::Fibril& fibril, std:
 
 // Its items are what is wanted. `begin`: of text_.
 void JsonDocuments::open_list(std::size_t begin) {
-  is_in_list_ = true;
+  place_ = Place::list_start;
   rest_ = text_.substr(begin + 1);
   rest_at_ = bytes_before_ + begin + 1;
 }
 
-// Nothing: the list has ended. What stands between its items is passed over. That it ends is the parser's business too:
-// it gets nothing to read where it does not.
+// Nothing: the list has ended. If the text ends first, the parser gets nothing to read, and says so.
 std::optional<JsonDocuments::Step> JsonDocuments::next_item(vm::Fibril& fibril, std::int64_t& fuel) {
+  fault_ = {};
   for (;;) {
-    const std::size_t blanks = std::min(rest_.find_first_not_of(" \t\r,"), rest_.size());
-    rest_.remove_prefix(blanks);
-    rest_at_ += blanks;
+    while (!rest_.empty() && (rest_[0] == ' ' || rest_[0] == '\t' || rest_[0] == '\r' ||
+                              (rest_[0] == ',' && place_ == Place::after_item))) {
+      if (rest_[0] == ',') place_ = Place::after_comma;
+      rest_.remove_prefix(1);
+      ++rest_at_;
+    }
     if (!rest_.empty()) break;
-    const Step step = next_line(fibril, fuel);
+    const Step step = source_ ? next_line(fibril, fuel) : Step::end;
     if (step != Step::some && step != Step::end) return step;
-    rest_at_ = 0;
+    rest_at_ = piece_at_;
     if (step == Step::some) {
       rest_ = source_->record();
+      if (fuel < 0) return std::nullopt;
       continue;
     }
     text_ = "";
@@ -138,18 +164,23 @@ std::optional<JsonDocuments::Step> JsonDocuments::next_item(vm::Fibril& fibril, 
     state_ = State::value;
     return Step::some;
   }
-  if (rest_[0] == ']') {
+  if (rest_[0] == ']' && place_ != Place::after_comma) {
     if (!is_followed(rest_, 1, rest_at_)) rest_ = {};
-    is_in_list_ = false;
+    place_ = Place::outside;
     return std::nullopt;
   }
+  if (place_ == Place::after_item) fault_ = "expected `,` or `]` after an item of the array";
+  if (rest_[0] == ']' || rest_[0] == ',') fault_ = "expected an item of the array";
+  place_ = Place::after_item;
   text_ = std::exchange(rest_, {});
   first_line_ = line_;
   indent_ = bytes_before_ = rest_at_;
   opening_ = text_[0];
   extent_.begin();
   std::size_t used = 0;
-  const JsonExtent::Found found = extent_.follow(text_, used);
+  const bool is_scalar = opening_ != '{' && opening_ != '[';
+  if (is_scalar) used = data::json_scalar_end(text_, 0);
+  const JsonExtent::Found found = used > 0 ? JsonExtent::Found::whole : extent_.follow(text_, used);
   if (found == JsonExtent::Found::open) {
     lines_.assign(text_);
     state_ = State::gathering;
@@ -162,7 +193,7 @@ std::optional<JsonDocuments::Step> JsonDocuments::next_item(vm::Fibril& fibril, 
 
 bool JsonDocuments::is_followed(std::string_view line, std::size_t used, std::size_t bytes_before) {
   const std::size_t next = line.find_first_not_of(" \t\r", used);
-  if (next == std::string_view::npos || (!is_in_list_ && line[next] != '{' && line[next] != '[')) return false;
+  if (next == std::string_view::npos || (!is_in_list() && line[next] != '{' && line[next] != '[')) return false;
   rest_ = line.substr(next);
   rest_at_ = bytes_before + next;
   return true;
@@ -197,8 +228,8 @@ JsonDocuments::Step JsonDocuments::gather(vm::Fibril& fibril, std::int64_t& fuel
     if (lines_.size() + line.size() >= words::record_bytes_max) return Step::too_long;
     std::size_t used = 0;
     found = extent_.follow(line, used);
-    const bool is_cut = found == JsonExtent::Found::whole && is_followed(line, used, 0);
-    (lines_ += '\n') += is_cut ? line.substr(0, used) : line;
+    const bool is_cut = found == JsonExtent::Found::whole && is_followed(line, used, piece_at_);
+    lines_.append(piece_at_ == 0 ? 1 : 0, '\n') += is_cut ? line.substr(0, used) : line;
     if (found == JsonExtent::Found::open && fuel < 0) return Step::again;
   }
   text_ = lines_;

@@ -20,11 +20,25 @@
 
 namespace m31::formats {
 
+// Finds the ends of lines, but cuts one that may be very long after a comma that is not in a string.
+class JsonPieceEnds final : public words::RecordEnds {
+ public:
+  explicit JsonPieceEnds(bool cuts_lines) : cuts_lines_(cuts_lines) {}
+  std::size_t find(std::string_view text, std::size_t from) override;
+  void begin() override { scanned_ = 0, is_in_string_ = is_cut_ = false; }
+  bool is_cut() const { return is_cut_; }  // The line goes on after the piece that was found last.
+
+ private:
+  const bool cuts_lines_;
+  std::size_t scanned_ = 0;
+  bool is_in_string_ = false, is_cut_ = false;
+};
+
 class JsonDocuments {
  public:
   // `opens_lists`: the items of a list are wanted, each alone, and not the list.
   JsonDocuments(words::ChunkReader reader, bool opens_lists)
-      : texts_(new words::EachText(std::move(reader))), opens_lists_(opens_lists) {}
+      : texts_(new words::EachText(std::move(reader))), ends_(opens_lists), opens_lists_(opens_lists) {}
 
   using Step = words::RecordSource::Step;
   // Some: text() is the next line that is not blank, or what look_again found, until the next call. `fuel` is taken
@@ -32,10 +46,11 @@ class JsonDocuments {
   Step next(vm::Fibril& fibril, std::int64_t& fuel);
   // For a text() that is no JSON: whether next() will give another one that begins at the same place.
   bool look_again();
-  bool is_in_list() const { return is_in_list_; }
+  bool is_in_list() const { return place_ != Place::outside; }
+  std::string_view fault_in_list() const { return fault_; }  // Unless it is empty, text() is no item.
   // Returns what has come after the line of text(), if that was all of its line.
   std::string_view lines_behind() const {
-    return source_ && state_ == State::line && !is_in_list_ && rest_.empty() ? source_->behind() : std::string_view();
+    return source_ && state_ == State::line && !is_in_list() && rest_.empty() ? source_->behind() : std::string_view();
   }
 
   std::string_view text() const { return text_; }
@@ -46,18 +61,20 @@ class JsonDocuments {
   vm::SourceFailure failure() const { return source_ ? source_->failure() : texts_->failure(); }
 
   // ---- for flows that are split
+  enum class Place : std::uint8_t { outside, list_start, after_item, after_comma, last = after_comma };
   // This is what it remembers between two values.
   struct Memory {
-    bool is_in_text = false, is_in_list = false;
+    bool is_in_text = false;
+    Place place = Place::outside;
     std::size_t indent = 0;  // The last value began after so many bytes of its line,
     char opening = 0;        // and with this one. The next ones probably do too.
-    auto fields() { return std::tie(is_in_text, is_in_list, indent, opening); }
+    auto fields() { return std::tie(is_in_text, place, indent, opening); }
     // Returns the start of the first line that begins like that, or npos.
     std::size_t guess_begin(std::string_view text) const;
   };
   words::EachText& texts() { return *texts_; }
   bool stops_at_cut();  // after `again`
-  Memory memory() const { return {source_ != nullptr, is_in_list_, indent_, opening_}; }
+  Memory memory() const { return {source_ != nullptr, place_, indent_, opening_}; }
   words::ReadCounts counts() const { return {static_cast<std::int64_t>(line_), 0, has_begun_text_}; }
   void take_over(const Memory& memory, const words::ReadCounts& counts);
 
@@ -79,11 +96,14 @@ class JsonDocuments {
 
   words::Counted<words::EachText> texts_;
   std::unique_ptr<words::RecordSource> source_;  // of the text at hand
-  words::LineEnds ends_;
+  JsonPieceEnds ends_;
   data::JsonExtent extent_;
   State state_ = State::line;
   const bool opens_lists_;
-  bool is_in_list_ = false, has_begun_text_ = false;
+  Place place_ = Place::outside;
+  std::string_view fault_;
+  bool has_begun_text_ = false;
+  std::size_t piece_at_ = 0, next_piece_at_ = 0;  // So many bytes of their line come before these pieces.
   char opening_ = 0;
   std::string_view text_;
   std::string_view rest_;  // of the line at hand: what stands behind the value that was given last

@@ -56,9 +56,11 @@ void replay(std::span<const data::JsonToken> tokens, HeapJson& events) {
 
 }  // namespace
 
-JsonLines::JsonLines(words::ChunkReader reader, const types::Type* item)
-    : documents_(std::move(reader), !types::field_names(item).empty() || item->kind == types::TypeKind::named),
-      item_(item) {
+JsonLines::JsonLines(words::ChunkReader reader, const types::Type* item, bool flattens)
+    : documents_(std::move(reader),
+                 flattens || !types::field_names(item).empty() || item->kind == types::TypeKind::named),
+      item_(item),
+      flattens_(flattens) {
   if (item == any_type()) return;
   auto shape = words::RowShape::of(item);
   const auto is_scalar = [](const words::Column& column) { return column.kind < words::Column::Kind::moment; };
@@ -68,10 +70,10 @@ JsonLines::JsonLines(words::ChunkReader reader, const types::Type* item)
 struct JsonLines::State final : words::ReaderState {
   bool equals(const words::ReaderState& other, bool before_text) const override {
     const JsonDocuments::Memory& theirs = static_cast<const State&>(other).documents;
-    return documents.is_in_list == theirs.is_in_list && (before_text || documents.is_in_text == theirs.is_in_text);
+    return documents.place == theirs.place && (before_text || documents.is_in_text == theirs.is_in_text);
   }
   JsonLines* open_at_start(words::ChunkReader input) const override {
-    auto* const reader = new JsonLines(std::move(input), item);
+    auto* const reader = new JsonLines(std::move(input), item, flattens);
     if (only) reader->read_only(*only);
     reader->exact_ = exact;
     return reader;
@@ -89,7 +91,8 @@ struct JsonLines::State final : words::ReaderState {
   const types::Type *item = nullptr, *exact = nullptr;
   std::optional<std::vector<std::string>> only;
   JsonDocuments::Memory documents;
-  auto fields() { return std::tie(item, exact, only, documents); }
+  bool flattens = false;
+  auto fields() { return std::tie(item, exact, only, documents, flattens); }
 };
 
 words::SharedState JsonLines::decode_state(std::string_view bytes) {
@@ -102,6 +105,7 @@ words::SharedState JsonLines::state() const {
   auto state = std::make_shared<State>();
   state->item = item_;
   state->exact = exact_;
+  state->flattens = flattens_;
   if (is_narrow_) state->only.emplace(names_.begin(), names_.end());
   state->documents = documents_.memory();
   return state;
@@ -139,6 +143,10 @@ NativeStatus JsonLines::next(NativeCall& call) {
     if (const NativeStatus status = read_next(call, found); status != NativeStatus::done) return status;
     call.args[1] = found;
     if (!found) return done(call, 0);
+    if (const std::string_view fault = documents_.fault_in_list(); !fault.empty())
+      return call.raise(ErrorKind::bad_data, where() + std::string(fault));
+    if (flattens_ && !documents_.is_in_list())
+      return call.raise(ErrorKind::type_error, "flatten: " + where() + "the value is not an array; remove `| flatten`");
     if (const Answer answer = is_narrow_ ? give_narrow_row(call) : row_ ? give_typed_row(call) : give_whole(call))
       return *answer;
   }
@@ -179,9 +187,11 @@ NativeStatus JsonLines::read_next(NativeCall& call, bool& found) {
     case words::RecordSource::Step::failed:
       return call.raise(documents_.failure());
     case words::RecordSource::Step::too_long:
-      return call.raise(ErrorKind::limit_exceeded,
-                        file() + "the value in line " + std::to_string(documents_.line()) +
-                            " is longer than 64 MiB: `json` of a stream holds one value at a time");
+      return call.raise(
+          ErrorKind::limit_exceeded,
+          file() + "the value in line " + std::to_string(documents_.line()) +
+              " is longer than 64 MiB: `json` of a stream holds one value at a time" +
+              (documents_.is_in_list() ? "" : "; if it is an array, `json | flatten` reads its items one by one"));
     case words::RecordSource::Step::end:
       break;
   }
@@ -192,7 +202,7 @@ NativeStatus JsonLines::read_next(NativeCall& call, bool& found) {
 JsonLines::Answer JsonLines::refuse(NativeCall& call, std::string_view name) {
   if (error_.is_syntax && documents_.look_again()) return std::nullopt;
   const std::string_view text = documents_.text();
-  if (documents_.is_in_list() && !text.empty() && text[0] != '{')
+  if (!flattens_ && documents_.is_in_list() && !text.empty() && text[0] != '{')
     return call.raise(ErrorKind::bad_data, where() + "expected an object");
   std::string message = file() + json_refusal(error_, name, text, documents_.line(), documents_.bytes_before());
   if (!name.empty() && !error_.is_syntax) message += "; json({name: Type}) reads only the fields that it names";

@@ -23,7 +23,8 @@ namespace m31::formats {
 
 class JsonLines final : public words::RowStream {
  public:
-  JsonLines(words::ChunkReader reader, const types::Type* item);
+  // If it `flattens`, the values have to be arrays, and it returns their items.
+  JsonLines(words::ChunkReader reader, const types::Type* item, bool flattens);
 
   NativeStatus next(NativeCall& call) override;
   std::string_view file_name() const override { return documents_.name(); }
@@ -34,7 +35,7 @@ class JsonLines final : public words::RowStream {
   words::SharedState state() const override;
   words::ReadCounts counts() const override { return documents_.counts(); }
   void take_over(const words::ReaderState& state, const words::ReadCounts& counts) override;
-  bool has_blocks() const override { return is_narrow_; }
+  bool has_blocks() const override { return is_narrow_ && !flattens_; }
   NativeStatus next_block(NativeCall& call, words::ColumnBlock*& block) override;
   static constexpr char state_tag = 'j';
   static words::SharedState decode_state(std::string_view bytes);  // Returns null if they are malformed.
@@ -73,6 +74,7 @@ class JsonLines final : public words::RowStream {
 
   JsonDocuments documents_;
   const types::Type* item_;
+  const bool flattens_;
   const types::Type* exact_ = item_;     // Only the numbers that this type has a place for must fit.
   words::RowShape shape_;                // These are the fields that are wanted, if row_ is set.
   std::vector<std::string_view> names_;  // These are their names.
