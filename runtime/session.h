@@ -108,7 +108,7 @@ struct Event {
     page,        // text that a person asked for: help
     pause,       // the program waits: what it said so far should be seen now
     note,        // text, for standard error
-    rows,        // type, value: a part of the list that ends with the next value; only for StreamValue::table and array
+    rows,        // text: a formats::SavedPart of the value; done: 1 if it is the last; only for StreamValue::table and array
     done,        // always last; ok
     setting,     // setting
   } kind = Kind::done;

@@ -142,17 +142,16 @@ void Face::on(const runtime::Event& event) {
     case Kind::output: return print(event.text, false, event.done != 0);
     case Kind::value:                            // of a stream that is written as rows, one for each
       clear_progress();
-      if (held_) {
-        held_->add(event.type, event.value);
-        if (const auto written = held_->write(out_); !written) exchanged(std::unexpected(written.error()), "");
-        held_.reset();
-      } else if (!preview_.has_begun()) {
-        value(event);
-      }
+      held_.reset();
+      if (!preview_.has_begun()) value(event);
       break;
     case Kind::rows:
-      if (!held_) held_.emplace(form_ == Form::json);
-      held_->add(event.type, event.value);
+      if (!held_) held_.emplace();
+      held_->add(event.text);
+      if (event.done == 0) break;
+      clear_progress();
+      if (const auto written = held_->write(out_); !written) exchanged(std::unexpected(written.error()), "");
+      held_.reset();
       break;
     case Kind::view: {                           // also what takes another's place: a terminal has scrolled on
       clear_progress();

@@ -1,4 +1,4 @@
-// HeldRows: a long list for --csv or --json that arrives in parts. It is written when it is complete, because the last
+// HeldRows: the encoded parts of a long value for --csv or --json. It is written when it is complete, because the last
 // row may add a column to the header, and an error must not leave half an array. Until then it waits in a temporary
 // file.
 #pragma once
@@ -8,7 +8,6 @@
 #include <memory>
 #include <string>
 
-#include "kernel/data/exchange.h"
 #include "shell/output.h"
 
 namespace m31::shell {
@@ -28,27 +27,16 @@ class Spool {
 
 class HeldRows {
  public:
-  explicit HeldRows(bool is_json) : is_json_(is_json) {}
-  // After a failure, further parts are ignored.
-  void add(const types::Type* list, const data::Datum& part);
+  // This takes a formats::SavedPart of CSV or JSON lines. After a failure, further parts are ignored.
+  void add(std::string_view bytes);
   std::expected<void, std::string> write(Output& to);
 
  private:
-  std::expected<void, std::string> spool_first_rows();
-  std::expected<void, std::string> spool(const data::Datum& part);
-  void pad(std::string_view text, Output& to);
-
-  const bool is_json_;
-  const types::Type* type_ = nullptr;
-  data::TableHead head_{.is_written = true};
-  // Whether Maps are rows or single cells is decided on these, which are not yet text (Columns::add_all).
-  data::Datum first_rows_ = data::Datum::of_items({});
-  std::size_t first_cells_ = 0, first_width_ = 0;
-  bool is_spooling_ = false, has_items_ = false;
+  bool is_json_ = false, has_text_ = false, has_narrow_rows_ = false;
+  std::string header_;
+  std::size_t width_ = 0;
   Spool spool_;
   std::expected<void, std::string> state_;
-  bool is_quoted_ = false;      // while padding
-  std::size_t separators_ = 0;  // of the row that is being padded
 };
 
 }  // namespace m31::shell

@@ -1,11 +1,10 @@
 // table(x): rows and columns as text. Rows are read from the heap a few at a time.
-#include <array>
 #include <memory>
 #include <string>
 
-#include "kernel/data/formula_guard.h"
 #include "kernel/data/grid.h"
 #include "kernel/data/text_table.h"
+#include "kernel/formats/saving/plain_row.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/held.h"
 #include "kernel/vm/layout.h"
@@ -133,36 +132,18 @@ NativeStatus table_as_grid(NativeCall& call) {
   return done(call, vm::make_string(call.heap, data::grid_text(data::make_grid({call.types[0], &value}, {.settings = settings}))));
 }
 
-// args: an item of a stream that is printed with tabs between its parts.
-vm::NativeStatus plain_row(vm::NativeCall& call) {
-  constexpr std::size_t cell_bytes_max = 4096;
+// args: an item of a stream that is printed with tabs between its parts, and a RowsShape.
+NativeStatus plain_row(NativeCall& call) {
   std::string line;
-  const auto add = [&](const types::Type* type, vm::Slot cell) {
-    if (type->kind == types::TypeKind::int_) return line += std::to_string(static_cast<std::int64_t>(cell)), true;
-    if (type->kind != types::TypeKind::string || vm::text_of(cell).size() > cell_bytes_max) return false;
-    const std::string_view text = vm::text_of(cell);
-    line += text;
-    const auto is_unescaped = [](unsigned char c) { return c >= ' ' && c != '\\'; };
-    // Each formula has one of these four characters, and only the front end knows whether it has to be guarded.
-    static constexpr auto is_usual = [] {
-      std::array<bool, 256> all{};
-      for (unsigned c = 0; c < all.size(); ++c) all[c] = c >= ' ' && c != '\\' && c != '=' && c != '(' && c != '|' && c != '!';
-      return all;
-    }();
-    return std::ranges::all_of(text, [](unsigned char c) { return is_usual[c]; }) ||
-           (std::ranges::all_of(text, is_unescaped) && !data::is_formula_without_quotes(text));
-  };
-  const types::Type* const type = call.types[0];
-  const bool is_tuple = type->kind == types::TypeKind::tuple;
-  bool is_plain = is_tuple || add(type, call.args[0]);
-  for (std::uint32_t i = 0; is_tuple && is_plain && i < type->args.size(); ++i) {
-    if (i > 0) line += '\t';
-    is_plain = add(type->args[i], vm::field_slot(call.args[0], i));
-  }
-  return vm::done(call, vm::make_string(call.heap, is_plain ? line : std::string_view()));
+  formats::append_plain_row({call.types[0], call.args[0]}, static_cast<formats::RowsShape>(call.args[1]), line);
+  return done(call, vm::make_string(call.heap, line));
+}
+NativeStatus shape_after_row(NativeCall& call) {
+  return done(call, formats::shape_after(static_cast<formats::RowsShape>(call.args[1]), {call.types[0], call.args[0]}));
 }
 
-constexpr vm::NativeEntry table_entries[] = {{"table.plainRow", plain_row}, {"table.grid", table_as_grid}, {"table", table_as_text}};
+constexpr vm::NativeEntry table_entries[] = {{"table.plainRow", plain_row}, {"table.shapeAfter", shape_after_row},
+                                             {"table.grid", table_as_grid}, {"table", table_as_text}};
 
 }  // namespace
 }  // namespace m31::words

@@ -121,7 +121,10 @@ class Exchange(shell.ShellTest):
 
     def test_keys_that_rows_do_not_share_make_no_columns(self):
         data = "".join(f'{{"key {i}":{i}}}\n' for i in range(20_000)).encode()
-        done = self.assert_ok(self.run_shell("--csv", "-c", "stdin | json", stdin=data))
+        done = self.run_shell("--csv", "-c", "stdin | json", stdin=data)
+        self.assertEqual((done.status, done.out), (1, b""))
+        self.assertIn("more than 10000 different columns; save them as .jsonl, or use --json", done.complaint)
+        done = self.assert_ok(self.run_shell("--csv", "-c", "stdin | json | list", stdin=data))
         rows = list(csv.reader(io.StringIO(done.out.decode())))
         self.assertEqual([json.loads(row[0]) for row in rows], [{f"key {i}": i} for i in range(20_000)])
 

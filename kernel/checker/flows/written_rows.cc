@@ -86,7 +86,9 @@ Expr* as_written_rows(Inference& in, Expr* value, StreamValue form) {
   if (type->kind != TypeKind::stream) return value;
   const Type* const item = in.vars.resolve(type->args[0]);
   if (form == StreamValue::array || item->kind == TypeKind::union_ || item->kind == TypeKind::map)
-    return in.call_word("_printInParts", {value}, value->span);
+    return in.call_word("_printInParts",
+                        {value, in.string_const(form == StreamValue::array ? "jsonl" : "csv", value->span)},
+                        value->span);
   if (item->kind == TypeKind::any) return in.call_word("_printAnyTable", {value}, value->span);
   return in.call_word("_printTable", {value, in.make(Op::make_list, list_of(item), value->span)}, value->span);
 }

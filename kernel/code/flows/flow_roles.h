@@ -28,6 +28,7 @@ enum class Role : std::uint32_t {
   in_order = 1 << 17,        // It is a further stage that returns the same items for a stream as for a list.
   collects = 1 << 18,        // It is an end whose parts are the items themselves.
   persists = 1 << 19,        // It leaves those on agents.
+  takes_any_rows = 1 << 20,  // It returns the same for a stream as for a list, and a stream may save it memory.
 };
 
 struct FlowRoles {
@@ -77,6 +78,7 @@ inline constexpr FlowRoles flow_roles[] = {
     with_roles("_onceInOrder", Role::drops_items),
     with_roles("_withHeader", Role::drops_items),
     with_roles("chunk", Role::carries),
+    with_roles("countRuns", Role::in_order),
     with_roles("distinct", Role::sieve),
     with_roles("drop", Role::drops_items, Role::also_for_lists),
     with_roles("dropWhile", Role::drops_items),
@@ -95,10 +97,11 @@ inline constexpr FlowRoles flow_roles[] = {
 
     with_roles("_previewed", Role::shows_items),
     with_roles("_printAnyTable", Role::shows_items),
+    with_roles("_printEncoded", Role::shows_items, Role::writes_parts),
     with_roles("_printFlow", Role::shows_items, Role::writes_parts),
     with_roles("_printInParts", Role::shows_items),
     with_roles("_printOutput", Role::shows_items),
-    with_roles("_printRows", Role::shows_items),
+    with_roles("_printRows", Role::shows_items, Role::writes_parts),
     with_roles("_printTable", Role::shows_items),
     with_roles("printLines", Role::shows_items),
     with_roles("stdout", Role::shows_items),
@@ -113,6 +116,7 @@ inline constexpr FlowRoles flow_roles[] = {
     with_roles("find", Role::mergeable, Role::stops_early, Role::reads_sorted),
     with_roles("fold", Role::reads_once, Role::reads_sorted),
     with_roles("freq", Role::mergeable, Role::reads_once, Role::reads_sorted),
+    with_roles("groupBy", Role::takes_any_rows),
     with_roles("isEmpty", Role::mergeable, Role::stops_early, Role::reads_sorted),
     with_roles("last", Role::mergeable, Role::reads_once, Role::reads_sorted),
     with_roles("len", Role::mergeable, Role::reads_once, Role::reads_sorted),
@@ -120,13 +124,17 @@ inline constexpr FlowRoles flow_roles[] = {
     with_roles("maxBy", Role::mergeable, Role::reads_once, Role::reads_sorted),
     with_roles("mean", Role::mergeable, Role::reads_once, Role::reads_sorted),
     with_roles("meanBy", Role::mergeable, Role::reads_sorted),
+    with_roles("median", Role::takes_any_rows),
     with_roles("min", Role::mergeable, Role::reads_once, Role::reads_sorted),
     with_roles("minBy", Role::mergeable, Role::reads_once, Role::reads_sorted),
+    with_roles("quantile", Role::takes_any_rows),
+    with_roles("sample", Role::takes_any_rows),
     with_roles("save", Role::reads_once, Role::reads_sorted),
     with_roles("_saveRows", Role::writes_parts),
     with_roles("stdev", Role::reads_once),
     with_roles("sum", Role::mergeable, Role::reads_once, Role::reads_sorted),
     with_roles("sumBy", Role::mergeable, Role::reads_once, Role::reads_sorted),
+    with_roles("summarizeBy", Role::takes_any_rows),
     with_roles("toMap", Role::mergeable, Role::reads_sorted),
     with_roles("toSet", Role::mergeable, Role::reads_sorted),
     with_roles("top", Role::mergeable, Role::reads_once),

@@ -59,15 +59,16 @@ formats::SaveFormat format_for(std::string_view path, std::string_view named, bo
 // args: a rows._Saving, an empty list of rows, and an empty list of keys.
 NativeStatus start_saving(NativeCall& call) {
   const auto field = [&](SavingField which) { return vm::field_slot(call.args[0], which); };
-  const std::string name = fmt::format("{}: {}", vm::text_of(field(function_field)), vm::text_of(field(path_field)));
+  const std::string_view path = vm::text_of(field(path_field));
+  const std::string name = fmt::format("{}{}{}", vm::text_of(field(function_field)), path.empty() ? "" : ": ", path);
   std::vector<std::string> names(vm::list_count(field(keys_field)));
   for (std::size_t i = 0; i < names.size(); ++i) names[i] = vm::text_of(vm::list_at(field(keys_field), i));
   try {
     const data::FormulaGuard guard = guard_of_saving(call.args[0]);
     const bool is_for_spreadsheet = guard == data::FormulaGuard::wide;
-    formats::RowEncoder encoder(format_for(vm::text_of(field(path_field)), vm::text_of(field(format_field)),
-                                           is_for_spreadsheet, call.types[1]->args[0]),
-                                guard, formats::RowKeys(std::move(names), call.types[2]->args[0]));
+    formats::RowEncoder encoder(
+        format_for(path, vm::text_of(field(format_field)), is_for_spreadsheet, call.types[1]->args[0]), guard,
+        formats::RowKeys(std::move(names), call.types[2]->args[0]));
     if (field(is_map_field) != 0) encoder.name_entries();
     const bool is_in_mapper = dynamic_cast<Mapper*>(call.fibril.host) != nullptr;
     return done(call, vm::make_handle(call.heap, new formats::Saver(name, is_in_mapper, std::move(encoder))));
@@ -187,6 +188,11 @@ NativeStatus take_saved_part(NativeCall& call) {
   return words::done_with_bytes(call, encoder.take_part());
 }
 
+NativeStatus take_saved_text(NativeCall& call) {
+  return done(call,
+              vm::make_string(call.heap, words::native_object<formats::Saver>(call.args[0])->encoder.take_text()));
+}
+
 // args: a rows._Saving. Returns whether it saves strings as the lines of one file.
 NativeStatus saves_lines(NativeCall& call) {
   const auto field = [&](SavingField which) { return vm::field_slot(call.args[0], which); };
@@ -230,6 +236,7 @@ constexpr vm::NativeEntry saving_entries[] = {{"save.start", start_saving},
                                               {"save.part", save_mapped_part},
                                               {"save.columns", save_columns},
                                               {"save.take", take_saved_part},
+                                              {"save.text", take_saved_text},
                                               {"rows.folderKeys", keys_in_path},
                                               {"save.isLines", saves_lines},
                                               {"save.bytes", part_of_bytes},

@@ -34,6 +34,8 @@ bool write_usual_cell(vm::Held declared, data::CellWriter& writer) {
                        std::to_chars(digits, std::end(digits), static_cast<std::int64_t>(x.value)).ptr - digits);
   else if (x.type->kind == types::TypeKind::float_ && format != 0 && !data::keeps_text(format))
     writer.text += data::write_number(vm::float_of(x.value), format, digits);
+  else if (vm::CellText room; data::keeps_text(format) && data::is_moment(x.type))
+    writer.write_text(vm::text_of_cell(declared.value, room));
   else
     return x.type->kind == types::TypeKind::none;
   return true;
@@ -98,8 +100,8 @@ std::uint32_t RowEncoder::column_of(std::string_view name) {
   const auto [found, is_new] = by_name_.try_emplace(std::string(name), part_.columns.size());
   if (!is_new) return found->second;
   if (part_.columns.size() == saved_columns_max)
-    throw UnsavableRow{
-        fmt::format("the rows have more than {} different columns; save them as .jsonl", saved_columns_max)};
+    throw UnsavableRow{fmt::format("the rows have more than {} different columns; save them as .jsonl, or use --json",
+                                   saved_columns_max)};
   part_.columns.emplace_back(name);
   has_narrow_rows_ |= size_bytes_ > 0;
   if (part_.format == SaveFormat::parquet) part_.types.emplace_back();
@@ -109,7 +111,8 @@ std::uint32_t RowEncoder::column_of(std::string_view name) {
 void RowEncoder::note_rows(Rows rows) {
   if (rows == Rows::unknown) return;
   if (part_.rows != Rows::unknown && part_.rows != rows)
-    throw UnsavableRow{"some rows have names for their columns and others have none; save them as .jsonl"};
+    throw UnsavableRow{
+        "some rows have names for their columns and others have none; save them as .jsonl, or use --json"};
   part_.rows = rows;
 }
 
@@ -277,6 +280,14 @@ void RowEncoder::add(const SavedPart& part) {
     fits ? void(folder.text += section.text) : widener.add(section.text, folder.text);
     size_bytes_ += folder.size_bytes() - before;
   }
+}
+
+std::string RowEncoder::take_text() {
+  std::string& text = folder_named({}).text;
+  std::string taken = text;  // The text keeps its memory.
+  text.clear();
+  size_bytes_ = 0;
+  return taken;
 }
 
 std::string RowEncoder::take_part() {

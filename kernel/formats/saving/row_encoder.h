@@ -48,6 +48,7 @@ class RowEncoder {
   std::size_t size_bytes() const { return size_bytes_; }
   bool is_full() const;
   std::string take_part();  // Returns an encoded SavedPart with the rows that were added since the last call.
+  std::string take_text();  // Returns only their text. REQUIRES: there are no keys, and the columns have not changed.
 
  private:
   static constexpr std::uint32_t is_key = UINT32_MAX;

@@ -300,7 +300,7 @@ HostStatus FibrilHost::show(HostCall& call, std::string_view name) {
   else if (name == "shell.setTables")
     event = {.kind = Event::Kind::setting, .setting = data::TableSettings::of(call.args[0], static_cast<std::int64_t>(call.args[1]))};
   else if (name == "print.rows")
-    event = {.kind = Event::Kind::rows, .type = call.types[0], .value = vm::read(call.types[0], call.args[0])};
+    event = {.kind = Event::Kind::rows, .text = std::string(vm::text_of(call.args[0])), .done = call.args[1]};
   else if (name == "print.row" || name == "print.preview")
     event = {.kind = name == "print.row" ? Event::Kind::value : Event::Kind::progress, .type = call.types[0], .value = vm::read(call.types[0], call.args[0])};
   else

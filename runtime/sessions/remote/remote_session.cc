@@ -112,7 +112,7 @@ class RemoteSession final : public Session, private Canceller {
       own_cells_.insert(last_cell_ = name);
     });
     const Outcome before = catch_up([&](Event event) {  // as output of this cell, not as its result
-      if (event.kind == Event::Kind::value || event.kind == Event::Kind::rows) event.kind = Event::Kind::view;
+      if (event.kind == Event::Kind::value) event.kind = Event::Kind::view;
       if (event.kind == Event::Kind::error) event.kind = Event::Kind::note;
       event.cell = name;
       event.ok = true;
