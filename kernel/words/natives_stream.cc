@@ -1,6 +1,9 @@
 // Words on streams of text: those that add a stage, those that make a stream of one text, and the loop's own (stream.next).
+#include <ranges>
+
 #include "kernel/vm/fibril.h"
 #include "kernel/dataflow/splits/stream_parts.h"
+#include "kernel/words/streams/file_tail.h"
 #include "kernel/words/streams/native_state.h"
 #include "kernel/words/streams/one_text.h"
 #include "kernel/words/streams/program_output.h"
@@ -197,7 +200,20 @@ NativeStatus plan_of_stream(NativeCall& call) {
   return done(call, vm::make_string(call.heap, plan));
 }
 
+// args: the lines of files, a count. Returns a stream that ends with as many of the same lines.
+NativeStatus tail_of_files(NativeCall& call) {
+  constexpr std::uint64_t bytes_min = 256 << 10, lines_max = 100'000;
+  TextStream* const stream = TextStream::behind(call.args[0]);
+  const vm::ChunkSource& files = *stream->source();
+  const bool can_reopen = std::ranges::all_of(std::views::iota(0UZ, files.inputs().count()),
+                                              [&](std::size_t text) { return files.inputs().can_seek(text); });
+  if (files.inputs().count() == 0 || !can_reopen || files.size_bytes() < bytes_min || call.args[1] > lines_max)
+    return done(call, call.args[0]);
+  return done(call, vm::make_stream_over(call.heap, call.args[0], new FileTail(stream->use(), call.args[1])));
+}
+
 constexpr vm::NativeEntry stream_entries[] = {
+    {"stream.tail", tail_of_files, 1},
     {"explain.stream", plan_of_stream},     {"stream.isPlain", is_plain},           {"stream.bytes", next_bytes<&TextStream::pull_text>},
     {"stream.isOutput", is_output_of_program}, {"text.isBinary", is_binary_string}, {"stream.isLazy", has_lazy_stage},
     {"stream.asOutput", output_of_parts},   {"stream.ofBytes", stream_of_bytes},

@@ -62,8 +62,7 @@ WITHOUT_ROLE = {
     "they hold all items":
         "join list persist table timeline toCsv toJson toTsv",
     "they have effects": "gather import parallel progress sh stderr",
-    "they sort on disk by themselves": "median quantile",
-    "they carry a state that cannot be merged": "countRuns cumulative product",
+    "they carry a state that cannot be merged": "cumulative product",
 }
 
 

@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """The stages on lines, compared with cut, awk, comm, sort, uniq and grep."""
+import gzip
 import os
 import subprocess
 import sys
@@ -33,6 +34,47 @@ class TextToolsTest(shell.ShellTest):
             for way in WAYS:
                 with self.subTest(code=code, way=way):
                     self.assertEqual(self.printed(code, **way), expected)
+
+    def test_searches_through_many_lines_at_once(self):
+        self.write_lines("t", "aAbc1 .", 40)
+        self.write("crlf", open(self.path("t"), "rb").read().replace(
+            b"\n", b"\r\n"))
+        for pattern in ["(?i)aab1c", r"ab1\s*c", "c[^a]{9}1$", "bcb1|^$",
+                        r"\Aab1", r"bc1\z", r"\bab1\b", "(?s)1c1.a", "[ab]c",
+                        "1ab1|^ccc", "(?i)a", "(?i)1Ba c", "ca 1",
+                        "^a.*b1c|Ab1c$", "(aA|1 )bc1[ab]?", "(abc)*1.cc",
+                        "A(b1c)?a 1|c1c", "[ab]{2}1.a$",
+                        "(?-m)cab$"]:
+            self.assert_like(
+                f"grep -P '{pattern}' t",
+                *(f'files("{name}") | matches(r"{pattern}")'
+                  for name in ("t", "crlf")))
+        self.write("cases", "\u212aelvin 1\nKELVIN 2\nmi\u017fs 3\nother\n")
+        for pattern, count in [("(?i)kelvin", 2), (r"(?i)kelvin \d", 2),
+                               ("(?i)miss.3", 1), (r"\x{212a}elvin", 1)]:
+            self.assertEqual(
+                self.printed(f'files("cases") | matches(r"{pattern}") | len'),
+                b"%d\n" % count)
+        self.assert_like("grep -F 'a.1 ' t",
+                         'files("t") | filter(line => "a.1 " in line)')
+
+    def test_last_lines(self):
+        lines = [f"{i} " + "é" * (i % 40) for i in range(20_000)]
+        lines[-9] = "x" * 200_000
+        text = "\n".join(lines)
+        for name, data in {
+                "open": text.encode(), "ended": text.encode() + b"\n\n",
+                "crlf": text.replace("\n", "\r\n").encode(),
+                "wide": text.encode("utf-16"),
+                "packed": gzip.compress(text.encode(), 0),
+                "short": b"a\nb", "empty": b""}.items():
+            self.write(name, data)
+        for paths in ['"open"', '"ended"', '"crlf"', '"wide"', '"packed"',
+                      '["open", "short", "empty"]', '["short", "packed"]']:
+            self.assertEqual(self.printed(f"""all = list(files({paths}))
+print(last(files({paths})) == last(all))
+for n in [0, 1, 8, 9, 3000, 20000, 20001, 30000]:
+  print(last(files({paths}), n) == last(all, n))"""), b"True\n" * 9, paths)
 
     def test_column(self):
         self.write_lines("t", "abé,,:: \t", 70)

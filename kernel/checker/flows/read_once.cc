@@ -9,6 +9,7 @@
 #include "kernel/checker/flows/flow_rewrites.h"
 #include "kernel/checker/flows/group_uses.h"
 #include "kernel/checker/flows/grouped_flows.h"
+#include "kernel/checker/flows/source_calls.h"
 #include "kernel/checker/flows/written_rows.h"
 #include "kernel/checker/infer/visible_names.h"
 #include "kernel/code/flows/flow_roles.h"
@@ -43,6 +44,7 @@ Expr* pure_call(Inference& in, std::string_view name, const std::vector<Expr*>& 
     return in.call_word(name, kids, list.span,
                         name.starts_with('_')   ? ""
                         : name == "dropMissing" ? "missing_values"
+                        : name == "countRuns"   ? "sorted_lines"
                                                 : "streams");
   };
   const Inference::Trial trial = in.try_inferring(call);
@@ -81,10 +83,12 @@ Expr* gathered_flow(Inference& in, const Expr& list, std::string_view form, List
               : nullptr;
 }
 
-// Returns null unless `list` is a sort or the groups of a stream, or what stages have made of those.
+// Returns null unless `list` is a sort, the groups of a stream or the items of JSON arrays, or what stages have made of
+// those.
 Expr* flow_of(Inference& in, const Expr& list, ListReader reader) {
   if (in.vars.resolve(list.type)->kind != TypeKind::list) return nullptr;
   if (Expr* const flow = reader.groups == Groups::nowhere ? nullptr : stream_of_groups(in, list)) return flow;
+  if (Expr* const items = reader.takes_only_sort ? nullptr : items_of_json_arrays(list)) return items;
   const auto rewrite = [reader](Inference& inner, const Expr& value) { return flow_of(inner, value, reader); };
   if (list.op == Op::block) return with_last_value(in, list, rewrite);
   if (!reader.takes_only_sort && returns_held_data(in, list)) {
@@ -98,14 +102,17 @@ Expr* flow_of(Inference& in, const Expr& list, ListReader reader) {
   const std::string_view name = list_function_of(list);
   const code::OtherForms forms = code::other_forms_of(name);
   if (name == "sort" || name == "sortBy") return gathered_flow(in, list, forms.on_stream, reader);
-  if (forms.on_stream.empty() ? !is_stage_of_list(list) : reader.takes_only_sort) return nullptr;
+  const bool stops_early = name == "takeWhile";
+  if (forms.on_stream.empty() ? !is_stage_of_list(list) && !stops_early : reader.takes_only_sort) return nullptr;
   std::vector<Expr*> kids = changeable_kids(list);
   const bool has_function = kids.size() > 1 && in.vars.resolve(kids[1]->type)->kind != TypeKind::int_;
   if (has_function && reader.stages == Stages::without_functions)
     return declined(in, list, "its reader may stop early, which would hide the errors of `" + std::string(name) + "`");
   if (forms.reads_all_first) return gathered_flow(in, list, forms.on_stream, reader);
   if (has_function && forms.on_stream.empty() && reader.groups != Groups::anywhere) reader.groups = Groups::nowhere;
-  kids[0] = flow_of(in, *kids[0], reader);
+  ListReader of_input = reader;
+  if (stops_early) of_input.stages = Stages::without_functions;
+  kids[0] = flow_of(in, *kids[0], of_input);
   if (!kids[0]) return nullptr;
   if (code::has_role(name, code::Role::sieve) && library_callee(*kids[0]) == "_sortFlow")
     return described(in, in.call_word("_sortFlowDistinct", changeable_kids(*kids[0]), list.span),
@@ -146,6 +153,10 @@ bool has_like_rows(Inference& in, const Expr& list) {
   return (name == "sortBy" || code::has_role(name, code::Role::drops_items)) && has_like_rows(in, *list.kids[0]);
 }
 
+bool begins_with_json_arrays(const Expr& list) {
+  return items_of_json_arrays(list) || (is_stage_of_list(list) && begins_with_json_arrays(*list.kids[0]));
+}
+
 }  // namespace
 
 // Without --csv or --json, a list has the columns of all its rows, but the first rows of a stream cannot have those.
@@ -183,6 +194,8 @@ Expr* argument_read_once(Inference& in, const Callable& callable, std::vector<Ar
     other = flow_of(in, *list,
                     {code::has_role(name, code::Role::stops_early) ? Stages::without_functions : Stages::any_pure,
                      name == "save" || args.size() == 1 ? Groups::anywhere : Groups::before_no_function});
+  else if (code::has_role(name, code::Role::takes_any_rows) && begins_with_json_arrays(*list))
+    other = flow_of(in, *list, {});
   return other ? other : list;
 }
 

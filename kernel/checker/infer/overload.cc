@@ -16,6 +16,7 @@
 #include "kernel/checker/infer/part_conversions.h"
 #include "kernel/checker/calls/python_calls.h"
 #include "kernel/checker/flows/read_once.h"
+#include "kernel/checker/flows/source_calls.h"
 #include "kernel/checker/calls/secret_calls.h"
 #include "kernel/checker/calls/table_calls.h"
 #include "kernel/checker/infer/widening.h"
@@ -236,6 +237,7 @@ Expr* Inference::call_overloads(const Callable& callable, std::vector<Arg>& args
   if (callable.name == "_codeAsText" && args.size() == 1) return with_code_as_strings(*this, as_string(*this, args[0].value));
   if (!convert_code_arguments(*this, callable, args)) return poison(node.span);
   adapt_table_arguments(*this, callable, args);
+  if (Expr* done = args.empty() ? nullptr : call_on_source(*this, callable, args, node.span)) return done;
   if (!args.empty()) args[0].value = argument_read_once(*this, callable, args);
   if (!args.empty() && is_reducer(callable)) {
     args[0].value = as_flow(*this, args[0].value);
