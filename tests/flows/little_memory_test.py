@@ -18,7 +18,9 @@ LARGE_ENDS = ["sortBy(.b) | take(limit // 2)", "countBy(.b) | top(limit + 1)",
               "sumBy(.b, .a) | top(3)", "meanBy(.b, .a) | count",
               "summarizeBy(.b, SUMMARY) | topBy(.m, 3)",
               "sortBy(.a) | map(.b) | last(3)", "map(.b) | distinct | count",
-              "groupBy(.b) | mapValues(SUMMARY) | count"]
+              "groupBy(.b) | mapValues(SUMMARY) | count",
+              "map(.b) | sort | countRuns | count", "sample(9) | count",
+              "sample(9, seed: 1) | sumBy(.a)"]
 
 
 @unittest.skipUnless(shell.RELEASE, "sanitizers need more memory")

@@ -30,6 +30,8 @@ LISTS = [
     "sortBy(.k) | fillMissing({n: 0})", "sortBy(.k) | sortBy(.n)",
     "reverse", "sortBy(.n) | reverse | uniqBy(.k)", 'unpivot(["id"])',
     "sortBy(.n) | map(.id) | scan(0, (+))", "counts | sort",
+    "sortBy(.k) | map(.k) | countRuns",
+    "sortBy(.k) | takeWhile(r => r.k < 200)",
     "columns(t => {...t, sum: cumulative(t.n), n: fill(t.n), d: deltas(t.n)})",
     "sortBy(.k) | columns(t => {t.k, a: t.id.cumulative(), b: t.k | lag})",
     "columns(t => {code: fill(t.code), late: cumulative(t.late)})",
@@ -40,7 +42,7 @@ VALUES = [
     "countBy(.k) | top(loud(2))", "counts | count",
     "counts | filter((k, n) => n > 6)", "stats | topBy(.n, opts.n * 2)",
     "sortBy(.n) | take(loud(opts.n))", "tidy | first", "tidy | topBy(.k, 9)",
-    "tidy | map(.id) | take(opts.n + 1)",
+    "tidy | map(.id) | take(opts.n + 1)", "sample(5, seed: 1)",
     "sortBy(.n) | filter(r => r.id > opts.n) | sumBy(.id)",
     # The error of the earlier stage comes before that of the argument.
     "counts | mapValues(n => n // 0) | top([1][opts.n])",
