@@ -4,7 +4,7 @@
     bench.py --build DIR [--rounds N] [start] [words] [fibrils] [calls] [interpreter] [compile] [oneliners]
              [sandbox] [notebook] [bombs] [scaling] [constellation] [compiled] [prompt] [tables] [flows] [strings] [store] [versions]
              [interrupts] [pauses] [instructions] [machines] [workflows] [replicas] [spread] [serve] [observe] [summaries] [suite] [steering] [groups] [durable] [secrets] [join] [blocks] [saving] [exchange] [python] [services]
-             [session] [scale]
+             [session] [scale] [wide]
 
 Without names, all but `join`, `blocks`, `saving`, `exchange` and `scale` run; those write several gigabytes.
 
@@ -58,6 +58,7 @@ import tables  # noqa: E402
 import texts_and_maps  # noqa: E402
 import python_calls  # noqa: E402
 import services  # noqa: E402
+import wide  # noqa: E402
 import workflows  # noqa: E402
 import versions  # noqa: E402
 
@@ -361,6 +362,7 @@ def main():
              "saving": lambda: saving.measure(bench),
              "exchange": lambda: exchange.measure(bench),
              "suite": lambda: suite.measure(bench),
+             "wide": lambda: wide.measure(bench),
              "summaries": lambda: summaries.measure(bench),
              "session": lambda: session.measure(bench),
              "services": lambda: services.measure(bench),
