@@ -12,8 +12,10 @@ constexpr std::uint64_t first_tail_bytes = std::uint64_t{64} << 10;
 // Removes all before so many line ends and the text of their lines. Returns false if there are no more than those.
 bool keep_last_lines(std::string& text, std::size_t lines) {
   std::size_t at = text.size();
-  for (std::size_t found = 0; found <= lines; ++found)
-    if (at == 0 || (at = text.rfind('\n', at - 1)) == std::string::npos) return false;
+  for (std::size_t found = 0; found <= lines; ++found) {
+    at = at == 0 ? std::string::npos : text.rfind('\n', at - 1);
+    if (at == std::string::npos) return false;
+  }
   text.erase(0, at + 1);
   return true;
 }
@@ -48,11 +50,13 @@ void FileTail::end_text() {
   lines_wanted_ -= count_newlines(read_);
   found_.insert(0, read_);
   reading_.reset();
+  kept_bytes_ = 0;
   --texts_left_;
   may_skip_ = true;
 }
 
 auto FileTail::poll(vm::Fibril& fibril) -> State {
+  if (is_too_long()) return files_.source()->poll(fibril);
   if (lines_wanted_ == 0 || texts_left_ == 0) return found_.empty() ? State::end : State::ready;
   if (!reading_) open(0);
   const State state = reading_->poll(fibril);

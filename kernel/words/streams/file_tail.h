@@ -1,4 +1,5 @@
-// FileTail: the last lines of some files, which it finds without reading the rest of those that are plain text.
+// FileTail: the last lines of some files, which it finds without reading the rest of those that are plain text. If
+// they are very long, it gives all lines instead, because its own memory would not count against any limit.
 #pragma once
 
 #include <string>
@@ -15,8 +16,8 @@ class FileTail final : public CountedSource<> {
       : files_(std::move(files)), lines_wanted_(lines), texts_left_(files_.source()->inputs().count()) {}
 
   State poll(vm::Fibril& fibril) override;
-  data::Text take() override { return data::Text(std::exchange(found_, {})); }
-  vm::SourceFailure failure() const override { return reading_->failure(); }
+  data::Text take() override { return is_too_long() ? files_.source()->take() : data::Text(std::exchange(found_, {})); }
+  vm::SourceFailure failure() const override { return is_too_long() ? files_.failure() : reading_->failure(); }
   bool is_all_there() const override { return true; }
   std::string plan() const override { return "the end of " + files_.source()->plan(); }
 
@@ -25,6 +26,7 @@ class FileTail final : public CountedSource<> {
   void open(std::uint64_t offset);
   void add_chunk();
   void end_text();
+  bool is_too_long() const { return found_.size() + kept_bytes_ > std::size_t{8} << 20; }
 
   const ChunkReader files_;
   std::size_t lines_wanted_, texts_left_;
