@@ -61,7 +61,7 @@ std::expected<std::string, std::string> Spool::next() {
 void HeldRows::add(std::string_view bytes) {
   const auto part = codec::decode<formats::SavedPart>(bytes);
   if (!part) state_ = std::unexpected("its rows cannot be decoded");
-  if (!state_) return;
+  if (!part || !state_) return;
   is_json_ = part->format == formats::SaveFormat::json_lines;
   has_narrow_rows_ |= has_text_ && part->columns.size() > width_;
   width_ = part->columns.size();

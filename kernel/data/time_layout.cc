@@ -175,7 +175,10 @@ std::expected<TimeParts, std::string> parts_of_match(const LayoutMatcher& found)
   for (const char directive : {'b', 'B', 'a', 'A'}) {
     const std::string_view name = found[directive].substr(0, 3);
     const bool is_month = directive == 'b' || directive == 'B';
-    if (!name.empty() && (is_month ? to.month = month_number(name) : to.weekday = weekday_number(name)) == 0)
+    if (name.empty()) continue;
+    std::int64_t& number = is_month ? to.month : to.weekday;
+    number = is_month ? month_number(name) : weekday_number(name);
+    if (number == 0)
       return std::unexpected(fmt::format(R"(there is no {} "{}")", is_month ? "month" : "weekday", name));
   }
   if (const std::string_view seconds = found['s']; !seconds.empty()) {
@@ -310,7 +313,10 @@ std::expected<std::string, std::string> format_time(const WallTime& time, std::s
   for (std::size_t i = 0; i < layout.size(); ++i) {
     if (layout[i] != '%') {
       text += layout[i];
-    } else if (++i == layout.size() || !append_directive(text, time, layout[i])) {
+      continue;
+    }
+    ++i;
+    if (i == layout.size() || !append_directive(text, time, layout[i])) {
       const auto continues = [](unsigned char byte) { return byte >> 6 == 2; };
       const std::size_t more = i == layout.size() ? 0 : leading(layout.substr(i + 1), 3, continues);
       return std::unexpected(unknown_directive(layout.substr(i - 1, 2 + more)));

@@ -81,6 +81,7 @@ void read_result(vm::Fibril& root, const SessionOptions& options, const EventSin
     return;
   }
   std::vector<data::Datum> rows;
+  rows.reserve(part_rows);
   for (std::size_t i = 0; i < part_rows; ++i)
     rows.push_back(vm::read(type->args[0], items.at(i < part_rows / 2 ? i : count - part_rows + i)));
   last = {.kind = Event::Kind::value, .type = type, .value = data::Datum::of_items(std::move(rows)), .total = count};
