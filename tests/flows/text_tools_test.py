@@ -46,7 +46,7 @@ class TextToolsTest(shell.ShellTest):
                         "A(b1c)?a 1|c1c", "[ab]{2}1.a$",
                         "(?-m)cab$"]:
             self.assert_like(
-                f"grep -P '{pattern}' t",
+                f"grep -P '{pattern}' t || test $? = 1",
                 *(f'files("{name}") | matches(r"{pattern}")'
                   for name in ("t", "crlf")))
         self.write("cases", "\u212aelvin 1\nKELVIN 2\nmi\u017fs 3\nother\n")
@@ -55,7 +55,7 @@ class TextToolsTest(shell.ShellTest):
             self.assertEqual(
                 self.printed(f'files("cases") | matches(r"{pattern}") | len'),
                 b"%d\n" % count)
-        self.assert_like("grep -F 'a.1 ' t",
+        self.assert_like("grep -F 'a.1 ' t || test $? = 1",
                          'files("t") | filter(line => "a.1 " in line)')
 
     def test_last_lines(self):
