@@ -33,7 +33,7 @@ TOPICS = {
         "range_words sorted_lines",
     "Numbers": "numbers int float statistics sums random chance",
     "Tables": "table_operations table_columns missing_values row_statistics "
-              "table_windows rows",
+              "table_windows table_joins table_pivots table_series rows",
     "Data formats":
         "interchange workbooks_and_sql document_formats log_lines duck jam",
     "Dates and times": "time duration clock",
