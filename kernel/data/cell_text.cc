@@ -29,7 +29,7 @@ void set_cell_format(const types::Type* type, Datum& value, CellFormat format) {
 
 bool lacks_zone(CellFormat format, std::string_view spelling) {
   const auto spelt = keeps_text(format) ? SpeltMoment::of(spelling) : std::nullopt;
-  return spelt ? !spelt->offset_s : format == clock_cell;
+  return spelt ? !spelt->has_zone : format == clock_cell;
 }
 
 std::string cell_text(const types::Type* type, const Datum& value) {

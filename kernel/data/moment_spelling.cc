@@ -150,8 +150,9 @@ class SpellingReader {
   }
 
   bool read_offset() {
-    if (take_word("z")) return true;
-    if (!take_word("utc")) take_word("gmt");
+    made_.has_zone = take_word("z");
+    if (made_.has_zone) return true;
+    made_.has_zone = take_word("utc") || take_word("gmt");
     const bool is_behind = take("-");
     if (!is_behind && !take("+")) return true;
     if (digits() != 2 && digits() != 4 && digits() != 6) return false;
@@ -162,6 +163,7 @@ class SpellingReader {
     else if ((take(":") || digits() > 0) && !number(2, 2, minutes))
       return false;
     if ((take(":") || digits() > 0) && !number(2, 2, seconds)) return false;
+    made_.has_zone = true;
     made_.offset_s = (is_behind ? -1 : 1) * (3600 * hours + 60 * minutes + seconds);
     take(" UTC");  // Go prints the name after the offset.
     return hours < 24 && minutes < 60 && seconds < 60;

@@ -28,6 +28,7 @@ struct SpeltMoment {
   bool has_short_year = false, has_time = false;
   int second_of_day = 0, nanosecond = 0;
   std::optional<int> offset_s;  // Without one, the time is in UTC.
+  bool has_zone = false;        // It ends in an offset, or in Z, UTC or GMT.
 
   static std::optional<SpeltMoment> of(std::string_view text);
 

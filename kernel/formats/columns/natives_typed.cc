@@ -212,8 +212,11 @@ class ColumnContent {
   bool has_others_ = false;
 };
 
-data::CellFormat format_of_read_moment(const words::Cell& read) {
-  return data::is_time(types::by_id(read.moment_type)) && std::isnan(read.real) ? data::clock_cell : data::plain_cell;
+// A zone that is no offset is a word, so most texts need not be read again.
+data::CellFormat format_of_read_moment(const words::Cell& read, std::string_view text) {
+  const bool lacks_zone = data::is_time(types::by_id(read.moment_type)) && std::isnan(read.real) &&
+                          (is_ascii_digit(text.back()) || data::lacks_zone(data::kept_text, text));
+  return lacks_zone ? data::clock_cell : data::plain_cell;
 }
 
 // Equal cells of a column share their box.
@@ -232,7 +235,7 @@ bool convert_strings(TypedColumn& column, const data::KindOfColumn& kind) {
     words::Cell read;
     if (!words::read_cell(reading, text, read)) return std::nullopt;
     if (read.state == words::Cell::State::moment)
-      read.format = format_of_read_moment(read);
+      read.format = format_of_read_moment(read, text);
     else if (kind.of == data::KindOfColumn::Of::number)
       read.format = vm::cell_format(cell) != 0 ? standard_format(read.format, text) : 0;
     return shared_cell(column.heap(), read);
