@@ -39,6 +39,12 @@ class Loading {
   }
 
  private:
+  struct Loaded {
+    syntax::Fingerprint hash;
+    std::vector<std::string> paths;        // The first is the file that was loaded, and the others are copies of it.
+    std::set<std::string> importers;
+  };
+
   void say(const syntax::SourcePtr& source, syntax::Span span, std::string message, std::string advice) {
     Diagnostic& made = changes_.diagnostics.emplace_back();
     made.source = source;
@@ -73,7 +79,7 @@ class Loading {
       say(from, import.span, "modules import each other: " + path + name, "move the shared definitions into a separate module");
       return true;
     }
-    if (done_.contains(name)) return true;
+    if (const auto done = done_.find(name); done != done_.end()) return check_second_import(name, done->second, import, from, base), true;
     if (done_.size() >= modules_max || under_way_.size() > imports_nesting_max) {
       say(from, import.span, "too many modules are imported here", "");
       return true;
@@ -85,7 +91,8 @@ class Loading {
       say(from, import.span, "the module " + found->path + " is larger than 16 MiB", "split it, or move its data to a file that it reads");
       return true;
     }
-    done_.insert(name);
+    done_.emplace(name, Loaded{syntax::hash_bytes(found->text), {found->path}});
+    if (known && known->source && known->source->name() != found->path) check_earlier_importers(name, *known, import, from);
     under_way_.push_back(name);
     // The name of a module in a subfolder is relative to the same folder as the names of its neighbours.
     const std::string inner_base = name.find('.', 1) != name.npos ? base : found->path;
@@ -96,6 +103,31 @@ class Loading {
     }
     under_way_.pop_back();
     return true;
+  }
+
+  // Modules are known by their names, so an importer must not get another file than the one that it would find itself.
+  void check_second_import(const std::string& name, Loaded& first, const syntax::Import& import, const syntax::SourcePtr& from, const std::string& base) {
+    if (!first.importers.insert(base).second) return;
+    const std::optional<ModuleText> own = loader_.load(name, base);
+    if (!own || std::ranges::contains(first.paths, own->path)) return;
+    first.paths.push_back(own->path);
+    if (syntax::hash_bytes(own->text) != first.hash)
+      return say(from, import.span, "two different files are imported as `" + name + "`: " + first.paths[0] + " and " + own->path,
+                 "rename one of them, or import a library through its folder, as in `import folder.library`");
+    // A copy may have other neighbours.
+    const auto source = std::make_shared<syntax::Source>(own->path, own->text);
+    const syntax::Parsed parsed = syntax::parse(source);
+    under_way_.push_back(name);
+    if (parsed.ok()) imports_of(*parsed.tree->root, source, name.find('.', 1) != name.npos ? base : own->path);
+    under_way_.pop_back();
+  }
+
+  // The modules of earlier cells would get the file that is about to replace `known`.
+  void check_earlier_importers(const std::string& name, const Module& known, const syntax::Import& import, const syntax::SourcePtr& from) {
+    for (const auto& [other, module] : program_.library.user_modules())
+      if (!done_.contains(other) && !other.contains('.') && module->source &&
+          std::ranges::any_of(module->imports, [&](const auto& each) { return program_.library.imported(*module, each.second) == &known; }))
+        check_second_import(name, done_.at(name), import, from, module->source->name());
   }
 
   void read(const std::string& name, ModuleText found, const Module* known, const std::string& base) {
@@ -121,7 +153,7 @@ class Loading {
   ModuleLoader& loader_;
   ModuleChanges& changes_;
   std::vector<std::string> under_way_;     // from the cell's import to the module that is read now
-  std::set<std::string> done_;
+  std::map<std::string, Loaded> done_;
 };
 
 }  // namespace

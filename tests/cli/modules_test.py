@@ -29,6 +29,21 @@ class Modules(shell.ShellTest):
         self.assertEqual(done.status, 2)
         self.assertIn("here/main.m31:1:8: error: the module `m` is not known", done.complaint)
 
+    def test_a_library_never_runs_the_module_of_another_folder(self):
+        for folder, factor in (("metric", 100), ("imperial", 12)):
+            os.mkdir(os.path.join(self.folder, folder))
+            self.write(f"{folder}/unit.m31", f"fn factor(): {factor}\n")
+            self.write(f"{folder}/util.m31", "import unit\nfn small(n): n * unit.factor()\n")
+            self.write(f"{folder}/{folder}Sizes.m31", "import util\nfn small(n): util.small(n)\n")
+        self.environment["M31_PATH"] = "metric:imperial"
+        self.assert_refused(self.code("import metricSizes\nimport imperialSizes"), "imperial/unit.m31", "metric/unit.m31")
+        cells = "import metricSizes\nimport imperialSizes\nprint(metricSizes.small(2))\n"
+        done = self.run_shell("-i", stdin=cells.encode())
+        self.assertIn("200", done.text)
+        self.assertIn("imperial/unit.m31", done.complaint)
+        self.assert_prints("import metricSizes\nimport imperial.imperialSizes\n"
+                           "print(metricSizes.small(2), imperialSizes.small(2))", "200 24")
+
     def test_fibrils_run_the_code_of_modules(self):
         with open(os.path.join(self.folder, "m.m31"), "w", encoding="utf-8") as file:
             file.write("type P = {x: Int}\nBASE = 10\nfn f(n: Int): P(x: n + BASE)\n")
