@@ -39,6 +39,7 @@ class PartFit {
              std::ranges::all_of(from->args, [&](const Type* member) { return fits(member, to); });
     if (to->kind == TypeKind::union_) return member_for(from, to) != nullptr;
     if (is_template(from)) return to->kind == TypeKind::fn && in_.converts(in_.make(Op::none, from, {}), to);
+    if (from->kind == TypeKind::record && to->kind == TypeKind::named) return fits_declared_record(from, to);
     if (from->kind != to->kind || from->decl != to->decl || from->args.size() != to->args.size()) return false;
     switch (from->kind) {
       case TypeKind::map:
@@ -59,6 +60,18 @@ class PartFit {
       default:
         return false;
     }
+  }
+
+  // The library's own types have invariants that their fields do not show.
+  bool fits_declared_record(const Type* from, const Type* to) {
+    if (to->decl->is_sum || Library::is_standard(to->decl->module)) return false;
+    in_.checker.complete(to);
+    const Constructor& declared = to->constructors[0];
+    return declared.fields.size() == from->names.size() &&
+           std::ranges::equal(declared.fields, declared.types, [&](std::string_view name, const Type* wanted) {
+             const int index = field_index(from, name);
+             return index >= 0 && fits(from->args[index], wanted);
+           });
   }
 
   bool is_same(const Type* part, const Type* wanted) {

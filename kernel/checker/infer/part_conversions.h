@@ -2,6 +2,7 @@
 //
 //   {twice: a lambda}      to  {twice: fn(Int) -> Int}
 //   {b: String, a: Int}    to  {a: Float, b: String?}
+//   {x: Int, y: Int}       to  a declared record type with the same fields
 //   Result[Int, Never]     to  Result[Int, String]
 //   Tree[Int]?             to  Tree[T]?, where T is not known yet
 //

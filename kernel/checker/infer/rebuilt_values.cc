@@ -30,7 +30,7 @@ class Rebuilder {
     std::vector<Expr*> parts;
     parts.reserve(types.size());
     for (std::size_t i = 0; i < types.size(); ++i) {
-      const std::size_t source = to->kind == TypeKind::record ? field_index(type, to->names[i]) : i;
+      const std::size_t source = type->kind == TypeKind::record ? field_index(type, field_names(to)[i]) : i;
       parts.push_back(converted(in_.read_field(of.make(), source, types[source]), field_types(to)[i]));
     }
     return in_.make_with(type->kind == TypeKind::tuple ? Op::make_tuple : Op::make_record, to, span_, parts);
