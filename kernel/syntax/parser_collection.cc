@@ -137,7 +137,7 @@ bool Parser::field_key(std::string_view& key) {
 // At `r.a` or `r.a.b` that is a whole field of a record.
 bool Parser::sees_selected_field() {
   std::uint32_t last = at_;
-  while (token_at(last + 1).kind == Tok::dot && token_at(last + 2).kind == Tok::name) last += 2;
+  while (token_at(last + 1).kind == Tok::dot && (token_at(last + 2).kind == Tok::name || token_at(last + 2).kind == Tok::string)) last += 2;
   return see(Tok::name) && last > at_ && (token_at(last + 1).kind == Tok::comma || token_at(last + 1).kind == Tok::close_brace);
 }
 

@@ -40,10 +40,15 @@ const Node* Parser::postfix_of(const Node* node, std::uint32_t first) {
   }
 }
 
-// .name  ?.name  .name(args)  ?.name(args)
+// .name  ?.name  ."any name"  .name(args)  ?.name(args)
 const Node* Parser::member(const Node* object, std::uint32_t first) {
   bool safe = see(Tok::safe_dot);
   advance();
+  if (see(Tok::string) && !token().after_blank && !token().text.empty()) {
+    const std::string_view quoted = token().text;
+    advance();
+    return make(safe ? Kind::safe_member : Kind::member, from(first), quoted, {object});
+  }
   if (!see(Tok::name) && !is_word(look())) {
     if (see(Tok::int_number) || see(Tok::float_number))
       error_here("expected a name after `.`, found " + found(), "write `[0]` to get an item; a number must begin with a digit, as in `0.5`");

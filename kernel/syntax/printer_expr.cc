@@ -137,8 +137,7 @@ void Printer::bare(const Node& node) {
     case Kind::safe_member:
       object(node[0]);
       out += node.is(Kind::member) ? "." : "?.";
-      out += node.text;
-      return;
+      return key(node.text);
     case Kind::method_call:
       object(node[0]);
       out += node.number ? "?." : ".";
