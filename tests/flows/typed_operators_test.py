@@ -118,6 +118,18 @@ class Csv(shell.ShellTest):
             "len(#)", "#.year()", "#.minute()", '# in ["ab", "7"]',
             "# in [1, 3]"] for cell in CELLS])
 
+    def test_choices(self):
+        self.check([f"(if r.i > 3: cell({a}) else: cell({b}))"
+                    for a, b in itertools.product(NUMBERS, NUMBERS)] + [
+            f"orNone({a} * {b})" for a in NUMBERS[:9] for b in NUMBERS[:9]])
+
+    def test_periods(self):
+        self.check([form.replace("#", cell) for form in [
+            "#.hour", "#.minute", "#.weekday", "#.date", "(#.date, #.hour)",
+            '#.floor("week")', '#.floor("hour")', "#.floor(7min)",
+            "(#.floor(7min), #.hour)", "#.floor(-1h)"]
+            for cell in ["r.d", "r.t", "r.s", "r.i"]])
+
     def test_fields(self):
         self.check([
             'r["m"]', "r?.s", "{...r, i: r.m}.i", "{i: 5, ...r}.i",

@@ -147,33 +147,99 @@ bool LoopBuilder::add_inputs(const LoopValue& value, CodedFields& fields) const 
   if (value.form != LoopValue::Form::cell && value.inputs.empty()) return false;
   fields.merge(value.inputs.empty() ? CodedFields{value.index} : CodedFields(value.inputs));
   std::uint64_t combinations = 1;
-  for (const std::uint32_t field : fields)
-    combinations = std::min(combinations * layout_.columns[field].code_count, combinations_max + 1);
+  const Period* const shortest = period_among(fields);
+  for (const std::uint32_t field : fields) {
+    if (field < first_period)
+      combinations = std::min(combinations * layout_.columns[field].code_count, combinations_max + 1);
+    else if (const Period& each = periods_[field - first_period];
+             each.field != shortest->field || each.length % shortest->length != 0)
+      return false;
+  }
   return combinations > 0 && combinations <= combinations_max;
 }
 
+const LoopBuilder::Period* LoopBuilder::period_among(const CodedFields& fields) const {
+  const Period* shortest = nullptr;
+  for (auto field = fields.lower_bound(first_period); field != fields.end(); ++field)
+    if (const Period& each = periods_[*field - first_period]; !shortest || each.length < shortest->length)
+      shortest = &each;
+  return shortest;
+}
+
+LoopValue LoopBuilder::once_for_each_period(const LoopValue& cell, std::int64_t length, const Expr* expr) {
+  const Period period{cell.index, cell.kind, length};
+  if (!std::ranges::contains(periods_, period)) periods_.push_back(period);
+  return once_for_each(
+      {first_period + static_cast<std::uint32_t>(std::ranges::find(periods_, period) - periods_.begin())}, expr);
+}
+
+// The number of periods is not known, so they share the places of the table, and each place notes whose value it has.
 LoopValue LoopBuilder::once_for_each(const CodedFields& fields, const Expr* expr) {
+  constexpr std::int64_t periods_max = 1 << 14, places_max = 1 << 18;
   const Expr* all = nullptr;
   std::int64_t combinations = 1;
-  for (const std::uint32_t field : fields) {
-    const Expr* const own = use(word_of({.form = LoopValue::Form::cell, .index = field}, CellKind::code));
+  const auto add_part = [&](const Expr* own) {
     all = all ? prim(Prim::wrap_add, int_type(), {all, prim(Prim::wrap_mul, int_type(), {own, integer(combinations)})})
               : own;
+  };
+  for (const std::uint32_t field : std::ranges::subrange(fields.begin(), fields.lower_bound(first_period))) {
+    add_part(use(word_of({.form = LoopValue::Form::cell, .index = field}, CellKind::code)));
     combinations *= layout_.columns[field].code_count;
   }
+  const Period* const period = period_among(fields);
+  if (period) {
+    const Word moment = word_of({.form = LoopValue::Form::cell, .index = period->field}, period->kind);
+    add_part(prim(Prim::int_floordiv, int_type(), {use(moment), integer(period->length)}));
+    all = if_else(are_usual({moment}), all, odd(CellKind::integer));
+    combinations = std::min(combinations * periods_max, places_max);
+  }
   const Word code = kept(all);
+  const Word place = period ? kept(prim(Prim::int_mod, int_type(), {use(code), integer(combinations)})) : code;
   const auto table_of = [&](const types::Type* type) {
     return local_of_loop(native("block.blanks", types::list_of(type), {integer(combinations)}));
   };
-  const std::uint32_t known = table_of(bool_type()), values = table_of(expr->type);
   const auto put = [&](std::uint32_t list, const Expr* value) {
-    return native("block.put", none_type(), {read(list), use(code), value});
+    return native("block.put", none_type(), {read(list), use(place), value});
   };
-  add(if_else(make(Op::list_get, bool_type(), {read(known), use(code)}), none(),
-              block({put(values, expr), put(known, boolean(true))})));
-  LoopValue value = fixed(LoopValue::of(make(Op::list_get, expr->type, {read(values), use(code)})));
+  // A mark is 0 while its place is empty. That of a period is its distance from the odd word, which is never known.
+  const std::uint32_t marks = table_of(period ? int_type() : bool_type()), values = table_of(expr->type);
+  const Expr* is_known = make(Op::list_get, read(marks)->type->args[0], {read(marks), use(place)});
+  const auto mark = [&] {
+    return period ? prim(Prim::wrap_add, int_type(), {use(code), odd(CellKind::integer)}) : boolean(true);
+  };
+  if (period) is_known = both(are_usual({code}), prim(Prim::int_eq, bool_type(), {is_known, mark()}));
+  add(if_else(is_known, none(), block({put(values, expr), put(marks, mark())})));
+  LoopValue value = fixed(LoopValue::of(make(Op::list_get, expr->type, {read(values), use(place)})));
   value.inputs = fields;
   return value;
+}
+
+LoopValue LoopBuilder::choice(const Expr* condition, Piece then, Piece otherwise) {
+  // A cell is no such number, because its word lacks its spelling.
+  const auto kind_in = [](const Piece& side) {
+    const CellKind kind = side.value.form == LoopValue::Form::cell ? CellKind::other : kind_of(side.value);
+    return kind == CellKind::integer || kind == CellKind::real ? kind : CellKind::other;
+  };
+  const CellKind kind = std::max(kind_in(then), kind_in(otherwise));
+  if (kind == CellKind::other || !is_in_row_loop_)
+    return LoopValue::of(
+        make(Op::if_, any_type(), {condition, code_of(std::move(then)), code_of(std::move(otherwise))}));
+  const std::uint32_t box = add_local(any_type());
+  const auto word_for = [&](const Piece& side) {
+    return code_of(apart([&] {
+      for (const Expr* statement : side.statements) add(statement);
+      if (kind_in(side) != kind) return add(set(box, code_of(side.value))), LoopValue::of(odd(kind));
+      const Word word = word_of(side.value, kind);
+      const Word tested{word.atom};  // Even a constant may equal the odd word.
+      add(if_else(are_usual({tested}), none(), set(box, code_of(side.value))));
+      return LoopValue::of(use(word));
+    }));
+  };
+  return {.form = LoopValue::Form::computed,
+          .type = any_type(),
+          .expr = kept(if_else(condition, word_for(then), word_for(otherwise))).atom,
+          .index = box,
+          .kind = kind};
 }
 
 const Expr* LoopBuilder::odd(CellKind kind) const {

@@ -63,6 +63,10 @@ class LoopBuilder : public ExprBuilder {
   bool add_inputs(const LoopValue& value, CodedFields& fields) const;
   // The expression is only evaluated for the first row with each combination of codes.
   LoopValue once_for_each(const CodedFields& fields, const Expr* expr);
+  // The same for an expression that only depends on the word of a date or time, divided by `length`.
+  LoopValue once_for_each_period(const LoopValue& cell, std::int64_t length, const Expr* expr);
+  // Returns the Any that one of two pieces gives. It stays a word if one of them is a number that has been computed.
+  LoopValue choice(const Expr* condition, Piece then, Piece otherwise);
   // Returns a value that is equal to the odd word of this kind.
   const Expr* odd(CellKind kind) const;
 
@@ -80,6 +84,14 @@ class LoopBuilder : public ExprBuilder {
   const Expr* both(const Expr* first, const Expr* second) const { return if_else(first, second, boolean(false)); }
 
  private:
+  struct Period {
+    std::uint32_t field;
+    CellKind kind;
+    std::int64_t length;
+    bool operator==(const Period&) const = default;
+  };
+  // Returns the shortest of the periods among the fields, or null if there is none.
+  const Period* period_among(const CodedFields& fields) const;
   Word kept(const Expr* word) { return {fixed(LoopValue::of(word)).expr}; }
   Word as_number(const Word& whole);
   const Expr* loop_up_to(const Expr* end, std::uint32_t index, const Expr* body) const;
@@ -91,6 +103,7 @@ class LoopBuilder : public ExprBuilder {
   const Expr* after_block_ = nullptr;
   bool has_row_loop_ = false, is_in_row_loop_ = false;
   RowLoop loop_;
+  std::vector<Period> periods_;
   std::uint32_t block_ = 0;                                              // This is a local.
   std::map<std::pair<std::uint32_t, CellKind>, std::uint32_t> columns_;  // Each has a local for the list of its words.
 };

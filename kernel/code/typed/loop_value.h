@@ -11,8 +11,10 @@
 
 namespace m31::code {
 
-// Rows with the same code have the same cells in these fields, each of which has codes of its own.
+// Rows with the same code have the same cells in these fields, each of which has codes of its own. A number from
+// `first_period` on stands for the period, such as the hour, in which a cell lies (LoopBuilder::once_for_each_period).
 using CodedFields = std::set<std::uint32_t>;
+inline constexpr std::uint32_t first_period = 1U << 31;
 
 struct LoopValue {
   enum class Form : std::uint8_t {

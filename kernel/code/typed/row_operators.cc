@@ -4,6 +4,7 @@
 
 #include "kernel/code/typed/batch_lookup.h"
 #include "kernel/code/typed/operators.h"
+#include "kernel/data/moment.h"
 
 namespace m31::code {
 namespace {
@@ -116,8 +117,27 @@ bool add_names_of_row(const LoopBuilder& build, const LoopValue& row, std::vecto
   return true;
 }
 
+// This is `floor(cell, unit)`, or a part such as `cell.hour`. All times in one period have the same result.
+std::optional<LoopValue> replace_period(const LoopOperation& operation) {
+  constexpr std::int64_t second = 1'000'000'000;
+  const LoopValue &cell = operation.operands[0], &unit = operation.operands[1].unboxed();
+  const bool is_date = cell.kind == CellKind::date || cell.kind == CellKind::date_text;
+  const bool is_time = cell.kind == CellKind::time || cell.kind == CellKind::time_text;
+  if (cell.form != LoopValue::Form::cell || (!is_date && !is_time) || !unit.is_plain()) return std::nullopt;
+  const std::string_view name = unit.expr->op == Op::string ? unit.expr->text : "";
+  const bool is_duration = unit.expr->op == Op::integer && unit.type->kind == TypeKind::duration;
+  const std::int64_t length = is_duration                        ? unit.expr->integer
+                              : name.empty() || name == "second" ? 0
+                              : name == "minute"                 ? 60 * second
+                              : name == "hour"                   ? 3600 * second
+                                                                 : data::seconds_per_day * second;
+  if (length <= second) return std::nullopt;
+  return operation.build.once_for_each_period(cell, is_date ? 1 : length, operation.ordinary());
+}
+
 std::optional<LoopValue> replace_field(const LoopOperation& operation) {
   const LoopValue &row = operation.operands[0], &name = operation.operands[1].unboxed();
+  if (row.form == LoopValue::Form::cell) return replace_period(operation);
   if (!is_unmade_row(row) || !name.is_plain() || name.expr->op != Op::string) return std::nullopt;
   return field_of(operation.build, row, name.expr->text);
 }
@@ -226,13 +246,17 @@ std::optional<LoopValue> looked_up_key(const LoopOperation& operation, bool may_
   return typed ? std::optional(or_else(build, typed, -1, operation.ordinary())) : std::nullopt;
 }
 
-// Only packed lists have codes. Their groups never move to partitions, so a key keeps its number.
+// Only packed lists have codes. Their groups never move to partitions, so a key keeps its number. Those of periods may.
 std::optional<LoopValue> replace_number_of_key(const LoopOperation& operation) {
   LoopBuilder& build = operation.build;
   CodedFields inputs;
   if (!build.add_inputs(operation.operands[1], inputs) || inputs.empty()) return looked_up_key(operation, true);
   const auto look_up = [&] { return looked_up_key(operation, false).value_or(LoopValue::of(operation.ordinary())); };
-  return build.once_for_each(inputs, build.code_of(build.apart(look_up)));
+  const auto remembered = [&] { return build.once_for_each(inputs, build.code_of(build.apart(look_up))); };
+  if (*inputs.rbegin() < first_period) return remembered();
+  const Expr* const has_moved = build.cache_test(field_named(build, build.code_of(operation.operands[0]), "isPartial"));
+  return LoopValue::of(
+      build.if_else(has_moved, build.code_of(build.apart(look_up)), build.code_of(build.apart(remembered))));
 }
 
 // A probe only looks at the type of its row, so the first row stands for all.
@@ -369,6 +393,8 @@ Replacement row_replacement(const Expr& expr) {
   if (expr.op == Op::field) return replace_part;
   for (const auto& [name, replacement] : replaced_natives)
     if (expr.op == Op::native && expr.text == name) return replacement;
+  if (expr.op == Op::call && expr.callee->is_of_library && expr.callee->name == "floor" && expr.kids.size() == 2)
+    return replace_period;
   return is_joined_row(expr) ? delay_joined_row : nullptr;
 }
 

@@ -153,7 +153,9 @@ class Specializer {
     CodedFields fields;
     if (!add_coded_inputs(expr, expr, frame, fields)) return {};
     // Arithmetic is quicker than looking up its result.
-    const auto is_number = [&](std::uint32_t field) { return build_.layout().columns[field].kind <= CellKind::real; };
+    const auto is_number = [&](std::uint32_t field) {
+      return field < first_period && build_.layout().columns[field].kind <= CellKind::real;
+    };
     return std::ranges::all_of(fields, is_number) && !calls_function(expr) ? CodedFields() : fields;
   }
 
@@ -225,6 +227,13 @@ class Specializer {
     const LoopValue condition = visit(*expr.kids[0], frame);
     if (condition.expr->op == Op::boolean)
       return as_result(visit(*expr.kids[condition.expr->integer != 0 ? 1 : 2], frame), expr.type);
+    if (std::ranges::all_of(expr.kids.subspan(1),
+                            [](const Expr* side) { return side->type == LoopBuilder::any_type(); }) &&
+        expr.type == LoopBuilder::any_type()) {
+      const Expr* const test = build_.code_of(condition);
+      Piece then = piece_of(*expr.kids[1], frame);
+      return build_.choice(test, std::move(then), piece_of(*expr.kids[2], frame));
+    }
     return LoopValue::of(
         build_.like(expr, {build_.code_of(condition), code_of(*expr.kids[1], frame), code_of(*expr.kids[2], frame)}));
   }

@@ -238,7 +238,9 @@ void ColumnPacker::append_store(const CellStore& more) {
   }
   std::ranges::copy(more.texts, store_.texts.extend(more.texts.size()));
   vm::Slot* const words = store_.words.extend(more.size());
-  for (std::size_t i = 0; i < more.size(); ++i) words[i] = more.words[i] + shifts[more.form_number(i)];
+  std::ranges::copy(more.words, words);
+  if (std::ranges::any_of(shifts, std::identity()))
+    for (std::size_t i = 0; i < more.size(); ++i) words[i] += shifts[more.form_number(i)];
   if (store_.forms.size() == 1) return;
   std::uint16_t* const forms = store_.form_numbers.extend(more.size());
   for (std::size_t i = 0; i < more.size(); ++i) forms[i] = own_forms[more.form_number(i)];

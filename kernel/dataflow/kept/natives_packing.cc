@@ -221,18 +221,19 @@ NativeStatus pack_values(NativeCall& call) {
   std::span<const Slot> boxes = take_all(call.args[3]);
   vm::FlatCell scalar;
   const bool is_scalar = !type->is_ref && scalar.read(type, 0);
-  if (is_scalar && boxes.empty()) {
-    packer.table.column(call.args[1]).add_words(scalar.form, take_all(call.args[2]));
-    return done(call, 0);
-  }
-  for (const Slot value : take_all(call.args[2])) {
-    const bool is_odd = !boxes.empty() && code::is_odd_word(value, type);
-    vm::FlatCell& cell = batch.next();
-    if (is_scalar && !is_odd)
-      cell = {scalar.form, value};
-    else if (is_odd ? !cell.read(call.types[3]->args[0], boxes[0]) : !cell.read(type, value))
+  const auto is_odd = [&](Slot value) { return !boxes.empty() && code::is_odd_word(value, type); };
+  for (std::span<const Slot> values = take_all(call.args[2]); !values.empty(); values = values.subspan(1)) {
+    if (is_scalar && !is_odd(values[0])) {
+      const std::size_t count = boxes.empty() ? values.size() : std::ranges::find_if(values, is_odd) - values.begin();
+      batch.flush();
+      packer.table.column(call.args[1]).add_words(scalar.form, values.first(count));
+      values = values.subspan(count - 1);
+      continue;
+    }
+    const bool has_box = is_odd(values[0]);
+    if (has_box ? !batch.next().read(call.types[3]->args[0], boxes[0]) : !batch.next().read(type, values[0]))
       return packer.mapper->give_up();
-    boxes = boxes.subspan(is_odd ? 1 : 0);
+    boxes = boxes.subspan(has_box ? 1 : 0);
   }
   batch.flush();
   return done(call, 0);
