@@ -397,6 +397,7 @@ Expr* Inference::infer_assert(const Node& node) {
   Expr* test = nullptr;
   if (asked.is(Kind::binary) && asked.text != "and" && asked.text != "or" && asked.text != "\?\?") {
     Expr* sides[] = {infer(asked[0]), infer(asked[1])};
+    Expr* shown[2] = {};
     bool can_show = true;
     for (Expr* side : sides) {
       const Type* type = vars.zonk(side->type);
@@ -413,9 +414,9 @@ Expr* Inference::infer_assert(const Node& node) {
         read = [this, local, type, side] { return read_local(local, type, side->span); };
       }
       sides[i] = read();
-      parts.push_back(string_const(i ? ", right is " : "left is ", span));
-      parts.push_back(native("show", string, span, {read()}));
+      shown[i] = read();
     }
+    if (can_show) parts.push_back(call_word("_failedSides", {string_const(asked.text, span), shown[0], shown[1]}, span, "assertions"));
     test = binary(asked.text, sides[0], sides[1], asked, asked.span);
     const Type* type = vars.resolve(test->type);
     if (type->kind != TypeKind::boolean) test = coerce(test, basic(TypeKind::boolean), asked.span, "the asserted condition");
@@ -433,6 +434,7 @@ Expr* Inference::infer_assert(const Node& node) {
   Expr* value = coerce(make(Op::make_record, type, span, {message}), basic(TypeKind::any), span);
   Expr* raise = make(Op::raise, basic(TypeKind::never), span, {value});
   before.push_back(if_expr(test, none_const(span), raise, basic(TypeKind::none), span));
+  assume(asked, true);
   return block_of(before, span);
 }
 
