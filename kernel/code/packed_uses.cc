@@ -41,7 +41,7 @@ PackedUses::PackedUses(const core::FnInstance& function)
 }
 
 void PackedUses::collect(const core::Expr& expr) {
-  if (expr.op == core::Op::native && expr.text == "any.field" && expr.kids.size() == 2 &&
+  if (expr.op == core::Op::native && expr.text.starts_with("any.field") && expr.kids.size() == 2 &&
       expr.kids[0]->op == core::Op::local && expr.kids[1]->op == core::Op::string) {
     read_fields_[expr.kids[0]->index] |= field_bit(expr.kids[1]->text);
     return;

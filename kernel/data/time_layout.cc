@@ -189,11 +189,6 @@ std::expected<TimeParts, std::string> parts_of_match(const LayoutMatcher& found)
   return parts;
 }
 
-constexpr std::string_view english_months[] = {"January", "February", "March",     "April",   "May",      "June",
-                                               "July",    "August",   "September", "October", "November", "December"};
-constexpr std::string_view english_weekdays[] = {"Monday", "Tuesday",  "Wednesday", "Thursday",
-                                                 "Friday", "Saturday", "Sunday"};
-
 void append_padded(std::string& to, std::int64_t number, std::size_t width, char fill = '0') {
   const fmt::format_int text(number);
   const std::size_t sign = number < 0 ? 1 : 0, digits = text.size() - sign;

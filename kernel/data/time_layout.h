@@ -12,6 +12,12 @@
 
 namespace m31::data {
 
+inline constexpr std::string_view english_months[] = {"January",   "February", "March",    "April",
+                                                      "May",       "June",     "July",     "August",
+                                                      "September", "October",  "November", "December"};
+inline constexpr std::string_view english_weekdays[] = {"Monday", "Tuesday",  "Wednesday", "Thursday",
+                                                        "Friday", "Saturday", "Sunday"};
+
 // These are the fields of time._Parts.
 struct TimeParts {
   static constexpr std::int64_t absent = -1;

@@ -11,6 +11,8 @@
 #include <unordered_set>
 #include <vector>
 
+#include "kernel/types/date_type.h"
+
 #include "kernel/base/arena.h"
 #include "kernel/base/ensure.h"
 #include "kernel/types/type_size.h"
@@ -75,6 +77,7 @@ struct Pool {
   std::unordered_set<std::string_view> words;
   std::unordered_set<const Type*> constructed;                    // named types whose constructors are set
   std::unordered_map<std::string_view, const Type*> errors;       // declared in module errors, by plain name
+  std::atomic<const Type*> date = nullptr;
   std::uint32_t count = 0;
   std::atomic<Chunk*> chunks[chunks_max] = {};
 
@@ -326,7 +329,10 @@ void set_constructors(const Type* named, std::span<const Constructor> constructo
   named->constructors = p.arena.copy(kept);
   // The first of a name stays: one that comes later, in bytes from outside, does not take its place.
   if (named->decl->is_error) p.errors.try_emplace(named->decl->name.substr(named->decl->name.rfind('.') + 1), named);
+  if (!p.date && named->decl->module == "time" && named->decl->name == "time.Date") p.date = named;
 }
+
+const Type* date_type() { return pool().date; }
 
 const Type* error_type(std::string_view kind) {
   Pool& p = pool();

@@ -281,15 +281,11 @@ FastPath fast_path_by_type(const code::FnCode& code, const code::Instruction* at
 
 FastPath fast_path_for(const code::FnCode& code, std::uint32_t pc) {
   using enum code::Op;
-  constexpr std::pair<std::string_view, FastPath> of_natives[] = {{"slice.string", fast_slice},
-                                                                  {"lower.string", fast_change_case<'A'>},
-                                                                  {"upper.string", fast_change_case<'a'>},
-                                                                  {"parse.int", fast_parse_int},
-                                                                  {"words.some", fast_no_more_pieces},
-                                                                  {"split.some", fast_no_more_pieces},
-                                                                  {"any.field", fast_field},
-                                                                  {"any.isNone", fast_is_none},
-                                                                  {"any.binary", fast_binary}};
+  constexpr std::pair<std::string_view, FastPath> of_natives[] = {
+      {"slice.string", fast_slice},  {"lower.string", fast_change_case<'A'>}, {"upper.string", fast_change_case<'a'>},
+      {"parse.int", fast_parse_int}, {"words.some", fast_no_more_pieces},     {"split.some", fast_no_more_pieces},
+      {"any.field", fast_field},     {"any.fieldUnlessNone", fast_field},     {"any.isNone", fast_is_none},
+      {"any.binary", fast_binary}};
   constexpr std::pair<code::Op, FastPath> of_maps[] = {{map_find, fast_map<map_find>},
                                                        {map_get, fast_map<map_get>},
                                                        {map_has, fast_map<map_has>},

@@ -110,21 +110,26 @@ NativeStatus refuse_field(NativeCall& call, Slot boxed, std::string_view name) {
     for (std::size_t i = 0; i < as<Map>(x.value)->used && keys.size() <= keys_max; ++i)
       if (const MapEntry& entry = entries_of(x.value)[i]; entry.hash)
         keys.push_back(keys.size() < keys_max ? quoted(text_of(entry.key)) : "..");
+  if (!keys.empty() && x.type->args[1] == types::list_of(types::basic(types::TypeKind::any)))
+    return call.raise(ErrorKind::type_error, fmt::format("the table has no field {}; its columns are {}", name, fmt::join(keys, ", ")));
   if (x.type->kind == types::TypeKind::list)
     return call.raise(ErrorKind::type_error, fmt::format("a list has no field {0}: use `map(.{0})` to get the field of each item; for a stream of lists, add `flatten` before it", name));
   for (const std::string_view field : types::field_names(x.type))
     if (words::lower(field) == words::lower(name))
       return call.raise(ErrorKind::type_error, fmt::format("a value of type {} has no field {}; it has {}, and letter case matters", types::show(x.type), name, field));
+  constexpr std::string_view moment_parts[] = {"year", "quarter", "month", "monthName", "week", "day", "weekday", "weekdayName", "yearDay", "date", "hour", "minute"};
+  if (x.type->kind == types::TypeKind::int_ && name == "days")
+    return call.raise(ErrorKind::type_error, "a value of type Int has no field days; the difference of two dates already is a number of days");
   if (is_doubtful(boxed))
     return call.raise(ErrorKind::type_error,
                       fmt::format("a value of type String has no field {}; {}", name, why_in_doubt(boxed)));
-  if (x.type->kind == types::TypeKind::string && (name == "year" || name == "month" || name == "day" || name == "hour"))
+  if (x.type->kind == types::TypeKind::string && std::ranges::contains(moment_parts, name))
     return call.raise(ErrorKind::type_error, fmt::format("a value of type String has no field {}; `typed` converts a column of dates or times", name));
   if (data::is_moment(x.type) && name == "strftime")
     return call.raise(ErrorKind::type_error, fmt::format("a value of type {} has no field strftime; write `.format(layout)`", types::show(x.type)));
   if (data::is_moment(x.type))
-    return call.raise(ErrorKind::type_error, fmt::format("a value of type {0} has no field {1}; a function is called as `.{1}()`", types::show(x.type), name));
-  const std::string known = keys.empty() ? "" : fmt::format("; its keys are {}; if the key may be missing, get(\"{}\", ..) returns a default", fmt::join(keys, ", "), name);
+    return call.raise(ErrorKind::type_error, fmt::format("a value of type {} has no field {}; its parts are year, quarter, month, monthName, week, day, weekday, weekdayName, yearDay, date{}, and a function needs brackets, as in `.iso()`", types::show(x.type), name, data::is_time(x.type) ? ", hour, minute, second" : ""));
+  const std::string known = keys.empty() ? "" : fmt::format("; its keys are {}; if the key may be missing, write `?.{}`, or give a default with `??`", fmt::join(keys, ", "), name);
   return call.raise(ErrorKind::type_error, fmt::format("a value of type {} has no field {}{}", types::show(x.type), name, known));
 }
 

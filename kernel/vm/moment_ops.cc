@@ -1,7 +1,8 @@
 #include "kernel/vm/moment_ops.h"
 
 #include "kernel/calendar/zone.h"
-#include "kernel/data/moment.h"
+#include "kernel/data/time_layout.h"
+#include "kernel/types/date_type.h"
 #include "kernel/vm/ops.h"
 
 namespace m31::vm {
@@ -81,19 +82,43 @@ std::optional<NativeStatus> moment_binary(NativeCall& call, std::string_view op,
   return by % ns_per_day == 0 ? std::optional(shifted_date(call, a, by / ns_per_day)) : std::nullopt;
 }
 
-std::optional<std::int64_t> part_of_time(Held x, std::string_view name) {
-  if (!data::is_time(x.type)) return std::nullopt;
+std::optional<WallTime> WallTime::of(Held x) {
+  if (!data::is_moment(x.type)) return std::nullopt;
+  if (!data::is_time(x.type)) return WallTime{data::CivilDay::of_number(day_number(x)), std::nullopt};
   const auto divided_down = [](std::int64_t a, std::int64_t b) { return a / b - (a % b < 0 ? 1 : 0); };
   std::int64_t seconds = divided_down(moment_field(x, 0), ns_per_second);
   if (const auto zone = calendar::Zone::find(text_of(field_slot(x.value, 1)))) seconds += zone->at(seconds).offset_s;
-  const std::int64_t days = divided_down(seconds, data::seconds_per_day), rest = seconds - days * data::seconds_per_day;
-  const data::CivilDay date = data::CivilDay::of_number(days);
-  const std::pair<std::string_view, std::int64_t> parts[] = {{"year", date.year},        {"month", date.month},
-                                                             {"day", date.day},          {"hour", rest / 3600},
-                                                             {"minute", rest / 60 % 60}, {"second", rest % 60}};
-  for (const auto& [each, value] : parts)
-    if (each == name) return value;
-  return std::nullopt;
+  const std::int64_t days = divided_down(seconds, data::seconds_per_day);
+  return WallTime{data::CivilDay::of_number(days), seconds - days * data::seconds_per_day};
+}
+
+std::optional<Slot> WallTime::part(Heap& heap, std::string_view name) const {
+  const types::Type* const integer = types::basic(TypeKind::int_);
+  const auto number = [&](std::int64_t value) { return make_box(heap, integer->id, static_cast<Slot>(value), false); };
+  const auto boxed = [&](const types::Type* type, const data::Datum& value) {
+    return make_box(heap, type->id, build(heap, type, value), true);
+  };
+  const auto text = [&](std::string_view value) {
+    return boxed(types::basic(TypeKind::string), data::Datum::of_text(value));
+  };
+  const auto day_of_year = [](data::CivilDay of) { return of.number() - data::CivilDay{of.year, 1, 1}.number() + 1; };
+  if (name == "year") return number(day.year);
+  if (name == "month") return number(day.month);
+  if (name == "day") return number(day.day);
+  if (second_of_day && name == "hour") return number(*second_of_day / 3600);
+  if (second_of_day && name == "minute") return number(*second_of_day / 60 % 60);
+  if (second_of_day && name == "second") return number(*second_of_day % 60);
+  if (name == "quarter") return number((day.month + 2) / 3);
+  if (name == "weekday") return number(day.weekday());
+  if (name == "yearDay") return number(day_of_year(day));
+  if (name == "weekdayName") return text(data::english_weekdays[day.weekday() - 1]);
+  if (name == "monthName") return text(data::english_months[day.month - 1]);
+  if (name == "date" && types::date_type()) return boxed(types::date_type(), day.datum());
+  if (name != "week") return std::nullopt;
+  const data::CivilDay thursday = data::CivilDay::of_number(day.number() + 4 - day.weekday());
+  return boxed(types::tuple_of(std::vector{integer, integer}),
+               data::Datum::of_items(
+                   {data::Datum::of_int(thursday.year), data::Datum::of_int((day_of_year(thursday) + 6) / 7)}));
 }
 
 }  // namespace m31::vm

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string_view>
 
+#include "kernel/data/moment.h"
 #include "kernel/vm/held.h"
 
 namespace m31::vm {
@@ -14,8 +15,15 @@ int compare_moments(Held a, Held b);
 int compare_moments_in_utc(Held a, Held b);
 __int128 utc_nanoseconds(Held moment);  // They are counted from 1970.
 
-// Returns the year, month, day, hour, minute or second of a time in its zone, and nothing for another value or name.
-std::optional<std::int64_t> part_of_time(Held x, std::string_view name);
+// This is what a calendar and a clock show in the zone of a time. A date has no clock.
+struct WallTime {
+  data::CivilDay day;
+  std::optional<std::int64_t> second_of_day;
+
+  static std::optional<WallTime> of(Held x);
+  // Returns a part such as `hour` or `weekday` as an Any, or nothing if there is no such part.
+  std::optional<Slot> part(Heap& heap, std::string_view name) const;
+};
 
 // Computes `a + b` or `a - b` as the result of the call. Returns nothing if there is no such operation.
 std::optional<NativeStatus> moment_binary(NativeCall& call, std::string_view op, Held a, Held b);

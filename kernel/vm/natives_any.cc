@@ -133,17 +133,7 @@ struct MomentCell {
                1'000'000'000 +
            spelt.nanosecond;
   }
-  std::optional<std::int64_t> part(std::string_view name) const {
-    const std::pair<std::string_view, std::int64_t> parts[] = {{"year", day.year},
-                                                               {"month", day.month},
-                                                               {"day", day.day},
-                                                               {"hour", spelt.second_of_day / 3600},
-                                                               {"minute", spelt.second_of_day / 60 % 60},
-                                                               {"second", spelt.second_of_day % 60}};
-    for (const auto& [each, value] : std::span(parts).first(spelt.has_time ? 6 : 3))
-      if (each == name) return value;
-    return std::nullopt;
-  }
+  WallTime wall_time() const { return {day, spelt.has_time ? std::optional(spelt.second_of_day) : std::nullopt}; }
 };
 
 NativeStatus field(NativeCall& call) {
@@ -159,8 +149,10 @@ NativeStatus field(NativeCall& call) {
       return done(call, boxed_part(call.heap, x.type->args[1], entry->value));
   if (const Type* part = data::reply_part_type(x.type, name)) return done(call, boxed_part(call.heap, part, make_reply_part(call.heap, x.type, x.value, part)));
   const auto cell = MomentCell::in(call.args[0]);
-  if (const auto part = cell ? cell->part(name) : part_of_time(x, name))
-    return done(call, boxed_part(call.heap, types::basic(TypeKind::int_), static_cast<Slot>(*part)));
+  if (const std::optional<WallTime> wall = cell ? cell->wall_time() : WallTime::of(x))
+    if (const std::optional<Slot> part = wall->part(call.heap, name)) return done(call, *part);
+  if (x.type->kind == TypeKind::tuple && x.type->args.size() == 2 && (name == "key" || name == "value"))
+    return done(call, boxed_part(call.heap, x.type->args[name == "key" ? 0 : 1], field_slot(x.value, name == "key" ? 0 : 1)));
   return refuse_field(call, call.args[0], name);
 }
 
@@ -177,8 +169,25 @@ NativeStatus method_field(NativeCall& call) {
   return call.raise(ErrorKind::type_error, fmt::format("`{}` does not take {} with these arguments; {}", text_of(call.args[1]), what, advice));
 }
 
+// Returns whether it is a time, or a cell that spells one, that was written without a zone.
+NativeStatus lacks_zone(NativeCall& call) {
+  const auto cell = MomentCell::in(call.args[0]);
+  return done(call, cell ? cell->spelt.has_time && !cell->spelt.has_zone : format_of_moment(call.args[0]) == data::clock_cell);
+}
+
 // x?.name
-NativeStatus field_unless_none(NativeCall& call) { return counts_as_none(call.fibril, call.args[0]) ? done(call, 0) : field(call); }
+NativeStatus field_unless_none(NativeCall& call) {
+  const Held x = held(call.args[0]);
+  const std::string_view name = text_of(call.args[1]);
+  const bool lacks_key = x.type->kind == TypeKind::map && x.type->args[0]->kind == TypeKind::string &&
+                         !map_find_text(x.value, name) && !data::reply_part_type(x.type, name);
+  if (lacks_key || counts_as_none(call.fibril, call.args[0])) return done(call, 0);
+  if (x.type->kind != TypeKind::map || x.type->args[0]->kind != TypeKind::any) return field(call);
+  call.args[1] = make_box(call.heap, types::basic(TypeKind::string)->id, call.args[1], true);
+  const Held map = held(call.args[0]);
+  const MapEntry* const entry = entry_at(map, call.args[1]);
+  return done(call, entry ? boxed_part(call.heap, map.type->args[1], entry->value) : 0);
+}
 
 NativeStatus is_none(NativeCall& call) { return done(call, counts_as_none(call.fibril, call.args[0])); }
 
@@ -644,7 +653,7 @@ NativeStatus internal_error(NativeCall& call) {
 
 constexpr NativeEntry any_words[] = {
     {"vm.internalError", internal_error},
-    {"vm.too_large", too_large}, {"any.field", field},   {"any.index", index}, {"any.method", method_field}, {"any.fieldUnlessNone", field_unless_none},
+    {"vm.too_large", too_large}, {"any.lacksZone", lacks_zone}, {"any.field", field},   {"any.index", index}, {"any.method", method_field}, {"any.fieldUnlessNone", field_unless_none},
     {"any.isNone", is_none},
     {"reflect.labels", reflect_pairs<&About::labels>}, {"reflect.provenance", reflect_pairs<&About::provenance>},
     {"list.holdsTuples", holds_tuples}, {"list.holdsFields", holds_fields},

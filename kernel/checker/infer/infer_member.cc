@@ -8,6 +8,7 @@
 #include "kernel/checker/advice/foreign_calls.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/calls/secret_calls.h"
+#include "kernel/checker/infer/none_test.h"
 #include "kernel/checker/infer/visible_names.h"
 #include "kernel/checker/store_words.h"
 #include "kernel/data/http_reply.h"
@@ -172,6 +173,7 @@ Expr* Inference::member_of(Expr* object, std::string_view name, const Node& node
   const Type* type = known(object->type, object->span);
   if (type->kind == TypeKind::never) return poison(node.span);
   if (type->kind == TypeKind::any) {
+    if (name == "date") library_type("time", "Date");   // vm::WallTime may have to make one.
     Expr* part = any_word("any.field", basic(TypeKind::any), node.span, {object, string_const(name, name_span)});
     if (name == "message" && node.size() > 0 && node[0].is(Kind::name))
       if (Var* var = lookup(node[0].text); var && var->is_caught) {
@@ -202,9 +204,15 @@ Expr* Inference::member_of(Expr* object, std::string_view name, const Node& node
     return error(name_span, "`" + std::string(name) + "` cannot be accessed on a value of type " + show(type), advice);
   }
   if (const Type* part = data::reply_part_type(type, name)) return native("reply.part", part, node.span, {object});
-  // A time has the fields of a date, and those of a clock. For an Any, vm::part_of_time does this.
-  constexpr std::string_view time_parts[] = {"year", "month", "day", "hour", "minute", "second"};
-  if (data::is_time(type) && std::ranges::count(time_parts, name) > 0) return call_word(name, {object}, node.span, "time");
+  // The parts of a date or a time need no brackets. For an Any, vm::WallTime does this.
+  constexpr std::string_view date_parts[] = {"year", "quarter", "month", "monthName", "week", "day", "weekday", "weekdayName", "yearDay"};
+  const bool is_time_part = name == "hour" || name == "minute" || name == "second" || name == "date";
+  if (data::is_moment(type) && name == "date" && !data::is_time(type)) return object;
+  if (data::is_moment(type) && (std::ranges::contains(date_parts, name) || (is_time_part && data::is_time(type))))
+    return call_word(name, {object}, node.span, "time");
+  // An entry of a Map is a pair.
+  if (type->kind == TypeKind::tuple && type->args.size() == 2 && (name == "key" || name == "value"))
+    return read_field(object, name == "key" ? 0 : 1, type->args[name == "key" ? 0 : 1]);
   // A function without arguments, written as if it were a field.
   std::vector<Arg> args{{.value = object}};
   Callable callable = visible_functions(*this, name, nullptr, args);
@@ -256,7 +264,7 @@ Expr* Inference::infer_safe(const Node& node) {
   const Type* type = known(object->type, object->span);
   if (type->kind == TypeKind::never) return poison(node.span);
   Span name_span{node.span.end - static_cast<std::uint32_t>(node.text.size()), node.span.end};
-  if (type->kind == TypeKind::any) return any_word("any.fieldUnlessNone", type, node.span, {object, string_const(node.text, name_span)});
+  if (type->kind == TypeKind::any) return if_present(*this, member_of(object, node.text, node, name_span));
   if (type->kind == TypeKind::none) return object;
   if (!is_subset(basic(TypeKind::none), type)) {
     reporter.warn(name_span, "unnecessary `?.`: this value is never None", "write `.`");

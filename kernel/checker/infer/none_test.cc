@@ -30,6 +30,20 @@ Expr* test_for_none(Inference& in, Expr* value, syntax::Span span) {
   return in.any_word("any.isNone", boolean, span, {value});
 }
 
+Expr* if_present(Inference& in, Expr* value) {
+  if (is_in_library(in)) return value;
+  if (value->op == Op::make_tuple && !is_template(value->type)) {
+    std::vector<Expr*> parts;
+    for (const Expr* part : value->kids) parts.push_back(if_present(in, const_cast<Expr*>(part)));
+    return in.make_with(Op::make_tuple, value->type, value->span, parts);
+  }
+  if (value->op != Op::native || (!value->text.starts_with("any.field") && value->text != "any.index")) return value;
+  const Expr* const key = value->kids[1]->op == Op::box ? value->kids[1]->kids[0] : value->kids[1];
+  if (key->type->kind != TypeKind::string) return value;
+  return in.any_word("any.fieldUnlessNone", value->type, value->span,
+                     {if_present(in, const_cast<Expr*>(value->kids[0])), const_cast<Expr*>(key)});
+}
+
 Expr* compare_any_with_none(Inference& in, bool is_equal, Expr* left, Expr* right, syntax::Span span) {
   const auto is_of = [&](const Expr* side, TypeKind kind) { return in.vars.resolve(side->type)->kind == kind; };
   const bool is_none_first = is_of(left, TypeKind::none);
@@ -37,7 +51,7 @@ Expr* compare_any_with_none(Inference& in, bool is_equal, Expr* left, Expr* righ
   Expr* const value = is_none_first ? right : left;
   if (!is_of(none, TypeKind::none) || !is_of(value, TypeKind::any)) return nullptr;
   const Type* const boolean = basic(TypeKind::boolean);
-  Expr* const same = test_for_none(in, value, span);
+  Expr* const same = test_for_none(in, if_present(in, value), span);
   Expr* const test = is_equal ? same : in.prim(Prim::not_, boolean, span, {same});
   if (none->op == Op::none) return test;
   // The other operand may have effects, which keep their order.

@@ -9,6 +9,11 @@ namespace m31::types {
 // Returns a Bool expression that says whether `value`, which is an Any or an optional, counts as None.
 Expr* test_for_none(Inference& in, Expr* value, syntax::Span span);
 
+// Returns `value`, in which a chain of fields such as `r.a.b` gives None if a JSON object lacks one of the keys. The
+// same holds for the parts of a tuple. Generated syntax asks for this with a call of `if_present_name`.
+Expr* if_present(Inference& in, Expr* value);
+inline constexpr std::string_view if_present_name = "missing_values._ifPresent";
+
 // Returns `left == right`, or its opposite, if one of them is an Any and the other has the type None. Otherwise it
 // returns null.
 Expr* compare_any_with_none(Inference& in, bool is_equal, Expr* left, Expr* right, syntax::Span span);

@@ -255,6 +255,9 @@ Expr* Inference::binary(std::string_view op, Expr* left, Expr* right, const Node
       // A list of Never is empty, or it is made from a list whose element type a later round will know.
       if (vars.resolve(b->args[0])->kind == TypeKind::never) return concat_lists(left, coerce(right, a, span), span);
       if (vars.resolve(a->args[0])->kind == TypeKind::never) return concat_lists(coerce(left, b, span), right, span);
+      // Beside cells or untyped rows, the other items become Anys.
+      if (vars.resolve(a->args[0])->kind == TypeKind::any) return concat_lists(left, call_word("_cells", {right}, span), span);
+      if (vars.resolve(b->args[0])->kind == TypeKind::any) return concat_lists(call_word("_cells", {left}, span), right, span);
     }
     if (a->kind == TypeKind::bytes && b->kind == TypeKind::bytes) {
       const Type* string = basic(TypeKind::string);
@@ -306,8 +309,7 @@ Expr* Inference::binary(std::string_view op, Expr* left, Expr* right, const Node
     advice = "to repeat an element, write `[" + each + " for _ in 0.." + reporter.source_text(right->span) + "]`";
     if (each != "x" && each.find(',') == std::string::npos) edits.push_back({span, "[" + each + " for _ in 0.." + reporter.source_text(right->span) + "]"});
   } else if (op == "+" && a->kind == TypeKind::list && b->kind == TypeKind::list && a->args[0]->kind != TypeKind::list) {
-    const Expr* const typed = b->args[0]->kind == TypeKind::any ? left : right;
-    advice = "the elements must have the same type; to mix them, first write `items: List[Any] = [x for x in " + reporter.source_text(typed->span) + "]`";
+    advice = "the elements must have the same type; to mix them, first write `items: List[Any] = [x for x in " + reporter.source_text(right->span) + "]`";
   } else if (op == "+" && a->kind == TypeKind::list) {
     advice = "only two lists can be concatenated: write `" + instead(right, "[", "]") + "`";
   } else if (op == "%" && a->kind == TypeKind::string) {
@@ -484,7 +486,7 @@ Expr* Inference::infer_chain(const Node& node) {
 
 // a ?? b: b where a is None.
 Expr* Inference::infer_coalesce(const Node& node) {
-  Expr* left = infer(node[0]);
+  Expr* left = if_present(*this, infer(node[0]));
   const Type* type = known(left->type, left->span);
   if (type->kind == TypeKind::never) return poison(node.span);
   bool is_any = type->kind == TypeKind::any;

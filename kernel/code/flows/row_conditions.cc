@@ -136,9 +136,9 @@ class ConditionFinder {
       if (known == scope->end()) return std::nullopt;
       return known->second.value ? term_of(*known->second.value, nullptr) : known->second;
     }
-    if (expr.op == Op::native && expr.text == "any.field" && expr.kids[1]->op == Op::string) {
+    if (expr.op == Op::native && expr.text.starts_with("any.field") && expr.kids[1]->op == Op::string) {
       const std::optional<Term> row = term_of(*expr.kids[0], scope);
-      if (!row || row->value) return std::nullopt;
+      if (!row || row->value || (row->field && expr.text != "any.field")) return std::nullopt;
       if (row->field) return field_of_date(*row, expr.kids[1]->text);
       add({expr.kids[1]->text}, Test::exists, build_.none());
       return Term{expr.kids[1]->text};

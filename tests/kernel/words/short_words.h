@@ -254,6 +254,7 @@ inline const std::set<std::string_view> short_words = {
     "list.part",
     "word.of",
     "word.speltDay",
+    "any.lacksZone",
     "word.order",
     "word.orderCells",
     "word.differs",
