@@ -116,7 +116,7 @@ TEST_CASE("groups that go back to one table survive each failed allocation") {
 }
 
 TEST_CASE("a join survives each failed allocation") {
-  fail_each_allocation("table(3) | joinBy(table(4), .v, .k, how: \"full\") | map(r => (r.v, r.v2)) | list",
+  fail_each_allocation("table(3) | joinBy(table(4), .v, right: .k, how: \"full\") | map(r => (r.v, r.v2)) | list",
                        "[(0, 0), (1, 1), (2, None), (None, 2), (None, 3)]");
 }
 
