@@ -1,6 +1,8 @@
 // `orNone(r.a / r.b)` becomes `if isMissing(r.a) or isMissing(r.b): None else: r.a / r.b`. Inputs of an optional type
 // are narrowed in the expression.
+#include "kernel/checker/calls/gap_passing.h"
 #include "kernel/checker/infer/inference.h"
+#include "kernel/checker/infer/none_test.h"
 
 namespace m31::types {
 namespace {
@@ -10,7 +12,7 @@ using syntax::Node;
 
 class InputTests {
  public:
-  explicit InputTests(Inference& in) : in_(in) {}
+  InputTests(Inference& in, bool allows_absent_keys) : in_(in), allows_absent_keys_(allows_absent_keys) {}
 
   void add_inputs_of(const Node& node) {
     if (is_input(node)) return add_test(node, true);
@@ -42,7 +44,7 @@ class InputTests {
 
   void add_test(const Node& input, bool is_used_whole) {
     if (!input.is(Kind::name)) add_test(input[0], false);
-    Expr* const value = in_.infer(input);
+    Expr* const value = allows_absent_keys_ ? if_present(in_, in_.infer(input)) : in_.infer(input);
     const Type *const type = in_.vars.resolve(value->type), *const boolean = basic(TypeKind::boolean);
     // A test of the row itself would make the reader decode all of its columns.
     if (type->kind == TypeKind::any && (is_used_whole || !input.is(Kind::name)))
@@ -53,22 +55,26 @@ class InputTests {
   }
 
   Inference& in_;
+  const bool allows_absent_keys_;
 };
 
 }  // namespace
 
+// `expression` is the argument of `orNone`, or a call of `_unlessMissing` (gap_passing.h). For that, an absent key
+// stays an error, so that a misspelt column cannot sum to zero.
 Expr* Inference::infer_or_none(const Node& expression, syntax::Span span) {
+  const bool has_own_inputs = expression.is(Kind::call) && expression[0].text == unless_missing_name;
   const Flow before = flow_;
-  InputTests inputs(*this);
-  inputs.add_inputs_of(expression);
-  Expr* value = infer(expression);
+  InputTests inputs(*this, !has_own_inputs);
+  inputs.add_inputs_of(has_own_inputs ? expression[1] : expression);
+  Expr* value = infer(has_own_inputs ? expression[2] : expression);
   flow_ = join_flow(before, flow_);
   if (inputs.tests.empty()) return value;
-  const Type* const type = join_types({basic(TypeKind::none), value->type});
+  const auto otherwise = [&] { return has_own_inputs ? infer(expression[3]) : none_const(span); };
+  const Type* const type = join_types({otherwise()->type, value->type});
   value = coerce(value, type, span);
   for (std::size_t i = inputs.tests.size(); i-- > 0;)
-    value =
-        if_expr(inputs.tests[i], coerce(make(Op::none, basic(TypeKind::none), span), type, span), value, type, span);
+    value = if_expr(inputs.tests[i], coerce(otherwise(), type, span), value, type, span);
   return value;
 }
 

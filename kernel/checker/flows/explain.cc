@@ -70,7 +70,7 @@ Expr* Inference::explain(std::vector<Arg> args, const Node& node) {
 
   std::size_t first_here = 1;
   for (std::size_t i = 1; i < steps.size(); ++i)
-    if (steps[i] == last_pushed_down_) first_here = i + 1;
+    if (last_pushed_down_ && steps[i]->id == last_pushed_down_->id) first_here = i + 1;
 
   Expr* head = looked_at(*steps[first_here - 1]);
   const Type* type = known(vars.zonk(head->type), steps[0]->span);

@@ -241,7 +241,7 @@ Expr* call_of_plan(Inference& in, const GroupPlan& plan, std::string_view writte
 }
 
 Expr* call_group_function(Inference& in, std::string_view name, std::vector<Arg>& args, const Node& node) {
-  if (!name.starts_with(group_function_prefix) && !name.starts_with("kept_tables.")) return nullptr;
+  if (!name.contains('.')) return nullptr;
   for (Arg& arg : args) in.value_of(arg);
   const std::size_t dot = name.find('.');
   Module* const module = in.checker.library.find(name.substr(0, dot));

@@ -1,7 +1,6 @@
 #include "kernel/checker/flows/group_uses.h"
 
 #include <algorithm>
-#include <set>
 
 #include "kernel/checker/infer/visible_names.h"
 
@@ -17,19 +16,6 @@ using NameSet = std::multiset<std::string_view>;
 constexpr std::int64_t usual_top_count = 10;
 
 bool is_function_literal(const Node& node) { return node.is(Kind::lambda) || node.is(Kind::field_fn); }
-
-// Nested functions are left out, since their names are their own.
-void add_bound_names(const Node& node, NameSet& names) {
-  if (node.is(Kind::param) || node.is(Kind::pat_bind) || node.is(Kind::pat_rest) || node.is(Kind::fn))
-    names.insert(node.text);
-  if (node.is(Kind::assign) || node.is(Kind::typed_assign) || node.is(Kind::multi_assign))
-    for (const Node* target : node.kids.first(node.size() - 1)) {
-      while (!target->is(Kind::name) && target->size() > 0) target = target->kids[0];
-      names.insert(target->text);
-    }
-  for (const Node* kid : node.kids)
-    if (!is_function_literal(*kid)) add_bound_names(*kid, names);
-}
 
 class GroupRewriter {
  public:
@@ -197,6 +183,18 @@ const Node* node_with_kids(Arena& arena, const Node& like, const std::vector<con
   Node* const made = arena.make<Node>(like);
   made->kids = arena.copy<const Node*>(kids);
   return made;
+}
+
+void add_bound_names(const Node& node, NameSet& names) {
+  if (node.is(Kind::param) || node.is(Kind::pat_bind) || node.is(Kind::pat_rest) || node.is(Kind::fn))
+    names.insert(node.text);
+  if (node.is(Kind::assign) || node.is(Kind::typed_assign) || node.is(Kind::multi_assign))
+    for (const Node* target : node.kids.first(node.size() - 1)) {
+      while (!target->is(Kind::name) && target->size() > 0) target = target->kids[0];
+      names.insert(target->text);
+    }
+  for (const Node* kid : node.kids)
+    if (!is_function_literal(*kid)) add_bound_names(*kid, names);
 }
 
 bool uses_name(const Node& node, std::string_view name) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 
 #include "kernel/checker/flows/group_plan.h"
 #include "kernel/checker/infer/inference.h"
@@ -24,8 +25,9 @@ const syntax::Node* node_with_kids(Arena& arena, const syntax::Node& like,
                                    const std::vector<const syntax::Node*>& kids);
 // The parameters of a lambda do not count as uses.
 bool uses_name(const syntax::Node& node, std::string_view name);
+// Adds the names that the node declares or assigns. Nested functions are left out, since their names are their own.
+void add_bound_names(const syntax::Node& node, std::multiset<std::string_view>& names);
 
-inline constexpr std::string_view group_function_prefix = "group_summaries.";
 // Returns a call of a function in this module of the library, which may be private.
 const syntax::Node* group_call(Arena& arena, std::string_view name, syntax::Span span,
                                std::vector<const syntax::Node*> arguments, std::string_view module = "group_summaries");

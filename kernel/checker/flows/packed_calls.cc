@@ -2,8 +2,8 @@
 
 #include <array>
 
-#include "kernel/checker/flows/column_steps.h"
 #include "kernel/checker/flows/flow_rewrites.h"
+#include "kernel/checker/flows/packed_columns.h"
 #include "kernel/checker/flows/written_rows.h"
 #include "kernel/code/flows/packed_roles.h"
 #include "kernel/code/purity.h"
@@ -80,12 +80,12 @@ void add_packed_form(Inference& in, Expr& call) {
   const std::string_view form = code::packed_role_of(list_function_of(call)).form;
   if (form.empty() || call.text == "count.list") return;
   const std::size_t function = form == "_packedColumns" ? 1 : form == "_packedColumnsBy" ? 2 : 0;
-  const std::optional<ColumnSteps> steps = function > 0 ? ColumnSteps::of(in, *call.kids[function]) : std::nullopt;
-  if (form == "_packedColumns" && !steps) return;
+  const syntax::Node* const of_columns = function > 0 ? packed_columns_function(in, *call.kids[function]) : nullptr;
+  if (form == "_packedColumns" && !of_columns) return;
   add_packed_form(in, call, 1, [&](Expr* list) {
     std::vector<Expr*> values = changeable_kids(call);
     values[0] = list;
-    if (steps) values.insert(values.end(), {steps->steps_as_list(in, call.span), steps->used_as_list(in, call.span)});
+    if (of_columns) values.push_back(in.infer(*of_columns));
     return in.call_word(form, values, call.span);
   });
 }

@@ -8,7 +8,7 @@
 #include <algorithm>
 
 #include "kernel/checker/flows/group_fusion.h"
-#include "kernel/checker/flows/group_uses.h"
+#include "kernel/checker/flows/node_maker.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/visible_names.h"
 #include "kernel/code/flows/flow_effects.h"
@@ -44,13 +44,7 @@ const Node* with_source(Arena& arena, const Node& chain, const Node& head) {
 }
 
 const Node* lambda_of_source(Arena& arena, const Node& chain, const Node& head) {
-  const Node* none = arena.make<Node>();
-  const Node* param =
-      node_with_kids(arena, {.kind = Kind::param, .span = head.span, .text = source_name}, {none, none, none});
-  const Node* statement =
-      node_with_kids(arena, {.kind = Kind::expr_stmt, .span = chain.span}, {with_source(arena, chain, head)});
-  const Node* body = node_with_kids(arena, {.kind = Kind::block, .span = chain.span}, {statement});
-  return node_with_kids(arena, {.kind = Kind::lambda, .span = chain.span}, {param, body});
+  return NodeMaker(arena, chain).lambda({source_name}, with_source(arena, chain, head));
 }
 
 // Returns the name of the library's function that this step of a chain calls, or nothing if it may call another.

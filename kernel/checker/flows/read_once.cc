@@ -70,10 +70,10 @@ Expr* gathered_flow(Inference& in, const Expr& list, std::string_view form, List
     kids[0] = sorts && input == TypeKind::map ? stream_of_groups(in, *kids[0]) : flow_of(in, *kids[0], {});
   if (!kids[0]) return nullptr;
   if (name == "columns") {
-    const std::optional<ColumnSteps> steps = ColumnSteps::of(in, *kids[1]);
-    if (!steps || !steps->are_running())
+    Expr* const steps = running_steps(in, *kids[1], list.span);
+    if (!steps)
       return declined(in, list, "its function does more than apply `cumulative`, `fill`, `deltas` or `lag` to columns");
-    kids.push_back(steps->steps_as_list(in, list.span));
+    kids.push_back(steps);
   }
   if (sorts && kids.size() == (name == "sort" ? 1 : 2)) kids.push_back(in.bool_const(false, list.span));
   Expr* const flow = pure_call(in, form, kids, list, true);

@@ -3,12 +3,14 @@
 
 #include "kernel/checker/advice/foreign_calls.h"
 #include "kernel/checker/flows/group_fusion.h"
+#include "kernel/checker/calls/gap_passing.h"
 #include "kernel/checker/calls/ignored_arguments.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/calls/secret_calls.h"
 #include "kernel/checker/calls/serve_call.h"
 #include "kernel/checker/calls/moment_methods.h"
 #include "kernel/checker/calls/steering_calls.h"
+#include "kernel/checker/infer/none_test.h"
 #include "kernel/checker/infer/visible_names.h"
 #include "kernel/checker/store_words.h"
 
@@ -96,6 +98,9 @@ void Inference::warn_of_file_name(std::string_view word, const std::vector<Arg>&
 }
 
 Expr* Inference::call_name(std::string_view name, std::vector<Arg> args, const Node& node, Span name_span) {
+  if (name == unless_missing_name) return infer_or_none(node, node.span);
+  if (name == as_cell_name) return coerce(value_of(args[0]), basic(TypeKind::any), node.span);
+  if (name == if_present_name) return if_present(*this, value_of(args[0]));
   if (Expr* call = call_group_function(*this, name, args, node)) return call;
   Var* var = lookup(name);
   if (var && is_callable(fact_of(key_of(*var), vars.resolve(var->type)))) return apply(read_known(*var, name_span), std::move(args), node, name_span);

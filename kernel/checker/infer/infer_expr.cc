@@ -1,6 +1,7 @@
 // Expressions: literals, and which function infers each kind of node.
 #include <algorithm>
 
+#include "kernel/checker/calls/table_spellings.h"
 #include "kernel/checker/flows/group_fusion.h"
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/infer/widening.h"
@@ -128,11 +129,13 @@ Expr* Inference::infer_node(const Node& node, const Type* expected, bool wanted)
     case Kind::field_fn:
     case Kind::lambda: return infer_lambda(node);
     case Kind::call:
+      if (const Node& plain = with_table_spellings(*this, node); &plain != &node) return infer_node(plain, expected, wanted);
       if (Expr* both = with_distant_form(*this, node)) return both;
       if (Expr* fused = fuse_groups(*this, node)) return fused;
       return infer_call(node);
     case Kind::method_call:
     case Kind::pipe:
+      if (const Node& plain = with_table_spellings(*this, node); &plain != &node) return infer_node(plain, expected, wanted);
       if (Expr* both = with_distant_form(*this, node)) return both;
       if (Expr* pushed = push_down(node)) return pushed;
       if (Expr* fused = fuse_groups(*this, node)) return fused;

@@ -156,16 +156,21 @@ Expr* Inference::infer_lambda(const Node& node, const Node* made_for, std::strin
     capture.type = basic(TypeKind::never);
   }
   std::erase_if(made.captures, [](const Capture& capture) { return capture.type->kind == TypeKind::never; });
+  const Node& written = made_for ? *made_for : node;
   std::size_t count = 0;
-  std::function<bool(const Node&)> find = [&](const Node& at) {
-    if (&at == (made_for ? made_for : &node)) return true;
+  std::string generated;
+  const auto find = [&](this const auto& self, const Node& at, const auto& is_place) -> bool {
+    if (is_place(at)) return true;
     ++count;
-    for (const Node* kid : at.kids)
-      if (find(*kid)) return true;
-    return false;
+    return std::ranges::any_of(at.kids, [&](const Node* kid) { return self(*kid, is_place); });
   };
-  if (context.root) find(*context.root);
-  made.identity = "lambda " + std::to_string(count) + std::string(variant) + " of " + context.identity;
+  if (context.root && !find(*context.root, [&](const Node& at) { return &at == &written; })) {
+    // The checker has made it (flows/node_maker.h), and may make several for one place.
+    count = 0;
+    find(*context.root, [&](const Node& at) { return at.id == written.id; });
+    generated = " " + syntax::fingerprint(written).hex();
+  }
+  made.identity = "lambda " + std::to_string(count) + generated + std::string(variant) + " of " + context.identity;
   if (!variant.empty()) made.written = made_for;
   return template_value(std::move(made), node.span);
 }

@@ -204,15 +204,14 @@ class Window {
   const vm::RowNumbers borders_;  // No group is empty.
 };
 
-// args: cells, the first row of each group and then the end, the name of a function or "", and its argument.
+// args: cells, the first row of each group and then the end, the name of a function, and its argument.
 NativeStatus apply_window(NativeCall& call) {
   std::optional<ColumnTable> cells = table_for(types::basic(types::TypeKind::any), call.args[0]);
   if (!cells || cells->row_type) return declined(call);
   const Window window(*cells, row_numbers_in(call.args[1], cells->row_count + 1));
   const std::string_view function = vm::text_of(call.args[2]);
   const auto count = static_cast<std::int64_t>(call.args[3]);
-  cells = function.empty()                 ? cells
-          : function == "lag"              ? window.shifted(count)
+  cells = function == "lag"                ? window.shifted(count)
           : function == "lead"             ? window.shifted(-count)
           : function == "fill"             ? window.filled()
           : function == "cumulative"       ? window.totals()
@@ -248,6 +247,19 @@ NativeStatus cycle_cells(NativeCall& call) {
   return select_for_each(call, *cells, call.args[1], cells->row_count, [](std::size_t, std::size_t k) { return k; });
 }
 
+// args: a cell for each group, the first row of each group and then the end.
+NativeStatus stretch_cells(NativeCall& call) {
+  const std::optional<ColumnTable> cells = table_for(call.types[0]->args[0], call.args[0]);
+  if (!cells) return refuse_rows(call);
+  const vm::RowNumbers borders = row_numbers_in(call.args[1], vm::no_row);
+  ENSURE(borders.size() == cells->row_count + 1);
+  return select_for_each(call, *cells, borders[cells->row_count], 1,
+                         [&, group = 0uz](std::size_t row, std::size_t) mutable {
+                           while (row >= borders[group + 1]) ++group;
+                           return group;
+                         });
+}
+
 // Returns the cells of the first row of a table, then those of the second, and so on.
 NativeStatus cells_by_row(NativeCall& call) {
   const std::optional<ColumnTable> table = table_for(call.types[0]->args[0], call.args[0]);
@@ -265,6 +277,7 @@ NativeStatus cells_by_row(NativeCall& call) {
 constexpr vm::NativeEntry window_entries[] = {{"kept.window", with_local_table<apply_window>},
                                               {"kept.repeatRows", with_local_table<repeat_rows>},
                                               {"kept.cycle", cycle_cells},
+                                              {"kept.stretch", stretch_cells},
                                               {"kept.cellsByRow", with_local_table<cells_by_row>}};
 
 }  // namespace

@@ -38,6 +38,7 @@ const std::map<std::string_view, std::string_view> long_words = {
     {"kept.rowsByGroup", PACKED_TABLE "len(groupBy(t, .b))"},
     {"kept.window", PACKED_TABLE "len(columns(t, c => {m: movingSum(c.a, 3)}))"},
     {"kept.repeatRows", PACKED_TABLE "len(unpivot(t, [\"b\"]))"},
+    {"kept.stretch", PACKED_TABLE "len(columns(t, c => {n: len(c.b)}))"},
     {"kept.cycle", PACKED_TABLE "len(unpivot(t, [\"b\"]))"},
     {"kept.cellsByRow", PACKED_TABLE "len(unpivot(t, [\"b\"]))"},
     {"kept.leadingRows", PACKED_TABLE "len(summarizeBy(t, r => (r.a ?? 0) % 5003, g => g.maxBy(.a).b))"},
@@ -193,10 +194,12 @@ const std::map<std::string_view, std::string_view> long_words = {
     {"join.pack", "spread([{k: 1}]) | joinBy([{k: i} for i in 0..50000], .k) | count"},
     {"join.packRecords", "spread([{k: 1}]) | joinBy([{k: i} for i in 0..50000] | typed, .k) | count"},
     {"join.build", "spread([{k: 1}]) | joinBy([{k: i} for i in 0..50000], .k) | count"},
-    {"join.keys", "len(_keysOfTable(_startJoin([{k: i} for i in 0..50000], .k, .k, False, None, None, False).table))"},
+    {"join.keys",
+     "len(_keysOfTable(_startJoin([{k: i} for i in 0..50000], .k, .k, False, None, None, \"\", None, False).table))"},
     {"join.cursors",
-     "len(_cursorsOf(_startJoin([{k: i} for i in 0..200000], .k, .k, False, None, None, False).table))"},
-    {"join.orderByTime", "_startJoin([{k: i} for i in 0..50000], .k, .k, False, None, .k, False).table.width"},
+     "len(_cursorsOf(_startJoin([{k: i} for i in 0..200000], .k, .k, False, None, None, \"\", None, False).table))"},
+    {"join.orderByTime",
+     "_startJoin([{k: i} for i in 0..50000], .k, .k, False, None, .k, \"\", None, False).table.width"},
 };
 
 // The native word that a fibril stands at; empty: it is at something else.
