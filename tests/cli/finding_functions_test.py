@@ -18,9 +18,9 @@ class Finding(shell.ShellTest):
                 ('(df | spread)["age"]', "map(.age)"),
                 ("df | spread | .age", "map(.age)"),
                 ("[{age: 1}].age", "map(.age)"), ("df.title", "map(.title)"),
-                ('df["last name"]', 'map(r => r["last name"])'),
+                ('df["last name"]', 'map(."last name")'),
                 ('df[["age", "last name"]]',
-                 'map(r => {r.age, "last name": r["last name"]})')]:
+                 'keepColumns([.age, ."last name"])')]:
             self.assert_refused(self.code(TABLE + code), f"`{advice}`")
             if "title" not in code:
                 self.assert_ok(self.code(f"{TABLE}df | {advice}"))

@@ -225,7 +225,8 @@ class Splits(shell.ShellTest):
             self.write(f"t{number:03}.csv", "k,v\n" + "".join(
                 f"key{n * 7 % 9000},{n}\n" for n in range(9000)))
         self.write(f"t{number - 2:03}.csv", "v,k\n1,a\n0,b\nx,c\n")
-        code = 'files("t*.csv") | csv | countBy(r => [r.k, r.v * 0 + 1]) | max'
+        code = ('files("t*.csv") | csv | countBy(r => [r.k, r.v * 0 + 1])'
+                ' | keys | max')
         one, many = self.flow(code, 1), self.flow(code, 64)
         self.assertIn(b"line 4", one.err)
         self.assertEqual((many.status, many.err), (one.status, one.err))

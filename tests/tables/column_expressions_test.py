@@ -535,6 +535,44 @@ class SmallForms(Tables):
                     [["a", 1], ["b", 2], ["all", 3]]},
                    ("list", "packed", "untyped list"))
 
+    def test_what_users_of_other_tools_write(self):
+        self.write("t.csv", "k,mail,a,b\np,x@u.org,1,4\np,y@v.org,,2\n"
+                   "q,z@u.org,3,\nq,,2,8\n")
+        self.check({
+            f"@t | columns(t => {{y: {code}}}) | map(.y)": cells
+            for code, cells in {
+                "len(t)": [4] * 4, "(1..=len(t)) / len(t)": [.25, .5, .75, 1],
+                't.mail.split("@")[0]': ["x", "y", "z", None],
+                't.mail.split("@").last()': ["u.org", "v.org", "u.org", None],
+                "mean([t.a, t.b])": [2.5, 2, 3, 5],
+                "rank(desc(t.a))": [3, None, 1, 2],
+                "cumulative(t.a, max)": [1, 1, 3, 3]}.items()})
+        self.check({
+            "@t | columnsBy(.k, t => {y: len(t)}) | map(.y)": [2] * 4,
+            "@t | summarizeBy(.k, g => {y: count(g.a)}) | map(.y)": [1, 2],
+            "@t | summarize(g => g.mail | uniq | count)": 3,
+            "@t | summarize(g => sum(g.b[g.a < 3]))": 12})
+
+    def test_a_zone_applies_to_times_that_have_none(self):
+        self.write("t.csv", "a,b\n2026-03-29 01:30,2026-03-29T01:30:00Z\n"
+                   "2026-03-29 03:30,2026-03-29T01:30:00Z\n")
+        for steps in ('csv(zone: "Europe/Oslo")',
+                      'csv | typed(zone: "Europe/Oslo")'):
+            self.assert_prints(
+                f'print(files("t.csv") | {steps} | toCsv | trim)',
+                "a,b\n2026-03-29T01:30:00+01:00,2026-03-29T01:30:00Z\n"
+                "2026-03-29T03:30:00+02:00,2026-03-29T01:30:00Z")
+        self.assert_fails(self.code('csv("a\\n1", zone: "Oslo")'), "Oslo")
+
+    def test_typed_keeps_a_zone_that_is_a_word(self):
+        self.write("t.csv", "a,b,c\n" + "2026-03-29T01:30:00Z,"
+                   "2026-03-29 01:30 UTC,2026-03-29 01:30\n" * 40)
+        zoned = "2026-03-29T01:30:00Z"
+        self.check({f"@t | {steps} | toCsv | lines | drop(1) | uniq":
+                    [f"{zoned},{zoned},{zoned[:-1]}"] for steps in (
+                        "typed",
+                        "typed({a: time.Time, b: time.Time, c: time.Time})")})
+
     def test_names_for_a_file_without_a_header(self):
         self.write("t.csv", "a,1\nb,2\n" * 200)
         for environment in ({}, SPLIT):

@@ -16,7 +16,7 @@ ADVISED = [
     ('t.select("species", "mass")',
      'keepColumns([', 't.keepColumns(["species", "mass"])'),
     ('t[["species", "mass"]]',
-     'map(r => {r.species, r.mass})', 't.map(r => {r.species, r.mass})'),
+     'keepColumns([.species, .mass])', 't.keepColumns([.species, .mass])'),
     ('t.drop("island")', 'dropColumns([', 't.dropColumns(["island"])'),
     ('t.rename({"mass": "weight"})',
      'renameColumns([', 't.renameColumns(["mass": "weight"])'),

@@ -6,6 +6,7 @@
 
 #include "kernel/checker/flows/flow_rewrites.h"
 #include "kernel/checker/flows/written_rows.h"
+#include "kernel/checker/infer/none_test.h"
 #include "kernel/code/flows/reshaping_stages.h"
 #include "kernel/data/datum.h"
 #include "kernel/data/moment.h"
@@ -45,6 +46,22 @@ void convert_clock_unit(Inference& in, const Type* rounded, Arg& unit) {
   unit.name = {};
 }
 
+bool reads_entry(const syntax::Node& node, std::string_view parameter) {
+  if (node.is(syntax::Kind::member) && node[0].text == parameter && node[0].is(syntax::Kind::name))
+    return node.text == "key" || node.text == "value";
+  return std::ranges::any_of(node.kids, [&](const syntax::Node* kid) { return reads_entry(*kid, parameter); });
+}
+
+// These functions would pass on the keys of a Map, which have no such fields.
+bool takes_entries(Inference& in, std::string_view name, const Type& map, const Arg& function) {
+  constexpr std::string_view of_keys[] = {"all",   "any",    "count", "countBy", "find", "groupBy",
+                                          "maxBy", "meanBy", "minBy", "sumBy",   "topBy"};
+  const Type *const type = in.vars.resolve(function.value->type), *const key = in.vars.resolve(map.args[0]);
+  const syntax::Node* const written = is_template(type) ? template_of(type)->node : nullptr;
+  return written && std::ranges::contains(of_keys, name) && field_names(key).empty() &&
+         reads_entry(*written, written->is(syntax::Kind::lambda) ? (*written)[0].text : "it");
+}
+
 bool spells_workbook(const Arg& path_or_format) {
   const syntax::Node* end = path_or_format.node;
   while (end && end->size() > 0 &&
@@ -80,11 +97,15 @@ void adapt_saving(Inference& in, TypeKind saved, std::vector<Arg>& args) {
 }  // namespace
 
 void adapt_table_arguments(Inference& in, const Callable& callable, std::vector<Arg>& args) {
-  if (args.size() < 2 || !args[0].name.empty() || callable.empty() || in.context.module->is_library) return;
+  if (args.empty() || !args[0].name.empty() || callable.empty() || in.context.module->is_library) return;
   if (!callable.is_of_library()) return;
   const std::string_view name = callable.name;
+  if (name == "isMissing") args[0].value = if_present(in, args[0].value);
+  if (args.size() < 2) return;
   const Type* const first = in.vars.resolve(args[0].value->type);
   if (name == "sortBy" || name == "countBy" || name == "uniqBy") combine_key_functions(in, args);
+  if (first->kind == TypeKind::map && takes_entries(in, name, *first, args[1]))
+    pass_through_function(in, args[0], "_pairsOfMap");
   if (name == "floor") convert_clock_unit(in, first, args[1]);
   if (name == "save") adapt_saving(in, first->kind, args);
 }

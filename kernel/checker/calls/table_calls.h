@@ -9,6 +9,8 @@ namespace m31::types {
 //   sortBy(.a, .b)     gets one function that returns a tuple, and so do `countBy` and `uniqBy`
 //   sortBy(desc(.a))   gets a function that applies `desc` to the key
 //   t.floor("hour")    gets a Duration, because the result is a time, whereas that of "day" is a date
+//   isMissing(r.a)     gets None for a key that the row lacks
+//   maxBy(map, .value) gets the entries of the Map in place of its keys
 //   save({A: rows})    gets a workbook, and so does a path that is written with the ending .xlsx
 //   save(map, path)    gets a path that warns if the file will lack a header
 // REQUIRES: all arguments have their values.
