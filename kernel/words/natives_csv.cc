@@ -4,6 +4,7 @@
 
 #include "kernel/vm/held.h"
 #include "kernel/vm/lazy_stream.h"
+#include "kernel/formats/csv/table_spacing.h"
 #include "kernel/formats/csv/table_stream.h"
 #include "kernel/words/streams/one_text.h"
 
@@ -30,6 +31,12 @@ bool can_separate(char c) {
 // Other programs write such a separator as \s+ or as several blanks.
 bool means_blanks(std::string_view separator) { return separator.find_first_not_of(" \t\\s+") == std::string_view::npos; }
 
+// A backslash suggests a regular expression, or an escape that was not decoded.
+bool is_long_separator(std::string_view separator) {
+  const auto fits = [](char c) { return c != '\\' && (can_separate(c) || static_cast<unsigned char>(c) >= 0x80); };
+  return separator.size() > 1 && separator.size() <= 16 && !means_blanks(separator) && std::ranges::all_of(separator, fits);
+}
+
 constexpr std::uint32_t csv_options = 12, tsv_options = 14;
 constexpr std::uint64_t footer_rows_max = 1000;
 
@@ -38,9 +45,11 @@ constexpr std::uint64_t footer_rows_max = 1000;
 NativeStatus read_said(NativeCall& call, std::uint32_t first, std::uint32_t option_count, formats::FormSaid& said, std::optional<std::string>& encoding) {
   const auto given = [&](std::uint32_t i) { return vm::held(call.types[first + i], call.args[first + i]); };
   said.has_blank_runs = given(0).type->kind == TypeKind::string && vm::text_of(given(0).value) == "blanks";
+  const std::string_view separator = given(0).type->kind == TypeKind::string ? vm::text_of(given(0).value) : "";
   if (said.has_blank_runs) said.separator = ' ';
+  else if (is_long_separator(separator)) said.long_separator = separator, said.separator = formats::SeparatorShortener::stand_in;
   else if (!read_mark(given(0), can_separate, said.separator))
-    return call.raise(ErrorKind::value_error, "separator must be a single character, such as \";\" or \"\\t\"" +
+    return call.raise(ErrorKind::value_error, "separator must be punctuation, such as \";\", \"\\t\" or \"::\"" +
                                                   std::string(means_blanks(vm::text_of(given(0).value)) ? "; \"blanks\" matches any run of blanks" : ""));
   if (!read_mark(
           given(1), [](char c) { return c == '.' || c == ','; }, said.decimal))

@@ -30,6 +30,9 @@ struct FormSaid {
   data::DayOrder order = data::DayOrder::unknown;
   std::vector<std::string> missing;  // These cells are None.
 
+  // A separator of several bytes is replaced by `separator` before the text is read. TableState encodes it.
+  std::string long_separator;
+
   // This says what irregular rows mean. TableState encodes it.
   struct Rows {
     bool is_ragged = false;                       // A short row only lacks its last cells.

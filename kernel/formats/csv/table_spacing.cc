@@ -52,4 +52,28 @@ std::string BlankSqueezer::operator()(std::string_view piece) {
   return made;
 }
 
+std::string SeparatorShortener::operator()(std::string_view piece) {
+  const std::string text = std::exchange(held_, {}).append(piece);
+  std::string made;
+  made.reserve(text.size());
+  for (std::string_view rest = text; !rest.empty();) {
+    if (at_ != At::quoted && rest.starts_with(separator_)) {
+      made += stand_in;
+      at_ = At::cell_begin;
+      rest.remove_prefix(separator_.size());
+    } else if (at_ != At::quoted && !piece.empty() && separator_.starts_with(rest)) {
+      held_ = std::exchange(rest, {});
+    } else {
+      const char c = rest[0];
+      at_ = at_ == At::quoted             ? (c == '"' ? At::quote : At::quoted)
+            : c == '"' && at_ != At::cell ? At::quoted
+            : c == '\n'                   ? At::cell_begin
+                                          : At::cell;
+      made += c;
+      rest.remove_prefix(1);
+    }
+  }
+  return made;
+}
+
 }  // namespace m31::formats

@@ -4,6 +4,7 @@
 
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace m31::formats {
 
@@ -21,6 +22,18 @@ class BlankSqueezer {
 
  private:
   enum class At : char { line_begin, gap, cell, quoted, quote } at_ = At::line_begin;
+};
+
+// Replaces a separator of several bytes by `stand_in` outside quotes. An empty piece marks the end of the text.
+class SeparatorShortener {
+ public:
+  static constexpr char stand_in = '\x1f';
+  explicit SeparatorShortener(std::string separator) : separator_(std::move(separator)) {}
+  std::string operator()(std::string_view piece);
+
+ private:
+  std::string separator_, held_;  // What is held may be the beginning of a separator.
+  enum class At : char { cell_begin, cell, quoted, quote } at_ = At::cell_begin;
 };
 
 }  // namespace m31::formats

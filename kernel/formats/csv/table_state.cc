@@ -35,7 +35,9 @@ std::string TableState::encode() const {
   std::string bytes(1, tag);
   TableOptions copy = options;
   std::apply([&](const auto&... field) { (codec::write(field, bytes), ...); }, copy.more_fields());
-  return bytes + codec::encode(*this);
+  bytes += codec::encode(*this);
+  if (!options.said.long_separator.empty()) codec::write(options.said.long_separator, bytes);
+  return bytes;
 }
 
 // A state with the second tag may end in lists of columns that could be skipped, which only saved time.
@@ -45,7 +47,9 @@ words::SharedState TableState::decode(std::string_view bytes) {
   bytes.remove_prefix(1);
   const auto read_all = [&](auto&... field) { return (codec::read(bytes, field) && ...); };
   if (has_more && !std::apply(read_all, state->options.more_fields())) return nullptr;
-  return codec::read(bytes, *state) && state->options.row && (bytes.empty() || !has_more) ? state : nullptr;
+  if (!codec::read(bytes, *state) || !state->options.row) return nullptr;
+  if (has_more && !bytes.empty() && !codec::read(bytes, state->options.said.long_separator)) return nullptr;
+  return bytes.empty() || !has_more ? state : nullptr;
 }
 
 words::RowStream* TableState::open(words::ChunkReader input) const {

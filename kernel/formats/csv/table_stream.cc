@@ -417,6 +417,8 @@ void TableStream::find_spacing() {
   is_rewritten_ = true;
   if (has_blank_runs) {
     texts_->rewrite(BlankSqueezer());
+  } else if (!options_.said.long_separator.empty()) {
+    texts_->rewrite(SeparatorShortener(options_.said.long_separator));
   } else if (options_.usual == ',' && has_escaped_quotes(head, separators)) {
     texts_->rewrite(QuoteDoubler(separators));
   } else if (has_rows_ending_in_cr(head)) {

@@ -18,11 +18,18 @@ auto EachText::begin(vm::Fibril& fibril) -> State {
 }
 
 auto EachText::fetch(vm::Fibril& fibril) -> State {
+  // A rewriter may have held back the last bytes.
+  const auto end_of_text = [this] {
+    std::string rest = rewriter_ ? rewriter_({}) : std::string();
+    if (rest.empty()) return State::end;
+    piece_ = data::Text(std::move(rest));
+    return has_piece_ = true, State::ready;
+  };
   for (;;) {
     const std::size_t size = chunk_.view().size();
     if (at_ < size) {
       if (next_begin_ < begins_.size() && begins_[next_begin_].offset == at_) {
-        if (has_begun_) return State::end;
+        if (has_begun_) return end_of_text();
         text_ = begins_[next_begin_++].text;
       }
       const std::size_t end = next_begin_ < begins_.size() ? begins_[next_begin_].offset : size;
@@ -47,13 +54,13 @@ auto EachText::fetch(vm::Fibril& fibril) -> State {
       case ChunkReader::Step::wait:
         return State::wait;
       case ChunkReader::Step::again:
-        if (cuts_ && cuts_->cut() == CutSource::Cut::after_text && has_begun_) return State::end;
+        if (cuts_ && cuts_->cut() == CutSource::Cut::after_text && has_begun_) return end_of_text();
         is_at_cut_ = cuts_ && cuts_->cut() != CutSource::Cut::none;
         return State::again;
       case ChunkReader::Step::failed:
         return State::failed;
       case ChunkReader::Step::end:
-        return State::end;
+        return end_of_text();
     }
   }
 }

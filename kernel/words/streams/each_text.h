@@ -35,6 +35,7 @@ class EachText final : public CountedSource<> {
   void skip(std::size_t bytes);                           // of head()
   void put_before(std::string_view text) { join(text); }  // head()
   // From here to the end of this text, head() included, its pieces pass through `rewriter`.
+  // Then it gets an empty piece, and returns what it has held back.
   void rewrite(std::function<std::string(std::string_view)> rewriter);
   bool is_single() const { return !reader_.source()->is_of_several(); }
   std::string_view name() const { return reader_.source()->text_name(text_); }  // of a file; else empty
