@@ -100,7 +100,7 @@ struct Event {
     output,      // text printed by print(): text; done: 1 if it may control a terminal, as that of stdout() may
     value,       // value of the last expression, unless None: type, value; total: its rows, if it is abridged
     diagnostics, // refused before running, or warnings: diagnostics
-    error,       // an error left the program: text (rendered with trace), diagnostics hold places
+    error,       // an error left the program: text (rendered with trace), diagnostics hold places; done: the offset in the cell at which it has failed
     lost_error,  // an error ended a fibril, and nobody received it: likewise
     progress,    // text, done, total (0 unknown); or type, value: more rows of the stream that the value will list, none if no more are told
     view,        // view(x): type, value; text: the place, which what this cell shows there later is to take; empty: none

@@ -173,7 +173,9 @@ Outcome Prompt::run_cell(const std::string& typed, const std::string& code) {
   Transcript::Cell cell{"[" + std::to_string(++cells_) + "]", typed, std::string(words::trim(code))};
   // In a script, what was typed into a sandbox would run outside of it.
   bool is_for_script = session_.place().empty() && !cell.code.starts_with(':');
+  std::size_t failed_at = 0;
   const Outcome outcome = session_.eval(cell.name, code, [&](Event event) {
+    if (event.kind == Event::Kind::error) failed_at = event.done;
     if (has_person_ && !late_.empty()) show_late();
     runtime::advise_on_habit(event);
     runtime::quote_as_typed(event, typed, code);
@@ -188,7 +190,10 @@ Outcome Prompt::run_cell(const std::string& typed, const std::string& code) {
         {.kind = Event::Kind::error, .text = "interrupted: the cell was stopped; variables keep their last values"});
   if (has_person_ && outcome != Outcome::ok && cell.code.contains(":enter")) has_failed_to_enter_ = true;
   if (outcome == Outcome::ok) proposed_.clear();
-  if (outcome == Outcome::ok && is_for_script) transcript_.add(std::move(cell));
+  if (outcome == Outcome::ok && is_for_script)
+    transcript_.add(std::move(cell));
+  else if (outcome == Outcome::failed && is_for_script)
+    transcript_.add_part(cell.name, code, failed_at);
   return outcome;
 }
 

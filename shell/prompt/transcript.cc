@@ -4,6 +4,7 @@
 #include <map>
 #include <nlohmann/json.hpp>
 
+#include "kernel/base/utf8.h"
 #include "kernel/data/markup.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/session.h"
@@ -42,6 +43,16 @@ std::string problems_of(const std::string& path, const std::string& script) {
 }
 
 }  // namespace
+
+void Transcript::add_part(const std::string& name, const std::string& code, std::size_t failed_at) {
+  const syntax::Parsed parsed = syntax::parse(source_of(name, code));
+  if (!parsed.ok()) return;
+  std::size_t end = 0;
+  for (const Node* statement : parsed.tree->root->kids)
+    if (statement->span.end <= failed_at) end = statement->span.end;
+  const std::string part(words::trim(std::string_view(code).substr(0, end)));
+  if (!part.empty()) add({name, part, part});
+}
 
 void Transcript::take_back(const std::string& name) {
   std::erase_if(cells_, [&](const Cell& cell) { return cell.name == name; });

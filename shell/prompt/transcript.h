@@ -15,6 +15,8 @@ class Transcript {
     bool has_value = false, is_stream = false;
   };
   void add(Cell cell) { cells_.push_back(std::move(cell)); }
+  // Adds the statements of a failed cell that end before this offset, since later cells may use their variables.
+  void add_part(const std::string& name, const std::string& code, std::size_t failed_at);
   void take_back(const std::string& name);
 
   // As a notebook if the name ends so, else as a script. Replaces no file but its own. Gives what to tell.

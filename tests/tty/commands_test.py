@@ -93,6 +93,15 @@ class Results(CommandTest):
         self.assertEqual((self.home / "a.m31").read_text(),
                          "#!/usr/bin/env m31sh\nx = 1\nview(x + 1)\n")
 
+    def test_the_statements_before_an_error_are_saved(self):
+        subprocess.run([BUILD + "/m31sh", "-i"], cwd=self.home, check=False,
+                       input=b"fn bad(n): n // 0\nx = 1; y = bad(x); z = 3\n"
+                             b"x + 1\n:save a.m31\n",
+                       env={"HOME": str(self.home), "TERM": "dumb"},
+                       capture_output=True)
+        self.assertTrue((self.home / "a.m31").read_text().endswith(
+            "n // 0\nx = 1\nview(x + 1)\n"))
+
     def test_saving_says_which_result_is_missing(self):
         self.cell(":sandboxes", "[]")
         self.cell("len(_1)", "0")

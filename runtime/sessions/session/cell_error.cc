@@ -50,12 +50,16 @@ std::string about_missing_file(const FibrilRecord& root, Node& node, std::string
 
 Event error_of_cell(const FibrilRecord& root, const SessionState& session) {
   const std::string what = headline(vm::error_datum(*root.vm));
-  ErrorReport report = report_error(what, vm::trace(*root.vm));
+  const std::vector<vm::FrameInfo> trace = vm::trace(*root.vm);
+  ErrorReport report = report_error(what, trace);
   report.text +=
       about_failed_row(root, what) + about_failed_item(root, what) + about_missing_file(root, *session.node, what);
   if (session.trouble) add_details(report, *session.trouble);
-  return {
-      .kind = Event::Kind::error, .text = std::move(report.text), .diagnostics = std::move(report.places), .ok = false};
+  return {.kind = Event::Kind::error,
+          .text = std::move(report.text),
+          .diagnostics = std::move(report.places),
+          .done = trace.empty() ? 0 : trace.back().offset,
+          .ok = false};
 }
 
 }  // namespace m31::runtime
