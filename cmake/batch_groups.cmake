@@ -19,7 +19,8 @@ m31_batch_group(passes cold kernel/code/)
 m31_batch_group(inference cold "kernel/checker/(advice|calls|flows|infer)/")
 m31_batch_group(checker cold "kernel/(checker|assist|shipping)/")
 m31_batch_group(syntax cold "kernel/(syntax|types|quoting)/")
-m31_batch_group(vectors vectorised kernel/dataflow/splits/vector_run kernel/dataflow/sums/block_terms kernel/data/decimal)
+m31_batch_group(vectors vectorised kernel/dataflow/splits/vector_run kernel/dataflow/sums/block_terms kernel/data/decimal
+                kernel/dataflow/kept/natives_arithmetic)
 m31_batch_group(data hot "kernel/(data|calendar)/")
 # natives_freq.cc names the slots of its state as natives_order.cc does.
 m31_batch_group(text hot "kernel/words/(text|streams|regex)/" kernel/words/natives_freq)

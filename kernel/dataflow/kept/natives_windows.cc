@@ -62,7 +62,7 @@ class Window {
     return column_of(std::move(store));
   }
 
-  // It has the method of `_moving` in share/m31/table_windows.m31.
+  // It has the method of `_sliding` in share/m31/table_series.m31.
   Result moving(std::int64_t size, bool wants_mean) const {
     if (size < 1 || !has_only(is_plain_number)) return std::nullopt;
     const Numbers numbers = read_numbers();
@@ -253,11 +253,12 @@ NativeStatus stretch_cells(NativeCall& call) {
   if (!cells) return refuse_rows(call);
   const vm::RowNumbers borders = row_numbers_in(call.args[1], vm::no_row);
   ENSURE(borders.size() == cells->row_count + 1);
-  return select_for_each(call, *cells, borders[cells->row_count], 1,
-                         [&, group = 0uz](std::size_t row, std::size_t) mutable {
-                           while (row >= borders[group + 1]) ++group;
-                           return group;
-                         });
+  vm::RowNumbers rows(borders[cells->row_count]);
+  for (std::uint32_t group = 0; group < cells->row_count; ++group) {
+    cancellable_work((borders[group + 1] - borders[group]) * sizeof group);
+    std::fill(rows.begin() + borders[group], rows.begin() + borders[group + 1], group);
+  }
+  return derived_from_first(call, cells->select(std::move(rows)));
 }
 
 // Returns the cells of the first row of a table, then those of the second, and so on.
