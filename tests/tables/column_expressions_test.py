@@ -553,6 +553,49 @@ class SmallForms(Tables):
             "@t | summarize(g => g.mail | uniq | count)": 3,
             "@t | summarize(g => sum(g.b[g.a < 3]))": 12})
 
+    def test_a_function_for_lists_gets_the_whole_column(self):
+        self.write("t.csv", "k,a\nab,1\ncd,2\nab,3\n")
+        self.check({
+            f"@t | columns(t => {{y: {code}}}) | map(.y)": cells
+            for code, cells in {
+                "t.k.map(s => s.upper())": ["AB", "CD", "AB"],
+                "t.k.sortBy(s => lower(s))": ["ab", "ab", "cd"],
+                "t.k | map(len)": [2, 2, 2],
+                "zip(t.a, t.a) | map((a, b) => a + b)": [2, 4, 6],
+                "enumerate(t.a).map(p => p[0]) * t.a": [0, 2, 6]}.items()})
+        self.check({
+            '@t | summarize(g => g.k.filter(s => s.startsWith("a")))':
+            ["ab", "ab"],
+            "@t | summarize(g => [any(g.a > 2), all(g.a > 2)])":
+            [True, False]})
+
+    def test_what_is_meant_for_each_row_never_fills_a_column(self):
+        self.write("t.csv", "k,a\nab,1\ncd,\nab,3\n")
+        self.check({
+            f"@t | columns(t => {{y: {code}}}) | map(.y)": cells
+            for code, cells in {
+                '(match t.k: "ab" if t.a > 1 => t.a * 2; "ab" => 0; s => '
+                "len(s))": [0, 2, 6],
+                "(t.k, t.a + 1)": [["ab", 2], ["cd", None], ["ab", 4]],
+                "{b: t.a}": [{"b": 1}, {"b": None}, {"b": 3}],
+                "display(t.a)": ["1", None, "3"],
+                "((a, b) => a + b)(t.a, t.a)": [2, None, 6],
+                "t.k.upper().reverse()": ["BA", "DC", "BA"],
+                "len(t.k.trim())": [2] * 3, "t.k.upper()[..1]": list("ACA"),
+                "(if t.a > 1: 2 elif isMissing(t.a): 1 else: 0)": [0, 1, 2]
+            }.items()})
+        self.assert_refused(
+            self.code('csv("k\\nab") | columns(t => {n: len(t.k)})'),
+            "`len(t)`", "`t.k.map(len)`")
+
+    def test_a_mean_of_no_rows_is_a_gap(self):
+        self.write("t.csv", "day,a\n2026-01-01,1\n2026-01-03,4\n")
+        self.check({
+            '@t | resample(.day, "day", g => {y: max(g.a) ?? 0}) | map(.y)':
+            [1, 0, 4],
+            "@t | summarizeBy(.day, g => {y: mean(g.a[g.a > 3])}) | map(.y)":
+            [None, 4]})
+
     def test_a_zone_applies_to_times_that_have_none(self):
         self.write("t.csv", "a,b\n2026-03-29 01:30,2026-03-29T01:30:00Z\n"
                    "2026-03-29 03:30,2026-03-29T01:30:00Z\n")
@@ -572,6 +615,41 @@ class SmallForms(Tables):
                     [f"{zoned},{zoned},{zoned[:-1]}"] for steps in (
                         "typed",
                         "typed({a: time.Time, b: time.Time, c: time.Time})")})
+
+    def test_a_separator_of_several_characters(self):
+        rows = [[i, f"x:{i}", 'a::"b', ":"] for i in range(9000)]
+        for mark in ("::", " | ", "\u2192"):
+            text = "\n".join(mark.join(line) for line in [
+                "abcd", *((str(i), x, '"a::""b"', '":"')
+                          for i, x, _, _ in rows)])
+            for name in ("t.csv", "u.csv"):
+                self.write(name, text)
+            for environment in ({}, SPLIT):
+                done = self.code(
+                    f'print(files("*.csv") | csv(separator: "{mark}") | '
+                    "map(r => [r.a, r.b, r.c, r.d]) | toJson)", **environment)
+                self.assertEqual(json.loads(self.assert_ok(done).text),
+                                 rows * 2)
+        self.write("t.csv", "a::b\n1::x:")
+        self.assert_prints(
+            'files("t.csv") | csv(separator: "::") | map(.b)', "x:")
+
+    def test_unusual_numbers_in_packed_arithmetic(self):
+        self.write("t.csv", "i,f,z,big,long\n" + "".join(
+            f"{i - 600},{(i - 600) / 8 if i % 7 else ''},{i % 5},"
+            f"{2**53 + i},1.{i:021}1\n" for i in range(1300)))
+        for code in ("t.i * t.z", "t.i * t.z * t.f", "t.i / 3 - t.f",
+                     "t.big - t.i", "t.big * t.big", "t.i / t.z", "t.f / t.i",
+                     "t.i * 4503599627370497 + 1", "t.f * 1e308 * 1e308",
+                     "t.f * 1e308 * 9 - t.f * 1e308 * 9", "t.long * 2",
+                     "t.f / lag(t.f) - 1", "t.z / sum(t.z)", "lag(t.i) + 1"):
+            plain, packed = (
+                done for _, done in self.runs(
+                    f"print(@t | columns(t => {{y: {code}}}) | map(.y))",
+                    ("list", "packed")))
+            with self.subTest(code):
+                self.assertEqual((packed.out, packed.err),
+                                 (plain.out, plain.err))
 
     def test_names_for_a_file_without_a_header(self):
         self.write("t.csv", "a,1\nb,2\n" * 200)

@@ -1,5 +1,7 @@
 #include "kernel/checker/calls/column_expressions.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <map>
 #include <set>
@@ -8,6 +10,7 @@
 #include "kernel/checker/flows/node_maker.h"
 #include "kernel/checker/flows/packed_columns.h"
 #include "kernel/checker/infer/visible_names.h"
+#include "kernel/syntax/printer.h"
 
 namespace m31::types {
 namespace {
@@ -15,12 +18,14 @@ namespace {
 using syntax::Kind;
 using syntax::Node;
 
-constexpr std::string_view row_variable = "<row>";
+constexpr std::string_view row_variable = "<row>", masked_name = "column_expressions._masked";
 
 // In the expression for one row, a `spread` node with one of these numbers marks what is computed for all rows at once.
 enum OperandMark : std::uint8_t { no_operand, column_operand, shared_operand };
 
 bool is_written_function(const Node& node) { return node.is(Kind::lambda) || node.is(Kind::field_fn); }
+
+bool is_compound(const Node& node) { return node.is(Kind::tuple) || node.is(Kind::record); }
 
 // Such a node has the value of its only child.
 bool is_wrapper(const Node& node) {
@@ -68,8 +73,8 @@ class ColumnRewriter {
   struct Part {
     const Node* node;
     Shape shape;
-    const Type* type = nullptr;  // This is only known for some values.
-    bool has_lists = false;      // The value for each row is a list, as after `split`.
+    const Type* type = nullptr;       // This is only known for some values.
+    TypeKind of_row = TypeKind::any;  // A call gives this for each row, such as a list after `split`.
     bool has_cells() const { return shape == Shape::column || shape == Shape::by_row; }
   };
 
@@ -110,26 +115,65 @@ class ColumnRewriter {
     }
     if (node.is(Kind::assign) && node[0].is(Kind::name) && node.text == "=") return assignment(node);
     if (is_field(node) || is_computed_field(node)) return column_of_table(node);
+    if (node.is(Kind::record_field) && !has_rows_) return new_column(node);
+    if (node.is(Kind::match))
+      if (const Part subject = part_for(node[0]); subject.has_cells()) return match_by_row(node, subject);
     const Node& plain = node.is(Kind::pipe) ? as_call(node) : node;
     if (const std::optional<Part> special = special_call(plain)) return *special;
     std::vector<Part> parts;
     for (const Node* kid : plain.kids) parts.push_back(part_for(*kid));
     if (plain.is(Kind::index) && parts.size() == 2 && parts[1].has_cells() &&
         (parts[0].has_cells() || is_table(plain[0])))
-      return {NodeMaker(arena_, plain).call("column_expressions._masked", {whole(parts[0]), whole(parts[1])}),
-              Shape::column};
+      return {NodeMaker(arena_, plain).call(masked_name, {whole(parts[0]), whole(parts[1])}), Shape::column};
     if (const std::vector<bool> spread = spread_operands(plain, parts); !spread.empty()) {
       NodeMaker::Nodes kids;
       for (std::size_t i = 0; i < parts.size(); ++i) kids.push_back(operand(parts[i], spread[i]));
       const bool is_call = plain.is(Kind::call) || plain.is(Kind::method_call);
       return {node_with_kids(arena_, plain, kids), Shape::by_row, nullptr,
-              is_call && usable(tried(plain, parts, basic(TypeKind::string)))->kind == TypeKind::list};
+              is_call ? usable(tried(plain, parts, basic(TypeKind::string)))->kind : TypeKind::any};
     }
     NodeMaker::Nodes kids;
     for (const Part& part : parts) kids.push_back(whole(part));
+    // If no row meets the condition of an index, the result is that of a gap.
+    if (const std::size_t first = plain.is(Kind::call) ? 1 : 0;
+        needs_items(library_function(plain)) && kids[first]->is(Kind::call) && (*kids[first])[0].text == masked_name)
+      kids[first] = NodeMaker(arena_, plain).call("column_expressions._orGap", {kids[first]});
     Part made = result_of(plain, parts);
     made.node = std::ranges::equal(kids, plain.kids) ? &node : node_with_kids(arena_, plain, kids);
     return made;
+  }
+
+  // A tuple, a record or a length would be a single value, and so fill the column with what was meant for each row.
+  Part new_column(const Node& field) {
+    const std::optional<CallStep> call = CallStep::of(field[0]);
+    if (call && library_function(field[0]) == "len" && is_field(*call->input) && in_.reporter.error_count() == 0)
+      in_.error(field[0].span, "`len` of a column could mean the number of rows, or the length of each cell",
+                fmt::format("write `len({})`, or `{}.map(len)`", table_, syntax::print(*call->input)));
+    bool has_cells = false;
+    const auto of_row = [&](this const auto& self, const Node& node) -> const Node* {
+      if (is_compound(node) || node.is(Kind::record_field)) return with_changed_kids(arena_, node, self);
+      const Part part = part_for(node);
+      has_cells |= part.has_cells();
+      return operand(part, part.has_cells());
+    };
+    const Node* const row = is_compound(field[0]) ? of_row(field[0]) : nullptr;
+    const Node* const value = has_cells ? for_all_rows(*row) : whole(part_for(field[0]));
+    return {with_changed_kids(arena_, field, [&](const Node&) { return value; }), Shape::value};
+  }
+
+  // What does not depend on the table stays in its arm, where it may read the names of the pattern.
+  Part match_by_row(const Node& match, const Part& subject) {
+    const auto of_row = [&](const Node& kid) {
+      const Part part = part_for(kid);
+      return part.shape == Shape::fixed ? &kid : operand(part, part.has_cells());
+    };
+    const auto of_arm = [&](const Node& arm) {
+      return with_changed_kids(arena_, arm, [&](const Node& kid) { return &kid == &arm[0] ? &kid : of_row(kid); });
+    };
+    return {
+        with_changed_kids(arena_, match,
+                          [&](const Node& kid) { return &kid == &match[0] ? operand(subject, true) : of_arm(kid); }),
+        Shape::by_row};
   }
 
   // For a table, these calls mean something else than they would for its record of columns, or for lists.
@@ -230,19 +274,15 @@ class ColumnRewriter {
       case Kind::safe_member:
         return spread;
       case Kind::slice:
-        return parts[0].has_lists ? spread : std::vector<bool>();
+        return has_parts(parts[0]) ? spread : std::vector<bool>();
       case Kind::index:
-        return node[1].is(Kind::string_lit) || parts[0].has_lists ? spread : only(parts.size() - 1);
+        return node[1].is(Kind::string_lit) || has_parts(parts[0]) ? spread : only(parts.size() - 1);
       case Kind::call:
       case Kind::method_call: {
         const std::size_t first = node.is(Kind::call) ? 1 : 0;
-        if (takes_one_cell(node, parts)) return only(first);
+        if (takes_one_cell(node, parts)) return library_function(node) == "bands" ? only(first) : spread;
         if (is_extreme_of_two(node, parts)) return with_other_lists();
-        const Inference::Trial as_written = tried(node, parts, cells_);
-        const bool is_by_row = as_written.has_errors
-                                   ? !tried(node, parts, any_).has_errors
-                                   : as_written.type->kind == TypeKind::list && is_for_text(node, parts);
-        return is_by_row ? spread : std::vector<bool>();
+        return takes_cells(node, parts) ? spread : std::vector<bool>();
       }
       default:
         return {};
@@ -254,20 +294,37 @@ class ColumnRewriter {
     return call && means_library_function(in_, call->name) ? call->name : "";
   }
 
+  // An index then refers to each cell. In a summary, that of a column of strings more likely picks a row.
+  bool has_parts(const Part& part) const {
+    return part.of_row == TypeKind::list || (part.of_row == TypeKind::string && !has_rows_);
+  }
+
   // These would accept the whole column as their first argument.
   bool takes_one_cell(const Node& call, const std::vector<Part>& parts) {
     const std::string_view name = library_function(call);
-    constexpr std::string_view always[] = {"bands", "desc", "floor", "isMissing"};
+    constexpr std::string_view always[] = {"bands",   "desc",    "findAll", "floor", "isMissing", "lower",
+                                           "matches", "replace", "split",   "trim",  "upper"};
+    constexpr std::string_view to_text[] = {"String", "display", "show", "toJson"};
     constexpr std::string_view of_lists[] = {"contains", "count", "first", "get", "join", "last", "len"};
-    return std::ranges::contains(always, name) ||
-           (name == "contains" && type_of(parts.back())->kind == TypeKind::string) ||
-           (std::ranges::contains(of_lists, name) && parts[call.is(Kind::call) ? 1 : 0].has_lists);
+    constexpr std::string_view of_text[] = {"isEmpty", "len", "reverse"};
+    if (name.empty()) return false;
+    const Part& input = parts[call.is(Kind::call) ? 1 : 0];
+    const bool searches_text = name == "contains" && type_of(parts.back())->kind == TypeKind::string;
+    return input.has_cells() && (std::ranges::contains(always, name) || searches_text ||
+                                 (!has_rows_ && std::ranges::contains(to_text, name)) ||
+                                 (input.of_row == TypeKind::list && std::ranges::contains(of_lists, name)) ||
+                                 (has_parts(input) && std::ranges::contains(of_text, name)));
   }
 
-  // A function such as `upper` or `matches` also takes a list, but that stands for the lines of a text.
-  bool is_for_text(const Node& call, const std::vector<Part>& parts) {
-    return !library_function(call).empty() && tried(call, parts, list_of(basic(TypeKind::int_))).has_errors &&
-           !tried(call, parts, basic(TypeKind::string)).has_errors;
+  bool takes_cells(const Node& call, const std::vector<Part>& parts) {
+    const bool is_of_library = !library_function(call).empty();
+    const auto is_function = [](const Node* kid) { return is_written_function(unwrapped(*kid)); };
+    if (is_of_library && std::ranges::any_of(call.kids.subspan(1), is_function)) return false;
+    if (tried(call, parts).has_errors) return !tried(call, parts, any_).has_errors;
+    if (is_of_library) return false;
+    // A function of the program that takes numbers too, such as `a + b`, is not meant for lists.
+    const TypeKind of_numbers = usable(tried(call, parts, basic(TypeKind::float_)))->kind;
+    return of_numbers != TypeKind::any && of_numbers != TypeKind::list;
   }
 
   bool is_extreme_of_two(const Node& call, const std::vector<Part>& parts) {
@@ -276,8 +333,8 @@ class ColumnRewriter {
   }
 
   const Type* type_of(const Part& part) {
-    if (part.has_cells()) return cells_;
     if (part.type) return part.type;
+    if (part.has_cells()) return cells_;
     const Node& node = unwrapped(*part.node);
     if (part.shape != Shape::fixed || !node) return any_;
     return usable(in_.try_inferring([&] { return in_.infer(node); }));
@@ -287,15 +344,16 @@ class ColumnRewriter {
     return trial.has_errors || trial.type->kind == TypeKind::never || in_.vars.is_open(trial.type) ? any_ : trial.type;
   }
 
-  // Checks the node with variables in place of its children, so that each part is only checked once.
-  Inference::Trial tried(const Node& node, const std::vector<Part>& parts, const Type* column) {
+  // Checks the node with variables in place of its children, so that each part is only checked once. With
+  // `cell`, each column is a value of that type.
+  Inference::Trial tried(const Node& node, const std::vector<Part>& parts, const Type* cell = nullptr) {
     const std::size_t scope = in_.push_scope();
     NodeMaker::Nodes kids;
     for (const Part& part : parts) {
       const Node& inner = unwrapped(*part.node);
       const bool stays = part.shape == Shape::fixed || is_written_function(inner);
       const Node* const variable = NodeMaker(arena_, inner).name("<part " + std::to_string(kids.size()) + ">");
-      if (!stays) declare(variable->text, part.has_cells() ? column : type_of(part));
+      if (!stays) declare(variable->text, part.has_cells() && cell ? cell : type_of(part));
       kids.push_back(stays ? part.node : inside_wrappers(*part.node, [&](const Node&) { return variable; }));
     }
     Inference::Trial trial = in_.try_inferring([&] { return in_.infer(*node_with_kids(arena_, node, kids)); });
@@ -320,7 +378,7 @@ class ColumnRewriter {
       case Kind::index:
       case Kind::slice:
       case Kind::list: {
-        const Type* const type = usable(tried(node, parts, cells_));
+        const Type* const type = usable(tried(node, parts));
         return {nullptr, column_if(type->kind == TypeKind::list && !node.is(Kind::list)).shape, type};
       }
       default:
@@ -404,6 +462,11 @@ class ColumnRewriter {
 };
 
 }  // namespace
+
+bool needs_items(std::string_view function) {
+  constexpr std::string_view all[] = {"first", "last", "max", "mean", "median", "min", "quantile", "stdev", "variance"};
+  return std::ranges::contains(all, function);
+}
 
 const Node& with_column_expressions(Inference& in, const Node& function, TableForm form) {
   const bool has_one_parameter = function.is(Kind::lambda) && function.size() == 2 && !function[0].text.empty();

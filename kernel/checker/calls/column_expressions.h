@@ -13,6 +13,9 @@ namespace m31::types {
 
 enum class TableForm : std::uint8_t { record_of_columns, list_of_rows };
 
+// Returns whether this function of the library has no result for an empty list.
+bool needs_items(std::string_view function);
+
 // Returns the function itself if it has no such expression. `form` is what its parameter holds.
 const syntax::Node& with_column_expressions(Inference& in, const syntax::Node& function, TableForm form);
 

@@ -1,5 +1,7 @@
 #include "kernel/checker/calls/gap_passing.h"
 
+#include <algorithm>
+
 #include "kernel/checker/flows/node_maker.h"
 
 namespace m31::types {
@@ -18,6 +20,9 @@ class GapPassing {
     if (sees_gaps(node))
       return with_changed_kids(arena_, node, [&](const Node& kid) { return is_path(kid) ? &kid : of(kid); });
     if (is_plain_value(node)) return &node;
+    if (node.is(Kind::arm))
+      return node_with_kids(arena_, node,
+                            {node.kids[0], node[1] ? is_true(node[1]) : node.kids[1], make.block(of(node[2]))});
     NodeMaker::Nodes before;
     if (!is_logical(node) && !node.is(Kind::if_)) {
       const Node* const value = with_variables(node, before);
@@ -30,6 +35,7 @@ class GapPassing {
     const auto cell = [&](const Node& side) {
       return make.call(as_cell_name, {side ? of(side) : make(Kind::none_lit)});
     };
+    if (has_later_gap_test(node)) return make.block(make.if_else(is(yes), cell(node[1]), cell(node[2])), before);
     return make.block(make.if_else(is(yes), cell(node[1]), make.if_else(is(no), cell(node[2]), cell(*make.none()))),
                       before);
   }
@@ -43,12 +49,19 @@ class GapPassing {
     return node.is(Kind::binary) && (node.text == "and" || node.text == "or");
   }
   static bool sees_gaps(const Node& node) {
-    if (node.is(Kind::list)) return true;  // `mean([a, b])` skips them.
+    // `mean([a, b])` skips them, and a `match` can have an arm for None.
+    constexpr Kind holders[] = {Kind::list, Kind::match, Kind::record, Kind::record_field, Kind::tuple};
+    if (std::ranges::contains(holders, node.kind)) return true;
     if (const std::optional<CallStep> call = CallStep::of(node))
       return call->name == "isMissing" || call->input->is(Kind::list);
     const bool is_equality = node.text == "==" || node.text == "!=";
     return node.is(Kind::binary) &&
            (node.text == "??" || (is_equality && (node[0].is(Kind::none_lit) || node[1].is(Kind::none_lit))));
+  }
+  // A gap has to reach the `elif` that asks for it.
+  static bool has_later_gap_test(const Node& choice) {
+    const Node& next = without_block(choice[2]);
+    return next.is(Kind::if_) && (sees_gaps(without_block(next[0])) || has_later_gap_test(next));
   }
   static bool is_path(const Node& node) {
     const bool is_field = node.is(Kind::member) || node.is(Kind::safe_member) ||
@@ -73,6 +86,11 @@ class GapPassing {
     return with_changed_kids(arena_, node, [&](const Node& kid) { return with_variables(kid, before); });
   }
 
+  const Node* is_true(const Node& condition) {
+    const NodeMaker make(arena_, condition);
+    return make(Kind::binary, "==", {truth_of(condition), number(make, yes)});
+  }
+
   const Node* truth_of(const Node& wrapped) {
     const Node& node = without_block(wrapped);
     const NodeMaker make(arena_, node);
@@ -85,8 +103,8 @@ class GapPassing {
       return make.block(make.call(unless_missing_name, {test, known, number(make, unknown)}), before);
     }
     // The right side is only evaluated if the left one does not decide.
-    const Node *const left = variable_for(truth_of(node[0]), before), *const right =
-                                                                          variable_for(truth_of(node[1]), later);
+    const Node* const left = variable_for(truth_of(node[0]), before);
+    const Node* const right = variable_for(truth_of(node[1]), later);
     const bool is_and = node.text == "and";
     const Node* const both = make.if_else(make(Kind::binary, is_and ? "<" : ">", {left, right}), left, right);
     return make.block(

@@ -29,7 +29,9 @@ bool is_plain_column(const Node* node) {
 
 // Returns the last field that the expression reads: `weekday` for `.at.weekday`, and `at` for `.at.floor("week")`.
 std::string_view column_name(const Node& part) {
-  return part.is(Kind::member) ? part.text : part.is(Kind::method_call) ? column_name(part[0]) : "";
+  return part.is(Kind::member) || part.is(Kind::safe_member) ? part.text
+         : part.is(Kind::method_call)                        ? column_name(part[0])
+                                                             : "";
 }
 
 class TableCall {
@@ -199,18 +201,21 @@ class TableCall {
               fmt::format("write `{0}By(.value)` for the entry with that value, or `keys | {0}`", step_.name));
   }
 
-  // In a period without rows, a field that cannot be computed is None.
-  const Node* with_optional_fields(const Node& node) {
+  // In a period without rows, a field that cannot be computed is None. So is each mean, so that `??` can replace it.
+  const Node* with_optional_results(const Node& node, bool is_outermost) {
+    if (node.is(Kind::field_fn) || (node.is(Kind::lambda) && !is_outermost)) return &node;
     const NodeMaker make(arena_, node);
-    if (node.is(Kind::record_field)) {
+    const auto optional = [&](const Node* value) {
       const Node* const handler = make(Kind::catch_, {}, {make.none(), make.none(), make.block(make(Kind::none_lit))});
-      return node_with_kids(arena_, node, {make(Kind::try_, {}, {make.block(node.kids[0]), handler, make.none()})});
-    }
-    if (!node.is(Kind::record) && !node.is(Kind::lambda) && !node.is(Kind::block) && !node.is(Kind::expr_stmt))
-      return &node;
-    return with_changed_kids(arena_, node, [&](const Node& kid) {
-      return node.is(Kind::record) || &kid == node.kids.back() ? with_optional_fields(kid) : &kid;
-    });
+      return make(Kind::try_, {}, {make.block(make.call(as_cell_name, {value})), handler, make.none()});
+    };
+    const std::optional<CallStep> call = CallStep::of(node);
+    if (call && needs_items(call->name) && (call->arguments.empty() || call->name == "quantile"))
+      return optional(&node);
+    if (call && node.is(Kind::pipe)) return call->with(arena_, with_optional_results(*call->input, false));
+    const Node* const made =
+        with_changed_kids(arena_, node, [&](const Node& kid) { return with_optional_results(kid, false); });
+    return node.is(Kind::record_field) ? node_with_kids(arena_, node, {optional(made->kids[0])}) : made;
   }
 
   // This is the body of `resample` (share/m31/table_series.m31). Mistakes in the arguments are left to that function.
@@ -236,7 +241,7 @@ class TableCall {
               {input_, make_.call("summarizeBy", {make_.lambda({"<row>"}, make_(Kind::record, {}, key)), function})});
     // A function that declares the type of its rows converts an Any, but not a List[Any].
     const bool takes_any_list = function->is(Kind::lambda) && !(*function)[0][1];
-    const Node* const optional = with_optional_fields(*function);
+    const Node* const optional = with_optional_results(*function, true);
     const Node* const of_no_rows =
         takes_any_list ? optional
                        : make_.lambda({"<rows>"}, make_(Kind::call, {},

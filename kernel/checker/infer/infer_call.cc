@@ -187,6 +187,7 @@ Expr* Inference::call_name(std::string_view name, std::vector<Arg> args, const N
     if (from->kind == TypeKind::never) return poison(node.span);
     return error_rewrite(name_span, "`float` is not a function", name_span, from->kind == TypeKind::string ? "Float.parse" : "toFloat");
   }
+  if (name == "regex" && args.size() == 1) return error_rewrite(name_span, "`regex` is a module, not a function", name_span, "re");
   if (checker.library.named(*context.module, name)) return error(name_span, "`" + std::string(name) + "` is a module, not a function", about_module);
   for (Arg& arg : args) value_of(arg);
   if (!args.empty() && vars.resolve(args[0].value->type)->kind == TypeKind::any)
