@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <set>
 
 #include "kernel/checker/calls/gap_passing.h"
@@ -33,6 +34,7 @@ bool is_wrapper(const Node& node) {
   return node.size() == 1 && std::ranges::contains(kinds, node.kind);
 }
 
+// NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): the arena owns all nodes
 const Node& unwrapped(const Node& node) { return is_wrapper(node) ? unwrapped(node[0]) : node; }
 
 // Evaluating it for each row costs no more than reading a variable would.
@@ -238,6 +240,7 @@ class ColumnRewriter {
   const Node& as_call(const Node& pipe) {
     const Node& callee = pipe[1];
     const bool is_method = callee.is(Kind::method_call) || callee.is(Kind::member);
+    // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): the arena owns all nodes
     if (!is_method && !callee.is(Kind::call) && !callee.is(Kind::name)) return pipe;
     NodeMaker::Nodes kids(callee.kids.begin(), callee.kids.end());
     if (kids.empty()) kids.push_back(&callee);
@@ -247,8 +250,7 @@ class ColumnRewriter {
 
   // Returns which children give one cell to each row, or nothing if the node is not evaluated by row.
   std::vector<bool> spread_operands(const Node& node, const std::vector<Part>& parts) {
-    std::vector<bool> spread;
-    for (const Part& part : parts) spread.push_back(part.has_cells());
+    auto spread = parts | std::views::transform(&Part::has_cells) | std::ranges::to<std::vector>();
     if (!std::ranges::contains(spread, true)) return {};
     const auto is_in_brackets = [](const Node* kid) { return kid->is(Kind::list) || kid->is(Kind::comprehension); };
     const auto with_other_lists = [&] {
@@ -470,6 +472,7 @@ bool needs_items(std::string_view function) {
 
 const Node& with_column_expressions(Inference& in, const Node& function, TableForm form) {
   const bool has_one_parameter = function.is(Kind::lambda) && function.size() == 2 && !function[0].text.empty();
+  // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): the arena owns all nodes
   if (!has_one_parameter && !function.is(Kind::field_fn)) return function;
   return *ColumnRewriter(in, has_one_parameter ? function[0].text : "it", form).run(function);
 }

@@ -264,6 +264,7 @@ class TableCall {
 const Node& with_table_spellings(Inference& in, const Node& node) {
   const std::optional<CallStep> step = CallStep::of(node);
   // `explain` shows its argument as it was written.
+  // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): the arena owns all nodes
   if (!step || in.context.module->is_library || step->name == "explain") return node;
   const Node* const input = &with_table_spellings(in, *step->input);
   const bool is_for_tables = std::ranges::contains(take_keys, step->name) ||
@@ -271,6 +272,7 @@ const Node& with_table_spellings(Inference& in, const Node& node) {
                              std::ranges::contains(take_others, step->name);
   if (is_for_tables && means_library_function(in, step->name) && !in.qualifier_of(*input))
     return *TableCall(in, *step, input).rewritten();
+  // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): the arena owns all nodes
   return input == step->input ? node : *step->with(in.checker.arena, input);
 }
 

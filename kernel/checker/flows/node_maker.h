@@ -59,6 +59,7 @@ const syntax::Node* with_changed_kids(Arena& arena, const syntax::Node& node, co
 // Returns the expression that a block of one statement consists of, or else the node itself.
 inline const syntax::Node& without_block(const syntax::Node& node) {
   const bool is_wrapper = (node.is(syntax::Kind::block) || node.is(syntax::Kind::expr_stmt)) && node.size() == 1;
+  // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): the arena owns all nodes
   return is_wrapper ? without_block(node[0]) : node;
 }
 
