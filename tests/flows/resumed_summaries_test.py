@@ -109,14 +109,16 @@ class AbandonedSplits(ResumedTest):
     not."""
 
     def assert_abandoned(self, flow):
-        """Mappers read nearly all of an input that is split throughout."""
+        """Mappers read nearly all of an input that is split throughout.
+        Splits with a typed loop pay even if all keys differ."""
         expected = self.run_shell("--processors", "1", "-c", f"print({flow})")
         for _ in range(10):
             done = self.assert_ok(self.run_shell(
                 "--processors", "2", "-c",
                 f"spans = sys.spans(() => print({flow}))\n"
                 'splits = spans | filter(s => s.kind == "split")\n'
-                'eprint(splits.sumBy(.bytes) / host.size("in0.csv"))'))
+                'eprint(splits.sumBy(.bytes) / host.size("in0.csv"))',
+                M31_TYPED="off"))
             self.assertTrue(done.text == expected.text)
             if 0 < float(done.complaint) < 0.7:
                 return
