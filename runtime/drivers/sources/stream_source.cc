@@ -142,14 +142,17 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
   // Finds out how the descriptor is to be read, and returns its status.
   struct stat look_at_fd() {
     struct stat status{};
-    waits_for_events_ = fstat(fd_, &status) == 0 &&
-                        (S_ISFIFO(status.st_mode) || S_ISSOCK(status.st_mode) || S_ISCHR(status.st_mode));
+    if (fstat(fd_, &status) == 0) prepare_for(status);
+    return status;
+  }
+
+  void prepare_for(const struct stat& status) {
+    waits_for_events_ = S_ISFIFO(status.st_mode) || S_ISSOCK(status.st_mode) || S_ISCHR(status.st_mode);
     if (waits_for_events_) has_met_pipe_.store(true, std::memory_order_relaxed);
     is_terminal_ = waits_for_events_ && isatty(fd_) == 1;
     // A larger pipe lets its writer run on while we work. Refused is as well.
     if (waits_for_events_ && S_ISFIFO(status.st_mode)) fcntl(fd_, F_SETPIPE_SZ, 1 << 20);
     if (!waits_for_events_ && status.st_size > 64 << 10) posix_fadvise(fd_, 0, 0, POSIX_FADV_SEQUENTIAL);
-    return status;
   }
 
   // What the program prints would otherwise come back as input, perhaps without end.
@@ -233,7 +236,7 @@ class Reader final : public ChunkProducer, public std::enable_shared_from_this<R
     }
     fd_ = *opened;
     is_new_file_ = true;
-    look_at_fd();
+    prepare_for(status);
     if (range_.offset > 0) lseek(fd_, static_cast<off_t>(range_.offset), SEEK_SET);
     last_bytes_.reset();
     if (range_.expected_end > range_.offset && can_seek(range_.first)) last_bytes_ = range_.expected_end - range_.offset;
