@@ -47,10 +47,10 @@ void Checker::finish(Instance& cell) {
         if (inner.insert(each).second) all.push_back(each);
     std::vector<std::string> identities;
     // Code is cached by identity and refers to its source, so the same text in another cell needs another identity.
-    const auto placed = [](const Instance& each) { return each.context.identity + (each.core->source ? each.core->source->name() : ""); };
+    const auto placed = [](const Instance& each) { return each.context.identity + (each.core->source ? each.core->source->name() : "") + each.named_calls; };
     for (std::size_t i = 1; i < all.size(); ++i) identities.push_back(placed(*all[i]));
     std::sort(identities.begin(), identities.end());
-    std::string whole = placed(*instance) + instance->named_calls;
+    std::string whole = placed(*instance);
     for (const std::string& each : identities) whole += ";" + each;
     for (const auto& [symbol, type] : instance->globals) whole += "$" + symbol + ":" + encode_type(vars.runtime(type));
     core.identity = core.name + "-" + syntax::hash_bytes(whole).hex();

@@ -65,6 +65,7 @@ Expr* Inference::constant_value(Module& module, const ConstDef& def) {
   context.root = def.value;
   context.fingerprint = syntax::hash_bytes(module.fingerprint.hex() + module.name + "." + std::string(def.name));
   context.identity = "constant-" + context.fingerprint.hex();      // what its lambdas are, is their place in it
+  instance.named_calls += context.identity;      // The value becomes part of the code that reads it, and code is reused by its identity.
   const Type* declared = def.type ? resolve_type(*def.type, context, {}) : nullptr;
   Expr* value = infer(*def.value, declared);
   if (declared && declared->kind != TypeKind::never && vars.resolve(value->type)->kind != TypeKind::never) value = as_declared(value, declared, def.value->span);
