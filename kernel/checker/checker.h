@@ -160,6 +160,7 @@ class Checker {
   std::vector<std::string> effects_of(const FnDef& def);
   void know_spaces();                      // asks the environment once
   const std::string& why_no_spaces() const { return why_no_spaces_; }
+  const syntax::Node* cell_root() const { return cell_root_; }   // null if no cell is being checked
   const std::vector<SpaceShape>& spaces_before_cell() const { return spaces_before_; }
 
   Arena& arena;

@@ -44,6 +44,26 @@ class Modules(shell.ShellTest):
         self.assert_prints("import metricSizes\nimport imperial.imperialSizes\n"
                            "print(metricSizes.small(2), imperialSizes.small(2))", "200 24")
 
+    def test_a_program_keeps_the_space_that_it_declares(self):
+        self.assert_ok(self.code('fs.addSpace({name: "order", key: "id", value: {cents: Int}}); _ = fs.put({id: "1", cents: 5})'))
+        self.assert_prints('JOB = {name: "job", key: "id", value: {state: String}}\nfs.addSpace(JOB)\n'
+                           'fs.put({id: "1", state: "ready"})\nprint(fs.get({id: "1"})?.state)', "ready")
+        self.assert_refused(self.code('fs.get({id: "1"})'), "several spaces have these fields", 'such as `space: "')
+
+    def test_a_module_and_its_users_keep_their_space(self):
+        self.assert_ok(self.code('fs.addSpace({name: "order", key: "id", value: {n: Int}}); _ = fs.put({id: "a", n: 70})'))
+        self.write("jobs.m31", 'fn add(id: String) -> Int: fs.invoke({id, n: Int.incr}).n\n'
+                               'fn setup(): fs.addSpace({name: "job", key: "id", value: {n: Int}})\n')
+        self.assert_prints('import jobs\njobs.setup()\nprint(jobs.add("a"), fs.get({id: "a"})?.n, fs.get({id: "a"}, space: "order")?.n)',
+                           "1 1 70")
+
+    def test_a_user_of_a_module_with_a_space_can_be_tested(self):
+        self.write("hits.m31", 'fn setup(): fs.addSpace({key: "page", value: {n: Int}})\n'
+                               'fn add(page: String, by: Int) -> Int: fs.invoke({page, n: Int.incr(by)}).n\n')
+        self.write("site.m31", 'import hits\nfn visit(page: String) -> Int: hits.add(lower(page), 1)\n'
+                               'test "a visit counts":\n  hits.setup()\n  assert visit("A") == 1\n')
+        self.assertIn("1 passed", self.assert_ok(self.run_shell("test", "site.m31")).text)
+
     def test_fibrils_run_the_code_of_modules(self):
         with open(os.path.join(self.folder, "m.m31"), "w", encoding="utf-8") as file:
             file.write("type P = {x: Int}\nBASE = 10\nfn f(n: Int): P(x: n + BASE)\n")
@@ -89,6 +109,14 @@ fn f(): (LIMIT + 1, names, rates["a"], square(3), add(1, 2), twice[-1])
     def test_a_table_is_made_once(self):
         self.write("m.m31", "table = (0..1000000) | list\nfn at(i: Int): table[i]\n")
         self.assert_prints("import m; s = 0\nfor i in 0..100000: s += m.at(i)\nprint(s)", "4999950000", timeout_s=20 * shell.PATIENCE)
+
+    def test_a_changed_constant_reaches_the_modules_that_read_it(self):
+        self.write("rates.m31", "USUAL = 19\n")
+        self.write("tax.m31", "import rates\nALL = [rates.USUAL, 7]\nfn usual(): rates.USUAL\n")
+        cell = "import tax; print(tax.ALL[0], tax.usual())\n"
+        cells = cell + 'host.write("rates.m31", "USUAL = 21")\n' + cell
+        done = self.run_shell("-i", stdin=cells.encode())
+        self.assertEqual(done.text.replace("m31> ", "").split(), ["19", "19", "21", "21"], done.complaint)
 
     def test_what_is_no_constant(self):
         self.write("m.m31", """said = print("said")

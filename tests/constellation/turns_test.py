@@ -61,6 +61,18 @@ fn heavy(n: Int) -> Int:
         self.write("m.m31", "fn twice(n: Int) -> Int: 2 * n\n")
         self.assert_as_alone("import m\nsys.gather([spawn m.twice(4)])")
 
+    def test_an_agent_chooses_the_same_space(self):
+        self.write("jobs.m31", """
+fn setup(): fs.addSpace({name: "job", key: "id", value: {n: Int}})
+fn add(id: String) -> Int: fs.invoke({id, n: Int.incr}).n""")
+        ran, *_ = self.assert_as_alone("""
+import jobs
+fs.addSpace({name: "order", key: "id", value: {n: Int}})
+jobs.setup()
+fs.put({id: "a", n: 70})
+print(sys.gather([spawn jobs.add("a")]), fs.get({id: "a"})?.n)""")
+        self.assertGreater(ran, 0)
+
     def test_writes_travel_with_their_turn(self):
         ran, *_ = self.assert_as_alone("""
 fs.addSpace({key: "k", value: {n: Int, note: String}})

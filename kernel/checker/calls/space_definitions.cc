@@ -100,6 +100,48 @@ const syntax::Node* field_of(const syntax::Node& record, std::string_view name) 
   return nullptr;
 }
 
+std::string_view name_of_space(const syntax::Node& record) {
+  using syntax::Kind;
+  if (const syntax::Node* const name = field_of(record, "name"); name && name->is(Kind::string_lit)) return name->text;
+  const syntax::Node* const key = field_of(record, "key");
+  if (!key) return {};
+  return key->is(Kind::record) && key->size() == 1 ? (*key)[0].text : key->text;
+}
+
+std::optional<SpaceShape> read_space(Inference& in, const syntax::Node& record, syntax::Span at) {
+  using syntax::Kind;
+  const auto refuse = [&](std::string message, std::string advice) {
+    in.error(at, std::move(message), std::move(advice));
+    return std::nullopt;
+  };
+  SpaceShape shape{.name = std::string(name_of_space(record)), .key_type = basic(TypeKind::string)};
+  const syntax::Node* const key = field_of(record, "key");
+  if (!key) return refuse("a space needs a key: add a field such as `key: \"word\"` to this record", "");
+  if (key->is(Kind::string_lit)) {
+    shape.key = key->text;
+  } else if (key->is(Kind::record) && key->size() == 1 && (*key)[0].is(Kind::record_field)) {
+    shape.key = (*key)[0].text;
+    shape.key_type = in.type_of_expr((*key)[0][0]);
+    if (!shape.key_type) return refuse("expected a type for the key", "write `key: {id: Int}`");
+  } else {
+    return refuse("the key of a space must be a string, or a record with the key's name and type",
+                  "write `key: \"word\"` or `key: {id: Int}`");
+  }
+  const syntax::Node* const attributes = field_of(record, "value");
+  if (!attributes) return shape;
+  if (!attributes->is(Kind::record))
+    return refuse("the `value` of a space must be a record of attribute types", "write `value: {freq: Int}`");
+  for (const syntax::Node* const each : attributes->kids) {
+    if (!each->is(Kind::record_field)) continue;
+    const std::string name(each->text);
+    const Type* const type = in.type_of_expr((*each)[0]);
+    if (!type) return refuse("the attribute `" + name + "` has no type", "write `" + name + ": Int`");
+    shape.attributes.push_back(name);
+    shape.attribute_types.push_back(type);
+  }
+  return shape;
+}
+
 Expr* columns_of(Inference& in, const Type* record, syntax::Span span) {
   const Type* const column = tuple_of(std::array{basic(TypeKind::string), basic(TypeKind::bytes)});
   std::vector<Expr*> columns(record->args.size());

@@ -2,6 +2,7 @@
 // uses of the space. Options and defaults are values, which the store checks (runtime/drivers/store/fs_schema.h).
 #pragma once
 
+#include <optional>
 #include <vector>
 
 #include "kernel/checker/infer/inference.h"
@@ -11,6 +12,9 @@ namespace m31::types {
 const Type* record_of_space(const SpaceShape& space);
 // Returns the value of a field in a record literal, or null.
 const syntax::Node* field_of(const syntax::Node& record, std::string_view name);
+// These take the record of `fs.addSpace`. After an error, which is reported at `at`, there is no shape.
+std::string_view name_of_space(const syntax::Node& record);
+std::optional<SpaceShape> read_space(Inference& in, const syntax::Node& record, syntax::Span at);
 // Returns a List[(String, Bytes)] with the name and the encoded type of each field of a record type.
 Expr* columns_of(Inference& in, const Type* record, syntax::Span span);
 

@@ -5,6 +5,7 @@
 #include "kernel/checker/infer/inference.h"
 #include "kernel/checker/calls/read_consistency.h"
 #include "kernel/checker/calls/secret_calls.h"
+#include "kernel/checker/calls/space_choice.h"
 #include "kernel/checker/calls/space_definitions.h"
 #include "kernel/checker/calls/store_calls.h"
 #include "kernel/checker/store_words.h"
@@ -151,33 +152,10 @@ Expr* Inference::fs_add_space(std::vector<Arg>& args, const Node& node) {
   syntax::SourcePtr source;
   const Node* record = args[0].node ? constant_of(*args[0].node, source) : nullptr;
   if (!record) return error(at, "fs.addSpace requires a constant record, so that later uses of the space can be type-checked", "write the record literal here, or assign it to a top-level name");
-  SpaceShape shape;
-  const Node* key = field_of(*record, "key");
-  const Node* attributes = field_of(*record, "value");
-  const Node* name = field_of(*record, "name");
+  const std::optional<SpaceShape> declared = read_space(*this, *record, at);
+  if (!declared) return poison(node.span);
+  const SpaceShape& shape = *declared;
   const Node* options = field_of(*record, "opts");
-  if (!key) return error(at, "a space needs a key: add a field such as `key: \"word\"` to this record");
-  shape.key_type = basic(TypeKind::string);
-  if (key->is(Kind::string_lit)) {
-    shape.key = key->text;
-  } else if (key->is(Kind::record) && key->size() == 1 && (*key)[0].is(Kind::record_field)) {
-    shape.key = (*key)[0].text;
-    shape.key_type = type_of_expr((*key)[0][0]);
-    if (!shape.key_type) return error(at, "expected a type for the key", "write `key: {id: Int}`");
-  } else {
-    return error(at, "the key of a space must be a string, or a record with the key's name and type", "write `key: \"word\"` or `key: {id: Int}`");
-  }
-  shape.name = name && name->is(Kind::string_lit) ? std::string(name->text) : shape.key;
-  if (attributes) {
-    if (!attributes->is(Kind::record)) return error(at, "the `value` of a space must be a record of attribute types", "write `value: {freq: Int}`");
-    for (const Node* each : attributes->kids) {
-      if (!each->is(Kind::record_field)) continue;
-      const Type* type = type_of_expr((*each)[0]);
-      if (!type) return error(at, "the attribute `" + std::string(each->text) + "` has no type", "write `" + std::string(each->text) + ": Int`");
-      shape.attributes.emplace_back(each->text);
-      shape.attribute_types.push_back(type);
-    }
-  }
   check_space_fields(*this, *record, at);
   std::int64_t partitions = 8, failures = 0;
   bool versioning = false, strict = false;
@@ -218,6 +196,7 @@ Expr* Inference::fs_add_space(std::vector<Arg>& args, const Node& node) {
 }
 
 Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const Node& node, const std::function<Expr*(std::vector<Expr*>, const Type*)>& finish) {
+  const std::optional<Arg> space_argument = take_space_argument(args);
   const bool writes = name == "invoke" || name == "put" || name == "delete", is_statement = call_statement_ == &node;
   const bool has_version = writes && args.size() == 2 && args[1].name == "version";
   const auto call_with = [&](std::vector<Expr*> kids, const Type* result, std::string_view suffix) {
@@ -237,11 +216,12 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
     Expr* value = value_of(args[0]);
     const Type* type = known(value->type, at);
     if (type->kind == TypeKind::never) return poison(node.span);
-    if (name == "count" && type->kind == TypeKind::string) return call_with({value}, basic(TypeKind::int_), "");
+    if (name == "count" && type->kind == TypeKind::string && !space_argument) return call_with({value}, basic(TypeKind::int_), "");
     bool declared = type->kind == TypeKind::named && !type->decl->is_sum && !type->constructors.empty();
     if (type->kind != TypeKind::record && !declared) {
       const bool is_object = type->kind == TypeKind::map && vars.resolve(type->args[0])->kind == TypeKind::string;
       if (type->kind != TypeKind::any && !is_object) return refuse_as_record(*this, name, type, args);
+      if (space_argument) return error(at, "with `space:`, the fields of the record must be known, found " + show(type), "write them out, as in `{id: r.id}`");
     } else {
       std::uint32_t local = 0;
       before.push_back(copy_to_temp(value, local));
@@ -254,9 +234,16 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
     }
   }
   bool needs_key = name != "search" && name != "explain" && name != "count" && name != "watch";
+  // Other calls on an unknown space are checked when they run, but an addition cannot be.
+  for (const Field& field : fields)
+    if (field.node && addition_of(*field.node).is && std::ranges::none_of(checker.spaces, [&](const SpaceShape& space) { return attribute_type(space, field.name); }))
+      learn_spaces_of_module(*this);
+  const SpaceShape* const named = space_argument ? named_space(*this, *space_argument) : nullptr;
+  if (space_argument && !named) return poison(node.span);
   std::vector<const SpaceShape*> fits, keyed;
   const SpaceShape* keyless = nullptr;
   for (const SpaceShape& space : checker.spaces) {
+    if (named && named != &space) continue;
     bool has_key = false, all = !fields.empty();
     for (const Field& field : fields) {
       has_key |= field.name == space.key;
@@ -266,13 +253,16 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
     if (all && !has_key) keyless = &space;
     if (all && (has_key || !needs_key)) fits.push_back(&space);
   }
+  prefer_own_spaces(*this, fits);
   if (fits.size() > 1) {
     std::string all;
     for (const SpaceShape* each : fits) all += (all.empty() ? "" : ", ") + each->name + " " + show(record_of_space(*each));
-    return error(at, "several spaces have these fields: " + all, "add more fields, or name the space: `fs.space(\"" + fits[0]->name + "\")`");
+    return error(at, "several spaces have these fields: " + all, "choose one with a further argument, such as `space: \"" + fits[0]->name + "\"`");
   }
   if (fits.empty() && keyless && name == "delete")
     return error(at, "fs.delete requires the key of the record, `" + keyless->key + "`", "to delete all matching records, write `for r in fs.search(" + reporter.source_text(at) + "): fs.delete(r)`");
+  if (fits.empty() && named && keyed.empty())
+    return error(at, "these fields do not fit the space `" + named->name + "`", "its key is `" + named->key + "`, and its records have type " + show(record_of_space(*named)));
   if (fits.empty()) {
     for (Field& field : fields) {
       if (field.node && addition_of(*field.node).is) {
@@ -304,6 +294,7 @@ Expr* Inference::fs_record(std::string_view name, std::vector<Arg>& args, const 
   }
   const SpaceShape space = *fits[0];
   const Type* record = record_of_space(space);
+  instance.named_calls += space.name + encode_type(record);      // The same text may mean another space later.
   const Type* integer = basic(TypeKind::int_);
   std::vector<Expr*> kids{string_const(space.name, node.span)};
   std::size_t key_at = kids.size();

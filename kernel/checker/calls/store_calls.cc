@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kernel/checker/calls/space_choice.h"
 #include "kernel/checker/calls/space_definitions.h"
 
 namespace m31::types {
@@ -13,6 +14,7 @@ class StoreCall {
       : in_(in), args_(args), node_(node), span_(node.span) {}
 
   Expr* history() {
+    set_space_aside();
     const bool has_option = args_.size() == 2 && args_[1].name == "provenance";
     if (args_.size() != 1 && !has_option)
       return in_.error(span_, "fs.history takes the key of a record", "write `fs.history({word: \"pi\"})`");
@@ -22,7 +24,7 @@ class StoreCall {
                        "`provenance` must be the literal True or False, because it decides the row's type",
                        "write `provenance: True`");
     const std::size_t count = option && option->integer ? 6 : 3;
-    std::vector<Arg> key{args_[0]};
+    std::vector<Arg> key = record_arguments();
     return in_.fs_record("history", key, node_, [&](const std::vector<Expr*>& kids, const Type* record) {
       const Type* const string = basic(TypeKind::string);
       const std::array<std::string_view, 6> names{"version", "at", "record", "node", "function", "fingerprint"};
@@ -34,11 +36,12 @@ class StoreCall {
   }
 
   Expr* watch() {
+    set_space_aside();
     if (args_.empty() || args_.size() > 2 || (args_.size() == 2 && args_[1].name != "since"))
       return in_.error(span_, "fs.watch takes conditions or the name of a space, and perhaps `since`",
                        "write `fs.watch({lang: \"fi\"})` or `fs.watch(\"word\")`");
     if (!is_string(args_[0])) {
-      std::vector<Arg> conditions{args_[0]};
+      std::vector<Arg> conditions = record_arguments();
       return in_.fs_record("watch", conditions, node_, [&](std::vector<Expr*> kids, const Type* record) {
         if (record == any_) return start_watch(in_.string_const("", span_), kids[0], record);
         Expr* const space = kids[0];
@@ -65,6 +68,7 @@ class StoreCall {
 
   // fs.label, fs.unlabel and fs.labels.
   Expr* on_labels(const std::string& name) {
+    set_space_aside();
     const Type* const string = basic(TypeKind::string);
     if (args_.size() != (name == "labels" ? 1 : 2))
       return in_.error(span_,
@@ -85,7 +89,7 @@ class StoreCall {
           kids);
     };
     if (is_string(args_[0])) return call({args_[0].value}, "File");
-    std::vector<Arg> key{args_[0]};
+    std::vector<Arg> key = record_arguments();
     return in_.fs_record(name, key, node_, [&](std::vector<Expr*> kids, const Type* record) {
       return call(std::move(kids), record == any_ ? "Any" : "");
     });
@@ -125,6 +129,11 @@ class StoreCall {
   }
 
  private:
+  // With a path or a name, `space:` stays among the arguments, and is refused as one too many.
+  void set_space_aside() {
+    if (!args_.empty() && !is_string(args_[0])) space_ = take_space_argument(args_);
+  }
+  std::vector<Arg> record_arguments() const { return space_ ? std::vector{args_[0], *space_} : std::vector{args_[0]}; }
   const Type* or_none(const Type* record) const { return record == any_ ? any_ : optional_of(record); }
   bool is_string(Arg& arg) {
     return !(arg.node && arg.node->is(syntax::Kind::record)) &&
@@ -154,6 +163,7 @@ class StoreCall {
 
   Inference& in_;
   std::vector<Arg>& args_;
+  std::optional<Arg> space_;
   const syntax::Node& node_;
   const syntax::Span span_;
   const Type* const any_ = basic(TypeKind::any);

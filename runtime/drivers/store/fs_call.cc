@@ -439,7 +439,7 @@ std::expected<const store::Space*, Failure> space_of_fields(const std::vector<st
     return fail(ErrorKind::not_found, "no space has the attributes " + names);
   }
   for (const store::Space* space : fitting) names += (names.empty() ? "" : ", ") + space->name;
-  return fail(ErrorKind::store_error, "several spaces fit: " + names + "; choose one with fs.space(\"" + fitting[0]->name + "\")");
+  return fail(ErrorKind::store_error, "several spaces fit: " + names + "; write out the fields of the record, and add `space: \"" + fitting[0]->name + "\"`");
 }
 
 bool is_write(std::string_view operation) {

@@ -169,7 +169,7 @@ TEST_CASE("records as Any name their space by their fields") {
   CHECK(shown(any_type(), ask_fs(fs, "fs.getAny", {as_any({"name"}, {text("Aino")})}, any_type())) == "{name: \"Aino\", freq: 4}");
   CHECK(shown(list, ask_fs(fs, "fs.page", {text("word"), text("")}, list)->items[0]) == "[{word: \"pi\", freq: 3}]");
   CHECK(shown(list, ask_fs(fs, "fs.searchAny", {as_any({"freq"}, {number(3)})}, list)) ==
-        "StoreError: several spaces fit: word, name; choose one with fs.space(\"word\")");
+        "StoreError: several spaces fit: word, name; write out the fields of the record, and add `space: \"word\"`");
   CHECK(shown(list, ask_fs(fs, "fs.searchAny", {as_any({"colour"}, {number(3)})}, list)) == "NotFound: no space has the attributes colour");
 }
 
