@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "kernel/assist/assist.h"
+#include "kernel/checker/module_loader.h"
 #include "kernel/checker/program.h"
 #include "kernel/data/datum.h"
 #include "kernel/data/table_settings.h"
@@ -181,6 +182,8 @@ class LocalSession : public Session {
  public:
   // Between two cells: takes `arguments` and `stream_value`, and opens `stdin` anew.
   virtual void change_face(const SessionOptions& options) = 0;
+  // Between two cells: the next ones import these modules, instead of the files that this machine has.
+  virtual void prefer_modules(std::vector<types::FoundModule> modules) = 0;
   // --dump=tokens,ast,types,bytecode,asm: text of a stage for `source`, which is not run; what is wrong with it when it has none.
   using Dumped = std::expected<std::string, std::vector<syntax::Diagnostic>>;
   virtual Dumped dump(std::string_view stage, std::string name, std::string source) = 0;

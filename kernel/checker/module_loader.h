@@ -5,6 +5,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <tuple>
+#include <vector>
 
 namespace m31::types {
 
@@ -24,5 +26,14 @@ class ModuleLoader {
  protected:
   ~ModuleLoader() = default;
 };
+
+// What a loader has answered to one `import`.
+struct FoundModule {
+  std::string name, from;
+  ModuleText module;
+  auto fields() { return std::tie(name, from, module.path, module.text, module.is_too_large); }
+};
+// Returns the modules that a cell imports, directly or not, so that it can be checked where their files are not.
+std::vector<FoundModule> modules_reached(ModuleText cell, ModuleLoader& loader);
 
 }  // namespace m31::types

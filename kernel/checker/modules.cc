@@ -24,6 +24,11 @@ bool is_definition(const Node& statement) {
   return defines_constant(statement);
 }
 
+// The name of a module in a subfolder is relative to the same folder as the names of its neighbours.
+std::string base_inside(const std::string& name, const std::string& base, const ModuleText& module) {
+  return name.find('.', 1) != name.npos ? base : module.path;
+}
+
 class Loading {
  public:
   Loading(Program::Implementation& program, ModuleLoader& loader, ModuleChanges& changes) : program_(program), loader_(loader), changes_(changes) {}
@@ -94,8 +99,7 @@ class Loading {
     done_.emplace(name, Loaded{syntax::hash_bytes(found->text), {found->path}});
     if (known && known->source && known->source->name() != found->path) check_earlier_importers(name, *known, import, from);
     under_way_.push_back(name);
-    // The name of a module in a subfolder is relative to the same folder as the names of its neighbours.
-    const std::string inner_base = name.find('.', 1) != name.npos ? base : found->path;
+    const std::string inner_base = base_inside(name, base, *found);
     if (known && known->source && known->source->text() == found->text && known->source->name() == found->path) {
       imports_of(*known->tree->root, known->source, inner_base);
     } else {
@@ -118,7 +122,7 @@ class Loading {
     const auto source = std::make_shared<syntax::Source>(own->path, own->text);
     const syntax::Parsed parsed = syntax::parse(source);
     under_way_.push_back(name);
-    if (parsed.ok()) imports_of(*parsed.tree->root, source, name.find('.', 1) != name.npos ? base : own->path);
+    if (parsed.ok()) imports_of(*parsed.tree->root, source, base_inside(name, base, *own));
     under_way_.pop_back();
   }
 
@@ -157,6 +161,31 @@ class Loading {
 };
 
 }  // namespace
+
+std::vector<FoundModule> modules_reached(ModuleText cell, ModuleLoader& loader) {
+  std::vector<FoundModule> found;
+  std::set<std::pair<std::string, std::string>> requests;
+  std::set<std::pair<std::string, std::string>> searched;
+  const auto search = [&](const FoundModule importer) {      // NOLINT(performance-unnecessary-value-param): `found` grows
+    if (!searched.emplace(importer.name, importer.module.path).second) return;
+    const syntax::Parsed parsed = syntax::parse(std::make_shared<syntax::Source>(importer.module.path, importer.module.text));
+    if (!parsed.ok()) return;
+    const std::string base = base_inside(importer.name, importer.from, importer.module);
+    for (const syntax::Import& import : syntax::imports_in(*parsed.tree->root))
+      for (const std::string& name : Library::user_names_for(importer.name, import)) {
+        if (requests.contains({name, base})) break;
+        std::optional<ModuleText> module = loader.load(name, base);
+        if (!module) continue;
+        requests.emplace(name, base);
+        found.push_back({name, base, std::move(*module)});
+        break;
+      }
+  };
+  search({.module = std::move(cell)});
+  // Beyond this limit, the cell is refused anyway.
+  for (std::size_t i = 0; i < found.size() && searched.size() <= 2 * modules_max; ++i) search(found[i]);
+  return found;
+}
 
 ModuleChanges Program::Implementation::load_modules(const Node& root, const syntax::SourcePtr& source, ModuleLoader& loader) {
   ModuleChanges changes;

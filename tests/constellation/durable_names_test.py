@@ -68,6 +68,17 @@ class Names(durable.DurableTest):
         self.output(":leave")
         self.assertEqual(self.output("key + own"), "12")
 
+    def test_a_sent_module_and_its_space_outlive_the_process(self):
+        self.output('fs.addSpace({name: "order", key: "id", value: {n: Int}})')
+        self.write("jobs.m31", 'fn setup(): fs.addSpace({name: "job", '
+                   'key: "id", value: {n: Int}})\n'
+                   'fn add(id: String): fs.invoke({id, n: Int.incr}).n\n')
+        self.output('import jobs; jobs.setup(); jobs.add("a")')
+        pathlib.Path(self.path("jobs.m31")).unlink()
+        self.kill_session()
+        self.assertEqual(
+            self.output('print(jobs.add("a"), fs.count("order"))'), "2 0")
+
     def expected_transcript(self, cells):
         transcript = self.transcript(cells, lambda code: self.run_shell(
             "--attach", "plain", "-c", code))

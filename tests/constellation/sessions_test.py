@@ -63,6 +63,34 @@ fs.write("/a", sh("hostname"))'''))
         self.assertEqual(self.laptop.run(*self.cell("shell.exit(3)"))[0], 3)
         self.assertEqual(self.laptop.output("m31sh", "sessions"), "")
 
+    def test_a_script_runs_with_the_modules_of_its_shell(self):
+        project = self.laptop.home / "project"
+        (project / "lib").mkdir(parents=True)
+        (project / "main.m31").write_text(
+            "import lib.tax\nprint(tax.percent(), tax.town())\n")
+        (project / "lib" / "tax.m31").write_text(
+            "import rates\nimport place\nfn percent(): rates.USUAL\n"
+            "fn town(): place.NAME\n")
+        (self.big.home / "place.m31").write_text('NAME = "big"\n')
+        (self.big.home / "lib").mkdir()
+        (self.big.home / "lib" / "rates.m31").write_text("USUAL = 16\n")
+        run = ("m31sh", "--connect", "big", "--attach", "work",
+               "project/main.m31")
+        for rate in (19, 21):
+            (project / "lib" / "rates.m31").write_text(f"USUAL = {rate}\n")
+            self.assertEqual(self.laptop.output(*run), f"{rate} big")
+        self.assertEqual(self.big.output(*self.cell("tax.percent()")), "21")
+
+    def test_a_repeated_cell_follows_a_space_that_was_replaced(self):
+        read = self.cell('print(fs.get({id: "a"})?.n)')
+        for name, n in (("old", 1), ("new", 2)):
+            self.laptop.output(*self.cell(
+                f'fs.addSpace({{name: "{name}", key: "id", '
+                'value: {n: Int}})\n'
+                f'_ = fs.put({{id: "a", n: {n}}})'))
+            self.assertEqual(self.laptop.output(*read), str(n))
+            self.laptop.output(*self.cell(f'fs.dropSpace("{name}")'))
+
     def test_another_shell_lists_and_inspects_its_fibrils(self):
         self.laptop.output(*self.cell("""fn waiter(answer: Int):
   more: Int = PARENT.recv()

@@ -18,6 +18,7 @@
 #include "runtime/sessions/remote/face_terminal.h"
 #include "runtime/sessions/remote/session_client.h"
 #include "runtime/sessions/remote/ticket_sharing.h"
+#include "runtime/sessions/session/module_files.h"
 
 namespace m31::runtime {
 
@@ -122,9 +123,10 @@ class RemoteSession final : public Session, private Canceller {
       sink({.kind = Event::Kind::done, .ok = false});
       return ended_.exits ? Outcome::failed : before;
     }
-    read_until(
-        sink, [this] { return ended_.number == cells_; },
-        attach::Eval{++cells_, std::move(name), std::move(source), std::string(cell_id)});
+    ModuleFiles files(nullptr);
+    auto modules = types::modules_reached({name, source}, files);
+    read_until(sink, [this] { return ended_.number == cells_; },
+               {{++cells_, std::move(name), std::move(source), std::string(cell_id)}, std::move(modules)});
     read_between_cells();
     return std::exchange(was_cut_short_, false) ? Outcome::interrupted : static_cast<Outcome>(ended_.outcome);
   }
@@ -247,7 +249,7 @@ class RemoteSession final : public Session, private Canceller {
 
   // ---- on the front end's thread
   template <class Done>
-  void read_until(const EventSink& sink, Done is_done, attach::Eval cell = {}) {
+  void read_until(const EventSink& sink, Done is_done, attach::EvalWithModules cell = {}) {
     on_loop([&] {
       const std::lock_guard lock(mutex_);
       is_face_reading_ = true;

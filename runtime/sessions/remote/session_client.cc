@@ -162,7 +162,7 @@ void SessionClient::on_welcome(const attach::Welcome& welcome) {
     handlers_.note("attached again");
   heard(heard_);
   if (cell_.number > welcome.cells && (!is_new_epoch || (is_in_cell_ && cell_.number == welcome.cells + 1)))
-    return send(cell_);
+    return send_cell();
   if (is_new_epoch && last_cell_ > welcome.cells) handlers_.lost_cells(last_cell_);
   cell_ = {};
 }
@@ -207,10 +207,13 @@ void SessionClient::detach() {
   is_attached_ ? send(attach::Detach{}) : end({});
 }
 
-void SessionClient::eval(attach::Eval cell) {
+void SessionClient::eval(attach::EvalWithModules cell) {
   last_cell_ = cell.number;
-  send(cell_ = std::move(cell));
+  cell_ = std::move(cell);
+  send_cell();
 }
+
+void SessionClient::send_cell() { cell_.modules.empty() ? send(static_cast<const attach::Eval&>(cell_)) : send(cell_); }
 
 void SessionClient::heard(std::uint64_t next) { send(attach::Heard{heard_ = next}); }
 

@@ -29,7 +29,7 @@ class SessionClient {
 
   void connect();
   void send(const attach::ToSession& message);  // lost while the link is broken
-  void eval(attach::Eval cell);
+  void eval(attach::EvalWithModules cell);
   void set_in_cell(bool is_in_cell);     // only then is standard input read
   void set_terminal_lent(bool is_lent);  // then what is typed is not for `stdin`
   void interrupt();
@@ -40,6 +40,7 @@ class SessionClient {
   bool reads_terminal() const { return reads_terminal_; }            // any thread
 
  private:
+  void send_cell();
   void end(const std::string& why);
   void on_frame(std::string_view frame);
   void on_welcome(const attach::Welcome& welcome);
@@ -77,7 +78,7 @@ class SessionClient {
   std::string last_owner_;
   std::string last_reason_;
   std::uint64_t heard_ = 0, last_cell_ = 0;
-  attach::Eval cell_;
+  attach::EvalWithModules cell_;
   struct ServedCall {
     Driver* driver;
     std::uint64_t fibril;

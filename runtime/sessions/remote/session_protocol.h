@@ -81,6 +81,11 @@ struct Eval {
   std::string name, source, cell_id;
   auto fields() { return std::tie(number, name, source, cell_id); }
 };
+// Only a cell that imports files is sent like this, because an older session closes at an unknown message.
+struct EvalWithModules : Eval {
+  std::vector<types::FoundModule> modules;
+  auto fields() { return std::tuple_cat(Eval::fields(), std::tie(modules)); }
+};
 struct Interrupt {
   auto fields() { return std::tie(); }
 };
@@ -118,7 +123,8 @@ struct DriverReply {
   ErrorKind failure = ErrorKind::unknown;
   auto fields() { return std::tie(id, text, has_failed, failure); }
 };
-using ToSession = std::variant<Attach, Eval, Interrupt, Detach, Heard, Query, Input, Keys, DriverReply>;
+using ToSession =
+    std::variant<Attach, Eval, Interrupt, Detach, Heard, Query, Input, Keys, DriverReply, EvalWithModules>;
 
 // ---- entries of the session's log, numbered from 1
 

@@ -130,6 +130,7 @@ void SessionServer::run_cells(LocalSession& session) {
     next_cell_.reset();
     lock.unlock();
     if (cell.options) session.change_face(*cell.options);
+    session.prefer_modules(std::move(cell.eval.modules));
     if (durable_) durable_->session->expect_cell(cell.eval.number, std::move(cell.label));
     end_cell(session, cell.eval.number,
              session.eval(cell.eval.name, std::move(cell.eval.source), sink, cell.eval.cell_id));
@@ -166,6 +167,11 @@ void SessionServer::append(const attach::Entry& entry, bool may_wait) {
 }
 
 void SessionServer::on(attach::Eval& eval) {
+  attach::EvalWithModules cell{std::move(eval)};
+  on(cell);
+}
+
+void SessionServer::on(attach::EvalWithModules& eval) {
   // A restart may have lost cells that the front end has counted.
   if (is_running_ || (durable_ ? eval.number <= cells_ : eval.number != cells_ + 1)) return;
   cells_ = eval.number;

@@ -26,7 +26,7 @@ class SessionServer {
  private:
   class FaceDriver;
   struct NextCell {
-    attach::Eval eval;
+    attach::EvalWithModules eval;
     std::optional<SessionOptions> options;  // of a new front end
     std::string label;
   };
@@ -73,6 +73,7 @@ class SessionServer {
   void end();
   void on(attach::Attach&) {}
   void on(attach::Eval& eval);
+  void on(attach::EvalWithModules& eval);
   void on(attach::Interrupt&);
   void on(attach::Detach&);
   void on(attach::Heard& heard);

@@ -46,7 +46,19 @@ bool is_plain(std::string_view name) {
 
 }  // namespace
 
+void ModuleFiles::prefer(std::vector<types::FoundModule> sent) {
+  const std::lock_guard lock(mutex_);
+  sent_ = std::move(sent);
+}
+
+std::optional<types::ModuleText> ModuleFiles::find_sent(std::string_view name, std::string_view from) {
+  const std::lock_guard lock(mutex_);
+  const auto sent = std::ranges::find_if(sent_, [&](const auto& each) { return each.name == name && each.from == from; });
+  return sent == sent_.end() ? std::nullopt : std::optional(sent->module);
+}
+
 std::optional<types::ModuleText> ModuleFiles::load(std::string_view name, std::string_view from) {
+  if (std::optional<types::ModuleText> sent = find_sent(name, from)) return sent;
   const bool is_file_only = name.starts_with(file_prefix);
   if (is_file_only) name.remove_prefix(file_prefix.size());
   if (!is_plain(name)) return std::nullopt;

@@ -2,10 +2,13 @@
 // of M31_PATH (separated by colons), the first that there is; else the stored file /m31/name.m31, which messages call by its name in
 // the system, /fs/m31/name.m31. Files larger than 16 MiB are none.
 //
+// A session at an agent prefers the files that the shell has sent with the cell.
+//
 // Used by the session's thread while it checks a cell; reads files and the store, blocking.
 #pragma once
 
 #include <functional>
+#include <mutex>
 
 #include "kernel/checker/module_loader.h"
 
@@ -18,9 +21,14 @@ class ModuleFiles final : public types::ModuleLoader {
 
   explicit ModuleFiles(ReadStored read_stored) : read_stored_(std::move(read_stored)) {}
   std::optional<types::ModuleText> load(std::string_view name, std::string_view from) override;
+  void prefer(std::vector<types::FoundModule> sent);
 
  private:
+  std::optional<types::ModuleText> find_sent(std::string_view name, std::string_view from);
+
   const ReadStored read_stored_;
+  std::mutex mutex_;                       // Completion loads modules on another thread.
+  std::vector<types::FoundModule> sent_;
 };
 
 }  // namespace m31::runtime

@@ -153,6 +153,8 @@ class SessionImplementation final : public LocalSession, private KeptRoots {
     state_.stdin_stream.reset();
   }
 
+  void prefer_modules(std::vector<types::FoundModule> modules) override { module_files_.prefer(std::move(modules)); }
+
   void interrupt() noexcept override {
     state_.interrupted.store(true);
     if (is_dying()) state_.cancel_all();         // The fibrils of earlier cells have to commit their writes, too.
