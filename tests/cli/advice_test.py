@@ -13,7 +13,7 @@ ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 # A variable for each kind of argument in habits.def.
 VARIABLES = {
     "s": '"a"', "i": "1", "x": "1.5", "y": 'bytes("a")', "d": "1s",
-    "w": "time.now()", "l": "[1, 2]", "B": "[True]", "P": "[(1, 2)]",
+    "w": "time.now()", "l": "[1, 2]", "P": "[(1, 2)]",
     "N": "[[1]]",
     "m": "[1: 2]", "t": "Set([1])", "p": "k => k > 1", "a": "1",
     "g": "(j, k) => j + k", "S": "chan(Int, 1)[0]", "R": "chan(Int, 1)[1]",
@@ -109,7 +109,6 @@ class Following(shell.ShellTest):
             "[5, 6].index(6)": "1", "[1, 2, 1].count(1)": "2",
             "math.factorial(5)": "120", "math.comb(5, 2)": "10",
             "math.log(8, 2)": "3.0", 'int("ff", 16)': "255",
-            "any([False, True])": "True",
             "heapq.nlargest(1, [1, 3, 2])": "[3]",
             're.sub("a+", "-", "baab")': "b-b",
             're.findall("a", "aba")': '["a", "a"]',

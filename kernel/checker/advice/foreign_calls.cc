@@ -29,8 +29,6 @@ bool is_of_kind(Inference& in, const Arg& arg, char kind) {
       return type->kind == TypeKind::named && type->decl->module == "time";
     case 'l':
       return is_list;
-    case 'B':
-      return holds(TypeKind::boolean);
     case 'P':
       return holds(TypeKind::tuple);
     case 'N':
