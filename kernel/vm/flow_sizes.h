@@ -24,9 +24,13 @@ struct TableSizes {
   // A smaller index of a join is sent to the agents in less time than depots need to start.
   std::uint64_t sharded_bytes_min = std::uint64_t{4} << 20;
   std::uint64_t exchanged_sort_bytes_min = std::uint64_t{16} << 20;
+  // An exchange also begins if the results of all splits together would have so many keys.
+  std::uint64_t exchanged_words_min = 200'000, exchanged_keys_min = 1'000'000;
   std::uint64_t fetches_per_row_max = 1;  // After so many, the owner copies a sharded table.
 
-  static TableSizes for_tests(std::size_t keys) { return keys > 0 ? TableSizes{keys, 1, 0, 0, 1 << 20} : TableSizes(); }
+  static TableSizes for_tests(std::size_t keys) {
+    return keys > 0 ? TableSizes{keys, 1, 0, 0, 0, keys, 1 << 20} : TableSizes();
+  }
 };
 
 }  // namespace m31::vm

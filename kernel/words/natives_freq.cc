@@ -5,7 +5,9 @@
 #include "kernel/vm/map_ops.h"
 #include "kernel/dataflow/splits/mapper.h"
 #include "kernel/words/streams/counted_texts.h"
+#include "kernel/dataflow/splits/flow_run.h"
 #include "kernel/dataflow/sums/count_merger.h"
+#include "kernel/dataflow/sums/exchanged_counts.h"
 #include "kernel/words/slot_order.h"
 #include "kernel/words/streams/native_state.h"
 #include "kernel/words/streams/ranking.h"
@@ -20,7 +22,6 @@ constexpr std::size_t many_words = 4096;
 // Counts texts in a table, puts the table in order, makes a map of it.
 class FreqJob final : public NativeObject {
  public:
-  FreqJob() : ranking_(table_, Ranking::Order::by_word) {}
   ~FreqJob() override {
     if (merger_) merger_->abandon();
   }
@@ -29,9 +30,13 @@ class FreqJob final : public NativeObject {
   NativeStatus add(NativeCall& call);
   NativeStatus merge(NativeCall& call, FreqJob& other);
   NativeStatus gather(NativeCall& call);  // It takes in what other threads have merged.
-  NativeStatus make_map(NativeCall& call);
+  // These two may leave out the words that are not among the `wanted` most frequent ones.
+  NativeStatus complete_exchange(NativeCall& call, std::size_t wanted);
+  NativeStatus make_map(NativeCall& call, std::size_t wanted = SIZE_MAX);
   NativeStatus run(NativeCall& call);    // add, and then make_map
 
+  void consider_exchange(dataflow::FlowRun& flow, vm::Fibril& owner);
+  std::string take_counts();
   FreqTable& table() { return table_; }
   std::size_t size() const { return table_.size() + received_count_; }
   // It stands for the table of a mapper, and can only be merged. Returns false if the bytes are malformed.
@@ -63,7 +68,9 @@ class FreqJob final : public NativeObject {
   std::unique_ptr<StreamPass> pass_;     // of the stream that is being added
   bool counted_ = false, is_cleared_ = false;
   std::size_t next_ = 0;                 // item of the list, slot of the other table, or item of the ranking
-  Ranking ranking_;
+  std::optional<Ranking> ranking_;
+  bool has_considered_exchange_ = false;
+  std::unique_ptr<dataflow::ExchangedCounts> exchanged_;
 };
 
 enum Slots : std::uint32_t { argument, job, map, slot_count };
@@ -87,18 +94,19 @@ NativeStatus FreqJob::count_list(NativeCall& call, Slot list) {
   return NativeStatus::done;
 }
 
-NativeStatus FreqJob::make_map(NativeCall& call) {
-  while (!ranking_.step(quantum_items)) {
+NativeStatus FreqJob::make_map(NativeCall& call, std::size_t wanted) {
+  if (!ranking_) ranking_.emplace(table_, wanted < table_.size() ? Ranking::Order::by_count : Ranking::Order::by_word, wanted);
+  while (!ranking_->step(quantum_items)) {
     if (spent(call, 16 * quantum_items)) return NativeStatus::again;
   }
   if (state_slot(call, map) == 0) {
-    const Slot made = vm::make_map(call.heap, true, false, 0);
+    const Slot made = vm::make_map(call.heap, true, false, ranking_->size());
     state_slot(call, map) = made;
   }
   vm::Root result(call.heap, state_slot(call, map));
-  for (std::size_t made = 0; next_ < ranking_.size(); ++next_, ++made) {
+  for (std::size_t made = 0; next_ < ranking_->size(); ++next_, ++made) {
     if (made == quantum_items && (made = 0, spent(call, 16 * quantum_items))) return NativeStatus::again;
-    const FreqTable::Entry entry = ranking_[next_];
+    const FreqTable::Entry entry = (*ranking_)[next_];
     const auto count = static_cast<Slot>(entry.count);
     if (count == 0) continue;            // A function in the middle of a flow has got a spare table.
     if (char* const storage = table_.give_away(entry.word)) {
@@ -204,6 +212,29 @@ NativeStatus FreqJob::gather(NativeCall& call) {
   return within_memory(call, NativeStatus::done);
 }
 
+void FreqJob::consider_exchange(dataflow::FlowRun& flow, vm::Fibril& owner) {
+  if (std::exchange(has_considered_exchange_, true) || !flow.may_get_depots(owner)) return;
+  flow.offer_exchange([job = std::shared_ptr(retained(*this))](dataflow::FlowRun& run, vm::Fibril& fibril) {
+    job->exchanged_ = dataflow::ExchangedCounts::begin(run, fibril, job->table_);
+    return job->exchanged_ != nullptr;
+  });
+}
+
+NativeStatus FreqJob::complete_exchange(NativeCall& call, std::size_t wanted) {
+  if (!exchanged_) return NativeStatus::done;
+  const NativeStatus status = exchanged_->complete(call, table_, wanted);
+  // The depots must not wait for the next collection.
+  if (status == NativeStatus::done || status == NativeStatus::raised) exchanged_.reset();
+  return status == NativeStatus::raised ? status : within_memory(call, status);
+}
+
+std::string FreqJob::take_counts() {
+  if (!received_.empty()) return std::exchange(received_, {});
+  std::string bytes = table_.take_counts();
+  release(true);
+  return bytes;
+}
+
 void FreqJob::release(bool is_cleared) {
   is_cleared_ = is_cleared;
   constexpr std::size_t spare_bytes_max = std::size_t{8} << 20;
@@ -253,8 +284,9 @@ NativeStatus freq_start(NativeCall& call) {
   return done(call, list.get());
 }
 
-// args: a stream, the table.
+// args: a stream, the table, the flow.
 NativeStatus freq_add(NativeCall& call) {
+  if (auto* const flow = native_object<dataflow::FlowRun>(call.args[2])) job_in(call.args[1]).consider_exchange(*flow, call.fibril);
   const NativeStatus status = job_in(call.args[1]).add(call);
   return status == NativeStatus::done ? done(call, 0) : status;
 }
@@ -268,12 +300,14 @@ NativeStatus freq_merge(NativeCall& call) {
 // args: the table.
 NativeStatus freq_size(NativeCall& call) { return done(call, job_in(call.args[0]).size()); }
 
-// args: the table.
+// args: the table, how many of the most frequent words are wanted.
 NativeStatus freq_finish(NativeCall& call) {
   if (!resumed(call)) suspend_with(call, slot_count, slot_count);
   job_in(first_argument(call)).use = FreqJob::Use::retired;
   if (const NativeStatus status = job_in(first_argument(call)).gather(call); status != NativeStatus::done) return status;
-  return job_in(first_argument(call)).make_map(call);
+  const auto wanted = static_cast<std::size_t>(std::max<std::int64_t>(static_cast<std::int64_t>(call.args[1]), 0));
+  if (const NativeStatus status = job_in(first_argument(call)).complete_exchange(call, wanted); status != NativeStatus::done) return status;
+  return job_in(first_argument(call)).make_map(call, wanted);
 }
 
 // Items of any other type: sorted, then equal neighbours are counted.
@@ -318,12 +352,7 @@ constexpr vm::NativeEntry freq_entries[] = {{"freq.list", freq_list}, {"freq.str
 
 }  // namespace
 
-std::string encode_counts(Slot table) {
-  FreqJob& job = job_in(table);
-  std::string bytes = job.table().take_counts();
-  job.release(true);
-  return bytes;
-}
+std::string encode_counts(Slot table) { return job_in(table).take_counts(); }
 
 Slot decode_counts(vm::Heap& heap, std::string_view bytes) {
   Counted<FreqJob> made(new FreqJob);

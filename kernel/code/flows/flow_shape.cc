@@ -98,6 +98,7 @@ const Expr& value_of(const Expr& expr) {
 
 std::string_view stage_name(const Expr& call) {
   if (call.op == Op::call && call.callee->name == "_listOfRecords") return "list";
+  if (call.op == Op::call && call.callee->name == "_mostFrequent") return "freq";
   if (call.op == Op::call) return !call.text.empty() && is_reshaping(call) ? call.text : call.callee->name;
   if (call.text == "regex.matchesLines") return "matches";
   if (call.text == "regex.allLines") return "findAll";

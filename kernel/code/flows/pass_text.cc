@@ -57,8 +57,8 @@ bool is_result(const Expr& expr) {
 
 // `count` and `freq` of strings are functions of the library, but a native word does their work.
 bool is_native_word(const Expr& call) {
-  if (!is_library_call(call) || call.kids.size() != 1) return call.op == Op::native;
-  return (call.callee->name == "count" || call.callee->name == "freq") &&
+  if (!is_library_call(call)) return call.op == Op::native;
+  return ((call.callee->name == "count" && call.kids.size() == 1) || stage_name(call) == "freq") &&
          call.callee->locals[0].type == types::unary_of(TypeKind::stream, types::basic(TypeKind::string));
 }
 

@@ -25,7 +25,8 @@ struct Arrangement {
     rows,    // These are SavedParts with their sizes. The keys of a task are the numbers of parcels.
     table,  // These are like groups, but a task makes a shard of them (lookups.h), and its result is the depot's route.
     keys,   // This is a table of which only the keys matter.
-    last = keys
+    counts,  // These are the bytes of counted_texts.h. A task has one key, which is its number.
+    last = counts
   } kind = Kind::groups;
   // The rest is for a sort.
   bool is_descending = false, reverses_ties = false;

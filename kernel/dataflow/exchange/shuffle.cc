@@ -22,7 +22,7 @@ Shuffle::Shuffle(std::shared_ptr<Exchange> exchange, std::shared_ptr<ParcelSuppl
       function_(std::move(purpose.function)),
       arrangement_(purpose.arrangement),
       stage_(exchange_->add(*this)) {
-  constexpr std::string_view activities[] = {"grouping", "sorting", "saving", "joining", "joining"};
+  constexpr std::string_view activities[] = {"grouping", "sorting", "saving", "joining", "joining", "counting"};
   figures_->activity = activities[std::to_underlying(arrangement_.kind)];
   scratch_->stage = figures_;
   for (const auto& [depot, cores] : exchange_->cores()) add_depot(depot, cores);

@@ -71,7 +71,9 @@ bool Partitioner::is_full(vm::Fibril& fibril, FlowRun* flow, const TableLimits::
                       (limits_.keeps_tables_small(size.rows)
                            ? is_large
                            : (is_large && !is_reluctant) || is_memory_short(fibril, size.weight(), is_reluctant));
-  const bool is_early = flow && !set_ && TableLimits::suggests_exchange(size, flow->projected(size.rows));
+  const bool is_early = flow && !set_ &&
+                        (TableLimits::suggests_exchange(size, flow->projected(size.rows)) ||
+                         flow->expected_keys_in_results(size.weight()) >= sizes_.exchanged_keys_min);
   if (flow && (is_due || is_early) && !is_reluctant && early_parts_.expect(*flow, fibril, *scratch_))
     flow->offer_exchange(std::bind_front(&Partitioner::begin_exchange, std::shared_ptr(words::retained(*this))));
   else if (!is_due)

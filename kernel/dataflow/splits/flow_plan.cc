@@ -101,7 +101,8 @@ void FlowPlan::committed(const Work& measured) {
   answer_bytes_ += work.result_bytes;
   if (work.result_bytes > 0) {
     result_bytes_ = moving_mean(result_bytes_, static_cast<double>(work.result_bytes));
-    handover_ns_ = moving_mean(handover_ns_, static_cast<double>(work.merge_ns) + sending_ns_per_byte * result_bytes_);
+    const double sent_bytes = result_bytes_ + static_cast<double>(work.parcel_bytes);
+    handover_ns_ = moving_mean(handover_ns_, static_cast<double>(work.merge_ns) + sending_ns_per_byte * sent_bytes);
   }
   if (on_agents_ > 0 && work.elapsed_ns < work.read_ns)
     saved_bytes_ += static_cast<std::uint64_t>(static_cast<double>(work.bytes) *
@@ -315,6 +316,13 @@ std::uint64_t FlowPlan::expected_ns(Input input) const {
   return static_cast<std::uint64_t>(static_cast<double>(input.bytes) * rate);
 }
 
+// The first and the last splits are short.
+std::uint64_t FlowPlan::expected_splits(Input left) const {
+  constexpr double short_splits_max = 128;
+  const auto ns = static_cast<double>(expected_ns(left));
+  return static_cast<std::uint64_t>(std::min(ns / agent_split_ns_min, short_splits_max) + ns / agent_split_ns_max);
+}
+
 std::uint64_t FlowPlan::allowed_ns(Input split) const {
   if (is_unmeasured_program()) return unmeasured_program_ns;
   // A range may have to open its file, and the statistics may have ruled out all earlier groups.
@@ -332,7 +340,8 @@ double FlowPlan::wanted_split_ns(Input left) const {
   if (mappers_max_ < 2 * splits_per_mapper_with_agents * mappers_) return usual_split_ns;  // Little may be under way.
   const auto left_ns = static_cast<double>(left.bytes > 0 ? expected_ns(left) : work_ns_);
   const auto mappers = static_cast<double>(mappers_);
-  const double grown_ns = std::max(usual_split_ns, static_cast<double>(split_work_.read_ns) / mappers / 2);
+  const auto done_ns = static_cast<double>(saves_traffic() ? work_ns_ : split_work_.read_ns);
+  const double grown_ns = std::max(usual_split_ns, done_ns / mappers / 2);
   const double least_ns = std::max(
       agent_split_ns_min,
       std::clamp(left_ns / mappers, handovers_per_split / 4 * handover_ns_, handovers_per_split * handover_ns_));

@@ -81,7 +81,8 @@ class FlowPlan {
   std::size_t split_bytes() const;
   std::uint64_t range_bytes(Input left) const;
   std::uint64_t expected_ns(Input input) const;
-  std::uint64_t allowed_ns(Input split) const;  // The schedule goes by this when it decides that a split is late.
+  std::uint64_t expected_splits(Input left) const;  // This assumes many agents.
+  std::uint64_t allowed_ns(Input split) const;      // The schedule goes by this when it decides that a split is late.
   // Returns how many mappers the rest of the flow is worth, if each has to be started and sent `job_bytes` first.
   std::size_t mappers_worth_starting(Input left, std::size_t job_bytes) const;
   // Returns whether reading such text takes so much longer than sending it that agents should be sent blocks of it.

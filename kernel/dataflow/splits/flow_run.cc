@@ -196,6 +196,12 @@ std::uint64_t FlowRun::projected(std::uint64_t amount) const {
                                           1);
 }
 
+// A result with fewer keys costs the owner no more than the order and the receipt of its split.
+std::uint64_t FlowRun::expected_keys_in_results(std::uint64_t keys) const {
+  constexpr std::uint64_t keys_min = 256;
+  return keys < keys_min ? 0 : keys * queue_->flow_plan().expected_splits(queue_->input_left());
+}
+
 std::shared_ptr<vm::DepotProxies> FlowRun::open_depots() {
   return recruiter_ && recruiter_->has_mappers_on_agents() ? recruiter_->agents().open_depots() : nullptr;
 }

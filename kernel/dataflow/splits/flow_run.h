@@ -55,6 +55,8 @@ class FlowRun final : public words::NativeObject {
   bool may_get_depots(vm::Fibril& owner) const;
   // Returns what this amount will be at the end of the input, if it keeps growing with that.
   std::uint64_t projected(std::uint64_t amount) const;
+  // Returns how many keys the owner would still get, if the result of each split on an agent had so many.
+  std::uint64_t expected_keys_in_results(std::uint64_t keys) const;
   // Until `begin` returns true, it is called before splits are given out while mappers are on agents. The results of
   // the first splits alone could otherwise fill the owner's link and memory.
   void offer_exchange(std::function<bool(FlowRun&, vm::Fibril&)> begin) { begin_exchange_ = std::move(begin); }

@@ -266,6 +266,8 @@ NativeStatus Mapper::hand_over(NativeCall& call, const types::Type* type, Slot p
       outcome_.counts.kinds_have_changed || (job_.gives_items && !outcome_.warnings.empty()))
     return give_up();
   const auto began = std::chrono::steady_clock::now();
+  if (words::is_count_table(type) && leaves_parcel())
+    part = words::decode_counts(call.heap, parcel_of_part(leave_parcel(part_of_parcel(words::encode_counts(part)))));
   if (!type->is_ref || !part)
     outcome_.scalar_part = part;
   else if (job_.is_on_agent)

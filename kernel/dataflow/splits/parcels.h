@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <tuple>
 
@@ -26,6 +27,9 @@ using DepositParcel = std::function<std::optional<Receipt>(std::string_view parc
 
 std::uint64_t checksum_of_parcel(std::string_view parcel);
 std::string_view parcel_of_part(std::string_view part);  // It is empty if the part is malformed.
+inline std::string part_of_parcel(std::string_view parcel) {
+  return std::string(1, 0).append(parcel);
+}  // It has no summary.
 inline std::string_view part_without_parcel(std::string_view part) {
   return part.substr(0, part.size() - parcel_of_part(part).size());
 }

@@ -74,4 +74,10 @@ std::optional<std::string> restore_counts(std::string_view sorted) {
   return counts;
 }
 
+std::string pack_counts(std::string_view counts) { return data::compress(sort_counts(counts)); }
+
+std::optional<std::string> unpack_counts(std::string_view packed) {
+  return decompress_part(packed).and_then(restore_counts);
+}
+
 }  // namespace m31::dataflow

@@ -15,5 +15,8 @@ std::optional<std::string> decompress_part(std::string_view bytes);
 // compress better apart, so a table of English words ends up a third smaller than with compression alone.
 std::string sort_counts(std::string_view counts);
 std::optional<std::string> restore_counts(std::string_view sorted);
+// These two also compress and decompress.
+std::string pack_counts(std::string_view counts);
+std::optional<std::string> unpack_counts(std::string_view packed);
 
 }  // namespace m31::dataflow

@@ -52,8 +52,7 @@ auto plain_fields(AnyOutcome& outcome) {
 
 std::string marked_part(const FlowJob& job, char mark, const std::string& bytes) {
   if (!job.packs_parts || bytes.size() < packed_part_bytes_min) return mark + bytes;
-  return mark == table_mark ? packed_table_mark + data::compress(sort_counts(bytes))
-                            : packed_value_mark + data::compress(bytes);
+  return mark == table_mark ? packed_table_mark + pack_counts(bytes) : packed_value_mark + data::compress(bytes);
 }
 
 OwnedFibril decode_table(const FlowJob& job, std::string_view bytes) {
@@ -163,11 +162,10 @@ std::string encode_part(const FlowJob& job, const types::Type* type, vm::Slot pa
 OwnedFibril decode_part(const FlowJob& job, std::string_view bytes, vm::MapperProxies& agents) {
   if (bytes.starts_with(table_mark)) return decode_table(job, bytes.substr(1));
   if (bytes.starts_with(value_mark)) return decode_carrier(bytes.substr(1), agents);
-  const std::optional<std::string> plain = decompress_part(bytes.substr(1));
+  const bool is_value = bytes.starts_with(packed_value_mark);
+  const std::optional<std::string> plain = is_value ? decompress_part(bytes.substr(1)) : unpack_counts(bytes.substr(1));
   if (!plain) return nullptr;
-  if (bytes.starts_with(packed_value_mark)) return decode_carrier(*plain, agents);
-  const std::optional<std::string> counts = restore_counts(*plain);
-  return counts ? decode_table(job, *counts) : nullptr;
+  return is_value ? decode_carrier(*plain, agents) : decode_table(job, *plain);
 }
 
 vm::Slot copy_part(vm::Fibril& decoded, const types::Type* type, vm::Heap& to) {

@@ -22,12 +22,13 @@ uint64_t prefix(std::string_view word) {
 
 Ranking::Item Ranking::item_of(size_t slot) const {
   const FreqTable::Entry e = table_.entry(slot);
-  if (order_ == Order::by_word) return {prefix(e.word), slot};
-  return {static_cast<uint64_t>(INT64_MAX) - static_cast<uint64_t>(e.count), slot};
+  if (order_ == Order::by_word) return {prefix(e.word), prefix(e.word.substr(std::min<size_t>(e.word.size(), 8))), slot};
+  return {static_cast<uint64_t>(INT64_MAX) - static_cast<uint64_t>(e.count), prefix(e.word), slot};
 }
 
 bool Ranking::before(const Item& a, const Item& b) const {
   if (a.first != b.first) return a.first < b.first;
+  if (a.second != b.second) return a.second < b.second;
   return table_.entry(a.slot).word < table_.entry(b.slot).word;
 }
 

@@ -32,6 +32,7 @@ class Ranking {
  private:
   struct Item {
     uint64_t first;  // most of the comparison: the word's first 8 bytes, or its count, so that smaller comes earlier
+    uint64_t second;  // the word's next 8 bytes
     size_t slot;
   };
   Item item_of(size_t slot) const;

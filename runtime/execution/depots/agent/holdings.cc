@@ -5,6 +5,7 @@
 #include "kernel/data/codec.h"
 #include "runtime/base/concurrency/progress_text.h"
 #include "runtime/drivers/scratch_file.h"
+#include "runtime/execution/depots/agent/count_lots.h"
 #include "runtime/execution/depots/agent/group_lots.h"
 #include "runtime/execution/depots/agent/row_lots.h"
 #include "runtime/execution/depots/agent/sorted_lots.h"
@@ -42,6 +43,7 @@ class Holdings::LimitedFile final : public UnnamedScratchFile {
 Holdings::Holdings(vm::DepotId id, const Means& means)
     : id_(id),
       sorted_run_bytes_(std::clamp(share_of_memory(means), std::size_t{1} << 20, std::size_t{16} << 20)),
+      count_table_bytes_(means.memory_bytes / 8),
       file_(std::make_shared<LimitedFile>(means.disk_bytes)),
       for_parcels_(file_, share_of_memory(means), parcel_block_bytes),
       for_lots_(file_, share_of_memory(means), lot_block_bytes),
@@ -73,6 +75,7 @@ Run Holdings::withdraw(std::uint64_t ticket) {
 
 std::unique_ptr<Lot> Holdings::make_lot(const Arrangement& arrangement) {
   if (arrangement.kind == Arrangement::Kind::sorted) return make_sorted_lot(for_lots_, arrangement, sorted_run_bytes_);
+  if (arrangement.kind == Arrangement::Kind::counts) return make_count_lot(for_lots_, count_table_bytes_);
   return arrangement.kind == Arrangement::Kind::rows ? make_row_lot() : make_group_lot(for_lots_);
 }
 

@@ -34,7 +34,7 @@ class Holdings {
   Run withdraw(std::uint64_t ticket);
 
   const vm::DepotId id_;
-  const std::size_t sorted_run_bytes_;
+  const std::size_t sorted_run_bytes_, count_table_bytes_;
   const std::shared_ptr<LimitedFile> file_;
   dataflow::BlockStore for_parcels_, for_lots_, for_tasks_;
   Shards shards_;

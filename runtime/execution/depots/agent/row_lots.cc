@@ -50,7 +50,7 @@ class RowLot final : public Lot {
 
 std::unique_ptr<Lot> make_row_lot() { return std::make_unique<RowLot>(); }
 
-void each_saved_part(dataflow::BlockStore& store, std::vector<Run> runs,
+void each_sized_part(dataflow::BlockStore& store, std::vector<Run> runs,
                      const std::function<void(std::string_view)>& visit) {
   std::string pending;
   for (Run& run : runs)

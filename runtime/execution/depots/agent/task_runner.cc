@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "kernel/data/codec.h"
 #include "kernel/dataflow/sorting/sort_record.h"
+#include "runtime/execution/depots/agent/count_lots.h"
 #include "runtime/execution/depots/agent/group_lots.h"
 #include "runtime/execution/depots/agent/part_saving.h"
 #include "runtime/execution/depots/agent/row_lots.h"
@@ -16,7 +18,7 @@ constexpr std::uint64_t bytes_per_result = std::uint64_t{2} << 20;
 constexpr std::size_t reducer_bytes_min = std::size_t{128} << 20;
 
 std::uint64_t records_in(std::string_view block, Arrangement::Kind kind) {
-  if (kind == Arrangement::Kind::rows) return block.size();
+  if (kind == Arrangement::Kind::rows || kind == Arrangement::Kind::counts) return block.size();
   std::uint64_t count = 0;
   while (kind == Arrangement::Kind::sorted ? dataflow::SortRecord().take_from(block)
                                            : dataflow::KeyedRecord().take_from(block))
@@ -54,6 +56,8 @@ void TaskRunner::carry_out() {
     case table:
     case keys:
       return index(gather());
+    case counts:
+      return add_up(gather());
   }
 }
 
@@ -117,7 +121,7 @@ void TaskRunner::send_records(std::vector<Run> runs) {
   if (task_.arrangement.kind == Arrangement::Kind::groups)
     each_group_block(store_, std::move(runs), send);
   else if (task_.arrangement.kind == Arrangement::Kind::rows)
-    each_saved_part(store_, std::move(runs),
+    each_sized_part(store_, std::move(runs),
                     [&](std::string_view part) { report(task_.keys.from, std::string(part)); });
   else
     each_sorted_block(store_, std::move(runs), task_.arrangement, send);
@@ -166,9 +170,14 @@ void TaskRunner::index(std::vector<Run> runs) {
   report(task_.keys.to, depot_.peers.route());
 }
 
+void TaskRunner::add_up(std::vector<Run> runs) {
+  const auto wanted = codec::decode<std::uint64_t>(task_.job ? *task_.job : "");
+  report(task_.keys.to, totals_of_share(store_, std::move(runs), wanted.value_or(UINT64_MAX)));
+}
+
 void TaskRunner::write() {
   PartSaving saving(depot_.means, depot_.setup, task_.permit, task_.job ? *task_.job : "");
-  if (!saving.failure()) each_saved_part(store_, gather(), [&](std::string_view part) { saving.add(part); });
+  if (!saving.failure()) each_sized_part(store_, gather(), [&](std::string_view part) { saving.add(part); });
   std::string written = early_end_ ? "" : saving.finish();
   if (const std::optional<std::string>& why = saving.failure()) {
     depot_.shell.send({Letter::Kind::remark, "cannot write parts: " + *why});

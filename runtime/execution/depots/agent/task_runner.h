@@ -31,6 +31,7 @@ class TaskRunner {
   void send_records(std::vector<Run> runs);
   void reduce(std::vector<Run> runs);
   void encode(std::vector<Run> runs);
+  void add_up(std::vector<Run> runs);
   void write();
   void index(std::vector<Run> runs);
   bool prepare_reducer();
