@@ -31,6 +31,14 @@ class Groups(ExchangeTest):
                 f"fn most(n: Int): {SUMMARY} | filter(r => r.n > n)\nmost(4)",
                 f"sandbox({{host}}).run(() => {SUMMARY} | count)"])
 
+    def test_kept_sums_and_means_are_merged_by_agents(self):
+        self.local("a")
+        self.local("b")
+        self.assert_run_by_two_agents("grouping", [
+            f"m = {TRIPS} | {end}\nprint(m, m[keys(m)[-1]])" for end in
+            ("sumBy(.user, .km)", "meanBy(.user, .km)", "countBy(.user)",
+             "sumBy(r => (r.city, r.id % 999), .id)")])
+
     def test_the_first_error_is_raised_by_the_shell(self):
         self.local("a")
         self.local("b")

@@ -13,11 +13,14 @@ namespace m31::types {
 namespace {
 
 constexpr core::Operator on_groups{core::Operator::Kind::on_groups};
+// With fewer threads, one table of sums is quicker than partitions.
+constexpr std::int64_t threads_for_kept_sums_min = 8;
 
 TypeKind input_kind_of(Inference& in, const Expr& call) {
   return call.kids.empty() ? TypeKind::never : in.vars.resolve(call.kids[0]->type)->kind;
 }
 
+bool is_keyed_sum(std::string_view name) { return name == "sumBy" || name == "meanBy"; }
 bool is_grouping_stage(std::string_view name) { return name == "summarizeBy" || name == "columnsBy"; }
 
 // `freq` of strings has a native table of its own.
@@ -26,7 +29,7 @@ bool groups_stream(Inference& in, const Expr& call) {
   if (input_kind_of(in, call) != TypeKind::stream) return name == "_wholeGroups";
   if (name == "freq") return in.vars.zonk(call.type)->args[0]->kind != TypeKind::string;
   return name == "groupBy" || is_grouping_stage(name) || name == "countBy" ||
-         ((name == "sumBy" || name == "meanBy") && call.kids.size() == 3);
+         (is_keyed_sum(name) && call.kids.size() == 3);
 }
 
 // A call that groups a stream, and the calls that take its result one after another.
@@ -122,11 +125,12 @@ class GroupedFlow {
     if (kids.size() == 1) kids.push_back(in_.call_word("_itself", {}, written.span));
     if (is_grouping_stage(name)) kids.resize(2);
     if (name == "_wholeGroups") kids.pop_back();
-    kids.push_back(needs_folder_ ? in_.call_word("_hasScratchFolder", {}, written.span)
-                                 : in_.bool_const(true, written.span));
+    kids.push_back(!needs_folder_ ? in_.bool_const(true, written.span)
+                   : counts       ? in_.call_word("_hasScratchFolder", {}, written.span)
+                                  : in_.int_const(threads_for_kept_sums_min, written.span));
     Expr* const end =
         name == "_wholeGroups" ? in_.call_instance(&in_.checker.instance_of(written.callee), kids, written.span)
-        : name == "sumBy" || name == "meanBy"
+        : is_keyed_sum(name)
             ? call(name == "sumBy" ? "_sumGroups" : "_meanGroups", kids)
             : call_of_plan(in_, is_sieve ? GroupPlan() : GroupPlan::of_one(counts ? "count" : "_values", false), name,
                            kids, written.span);
@@ -160,28 +164,35 @@ Expr* counted_groups(Inference& in, const Expr& count) {
   return flow ? flow->finished("_countOfGroups", count.type, count.span) : nullptr;
 }
 
-// Only partitions let many cores merge the counts. Their code takes several milliseconds to compile, which a one-liner
-// that prints a few counts should not pay. Sums and means stay in one table, which is much quicker on few cores.
-bool assigns_counts(Inference& in, const Expr& statement) {
+// Only partitions let many cores merge the groups. Their code takes several milliseconds to compile, which a one-liner
+// that prints a few counts should not pay.
+bool assigns_totals(Inference& in, const Expr& statement) {
   if (statement.op != Op::set_local && statement.op != Op::set_global) return false;
   const Expr& value = *statement.kids[0];
   const std::string_view name = called_name(value);
-  return (name == "countBy" || name == "freq") && groups_stream(in, value);
+  return (name == "countBy" || name == "freq" || is_keyed_sum(name)) && groups_stream(in, value);
 }
 
 void replace_groups(const Expr& written, const Expr* made) {
   if (made) const_cast<Expr&>(written) = *made;
 }
 
-void partition_kept_counts(Inference& in, const Expr& counts) {
-  std::optional<GroupedFlow> flow = GroupedFlow::of(in, counts);
+void partition_kept_totals(Inference& in, const Expr& totals) {
+  std::optional<GroupedFlow> flow = GroupedFlow::of(in, totals);
   if (!flow) return;
   flow->prefer_table_to_failure();
-  replace_groups(counts, collected_groups(in, *flow, counts));
+  const bool has_sums = is_keyed_sum(called_name(totals));
+  replace_groups(totals, flow->finished(has_sums ? "_mapOfSums" : "_mapOfGroups", totals.type, totals.span));
 }
 
 // Passes this call of `topBy` or `top` a short list or Map from which it chooses the same.
 void keep_best_groups(Inference& in, Expr& top) {
+  if (const Expr& counts = *top.kids[0]; top.op == Op::native && called_name(counts) == "freq" &&
+                                         input_kind_of(in, counts) == TypeKind::stream && !groups_stream(in, counts) &&
+                                         is_plain_argument(*top.kids[1])) {
+    Expr* const wanted = &(*in.none_const({}) = *top.kids[1]);
+    return replace_groups(counts, in.call_word("_mostFrequent", {changeable_kids(counts)[0], wanted}, counts.span));
+  }
   std::optional<GroupedFlow> flow = GroupedFlow::of(in, *top.kids[0]);
   if (!flow) return;
   if (top.op == Op::native) flow->ignore_order();
@@ -215,8 +226,8 @@ void partition_groups_in(Inference& in, Expr& body) {
     replace_groups(body, counted_groups(in, body));
   else if (name == "top.map" || (name == "topBy" && input_kind_of(in, body) == TypeKind::list))
     keep_best_groups(in, body);
-  else if (assigns_counts(in, body))
-    partition_kept_counts(in, *body.kids[0]);
+  else if (assigns_totals(in, body))
+    partition_kept_totals(in, *body.kids[0]);
   else if (const auto flow = GroupedFlow::of(in, body); flow && flow->has_function())
     replace_groups(body, collected_groups(in, *flow, body));
   if (!name.empty() && !name.starts_with('_') && !body.kids.empty() && !is_stage_of_list(body) &&

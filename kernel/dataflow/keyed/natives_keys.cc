@@ -1,4 +1,5 @@
 // The native parts of share/m31/key_tables.m31.
+#include <array>
 #include <bit>
 #include <queue>
 #include <utility>
@@ -7,6 +8,7 @@
 #include "kernel/dataflow/keyed/key_batch.h"
 #include "kernel/dataflow/keyed/key_table.h"
 #include "kernel/vm/map_ops.h"
+#include "kernel/vm/map_probe.h"
 #include "kernel/vm/value_ops.h"
 #include "kernel/vm/work.h"
 
@@ -126,6 +128,40 @@ vm::NativeStatus keys_to_map(vm::NativeCall& call) {
   return done(call, map.get());
 }
 
+// args: an example, the number of entries.
+vm::NativeStatus map_with_room(vm::NativeCall& call) {
+  const auto& parts = call.result_type->args;
+  return done(call, vm::make_map(call.heap, parts[0]->is_ref, parts[1]->is_ref, call.args[1]));
+}
+
+// args: a Map (var), pairs with new keys. Each place in a large index misses the cache, so those are fetched first.
+vm::NativeStatus append_entries(vm::NativeCall& call) {
+  const types::Type *const key_type = call.types[0]->args[0], *const value_type = call.types[0]->args[1];
+  vm::Root map(call.heap, call.args[0] = vm::own(call.heap, call.args[0]));
+  const auto part = [&](std::size_t at, std::uint32_t field) {
+    return vm::field_slot(vm::list_at(call.args[1], at), field);
+  };
+  std::array<std::uint64_t, 32> hashes{};
+  for (std::size_t first = 0; first < vm::list_count(call.args[1]); first += hashes.size()) {
+    const std::size_t count = std::min(hashes.size(), vm::list_count(call.args[1]) - first);
+    vm::note_cancellable_work(count * entry_work_bytes);
+    std::uint64_t mask = 0;
+    const std::uint32_t* const index =
+        map.as<vm::Map>()->index ? vm::probe::index_of(map.as<vm::Map>(), mask) : nullptr;
+    for (std::size_t i = 0; i < count; ++i) {
+      hashes[i] = vm::hash_value(key_type, part(first + i, 0));
+      if (index) __builtin_prefetch(index + vm::probe::place_of(hashes[i], mask));
+    }
+    for (std::size_t i = 0; i < count; ++i) {
+      const vm::MapEntry entry{hashes[i], part(first + i, 0), part(first + i, 1)};
+      if (key_type->is_ref) vm::share(entry.key);
+      if (value_type->is_ref) vm::share(entry.value);
+      vm::map_append(call.heap, map, entry);
+    }
+  }
+  return done(call, 0);
+}
+
 // args: a table.
 vm::NativeStatus keys_to_list(vm::NativeCall& call) {
   KeyTable table = table_in(call, 0);
@@ -160,6 +196,8 @@ constexpr vm::NativeEntry keys_entries[] = {{"keys.likelyBest", likely_best_pair
                                             {"keys.numberEach", number_each_key, 0, 1},
                                             {"keys.numberOfWords", number_of_words, 0, 1, fast_path_of_words},
                                             {"keys.findBatch", find_key_batch, 0, 1},
+                                            {"keys.mapWithRoom", map_with_room},
+                                            {"keys.appendEntries", append_entries, 0, 1},
                                             {"keys.toList", keys_to_list},
                                             {"keys.numberOf", number_of_key, 0b10, 1, fast_path_of_number},
                                             {"keys.numbersOf", numbers_of_keys},

@@ -25,12 +25,18 @@ StreamSorter& result_sorter_of(const NativeCall& call) {
 Reduction& reduction_of(const NativeCall& call) { return partitioner_of(call).reduction(call.fibril); }
 vm::Held argument_of(const NativeCall& call, std::size_t number) { return {call.types[number], call.args[number]}; }
 
+bool has_many_reducers(const NativeCall& call, const vm::Scratch& scratch, std::uint64_t threads_min) {
+  const auto* const run = words::native_object<FlowRun>(call.args[0]);
+  return run && scratch.has_folder() && (scratch.thread_count() >= threads_min || run->may_get_depots(call.fibril));
+}
+
 NativeStatus start_partitioner(NativeCall& call) {
   words::before_flow(call);
   vm::Root made(call.heap, vm::make_list(call.heap, true, 1));
   const auto* const mapper = words::native_object<Mapper>(call.args[0]);
   const bool keeps_result = call.fibril.host && !words::native_object<ShareSource>(call.args[0]);
   std::shared_ptr<vm::Scratch> scratch = keeps_result ? call.fibril.host->last_resort_scratch(call.fibril) : nullptr;
+  if (scratch && call.args[2] > 0 && !has_many_reducers(call, *scratch, call.args[2])) scratch.reset();
   if (scratch || (mapper && mapper->is_asked_for_records())) {
     auto* const partitioner = new Partitioner(std::move(scratch), vm::text_of(call.args[1]), call.fibril);
     if (keeps_result && call.fibril.host->must_stay_savable(call.fibril)) partitioner->stay_savable();

@@ -25,6 +25,7 @@ using m31::test::short_words;
 
 // Each program gives its word so much that it would take some ten milliseconds at once.
 const std::map<std::string_view, std::string_view> long_words = {
+    {"keys.appendEntries", "all: Map[Int, Int] = [:]\n_appendEntries(all, [(i, i) for i in 0..200000])\nlen(all)"},
     {"kept.boxRows", "r = [{a: _cell(i)} for i in 0..200000]\nt: List[Any] = r\nlen(t)"},
     {"kept.completeRows", PACKED_TABLE "len(dropMissing(t))"},
     {"kept.extend", PACKED_TABLE "len(t + t)"},

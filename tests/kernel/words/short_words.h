@@ -10,6 +10,7 @@ namespace m31::test {
 inline const std::set<std::string_view> short_words = {
     "vm.internalError",
     "vm.too_large",
+    "keys.mapWithRoom",
     "any.field",
     "any.index",
     "any.about",
