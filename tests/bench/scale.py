@@ -174,10 +174,10 @@ def measure(bench):
               f" time, saturates at {cores[name, place]:.1f} cores")
         if place == "members":
             print(f"    the shell: {shell_s:.2f} s of processor time, and"
-                  f" {link_bytes / 1e6:.0f} MB on its links")
-    for name, place, least in [("the word count", "members", 40),
+                  f" {link_bytes / 1e6:.1f} MB on its links")
+    for name, place, least in [("the word count", "members", 100),
                                ("the word count", "threads", 20),
-                               ("a Map of many keys", "members", 6),
+                               ("a Map of many keys", "members", 10),
                                ("Figure 2", "members", 12)]:
         bench.goal(f"{name}, {place}: the busiest thread's share, in %",
                    100 / cores[name, place], 100 / least)
