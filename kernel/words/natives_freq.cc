@@ -106,6 +106,7 @@ NativeStatus FreqJob::make_map(NativeCall& call, std::size_t wanted) {
   vm::Root result(call.heap, state_slot(call, map));
   for (std::size_t made = 0; next_ < ranking_->size(); ++next_, ++made) {
     if (made == quantum_items && (made = 0, spent(call, 16 * quantum_items))) return NativeStatus::again;
+    ranking_->prefetch(next_ + 8);
     const FreqTable::Entry entry = (*ranking_)[next_];
     const auto count = static_cast<Slot>(entry.count);
     if (count == 0) continue;            // A function in the middle of a flow has got a spare table.

@@ -78,6 +78,7 @@ class FreqTable {
 
   // Walking: slots 0 .. slots() - 1, some of them empty, in no useful order.
   size_t slots() const { return slots_ ? size_t{1} << log2_ : 0; }
+  void prefetch(size_t slot) const { __builtin_prefetch(slots_ + slot); }
   bool used(size_t slot) const { return slots_[slot].meta != 0; }
   Entry entry(size_t slot) const { return {word_of(slots_[slot]), slots_[slot].count}; }
   template <class F>

@@ -28,6 +28,9 @@ class Ranking {
   // After step gave true: the number of ranked entries and each of them.
   size_t size() const { return std::min(sort_.items().size(), limit_); }
   FreqTable::Entry operator[](size_t i) const { return table_.entry(sort_.items()[i].slot); }
+  void prefetch(size_t i) const {
+    if (i < size()) table_.prefetch(sort_.items()[i].slot);
+  }
 
  private:
   struct Item {
