@@ -635,16 +635,26 @@ class SmallForms(Tables):
             'files("t.csv") | csv(separator: "::") | map(.b)', "x:")
 
     def test_unusual_numbers_in_packed_arithmetic(self):
-        self.write("t.csv", "i,f,z,big,long\n" + "".join(
+        self.write("t.csv", "i,f,z,big,long,price\n" + "".join(
             f"{i - 600},{(i - 600) / 8 if i % 7 else ''},{i % 5},"
-            f"{2**53 + i},1.{i:021}1\n" for i in range(1300)))
+            f"{2**53 + i},1.{i:021}1,{i / 4:.2f}\n" for i in range(1300)))
         for code in ("t.i * t.z", "t.i * t.z * t.f", "t.i / 3 - t.f",
                      "t.big - t.i", "t.big * t.big", "t.i / t.z", "t.f / t.i",
                      "t.i * 4503599627370497 + 1", "t.f * 1e308 * 1e308",
                      "t.f * 1e308 * 9 - t.f * 1e308 * 9", "t.long * 2",
-                     "t.f / lag(t.f) - 1", "t.z / sum(t.z)", "lag(t.i) + 1"):
+                     "t.f / lag(t.f) - 1", "t.z / sum(t.z)", "lag(t.i) + 1",
+                     "t.f > t.z", "t.f <= -3 or not t.i != t.z", "t.i * limit",
+                     "t.f >= limit and t.z == 1", "t.big == 9007199254740993",
+                     "if t.f < 0: t.i else: t.f", "if t.z > 2: t.f * 2",
+                     "if t.z > 0: t.i / t.z else: 0", "if t.i > 0: t.long",
+                     "if t.f > 9: 1 elif t.z > 1: False else: lag(t.i)",
+                     "if t.z: 1 else: 2", "t.i > word", "t.f == nothing",
+                     "(t.i > 0) + 1", "if t.i > 0: word else: t.price",
+                     "if t.i > 0: t.price else: 0.0"):
             plain, packed = (
                 done for _, done in self.runs(
+                    'limit, word, nothing = 2.5, "+", json("null")\n'
+                    f"print(@t | columns(t => {{y: {code}}}) | toCsv)\n"
                     f"print(@t | columns(t => {{y: {code}}}) | map(.y))",
                     ("list", "packed")))
             with self.subTest(code):

@@ -7,6 +7,7 @@
 #include <ranges>
 #include <set>
 
+#include "kernel/checker/calls/arithmetic_steps.h"
 #include "kernel/checker/calls/gap_passing.h"
 #include "kernel/checker/flows/node_maker.h"
 #include "kernel/checker/flows/packed_columns.h"
@@ -449,8 +450,10 @@ class ColumnRewriter {
         has_rows_ && all.columns.size() == 1 && is_chain_of_rows(first) && means_library_function(in_, "map");
     if (maps_rows) of_row = reading_operands(expression, all = {}, true);
     const Node* const function = make.lambda({row_variable}, make.call(as_cell_name, {passing_gaps(in_, *of_row)}));
-    const Node* const call = maps_rows ? make.call("map", {&first, function})
-                                       : make.call(by_rows_name, {make(Kind::record, {}, all.columns), function});
+    NodeMaker::Nodes arguments{maps_rows ? &first : make(Kind::record, {}, all.columns), function};
+    if (const Node* const steps = maps_rows ? nullptr : arithmetic_steps(arena_, *of_row, row_variable))
+      arguments.push_back(steps);
+    const Node* const call = make.call(maps_rows ? "map" : by_rows_name, arguments);
     return all.shared.empty() ? call : make.block(call, all.shared);
   }
 

@@ -1,5 +1,5 @@
-// NodeMaker: makes syntax that stands in for a part of the program. All of it has the place of that part, so messages
-// point at what was written.
+// NodeMaker: makes syntax that replaces a part of the program. Each new node gets the source position of that part, so
+// error messages point at the original code.
 #pragma once
 
 #include "kernel/checker/flows/group_uses.h"

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <set>
 
-#include "kernel/checker/calls/gap_passing.h"
 #include "kernel/checker/flows/column_steps.h"
 #include "kernel/checker/flows/node_maker.h"
 #include "kernel/checker/infer/visible_names.h"
@@ -53,9 +52,8 @@ class PackedColumns {
     if (is_field(node)) return call("_columnOf", {make_.name(table_name), make_.string(node.text)});
     if (is_by_rows(node) && !uses_name(node[2], parameter_)) {
       const Node* const operands = table_for(node[1]);
-      NodeMaker::Nodes steps;
-      if (!add_arithmetic(node[2][1], node[2][0].text, steps)) steps.clear();
-      return operands ? call("_computed", {operands, make_(Kind::list, {}, steps), node.kids[2]}) : nullptr;
+      const Node* const steps = node.size() > 3 ? node.kids[3] : make_(Kind::list);
+      return operands ? call("_computed", {operands, steps, node.kids[2]}) : nullptr;
     }
     if (const Node* const input = only_input(node)) {
       const Node* const cells = column_for(*input);
@@ -72,21 +70,6 @@ class PackedColumns {
     for (const std::string_view name : used) names.push_back(make_.string(name));
     return call("_calledOnGroups", {make_.name(table_name), make_.name(borders_name), make_(Kind::list, {}, names),
                                     make_.lambda({parameter_}, &node)});
-  }
-
-  // Adds the steps for kernel/dataflow/kept/natives_arithmetic.cc. Returns false if the expression needs others.
-  bool add_arithmetic(const Node& wrapped, std::string_view row, NodeMaker::Nodes& steps) const {
-    const Node& node = without_block(wrapped);
-    if (node.is(Kind::call) && node[0].text == as_cell_name) return add_arithmetic(node[1], row, steps);
-    if (node.is(Kind::call) && node[0].text == unless_missing_name) return add_arithmetic(node[2], row, steps);
-    const Node* step = node.is(Kind::int_lit) || node.is(Kind::float_lit) ? &node : nullptr;
-    if (node.is(Kind::member) && node[0].is(Kind::name) && node[0].text == row)
-      step = make_.string("." + std::string(node.text));
-    if (node.is(Kind::binary) && node.text.size() == 1 && std::string_view("+-*/").contains(node.text) &&
-        add_arithmetic(node[0], row, steps) && add_arithmetic(node[1], row, steps))
-      step = make_.string(node.text);
-    if (step) steps.push_back(make_.call(as_cell_name, {step}));
-    return step != nullptr;
   }
 
   // Returns the column that a chain of calls begins with, if its other arguments do not read the table.

@@ -1,5 +1,5 @@
-// Arithmetic on whole columns of numbers, for column expressions over a packed list (share/m31/kept_columns.m31). The
-// function for one row is its specification, and is left to compute whatever is unusual here, such as an overflow.
+// Arithmetic and conditions on whole columns, for column expressions over a packed list (share/m31/kept_columns.m31).
+// The function for one row is its specification, and is left to compute whatever is unusual here, such as an overflow.
 #include <algorithm>
 #include <cmath>
 #include <ranges>
@@ -17,12 +17,18 @@ using vm::NativeCall;
 using vm::NativeStatus;
 using vm::Slot;
 
-// The numbers of some rows. A gap is NaN, and so passes through each operator. Ints are exact as long as they are
-// small.
+using Kind = CellForm::Kind;
+constexpr std::size_t block_rows = 512;
+
+struct RowSpan {
+  std::size_t first, count;
+};
+
+// The numbers or Bools of some rows. A gap is NaN, and so passes through each operator. Ints are exact as long as they
+// are small.
 struct NumberBlock {
-  static constexpr std::size_t rows = 512;
-  std::array<double, rows> numbers{};
-  bool is_whole = false;
+  std::array<double, block_rows> numbers{};
+  Kind kind = Kind::real;
 
   // It has no early exit, so that it gets vector instructions.
   bool has(auto test) const {
@@ -33,114 +39,238 @@ struct NumberBlock {
   bool has_nan() const {
     return has([](double x) { return std::isnan(x); });
   }
+  double exact_limit() const { return kind == Kind::real ? HUGE_VAL : 0x1p53; }
   bool is_exact() const {
-    return !has([limit = is_whole ? 0x1p53 : HUGE_VAL](double x) { return std::abs(x) >= limit; });
+    return !has([limit = exact_limit()](double x) { return std::abs(x) >= limit; });
+  }
+  static bool is_usual(CellForm form) {
+    return (form.is_number() || form.kind == Kind::boolean) && !form.has_note && !form.is_missing_number();
   }
 
-  bool read(vm::Held constant) {
-    is_whole = constant.type->kind == types::TypeKind::int_;
-    numbers.fill(vm::FlatCell{{is_whole ? CellForm::Kind::integer : CellForm::Kind::real}, constant.value}.number());
-    return is_exact();
+  bool read(const vm::FlatCell& constant) {
+    kind = constant.form.kind;
+    numbers.fill(constant.number());
+    return is_usual(constant.form) && !std::isnan(numbers[0]) && is_exact();
   }
 
-  // Returns false unless the column has only Ints or only Floats, besides None. A long decimal has a note.
-  bool read(const vm::TableColumn& column, std::size_t first, std::size_t count) {
+  // Returns false unless the cells of the column have one kind, besides None. A long decimal has a note.
+  bool read(const vm::TableColumn& column, RowSpan rows) {
+    const auto [first, count] = rows;
     const vm::CellStore& store = *column.values;
-    is_whole = std::ranges::contains(store.forms, CellForm::Kind::integer, &CellForm::kind);
-    const auto is_usual = [&](CellForm form) {
-      return form == CellForm() || (form.kind == (is_whole ? CellForm::Kind::integer : CellForm::Kind::real) &&
-                                    !form.has_note && !form.is_missing_number());
-    };
-    if (!std::ranges::all_of(store.forms, is_usual)) return false;
-    std::array<std::uint32_t, rows> values;  // NOLINT(*-member-init): the next line fills it
-    column.write_value_numbers(first, {values.data(), count});
-    const auto convert = [&, words = store.words.begin(), is_whole = is_whole](auto word_at) {
+    const auto present = std::ranges::find_if(store.forms, [](CellForm form) { return form != CellForm(); });
+    kind = present == store.forms.end() ? Kind::real : present->kind;
+    const auto fits = [&](CellForm form) { return form == CellForm() || (form.kind == kind && is_usual(form)); };
+    if (!std::ranges::all_of(store.forms, fits)) return false;
+    const std::size_t gap = std::ranges::find(store.forms, CellForm()) - store.forms.begin();
+    std::array<std::uint32_t, block_rows> values;  // NOLINT(*-member-init): it is filled if it is read
+    if (column.rows || column.codes || gap < store.forms.size())
+      column.write_value_numbers(first, {values.data(), count});
+    const auto convert = [&, words = store.words.begin(), is_real = kind == Kind::real](auto word_at) {
       for (std::size_t i = 0; i < count; ++i)
-        numbers[i] = is_whole ? static_cast<double>(static_cast<std::int64_t>(word_at(words, i)))
-                              : vm::float_of(word_at(words, i));
+        numbers[i] = is_real ? vm::float_of(word_at(words, i))
+                             : static_cast<double>(static_cast<std::int64_t>(word_at(words, i)));
     };
     if (column.rows || column.codes)
       convert([&](const Slot* words, std::size_t i) { return values[i] == vm::no_row ? 0 : words[values[i]]; });
     else
       convert([from = column.first + first](const Slot* words, std::size_t i) { return words[from + i]; });
     std::fill(numbers.begin() + count, numbers.end(), 1);
-    if (has_nan() || !is_exact()) return false;
+    if (has([limit = exact_limit()](double x) { return !(std::abs(x) < limit); })) return false;
     std::fill(numbers.begin() + count, numbers.end(), NAN);
-    const std::size_t gap = std::ranges::find(store.forms, CellForm()) - store.forms.begin();
     for (std::size_t i = 0; column.rows && i < count; ++i) numbers[i] = values[i] == vm::no_row ? NAN : numbers[i];
     for (std::size_t i = 0; gap < store.forms.size() && i < count; ++i)
       if (values[i] != vm::no_row && store.form_number(values[i]) == gap) numbers[i] = NAN;
     return true;
   }
 
-  bool apply(char sign, const NumberBlock& right) {
-    const auto combine = [&](auto operation) {
-      for (std::size_t i = 0; i < rows; ++i) numbers[i] = operation(numbers[i], right.numbers[i]);
-    };
-    is_whole &= right.is_whole && sign != '/';
-    if (sign == '/' && right.has([](double x) { return x == 0; })) return false;
-    if (sign == '/') combine(std::divides());
-    if (sign == '+') combine(std::plus());
-    if (sign == '-') combine(std::minus());
+  void combine(const NumberBlock& right, auto operation) {
+    for (std::size_t i = 0; i < block_rows; ++i) numbers[i] = operation(numbers[i], right.numbers[i]);
+  }
+  bool compare(const NumberBlock& right, auto test) {
+    combine(right, [test](double x, double y) { return std::isunordered(x, y) ? NAN : test(x, y) ? 1.0 : 0.0; });
+    kind = Kind::boolean;
+    return true;
+  }
+  // One side decides even if the other is a gap.
+  bool connect(const NumberBlock& right, double deciding) {
+    combine(right, [=](double x, double y) {
+      const double unless_left = y != 1 - deciding ? y : x;
+      return x == deciding ? x : unless_left;
+    });
+    return kind == Kind::boolean && right.kind == Kind::boolean;
+  }
+  bool negate() {
+    combine(*this, [](double x, double) { return 1 - x; });
+    return kind == Kind::boolean;
+  }
+
+  bool apply(std::string_view sign, const NumberBlock& right) {
+    if (sign == "and" || sign == "or") return connect(right, sign == "or" ? 1 : 0);
+    if (kind == Kind::boolean || right.kind == Kind::boolean) return false;
+    if (sign == "<") return compare(right, std::less());
+    if (sign == "<=") return compare(right, std::less_equal());
+    if (sign == ">") return compare(right, std::greater());
+    if (sign == ">=") return compare(right, std::greater_equal());
+    if (sign == "==") return compare(right, std::equal_to());
+    if (sign == "!=") return compare(right, std::not_equal_to());
+    if (right.kind == Kind::real || sign == "/") kind = Kind::real;
+    if (sign == "/" && right.has([](double x) { return x == 0; })) return false;
+    if (sign == "/") combine(right, std::divides());
+    if (sign == "+") combine(right, std::plus());
+    if (sign == "-") combine(right, std::minus());
     // An Int has no negative zero.
-    if (sign == '*') is_whole ? combine([](double x, double y) { return x * y + 0.0; }) : combine(std::multiplies());
+    if (sign == "*" && kind == Kind::integer) combine(right, [](double x, double y) { return x * y + 0.0; });
+    if (sign == "*" && kind == Kind::real) combine(right, std::multiplies());
     return is_exact();
   }
 
-  void write(vm::CellStore& store, std::size_t first, std::size_t count) const {
-    if (store.forms.empty()) store.forms.push_back({is_whole ? CellForm::Kind::integer : CellForm::Kind::real});
-    const std::span used(numbers.data(), count);
-    std::ranges::transform(used, &store.words[first], [is_whole = is_whole](double x) {
-      return std::isnan(x) ? 0 : is_whole ? static_cast<Slot>(static_cast<std::int64_t>(x)) : vm::slot_of_float(x);
+  void write_words(Slot* to, std::size_t count) const {
+    std::ranges::transform(std::span(numbers.data(), count), to, [is_real = kind == Kind::real](double x) {
+      return std::isnan(x) ? 0 : is_real ? vm::slot_of_float(x) : static_cast<Slot>(static_cast<std::int64_t>(x));
     });
-    if (store.forms.size() == 1 && (!has_nan() || std::ranges::none_of(used, [](double x) { return std::isnan(x); })))
-      return;
-    if (store.forms.size() == 1) {
-      store.forms.emplace_back();
-      store.form_numbers = GrowingArray<std::uint16_t>(store.size());
-      std::fill_n(store.form_numbers.begin(), first, 0);
-    }
-    std::ranges::transform(used, &store.form_numbers[first], [](double x) { return std::isnan(x) ? 1 : 0; });
   }
 };
 
-// Returns false if it meets anything unusual.
-bool compute(const vm::ColumnTable& table, std::span<const Slot> steps, vm::CellStore& store) {
-  std::vector<NumberBlock> stack(steps.size());
-  for (std::size_t first = 0; first < table.row_count; first += NumberBlock::rows) {
-    const std::size_t count = std::min(NumberBlock::rows, table.row_count - first);
-    std::size_t depth = 0;
-    for (const Slot boxed : steps) {
-      cancellable_work(sizeof(NumberBlock));
-      const vm::Held step = vm::held(boxed);
-      const std::string_view text = step.type->kind == types::TypeKind::string ? vm::text_of(step.value) : "";
-      bool is_usual = false;
-      if (text.empty()) {
-        is_usual = stack[depth++].read(step);
-      } else if (text[0] == '.') {
-        is_usual =
-            stack[depth++].read(table.columns.at(types::field_index(table.row_type, text.substr(1))), first, count);
-      } else {
-        --depth;
-        is_usual = stack[depth - 1].apply(text[0], stack[depth]);
-      }
-      if (!is_usual) return false;
-    }
-    stack[0].write(store, first, count);
+// Computes an expression in postfix order (kernel/checker/calls/arithmetic_steps.h). The steps ".name", "=" before a
+// constant, and the operators work on numbers. The steps ":name", "none", "cell" and "if" make cells of the result.
+class ColumnComputation {
+ public:
+  ColumnComputation(const vm::ColumnTable& table, std::span<const Slot> steps)
+      : table_(table), steps_(steps), numbers_(steps.size()), cells_(steps.size()) {
+    result.words = GrowingArray<Slot>(table.row_count);
   }
-  return true;
-}
 
-// args: a table, and an expression in postfix order. Each item is a number, an operator, or a dot and a column's name.
+  // Returns false if it meets anything unusual.
+  bool run() {
+    for (std::size_t first = 0; first < table_.row_count; first += block_rows) {
+      rows_ = {first, std::min(block_rows, table_.row_count - first)};
+      number_count_ = cell_count_ = 0;
+      for (next_step_ = 0; next_step_ < steps_.size();) {
+        cancellable_work(sizeof(NumberBlock));
+        if (!take_step(vm::text_of(vm::held(steps_[next_step_++]).value))) return false;
+      }
+      write_block();
+    }
+    return true;
+  }
+
+  vm::CellStore result;
+
+ private:
+  // The numbers are those of the result's forms.
+  struct CellBlock {
+    std::array<Slot, block_rows> words{};
+    std::array<std::uint16_t, block_rows> forms{};
+  };
+
+  bool take_step(std::string_view step) {
+    const auto column = [&] -> const auto& {
+      return table_.columns.at(types::field_index(table_.row_type, step.substr(1)));
+    };
+    if (step[0] == '.') return numbers_[number_count_++].read(column(), rows_);
+    if (step[0] == ':') return read_cells(column(), cells_[cell_count_++]);
+    if (step == "=") {
+      vm::FlatCell constant;
+      return constant.read(types::basic(types::TypeKind::any), steps_[next_step_++]) && constant.form.format == 0 &&
+             numbers_[number_count_++].read(constant);
+    }
+    if (step == "not") return numbers_[number_count_ - 1].negate();
+    if (step == "if") return choose();
+    if (step == "none") {
+      cells_[cell_count_].words.fill(0);
+      cells_[cell_count_++].forms.fill(number_of(CellForm()));
+    } else if (step == "cell") {
+      convert(numbers_[--number_count_], cells_[cell_count_++]);
+    } else {
+      --number_count_;
+      return numbers_[number_count_ - 1].apply(step, numbers_[number_count_]);
+    }
+    return true;
+  }
+
+  std::uint16_t number_of(CellForm form) {
+    if (!std::ranges::contains(result.forms, form)) result.forms.push_back(form);
+    return static_cast<std::uint16_t>(std::ranges::find(result.forms, form) - result.forms.begin());
+  }
+
+  // Strings and notes would have to be copied.
+  bool read_cells(const vm::TableColumn& column, CellBlock& to) {
+    constexpr std::size_t forms_max = 64;
+    const vm::CellStore& store = *column.values;
+    std::array<std::uint16_t, forms_max> forms{};
+    if (store.forms.size() > forms_max || result.forms.size() > forms_max * forms_max) return false;
+    for (std::size_t i = 0; i < store.forms.size(); ++i) {
+      if (store.forms[i].kind == Kind::text || store.forms[i].has_note) return false;
+      forms[i] = number_of(store.forms[i]);
+    }
+    const std::uint16_t gap = column.rows ? number_of(CellForm()) : 0;
+    std::array<std::uint32_t, block_rows> values;  // NOLINT(*-member-init): the next line fills it
+    column.write_value_numbers(rows_.first, {values.data(), rows_.count});
+    for (std::size_t i = 0; i < rows_.count; ++i) {
+      to.words[i] = values[i] == vm::no_row ? 0 : store.words[values[i]];
+      to.forms[i] = values[i] == vm::no_row ? gap : forms[store.form_number(values[i])];
+    }
+    return true;
+  }
+
+  bool has_gap(const NumberBlock& block) const {
+    return block.has_nan() &&
+           std::ranges::any_of(std::span(block.numbers).first(rows_.count), [](double x) { return std::isnan(x); });
+  }
+
+  void convert(const NumberBlock& from, CellBlock& to) {
+    from.write_words(to.words.data(), rows_.count);
+    const std::uint16_t usual = number_of({from.kind}), gap = has_gap(from) ? number_of(CellForm()) : usual;
+    std::ranges::transform(from.numbers, to.forms.begin(), [=](double x) { return std::isnan(x) ? gap : usual; });
+  }
+
+  bool choose() {
+    const NumberBlock& condition = numbers_[--number_count_];
+    const CellBlock& otherwise = cells_[--cell_count_];
+    CellBlock& chosen = cells_[cell_count_ - 1];
+    const std::uint16_t gap = has_gap(condition) ? number_of(CellForm()) : 0;
+    for (std::size_t i = 0; i < block_rows; ++i) {
+      const bool is_true = condition.numbers[i] == 1, is_false = condition.numbers[i] == 0;
+      const Slot word = chosen.words[i], other_word = otherwise.words[i];
+      const std::uint16_t form = chosen.forms[i], other_form = otherwise.forms[i];
+      chosen.words[i] = is_true ? word : is_false ? other_word : 0;
+      chosen.forms[i] = is_true ? form : is_false ? other_form : gap;
+    }
+    return condition.kind == Kind::boolean;
+  }
+
+  void write_block() {
+    if (cell_count_ == 0 && result.forms.size() <= 1 && !has_gap(numbers_[0])) {
+      number_of({numbers_[0].kind});
+      return numbers_[0].write_words(&result.words[rows_.first], rows_.count);
+    }
+    if (cell_count_ == 0) convert(numbers_[0], cells_[0]);
+    std::copy_n(cells_[0].words.begin(), rows_.count, &result.words[rows_.first]);
+    if (result.forms.size() == 1) return;
+    if (result.form_numbers.empty()) {
+      result.form_numbers = GrowingArray<std::uint16_t>(result.size());
+      std::fill_n(result.form_numbers.begin(), rows_.first, 0);
+    }
+    std::copy_n(cells_[0].forms.begin(), rows_.count, &result.form_numbers[rows_.first]);
+  }
+
+  const vm::ColumnTable& table_;
+  const std::span<const Slot> steps_;
+  std::vector<NumberBlock> numbers_;
+  std::vector<CellBlock> cells_;
+  std::size_t number_count_ = 0, cell_count_ = 0, next_step_ = 0;
+  RowSpan rows_{};
+};
+
+// args: a table, the steps.
 NativeStatus compute_column(NativeCall& call) {
   const std::optional<vm::ColumnTable> table = table_for(call.types[0]->args[0], call.args[0]);
   if (!table || !table->has_names() || table->row_count * sizeof(Slot) > vm::room_bytes(call.heap))
     return declined(call);
-  vm::CellStore store{.words = GrowingArray<Slot>(table->row_count)};
-  const std::span steps(vm::items_of(call.args[1]), vm::list_count(call.args[1]));
-  if (!with_wide_vectors([&] { return compute(*table, steps, store); })) return declined(call);
-  return derived_from_first(
-      call, {nullptr, true, table->row_count, {{std::make_shared<const vm::CellStore>(std::move(store))}}});
+  ColumnComputation computation(*table, {vm::items_of(call.args[1]), vm::list_count(call.args[1])});
+  if (!with_wide_vectors([&] { return computation.run(); })) return declined(call);
+  const auto store = std::make_shared<const vm::CellStore>(std::move(computation.result));
+  return derived_from_first(call, {nullptr, true, table->row_count, {{store}}});
 }
 
 constexpr vm::NativeEntry arithmetic_entries[] = {{"kept.arithmetic", with_local_table<compute_column>}};
