@@ -36,7 +36,7 @@ RUNTIME_LAYERS = {
 # The folders of each part, as its README lists them: a file includes only its own folder and those before it. "" is the part's top.
 ORDER = {
     "kernel": ["base", "syntax", "types", "calendar", "data", "quoting", "code", "code/flows", "code/typed", "vm", "jit", "words/text", "words/streams", "words/regex",
-               "words/csv", "words/json", "formats/csv", "formats/json", "formats/saving", "formats/parquet/file", "formats/parquet", "formats/python", "formats/segments", "formats/records", "formats/columns", "formats",
+               "words/csv", "words/json", "statistics", "formats/csv", "formats/json", "formats/saving", "formats/parquet/file", "formats/parquet", "formats/python", "formats/segments", "formats/records", "formats/columns", "formats",
                "dataflow/programs", "dataflow/splits", "dataflow/keyed", "dataflow/typed", "dataflow/exchange", "dataflow/sorting", "dataflow/sums", "dataflow/partitions",
                "dataflow/shards", "dataflow/part_files", "dataflow/kept", "words/outline", "words",
                "checker", "checker/infer", "checker/flows", "checker/calls", "checker/advice", "shipping", "assist"],
@@ -67,9 +67,10 @@ SOURCES_MAY_ALSO_INCLUDE = {
 HOMES = [
     (r"lmdb\.h", r"store/lmdb/lmdb\.cc"),
     (r"boost/context/fiber\.hpp", r"runtime/base/io/native_fibril\.(h|cc)"),
+    (r"boost/(math|multiprecision)/.*", r"kernel/statistics/.*"),
     (r"asmjit/.*", r"kernel/jit/emitter\.h"),
     (r"curl/.*", r"runtime/sidecars/plugins/http/.*\.cc"),
-    (r"(zip|gumbo|expat|sqlite3|xlsxwriter|yaml|archive|archive_entry)\.h", r"runtime/sidecars/parse/.*\.cc"),
+    (r"(zip|gumbo|expat|md4c-html|sqlite3|xlsxwriter|yaml|archive|archive_entry)\.h", r"runtime/sidecars/parse/.*\.cc"),
     (r"toml\+\+/.*", r"runtime/sidecars/parse/toml_library\.h"),
     (r"zlib\.h", r"(kernel/words/text/codecs|kernel/data/file_compression|kernel/formats/parquet/file/page_codecs)\.cc"),
     (r"(zstd_errors|lzma|bzlib)\.h", r"kernel/(words/text/codecs|data/file_compression)\.cc"),
