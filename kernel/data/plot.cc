@@ -1,8 +1,10 @@
 #include "kernel/data/plot.h"
 
 #include <algorithm>
+#include <charconv>
 #include <limits>
 #include <numeric>
+#include <ranges>
 #include <unordered_map>
 
 #include "kernel/data/plot_scale.h"
@@ -12,7 +14,7 @@ namespace m31::data {
 
 namespace {
 
-constexpr std::string_view kinds[] = {"bar", "plot", "line", "scatter", "hist", "timeline", "box"};
+constexpr std::string_view kinds[] = {"bar", "plot", "line", "scatter", "hist", "timeline", "box", "heatmap"};
 constexpr std::int64_t cells_max = 1'000;
 
 std::size_t cells(const Datum& number) { return static_cast<std::size_t>(std::clamp<std::int64_t>(number.integer, 0, cells_max)); }
@@ -43,7 +45,7 @@ PlotSeries series_of(const Datum& record, PlotKind kind) {
   const std::size_t count = std::min(made.x.size(), made.y.size());
   made.x.resize(count);
   made.y.resize(count);
-  if (!made.labels.empty() || kind == PlotKind::bar || kind == PlotKind::timeline) made.labels.resize(count);
+  if (!made.labels.empty() || kind == PlotKind::bar || kind == PlotKind::timeline || kind == PlotKind::heatmap) made.labels.resize(count);
   return made;
 }
 
@@ -100,7 +102,9 @@ PlotSeries fitted_line(const PlotSeries& series, Axis axis) {
     xy += dx * (y - mean_y);
   }
   PlotSeries line;
-  line.name = series.name.empty() ? "" : series.name + ": ";
+  const std::string name = series.name.substr(series.name.find('\x1f') + 1);
+  if (series.y.empty()) return line;
+  line.name = name.empty() ? "" : name + ": ";
   if (xx == 0 || xs.is_empty() || !std::isfinite(xx + xy)) {
     line.name += "no line can be fitted";
     return line;
@@ -116,8 +120,81 @@ PlotSeries fitted_line(const PlotSeries& series, Axis axis) {
   return line;
 }
 
+// Returns the numbers of the last word such as " y=0,40".
+std::vector<double> numbers_of_option(std::string_view words, std::string_view name) {
+  std::vector<double> all;
+  const std::size_t at = words.rfind(name);
+  if (at == std::string_view::npos) return all;
+  const std::string_view list = words.substr(at + name.size());
+  for (const auto each : std::views::split(list.substr(0, list.find(' ')), ','))
+    std::from_chars(each.data(), each.data() + each.size(), all.emplace_back(NAN));
+  return all;
+}
+
+Bounds bounds_of_option(std::string_view words, std::string_view name) {
+  std::vector<double> ends = numbers_of_option(words, name);
+  ends.resize(2, NAN);
+  std::ranges::replace_if(ends, [](double end) { return std::isinf(end); }, NAN);
+  return {ends[0], ends[1]};
+}
+
+// A point that was moved to the edge would show a wrong value.
+void leave_out_beyond_limits(Plot& plot) {
+  const auto is_beyond = [](double value, Bounds limits) { return value < limits.low || value > limits.high; };
+  const auto is_outside = [&](const PlotSeries& each, std::size_t i) { return is_beyond(each.x[i], plot.x_limits) || is_beyond(each.y[i], plot.y_limits); };
+  for (PlotSeries& each : plot.fits)
+    for (std::size_t i = 0; i < each.y.size(); ++i)
+      if (is_outside(each, i)) each.y[i] = NAN;
+  std::size_t lost = 0;
+  for (PlotSeries& each : plot.series) {
+    PlotSeries kept{each.name};
+    for (std::size_t i = 0; i < each.y.size(); ++i) {
+      const bool is_lost = is_outside(each, i);
+      lost += is_lost;
+      if (is_lost && plot.kind == PlotKind::scatter && each.labels.empty()) continue;
+      kept.x.push_back(each.x[i]);
+      kept.y.push_back(is_lost ? NAN : each.y[i]);
+      if (!each.errors.empty()) kept.errors.push_back(each.errors[i]);
+    }
+    kept.labels = std::move(each.labels);
+    each = std::move(kept);
+  }
+  if (lost > 0) plot.note += std::string(plot.note.empty() ? "" : "; ") + "outside the limits: " + grouped(lost);
+}
+
+// The name of each series begins with that of its panel, and each panel has the same series.
+void divide_into_panels(Plot& plot) {
+  constexpr std::size_t panels_max = 24;
+  Plot empty = plot;
+  empty.series = empty.fits = {};
+  empty.note = "";
+  for (std::size_t s = 0; s < plot.series.size(); ++s) {
+    const std::string& name = plot.series[s].name;
+    const std::size_t end = std::min(name.find('\x1f'), name.size());
+    if (plot.panels.empty() || plot.panels.back().title != name.substr(0, end)) {
+      if (plot.panels.size() == panels_max) break;
+      plot.panels.emplace_back(empty).title = name.substr(0, end);
+    }
+    Plot& panel = plot.panels.back();
+    panel.series.emplace_back(plot.series[s]).name = name.substr(std::min(end + 1, name.size()));
+    if (s < plot.fits.size()) panel.fits.push_back(plot.fits[s]);
+  }
+  Range xs, ys;
+  for (const Plot& panel : plot.panels) {
+    const Range own_x = x_range(panel, SIZE_MAX), own_y = y_range(panel, SIZE_MAX);
+    for (const double end : {own_x.low, own_x.high}) xs.add(end);
+    for (const double end : {own_y.low, own_y.high}) ys.add(end);
+  }
+  for (Plot& panel : plot.panels) panel.x_shared = {xs.low, xs.high}, panel.y_shared = {ys.low, ys.high};
+}
+
 // The words behind the kind (share/m31/shown.m31).
 void apply_options(Plot& plot, std::string_view words) {
+  plot.is_stacked = plot.kind == PlotKind::bar && words.contains(" stacked");
+  plot.has_dates = words.contains(" dates");
+  plot.x_limits = bounds_of_option(words, " x=");
+  plot.y_limits = bounds_of_option(words, " y=");
+  for (const double color : numbers_of_option(words, " colors=")) plot.colors.push_back(color > 0 && color < cells_max ? static_cast<std::size_t>(color) : 0);
   if (plot.kind == PlotKind::plot && words.contains(' ')) plot.kind = PlotKind::line;
   plot.x_axis = words.contains(" time") ? Axis::time : words.contains(" logX") ? Axis::log : Axis::linear;
   plot.y_axis = words.contains(" logY") ? Axis::log : Axis::linear;
@@ -125,7 +202,7 @@ void apply_options(Plot& plot, std::string_view words) {
     for (std::size_t i = 0; i < half; ++i) (plot.series[i].errors = plot.series[half + i].y).resize(plot.series[i].y.size());
     plot.series.resize(half);
   }
-  if (plot.kind == PlotKind::bar || plot.kind == PlotKind::hist || plot.kind == PlotKind::box) return;
+  if (plot.kind == PlotKind::bar || plot.kind == PlotKind::hist || plot.kind == PlotKind::box || plot.kind == PlotKind::heatmap) return;
   if (words.contains(" ordered") && !plot.has_places()) std::ranges::for_each(plot.series, order_by_x);
   if (words.contains(" fit"))
     for (const PlotSeries& each : plot.series) plot.fits.push_back(fitted_line(each, plot.x_axis));
@@ -139,6 +216,7 @@ void apply_options(Plot& plot, std::string_view words) {
         ++lost;
       }
   if (lost > 0) plot.note += "not above 0, and so not on a log axis: " + std::to_string(lost);
+  if (plot.kind != PlotKind::timeline && (words.contains(" x=") || words.contains(" y="))) leave_out_beyond_limits(plot);
 }
 
 }  // namespace
@@ -179,6 +257,7 @@ std::optional<Plot> plot_of(const types::Type* type, const Datum& value) {
   if (made.has_places() && made.series.size() > 1) align(made);
   name_axes(made, whole.value->text.view());
   apply_options(made, words);
+  if (words.contains(" facets")) divide_into_panels(made);
   return made;
 }
 

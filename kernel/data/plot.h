@@ -3,6 +3,7 @@
 // the lists of a series are equally long, as the kind wants them, and the size is bounded.
 #pragma once
 
+#include <cmath>
 #include <optional>
 #include <string>
 #include <vector>
@@ -11,7 +12,7 @@
 
 namespace m31::data {
 
-enum class PlotKind : std::uint8_t { bar, plot, line, scatter, hist, timeline, box };
+enum class PlotKind : std::uint8_t { bar, plot, line, scatter, hist, timeline, box, heatmap };
 
 // A series of a box plot is one box. These are the indexes in its `y`, and all further numbers are outliers.
 enum BoxPart : std::uint8_t { box_low, box_q1, box_median, box_q3, box_high, box_outliers };
@@ -25,6 +26,10 @@ struct PlotSeries {
   std::vector<double> errors;          // to both sides of each y; or empty
 };
 
+struct Bounds {
+  double low = NAN, high = NAN;        // NaN sets no bound
+};
+
 struct Plot {
   PlotKind kind = PlotKind::plot;
   std::string title, x_label, y_label, note;
@@ -33,7 +38,15 @@ struct Plot {
   Axis x_axis = Axis::linear, y_axis = Axis::linear;
   std::string x_name, y_name;                      // what the axes show, if that is known; an SVG uses them where it has no label
   std::vector<PlotSeries> fits;                    // The fitted line of each series, named by its equation. It may be empty.
+  Bounds x_limits, y_limits;                       // The axis ends exactly there.
+  Bounds x_shared, y_shared;                       // The axis includes these, as those of the other panels do.
+  std::vector<std::size_t> colors;                 // If it is not empty, it has the colour of each series.
+  bool is_stacked = false;
+  bool has_dates = false;                          // Its places are in the order of the calendar.
+  std::vector<Plot> panels;                        // If there are facets, these are drawn in place of the series.
 
+  std::size_t color_of(std::size_t series) const { return series < colors.size() ? colors[series] : series; }
+  bool names_series() const { return series.size() > 1 || !colors.empty(); }
   bool has_places() const;             // names along the x axis in place of numbers
   std::size_t place_count() const;
   const std::string& place(std::size_t i) const;   // REQUIRES: i < place_count()

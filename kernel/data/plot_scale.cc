@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 #include <span>
+#include <utility>
 
 namespace m31::data {
 
@@ -58,12 +59,21 @@ Scale log_scale(Range range, unsigned ticks_wanted) {
 
 std::string special(double value) { return std::isnan(value) ? "NaN" : value < 0 ? "-inf" : "inf"; }
 
+Range bounded(Range range, Bounds shared, Bounds limits) {
+  for (const double end : {shared.low, shared.high, limits.low, limits.high}) range.add(end);
+  if (range.low < limits.low) range.low = limits.low;
+  if (range.high > limits.high) range.high = limits.high;
+  range.limits = limits;
+  return range;
+}
+
 }  // namespace
 
 void Range::add(double value) {
   if (!std::isfinite(value) || (axis == Axis::log && value <= 0)) return;
   low = std::min(low, value);
   high = std::max(high, value);
+  is_whole = is_whole && value == std::floor(value);
 }
 
 std::string Scale::text(double tick) const { return axis == Axis::time ? time_text(tick, step) : tick_text(tick, axis == Axis::log ? tick : step); }
@@ -84,16 +94,25 @@ double Scale::part(double value) const {
 
 Scale scale_of(Range range, unsigned ticks_wanted, bool to_ticks) {
   constexpr double most = std::numeric_limits<double>::max();
+  if (const Bounds limits = std::exchange(range.limits, {}); range.low == limits.low || range.high == limits.high) {
+    Scale made = scale_of(range, ticks_wanted, to_ticks);
+    if (range.low == limits.low) made.low = range.low;
+    if (range.high == limits.high) made.high = range.high;
+    std::erase_if(made.ticks, [&](double tick) { return tick < made.low - made.step * 1e-9 || tick > made.high + made.step * 1e-9; });
+    return made;
+  }
   if (range.axis == Axis::log && !range.is_empty()) return log_scale(range, std::max(ticks_wanted, 1U));
   if (range.axis == Axis::time && !range.is_empty() && range.low > -1e11 && range.high < 1e11) return time_scale(range, std::max(ticks_wanted * 7 / 8, 2U));
   if (range.is_empty()) range = {0, 1};
+  const bool may_be_years = range.is_whole && range.low > 999;
+  if (may_be_years && range.low == range.high && range.low < 1e4) range.low -= 1, range.high += 1;
   const double size = std::max(std::abs(range.low), std::abs(range.high));
   if (Wide{range.high} - range.low <= std::max(Wide{size} * 1e-12L, 1e-290L)) {
     const double room = size > 1e-280 ? std::min(size * 0.1, most / 4) : 1;
     range.low = std::max(range.low - room, -most);
     range.high = std::min(range.high + room, most);
   }
-  const Wide step = round_step(std::max((Wide{range.high} - range.low) / std::max(ticks_wanted, 1U), 1e-300L));
+  const Wide step = round_step(std::max((Wide{range.high} - range.low) / std::max(ticks_wanted, 1U), may_be_years ? 1 : 1e-300L));
   Scale made{range.low, range.high, static_cast<double>(step), {}};
   if (to_ticks) {
     made.low = static_cast<double>(std::max<Wide>(std::floor(range.low / step + 1e-9L) * step, -most));
@@ -116,7 +135,7 @@ Range x_range(const Plot& plot, std::size_t count) {
     if (plot.kind == PlotKind::timeline)
       for (double end : each.y) all.add(end);
   }
-  return all;
+  return bounded(all, plot.x_shared, plot.x_limits);
 }
 
 Range y_range(const Plot& plot, std::size_t count) {
@@ -129,8 +148,17 @@ Range y_range(const Plot& plot, std::size_t count) {
       }
   for (const PlotSeries& each : std::span(plot.fits).first(std::min(count, plot.fits.size())))
     for (const double y : each.y) all.add(y);
+  for (std::size_t s = 0; plot.is_stacked && s < std::min(count, plot.series.size()); ++s)
+    for (std::size_t i = 0; i < plot.series[s].y.size(); ++i) all.add(base_of_bar(plot, s, i) + plot.series[s].y[i]);
   if (plot.kind == PlotKind::bar || plot.kind == PlotKind::hist) all.add(all.axis == Axis::log ? all.low / 2 : 0);
-  return all;
+  return bounded(all, plot.y_shared, plot.y_limits);
+}
+
+double base_of_bar(const Plot& plot, std::size_t series, std::size_t place) {
+  double base = 0;
+  for (const PlotSeries& below : std::span(plot.series).first(plot.is_stacked ? series : 0))
+    if (place < below.y.size() && std::isfinite(below.y[place]) && (below.y[place] < 0) == (plot.series[series].y[place] < 0)) base += below.y[place];
+  return base;
 }
 
 std::size_t not_finite(const Plot& plot, std::size_t count) {

@@ -13,6 +13,8 @@ namespace m31::data {
 struct Range {                          // of the finite ones among what is added
   double low = std::numeric_limits<double>::infinity(), high = -std::numeric_limits<double>::infinity();
   Axis axis = Axis::linear;             // log: only those above 0
+  bool is_whole = true;                 // All that were added are.
+  Bounds limits;                        // Its scale ends exactly there.
   void add(double value);
   bool is_empty() const { return low > high; }
 };
@@ -31,6 +33,9 @@ Scale scale_of(Range range, unsigned ticks_wanted, bool to_ticks);
 // Of the first `count` series.
 Range x_range(const Plot& plot, std::size_t count);
 Range y_range(const Plot& plot, std::size_t count);   // of bars and bins 0 is in it
+
+// Returns where the bar of a series begins, which is at 0 unless the bars are stacked.
+double base_of_bar(const Plot& plot, std::size_t series, std::size_t place);
 
 std::size_t not_finite(const Plot& plot, std::size_t count);   // points that have no place
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kernel/data/plot_heatmap.h"
 #include "kernel/data/rows.h"
 #include "kernel/data/text_canvas.h"
 #include "kernel/data/width.h"
@@ -22,6 +23,8 @@ class Drawing {
     for (const PlotSeries& each : plot_.series) is_empty &= each.y.empty();
     if (is_empty) {
       out_ += "nothing to draw\n";
+    } else if (!plot_.panels.empty()) {
+      panels();
     } else {
       switch (plot_.kind) {
         case PlotKind::bar: case PlotKind::hist: bars(); break;
@@ -29,6 +32,7 @@ class Drawing {
         case PlotKind::line: case PlotKind::scatter: curves(); break;
         case PlotKind::timeline: lanes(); break;
         case PlotKind::box: boxes(); break;
+        case PlotKind::heatmap: out_ += Heatmap(plot_).text(options_); break;
       }
     }
     if (!plot_.note.empty()) out_ += without_controls(plot_.note) + "\n";
@@ -36,6 +40,14 @@ class Drawing {
   }
 
  private:
+  // Side by side, they would be too narrow for their labels.
+  void panels() {
+    for (Plot panel : plot_.panels) {
+      if (panel.height_cells == 0) panel.height_cells = 8;
+      out_ += (out_.empty() ? "" : "\n") + Drawing(panel, options_).run();
+    }
+  }
+
   std::string name_of(std::size_t series) const {
     const std::string name = without_controls(plot_.series[series].name);
     return name.empty() ? "series " + std::to_string(series + 1) : name;
@@ -63,14 +75,14 @@ class Drawing {
     const std::size_t count = series_count();
     std::size_t places = 0, wide = 0, name_wide = 0, value_wide = 0;
     for (std::size_t s = 0; s < count; ++s) places = std::max(places, plot_.series[s].y.size());
-    const std::size_t drawn = std::min(places, drawn_bars_max / count);
+    const std::size_t drawn = std::min(places, drawn_bars_max / (plot_.is_stacked ? 1 : count));
     std::vector<std::string> labels(drawn);
     for (std::size_t i = 0; i < drawn; ++i) {
       labels[i] = is_hist ? (i + 1 < plot_.series[0].x.size() ? bin(plot_.series[0], i) : "") : without_controls(plot_.place(i));
       wide = std::max(wide, std::min(display_width(labels[i]), label_columns_max()));
     }
     for (std::size_t s = 0; s < count; ++s) {
-      if (count > 1) name_wide = std::max(name_wide, std::min(display_width(name_of(s)), label_columns_max()));
+      if (count > 1 && !plot_.is_stacked) name_wide = std::max(name_wide, std::min(display_width(name_of(s)), label_columns_max()));
       for (std::size_t i = 0; i < std::min(drawn, plot_.series[s].y.size()); ++i) value_wide = std::max(value_wide, number_text(plot_.series[s].y[i]).size());
     }
     Range range = y_range(plot_, series_count());
@@ -82,9 +94,11 @@ class Drawing {
     if (range.low < 0) left = std::clamp<std::size_t>(static_cast<std::size_t>(std::lround(static_cast<double>(area) * scale_of(range, 5, false).part(0))), 1, area);
     if (!plot_.x_label.empty() || !plot_.y_label.empty()) {
       wide = std::max(wide, std::min(display_width(plot_.x_label), label_columns_max()));
-      line(padded(without_controls(plot_.x_label), wide) + "  " + (count > 1 ? std::string(name_wide + 2, ' ') : "") + without_controls(plot_.y_label));
+      line(padded(without_controls(plot_.x_label), wide) + "  " + (name_wide > 0 ? std::string(name_wide + 2, ' ') : "") + without_controls(plot_.y_label));
     }
-    for (std::size_t i = 0; i < drawn; ++i)
+    for (std::size_t i = 0; plot_.is_stacked && i < drawn; ++i) line(padded(labels[i], wide) + "  " + stack(i, range, area));
+    if (plot_.is_stacked) legend(fill_of);
+    for (std::size_t i = 0; !plot_.is_stacked && i < drawn; ++i)
       for (std::size_t s = 0; s < count; ++s) {
         if (i >= plot_.series[s].y.size()) continue;
         const double value = plot_.series[s].y[i];
@@ -92,14 +106,38 @@ class Drawing {
         if (count > 1) row += padded(name_of(s), name_wide) + "  ";
         const bool is_log = plot_.y_axis == Axis::log;
         const std::string error = plot_.series[s].errors.empty() ? "" : " ± " + number_text(plot_.series[s].errors[i]);
-        if (!is_log) row += in_color(negative_part(value, range, left), s, options_.color);
+        if (!is_log) row += in_color(negative_part(std::max(value, range.low), range, left), plot_.color_of(s), options_.color);
         if (left > 0) row += "│";
-        row += in_color(is_log ? positive_part(scale_of(range, 1, true).part(value), {0, 1}, area) : positive_part(value, range, area - left), s, options_.color);
+        row += in_color(is_log ? positive_part(scale_of(range, 1, true).part(value), {0, 1}, area) : positive_part(value, range, area - left), plot_.color_of(s), options_.color);
         out_ += row + " " + (count > 1 && std::isnan(value) ? "–" : number_text(value) + error) + "\n";   // most likely there is none
 
       }
     left_out(places - drawn, is_hist ? "bins" : "bars");
-    left_out(plot_.series.size() - count, "series");
+    if (!plot_.is_stacked) left_out(plot_.series.size() - count, "series");
+  }
+
+  static const char* fill_of(std::size_t color) {
+    constexpr const char* fills[] = {"█", "░", "▓", "▒", "#", "=", "+", "o", "*"};
+    return fills[color % std::size(fills)];
+  }
+  // Returns the parts of one bar, and their total.
+  std::string stack(std::size_t place, const Range& range, std::size_t columns) const {
+    const auto column_of = [&](double value) { return std::lround(Scale{range.low, range.high}.part(value) * static_cast<double>(columns)); };
+    std::vector<std::string> cells(columns, " ");
+    double total = 0;
+    long end = column_of(0);
+    for (std::size_t s = 0; s < series_count(); ++s) {
+      const double value = place < plot_.series[s].y.size() ? plot_.series[s].y[place] : NAN;
+      if (!std::isfinite(value)) continue;
+      const double base = base_of_bar(plot_, s, place);
+      const long from = column_of(std::min(base, base + value)), to = column_of(std::max(base, base + value));
+      std::fill(cells.begin() + from, cells.begin() + to, in_color(fill_of(plot_.color_of(s)), plot_.color_of(s), options_.color));
+      end = std::max(end, to);
+      total += value;
+    }
+    std::string text;
+    for (long i = 0; i < end; ++i) text += cells[static_cast<std::size_t>(i)];
+    return text + " " + number_text(total);
   }
 
   static std::string blocks(std::size_t count) {
@@ -114,7 +152,7 @@ class Drawing {
   static std::string positive_part(double value, const Range& range, std::size_t columns) {
     constexpr const char* parts[] = {"", "▏", "▎", "▍", "▌", "▋", "▊", "▉"};
     if (!std::isfinite(value) || value <= 0) return {};
-    const auto eighths = static_cast<std::size_t>(std::lround(value / range.high * static_cast<double>(columns) * 8));
+    const auto eighths = static_cast<std::size_t>(std::lround(Scale{std::max(range.low, 0.0), range.high}.part(value) * static_cast<double>(columns) * 8));
     return blocks(eighths / 8) + parts[eighths % 8];
   }
 
@@ -152,16 +190,16 @@ class Drawing {
       line(std::move(text));
     }
     if (!plot_.x_label.empty()) line(std::string(wide + 2, ' ') + without_controls(plot_.x_label));
-    legend(false);
+    legend(TextCanvas::mark);
     if (columns < count) out_ += grouped(count) + " numbers, up to " + grouped((count + columns - 1) / columns) + " in each column\n";
   }
 
   // ---- lines and points
 
-  void legend(bool is_braille) {
-    if (plot_.series.size() < 2) return;
+  void legend(const char* (*mark)(std::size_t color)) {
+    if (!plot_.names_series()) return;
     std::string text;
-    for (std::size_t s = 0; s < series_count(); ++s) text += (s ? "  " : "") + in_color(is_braille ? "━" : TextCanvas::mark(s), s, options_.color) + " " + cut_to_width(name_of(s), label_columns_max());
+    for (std::size_t s = 0; s < series_count(); ++s) text += (s ? "  " : "") + in_color(mark(plot_.color_of(s)), plot_.color_of(s), options_.color) + " " + cut_to_width(name_of(s), label_columns_max());
     out_ += text + "\n";
     left_out(plot_.series.size() - series_count(), "series");
   }
@@ -181,8 +219,8 @@ class Drawing {
     const bool is_braille = (options_.color || plot_.series.size() < 2) && (plot_.kind == PlotKind::line || points > 300 || !plot_.fits.empty());
     TextCanvas canvas(columns, rows, is_braille);
     const std::size_t fits = std::min(series_count(), plot_.fits.size());
-    for (std::size_t s = 0; s < fits; ++s) draw(canvas, plot_.fits[s], s, x, y, true);
-    for (std::size_t s = 0; s < series_count(); ++s) draw(canvas, plot_.series[s], s, x, y, plot_.kind == PlotKind::line);
+    for (std::size_t s = 0; s < fits; ++s) draw(canvas, plot_.fits[s], plot_.color_of(s), x, y, true);
+    for (std::size_t s = 0; s < series_count(); ++s) draw(canvas, plot_.series[s], plot_.color_of(s), x, y, plot_.kind == PlotKind::line);
     std::vector<std::string> ticks(rows);
     for (double tick : y.ticks) ticks[static_cast<std::size_t>(std::lround(y.part(tick) * static_cast<double>(rows - 1)))] = y.text(tick);
     if (!plot_.y_label.empty()) line(without_controls(plot_.y_label));
@@ -199,8 +237,9 @@ class Drawing {
       const std::size_t end = wide + 2 + columns, width = display_width(label);
       line(std::string(end - std::min(end, width), ' ') + label);
     }
-    legend(is_braille);
-    for (std::size_t s = 0; s < fits; ++s) line(without_controls(plot_.fits[s].name));
+    legend(is_braille ? +[](std::size_t) { return "━"; } : TextCanvas::mark);
+    for (std::size_t s = 0; s < fits; ++s)
+      if (!plot_.fits[s].name.empty()) line(without_controls(plot_.fits[s].name));
     if (const std::size_t lost = plot_.kind == PlotKind::scatter ? not_finite(plot_, series_count()) : 0) out_ += grouped(lost) + (lost == 1 ? " point is" : " points are") + " not finite and left out\n";
   }
 

@@ -42,8 +42,18 @@ void SvgPage::upright(double x, double y, std::string_view words) {
   body_ += fmt::format("<text transform=\"translate({} {}) rotate(-90)\" text-anchor=\"middle\">{}</text>\n", number(x), number(y), escaped(words, 50));
 }
 
-void SvgPage::heading(double x, double y, std::string_view words) {
-  body_ += fmt::format("<text x=\"{}\" y=\"{}\" font-size=\"15\" font-weight=\"600\" text-anchor=\"middle\">{}</text>\n", number(x), number(y), escaped(words, 80));
+void SvgPage::slanted(double x, double y, std::string_view words) {
+  body_ += fmt::format("<text transform=\"translate({} {}) rotate(-60)\" text-anchor=\"end\">{}</text>\n", number(x), number(y), escaped(words, 30));
+}
+
+void SvgPage::text_on_shape(double x, double y, std::string_view words, bool is_dark) {
+  body_ += fmt::format("<text x=\"{}\" y=\"{}\" text-anchor=\"middle\" fill=\"{}\" pointer-events=\"none\">{}</text>\n", number(x), number(y), is_dark ? "#fff" : "#222", escaped(words));
+}
+
+void SvgPage::place(double x, double y, const SvgPage& part) { body_ += fmt::format("<g transform=\"translate({})\">\n{}</g>\n", point(x, y), part.body_); }
+
+void SvgPage::heading(double x, double y, std::string_view words, bool is_small) {
+  body_ += fmt::format("<text x=\"{}\" y=\"{}\" font-size=\"{}\" font-weight=\"600\" text-anchor=\"middle\">{}</text>\n", number(x), number(y), is_small ? 12 : 15, escaped(words, is_small ? 40 : 80));
 }
 
 void SvgPage::rule(double x1, double y1, double x2, double y2, bool is_axis) {
@@ -69,10 +79,10 @@ void SvgPage::path(const std::string& commands, std::string_view color, const st
 
 std::string SvgPage::point(double x, double y) { return number(x) + " " + number(y); }
 
-std::string SvgPage::finish(double height, std::string_view title) const {
+std::string SvgPage::finish(double width, double height, std::string_view title) const {
   return fmt::format("<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{0}\" height=\"{1}\" viewBox=\"0 0 {0} {1}\" role=\"img\" font-family=\"system-ui, 'Segoe UI', 'Helvetica Neue', Arial, sans-serif\" font-size=\"11\" fill=\"{2}\">\n"
                      "<title>{3}</title>\n{4}</svg>\n",
-                     number(page_width), number(height), ink, escaped(title, 200), body_);
+                     number(width), number(height), ink, escaped(title, 200), body_);
 }
 
 double tick_width(const Scale& scale) {
@@ -87,7 +97,9 @@ void draw_x_axis(SvgPage& page, const SvgArea& area, const Scale& scale, bool ha
     const double x = area.x(scale, tick);
     if (has_grid) page.rule(x, area.top, x, area.bottom, false);
     page.rule(x, area.bottom, x, area.bottom + 4, true);
-    page.text(x, area.bottom + 16, scale.text(tick), SvgPage::Anchor::middle);
+    // The page ends 18 pixels after the area.
+    const std::string label = scale.text(tick);
+    page.text(std::min(x, area.right + 17 - static_cast<double>(label.size()) * letter_width / 2), area.bottom + 16, label, SvgPage::Anchor::middle);
   }
 }
 

@@ -19,13 +19,16 @@ class SvgPage {
   enum class Anchor : std::uint8_t { start, middle, end };
   void text(double x, double y, std::string_view words, Anchor anchor = Anchor::start, std::size_t characters_max = 60);
   void upright(double x, double y, std::string_view words);                       // turned, read from below
-  void heading(double x, double y, std::string_view words);
+  void slanted(double x, double y, std::string_view words);                       // It ends at that point.
+  void text_on_shape(double x, double y, std::string_view words, bool is_dark);
+  void place(double x, double y, const SvgPage& part);
+  void heading(double x, double y, std::string_view words, bool is_small = false);
   void rule(double x1, double y1, double x2, double y2, bool is_axis);
   void bar(double x, double y, double width, double height, std::string_view color, double opacity, const std::string& tip);
   void dot(double x, double y, double radius, std::string_view color, double opacity, const std::string& tip);   // no tip: ""
   void path(const std::string& commands, std::string_view color, const std::string& tip);
   static std::string point(double x, double y);                                   // "12.5 3"
-  std::string finish(double height, std::string_view title) const;
+  std::string finish(double width, double height, std::string_view title) const;
 
  private:
   std::string body_;
