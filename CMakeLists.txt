@@ -251,7 +251,7 @@ if(M31_HAS_PARSE)
   m31_batches(parse_sources runtime/sidecars/parse/toml_read.cc)
   list(APPEND parse_sources runtime/base/addresses/url.cc runtime/base/processes/confine.cc)
   m31_executable(m31-parse SOURCES ${parse_sources} LINK m31_kernel PkgConfig::ZIP PkgConfig::GUMBO PkgConfig::TABLES ${XLSXWRITER}
-                 PkgConfig::YAML ${TAR_ARCHIVE} ZLIB::ZLIB)
+                 PkgConfig::YAML PkgConfig::MARKDOWN ${TAR_ARCHIVE} ZLIB::ZLIB)
 endif()
 m31_sources(duck_sources IN runtime/sidecars/plugins/duck)
 m31_batches(duck_sources runtime/sidecars/plugins/duck/batch_writer.cc)

@@ -39,14 +39,16 @@ pkg_check_modules(GUMBO IMPORTED_TARGET gumbo)
 pkg_check_modules(TABLES IMPORTED_TARGET expat sqlite3)
 find_library(XLSXWRITER xlsxwriter)
 pkg_check_modules(YAML IMPORTED_TARGET yaml-0.1)
+pkg_check_modules(MARKDOWN IMPORTED_TARGET md4c-html)
 # It is compiled from its headers, because its shared library would throw exceptions through a second C++ runtime.
 find_file(TOML_HEADER toml++/toml.h)
 # Only its tar reader is used. The shared library would bring libxml2 and ICU, which are copied to every agent.
 find_library(TAR_ARCHIVE libarchive.a)
 find_package(ZLIB REQUIRED)
-m31_optional_part(M31_HAS_PARSE "the helper for HTML, archives, YAML, TOML, XML, xlsx and sql"
-                  "libzip, libarchive, Gumbo, LibYAML, toml++, Expat, SQLite and libxlsxwriter"
-                  ZIP_FOUND AND GUMBO_FOUND AND TABLES_FOUND AND XLSXWRITER AND YAML_FOUND AND TOML_HEADER AND TAR_ARCHIVE)
+m31_optional_part(M31_HAS_PARSE "the helper for HTML, archives, YAML, TOML, XML, Markdown, xlsx and sql"
+                  "libzip, libarchive, Gumbo, LibYAML, toml++, Expat, md4c, SQLite and libxlsxwriter"
+                  ZIP_FOUND AND GUMBO_FOUND AND TABLES_FOUND AND XLSXWRITER AND YAML_FOUND AND TOML_HEADER AND TAR_ARCHIVE AND
+                  MARKDOWN_FOUND)
 
 pkg_check_modules(CURL IMPORTED_TARGET libcurl)
 pkg_check_modules(CODINGS IMPORTED_TARGET zlib libzstd liblzma libbrotlidec)

@@ -2,7 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "jupyter/html_table.h"
+#include "kernel/data/html_table.h"
 #include "kernel/data/markup.h"
 #include "kernel/data/plot_scale.h"
 #include "kernel/data/plot_svg.h"
@@ -122,14 +122,14 @@ json mime_bundle(const types::Type* type, const Datum& value, const data::TableS
   if (!grid.has_cells) return {{"text/plain", plain_text(whole, all_rows)}};
   std::string text = data::grid_text(grid);
   text.pop_back();
-  return {{"text/plain", cut(text)}, {"text/html", html_table(grid_within(html_table_width))}};
+  return {{"text/plain", cut(text)}, {"text/html", data::html_table(grid_within(html_table_width))}};
 }
 
 nlohmann::json sandbox_badge(const std::string& name, bool is_leaving) {
   const std::string label = is_leaving ? "left the sandbox " : "in the sandbox ";
   const std::string style = "border: 1px solid #d08a00; border-radius: 4px; padding: 1px 6px; font-size: smaller";
   return {{"text/plain", "[" + label + name + "]"},
-          {"text/html", std::string("<span class=\"") + no_formulas + "\" style=\"" + style + "\">" + label + "<b>" + data::escaped(name) + "</b></span>"}};
+          {"text/html", std::string("<span class=\"") + data::no_formulas + "\" style=\"" + style + "\">" + label + "<b>" + data::escaped(name) + "</b></span>"}};
 }
 
 }  // namespace m31::jupyter

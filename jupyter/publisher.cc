@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "jupyter/html_table.h"
+#include "kernel/data/html_table.h"
 
 namespace m31::jupyter {
 
@@ -164,7 +164,7 @@ void Publisher::progress(const std::string& name, std::uint64_t done, std::uint6
     const std::lock_guard lock(mutex_);
     if (Cell* cell = find(name)) cell->shows_progress = true;
   }
-  view(name, {{"text/plain", text}, {"text/html", bar + "<span class=\"m31-progress " + no_formulas + "\">" + escaped + "</span>"}}, "progress");
+  view(name, {{"text/plain", text}, {"text/html", bar + "<span class=\"m31-progress " + data::no_formulas + "\">" + escaped + "</span>"}}, "progress");
 }
 
 void Publisher::result(const std::string& name, int execution_count, Json bundle) {

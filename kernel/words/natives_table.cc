@@ -3,6 +3,7 @@
 #include <string>
 
 #include "kernel/data/grid.h"
+#include "kernel/data/html_table.h"
 #include "kernel/data/text_table.h"
 #include "kernel/formats/saving/plain_row.h"
 #include "kernel/vm/cell_box.h"
@@ -132,6 +133,13 @@ NativeStatus table_as_grid(NativeCall& call) {
   return done(call, vm::make_string(call.heap, data::grid_text(data::make_grid({call.types[0], &value}, {.settings = settings}))));
 }
 
+// args: a list or a Map.
+NativeStatus table_as_html(NativeCall& call) {
+  const data::Datum value = vm::read(call.types[0], call.args[0]);
+  const data::Grid grid = data::make_grid(data::unboxed({call.types[0], &value}), {});
+  return done(call, vm::make_string(call.heap, grid.columns.empty() ? std::string() : data::html_table(grid)));
+}
+
 // args: an item of a stream that is printed with tabs between its parts, and a RowsShape.
 NativeStatus plain_row(NativeCall& call) {
   std::string line;
@@ -143,7 +151,7 @@ NativeStatus shape_after_row(NativeCall& call) {
 }
 
 constexpr vm::NativeEntry table_entries[] = {{"table.plainRow", plain_row}, {"table.shapeAfter", shape_after_row},
-                                             {"table.grid", table_as_grid}, {"table", table_as_text}};
+                                             {"table.grid", table_as_grid}, {"table.html", table_as_html}, {"table", table_as_text}};
 
 }  // namespace
 }  // namespace m31::words

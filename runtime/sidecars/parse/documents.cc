@@ -34,7 +34,7 @@ void write_document(std::string_view format, std::string_view bytes, DocumentWri
   if (format.starts_with("xml"))
     return read_xml(text, words::is_valid(text), format.substr(std::min<std::size_t>(format.size(), 4)), out);
   require_utf8(text);
-  (format == "yaml" ? read_yaml : read_toml)(text, out);
+  (format == "yaml" ? read_yaml : format == "markdown" ? convert_markdown : read_toml)(text, out);
 }
 
 }  // namespace

@@ -40,6 +40,7 @@ class DocumentWriter {
 
 void read_yaml(std::string_view text, DocumentWriter& out);  // It writes the list of all documents.
 void read_toml(std::string_view text, DocumentWriter& out);
+void convert_markdown(std::string_view text, DocumentWriter& out);  // It writes HTML, in which raw tags are escaped.
 // With `is_utf8`, the encoding that the document declares is ignored.
 void read_xml(std::string_view text, bool is_utf8, std::string_view row_name, DocumentWriter& out);
 
