@@ -23,7 +23,7 @@ missing_packages() {
 check_packages="git python3 clang-format shellcheck flake8 mypy golang-go"
 tidy_packages="clang-tidy-22"
 # What each tier of the tests needs in addition to the tier before it.
-quick_packages="python3-jupyter-client python3-zmq python3-openpyxl python3-pandas python3-yaml
+quick_packages="python3-jupyter-client python3-zmq python3-openpyxl python3-pandas python3-statsmodels python3-yaml
 faketime zstd brotli curl openssl python3-jsonschema iproute2 util-linux libseccomp2"
 ci_packages="$check_packages $tidy_packages jupyter-console jupyter-client jupyter-nbconvert python3-nbclient
 python3-nbconvert python3-ipykernel openssh-client dpkg-dev file patchelf bubblewrap lintian man-db bash-completion zsh fish

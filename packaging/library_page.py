@@ -32,12 +32,14 @@ TOPICS = {
         "collections streams live_streams flow_ends set_words heap_words "
         "range_words sorted_lines",
     "Numbers": "numbers int float statistics sums random chance",
+    "Statistical models": "models significance stats",
     "Tables": "table_operations table_columns missing_values row_statistics "
               "table_windows table_joins table_pivots table_series rows",
     "Data formats":
         "interchange workbooks_and_sql document_formats log_lines duck jam",
     "Dates and times": "time duration clock",
-    "Plots and notebooks": "drawing group_charts view shown comm",
+    "Plots and notebooks":
+        "drawing group_charts chart_layouts reports view shown comm",
     "Files, programs and the network":
         "output script_output host sh code_words quoting python http net "
         "service_words fs",

@@ -69,7 +69,7 @@ class Library {
       "external_sorts", "declared_orders", "program_streams", "resumed_calls", "live_streams", "typed_saving", "group_partitions", "group_stages",
       "partitions", "join_partitions", "join_shards", "imports", "table_windows", "outgrown_streams", "buffered_tables", "sorted_lines",
       "missing_values", "kept_tables", "kept_columns", "document_formats", "log_lines", "quoting", "encodings", "table_pivots", "table_series",
-      "column_expressions", "assertions"};
+      "column_expressions", "assertions", "models", "significance", "chart_layouts", "reports"};
   static constexpr std::size_t open_count = std::size(open_names);
   // A stored value names the module of its type, so those of Set, Heap, Service, Code and Steps cannot be renamed.
   static constexpr std::string_view open_type_names[] = {"errors", "shown", "set_words", "heap_words", "service_words", "code_words"};

@@ -62,13 +62,13 @@ bool takes_entries(Inference& in, std::string_view name, const Type& map, const 
          reads_entry(*written, written->is(syntax::Kind::lambda) ? (*written)[0].text : "it");
 }
 
-bool spells_workbook(const Arg& path_or_format) {
+bool spells_format(const Arg& path_or_format, const std::string& format) {
   const syntax::Node* end = path_or_format.node;
   while (end && end->size() > 0 &&
          (end->is(syntax::Kind::interpolation) || (end->is(syntax::Kind::binary) && end->text == "+")))
     end = end->kids.back();
   if (!end || !end->is(syntax::Kind::string_lit)) return false;
-  return path_or_format.name == "format" ? end->text == "xlsx" : end->text.ends_with(".xlsx");
+  return path_or_format.name == "format" ? end->text == format : end->text.ends_with("." + format);
 }
 
 void mark_saved_map(Inference& in, std::vector<Arg>& args) {
@@ -82,13 +82,20 @@ void mark_saved_map(Inference& in, std::vector<Arg>& args) {
 
 // The library cannot decide these at run time. A second use of its stream would keep every save from being split, and
 // the planner may pass it a stream of groups in place of a Map.
-void adapt_saving(Inference& in, TypeKind saved, std::vector<Arg>& args) {
+void adapt_saving(Inference& in, const Type& type, std::vector<Arg>& args) {
   constexpr std::ptrdiff_t format_position = 3;
   auto format = std::ranges::find(args, "format", &Arg::name);
   if (std::ssize(args) > format_position && args[format_position].name.empty()) format = args.begin() + format_position;
   if (format == args.end()) format = std::ranges::find(args, "path", &Arg::name);
   if (format == args.end()) format = args.begin() + 1;
-  if (saved == TypeKind::record || (saved != TypeKind::named && spells_workbook(*format)))
+  const TypeKind saved = type.kind;
+  const bool has_items = saved == TypeKind::list || saved == TypeKind::stream;
+  const TypeKind content = has_items ? in.vars.resolve(type.args[0])->kind : saved;
+  if (content != TypeKind::string && content != TypeKind::bytes && spells_format(*format, "html"))
+    pass_through_function(in, args[0], "_savedPage");
+  else if (saved == TypeKind::named && spells_format(*format, "png"))
+    pass_through_function(in, args[0], "png");
+  else if (saved == TypeKind::record || (saved != TypeKind::named && spells_format(*format, "xlsx")))
     pass_through_function(in, args[0], "_workbook");
   else if (saved == TypeKind::map)
     mark_saved_map(in, args);
@@ -107,7 +114,7 @@ void adapt_table_arguments(Inference& in, const Callable& callable, std::vector<
   if (first->kind == TypeKind::map && takes_entries(in, name, *first, args[1]))
     pass_through_function(in, args[0], "_pairsOfMap");
   if (name == "floor") convert_clock_unit(in, first, args[1]);
-  if (name == "save") adapt_saving(in, first->kind, args);
+  if (name == "save") adapt_saving(in, *first, args);
 }
 
 Expr* projecting_call(Inference& in, const FnDef& def, const std::vector<Expr*>& values, syntax::Span span) {

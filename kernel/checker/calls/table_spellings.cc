@@ -18,7 +18,8 @@ using syntax::Node;
 
 constexpr std::string_view take_keys[] = {"changes", "columnsBy",   "countBy", "dropMissing", "groupBy",  "joinBy",
                                           "maxBy",   "meanBy",      "minBy",   "pivot",       "resample", "sortBy",
-                                          "sumBy",   "summarizeBy", "topBy",   "uniqBy"};
+                                          "sumBy",   "summarizeBy", "topBy",   "uniqBy",      "fit",      "logistic",
+                                          "bar",     "line",        "scatter"};
 constexpr std::string_view take_names[] = {"dropColumns", "keepColumns", "unpivot"};
 constexpr std::string_view take_others[] = {"columns", "csv",       "max", "min",   "moving",
                                             "parquet", "summarize", "tsv", "typed", "xlsx"};
@@ -52,6 +53,7 @@ class TableCall {
     const Node* const zone = take_zone();
     if (name == "moving") name_window_function();
     if (name == "joinBy") mark_two_columns();
+    if (name == "bar" || name == "line" || name == "scatter") choose_grouped_chart();
     if (std::ranges::contains(take_keys, name))
       for (const Node*& argument : arguments_) argument = inside_name(*argument, &TableCall::key_function);
     if (name == "dropMissing" && arguments_.size() == 1) arguments_[0] = tolerant_function(*arguments_[0]);
@@ -112,7 +114,8 @@ class TableCall {
       if (!name.empty() && !std::ranges::contains(fields, name, &Node::text))
         fields.push_back(make(Kind::record_field, name, {part}));
     }
-    const bool makes_columns = step_.name == "summarizeBy" || step_.name == "pivot" || step_.name == "resample";
+    const bool makes_columns = step_.name == "summarizeBy" || step_.name == "pivot" || step_.name == "resample" ||
+                               step_.name == "fit" || step_.name == "logistic";
     if (makes_columns && fields.size() == parts.size() && !std::ranges::all_of(key.kids, is_plain_column))
       return make.lambda({"it"}, make(Kind::record, {}, fields));
     return make.lambda({"it"}, parts.size() == 1 ? parts[0] : make(Kind::tuple, {}, parts));
@@ -174,6 +177,15 @@ class TableCall {
     if (function && (*function)->is(Kind::name) && means_library_function(in_, (*function)->text) &&
         !variable_type(in_, (*function)->text))
       *function = make_(Kind::tuple, {}, {make_.string((*function)->text), *function});
+  }
+
+  // Only the overloads with `color` draw several series of rows (share/m31/group_charts.m31).
+  void choose_grouped_chart() {
+    const Node* const y = value_for(1, "");
+    const bool has_several = y && y->is(Kind::list) && y->size() > 1 && key_part(*y->kids[0]);
+    const bool has_layout = argument_for(SIZE_MAX, "facet") || argument_for(SIZE_MAX, "stacked");
+    if (y && (has_several || has_layout) && !argument_for(2, "color"))
+      arguments_.push_back(make_(Kind::named_arg, "color", {make_(Kind::none_lit)}));
   }
 
   // Only the tables show whether `joinBy(u, .a, .b)` could also mean a key of two columns (share/m31/table_joins.m31).

@@ -23,9 +23,9 @@ bool only_fetches_rows(const CallStep& step) {
 bool accepts_stream_alike(const CallStep& step) {
   using enum code::Role;
   constexpr code::Role roles[] = {lazy_stage, drops_items, sieve, carries, mergeable, reads_once};
-  constexpr std::string_view others[] = {"correlation", "dropColumns", "groupBy",       "joinBy", "mapValues",
-                                         "median",      "quantile",    "renameColumns", "sort",   "sortBy",
-                                         "summarize",   "summarizeBy", "values"};
+  constexpr std::string_view others[] = {
+      "correlation", "dropColumns", "groupBy",     "joinBy", "mapValues", "median", "quantile", "renameColumns", "sort",
+      "sortBy",      "summarize",   "summarizeBy", "values", "chiSquare", "fit",    "fitLine",  "logistic"};
   return only_fetches_rows(step) || std::ranges::count(others, step.name) > 0 ||
          std::ranges::any_of(roles, [&](code::Role role) { return code::has_role(step.name, role); });
 }

@@ -26,6 +26,11 @@ using m31::test::short_words;
 // Each program gives its word so much that it would take some ten milliseconds at once.
 const std::map<std::string_view, std::string_view> long_words = {
     {"keys.appendEntries", "all: Map[Int, Int] = [:]\n_appendEntries(all, [(i, i) for i in 0..200000])\nlen(all)"},
+    {"products.withRows", "len(_withRows(b\"\", list(1..400000), 8))"},
+    {"products.ofColumns", "xs = [toFloat(i) for i in 0..200000]\ncorrelation(xs, xs)"},
+    {"products.correlations", "len(_correlations(_withRows(b\"\", list(1..400), 100), 100))"},
+    {"model.linear", "len(_linearFit(_withRows(b\"\", list(1..400), 100), list(2..100)))"},
+    {"model.logistic", "logistic(0..50000, i => i % 3 == 0, i => i).count"},
     {"kept.boxRows", "r = [{a: _cell(i)} for i in 0..200000]\nt: List[Any] = r\nlen(t)"},
     {"kept.completeRows", PACKED_TABLE "len(dropMissing(t))"},
     {"kept.extend", PACKED_TABLE "len(t + t)"},
