@@ -120,6 +120,14 @@ class Shares(flow_agents.FlowAgentTest):
                     '"fragile, keep dry"\n')
         self.check_share(benchmark_query("tpch01"), size)
 
+    def test_agents_read_the_input_of_a_model(self):
+        r = seeds.generator("model")
+        size = self.write_large(
+            "x.csv", "y,x,kind\n", lambda: f"{r.gauss(0, 1)},"
+            f"{r.expovariate(1e-9)},k{int(r.expovariate(1))}\n")
+        self.check_share('m = files("x.csv") | csv | fit(.y, [.x, .kind])\n'
+                         "print(toJson(m.terms))", size)
+
     def test_agents_read_the_input_of_a_join(self):
         r = seeds.generator("join")
         self.write("medium.csv", "id2,id4,v2\n" + "".join(
