@@ -112,7 +112,7 @@ class Charts(PenguinTest):
             "t | scatter(.flipper, .mass, color: .mass)": "at most 18 groups",
             "t | bar(.island, .mass, color: .sex)": "summarizeBy",
             "bar([1]) | fitLine": "lines or points",
-            'bar([1]) | host.save("a.png")': "end the name in .svg"})
+            'bar([1]) | host.save("a.jpg")': "chart in .svg, .png or .html"})
 
 
 if __name__ == "__main__":

@@ -28,7 +28,8 @@ constexpr const char* string_counts_line =
 
 std::string shown(const Expr& call) {
   if (call.described) return std::string(call.described->written);
-  return std::string(stage_name(call)) + (call.kids.size() > 1 && !is_reader(call) ? "(..)" : "");
+  const bool has_arguments = call.kids.size() > 1 && !is_reader(call) && stage_name(call) != "freq";
+  return std::string(stage_name(call)) + (has_arguments ? "(..)" : "");
 }
 
 bool has_stream(const Expr* expr) { return is_stream(*expr) || std::ranges::any_of(expr->kids, has_stream); }

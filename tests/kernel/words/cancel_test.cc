@@ -176,7 +176,7 @@ const std::map<std::string_view, std::string_view> long_words = {
     {"tsv.write", "len(toTsv([{a: i, b: \"x\"} for i in 0..50000]))"},
     {"freq.add", "spread([show(i) for i in 0..50000]) | freq | len"},
     {"freq.finish", "spread([show(i) for i in 0..50000]) | freq | len"},
-    {"freq.merge", "a, b = _textCounts(), _textCounts()\n_addTexts(spread(map(0..50000, show)), b)\n_mergeTexts(a, b)"},
+    {"freq.merge", "a, b = _textCounts(), _textCounts()\n_addTexts(spread(map(0..50000, show)), b, _thisFlow())\n_mergeTexts(a, b)"},
     {"counts.sort", "counts = spread([_cell(\"k\\(i)\") for i in 0..50000]) | freq"},
     {"counts.merge", "a = [0: 1]\n_mergeCounts(a, [i: 1 for i in 0..50000])"},
     {"map.merge", "a = [0: 1]\n_mergeMaps(a, [i: 1 for i in 0..50000])"},
