@@ -277,15 +277,17 @@ void Checker::run(Instance& instance) {
     instance.changed = result != instance.result || in != instance.in || out != instance.out || uses_parent != instance.uses_parent;
     if (instance.low < instance.depth) {
       instance.state = Instance::State::provisional;
+      provisional_.push_back(&instance);
       break;
     }
     // The first of those that call each other: have all settled?
     bool settled = true;
     std::vector<Instance*> members;
-    for (Instance& each : instances_)
-      if (each.state == Instance::State::provisional && each.low >= instance.depth) {
-        members.push_back(&each);
-        settled &= !each.changed;
+    std::erase_if(provisional_, [](const Instance* each) { return each->state != Instance::State::provisional; });
+    for (Instance* each : provisional_)
+      if (each->low >= instance.depth) {
+        members.push_back(each);
+        settled &= !each->changed;
       }
     bool recursive = !members.empty() ||
                      std::find(instance.uses.begin(), instance.uses.end(), &instance) != instance.uses.end();

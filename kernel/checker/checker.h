@@ -212,6 +212,7 @@ class Checker {
   std::unordered_map<std::string, Template*>& templates_;
   std::deque<Template>& template_store_;
   std::deque<Instance> instances_;
+  std::vector<Instance*> provisional_;  // It has all that are in this state, and may have some that no longer are.
   std::unordered_map<std::string, Instance*> by_key_;
   std::vector<Instance*> stack_;
   const syntax::Node* cell_root_ = nullptr;
