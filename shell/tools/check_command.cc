@@ -5,6 +5,7 @@
 #include "runtime/session.h"
 #include "shell/face.h"
 #include "shell/text_file.h"
+#include "shell/tools/test_selection.h"
 #include "shell/tools/tools.h"
 
 namespace m31::shell {
@@ -61,14 +62,18 @@ int run_check(const Arguments& arguments) {
   for (const std::string& each : arguments)
     if (each == "--json") as_json = true;
     else if (each != "--") files.push_back(each);
-  if (files.empty()) return complain("check needs at least one file\ntry: m31sh check --help", 2);
+  if (files.empty()) return complain("check needs at least one file or folder\ntry: m31sh check --help", 2);
+  const auto programs = programs_in(files);
+  if (!programs) return complain(programs.error(), 2);
+  std::optional<ModuleRoot> root;
+  if (files.size() == 1 && *programs != files) root.emplace(files[0]);
   const auto node = runtime::make_node({});
   const auto session = runtime::Session::make(node, {});
   const types::Environment environment = session->environment();
   Face face({}, false);
   int code = 0;
   OrderedJson all = OrderedJson::array();
-  for (const std::string& file : files) {
+  for (const std::string& file : *programs) {
     auto text = read_text_file(file);
     if (!text) {
       code = complain(text.error(), 2);

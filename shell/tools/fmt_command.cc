@@ -4,6 +4,7 @@
 #include "kernel/syntax/format.h"
 #include "shell/face.h"
 #include "shell/text_file.h"
+#include "shell/tools/test_selection.h"
 #include "shell/tools/tools.h"
 
 namespace m31::shell {
@@ -15,10 +16,12 @@ int run_fmt(const Arguments& arguments) {
   for (const std::string& each : arguments)
     if (each == "--check") only_check = true;
     else if (each != "--") files.push_back(each);
-  if (files.empty()) return complain("fmt needs at least one file\ntry: m31sh fmt --help", 2);
+  if (files.empty()) return complain("fmt needs at least one file or folder\ntry: m31sh fmt --help", 2);
+  const auto programs = programs_in(files);
+  if (!programs) return complain(programs.error(), 2);
   Face face({}, false);
   int code = 0;
-  for (const std::string& file : files) {
+  for (const std::string& file : *programs) {
     const auto text = read_text_file(file);
     if (!text) {
       code = complain(text.error(), 2);

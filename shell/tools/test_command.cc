@@ -7,9 +7,12 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <charconv>
+#include <condition_variable>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <thread>
 
 #include "kernel/base/strings.h"
 #include "kernel/checker/library.h"
@@ -40,24 +43,34 @@ struct Ran {
   std::string output, trouble;
 };
 
-// While it lives, the files below a folder can import modules by their paths from that folder.
-class ModuleRoot {
- public:
-  explicit ModuleRoot(const std::string& folder) {
-    if (const char* path = std::getenv("M31_PATH")) before_ = path;
-    ::setenv("M31_PATH", (folder + ":" + before_).c_str(), 1);
-  }
-  ~ModuleRoot() { ::setenv("M31_PATH", before_.c_str(), 1); }
-  ModuleRoot(const ModuleRoot&) = delete;
-
- private:
-  std::string before_;
+struct TestOptions {
+  std::string only;                      // A test runs if its name or its example contains this.
+  unsigned timeout_s = 600;
+  Arguments paths;
 };
+
+std::expected<TestOptions, std::string> test_options(const Arguments& arguments) {
+  TestOptions options;
+  for (auto each = arguments.begin(); each != arguments.end(); ++each) {
+    const std::string& name = *each;
+    if (name != "--only" && name != "--timeout") {
+      if (name != "--") options.paths.push_back(name);
+    } else if (++each == arguments.end()) {
+      return std::unexpected(name + " needs a value");
+    } else if (name == "--only") {
+      options.only = *each;
+    } else if (const char* const end = each->data() + each->size(); std::from_chars(each->data(), end, options.timeout_s = 0).ptr != end || options.timeout_s == 0) {
+      return std::unexpected("--timeout needs a whole number of seconds, not " + *each);
+    }
+  }
+  if (options.paths.empty()) return std::unexpected("test needs at least one file or folder");
+  return options;
+}
 
 class FileTests {
  public:
-  FileTests(std::string name, std::string text)
-      : source_(std::make_shared<const syntax::Source>(std::move(name), std::move(text))), folder_(std::filesystem::temp_directory_path() / "m31-test-XXXXXX") {
+  FileTests(const TestOptions& chosen, std::string name, std::string text)
+      : chosen_(chosen), source_(std::make_shared<const syntax::Source>(std::move(name), std::move(text))), folder_(std::filesystem::temp_directory_path() / "m31-test-XXXXXX") {
     runtime::NodeOptions options;
     std::string path = folder_.string();
     if (::mkdtemp(path.data())) folder_ = path;
@@ -93,6 +106,7 @@ class FileTests {
   std::string problem_of(const Example& example, const std::string& place);
   void report(const std::string& place, const std::string& what, const std::string& problem, const std::string& output);
 
+  const TestOptions& chosen_;
   syntax::SourcePtr source_;
   std::filesystem::path folder_;
   std::shared_ptr<runtime::Node> node_;
@@ -105,6 +119,14 @@ class FileTests {
 Ran FileTests::eval(runtime::LocalSession& session, const std::string& name, const std::string& text) {
   Ran ran;
   std::string lost_errors;
+  bool is_late = false;
+  std::jthread watch([&](const std::stop_token& stop) {
+    std::mutex mutex;
+    std::unique_lock lock(mutex);
+    std::condition_variable_any().wait_for(lock, stop, std::chrono::seconds(chosen_.timeout_s), [] { return false; });
+    is_late = !stop.stop_requested();
+    if (is_late) session.interrupt();
+  });
   ran.outcome = session.eval(name, text, [&](const Event& event) {
     switch (event.kind) {
       case Event::Kind::output: ran.output += event.text; break;
@@ -126,6 +148,10 @@ Ran FileTests::eval(runtime::LocalSession& session, const std::string& name, con
       case Event::Kind::done: break;
     }
   });
+  watch.request_stop();
+  watch.join();
+  if (is_late && ran.outcome == Outcome::interrupted)
+    ran.trouble += "the test was stopped after " + std::to_string(chosen_.timeout_s) + " s; --timeout sets this limit\n";
   if (!lost_errors.empty() && ran.outcome == Outcome::ok) ran.outcome = Outcome::failed;
   ran.trouble += lost_errors;
   if (const auto status = session.exit_status()) {
@@ -284,9 +310,10 @@ bool FileTests::run(Face& face, bool is_named) {
     }
   }
   for (const Node* statement : parsed.tree->root->kids) {
-    if (statement->is(Kind::test)) run_test(*statement);
+    if (statement->is(Kind::test) && statement->text.contains(chosen_.only)) run_test(*statement);
     if (!statement->doc.empty())
-      for (const Example& example : types::examples_of(statement->doc)) run_example(*statement, example);
+      for (const Example& example : types::examples_of(statement->doc))
+        if (example.code.contains(chosen_.only)) run_example(*statement, example);
   }
   return true;
 }
@@ -294,11 +321,9 @@ bool FileTests::run(Face& face, bool is_named) {
 }  // namespace
 
 int run_test(const Arguments& arguments) {
-  if (const int answered = answer_options("test", arguments, {}); answered >= 0) return answered;
-  if (arguments.empty()) {
-    std::fputs("m31sh: test needs at least one file or folder\ntry: m31sh test --help\n", stderr);
-    return 2;
-  }
+  if (const int answered = answer_options("test", arguments, {"--only", "--timeout"}); answered >= 0) return answered;
+  const auto options = test_options(arguments);
+  if (!options) return shell::complain(options.error() + "\ntry: m31sh test --help", 2);
   Face face({}, false);
   unsigned passed = 0, failed = 0;
   bool is_broken = false;
@@ -309,13 +334,12 @@ int run_test(const Arguments& arguments) {
   const auto run_file = [&](const std::string& file, bool is_named) {
     auto text = read_text_file(file);
     if (!text) return complain(text.error());
-    FileTests tests(file, std::move(*text));
+    FileTests tests(*options, file, std::move(*text));
     if (!tests.run(face, is_named)) is_broken = true;
     passed += tests.passed;
     failed += tests.failed;
   };
-  for (const std::string& path : arguments) {
-    if (path == "--") continue;
+  for (const std::string& path : options->paths) {
     if (std::error_code ignored; !std::filesystem::is_directory(path, ignored)) {
       run_file(path, true);
     } else if (const auto files = programs_below(path)) {
@@ -325,6 +349,7 @@ int run_test(const Arguments& arguments) {
       complain(files.error());
     }
   }
+  if (passed + failed == 0 && !options->only.empty()) complain("no test contains \"" + options->only + "\"");
   std::printf("%u passed, %u failed\n", passed, failed);
   return is_broken ? 2 : failed > 0 ? 1 : 0;
 }

@@ -47,6 +47,17 @@ std::expected<std::vector<std::string>, std::string> programs_below(const std::s
   return std::unexpected("cannot list the files below " + folder + ": " + error.code().message());
 }
 
+std::expected<std::vector<std::string>, std::string> programs_in(const std::vector<std::string>& paths) {
+  std::vector<std::string> all;
+  for (const std::string& path : paths) {
+    std::error_code ignored;
+    const auto files = std::filesystem::is_directory(path, ignored) ? programs_below(path) : std::vector{path};
+    if (!files) return std::unexpected(files.error());
+    all.append_range(*files);
+  }
+  return all;
+}
+
 CommandLineUsers::CommandLineUsers(const std::vector<const Node*>& definitions) {
   for (std::size_t known = SIZE_MAX; std::exchange(known, names_.size()) != names_.size();)
     for (const Node* definition : definitions)

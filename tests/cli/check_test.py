@@ -28,6 +28,14 @@ class Check(shell.ShellTest):
         second = self.write("second.m31", "print(twice(2))\n")
         self.assert_refused(self.run_shell("check", first, second), "second.m31:1:7", "twice")
 
+    def test_a_folder_means_the_programs_below_it(self):
+        os.makedirs(self.path("app/tests"))
+        self.write("app/util.m31", "fn twice(n: Int): n * 2\n")
+        self.write("app/tests/right.m31", "import util\nprint(util.twice(2))\n")
+        self.assert_ok(self.run_shell("check", self.path("app")))
+        self.write("app/tests/wrong.m31", WRONG)
+        self.assert_refused(self.run_shell("check", self.path("app")), "wrong.m31:3:")
+
     def test_json_for_machines(self):
         done = self.run_shell("check", "--json", self.write("wrong.m31", WRONG))
         self.assertEqual((done.status, done.err), (2, b""))

@@ -169,6 +169,13 @@ class Fmt(shell.ShellTest):
         self.assertEqual(stat.S_IMODE(os.stat(wrong).st_mode), 0o755)
         self.assert_ok(self.run_shell("fmt", "--check", right, wrong))
 
+    def test_a_folder_means_the_programs_below_it(self):
+        os.makedirs(self.path("app/lib"))
+        wrong = [self.write(name, "x=1\n") for name in ("app/lib/util.m31", "app/main.m31", "app/notes.txt")]
+        self.assertEqual(self.run_shell("fmt", "--check", self.path("app")).text.split(), wrong[:2])
+        self.assert_ok(self.run_shell("fmt", self.path("app")))
+        self.assert_ok(self.run_shell("fmt", "--check", self.path("app")))
+
     def test_a_program_that_does_not_parse_is_left_alone(self):
         path = self.write("broken.m31", "x=(1\n")
         self.assert_refused(self.run_shell("fmt", path), "never closed")

@@ -104,6 +104,22 @@ class Test(shell.ShellTest):
         self.assertIn("left is 2, right is 3", done.text)
         self.assertIn("1 passed, 1 failed", done.text)
 
+    def test_only_runs_the_tests_that_contain_a_text(self):
+        path = self.write("program.m31", '## twice(2) gives 4\nfn twice(n: Int): 2 * n\ntest "twice is even": assert twice(3) == 6\ntest "wrong": assert False\n')
+        self.assertEqual(self.assert_ok(self.run_shell("test", "--only", "twice", path)).text, "2 passed, 0 failed\n")
+        done = self.run_shell("test", "--only", "thrice", path)
+        self.assertEqual(done.status, 2)
+        self.assertIn('no test contains "thrice"', done.complaint)
+
+    def test_a_test_that_never_ends_is_named_and_the_next_one_runs(self):
+        path = self.write("program.m31", 'test "loops":\n  while True: None\ntest "sleeps": sys.sleep(24h)\ntest "ends": assert True\n')
+        done = self.run_shell("test", "--timeout", str(shell.SLOW), path)
+        self.assertEqual(done.status, 1)
+        for said in ('FAILED test "loops"', 'FAILED test "sleeps"', "--timeout", "1 passed, 2 failed"):
+            self.assertIn(said, done.text)
+        for wrong in (["--timeout", "0", path], ["--timeout", "1s", path], [path, "--only"]):
+            self.assertEqual(self.run_shell("test", *wrong).status, 2)
+
     def test_prose_is_no_example(self):
         self.assertEqual(self.run_tests("## This gives the result that it gives.\n## It raises 3 hopes.\nfn f(x): x\n", 0).text, "0 passed, 0 failed\n")
 
