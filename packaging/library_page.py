@@ -21,6 +21,7 @@ BUILT_IN = "built-in"
 # Only the checker and other modules call the functions of these modules.
 INTERNAL = {"any", "sys_exports", "sys_metrics", "sys_residents", "sys_rows",
             "sys_secrets", "sys_sessions", "sys_steering", "sys_topics",
+            "sys_supervision",
             "http_secrets",
             "sh_tasks", "sh_task_runs", "python_calls"}
 # These names are public only because other parts of M31 use them.

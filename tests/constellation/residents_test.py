@@ -72,6 +72,35 @@ for _ in 0..2: print(kind(() => c[1].recv()))""")
         go_on()
         self.assert_next(process, "Unknown", "Ended")
 
+    def test_a_killed_caller_does_not_shift_later_answers(self):
+        self.assert_steered("""
+fn step(calls: Int, n: Int) -> (Int, (Int, Int)):
+  sys.sleep(20ms)
+  (calls + 1, (calls + 1, n))
+fn caller(shard: sys.Resident[Int, (Int, Int)]): while True: _ = shard.call(-1)
+shard = sys.resident(step, state: 0, on: "big")
+for n in 0..10:
+  _, ended = spawn caller(shard)
+  sys.sleep(n * 5ms)
+  sys.kill(ended)
+  assert shard.call(n)[1] == n
+print(shard.call(0)[0] > 11)""", "True")
+
+    def test_a_call_reports_a_lost_node_and_the_state_starts_anew(self):
+        process, go_on = self.converse("""
+fn add(total: Int, n: Int) -> (Int, Int): (total + n, total + n)
+adder = sys.resident(add, state: 0, on: "big", restarts: 1)
+print(adder.call(5), adder.call(5))
+for _ in stdin: break
+print(kind(() => adder.call(100)))
+print(adder.call(1), adder.call(1))""")
+        self.assert_next(process, "5 10")
+        self.agents["b"].kill()
+        go_on()
+        self.assert_next(process, "Unknown")
+        self.start_agent("spare", "--label", "big")
+        self.assert_next(process, "1 2")
+
     def test_no_question_from_before_the_error_is_answered(self):
         # The questions follow each other quickly, so that some are sent
         # just when the error is on its way.

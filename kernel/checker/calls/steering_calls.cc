@@ -102,9 +102,12 @@ Expr* call_slice(Inference& in, std::vector<Arg>& args, const syntax::Node& call
 
 bool type_resident_function(Inference& in, std::vector<Arg>& args) {
   const auto function = std::ranges::find_if(args, [](const Arg& arg) { return arg.name.empty() || arg.name == "f"; });
-  if (function == args.end() || give_declared_type(in, *function, basic(TypeKind::none))) return true;
+  const bool has_state = std::ranges::contains(args, "state", &Arg::name);
+  if (function == args.end() || give_declared_type(in, *function, has_state ? in.vars.fresh() : basic(TypeKind::none)))
+    return true;
   in.error(function->span, "the function of a resident must declare the types of its two parameters",
-           "write `fn serve(inbox: Receiver[String], outbox: Sender[Int])`");
+           has_state ? "write `fn add(total: Int, n: Int): (total + n, \"done\")`"
+                     : "write `fn serve(inbox: Receiver[String], outbox: Sender[Int])`");
   return false;
 }
 
@@ -140,6 +143,8 @@ Expr* check_remote_values(Inference& in, std::string_view function, Expr* call) 
   std::vector<const Type*> sent{result};
   if (function == "resident" && result->kind == TypeKind::tuple)
     sent = {result->args[0]->args[0], result->args[1]->args[0]};
+  else if (function == "resident")  // These are the question and the answer of a `sys.Resident`.
+    sent.assign_range(result->args);
   if (std::ranges::any_of(sent, holds_secret))
     return in.error(call->span, "a secret cannot pass between the shell and `sys." + std::string(function) + "`",
                     "a secret stays in the process that sealed it: send only what you have revealed");
