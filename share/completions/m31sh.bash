@@ -4,11 +4,11 @@ _m31sh() {
   _init_completion -s || return
   case "${words[*]:1:cword-1} " in
     'check '*)
-      flags='--json --help' files=1 ;;
+      flags='--json --help' files=0 ;;
     'doc '*)
       flags='--help' files=0 ;;
     'fmt '*)
-      flags='--check --help' files=1 ;;
+      flags='--check --help' files=0 ;;
     'lsp '*)
       flags='--help' files=0 ;;
     'sessions '*)
@@ -26,7 +26,11 @@ _m31sh() {
       ((cword == 2)) && names='check stats backup restore export'
       flags='--store --replace --no-files --anywhere --spread --whole --help' files=1 ;;
     'test '*)
-      flags='--help' files=1 ;;
+      case $prev in
+        --only) return ;;
+        --timeout) return ;;
+      esac
+      flags='--only --timeout --help' files=0 ;;
     'top '*)
       case $prev in
         --connect) return ;;
