@@ -138,7 +138,7 @@ NativeStatus sums_of_columns(NativeCall& call) {
 // args: sums, the number of columns. Returns the correlation of each column with each later one.
 NativeStatus correlations(NativeCall& call) {
   const CrossProducts sums = sums_in(call.args[0]);
-  const std::size_t width = std::min<std::size_t>(call.args[1], term_ids_max - 1);
+  const auto width = static_cast<TermId>(std::min<std::size_t>(call.args[1], term_ids_max - 1));
   const bool has_rows = sums.count() > 0;
   std::vector<double> all;
   for (TermId a = 1; a <= width; ++a)

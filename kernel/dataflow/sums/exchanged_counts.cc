@@ -1,8 +1,11 @@
 #include "kernel/dataflow/sums/exchanged_counts.h"
 
+#include "kernel/base/ensure.h"
 #include "kernel/data/codec.h"
 #include "kernel/data/varint.h"
 #include "kernel/dataflow/splits/part_packing.h"
+#include "kernel/vm/host.h"
+#include "kernel/vm/layout.h"
 #include "kernel/words/streams/run_report.h"
 
 namespace m31::dataflow {
