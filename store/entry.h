@@ -166,6 +166,13 @@ struct AddSpreadSpace {
   auto fields() { return std::tie(add); }
 };
 
+// Gives attributes types with further cases (kernel/data/related_types.h). Only their names and types are used.
+struct WidenSpace {
+  std::string name;
+  std::vector<Attribute> attributes;
+  auto fields() { return std::tie(name, attributes); }
+};
+
 // Durable sessions have these changes, and those in store/sessions/session.h.
 // Sends pieces ahead of a checkpoint that is too large for one entry. They only count once it is committed.
 struct StagePieces {
@@ -197,7 +204,7 @@ struct Change : std::variant<Writes, RetireSessions, AddSpace, AlterSpace, SetDe
                              DropBranch, MergeBranch, Watch, Sweep, SetLabels, RemoveLabel, PutChunks, BeginUpload,
                              PutFile, RemoveFiles, DropUploads, Upgrade, Place, Unplace, AddBlock, ChangeCopies,
                              DropChunks, AbandonUploads, KeepDeadUploads, AdoptSession, StagePieces, CommitCheckpoint,
-                             EndSession, NameAuthors, NameServices, DropSpace, AddSpreadSpace> {
+                             EndSession, NameAuthors, NameServices, DropSpace, AddSpreadSpace, WidenSpace> {
   using variant::variant;
   // These are compiled once, in entry.cc, because each has a branch for every alternative.
   Change();

@@ -87,6 +87,7 @@ class StateMachine::Application {
   Result<Outcome> apply(const AlterSpace& change) {
     return done(alter_space(tables_, catalogue(), change, stamp_, failures_max_, rules_));
   }
+  Result<Outcome> apply(const WidenSpace& change) { return done(widen_space(tables_, catalogue(), change)); }
   Result<Outcome> apply(const DropSpace& change) {
     return drop_space(tables_, catalogue(), change.name).transform([](bool existed) {
       return Outcome{.number = existed};
@@ -325,7 +326,8 @@ template <class Transact>
 Result<std::vector<Outcome>> StateMachine::run(const Entry& entry, Transact transact) {
   const bool changes_spaces = std::ranges::any_of(entry.changes, [](const Change& change) {
     return std::holds_alternative<AddSpace>(change) || std::holds_alternative<AlterSpace>(change) ||
-           std::holds_alternative<DropSpace>(change) || std::holds_alternative<AddSpreadSpace>(change);
+           std::holds_alternative<DropSpace>(change) || std::holds_alternative<AddSpreadSpace>(change) ||
+           std::holds_alternative<WidenSpace>(change);
   });
   Result<std::vector<Outcome>> outcomes;
   bool needs_care = false;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "kernel/data/related_types.h"
 #include "kernel/data/shape.h"
 #include "store/history/view_reader.h"
 #include "store/records/search.h"
@@ -20,13 +21,18 @@ std::string_view stored_at(Tables& tables, const std::string& record_key, const 
   return read_trunk_at(tables, record_key, view.at);
 }
 
+const types::Type* latest_record_type(const KnownSpace& space, Space definition) {
+  for (Attribute& attribute : definition.attributes) attribute.type = space.type_of(attribute.number);
+  return definition.record_type();
+}
+
 std::vector<Label> dropped_values_in(Tables& tables, const KnownSpace& space, std::string_view stored) {
   RecordView record;
   if (stored.empty() || read_record(stored, record) || record.is_tombstone) return {};
   const std::size_t own = space.definition_of(record);
   std::string_view body = record.body;
   const auto value = own < space.definitions.size()
-                         ? data::decode(space.definitions[own].record_type(), body, decoded_bytes_max)
+                         ? data::decode(latest_record_type(space, space.definitions[own]), body, decoded_bytes_max)
                          : std::unexpected("");
   if (!value) {
     tables.damaged("space " + space.space.name + ": a record's body is malformed");
@@ -40,7 +46,9 @@ std::vector<Label> dropped_values_in(Tables& tables, const KnownSpace& space, st
   for (std::size_t i = 0; i < space.definitions.size(); ++i)
     for (const Attribute& attribute : space.definitions[i].attributes) {
       if (i > own && attribute.number >= first_new)
-        values[attribute.number] = attribute.fallback.value_or(data::zero(attribute.type).value());
+        values[attribute.number] = data::recast(space.type_of(attribute.number), attribute.type,
+                                                attribute.fallback.value_or(data::zero(attribute.type).value()))
+                                       .value();
       first_new = std::max(first_new, attribute.number + 1);
     }
   std::vector<Label> dropped;
@@ -48,9 +56,10 @@ std::vector<Label> dropped_values_in(Tables& tables, const KnownSpace& space, st
     for (const Attribute& attribute : definition.attributes)
       if (space.position_of(attribute.number) < 0 && values.contains(attribute.number) &&
           std::ranges::count(dropped, attribute.name, &Label::name) == 0)
-        dropped.push_back(
-            {attribute.name,
-             {.kind = data::DatumKind::boxed, .type = attribute.type, .items = {values[attribute.number]}}});
+        dropped.push_back({attribute.name,
+                           {.kind = data::DatumKind::boxed,
+                            .type = space.type_of(attribute.number),
+                            .items = {values[attribute.number]}}});
   return dropped;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "kernel/data/related_types.h"
 #include "kernel/data/shape.h"
 #include "kernel/data/varint.h"
 #include "store/entry.h"
@@ -215,6 +216,11 @@ std::string fault_of(const Space& space) {
   return {};
 }
 
+std::string unrelated_types(const Attribute& stored, const Attribute& wanted) {
+  return stored.name + " is stored as " + data::show_with_declarations(stored.type) + ", not " + data::show_with_declarations(wanted.type) +
+         ". The type of an attribute can only gain cases at its end; for other changes, add an attribute and copy the values";
+}
+
 std::string difference(const Space& existing, const Space& wanted) {
   std::string text;
   auto differ = [&](const std::string& what, const std::string& has, const std::string& wants) {
@@ -233,7 +239,9 @@ std::string difference(const Space& existing, const Space& wanted) {
   };
   differ("its key", attribute_text(existing.key), attribute_text(wanted.key));
   differ("its value", attributes_text(existing), attributes_text(wanted));
-  if (text.empty() && existing.record_type() != wanted.record_type()) text = "a declared type in it has changed";
+  if (text.empty() && existing.key.type != wanted.key.type) text = unrelated_types(existing.key, wanted.key);
+  for (std::size_t i = 0; text.empty() && i < wanted.attributes.size(); ++i)
+    if (existing.attributes[i].type != wanted.attributes[i].type) text = unrelated_types(existing.attributes[i], wanted.attributes[i]);
   differ("partitions", std::to_string(existing.options.partitions), std::to_string(wanted.options.partitions));
   differ("failures", std::to_string(existing.options.failures), std::to_string(wanted.options.failures));
   differ("versioning", flag(existing.options.versioning), flag(wanted.options.versioning));

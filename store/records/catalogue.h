@@ -42,6 +42,8 @@ Error no_such_space(std::uint32_t id);
 std::string fault_of(const Space& space);
 // Empty when they are equal; else what differs, for a person. Only the defaults and merge rules that `wanted` has are compared.
 std::string difference(const Space& existing, const Space& wanted);
+// Explains why the stored attribute cannot get the wanted type.
+std::string unrelated_types(const Attribute& stored, const Attribute& wanted);
 // Returns whether format 1 can hold this definition.
 bool is_plain(const Space& space);
 // Gives `wanted` its id and partitions and writes it. REQUIRES: a write transaction; fault_of is empty; no space of that name.

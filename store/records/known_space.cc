@@ -51,6 +51,8 @@ KnownSpace::KnownSpace(std::uint32_t id, std::uint32_t its_first_partition, std:
   for (const Space& definition : definitions)
     for (const Attribute& attribute : definition.attributes) {
       positions_.resize(std::max<std::size_t>(positions_.size(), attribute.number + 1), -1);
+      types_.resize(positions_.size());
+      types_[attribute.number] = attribute.type;
       const int position = positions_[attribute.number];
       if (position >= 0 && attribute.number >= definitions[0].attributes.size() && initial_[position].empty())
         initial_[position] = '+' + encoded_fallback(attribute);
@@ -85,8 +87,8 @@ KnownSpace::Layout KnownSpace::layout_of(const Space& definition) const {
       if (const auto at = std::ranges::find(indexed, position); at != indexed.end() && attribute.queryable)
         layout.indexed_sources[at - indexed.begin()] = static_cast<int>(layout.indexed_types.size());
     }
-    layout.types.push_back(attribute.type);
-    if (attribute.queryable) layout.indexed_types.push_back(attribute.type);
+    layout.types.push_back(type_of(attribute.number));
+    if (attribute.queryable) layout.indexed_types.push_back(layout.types.back());
   }
   // The type would not do: an attribute that is dropped and added again is another one.
   layout.fingerprint = have_same_numbers(definition, definitions[0]) ? first_fingerprint : fingerprint_of(numbers);

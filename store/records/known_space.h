@@ -23,6 +23,8 @@ struct KnownSpace {
   std::string key_of(const data::Datum& key) const;
   // Returns the place of an attribute in Space::attributes, or -1 if there is none with this number.
   int position_of(std::uint32_t number) const { return number < positions_.size() ? positions_[number] : -1; }
+  // Returns the latest type of an attribute, also of a dropped one. Its values of earlier types have the same bytes.
+  const types::Type* type_of(std::uint32_t number) const { return types_[number]; }
   std::uint32_t next_number() const { return static_cast<std::uint32_t>(positions_.size()); }
 
   // Cuts a record into the key and the attributes of the present layout. Returns null, or what is wrong with it.
@@ -68,6 +70,7 @@ struct KnownSpace {
   const char* convert(const RecordView& record, std::vector<std::string_view>& fields) const;
 
   std::vector<int> positions_;
+  std::vector<const types::Type*> types_;
   std::vector<std::string> initial_;  // It is empty for an original attribute, and otherwise a mark and the value.
   std::vector<Layout> layouts_;
 };

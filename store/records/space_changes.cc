@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kernel/data/related_types.h"
 #include "store/history/authors.h"
 #include "store/history/tags_and_branches.h"
 #include "store/history/watch_feed.h"
@@ -17,6 +18,10 @@ constexpr std::size_t definitions_max = 1000;
 
 std::unexpected<Error> refuse_space(const std::string& name, const std::string& what) {
   return std::unexpected(Error{ErrorCode::bad_record, "space " + name + ": " + what});
+}
+
+std::unexpected<Error> refuse_too_many_definitions(const std::string& name) {
+  return refuse_space(name, "a space can be altered at most " + std::to_string(definitions_max - 1) + " times");
 }
 
 std::string fault_of_options(const SpaceOptions& options, const GivenOptions& given, std::uint32_t failures_max) {
@@ -190,14 +195,32 @@ void remove_index(Tables& tables, const KnownSpace& known) {
   tables.txn().begin_digest(digest);
 }
 
+// REQUIRES: `wide` extends the attribute's type.
+void widen(Attribute& attribute, const types::Type* wide) {
+  if (attribute.fallback) attribute.fallback = data::recast(wide, attribute.type, *attribute.fallback).value();
+  attribute.type = wide;
+}
+
+// Gives both the same type if the wanted one can be used with the stored one, which was `had` and is `present` now.
+void reconcile(Attribute& had, const types::Type* present, Attribute& wanted) {
+  const types::Type* const common = data::extends(present, wanted.type)            ? present
+                                    : data::extends_encoding(wanted.type, present) ? wanted.type
+                                                                                   : nullptr;
+  widen(had, common ? common : present);
+  if (common) widen(wanted, common);
+}
+
 }  // namespace
 
 std::optional<Result<Space>> existing_space(const Catalogue& catalogue, const AddSpace& wanted) {
   const KnownSpace* const known = catalogue.find(wanted.space.name);
   if (!known) return std::nullopt;
   std::string text;
-  for (const Space& definition : known->definitions) {
+  for (Space definition : known->definitions) {
     Space asked = wanted.space;
+    if (data::extends(definition.key.type, asked.key.type)) asked.key.type = definition.key.type;
+    for (std::size_t i = 0; i < std::min(definition.attributes.size(), asked.attributes.size()); ++i)
+      reconcile(definition.attributes[i], known->type_of(definition.attributes[i].number), asked.attributes[i]);
     asked.options = wanted.options.over(definition.options);
     text = difference(definition, asked);
     if (text.empty()) return known->space;
@@ -234,9 +257,7 @@ Result<std::optional<Space>> altered_space(const Catalogue& catalogue, const Alt
   alteration.set_options(change.options, failures_max);
   if (!alteration.fault().empty()) return refuse_space(change.name, alteration.fault());
   if (!alteration.has_changed()) return std::nullopt;
-  if (known->definitions.size() >= definitions_max)
-    return refuse_space(change.name,
-                        "a space can be altered at most " + std::to_string(definitions_max - 1) + " times");
+  if (known->definitions.size() >= definitions_max) return refuse_too_many_definitions(change.name);
   return std::move(alteration.space());
 }
 
@@ -268,6 +289,26 @@ Result<void> alter_space(Tables& tables, const Catalogue& catalogue, const Alter
   definitions.push_back(*altered);
   write_definitions(tables, known.space.id, definitions,
                     is_versioned && !was_versioned ? stamp : known.versioned_since);
+  return {};
+}
+
+Result<void> widen_space(Tables& tables, const Catalogue& catalogue, const WidenSpace& change) {
+  const KnownSpace* const known = catalogue.find(change.name);
+  if (!known) return refuse_space(change.name, "it has been dropped");
+  Space space = known->space;
+  for (const Attribute& wanted : change.attributes) {
+    const auto stored = std::ranges::find(space.attributes, wanted.name, &Attribute::name);
+    if (stored == space.attributes.end() || data::extends(stored->type, wanted.type)) continue;
+    if (!data::extends_encoding(wanted.type, stored->type))
+      return refuse_space(change.name, unrelated_types(*stored, wanted));
+    widen(*stored, wanted.type);
+  }
+  if (space.record_type() == known->record_type) return {};
+  if (const std::string fault = fault_of(space); !fault.empty()) return refuse_space(change.name, fault);
+  if (known->definitions.size() >= definitions_max) return refuse_too_many_definitions(change.name);
+  std::vector<Space> definitions = known->definitions;
+  definitions.push_back(std::move(space));
+  write_definitions(tables, known->space.id, definitions, known->versioned_since);
   return {};
 }
 

@@ -19,6 +19,7 @@ Result<std::optional<Space>> altered_space(const Catalogue& catalogue, const Alt
                                            std::uint32_t failures_max, Rules rules = Rules::present);
 Result<void> alter_space(Tables& tables, const Catalogue& catalogue, const AlterSpace& change, std::uint64_t stamp,
                          std::uint32_t failures_max, Rules rules);
+Result<void> widen_space(Tables& tables, const Catalogue& catalogue, const WidenSpace& change);
 
 // Removes a space with its records, history, labels, index and feed. Returns whether it existed.
 Result<bool> drop_space(Tables& tables, const Catalogue& catalogue, const std::string& name);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kernel/data/related_types.h"
 #include "kernel/data/cell_text.h"
 #include "kernel/data/moment.h"
 #include "kernel/data/secret_text.h"
@@ -394,6 +395,10 @@ std::expected<Datum, Failure> convert(const Type* to, const Type* from, const Da
   if (from->kind == to->kind && (to->kind == TypeKind::list || to->kind == TypeKind::map) && value.items.empty()) return value;
   if (is_boxed(from)) from = types::basic(TypeKind::none);
   if (to == from) return value;
+  if (data::are_related(to, from))
+    return data::recast(to, from, value).transform_error([&](const std::string& lacking) {
+      return Failure{ErrorKind::store_error, what + ": the stored type has no case " + lacking + "; run fs.addSpace with the new type first"};
+    });
   if (to->kind == TypeKind::any || (to->kind == TypeKind::union_ && types::is_subset(from, to))) return Datum::of_box(from, value);
   if (to->kind == TypeKind::float_ && from->kind == TypeKind::int_) return Datum::of_float(static_cast<double>(value.integer));
   // The cell of a table is also the text that stood there.

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "kernel/data/related_types.h"
 #include "runtime/drivers/store/fs_call.h"
 
 namespace m31::runtime {
@@ -13,6 +14,13 @@ std::unexpected<Failure> other_record_type(const store::Space& space, const type
   return std::unexpected(Failure{ErrorKind::type_error, "records of space " + space.name + " are " +
                                                             types::show(space.record_type()) + ", expected " +
                                                             types::show(wanted)});
+}
+
+std::unexpected<Failure> unknown_case(const store::Space& space, std::string_view attribute, std::string_view name) {
+  return std::unexpected(
+      Failure{ErrorKind::store_error, fmt::format("space {}: the {} of a record is {}, a case that this program's type "
+                                                  "lacks; add it to the type's declaration",
+                                                  space.name, attribute, name)});
 }
 
 // Returns the place in `own` of what the caller knows by this name, or -1.
@@ -33,10 +41,12 @@ Reply RecordReplies::projected(const types::Type* wanted, const types::Type* own
     const store::Attribute* const attribute = find_attribute(space_, wanted->names[i], number);
     const int place = attribute ? place_of_attribute(*attribute, own) : -1;
     const auto old = std::ranges::find(dropped, wanted->names[i], &store::Label::name);
-    if (place >= 0 && own->args[place] == wanted->args[i]) {
-      fields[i] = record.items[place];
-    } else if (old != dropped.end() && old->value.type == wanted->args[i]) {
-      fields[i] = old->value.items[0];
+    const bool has_old = old != dropped.end();
+    const types::Type* const stored = place >= 0 ? own->args[place] : has_old ? old->value.type : nullptr;
+    if (stored && data::are_related(wanted->args[i], stored)) {
+      auto field = data::recast(wanted->args[i], stored, place >= 0 ? record.items[place] : old->value.items[0]);
+      if (!field) return unknown_case(space_, wanted->names[i], field.error());
+      fields[i] = std::move(*field);
     } else {
       if (!std::ranges::contains(space_.dropped, wanted->names[i])) return other_record_type(space_, wanted);
       return std::unexpected(Failure{

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kernel/data/related_types.h"
 #include "kernel/data/shape.h"
 #include "runtime/drivers/store/fs_call.h"
 #include "runtime/drivers/store/fs_reply.h"
@@ -109,6 +110,27 @@ Reply nothing_or_failure(const store::Result<T>& result) {
   return result ? Reply() : std::unexpected(failure_of(result.error()));
 }
 
+// Gives the space the further cases that the program's types have. Afterwards, `wanted` has the stored types.
+Reply widen_types(store::Store& store, const store::Space& space, std::vector<store::Attribute>& wanted,
+                  const Call& call) {
+  store::WidenSpace change{.name = space.name};
+  for (store::Attribute& each : wanted) {
+    std::uint32_t number = 0;
+    const store::Attribute* const stored = find_attribute(space, each.name, number);
+    if (!stored || stored == &space.key) continue;
+    if (data::extends(stored->type, each.type))
+      each.type = stored->type;
+    else if (data::extends(each.type, stored->type))
+      change.attributes.push_back({stored->name, each.type});
+  }
+  if (change.attributes.empty()) return {};
+  if (!call.view.is_present())
+    return std::unexpected(Failure{ErrorKind::denied, "the types of the space " + space.name +
+                                                          " cannot gain cases in a view of the store; call "
+                                                          "fs.addSpace outside the sandbox first"});
+  return nothing_or_failure(store.change(std::move(change)));
+}
+
 Reply add_space(store::Store& store, const Call& call) {
   const auto field = [&](std::string_view name) { return types::field_index(call.types[0], name); };
   if (call.args.empty() || call.types[0]->kind != TypeKind::record || field("name") < 0 || field("columns") < 0)
@@ -132,18 +154,20 @@ Reply add_space(store::Store& store, const Call& call) {
     return std::unexpected(Failure{
         ErrorKind::denied,
         "the space " + wanted.name + " cannot be added in a view of the store; add it outside the sandbox first"});
-  return nothing_or_failure(store.add_space(wanted, options->given));
+  const auto space = store.add_space(wanted, options->given);
+  return space ? widen_types(store, *space, wanted.attributes, call) : nothing_or_failure(space);
 }
 
 Reply alter_space(store::Store& store, const store::Space& space, const Call& call) {
   if (call.args.size() != 6) return wrong_arguments(call);
-  const auto added = attributes_of(call.args[1]);
+  auto added = attributes_of(call.args[1]);
   const auto options = written_options(call.args[4]);
   if (!added || !options) return std::unexpected(added ? options.error() : added.error());
   if (options->given.spread)
     return std::unexpected(
         Failure{ErrorKind::value_error,
                 "`spread` cannot be altered; restore a backup with `m31sh store restore --spread` or `--whole`"});
+  if (Reply widened = widen_types(store, space, *added, call); !widened) return widened;
   store::AlterSpace change{.name = space.name, .add = *added, .adding = options->adding, .options = options->given};
   std::vector<store::Attribute> all = *added;
   all.insert(all.end(), space.attributes.begin(), space.attributes.end());

@@ -24,7 +24,7 @@ inline constexpr std::uint32_t protocol_version = 1;
 // The bytes of a released message never change. A new message is appended to its variant, and is only sent to a replica
 // that has reported its level.
 inline constexpr std::uint32_t blocks_level = 2, fences_level = 3, sessions_level = 4, authors_level = 5,
-                               services_level = 7, shards_level = 8, known_level = shards_level;
+                               services_level = 7, shards_level = 8, cases_level = 9, known_level = cases_level;
 // Lower levels only occur in stored entries. A member that does not know this one is ignored.
 inline constexpr std::uint32_t required_level = shards_level;
 inline constexpr std::string_view outdated_member =

@@ -76,7 +76,7 @@ void queue_commands(Tables& tables, const store::Spreading::Part& part) {
 void queue_change(Tables& tables, ShardId shard, const store::Change& change, std::uint64_t stamp) {
   ShardRow row = read_shard_row(tables, shard);
   append_to_queue(tables, shard, row, stamp, QueueRow::Kind::change, codec::encode(change));
-  if (is_any_of<store::AlterSpace, store::AddBranch, store::DropBranch, store::MergeBranch>(change))
+  if (is_any_of<store::AlterSpace, store::WidenSpace, store::AddBranch, store::DropBranch, store::MergeBranch>(change))
     row.barrier = stamp;
   write_shard_row(tables, shard, row);
 }
@@ -108,6 +108,7 @@ bool note_for_space(Tables& tables, const store::KnownSpace& space, const store:
     if (alteration->name == space.space.name) sweep_until(tables, space, stamp);
     return alteration->name == space.space.name;
   }
+  if (const auto* const widening = std::get_if<store::WidenSpace>(&change)) return widening->name == space.space.name;
   if (const auto* const watch = std::get_if<store::Watch>(&change)) {
     if (watch->space == space.space.id) sweep_until(tables, space, stamp + 2 * store::feed_kept_ns);
     return watch->space == space.space.id;
@@ -234,12 +235,14 @@ store::Result<store::Outcome> Spreader::judge(Tables& tables, const store::Catal
 
   const auto* const drop = std::get_if<store::DropSpace>(&change);
   const auto* const alteration = std::get_if<store::AlterSpace>(&change);
+  const auto* const widening = std::get_if<store::WidenSpace>(&change);
   const store::KnownSpace* const known = drop         ? catalogue.find(drop->name)
                                          : alteration ? catalogue.find(alteration->name)
+                                         : widening   ? catalogue.find(widening->name)
                                                       : nullptr;
   if (!known || !known->is_spread) return {};
   const SpreadSpace space = read_spread_space(tables, catalogue.slots()[known->space.id]);
-  if (alteration && std::ranges::any_of(space.shards, &ShardRow::is_recovering))
+  if (!drop && std::ranges::any_of(space.shards, &ShardRow::is_recovering))
     return std::unexpected(store::in_space(*known, ErrorCode::unavailable,
                                            "it cannot be altered until its shards are back; see `m31d store status`"));
   if (drop && known->space.options.versioning && space.row.ceilings.has_had_records() &&
