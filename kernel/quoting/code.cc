@@ -102,6 +102,8 @@ std::expected<std::string, Refusal> render(Language language, std::span<Part> pa
         return shell_command(parts);
       case Language::sqlite:
       case Language::duckdb:
+      case Language::postgres:
+      case Language::mysql:
         return sql_query(parts, language);
       case Language::html:
         return html_page(parts);

@@ -10,7 +10,7 @@
 namespace m31::quoting {
 
 // share/m31/quoting.m31 has these numbers. `plain` quotes nothing.
-enum class Language : std::uint8_t { plain, shell, sqlite, duckdb, html, url };
+enum class Language : std::uint8_t { plain, shell, sqlite, duckdb, html, url, postgres, mysql };
 
 // A `Code` is a flat list of these. share/m31/quoting.m31 has their letters.
 struct Part {

@@ -1,4 +1,5 @@
-// Writes the values in a query as literals of SQLite or DuckDB.
+// Writes the values in a query as literals of its dialect of SQL. PostgreSQL must have standard_conforming_strings, and
+// MySQL must have ANSI_QUOTES, escapes with backslashes, and UTF-8.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -20,7 +21,10 @@ std::string doubled(std::string_view text, char quote) { return with_escapes(tex
 class QueryWriter {
  public:
   QueryWriter(Parts parts, Language dialect, int depth)
-      : outline_(parts), is_duckdb_(dialect == Language::duckdb), depth_(depth) {}
+      : outline_(parts),
+        dialect_(dialect),
+        is_like_postgres_(dialect == Language::duckdb || dialect == Language::postgres),
+        depth_(depth) {}
 
   std::string write() {
     if (outline_.holes.empty()) return std::move(outline_.text);
@@ -49,6 +53,17 @@ class QueryWriter {
     return from;
   }
 
+  bool begins_line_comment() const {
+    if (dialect_ != Language::mysql) return rest().starts_with("--");
+    const bool has_blank = rest().size() > 2 && std::isspace(static_cast<unsigned char>(rest()[2]));
+    return rest().starts_with('#') || (rest().starts_with("--") && has_blank);
+  }
+
+  std::string escaped(std::string_view text, char quote) const {
+    const bool has_backslashes = dialect_ == Language::mysql && quote == '\'';
+    return doubled(has_backslashes ? doubled(text, '\\') : std::string(text), quote);
+  }
+
   void token() {
     const char next = rest()[0];
     if (const Part* value = hole().value) {
@@ -57,16 +72,16 @@ class QueryWriter {
       previous_ = "value";
     } else if (std::isspace(static_cast<unsigned char>(next))) {
       copy(1);
-    } else if (rest().starts_with("--")) {
-      unprotected(2, "\n");
+    } else if (begins_line_comment()) {
+      unprotected(1, "\n");
     } else if (rest().starts_with("/*")) {
       unprotected(2, "*/");
-    } else if (next == '\'' || next == '"' || (next == '`' && !is_duckdb_)) {
+    } else if (next == '\'' || next == '"' || (next == '`' && !is_like_postgres_)) {
       quoted(next);
       previous_ = "value";
-    } else if (next == '[' && !is_duckdb_) {
+    } else if (next == '[' && dialect_ == Language::sqlite) {
       unprotected(1, "]");
-    } else if (next == '$' && is_duckdb_ && rest().substr(word_length(1)).starts_with('$')) {
+    } else if (next == '$' && is_like_postgres_ && rest().substr(word_length(1)).starts_with('$')) {
       unprotected(word_length(1) + 1, rest().substr(0, word_length(1) + 1));
     } else {
       word_or_sign();
@@ -76,6 +91,7 @@ class QueryWriter {
   void word_or_sign() {
     std::string text(rest().substr(0, std::max<std::size_t>(word_length(0), 1)));
     std::ranges::transform(text, text.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+    if (text == "not" || (text == "in" && previous_ != "not")) membership_at_ = out_.size();
     copy(text.size());
     if (text == "(") {
       const bool is_row = previous_ == "values" || previous_ == "next row";
@@ -96,14 +112,14 @@ class QueryWriter {
     previous_ = std::move(text);
   }
 
-  // These have no escapes, so a string could end them. Only DuckDB nests comments.
+  // These have no escapes, so a string could end them. Only DuckDB and PostgreSQL nest comments.
   void unprotected(std::size_t opening, std::string_view closing) {
     copy(opening);
     for (int open = 1; open > 0 && !rest().empty();) {
       if (const Part* value = hole().value) {
         write_harmless(*value);
       } else if (const bool ends = rest().starts_with(closing);
-                 ends || (is_duckdb_ && closing == "*/" && rest().starts_with("/*"))) {
+                 ends || (is_like_postgres_ && closing == "*/" && rest().starts_with("/*"))) {
         open += ends ? -1 : 1;
         copy(closing.size());
       } else {
@@ -121,19 +137,25 @@ class QueryWriter {
   }
 
   void quoted(char quote) {
-    const bool has_escapes = is_duckdb_ && quote == '\'' && previous_ == "e";
+    const bool follows_unicode_mark = previous_ == "&" && (out_.ends_with("u&") || out_.ends_with("U&"));
+    const bool has_escapes = is_like_postgres_ && ((quote == '\'' && previous_ == "e") || follows_unicode_mark);
+    const bool has_backslashes = dialect_ == Language::mysql ? quote == '\'' : has_escapes && !follows_unicode_mark;
     for (copy(1); !rest().empty();) {
       const Outline::Hole& here = hole();
       if (here.value && has_escapes) {
         write_harmless(*here.value);
       } else if (here.fragment && !has_escapes) {
-        const Language dialect = is_duckdb_ ? Language::duckdb : Language::sqlite;
-        append(out_, doubled(sql_query(inside(*here.fragment), dialect, deeper(*here.fragment, depth_)), quote));
+        append(out_, escaped(sql_query(inside(*here.fragment), dialect_, deeper(*here.fragment, depth_)), quote));
         at_ = here.fragment_end;
       } else if (here.value) {
-        append(out_, doubled(text_of_single(*here.value, "query"), quote));
+        append(out_, escaped(text_of_single(*here.value, "query"), quote));
         ++at_;
-      } else if (has_escapes && (rest().starts_with("\\\\") || rest().starts_with("\\'") || rest().starts_with("''"))) {
+      } else if (has_backslashes && rest()[0] == '\\') {
+        copy(1);
+        if (const Part* const next = hole().value ? hole().value : hole().fragment)
+          throw Refusal{next, "a backslash before a value would escape its first character", "double the backslash"};
+        copy(1);
+      } else if (has_escapes && rest().starts_with("''")) {
         copy(2);
       } else if (rest()[0] == quote) {
         return copy(1);
@@ -156,9 +178,19 @@ class QueryWriter {
 
   void write_value(const Part& value) {
     if (value.kind != Part::Kind::list || !is_among_values()) return append(out_, literal(value));
-    // DuckDB has no empty `in ()`.
-    if (inside(value).empty()) append(out_, "select null where false");
+    if (inside(value).empty()) return write_empty_list();
     for (const Part& item : inside(value)) append(out_, (&item == &value + 1 ? "" : ", ") + literal(item));
+  }
+
+  // Only SQLite has an empty `in ()`. PostgreSQL takes the null of a subquery for text, but infers the type of an
+  // array.
+  void write_empty_list() {
+    if (dialect_ != Language::postgres || previous_ != "(" || brackets_.back().is_row)
+      return append(out_,
+                    dialect_ == Language::mysql ? "select null from dual where false" : "select null where false");
+    const bool is_negated = std::tolower(out_[membership_at_]) == 'n';
+    out_.resize(membership_at_);
+    append(out_, is_negated ? "<> all('{}'" : "= any('{}'");
   }
 
   std::string literal(const Part& value) const {
@@ -169,12 +201,13 @@ class QueryWriter {
       case Part::Kind::real:
         return real_literal(text);
       case Part::Kind::boolean:
-        return fmt::format("({})", is_duckdb_ ? text : text == "True" ? "1" : "0");
+        return fmt::format("({})", is_like_postgres_ ? text : text == "True" ? "1" : "0");
       case Part::Kind::date:
-        return is_duckdb_ ? "(date " + string_literal(text) + ")" : string_literal(text);
+        return dialect_ != Language::sqlite ? "(date " + string_literal(text) + ")" : string_literal(text);
       case Part::Kind::time:
         // Without a type, it takes that of the column, and so means the same moment with and without a zone.
-        return is_duckdb_ && !is_compared() ? "(timestamp " + string_literal(text) + ")" : string_literal(text);
+        if (dialect_ == Language::sqlite || is_compared()) return string_literal(text);
+        return (dialect_ == Language::postgres ? "(timestamptz " : "(timestamp ") + string_literal(text) + ")";
       case Part::Kind::word:
         throw Refusal{&value, "SQL has no literal for this value",
                       "convert it to a number, or write `'\\(value)'` for its text"};
@@ -187,26 +220,29 @@ class QueryWriter {
   // The blank keeps it from joining a prefix, as in `x'..'`, or a literal that follows.
   std::string string_literal(std::string_view text) const {
     const bool follows_word = !out_.empty() && (is_sql_word_character(out_.back()) || out_.back() == '\'');
-    return fmt::format("{}'{}'{}", follows_word ? " " : "", doubled(text, '\''), rest().starts_with('\'') ? " " : "");
+    return fmt::format("{}'{}'{}", follows_word ? " " : "", escaped(text, '\''), rest().starts_with('\'') ? " " : "");
   }
 
   // SQLite can misread the shortest form of a Float in its last bit, and without an exponent DuckDB reads a decimal.
+  // The servers do get a decimal, because a double would make `round(price * rate, 2)` fail.
   std::string real_literal(std::string_view text) const {
     double number = NAN;
     std::from_chars(text.data(), text.data() + text.size(), number);
+    if (std::isfinite(number) && dialect_ >= Language::postgres) return fmt::format("({})", text);
     if (std::isfinite(number)) {
       const std::string digits = fmt::format("{:.17g}", number);
       return fmt::format("({}{})", digits, digits.contains('e') ? "" : "e0");
     }
-    if (is_duckdb_) return fmt::format("('{}'::double)", number);
+    if (is_like_postgres_) return fmt::format("('{}'::float8)", number);
+    if (dialect_ == Language::mysql) throw Refusal{nullptr, "MySQL has no infinity and no NaN", "pass a finite number"};
     return std::isnan(number) ? "(null)" : number > 0 ? "(9e999)" : "(-9e999)";
   }
 
   // Elsewhere, it may be meant as a column, and `order by 'name'` would silently do nothing.
   void check_place_of_string(const Part& value) const {
-    constexpr std::string_view before_values[] = {"=",      "<",       ">",    "|",     "is",
-                                                  "like",   "ilike",   "glob", "match", "regexp",
-                                                  "escape", "between", "when", "then",  "else"};
+    constexpr std::string_view before_values[] = {"=",     "<",    ">",     "|",      "is",     "like",
+                                                  "ilike", "glob", "match", "regexp", "escape", "between",
+                                                  "when",  "then", "else",  "~",      "rlike"};
     if (std::ranges::count(before_values, previous_) == 0 && !is_among_values())
       throw Refusal{&value, "a string in this place of a query could be a value, a name or SQL",
                     "write `'\\(x)'` for a value, `\\\"\\(x)\\\"` for the name of a column or table, or `\\(raw(x))` "
@@ -214,10 +250,12 @@ class QueryWriter {
   }
 
   Outline outline_;
-  const bool is_duckdb_;
+  const Language dialect_;
+  const bool is_like_postgres_;
   const int depth_;
   std::size_t at_ = 0;
-  std::string previous_;  // This is the last token in lower case, or a description of it.
+  std::size_t membership_at_ = 0;  // The last `in` or `not in` begins at this offset of the result.
+  std::string previous_;           // This is the last token in lower case, or a description of it.
   std::vector<Bracket> brackets_;
   bool is_in_between_ = false;
   std::string out_;
