@@ -1,4 +1,4 @@
-// The form of the rows that are decoded from Parquet files, or that m31-duck sends for a query. Each batch describes
+// The form of the rows that are decoded from Parquet files, or that a helper sends for a query. Each batch describes
 // itself, so a flow can be split between any two of them. Values on their way to or from Python are a count and one
 // column (python/m31/_format.py).
 //
@@ -53,7 +53,7 @@ enum class ColumnKind : std::uint8_t {
   mixed,  // The number of parts and the part of each row (integers) are followed by a column of each part's own rows.
   time_of_day,  // This is a duration since midnight.
   json,  // This is text with JSON. On its way to m31-duck, it is a collection or a value that no other kind holds.
-  long_decimal,  // This is text with a number that may have more than 38 digits. Only Parquet files have it.
+  long_decimal,  // This is text with a number that may have more than 38 digits. Parquet and databases have it.
   // Only the tables that are sent to m31-duck have the following kinds (batch_table.h).
   spelt_real,    // The numbers are followed by a CellFormat of 2 bytes for each row.
   missing_word,  // This is text such as NA, in a column whose type was not known yet.

@@ -66,9 +66,11 @@ NativeStatus start_saving(NativeCall& call) {
   try {
     const data::FormulaGuard guard = guard_of_saving(call.args[0]);
     const bool is_for_spreadsheet = guard == data::FormulaGuard::wide;
-    formats::RowEncoder encoder(
-        format_for(path, vm::text_of(field(format_field)), is_for_spreadsheet, call.types[1]->args[0]), guard,
-        formats::RowKeys(std::move(names), call.types[2]->args[0]));
+    const formats::SaveFormat format =
+        vm::text_of(field(function_field)) == "db.save"
+            ? formats::SaveFormat::database
+            : format_for(path, vm::text_of(field(format_field)), is_for_spreadsheet, call.types[1]->args[0]);
+    formats::RowEncoder encoder(format, guard, formats::RowKeys(std::move(names), call.types[2]->args[0]));
     if (field(is_map_field) != 0) encoder.name_entries();
     const bool is_in_mapper = dynamic_cast<Mapper*>(call.fibril.host) != nullptr;
     return done(call, vm::make_handle(call.heap, new formats::Saver(name, is_in_mapper, std::move(encoder))));

@@ -14,8 +14,8 @@
 #include "kernel/base/strings.h"
 #include "kernel/data/column_names.h"
 #include "kernel/data/moment.h"
+#include "kernel/data/moment_text.h"
 #include "kernel/data/varint.h"
-#include "kernel/formats/parquet/file/stored_values.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/map_ops.h"
 #include "kernel/vm/ops.h"
@@ -291,7 +291,7 @@ Slot BatchColumn::make_moment(vm::Heap& heap, std::size_t row, const MomentTypes
   if (__builtin_mul_overflow(digits_at(row), ns_per_second / scale_, &wide_ns) || wide_ns >> 120 != wide_ns >> 127)
     return make_outlier(heap, digits_at(row) < 0 ? "-infinity" : "infinity");
   const auto ns = static_cast<std::int64_t>(wide_ns);
-  if (ns != wide_ns) return make_outlier(heap, parquet::time_text(wide_ns) + (text_.empty() ? "" : "Z"));
+  if (ns != wide_ns) return make_outlier(heap, data::moment_text(wide_ns) + (text_.empty() ? "" : "Z"));
   const vm::Root zone(heap, vm::make_string(heap, text_.empty() ? "UTC" : text_));
   const Slot time = vm::make_record(heap, moments.time, 0);
   vm::field_slot(time, 0) = static_cast<Slot>(ns);

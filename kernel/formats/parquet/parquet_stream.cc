@@ -235,6 +235,7 @@ NativeStatus ParquetStream::read_batch(NativeCall& call) {
     row_count_ = next_row_ = 0;
     return call.raise(ErrorKind::bad_data, conflict);
   }
+  if (file_.empty()) return NativeStatus::done;  // The kinds of a query's cells may differ from row to row.
   for (const std::uint32_t i : filled_)
     if (const std::string change = all_columns_.add_kind(rows_.names()[i], rows_.field(i)); !change.empty())
       vm::warn(call.fibril, fmt::format("parquet: {}: {}", file_, change));

@@ -1,4 +1,4 @@
-// The input and the output of `m31-duck --query` (runtime/sidecars/plugins/duck/query.h).
+// The input and the output of the helpers that run queries, `m31-duck --query` and `m31-db` (runtime/sidecars/plugins).
 #pragma once
 
 #include <cstring>
@@ -58,7 +58,7 @@ class SizedBatches final : public words::CountedSource<> {
     return batch;
   }
   vm::SourceFailure failure() const override {
-    return is_malformed_ ? vm::SourceFailure{"duck: DuckDB has sent rows that cannot be decoded"} : output_.failure();
+    return is_malformed_ ? vm::SourceFailure{"the rows of the query cannot be decoded"} : output_.failure();
   }
 
  private:

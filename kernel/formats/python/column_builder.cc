@@ -14,8 +14,12 @@ using BuiltPart = ColumnBuilder::Part;
 
 constexpr std::string_view first_offset{"\0\0\0\0", 4};
 
-bool is_scalar_kind(ColumnKind kind) { return kind < ColumnKind::list || kind == ColumnKind::zoned_time; }
-bool is_string_kind(ColumnKind kind) { return kind == ColumnKind::text || kind == ColumnKind::bytes; }
+bool is_scalar_kind(ColumnKind kind) {
+  return kind < ColumnKind::list || kind == ColumnKind::zoned_time || kind >= ColumnKind::time_of_day;
+}
+bool is_string_kind(ColumnKind kind) {
+  return kind == ColumnKind::text || kind == ColumnKind::bytes || kind >= ColumnKind::json;
+}
 
 template <class IsSet>
 void append_bits(std::size_t rows, IsSet is_set, words::GrowingBytes& to) {
@@ -42,6 +46,7 @@ void append_scalars(const BuiltPart& part, std::string_view numbers, words::Grow
     to.append(part.zone);
     append_count(part.shape, to);
   }
+  if (part.kind == ColumnKind::decimal) append_count(part.shape % ColumnBuilder::wide_decimal, to);
   if (is_string_kind(part.kind))
     to.append(first_offset);
   else if (part.kind != ColumnKind::real)

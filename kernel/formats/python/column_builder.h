@@ -10,6 +10,7 @@
 //                outside a row with a schema
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -22,6 +23,8 @@ namespace m31::formats {
 
 class ColumnBuilder {
  public:
+  static constexpr std::uint64_t wide_decimal = 256;  // The shape of a decimal is its scale, plus this for 16 bytes.
+
   struct Part {
     data::ColumnKind kind = data::ColumnKind::none;
     std::uint64_t shape = 0;  // This is the width of an integer, the units of a time, or the type of a record.
@@ -54,6 +57,7 @@ class ColumnBuilder {
     return parts_[last_];
   }
   std::size_t rows() const { return rows_; }
+  bool has_values() const { return !std::ranges::all_of(parts_, &Part::is_null); }
   void write(words::GrowingBytes& to) const;  // Writes it as the outermost column.
 
  private:

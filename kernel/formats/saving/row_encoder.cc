@@ -8,6 +8,7 @@
 
 #include "kernel/data/codec.h"
 #include "kernel/data/column_names.h"
+#include "kernel/formats/saving/database_cells.h"
 #include "kernel/formats/saving/row_fields.h"
 #include "kernel/formats/saving/row_widener.h"
 #include "kernel/vm/cell_box.h"
@@ -117,13 +118,13 @@ void RowEncoder::note_rows(Rows rows) {
 }
 
 void RowEncoder::add_unnamed_columns(std::size_t count) {
-  for (std::size_t i = part_.columns.size(); part_.format == SaveFormat::parquet && i < count; ++i)
+  for (std::size_t i = part_.columns.size(); has_column_types(part_.format) && i < count; ++i)
     column_of(i == 0 ? "value" : fmt::format("value{}", i + 1));
 }
 
 void RowEncoder::add_columns(const types::Type* row) {
   if (!has_columns()) return;
-  row = part_.format == SaveFormat::parquet ? types::without_none(row) : row;
+  row = has_column_types(part_.format) ? types::without_none(row) : row;
   if (is_record_row(row)) {
     if (part_.rows == Rows::unknown) {
       note_rows(Rows::named);
@@ -132,19 +133,26 @@ void RowEncoder::add_columns(const types::Type* row) {
     return declare_types(row);
   }
   if (row->kind == types::TypeKind::map || row->kind == types::TypeKind::list) {
-    for (ParquetType& type : part_.types) type.declare(row->args.back());
+    for (std::size_t i = 0; i < part_.columns.size(); ++i) declare_type(i, row->args.back());
   } else if (row->kind == types::TypeKind::tuple || data::is_name(row)) {
     const auto cells = row->kind == types::TypeKind::tuple ? row->args : std::span<const types::Type* const>(&row, 1);
     add_unnamed_columns(cells.size());
-    for (std::size_t i = 0; i < std::min(cells.size(), part_.types.size()); ++i) part_.types[i].declare(cells[i]);
+    for (std::size_t i = 0; i < std::min(cells.size(), part_.columns.size()); ++i) declare_type(i, cells[i]);
   }
 }
 
 void RowEncoder::declare_types(const types::Type* record) {
   const auto names = types::field_names(record);
-  for (std::size_t i = 0; part_.format == SaveFormat::parquet && i < names.size(); ++i)
+  for (std::size_t i = 0; i < names.size(); ++i)
     if (const auto column = by_name_.find(std::string(names[i])); column != by_name_.end())
-      part_.types[column->second].declare(vm::field_types(record, 0)[i]);
+      declare_type(column->second, vm::field_types(record, 0)[i]);
+}
+
+void RowEncoder::declare_type(std::size_t column, const types::Type* type) {
+  if (part_.format == SaveFormat::parquet) part_.types[column].declare(type);
+  if (part_.format != SaveFormat::database) return;
+  part_.header.resize(part_.columns.size());
+  if (part_.header[column] == 0) part_.header[column] = static_cast<char>(database_kind_of(type));
 }
 
 std::string RowEncoder::about_renamed_column() const {
@@ -259,7 +267,10 @@ void RowEncoder::add(vm::Held declared, vm::Held key) {
     write_json_row(declared, row, text);
   } else {
     find_cells(declared, row);
-    is_table_format(part_.format) ? write_table_row(text) : add_parquet_row(folder);
+    if (part_.format == SaveFormat::database)
+      append_database_row(cells_, text);
+    else
+      is_table_format(part_.format) ? write_table_row(text) : add_parquet_row(folder);
   }
   size_bytes_ += folder.size_bytes() - before;
 }
@@ -272,12 +283,15 @@ void RowEncoder::add(const SavedPart& part) {
   for (std::size_t i = 0; i < std::min(part.types.size(), places.size()); ++i)
     if (places[i] < part_.types.size()) part_.types[places[i]].merge(part.types[i]);
   const bool fits = !is_table_format(part_.format) || part.columns == part_.columns;
-  RowWidener widener(table_form_of(part_.format), part_.columns.size(), std::move(places));
+  RowWidener widener(table_form_of(part_.format), part_.columns.size(), places);
   for (const SavedPart::Section& section : part.sections) {
     Folder& folder = folder_named(section.folder);
     const std::size_t before = folder.size_bytes();
     end_batch(folder);
-    fits ? void(folder.text += section.text) : widener.add(section.text, folder.text);
+    if (part_.format == SaveFormat::database)
+      append_reordered_rows(section.text, places, folder.text);
+    else
+      fits ? void(folder.text += section.text) : widener.add(section.text, folder.text);
     size_bytes_ += folder.size_bytes() - before;
   }
 }

@@ -42,7 +42,7 @@ class RowEncoder {
   void add_columns(const types::Type* row);
   void declare_types(const types::Type* record);
 
-  bool has_columns() const { return is_table_format(part_.format) || part_.format == SaveFormat::parquet; }
+  bool has_columns() const { return is_table_format(part_.format) || has_column_types(part_.format); }
   bool computes_keys() const { return keys_.is_computed(); }
   std::string about_renamed_column() const;  // It is empty if all columns keep their names.
   std::size_t size_bytes() const { return size_bytes_; }
@@ -61,6 +61,7 @@ class RowEncoder {
   Folder& folder_named(const std::string& name);
   std::uint32_t column_of(std::string_view name);
   void add_unnamed_columns(std::size_t count);
+  void declare_type(std::size_t column, const types::Type* type);
   void note_rows(SavedPart::Rows rows);
   void find_cells(vm::Held declared, vm::Held row);
   void find_record_cells(vm::Held row);

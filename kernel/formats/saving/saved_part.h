@@ -14,9 +14,10 @@
 
 namespace m31::formats {
 
-enum class SaveFormat : std::uint8_t { lines, csv, tsv, json_lines, json, parquet, last = parquet };
+enum class SaveFormat : std::uint8_t { lines, csv, tsv, json_lines, json, parquet, database, last = database };
 
 constexpr bool is_table_format(SaveFormat format) { return format == SaveFormat::csv || format == SaveFormat::tsv; }
+constexpr bool has_column_types(SaveFormat format) { return format >= SaveFormat::parquet; }
 constexpr data::Table table_form_of(SaveFormat format) {
   return format == SaveFormat::tsv ? data::Table::tsv : data::Table::csv;
 }
@@ -34,6 +35,7 @@ struct SavedPart {
   struct Section {
     std::string folder;  // This is empty, or has the keys, as in "year=2026/month=3/".
     // In a JSON array, each row begins with a comma. For Parquet, these are batches (kernel/data/batch_table.h).
+    // database_cells.h has the rows for a database.
     std::string_view text;
     auto fields() { return std::tie(folder, text); }
   };
@@ -42,7 +44,8 @@ struct SavedPart {
   bool has_keys = false;
   Rows rows = Rows::unknown;
   std::vector<std::string> columns;
-  std::string header;              // The file begins with this line.
+  // The file begins with this line. For a database, it has the declared DatabaseKind of each column instead.
+  std::string header;
   std::vector<ParquetType> types;  // For Parquet, there is one for each column.
   std::vector<Section> sections;
   auto fields() { return std::tie(format, has_keys, rows, columns, header, types, sections); }

@@ -6,6 +6,7 @@
 
 #include "kernel/data/batch_values.h"
 #include "kernel/data/moment.h"
+#include "kernel/data/moment_text.h"
 #include "kernel/formats/parquet/file/cursor.h"
 
 namespace m31::parquet {
@@ -82,25 +83,6 @@ std::int64_t number_of_plain(const Field& leaf, std::string_view stored) {
   return leaf.is_unsigned ? std::int64_t{in.fixed<std::uint32_t>()} : in.fixed<std::int32_t>();
 }
 
-std::string day_text(std::int64_t days) {
-  const data::CivilDay day = data::CivilDay::of_number(days);
-  return fmt::format("{:04}-{:02}-{:02}", day.year, day.month, day.day);
-}
-
-std::string clock_text(std::uint64_t ns) {
-  std::string fraction = fmt::format(".{:09}", ns % ns_per_second);
-  fraction.erase(fraction.find_last_not_of(".0") + 1);
-  const std::uint64_t seconds = ns / ns_per_second;
-  return fmt::format("{:02}:{:02}:{:02}{}", seconds / 3600, seconds / 60 % 60, seconds % 60, fraction);
-}
-
-std::string time_text(__int128 ns) {
-  constexpr std::int64_t ns_per_day = data::seconds_per_day * ns_per_second, days_max = std::int64_t{1} << 50;
-  const auto in_day = static_cast<std::uint64_t>((ns % ns_per_day + ns_per_day) % ns_per_day);
-  return day_text(std::clamp(nearest_int64((ns - in_day) / ns_per_day), -days_max, days_max)) + "T" +
-         clock_text(in_day);
-}
-
 std::optional<std::int64_t> Interval::nanoseconds() const {
   const __int128 ns = (__int128{days} * data::seconds_per_day * 1000 + ms) * 1'000'000;
   return months == 0 && ns == nearest_int64(ns) ? std::optional(nearest_int64(ns)) : std::nullopt;
@@ -110,7 +92,7 @@ std::string Interval::text() const {
   std::string text;
   for (const auto& [count, unit] : {std::pair(months / 12, "year"), {months % 12, "month"}, {days, "day"}})
     if (count != 0) text += fmt::format("{} {}{} ", count, unit, count == 1 || count == -1 ? "" : "s");
-  return ms == 0 ? text.substr(0, text.size() - 1) : text + clock_text(ms * 1'000'000UL);
+  return ms == 0 ? text.substr(0, text.size() - 1) : text + data::clock_text(ms * 1'000'000UL);
 }
 
 }  // namespace m31::parquet

@@ -21,11 +21,6 @@ __int128 wide_time(const Field& leaf, std::string_view stored);
 // nearest number that fits.
 std::int64_t number_of_plain(const Field& leaf, std::string_view stored);
 
-// These return the forms of ISO 8601, for any year. The time has no zone.
-std::string day_text(std::int64_t days);
-std::string clock_text(std::uint64_t ns);
-std::string time_text(__int128 ns);
-
 struct Interval {
   std::int32_t months = 0, days = 0;
   std::uint32_t ms = 0;

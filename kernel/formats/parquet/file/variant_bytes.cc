@@ -9,6 +9,7 @@
 #include "kernel/data/batch_values.h"
 #include "kernel/data/column_batch.h"
 #include "kernel/data/json_schema.h"
+#include "kernel/data/moment_text.h"
 #include "kernel/formats/parquet/file/cursor.h"
 #include "kernel/formats/parquet/file/leaf_cells.h"
 #include "kernel/formats/parquet/file/stored_values.h"
@@ -120,11 +121,12 @@ std::string string_of_primitive(const Field& leaf, std::int64_t number, std::str
   const std::int64_t unit_ns = ns_per_second / leaf.units_per_second;
   switch (leaf.kind) {
     case Kind::date:
-      return day_text(number);
+      return data::day_text(number);
     case Kind::time:
-      return time_text((bytes.empty() ? number : wide_time(leaf, bytes)) * unit_ns) + (leaf.has_zone ? "Z" : "");
+      return data::moment_text((bytes.empty() ? number : wide_time(leaf, bytes)) * unit_ns) +
+             (leaf.has_zone ? "Z" : "");
     case Kind::time_of_day:
-      return clock_text(static_cast<std::uint64_t>(number) * unit_ns);
+      return data::clock_text(static_cast<std::uint64_t>(number) * unit_ns);
     case Kind::uuid:
       return data::uuid_text(bytes);
     case Kind::text:
