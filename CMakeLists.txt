@@ -267,6 +267,13 @@ m31_executable(m31-duck SOURCES ${duck_sources} LINK ${SODIUM_ARCHIVE} ${CMAKE_D
 set_source_files_properties(runtime/sidecars/plugins/duck/batch_writer.cc PROPERTIES COMPILE_OPTIONS -O3)
 include(cmake/duckdb.cmake)
 
+if(M31_HAS_DB)
+  m31_sources(db_sources IN runtime/sidecars/plugins/db)
+  m31_batches(db_sources)
+  m31_executable(m31-db SOURCES ${db_sources} runtime/base/addresses/database_address.cc LINK m31_kernel ${CMAKE_DL_LIBS})
+  target_include_directories(m31-db SYSTEM PRIVATE ${DATABASES_INCLUDE_DIRS})
+endif()
+
 # Speaks HTTP for net.serve, in a confined process.
 if(M31_HAS_SERVE)
   m31_sources(serve_sources IN runtime/sidecars/serve EXCLUDE "/frames\\.cc$")
@@ -312,7 +319,7 @@ foreach(part ${parts})
 endforeach()
 
 # A session starts or loads these when it needs them. m31d brings m31-store along.
-m31_existing_targets(M31_HELPERS m31-duck m31-parse m31-serve m31-jail m31_http m31_json)
+m31_existing_targets(M31_HELPERS m31-db m31-duck m31-parse m31-serve m31-jail m31_http m31_json)
 add_custom_target(m31_session_parts)
 add_dependencies(m31_session_parts m31d ${M31_HELPERS})
 m31_existing_targets(M31_FRONT_ENDS m31sh m31-kernel)

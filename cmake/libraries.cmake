@@ -50,6 +50,10 @@ m31_optional_part(M31_HAS_PARSE "the helper for HTML, archives, YAML, TOML, XML,
                   ZIP_FOUND AND GUMBO_FOUND AND TABLES_FOUND AND XLSXWRITER AND YAML_FOUND AND TOML_HEADER AND TAR_ARCHIVE AND
                   MARKDOWN_FOUND)
 
+# Only their headers are used, because m31-db loads each library when it needs it.
+pkg_check_modules(DATABASES libpq libmariadb sqlite3)
+m31_optional_part(M31_HAS_DB "the helper for databases" "libpq, libmariadb and SQLite" DATABASES_FOUND)
+
 pkg_check_modules(CURL IMPORTED_TARGET libcurl)
 pkg_check_modules(CODINGS IMPORTED_TARGET zlib libzstd liblzma libbrotlidec)
 find_package(BZip2 REQUIRED)

@@ -11,7 +11,7 @@ libutf8proc-dev libcli11-dev libxxhash-dev libre2-dev libsodium-dev libmd-dev nl
 libsnappy-dev liblz4-dev libbrotli-dev"
 # Without one of these, CMake leaves out a part (cmake/libraries.cmake).
 optional_libraries="libzip-dev libgumbo-dev libexpat1-dev libsqlite3-dev libxlsxwriter-dev libcurl4-openssl-dev
-libarchive-dev libyaml-dev libtomlplusplus-dev libmd4c-dev libmd4c-html0-dev
+libarchive-dev libyaml-dev libtomlplusplus-dev libmd4c-dev libmd4c-html0-dev libpq-dev libmariadb-dev
 libmicrohttpd-dev libgnutls28-dev libsimdjson-dev xeus-dev uuid-dev cppzmq-dev libzmq3-dev libssl-dev"
 required_packages="libc6-dev binutils ninja-build pkg-config python3 tzdata $required_libraries"
 optional_packages="$optional_libraries golang-go gcc librsvg2-bin"

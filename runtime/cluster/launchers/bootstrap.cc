@@ -16,8 +16,8 @@
 namespace m31::runtime {
 namespace {
 
-constexpr std::array copied_programs = {"m31d",      "m31-jail",    "m31-parse",  "m31-duck",
-                                        "m31-serve", "m31_http.so", "m31_json.so"};
+constexpr std::array copied_programs = {"m31d",   "m31-jail",  "m31-parse",   "m31-duck",
+                                        "m31-db", "m31-serve", "m31_http.so", "m31_json.so"};
 constexpr std::array parts_of_c_library = {"libc.so", "libm.so", "libdl.so", "libpthread.so", "librt.so"};
 
 // Returns what the dynamic linker lists for m31-parse and the JSON plug-in, which both look beside themselves first.
