@@ -188,6 +188,7 @@ class Checker {
   std::set<std::string> environment_functions_of_cell;
   const Type* last_result = nullptr;       // of `_` after this cell, if it sets it
   bool may_have_persisted = false;         // The cell has called `sys.persist`, or read a global that may hold its result.
+  bool has_finally = false;                // The cell, or a function that it calls, has written such a block.
   bool redefines = false;                  // the cell replaces a function, type or module
   std::vector<std::string_view> forgotten; // by the cell's `:forget`
   const std::vector<UsedInstance>* used_before = nullptr;   // by cells before

@@ -137,6 +137,7 @@ Checked Program::Implementation::check_tree(std::shared_ptr<const syntax::Tree> 
       cell->core->is_last_cell = environment.is_last;
       checked.cell = code.keep(*cell->core);
       checked.forgotten = change.removed;
+      checked.has_finally = checker.has_finally;
       // A function is checked for each cell that calls it. Its warnings are reported once, and again only if a later cell breaks it again.
       const auto broken_before = cell->checked_again.empty() ? broken : std::exchange(broken, {});
       std::erase_if(checked.diagnostics, [&](const syntax::Diagnostic& each) {
@@ -247,7 +248,7 @@ Description Program::describe(std::string_view name) {
   const std::size_t dot = name.rfind('.');
   const std::string_view last = dot == std::string_view::npos ? name : name.substr(dot + 1);
   Environment environment;
-  environment.capabilities = {"clock", "fs", "host", "http", "net", "print", "random", "sh", "stdin", "sys"};
+  environment.capabilities = {"clock", "db", "fs", "host", "http", "net", "print", "random", "sh", "stdin", "sys"};
   Checker checker(all.arena, all.library, all.session, all.globals, all.spaces, all.templates, all.template_store, environment);
   checker.environment_functions = &all.environment_functions;
   const auto in_module = [&](Module& module) {

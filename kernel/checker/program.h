@@ -85,6 +85,7 @@ struct Checked {
   std::vector<std::string_view> forgotten;          // names that `:forget` took away before that
   std::vector<std::string> changed;                 // at a prompt: all that it defines or forgets, which `:undo` takes back
   bool undoes = false;
+  bool has_finally = false;
   std::string why_no_spaces;                        // the error of load_spaces, which may be the cause of other errors
   bool ok() const { return cell != nullptr; }
 };

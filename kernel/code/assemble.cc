@@ -353,7 +353,9 @@ void assemble(Drafts& d, FnCode& code) {
 
   for (const DraftHandler& handler : d.handlers) {
     std::uint32_t begin = layout.at[d.labels[handler.begin]], end = layout.at[d.labels[handler.end]];
-    if (begin < end) code.handlers.push_back({begin, end, layout.at[d.labels[handler.handler]], handler.reg});
+    if (begin < end)
+      code.handlers.push_back({begin, end, layout.at[d.labels[handler.handler]], handler.reg, handler.kind,
+                               layout.at[d.labels[handler.block_end]], handler.state});
   }
 }
 

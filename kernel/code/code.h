@@ -40,6 +40,11 @@ struct RegisterType {
 struct HandlerRange {            // try: [begin, end) -> handler pc; the error goes to `reg`
   std::uint32_t begin, end, handler;
   std::uint16_t reg;
+  // `cleanup` raises the error again. So does `finally`, which is such a block that the program itself has written.
+  enum class Kind : std::uint8_t { catch_, cleanup, finally } kind = Kind::catch_;
+  // The block of a `finally` ends here. It then raises `reg` if the register `state` is 1.
+  std::uint32_t block_end = 0;
+  std::uint16_t state = 0;
 };
 
 struct TextSwitch {              // kernel/code/text_switch.h

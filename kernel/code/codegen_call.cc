@@ -26,7 +26,7 @@ void Codegen::gen_with_cleanup(Reg error, const std::function<void()>& body, con
   after();
   jump(Op::jump, 0, 0, done);
   bind(handler);
-  drafts_.handlers.push_back({begin, end, handler, error});
+  drafts_.handlers.push_back({begin, end, handler, error, HandlerRange::Kind::cleanup});
   set_type(error, types::basic(TypeKind::any));
   after();
   emit(Op::raise, error);

@@ -392,7 +392,8 @@ void Codegen::gen_finally(const Expr& expr, Reg dst, Use use) {
   load_int(raised, 0);
   jump(Op::jump, 0, 0, finalizer);
   bind(handler);
-  drafts_.handlers.push_back({begin, end, handler, raised});
+  const Label block_end = new_label();
+  drafts_.handlers.push_back({begin, end, handler, raised, expr.integer != 0 ? HandlerRange::Kind::finally : HandlerRange::Kind::cleanup, block_end, state});
   load_int(state, 1);
   load_int(kept, 0);
   bind(finalizer);
@@ -402,6 +403,7 @@ void Codegen::gen_finally(const Expr& expr, Reg dst, Use use) {
   finallys_.pop_back();
   Label outer = std::exchange(loop_label_, none_index);
   effect(*expr.kids[1]);
+  bind(block_end);
   jump(Op::jump_eq_imm, state, 0, done);
   for (std::size_t i = 0; i < mine.exits.size(); ++i) {
     Label other = new_label();

@@ -33,6 +33,9 @@ struct Draft {
 struct DraftHandler {
   Label begin, end, handler;
   Reg reg;
+  HandlerRange::Kind kind = HandlerRange::Kind::catch_;
+  Label block_end = handler;
+  Reg state = 0;
 };
 
 struct DraftSwitch {                   // of a switch_text

@@ -196,6 +196,7 @@ bool is_collected(const Fibril& fibril) { return fibril.collected_bytes > 0 && u
 
 void kill(Fibril& fibril, ErrorKind kind, std::string_view message) {
   fibril.killed = true;
+  fibril.rare_parts().was_cancelled = false;
   fibril.rare_parts().kill_kind = kind;
   fibril.rare_parts().kill_message = message;
 }
@@ -239,7 +240,8 @@ void fail(Fibril& fibril, Slot boxed_error, std::vector<FrameInfo> raised_at) {
   fail(fibril, boxed_error);
   if (raised_at.empty() || !boxed_error) return;
   raised_at.back().is_outermost = true;
-  fibril.rare_parts().trace = std::move(raised_at);
+  set_trace_aside(fibril.rare_parts());
+  fibril.rare->trace = std::move(raised_at);
   name_trace(fibril);
 }
 

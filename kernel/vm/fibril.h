@@ -65,6 +65,12 @@ bool is_inside_native(const Fibril& fibril);
 RunStatus run(Fibril& fibril, Host& host, std::int64_t fuel);
 void interrupt(Fibril& fibril);                  // any thread: makes run yield at the next check (atomic flag)
 void kill(Fibril& fibril, ErrorKind kind, std::string_view message);  // uncatchable: next run gives trapped
+// These stop a fibril by way of its `finally` blocks: it raises Killed, which no `catch` around the present place sees.
+// The first lets it finish the block in which it is, and returns false if it is in none. The second gives up what the
+// fibril is doing or waiting for, and returns false if it has no such block to run, or has been killed.
+bool stop_after_finally(Fibril& fibril);
+bool stop_through_finally(Fibril& fibril);
+bool is_stopping(const Fibril& fibril);          // One of the two has returned true.
 
 // Completing a blocked host call (processor thread). The Slot must be in this fibril's heap.
 void complete(Fibril& fibril, Slot value);
@@ -84,6 +90,8 @@ Slot error(Fibril& fibril);                      // boxed error value after trap
 void replace_error(Fibril& fibril, ErrorKind kind, std::string_view message);   // after trapped: this is why
 data::Datum error_datum(Fibril& fibril);
 std::vector<FrameInfo> trace(const Fibril& fibril);         // innermost first; of the error after trapped
+// Returns where a caught error was raised, in the form of take_trace. Only the last eight errors have that.
+std::vector<FrameInfo> trace_of(const Fibril& fibril, Slot boxed_error);
 std::vector<FrameInfo> take_trace(Fibril& fibril);          // after trapped: for `fail` in another fibril, or for `told`
 std::vector<FrameInfo> told(const std::vector<FrameInfo>& taken);   // with the functions that were inlined, their lines
 std::size_t memory_bytes(const Fibril& fibril);             // block, heap, outside

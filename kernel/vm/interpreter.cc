@@ -52,7 +52,9 @@ RunStatus end_over_memory(Fibril& f) {
 // `pc` stands at the step that was cancelled. It may have changed what its fibril alone has, so it is never done again.
 RunStatus end_cancelled(Fibril& f) {
   if (f.over_memory) return end_over_memory(f);
-  if (!f.killed) kill(f, ErrorKind::killed, "the fibril was ended");
+  if (f.killed) return RunStatus::yielded;
+  kill(f, ErrorKind::killed, "the fibril was ended");
+  f.rare->was_cancelled = true;
   return RunStatus::yielded;
 }
 

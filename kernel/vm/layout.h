@@ -15,6 +15,7 @@
 #include <atomic>
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -65,9 +66,25 @@ struct FreeSpace {
 };
 using Space = std::unique_ptr<char, FreeSpace>;
 
+struct KeptTrace {
+  std::uint32_t number = 0;
+  std::vector<FrameInfo> frames;
+};
+
+// A fibril that is being stopped skips each `catch` around this place. Frames are counted in slots from the outermost.
+struct StopPlace {
+  std::size_t frame = 0;
+  std::uint32_t pc = 0;
+  std::size_t last_frame = 0;        // It has the outermost `finally`.
+};
+
 struct RareParts {                   // what most fibrils never have
   std::vector<FrameInfo> trace;
   std::uint32_t trace_number = 0;    // the error that it is of has the same in its box's header (unwind.h); 0: none
+  std::uint32_t named_traces = 0;    // The next number follows this one.
+  std::vector<KeptTrace> earlier_traces;   // The latest is the last.
+  std::optional<StopPlace> stop;
+  bool was_cancelled = false;        // It is only `killed` because a step was cancelled.
   std::vector<Space> full_spaces;    // of the heap, since its last collection; counted in outside_bytes
   std::size_t full_bytes = 0;
   std::size_t held_back_bytes = 0;   // of a large space, behind its limit: opened in parts, each faulted in ahead

@@ -2,6 +2,7 @@
 #include "kernel/vm/unwind.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "kernel/base/cancel.h"
@@ -13,6 +14,70 @@ namespace m31::vm {
 using code::FnCode;
 using code::Instruction;
 
+namespace {
+
+using HandlerKind = code::HandlerRange::Kind;
+
+constexpr std::size_t earlier_traces_max = 7;
+
+std::size_t depth_of(const Fibril& f, const Slot* frame) { return static_cast<std::size_t>(frame - f.stack); }
+bool covers(const code::HandlerRange& range, std::uint32_t pc) { return pc >= range.begin && pc < range.end; }
+std::uint32_t trace_number_of(Slot error) { return error ? object(error)->high() : 0; }
+
+// Returns false if the error has no trace yet.
+bool recall_trace(RareParts& rare, Slot error) {
+  const std::uint32_t number = trace_number_of(error);
+  if (number != 0 && number == rare.trace_number && !rare.trace.empty()) return true;
+  const auto kept = number == 0 ? rare.earlier_traces.end() : std::ranges::find(rare.earlier_traces, number, &KeptTrace::number);
+  if (kept == rare.earlier_traces.end()) {
+    set_trace_aside(rare);
+    return false;
+  }
+  std::swap(kept->frames, rare.trace);
+  std::swap(kept->number, rare.trace_number);
+  return true;
+}
+
+// Returns whether a fibril that is being stopped enters this handler of its present frame. Those inside a `finally`
+// block work as usual.
+bool enters_while_stopping(const Fibril& f, StopPlace& stop, const code::HandlerRange& range) {
+  const std::size_t frame = depth_of(f, f.base);
+  if (frame > stop.frame || (frame == stop.frame && !covers(range, stop.pc))) return true;
+  if (range.kind == HandlerKind::catch_ || frame < stop.last_frame) return false;
+  stop.frame = frame;
+  stop.pc = range.handler;
+  return true;
+}
+
+// Returns the depth of the outermost frame that is in the body of a `finally`.
+std::optional<std::size_t> last_frame_with_finally(const Fibril& f) {
+  std::optional<std::size_t> last;
+  for_each_frame(f, [&](const Slot* frame, const FnCode* code, std::uint32_t pc, bool) {
+    for (const code::HandlerRange& range : code->handlers)
+      if (range.kind == HandlerKind::finally && covers(range, pc)) last = depth_of(f, frame);
+  });
+  return last;
+}
+
+Slot make_stop_error(Fibril& f) {
+  const CancelScope whole(nullptr);
+  return make_error(f.heap, ErrorKind::killed, "the fibril was stopped");
+}
+
+}  // namespace
+
+void set_trace_aside(RareParts& rare) {
+  if (rare.trace.empty()) return;
+  std::vector<KeptTrace>& kept = rare.earlier_traces;
+  if (kept.size() < earlier_traces_max)
+    kept.emplace_back();
+  else
+    std::ranges::rotate(kept, kept.begin() + 1);
+  kept.back().number = std::exchange(rare.trace_number, 0);
+  std::swap(kept.back().frames, rare.trace);
+  rare.trace.clear();
+}
+
 void name_trace(Fibril& f) {
   RareParts& rare = f.rare_parts();
   Object* box = f.error ? object(f.error) : nullptr;
@@ -21,16 +86,64 @@ void name_trace(Fibril& f) {
     return;
   }
   // Errors are sent as messages, too: another fibril's numbers are others.
-  if (rare.trace_number == 0) rare.trace_number = static_cast<std::uint32_t>(reinterpret_cast<std::uintptr_t>(&f) / fibril_block_bytes * 2654435761u);
-  if (++rare.trace_number == 0) ++rare.trace_number;
+  if (rare.named_traces == 0) rare.named_traces = static_cast<std::uint32_t>(reinterpret_cast<std::uintptr_t>(&f) / fibril_block_bytes * 2654435761u);
+  if (++rare.named_traces == 0) ++rare.named_traces;
+  rare.trace_number = rare.named_traces;
   box->header = (box->header & UINT32_MAX) | std::uint64_t{rare.trace_number} << 32;
 }
+
+std::vector<FrameInfo> trace_of(const Fibril& fibril, Slot boxed_error) {
+  const std::uint32_t number = trace_number_of(boxed_error);
+  if (!fibril.rare || number == 0) return {};
+  if (number == fibril.rare->trace_number) return fibril.rare->trace;
+  const auto kept = std::ranges::find(fibril.rare->earlier_traces, number, &KeptTrace::number);
+  return kept == fibril.rare->earlier_traces.end() ? std::vector<FrameInfo>() : kept->frames;
+}
+
+bool stop_after_finally(Fibril& f) {
+  if (f.killed || f.state >= State::done) return false;
+  Slot* outermost = nullptr;
+  const code::HandlerRange* block = nullptr;
+  for_each_frame(f, [&](Slot* frame, const FnCode* code, std::uint32_t pc, bool) {
+    for (const code::HandlerRange& range : code->handlers) {
+      const bool is_inner = frame == outermost && range.handler > block->handler;
+      if (range.kind != HandlerKind::finally || pc < range.handler || pc >= range.block_end || is_inner) continue;
+      outermost = frame;
+      block = &range;
+    }
+  });
+  if (!block) return false;
+  const std::size_t depth = depth_of(f, outermost);
+  f.rare_parts().stop = {depth, block->handler, std::min(depth, last_frame_with_finally(f).value_or(depth))};
+  if (outermost[block->state] == 1) return true;  // It is going to raise an error of its own.
+  const Slot error = make_stop_error(f);
+  outermost[block->reg] = error;
+  outermost[block->state] = 1;
+  return true;
+}
+
+bool stop_through_finally(Fibril& f) {
+  if ((f.killed && !f.rare->was_cancelled) || f.over_memory || f.state >= State::done) return false;
+  const std::optional<std::size_t> last_frame = last_frame_with_finally(f);
+  if (!last_frame) return false;
+  f.error = make_stop_error(f);
+  f.rare_parts().stop = {depth_of(f, f.base), f.pc_index(), *last_frame};
+  f.killed = f.completion_is_ref = false;
+  f.completion = 0;
+  f.completed = Completion::none;
+  f.wanted = nullptr;
+  f.state = State::runnable;
+  const bool has_handler = unwind(f);
+  ENSURE(has_handler);
+  return true;
+}
+
+bool is_stopping(const Fibril& f) { return f.rare && f.rare->stop; }
 
 bool unwind(Fibril& f) {
   RareParts& rare = f.rare_parts();
   std::vector<FrameInfo>& trace = rare.trace;
-  const bool has_trace = rare.trace_number != 0 && f.error && object(f.error)->high() == rare.trace_number && !trace.empty();
-  if (!has_trace) trace.clear();
+  const bool has_trace = recall_trace(rare, f.error);
   // The function that raises it again stands there already, with the line that the error came from.
   bool is_known = has_trace && trace.back().code == f.code && !trace.back().is_outermost;
   const std::size_t most = std::min(trace.size() + trace_frames_max, 2 * trace_frames_max);
@@ -38,7 +151,7 @@ bool unwind(Fibril& f) {
     std::uint32_t pc = f.pc_index();
     if (trace.size() < most && !std::exchange(is_known, false)) trace.push_back({f.code, pc});
     for (const code::HandlerRange& range : f.code->handlers) {
-      if (pc < range.begin || pc >= range.end) continue;
+      if (!covers(range, pc) || (rare.stop && !enters_while_stopping(f, *rare.stop, range))) continue;
       name_trace(f);
       f.base[range.reg] = f.error;
       f.error = 0;

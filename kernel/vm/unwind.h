@@ -12,6 +12,8 @@ namespace m31::vm {
 bool unwind(Fibril& f);
 // The trace that the fibril has is that of fibril.error, also when that is raised again.
 void name_trace(Fibril& f);
+// Empties the trace, and keeps what it had among the earlier ones.
+void set_trace_aside(RareParts& rare);
 // The fibril ends with fibril.error.
 RunStatus end_trapped(Fibril& f);
 // Ended by a limit or from outside: no handler sees it.

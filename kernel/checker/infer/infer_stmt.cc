@@ -348,6 +348,8 @@ Expr* Inference::infer_try(const Node& node, const Type* expected, bool wanted) 
     flow_.facts = then.facts;
     forget_assigned(last);
     whole = make(Op::finally_, whole->type, node.span, {whole, finalizer});
+    whole->integer = !context.module->is_library;
+    checker.has_finally |= !context.module->is_library;
   }
   return whole;
 }
@@ -444,7 +446,7 @@ Expr* Inference::infer_import(const Node& node) {
   for (const Node* name : node.kids) {
     const syntax::Import import = syntax::Import::of(*name);
     std::string_view text = import.path;
-    if (is_capability(text)) {
+    if (is_capability(text) && !may_be_hidden(text)) {
       use_capability(text, name->span);
       continue;
     }
@@ -453,7 +455,7 @@ Expr* Inference::infer_import(const Node& node) {
     for (std::string_view each : Library::module_names())
       if (!Library::is_open(each)) names.emplace_back(each);
     for (const auto& [each, module] : checker.library.user_modules()) names.push_back(each);
-    for (std::string_view each : {"fs", "http", "sys", "clock", "random", "host", "sh", "jam"}) names.emplace_back(each);
+    for (std::string_view each : {"db", "fs", "http", "sys", "clock", "random", "host", "sh", "jam"}) names.emplace_back(each);
     unknown_name(text, {name->span.begin, std::min<std::uint32_t>(name->span.end, name->span.begin + text.size())}, "the module", names);
     // Its uses are no further mistakes. Those of another language's module are, since each has its own replacement.
     const std::vector<std::string> known_names = names_in_scope();
