@@ -42,7 +42,7 @@ TOPICS = {
     "Plots and notebooks":
         "drawing group_charts chart_layouts reports view shown comm",
     "Files, programs and the network":
-        "output script_output host sh code_words quoting python http net "
+        "output script_output host sh code_words quoting python http db net "
         "service_words fs",
     "Concurrency and sandboxes": "parallel_calls channels sys sandbox",
     "The language and the prompt": f"{BUILT_IN} errors shell",

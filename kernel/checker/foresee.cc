@@ -15,7 +15,7 @@ namespace {
 const Environment& of_everything() {
   static const Environment the = [] {
     Environment made;
-    made.capabilities = {"clock", "fs", "host", "http", "net", "print", "random", "sh", "stdin", "sys"};
+    made.capabilities = {"clock", "db", "fs", "host", "http", "net", "print", "random", "sh", "stdin", "sys"};
     return made;
   }();
   return the;

@@ -61,7 +61,8 @@ class Loading {
 
   void load(const syntax::Import& import, const syntax::SourcePtr& from, const std::string& base) {
     const std::string path(import.path);
-    if (Inference::is_capability(path) || Inference::is_capability(import.name)) {
+    const auto is_reserved = [](std::string_view name) { return Inference::is_capability(name) && !Inference::may_be_hidden(name); };
+    if (is_reserved(path) || is_reserved(import.name)) {
       if (import.name != path) say(from, import.span, "a capability cannot be renamed, and a module cannot have the name of one", "");
       return;
     }

@@ -12,7 +12,7 @@ namespace m31::code {
 enum class OperationHandler : std::uint8_t {
   driver, instruction, args, begin, bytecode, cd, clock_now, clock_ticks, clone, duck, existed, exit, fibril, files,
   flush, follow, info, inspect, move, net, objects, observe, pause, policy, print, progress, random_float, random_int,
-  records, remote, resident, sandbox, save, script, seal, secret, sh_close, sh_flow, sh_keep, sh_lines, sh_map,
+  records, remote, resident, sandbox, save, scope, script, seal, secret, sh_close, sh_flow, sh_keep, sh_lines, sh_map,
   sh_output, sh_start, sh_status, sh_stop, sh_write, show, sleep, snapshot, stdin_, stop, stored_files, stored_import,
   task, trace, variable, write, write_part
 };
@@ -31,7 +31,8 @@ enum class OperationSubject : std::uint8_t {
   files,   // This is a list of them.
   prefix,  // This is a pattern, or the beginning of paths.
   url,
-  program,  // The last argument specifies whether it runs in a jail.
+  program,   // The last argument specifies whether it runs in a jail.
+  database,  // Its address is the last argument.
 };
 
 // What the restart of a durable session means for it.

@@ -31,8 +31,10 @@ class Operations(unittest.TestCase):
     def test_whatever_names_a_subject_can_be_restricted(self):
         for row in ROWS:
             if row.subject not in ("none", "program"):
-                self.assertIn(row.needs, ("fs", "host", "http"), row)
-            if row.subject != "none" or row.needs not in ("", "fs", "http"):
+                self.assertIn(row.needs, ("db", "fs", "host", "http"), row)
+            continues = row.name in ("db.output", "db.send")  # after db.write
+            if not continues and (row.subject != "none"
+                                  or row.needs not in ("", "fs", "http")):
                 self.assertNotEqual(row.access, "unlimited", row)
 
 

@@ -19,6 +19,7 @@ constexpr WayOut ways_out[] = {
     {"interchange", "toTsv", "written as TSV"},
     {"workbooks_and_sql", "toXlsx", "written to a workbook"},
     {"duck", "", "passed to DuckDB"},
+    {"db", "", "passed to a database", true},
     {"python", "", "passed to Python", true},
     {"output", "sh", "passed to a program", true},
     {"sh", "", "passed to a program", true},
@@ -56,7 +57,9 @@ Expr* check_way_out(Inference& in, const WayOut& way, const Match& match, std::v
                                      R"x(.map(k => "Bearer " + k).allow(address, header: name)`, and pass that)x";
       return refuse_interpolated_secret(in, *part, is_headers ? for_header : "");
     }
-    if (match.def->params[i].name == "env") continue;  // The runtime checks whether the owner has allowed it.
+    const std::string_view param = match.def->params[i].name;
+    // The runtime checks whether the owner has allowed it.
+    if (param == "env" || (way.module == "db" && (param == "address" || param == "password"))) continue;
     if (is_headers) {
       const Type* const type = in.vars.zonk(arg.value->type);
       may_send_secret = holds_secret(type) || Inference::holds_any(type) || type->kind == TypeKind::any;

@@ -114,7 +114,11 @@ void adapt_table_arguments(Inference& in, const Callable& callable, std::vector<
   if (first->kind == TypeKind::map && takes_entries(in, name, *first, args[1]))
     pass_through_function(in, args[0], "_pairsOfMap");
   if (name == "floor") convert_clock_unit(in, first, args[1]);
-  if (name == "save") adapt_saving(in, *first, args);
+  if (name != "save") return;
+  if (callable.levels[0][0]->context.module->name != "db")
+    adapt_saving(in, *first, args);
+  else if (first->kind == TypeKind::map)
+    pass_through_function(in, args[0], "_mapAsRows");
 }
 
 Expr* projecting_call(Inference& in, const FnDef& def, const std::vector<Expr*>& values, syntax::Span span) {
@@ -140,7 +144,9 @@ Expr* projecting_call(Inference& in, const FnDef& def, const std::vector<Expr*>&
 }
 
 Expr* as_reader_of_batches(Inference& in, const FnDef& def, Expr* call) {
-  const bool is_query = def.name == "query" && def.context.module->is_library && def.context.module->name == "duck";
+  const Module& module = *def.context.module;
+  const bool is_query = module.is_library && (module.name == "duck" || module.name == "db") &&
+                        (def.name == "query" || def.name == "table");
   return is_query && call->op == Op::call ? in.native("parquet.opened", call->type, call->span, {call}) : call;
 }
 

@@ -8,7 +8,7 @@ namespace m31::types {
 
 namespace {
 
-constexpr std::string_view capabilities[] = {"clock", "fs", "host", "http", "net", "print", "random", "sh", "stdin", "sys"};
+constexpr std::string_view capabilities[] = {"clock", "db", "fs", "host", "http", "net", "print", "random", "sh", "stdin", "sys"};
 
 }  // namespace
 

@@ -31,7 +31,9 @@ Qualifier Inference::qualifier_of(const Node& node) {
       return found;
     }
     std::vector<Arg> none;
-    if (is_capability(name) && name != "stdin" && name != "print") {
+    if (may_be_hidden(name) && context.module->constants.contains(name)) return found;
+    const bool is_imported = may_be_hidden(name) && checker.library.named(*context.module, name) != checker.library.find(name);
+    if (is_capability(name) && name != "stdin" && name != "print" && !is_imported) {
       found.capability = name;
       if (checker.library.has(name)) found.module = checker.library.find(name);
       return found;

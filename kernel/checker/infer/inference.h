@@ -345,6 +345,8 @@ class Inference {
   // ---- effects.cc
   bool use_capability(std::string_view name, Span span);
   static bool is_capability(std::string_view name);
+  // Programs often call a module or a constant `db`, so theirs hides that capability.
+  static bool may_be_hidden(std::string_view capability) { return capability == "db"; }
   void check_uses(const FnDef& def);
   static std::map<std::string, std::vector<const Instance*>> reached_effects(const Instance& of, bool enters_closures = true);
   void check_params(const Node& fn);

@@ -97,7 +97,7 @@ FlowSource* OpenProgram::read_output(bool errors, MakeWake make_wake, Refusal re
   const Fd fd = take_pipe(errors);
   if (!fd.is_open()) return nullptr;
   PipeSource made = make_pipe_source(io_, fd.get(), "from `" + shown_command(command_.text) + "`", std::move(make_wake));
-  made.source->ask(refusal, "sh");
+  made.source->ask(refusal, command_.is_database ? "db" : "sh");
   io_.post([self = shared_from_this(), cut = std::move(made.cut)] {
     if (self->is_cut_) cut(false);
     else self->cuts_.push_back(cut);

@@ -321,6 +321,7 @@ std::expected<std::shared_ptr<OpenProgram>, Failure> ShDriver::open_here(NativeF
   }
   auto open = std::make_shared<OpenProgram>(io_, std::move(*program), command, std::move(checked));
   open->keep([this] { --open_; });
+  if (!command.first_input.empty()) open->write(data::Text(std::string_view(command.first_input)), [](const Reply&) {});
   return open;
 }
 

@@ -26,6 +26,7 @@
 #include "runtime/drivers/sh/secret_mask.h"
 #include "runtime/isolation/sandbox/file_guard.h"
 #include "runtime/sidecars/jail/jail_report.h"
+#include "runtime/sidecars/plugins/db/request.h"
 #include "runtime/drivers/decoder_environment.h"
 
 namespace m31::runtime {
@@ -72,13 +73,13 @@ Failure no_jail(const std::string& why) {
 
 std::expected<std::unique_ptr<ShProgram>, Failure> ShProgram::start(const ShCommand& command, const std::string& jail_path, TerminalLoan& terminal, Jobs& jobs,
                                                                     const CheckedCommand* checked) {
-  if (are_all_jobs_stopped()) return std::unexpected(node_is_stopping());
+  if (are_all_jobs_stopped() && !command.options.owner.is_cleanup) return std::unexpected(node_is_stopping());
   if (command.text.find('\0') != std::string::npos) return std::unexpected(Failure{ErrorKind::value_error, "a command cannot contain a NUL byte"});
   const std::size_t bytes_max = command.options.task_folder.empty() ? command_bytes_max : task_command_bytes_max;
   if (command.text.size() >= bytes_max)
     return std::unexpected(Failure{ErrorKind::value_error, "a command can be at most " + std::to_string(bytes_max >> 10) + " KiB long: pass the rest as input"});
   std::unique_ptr<ShProgram> program(new ShProgram(command, terminal));
-  program->job_.emplace(jobs, command.options.cell, [it = program.get()](int signal) { it->on_stop(signal); });
+  program->job_.emplace(jobs, command.options.owner, [it = program.get()](int signal) { it->on_stop(signal); });
   program->is_jailed_ = command.in_jail;
   program->jail_path_ = jail_path;
   program->awaits_output_ = checked != nullptr;
@@ -97,7 +98,7 @@ std::expected<std::unique_ptr<ShProgram>, Failure> ShProgram::start(const ShComm
   const std::string& folder = command.options.folder;
   const bool is_in_sandbox = is_guarded(command.charges->sandbox());
   ProcessCommand process{"/bin/sh", shell_arguments(script), {{0, in.get()}, {1, out.get()}, {2, err.get()}, {jail_report_fd, report.get()}},
-                         environment_for(command.options, command.in_jail, is_in_sandbox), command.in_jail ? "" : folder};
+                         environment_for(command.options, command.in_jail, is_in_sandbox && !command.has_credentials), command.in_jail ? "" : folder};
   if (has_steps) process.descriptors[checked->report_fd()] = steps.get();
   if (command.in_jail) {
     const std::vector<std::string> words = script.size() < command_bytes_max ? command.words : process.arguments;
@@ -362,6 +363,10 @@ std::string advice_for(const ShCommand& command, std::string_view said) {
 Failure shell_failure(const ShCommand& command, int wait_status, std::string said) {
   while (!said.empty() && said.back() == '\n') said.pop_back();
   const int status = exit_status_of(wait_status);
+  if (const int kind = status - db::first_error_status; command.is_database) {
+    if (kind >= 0 && kind <= std::to_underlying(ErrorKind::last)) return {static_cast<ErrorKind>(kind), command.text + ": " + said};
+    return {ErrorKind::unknown, command.text + ": the process m31-db " + ending_text(wait_status)};
+  }
   std::string text = "`" + shown_command(command.text) + "` ended with ";
   text += WIFSIGNALED(wait_status) ? "signal " + std::to_string(WTERMSIG(wait_status)) : "status " + std::to_string(status);
   if (!said.empty()) text += ": " + said;

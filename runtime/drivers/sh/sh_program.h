@@ -43,6 +43,10 @@ struct ShCommand {
   // Where no jail can be created, ShDriver::open runs these words of a helper that confines itself (confine.h). It also gets our process
   // number and the memory that it may use.
   std::vector<std::string> confined_words;
+  // m31-db belongs to the capability `db`, and reports the kind of its error (runtime/sidecars/plugins/db/request.h).
+  bool is_database = false;
+  bool has_credentials = false;                          // It gets all environment variables, even in a sandbox.
+  std::string first_input;                               // ShDriver::open writes this before anything else.
 };
 
 class ShProgram {

@@ -8,6 +8,7 @@
 #include "runtime/cluster/offload/turn_state.h"
 #include "runtime/drivers/lineage/graph.h"
 #include "runtime/drivers/lineage/task_steps.h"
+#include "runtime/execution/fibrils/host_databases.h"
 #include "runtime/execution/lineage/cell_reads.h"
 #include "runtime/execution/node/node.h"
 #include "runtime/execution/scheduler/session_state.h"
@@ -47,7 +48,7 @@ void note_read(FibrilRecord& fibril, const std::optional<lineage::CallPath>& pat
 
 // Other fibrils, of which there may be millions, do not pay for lineage.
 bool may_read_or_write(const core::FnInstance& function) {
-  constexpr std::string_view outside[] = {"any", "fs", "host", "http", "sh", "stdin"};
+  constexpr std::string_view outside[] = {"any", "db", "fs", "host", "http", "sh", "stdin"};
   return std::ranges::find_first_of(function.effects, outside) != function.effects.end();
 }
 
@@ -77,6 +78,11 @@ std::optional<lineage::Read> unversioned_read(const vm::HostCall& call, std::str
   }
   if (operation == "http.req" || operation.starts_with("http.send"))
     return lineage::read_of_url(string_argument(call, 0));
+  if (operation == "db.read") {
+    const auto address = plain_address_of(call);
+    return address ? lineage::read_of(Input::Kind::url, address->shown())
+                   : lineage::read_of(Input::Kind::unknown, "a database");
+  }
   if (operation == "stdin") return lineage::read_of(Input::Kind::standard_input, "");
   if (operation.starts_with("remote.start")) return lineage::read_of(Input::Kind::node, string_argument(call, 0));
   if (operation == "comm.receive") return lineage::read_of(Input::Kind::unknown, "a connection");

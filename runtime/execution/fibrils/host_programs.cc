@@ -2,12 +2,14 @@
 #include "kernel/base/ensure.h"
 #include "kernel/vm/lazy_stream.h"
 #include "runtime/base/addresses/command_words.h"
+#include "runtime/base/io/frame_stream.h"
 #include "runtime/drivers/sh/masked_source.h"
 #include "runtime/drivers/sh/open_program.h"
 #include "runtime/drivers/sh/program_flow.h"
 #include "runtime/drivers/sh/sh_driver.h"
 #include "runtime/drivers/sources/stream_source.h"
 #include "runtime/execution/fibrils/fibril_host.h"
+#include "runtime/execution/fibrils/host_databases.h"
 #include "runtime/execution/fibrils/host_streams.h"
 #include "runtime/execution/fibrils/program_arguments.h"
 #include "runtime/execution/node/node.h"
@@ -39,6 +41,16 @@ void collect_dropped_programs(const ShDriver& driver, HostCall& call) {
   if (driver.has_many_open()) vm::collect(vm::heap_of(call.fibril));
 }
 
+// The arguments of `sh` end in the command, its options, and whether it has a jail.
+std::expected<ShCommand, Failure> program_command_of(const HostCall& call, std::string_view operation) {
+  if (operation.starts_with("db.")) return database_command_of(call);
+  auto options = program_options_of(call);
+  if (!options) return std::unexpected(options.error());
+  ShCommand command{std::string(vm::text_of(call.args[call.arg_count - 3])), call.args[call.arg_count - 1] != 0, std::move(*options)};
+  if (!command.options.needs_shell) command.words = split_words(command.text).value_or(std::vector<std::string>());
+  return command;
+}
+
 }  // namespace
 
 // What the fibril does not use any more is room for the program and for what that gives.
@@ -52,17 +64,16 @@ std::shared_ptr<Sandbox> FibrilHost::sandbox_for_program(HostCall& call) {
   return hold(*fibril.sandbox);
 }
 
-// args: command, options, jail. Result: the handle.
-HostStatus FibrilHost::open_program(HostCall& call) {
+// Result: the handle.
+HostStatus FibrilHost::open_program(HostCall& call, std::string_view operation) {
   if (flush_first(call)) return HostStatus::blocked;
   auto& driver = static_cast<ShDriver&>(*node_of(record_of(call.fibril)).driver("sh"));
-  auto options = program_options_of(call);
-  if (!options) return call.raise(options.error().kind, options.error().message);
+  auto command = program_command_of(call, operation);
+  if (!command) return call.raise(command.error().kind, command.error().message);
   collect_dropped_programs(driver, call);
-  ShCommand command{std::string(vm::text_of(call.args[0])), call.args[2] != 0, std::move(*options)};
   std::shared_ptr<Sandbox> sandbox = sandbox_for_program(call);
   auto pending = processor_.open_call(record_of(call.fibril), FibrilState::calling);
-  driver.open(std::move(command), std::move(sandbox), [pending](std::expected<std::shared_ptr<OpenProgram>, Failure> opened) {
+  driver.open(std::move(*command), std::move(sandbox), [pending](std::expected<std::shared_ptr<OpenProgram>, Failure> opened) {
     if (opened && (*opened)->options().is_stream) (*opened)->collect_errors();
     pending->processor->deliver([pending, opened = std::move(opened)] {
       if (!opened) return pending->processor->on_reply(*pending, std::unexpected(opened.error()));
@@ -86,23 +97,22 @@ void show_errors(vm::Fibril& vm, std::string_view text) {
   show_errors(*this_driver_thread.processor, record_of(vm), std::string(text));
 }
 
-// args: stream of text, command, options, jail. Result: a stream.
-HostStatus FibrilHost::flow_through_program(HostCall& call) {
+// The first argument is a stream of text. Result: a stream.
+HostStatus FibrilHost::flow_through_program(HostCall& call, std::string_view operation) {
   if (flush_first(call)) return HostStatus::blocked;
   words::TextStream* const stream = words::TextStream::behind(call.args[0]);
   if (!stream) return call.raise(ErrorKind::type_error, "sh: this is not a stream of strings");
   if (!stream->can_use()) return call.raise(ErrorKind::value_error, "this stream was used before: a stream can be used only once");
   auto& driver = static_cast<ShDriver&>(*node_of(record_of(call.fibril)).driver("sh"));
-  auto options = program_options_of(call);
-  if (!options) return call.raise(options.error().kind, options.error().message);
+  auto command = program_command_of(call, operation);
+  if (!command) return call.raise(command.error().kind, command.error().message);
   collect_dropped_programs(driver, call);
   auto input = std::make_shared<ProgramFlow::Input>(stream->stages(), stream->is_plain_text(), stream->hand_on());
-  ShCommand command{std::string(vm::text_of(call.args[1])), call.args[3] != 0, std::move(*options)};
-  command.options.is_stream = true;
-  if (!command.options.needs_shell) command.words = split_words(command.text).value_or(std::vector<std::string>());
+  command->options.is_stream = true;
+  if (command->is_database) record_of(call.fibril).part->session->reclaim.note_query();
   std::shared_ptr<Sandbox> sandbox = sandbox_for_program(call);
   auto pending = processor_.open_call(record_of(call.fibril), FibrilState::calling);
-  driver.open(std::move(command), std::move(sandbox),
+  driver.open(std::move(*command), std::move(sandbox),
               [pending, input](std::expected<std::shared_ptr<OpenProgram>, Failure> opened) {
     if (opened) (*opened)->collect_errors();
     pending->processor->deliver([pending, input, opened = std::move(opened)] {
@@ -138,12 +148,14 @@ HostStatus FibrilHost::lines_of_program(HostCall& call) {
   return call.answer(vm::make_handle(vm::heap_of(call.fibril), source));
 }
 
-// args: handle, text. Waits until the program has taken it.
+// args: handle, and a string, or bytes that are sent as a frame. Waits until the program has taken it.
 HostStatus FibrilHost::write_to_program(HostCall& call) {
   if (flush_first(call)) return HostStatus::blocked;
   OpenProgram& program = program_of(call);
-  data::Text text{std::string(vm::text_of(call.args[1]))};
-  program.write(std::move(text), answer_to(processor_, record_of(call.fibril)));
+  std::string text;
+  if (call.types[1]->kind == types::TypeKind::bytes) append_frame(vm::text_of(call.args[1]), text);
+  else text = vm::text_of(call.args[1]);
+  program.write(data::Text(std::move(text)), answer_to(processor_, record_of(call.fibril)));
   return HostStatus::blocked;
 }
 

@@ -161,7 +161,7 @@ struct Reclaim::Look {
 void Reclaim::look_if_due(Processor& home, SessionState& session) {
   if (is_looking_) return;
   const std::uint64_t now_ns = home.now_ns(), fibrils = session.fibrils.load(std::memory_order_relaxed);
-  if (fibrils <= (session.root ? 1u : 0u)) {
+  if (fibrils <= (session.root && !has_queries_.load(std::memory_order_relaxed) ? 1u : 0u)) {
     next_ns_ = 0;
     return;
   }

@@ -39,6 +39,11 @@ class Reclaim {
   std::uint64_t next_look_ns() const { return is_looking_ ? 0 : next_ns_; }   // of the monotonic clock; 0: nothing to wait for
   // Any thread: makes the next look come soon, because a fibril may be waiting for a channel that only a look can end.
   void hurry() { is_hurried_.store(true, std::memory_order_relaxed); }
+  // Any thread: a query keeps its server busy until its stream has been collected, so from now on even a lone program is looked at.
+  void note_query() {
+    has_queries_.store(true, std::memory_order_relaxed);
+    hurry();
+  }
 
  private:
   struct Look;
@@ -49,7 +54,7 @@ class Reclaim {
   void end(std::shared_ptr<Look> look);
   void finish(Look& look);
 
-  std::atomic<bool> is_hurried_{false};
+  std::atomic<bool> is_hurried_{false}, has_queries_{false};
   bool is_looking_ = false;
   unsigned eager_looks_ = 0;             // After a channel was ended, the next stage of a pipeline is likely to need the same.
   std::uint64_t next_ns_ = 0;            // when to look; 0: not known

@@ -6,6 +6,7 @@
 #include <filesystem>
 
 #include "kernel/code/operations.h"
+#include "runtime/base/addresses/database_address.h"
 
 namespace m31::runtime {
 
@@ -84,6 +85,11 @@ std::expected<std::shared_ptr<const Attenuation>, std::string> Attenuation::read
         auto url = parse_request_url(name.written);
         if (!url) return std::unexpected("`" + name.written + "` is not a valid URL: " + url.error());
         name.url.push_back(std::move(*url));
+      } else if (capability == "db") {
+        const auto address = DatabaseAddress::parse(name.written);
+        if (!address) return std::unexpected("db.only: " + address.error());
+        if (address->has_password()) return std::unexpected("db.only: leave the password out of this address, because a sandbox can read its grants");
+        name.written = address->shown();
       } else if (name.written.starts_with('/')) {
         auto pattern = PathPattern::read(name.written);
         if (!pattern) return std::unexpected("`" + name.written + "` is not a valid file pattern: " + pattern.error());
@@ -151,6 +157,11 @@ std::string Attenuation::refusal(std::string_view operation, std::string_view su
   using Subject = code::OperationSubject;
   const code::HostOperation& declared = *code::find_operation(operation);
   if (declared.access == code::OperationAccess::unlimited) return {};
+  std::string database;
+  if (declared.subject == Subject::database) {
+    database = DatabaseAddress::parse(subject).transform(&DatabaseAddress::shown).value_or("");
+    subject = database;
+  }
   if (is_http_) {
     auto url = parse_request_url(subject);
     if (!url || allows(*url)) return {};             // what is no address fails by itself
@@ -159,7 +170,7 @@ std::string Attenuation::refusal(std::string_view operation, std::string_view su
       return std::string(view_.at ? "as it was at an earlier time" : "on a branch") + ", where only the records of spaces with versioning can be used; do this outside the sandbox, which `:leave` leaves at the prompt";
     if (!writes_ && declared.access != code::OperationAccess::reads) return "for reading only";
     if (only_.empty()) return {};
-    if (declared.subject == Subject::space) {
+    if (declared.subject == Subject::space || declared.subject == Subject::database) {
       const bool fits = std::ranges::all_of(only_, [&](const std::vector<Name>& names) {
         return std::ranges::any_of(names, [&](const Name& name) { return name.written == subject; });
       });

@@ -4,6 +4,7 @@
 #include "kernel/vm/layout.h"
 #include "kernel/vm/lazy_stream.h"
 #include "runtime/execution/channels/closed_end.h"
+#include "runtime/execution/fibrils/host_databases.h"
 #include "runtime/execution/fibrils/host_saving.h"
 #include "runtime/execution/scheduler/processor.h"
 
@@ -31,8 +32,9 @@ bool has_hooks(const FibrilRecord& fibril) {
 // Returns whether a save could change the result of this operation, without an InputDigest showing that.
 bool reads_unknown_version(std::string_view name) {
   const code::HostOperation* const declared = code::find_operation(name);
-  if (!declared || declared->restart == AfterRestart::opens_stream) return false;
   using enum code::OperationSubject;
+  if (declared && declared->subject == database) return true;
+  if (!declared || declared->restart == AfterRestart::opens_stream) return false;
   return name == "sh.duck" || declared->subject == file || declared->subject == files || declared->subject == prefix ||
          declared->subject == url;
 }
@@ -74,6 +76,7 @@ std::string_view public_name(std::string_view operation) {
   if (operation.starts_with("remote.") || operation.starts_with("copy.")) return "a call on another node";
   if (operation.starts_with("stored.")) return "a change of stored files";
   if (operation.starts_with("net.")) return "the start of a server or a change of its tokens";
+  if (operation == "db.write") return "a change of a database";
   if (operation == "service.call") return "a call of a service";
   if (operation == "http.sendSecret") return "http.send";
   return operation == "host.writePart" ? "host.write" : operation;
@@ -184,7 +187,13 @@ vm::HostStatus DurableHost::operation(vm::HostCall& call, std::string_view name)
     if (!name.starts_with("net.") || kind_of_operation(name, call) != AfterRestart::idempotent)
       return call.raise(ErrorKind::unknown, interruption_of(name));
   }
-  if (tracked.machine != checkpoints_.machine() && uses_own_machine(name))
+  const auto database = name == "db.read" || name == "db.write" ? plain_address_of(call) : std::nullopt;
+  if (database && database->has_password())
+    return call.raise(ErrorKind::value_error,
+                      "a durable session would write the password in this address to its checkpoints: pass the address "
+                      "as a secret, as from `sys.secretEnv`, or keep the password in ~/.pgpass or ~/.my.cnf");
+  const bool is_local_database = database && database->system == DatabaseAddress::System::sqlite;
+  if (tracked.machine != checkpoints_.machine() && (uses_own_machine(name) || is_local_database))
     return call.raise(ErrorKind::io_error,
                       "the session has moved, and the files and programs that this code means are on the machine "
                       "where it was started: name a node with `on:`, or run it again in a new cell");

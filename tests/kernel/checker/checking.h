@@ -17,7 +17,7 @@ inline types::Environment environment_of(std::vector<std::string> capabilities) 
 }
 
 inline types::Environment whole_environment() {
-  return environment_of({"clock", "fs", "host", "http", "net", "print", "random", "sh", "stdin", "sys"});
+  return environment_of({"clock", "db", "fs", "host", "http", "net", "print", "random", "sh", "stdin", "sys"});
 }
 
 inline types::Checked check(types::Program& program, std::string_view text, const types::Environment& environment = whole_environment()) {
