@@ -69,6 +69,10 @@ class ColumnUses {
     if (node.is(Kind::name)) return groups_.contains(node.text) ? groups_.at(node.text) : named(node.text, statement);
     const auto [word, args] = application_of(node);
     if (std::ranges::count(keep_columns, word) && !args.empty()) return table_of(*args[0], statement);
+    // Only completion may wait for a server.
+    if (cursor_ && word == "table" && args.size() >= 3 && args[0]->text == "db" && args[2]->is(Kind::string_lit))
+      return sources_.of_database(text_.substr(args[1]->span.begin, args[1]->span.end - args[1]->span.begin),
+                                  args[2]->text);
     if (args.size() != 1 || (word != "csv" && word != "tsv" && word != "json")) return {};
     const auto [reads, from] = application_of(*args[0]);
     const bool is_file = from.size() == 1 ? reads == "files" : from.size() == 2 && from[0]->text == "host";

@@ -16,6 +16,8 @@ struct KnownColumns {
 struct TableSources {
   std::function<KnownColumns(std::string_view name)> of_name;
   std::function<KnownColumns(std::string_view pattern, std::string_view reader)> of_files;  // read by csv, tsv or json
+  // The address is a string literal with its quotes, or the name of a variable.
+  std::function<KnownColumns(std::string_view address, std::string_view table)> of_database;
   // Returns the type of a local variable of a function around this offset of a cell, or null.
   std::function<const types::Type*(std::string_view cell, std::uint32_t offset, std::string_view name)> type_of_local;
 };

@@ -1,9 +1,11 @@
 #include "runtime/sessions/session/data_completion.h"
 
+#include <re2/re2.h>
 #include <strings.h>
 
 #include <filesystem>
 #include <fstream>
+#include <set>
 
 #include "kernel/assist/place.h"
 #include "kernel/formats/csv/table_form.h"
@@ -149,12 +151,16 @@ bool DataCompletion::may_use(std::string_view capability) {
 
 void DataCompletion::note_value(const std::string& name, const types::Type* type, vm::Slot value) {
   assist::KnownColumns columns = value ? columns_of_rows(vm::held(type, value)) : assist::KnownColumns();
-  if (columns.names.empty()) return forget(name);
+  if (columns.names.empty()) forget(name);
+  if (value && vm::held(type, value).type->kind == types::TypeKind::string)
+    databases_.note_variable(name, vm::text_of(vm::held(type, value).value));
+  if (columns.names.empty()) return;
   const std::lock_guard lock(mutex_);
   columns_[name] = std::move(columns);
 }
 
 void DataCompletion::forget(const std::string& name) {
+  databases_.note_variable(name, "");
   const std::lock_guard lock(mutex_);
   columns_.erase(name);
 }
@@ -167,6 +173,10 @@ assist::TableSources DataCompletion::sources() {
           },
           [this](std::string_view pattern, std::string_view reader) {
             return may_use("host") ? columns_of_files(std::string(pattern), reader) : assist::KnownColumns();
+          },
+          [this](std::string_view address, std::string_view table) {
+            return assist::KnownColumns{may_use("db") ? databases_.tables_at(address)[std::string(table)]
+                                                      : std::vector<std::string>()};
           },
           type_of_local_};
 }
@@ -193,6 +203,30 @@ std::vector<std::string> DataCompletion::uris(const std::string& typed) {
   for (const std::string& path : stored_names("read", typed.substr(store.size() - 1))) names.push_back(path.substr(1));
   for (std::string& name : names) name.insert(0, store);
   return names;
+}
+
+// In the name of a table, it offers the tables. In SQL, it also offers the columns of those that the text names.
+std::optional<assist::Suggestions> DataCompletion::complete_in_database(std::string_view before,
+                                                                        std::size_t string_begin) {
+  static const RE2 call(R"(\bdb\.(\w+)\((?:[^,()]+,\s*)??(\w+|"[^"]*"),\s*(?:name: *)?"$)");
+  std::string function, address;
+  if (!RE2::PartialMatch(before.substr(0, string_begin), call, &function, &address) || !may_use("db"))
+    return std::nullopt;
+  const bool is_sql = function == "query" || function == "run";
+  std::size_t begin = is_sql ? before.size() : string_begin;
+  while (begin > string_begin && assist::is_word_byte(before[begin - 1])) --begin;
+  const DatabaseNames::Tables tables = databases_.tables_at(address);
+  const auto is_named = [&](const auto& table) {
+    return before.substr(string_begin, begin - string_begin).contains(table.first);
+  };
+  const bool names_any = std::ranges::any_of(tables, is_named);
+  std::set<std::string> names;
+  for (const auto& table : tables) {
+    names.insert(table.first);
+    if (is_sql && (!names_any || is_named(table))) names.insert_range(table.second);
+  }
+  return suggested({std::from_range, names}, {begin, '"', std::string(before.substr(begin))}, before.size(), "column",
+                   "\\");
 }
 
 std::optional<assist::Suggestions> DataCompletion::complete(std::string_view before) {
@@ -225,6 +259,7 @@ std::optional<assist::Suggestions> DataCompletion::complete(std::string_view bef
   } else if (!open.quote || place.kind != assist::Place::Kind::nothing) {
     return std::nullopt;
   }
+  if (auto names = complete_in_database(before, open.begin)) return names;
   if (const auto names = assist::columns_at(before.substr(0, open.begin), open.quote, sources()); !names.empty())
     return suggested(names, open, before.size(), "column", "\\");
   const std::string callee = assist::qualified(before, assist::place_at(before, open.begin - 1).callee);

@@ -1,11 +1,12 @@
-// DataCompletion: what only a look at the data can complete: columns, paths, spaces, nodes and URIs. Any thread; it
-// reads files, and holds no lock meanwhile.
+// DataCompletion: what only a look at the data can complete: columns, tables, paths, spaces, nodes and URIs. Any
+// thread; it reads files, and holds no lock meanwhile.
 #pragma once
 
 #include <mutex>
 
 #include "kernel/assist/table_columns.h"
 #include "kernel/vm/value.h"
+#include "runtime/sessions/session/database_names.h"
 
 namespace m31::runtime {
 
@@ -30,10 +31,12 @@ class DataCompletion {
   bool may_use(std::string_view capability);
   std::vector<std::string> stored_names(std::string_view word, const std::string& typed);
   std::vector<std::string> uris(const std::string& typed);
+  std::optional<assist::Suggestions> complete_in_database(std::string_view before, std::size_t string_begin);
 
   Node& node_;
   SessionGate& gate_;
   const TypeOfLocal type_of_local_;
+  DatabaseNames databases_;
   std::mutex mutex_;  // guards:
   std::vector<std::string> capabilities_;
   std::map<std::string, assist::KnownColumns, std::less<>> columns_;

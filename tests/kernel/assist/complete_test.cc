@@ -27,7 +27,7 @@ struct Writing {                           // a session in which some cells have
   assist::Assistant assistant{program};
 
   Writing() {
-    environment.capabilities = {"clock", "fs", "host", "http", "net", "print", "random", "sh", "stdin", "sys"};
+    environment.capabilities = {"clock", "db", "fs", "host", "http", "net", "print", "random", "sh", "stdin", "sys"};
     environment.at_prompt = true;
     cell("type Point = {x: Float, y: Float}\n"
          "type Shape = Circle(r: Float) | Dot()\n"
