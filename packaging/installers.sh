@@ -27,7 +27,7 @@ quick_packages="python3-jupyter-client python3-zmq python3-openpyxl python3-pand
 faketime zstd brotli curl openssl python3-jsonschema iproute2 util-linux libseccomp2"
 ci_packages="$check_packages $tidy_packages jupyter-console jupyter-client jupyter-nbconvert python3-nbclient
 python3-nbconvert python3-ipykernel openssh-client dpkg-dev file patchelf bubblewrap lintian man-db bash-completion zsh fish
-libwrap0 libmunge2 libhwloc15 libnuma1 liblz4-1 libdbus-1-3 libreadline8|libreadline8t64"
+libwrap0 libmunge2 libhwloc15 libnuma1 liblz4-1 libdbus-1-3 libreadline8|libreadline8t64 libxml2 libxslt1.1 libaio1|libaio1t64 liburing2 libedit2 libncurses6"
 # These are unpacked into build/servers, because installing them would start servers on this machine. The line above has their libraries.
 server_packages="openssh-server munge slurmctld slurmd slurm-client slurm-wlm-basic-plugins"
 # These are the sources of etcd's Raft library. They are unpacked into build/go, because installing them would bring 142 packages.
@@ -62,7 +62,7 @@ install_tier() {
   install_packages
   provided="$provided $packages duckdb"
   case $1 in ci | all) unpack_servers; install_minio; install_deltalake; install_kernel_suite; install_python_packages; unpack nginx nginx ;; esac
-  case $1 in ci | all) install_neovim; install_textmate; install_eslint; install_kubernetes ;; esac
+  case $1 in ci | all) install_neovim; install_textmate; install_eslint; install_kubernetes; unpack_databases ;; esac
   [ "$1" != all ] || { install_jupyterlab; unpack_promtool; install_otlp_schema; }
 }
 
@@ -88,6 +88,13 @@ unpack() {
 }
 
 unpack_servers() { unpack servers "$server_packages"; }
+
+# The name of PostgreSQL's package has its version.
+unpack_databases() {
+  version=$(apt-cache depends postgresql 2>/dev/null | sed -n 's/.*Depends: postgresql-\([0-9]*\)$/\1/p')
+  unpack databases "postgresql-$version postgresql-client-$version mariadb-server-core mariadb-client-core"
+  provided="${provided:-} databases"
+}
 
 # promtool is in the package of the Prometheus server, and installing that would start the server.
 unpack_promtool() { unpack prometheus prometheus; }
@@ -136,6 +143,8 @@ install_python_packages() {
   peer=$root/build/python-packages/bin/python
   [ ! -x "$peer" ] || export M31_PYARROW_PYTHON="${M31_PYARROW_PYTHON:-$peer}" M31_DASK_PYTHON="${M31_DASK_PYTHON:-$peer}"
 }
+
+install_connectorx() { install_from_conda connectorx python "" "connectorx pyarrow"; }
 
 install_spark() {
   [ -z "${M31_SPARK_PYTHON:-}" ] && command -v micromamba >/dev/null 2>&1 || return 0

@@ -9,7 +9,7 @@ set(release_distributed demo/demo_test constellation/sample_of_
     "constellation/(backups|durable_(names|kills|logs|programs|streams|golden|jobs|tasks))_test$" "store/golden_(homes|retyped|services|spaces)")
 set(attached_sample "constellation/attached/cli/(ask|sh_terminal|pipes|scripts|modules|interrupt)_test")
 set(release_all "[^ ]*_long$" jupyter/notebook_test jupyter/lab_test serve/browser_test observe/outside_tools_test tables/pyarrow_test tables/parquet_peers_test constellation/attached/)
-set(release_ci "[^ ]*(_full|_packed|/planted_test)$" lint/ architecture/headers constellation/ demo/kill editors/ kubernetes/ flows/minio tables/deltalake jupyter/tools jupyter/conformance packaging/ "python/(clusters|install|notebook|packages)" serve/nginx_test "store/golden_shared_(services|spaces)")
+set(release_ci "[^ ]*(_full|_packed|/planted_test)$" lint/ architecture/headers constellation/ demo/kill editors/ kubernetes/ flows/minio tables/deltalake tables/database_servers jupyter/tools jupyter/conformance packaging/ "python/(clusters|install|notebook|packages)" serve/nginx_test "store/golden_shared_(services|spaces)")
 
 # In the release build, these tests run with M31_SHORT=1, and with the number after the colon as M31_TEST_ROUNDS.
 # `ci` runs each without those settings, as NAME_full. These are whole names, not patterns.

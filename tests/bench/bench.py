@@ -4,9 +4,9 @@
     bench.py --build DIR [--rounds N] [start] [words] [fibrils] [calls] [interpreter] [compile] [oneliners]
              [sandbox] [notebook] [bombs] [scaling] [constellation] [compiled] [prompt] [tables] [flows] [strings] [store] [versions]
              [interrupts] [pauses] [instructions] [machines] [workflows] [replicas] [spread] [serve] [observe] [summaries] [suite] [steering] [groups] [durable] [secrets] [join] [blocks] [saving] [exchange] [python] [services]
-             [session] [scale] [wide]
+             [session] [scale] [wide] [databases]
 
-Without names, all but `join`, `blocks`, `saving`, `exchange` and `scale` run; those write several gigabytes.
+Without names, all but `join`, `blocks`, `saving`, `exchange`, `scale` and `databases` run; those write several gigabytes.
 
 Results are compared before times are: a peer that answers differently ends the benchmark with an error. Times alone mean
 little on a shared machine, so every line says how many times the reference's median it took.
@@ -26,6 +26,7 @@ sys.path[:0] = [HERE, os.path.join(os.path.dirname(HERE), "demo")]
 import books as texts  # noqa: E402
 import compiled  # noqa: E402
 import constellation  # noqa: E402
+import databases  # noqa: E402
 import durable_sessions  # noqa: E402
 import exchange  # noqa: E402
 import generate  # noqa: E402
@@ -362,6 +363,7 @@ def main():
              "saving": lambda: saving.measure(bench),
              "exchange": lambda: exchange.measure(bench),
              "suite": lambda: suite.measure(bench),
+             "databases": lambda: databases.measure(bench),
              "wide": lambda: wide.measure(bench),
              "summaries": lambda: summaries.measure(bench),
              "session": lambda: session.measure(bench),
@@ -390,7 +392,7 @@ def main():
     if unknown:
         parser.error(f"no such measurement: {', '.join(sorted(unknown))} (there are: {', '.join(parts)})")
     try:
-        for name in options.names or [each for each in parts if each not in ("join", "blocks", "saving", "exchange", "scale")]:
+        for name in options.names or [each for each in parts if each not in ("join", "blocks", "saving", "exchange", "scale", "databases")]:
             parts[name]()
             print()
     finally:
