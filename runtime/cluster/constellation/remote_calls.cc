@@ -133,8 +133,8 @@ void RemoteCalls::start_waiting(const std::string& node) {
   const auto is_unanswered = [&](const Process& each) { return each.node == node && !each.has_answered; };
   for (auto& queue = waiting_[node]; !queue.empty(); queue.pop_front()) {
     if (std::ranges::count_if(processes_, is_unanswered) >= unanswered_calls_max) return;
-    if (are_all_jobs_stopped()) return;
     if (!calls_.contains(queue.front()) || calls_[queue.front()].is_over) continue;
+    if (are_all_jobs_stopped() && !calls_[queue.front()].order.owner.is_cleanup) return;
     OpenCall& call = calls_[queue.front()];
     if (const auto found = process_for(call)) {
       Process& process = *(call.process = *found);
@@ -143,7 +143,7 @@ void RemoteCalls::start_waiting(const std::string& node) {
                                 std::move(call.order.state), call.order.has_input, call.order.kind, call.order.limits};
       io_.loop().cancel_timer(process.timer);
       process.call = queue.front();
-      process.job = std::make_unique<Job>(io_.jobs(), call.order.cell,
+      process.job = std::make_unique<Job>(io_.jobs(), call.order.owner,
                                           [this, &process](int signal) { on_stop(process, signal); });
       process.has_answered = false;
       process.stream->send(codec::encode(request));

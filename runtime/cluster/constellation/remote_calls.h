@@ -64,8 +64,10 @@ struct CallBatch {
   bool is_stopped = false;     // The call has got a signal. `errors` has what its programs wrote while they cleaned up.
   std::vector<std::int64_t> spent;  // It has what was used up of each Resource since the last batch, or nothing.
   std::string exceeded;             // A limit of the slice has ended the call, with this message.
+  std::string raised_at;            // See runtime/execution/inspect/error_places.h.
   auto fields() {
-    return std::tie(items, warnings, is_last, raised, output, errors, is_first, taken, is_stopped, spent, exceeded);
+    return std::tie(items, warnings, is_last, raised, output, errors, is_first, taken, is_stopped, spent, exceeded,
+                    raised_at);
   }
   bool is_empty() const {
     return items.empty() && warnings.empty() && output.empty() && errors.empty() && spent.empty() && !is_first &&
@@ -86,7 +88,7 @@ class RemoteCalls {
     std::chrono::nanoseconds limit{0};  // After so long it is ended, and fails with Timeout. 0 means never.
     bool has_input = false;
     CallKind kind = CallKind::library;
-    const Cell* cell = nullptr;
+    JobOwner owner;
     CallStore store = CallStore::none;
     std::vector<SliceLimit> limits;
   };

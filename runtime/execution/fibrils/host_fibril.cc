@@ -4,19 +4,51 @@
 #include "runtime/execution/fibrils/fibril_host.h"
 #include "runtime/execution/fibrils/offload_record.h"
 #include "runtime/execution/fibrils/unreceived.h"
+#include "runtime/execution/inspect/error_places.h"
 #include "runtime/execution/inspect/error_report.h"
 #include "runtime/execution/inspect/function_summary.h"
+#include "runtime/execution/inspect/row_values.h"
 #include "runtime/execution/node/node.h"
 #include "runtime/execution/scheduler/processor.h"
 #include "runtime/execution/scheduler/session_state.h"
 #include "runtime/isolation/sandbox/sandbox.h"
 
 namespace m31::runtime {
+namespace {
+
+// A sandbox only sees its own fibril's calls, because an error may come from a hook outside it.
+data::Datum calls_of_error(const FibrilRecord& fibril, vm::Slot error) {
+  std::vector<data::Datum> rows;
+  for (const vm::FrameInfo& frame : vm::told(vm::trace_of(*fibril.vm, error))) {
+    if (is_users(*frame.function))
+      rows.push_back(data::Datum::of_items({data::Datum::of_text(std::string_view(frame.function->name)),
+                                            data::Datum::of_text(std::string_view(frame.function->source->name())),
+                                            data::Datum::of_int(frame.line)}));
+    if (frame.is_outermost && fibril.sandbox) rows.clear();
+  }
+  return data::Datum::of_items(std::move(rows));
+}
+
+}  // namespace
 
 vm::HostStatus FibrilHost::own_operation(vm::HostCall& call, std::string_view name) {
   FibrilRecord& fibril = record_of(call.fibril);
   if (name == "fibril.fingerprint")
     return call.answer(vm::make_string(vm::heap_of(call.fibril), fingerprint_of_call(call.fibril, call.args[0])));
+  if (name == "fibril.calls") return return_value(call, calls_of_error(fibril, call.args[0]));
+  if (name == "fibril.places")
+    return call.answer(
+        vm::make_string(vm::heap_of(call.fibril), encode_places(vm::trace_of(call.fibril, call.args[0])), true));
+  if (name == "fibril.raise") {
+    // The error is raised once the fibril waits, where it still has its arguments.
+    processor_.mailbox().post([&here = processor_, pending = processor_.open_call(fibril, FibrilState::calling)] {
+      FibrilRecord* const waiting = here.close_call(*pending);
+      if (!waiting) return;
+      const vm::Slot* const args = vm::pending_args(*waiting->vm);
+      here.resume_error(*waiting, args[0], decode_places(vm::text_of(args[1]), *waiting->part->session->code));
+    });
+    return vm::HostStatus::blocked;
+  }
   if (name == "fibril.mayUseAgents") return call.answer(can_use_agents(call.args[0]));
   if (name == "fibril.isParallel")  // See share/m31/parallel_calls.m31.
     return call.answer(fibril.instance && fibril.instance->is_of_library && fibril.instance->name == "_work");

@@ -8,6 +8,7 @@
 #include "runtime/execution/fibrils/callback.h"
 #include "runtime/execution/fibrils/fibril_host.h"
 #include "runtime/execution/fibrils/resident.h"
+#include "runtime/execution/inspect/error_places.h"
 #include "runtime/execution/node/node.h"
 #include "runtime/execution/scheduler/processor.h"
 #include "runtime/execution/scheduler/scheduler.h"
@@ -99,7 +100,7 @@ class RemoteCallHandle final : public ProgramHandle {
     if (const std::string why = charge_slice(pending->fibril->sandbox, *batch, pending->processor->scheduler());
         !why.empty())
       return fail(*pending, {.kind = ErrorKind::limit_exceeded, .message = why, .ends_caller = true});
-    if (batch->is_last) end_ = CallBatch{.is_last = true, .raised = batch->raised};
+    if (batch->is_last) end_ = CallBatch{.is_last = true, .raised = batch->raised, .raised_at = batch->raised_at};
     for (const std::string& warning : batch->warnings) host.warn(*pending->fibril->vm, prefix_ + warning);
     if (!batch->output.empty())
       pending->processor->say(*pending->fibril, {.kind = Event::Kind::output, .text = batch->output});
@@ -113,7 +114,7 @@ class RemoteCallHandle final : public ProgramHandle {
     for (ValueReader reader(raises ? batch->raised : batch->items); !reader.empty();)
       if (!reader.read(items.emplace_back()) || !data::conforms(type, items.back()))
         return fail(*pending, {ErrorKind::unknown, "its answer is unreadable, or holds a function or a channel"});
-    raises ? raise(*pending, items[0])
+    raises ? raise(*pending, items[0], batch->raised_at)
            : pending->processor->on_reply(*pending, data::Datum::of_items(std::move(items)));
   } catch (const std::bad_alloc&) {
     fail(*pending, {ErrorKind::limit_exceeded, "there is not enough memory here for its answer"});
@@ -125,13 +126,14 @@ class RemoteCallHandle final : public ProgramHandle {
     pending.processor->on_reply(pending, std::unexpected(std::move(failure)));
   }
 
-  void raise(PendingCall& pending, data::Datum& error) const {
+  void raise(PendingCall& pending, data::Datum& error, std::string_view places) const {
     if (error.type && error.type->decl && error.type->decl->is_error) {
       data::Datum& message = error.items.at(0).items.at(0);
       message = data::Datum::of_text(std::string_view(prefix_ + std::string(message.text.view())));
     }
     const vm::Slot boxed = vm::build(vm::heap_of(*pending.fibril->vm), types::basic(types::TypeKind::any), error);
-    pending.processor->resume_error(*pending.processor->close_call(pending), boxed);
+    auto raised_at = decode_places(places, *pending.fibril->part->session->code);
+    pending.processor->resume_error(*pending.processor->close_call(pending), boxed, std::move(raised_at));
   }
 
   std::atomic<std::size_t> count_{1};
@@ -184,7 +186,7 @@ vm::HostStatus start_remote_call(vm::HostCall& call, CallKind kind) {
   const bool has_input = call.arg_count > 3 && call.args[3] != 0;
   const auto id =
       calls.start(name, {fibril.part->session->id(), std::move(*state), std::chrono::nanoseconds(call.args[2]),
-                         has_input, kind, fibril.cell, store_at(node, name), limits_for_call(fibril.sandbox)});
+                         has_input, kind, as_job_owner(fibril), store_at(node, name), limits_for_call(fibril.sandbox)});
   return call.answer(vm::make_handle(vm::heap_of(call.fibril), new RemoteCallHandle(calls, id, name, kind)));
 }
 

@@ -49,7 +49,8 @@ void CallAnswers::send_if_due(std::uint64_t now_ns, bool is_idle) {
   if ((due_ns_ != 0 && (now_ns >= due_ns_ || (inbox_ && is_idle))) || (inbox_ && inbox_->has_backlog())) send();
 }
 
-void CallAnswers::send_last(std::string raised, std::string exceeded) {
+void CallAnswers::send_last(std::string raised, std::string raised_at, std::string exceeded) {
+  batch_.raised_at = std::move(raised_at);
   batch_.exceeded = std::move(exceeded);
   batch_.raised = std::move(raised);
   batch_.is_last = true;

@@ -20,7 +20,7 @@ class CallAnswers {
   std::uint64_t due_ns() const { return due_ns_; }  // It is 0 if nothing waits to be sent.
   // Somebody waits for each answer of a resident, so those are also sent as soon as it `is_idle`.
   void send_if_due(std::uint64_t now_ns, bool is_idle);
-  void send_last(std::string raised, std::string exceeded);
+  void send_last(std::string raised, std::string raised_at, std::string exceeded);
 
  private:
   void send();

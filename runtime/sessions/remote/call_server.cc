@@ -13,6 +13,7 @@
 #include "runtime/cluster/offload/turn_state.h"
 #include "runtime/cluster/wire/value_codec.h"
 #include "runtime/drivers/store/fs.h"
+#include "runtime/execution/inspect/error_places.h"
 #include "runtime/execution/node/free_memory.h"
 #include "runtime/execution/node/node.h"
 #include "runtime/execution/scheduler/sandbox_accounting.h"
@@ -122,10 +123,11 @@ class CallServer final : private CodeSource, private KeptRoots {
     }
     vm = state_.root->vm;
     std::string raised = error_of_root(*vm), exceeded = sandbox ? limit_that_ended(*vm, *sandbox) : "";
+    std::string raised_at = raised.empty() ? "" : encode_places(vm::take_trace(*vm));
     state_.forget_root();
     if (is_of_program || state_.interrupted) end_other_fibrils();
     vm::destroy(vm);
-    if (!are_all_jobs_stopped()) answers.send_last(std::move(raised), std::move(exceeded));
+    if (!are_all_jobs_stopped()) answers.send_last(std::move(raised), std::move(raised_at), std::move(exceeded));
     state_.sink = nullptr;
   }
 
