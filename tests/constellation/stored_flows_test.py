@@ -119,6 +119,20 @@ class StoredFlows(HolderTest):
         self.assertEqual(int(answer), sum(
             len(row["note"]) for row in rows if row["city"] != "Oslo"))
 
+    def test_a_fibril_runs_near_the_files_of_a_stream(self):
+        a = self.start_members("abc")
+        (self.corpus / "a.txt").write_text("word\n" * 1_000_000)
+        a.store_files()
+        self.laptop.output(*self.command(
+            'fs.place("/corpus/*", {failures: 0, on: "c"})'))
+        agents.eventually(lambda: self.laptop.output(*self.command(
+            'print(fs.where("/corpus/a.txt") | flatMap(.nodes))')) == '["c"]')
+        *command, code = self.command(
+            'sys.spawn(() => 1, [], near: fs.files("/corpus/*"), '
+            'name: "close")[1].recv()')
+        trace = self.laptop.run(*command[:-1], "--trace=fibril", "-c", code)[2]
+        self.assertRegex(trace, r"close#\w+ runs on c\n")
+
     def test_a_program_runs_at_the_holders(self):
         a = self.start_members("abc", "--allow-login", "--login")
         prose, rng = lines_of_prose(), seeds.generator("logs")

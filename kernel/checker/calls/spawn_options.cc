@@ -17,7 +17,8 @@ constexpr KnownOption known_options[] = {
     {"name", TypeKind::string, "a String", "write `name: \"indexer\"`"},
     {"memory", TypeKind::int_, "a number of bytes", "write `memory: 8gb`"},
     {"deadline", TypeKind::duration, "a Duration", "write `deadline: 5s`"},
-    {"near", TypeKind::string, "a String or the end of a channel", "write `near: \"/logs/today.txt\"`"},
+    {"near", TypeKind::string, "a String, the stream of `fs.files` or the end of a channel",
+     "write `near: \"/logs/today.txt\"`"},
 };
 
 }  // namespace
@@ -54,9 +55,10 @@ void SpawnOptions::add(std::string_view name, Expr* value, const Arg& option) {
                       ? "delete it; limits belong to the sandbox, as in `sandbox({}, limits: {time: 5s})`"
                       : "delete it; the options are `on`, `near`, `memory`, `deadline` and `name`, each at most once");
   const KnownOption& known = *std::ranges::find(known_options, name, &KnownOption::name);
-  const TypeKind kind = in_.vars.resolve(value->type)->kind;
-  const bool is_channel = kind == TypeKind::sender || kind == TypeKind::receiver;
-  if (kind != known.kind && !(name == "near" && is_channel))
+  const Type* const type = in_.vars.zonk(value->type);
+  const bool is_channel = type->kind == TypeKind::sender || type->kind == TypeKind::receiver;
+  const bool is_text = type == unary_of(TypeKind::stream, basic(TypeKind::string));
+  if (type->kind != known.kind && !(name == "near" && (is_channel || is_text)))
     return refuse("the option " + quoted + " must be " + std::string(known.expected), std::string(known.advice));
   names_.push_back(known.name);
   values_.push_back(name == "near" ? nodes_near(value, option) : value);

@@ -44,6 +44,11 @@ struct Move {
   }
 
   std::optional<Reply> operator()(Processor& processor, FibrilRecord& fibril, const FibrilAction& action) const {
+    return start(processor, fibril, std::bind_front(answer_later, action.caller()));
+  }
+
+  // Returns a refusal, or nothing if `answer` will be called.
+  std::optional<Reply> start(Processor& processor, FibrilRecord& fibril, Answer answer) const {
     const auto refusal = [](const std::string& why) { return std::unexpected(Failure{ErrorKind::value_error, why}); };
     if (fibril.is_root) return refusal("the main program cannot be moved: spawn a fibril for the work");
     if (fibril.extra_ && fibril.extra_->resident) return refusal("a resident cannot be moved: start another one there");
@@ -55,7 +60,7 @@ struct Move {
                      ": lift that with `sys.anchor(c, None)`");
     Migration::finish(fibril);
     const bool leaves = !workers->empty();
-    record.migration = std::make_unique<Migration>(action.caller(), node, std::move(*workers), record.wishes);
+    record.migration = std::make_unique<Migration>(std::move(answer), node, std::move(*workers), record.wishes);
     (is_anchor ? record.wishes.anchor : record.wishes.on) = node;
     record.wishes.is_migrated |= !is_anchor;
     record.stays_for_good = false;
@@ -75,6 +80,10 @@ struct Move {
 };
 
 }  // namespace
+
+void migrate(Processor& processor, FibrilRecord& fibril, std::string node, const Answer& answer) {
+  if (auto refusal = Move{std::move(node)}.start(processor, fibril, answer)) answer(std::move(*refusal));
+}
 
 vm::HostStatus move_fibril(Processor& here, vm::HostCall& call, std::string_view operation) {
   auto target = FibrilTarget::of(call, operation);

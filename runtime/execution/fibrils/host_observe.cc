@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "kernel/words/streams/text_stream.h"
 #include "runtime/drivers/call_queue.h"
+#include "runtime/drivers/sources/stream_source.h"
 #include "runtime/execution/fibrils/host_spans.h"
 #include "runtime/execution/inspect/fibril_target.h"
 #include "runtime/execution/inspect/machines.h"
@@ -40,13 +42,26 @@ vm::HostStatus ask_other_sessions(Processor& here, vm::HostCall& call) {
   FibrilRecord& asker = record_of(call.fibril);
   const SessionState& session = *asker.part->session;
   if (asker.sandbox || (!session.runs_program_of_login && !std::ranges::binary_search(session.capabilities, "host")))
-    return call.raise(ErrorKind::denied, "only code that has `host` and is in no sandbox can look at other sessions");
+    return call.raise(ErrorKind::denied,
+                      "only code that has `host` and is in no sandbox can look at or steer other sessions");
   const auto pending = here.open_call(asker, FibrilState::calling);
   auto ask = [pending, pid = std::string(vm::text_of(call.args[0])), uri = std::string(vm::text_of(call.args[1]))] {
     answer_later(pending, top::ask_sessions(pid, uri));
   };
   if (!node_of(asker).io().pool().submit(std::move(ask))) answer_later(pending, std::unexpected(node_is_stopping()));
   return vm::HostStatus::blocked;
+}
+
+// Each path costs its caller a query, so a stream of very many files is represented by a sample.
+data::Datum stored_paths_of(vm::Slot stream) {
+  constexpr std::size_t paths_max = 1000;
+  const words::TextStream* const text = words::TextStream::behind(stream);
+  const auto* const source = text ? dynamic_cast<const FlowSource*>(text->source()) : nullptr;
+  std::vector<data::Datum> paths;
+  if (const Flow* const flow = source ? source->flow().get() : nullptr; flow && flow->from == Flow::From::stored)
+    for (std::size_t i = 0; i < flow->paths.size(); i += 1 + flow->paths.size() / paths_max)
+      paths.push_back(data::Datum::of_text(std::string_view(flow->paths[i])));
+  return data::Datum::of_items(std::move(paths));
 }
 
 data::Datum work_result(SessionState& session, const std::vector<WorkRow>& work, std::string_view operation) {
@@ -77,6 +92,7 @@ vm::HostStatus observe(Processor& here, vm::HostCall& call, std::string_view nam
   Node& node = node_of(asker);
   if (name.starts_with("sys.spans")) return span_operation(call, name);
   if (name == "sys.askSessions") return ask_other_sessions(here, call);
+  if (name == "sys.storedPaths") return return_value(call, stored_paths_of(call.args[0]));
   if (name == "sys.machines") return return_value(call, machine_rows(node, asker.sandbox));
   if (name == "sys.disks") return return_value(call, disk_rows(node, asker.sandbox));
   if (name == "sys.links") return return_value(call, link_rows(node, asker.sandbox));

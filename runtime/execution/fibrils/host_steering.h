@@ -12,9 +12,11 @@ namespace m31::runtime {
 
 class Processor;
 class Slice;
+struct FibrilRecord;
 
 // sys.migrate and sys.anchor take a fibril and a node, which is "" to lift an anchor.
 vm::HostStatus move_fibril(Processor& here, vm::HostCall& call, std::string_view operation);
+void migrate(Processor& processor, FibrilRecord& fibril, std::string node, const Answer& answer);  // on its processor
 
 // Makes the slice for sys.slice, whose last argument is a number of agents, a name or label, or a list of those.
 std::expected<std::shared_ptr<Slice>, Failure> make_slice(const vm::HostCall& call);

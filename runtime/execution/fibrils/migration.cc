@@ -17,10 +17,10 @@ std::unique_ptr<Migration> take_migration(FibrilRecord& fibril) {
 }  // namespace
 
 Migration::~Migration() {
-  if (caller_) answer(std::unexpected(Failure{ErrorKind::stale, "the fibril has ended before it could move"}));
+  if (answer_) answer(std::unexpected(Failure{ErrorKind::stale, "the fibril has ended before it could move"}));
 }
 
-void Migration::answer(Reply reply) { answer_later(std::exchange(caller_, nullptr), std::move(reply)); }
+void Migration::answer(Reply reply) { std::exchange(answer_, nullptr)(std::move(reply)); }
 
 bool Migration::is_destination(WorkerId worker) const { return std::ranges::count(workers_, worker) > 0; }
 

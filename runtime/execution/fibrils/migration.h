@@ -2,7 +2,6 @@
 // fibril's record owns it, so the caller also gets an answer if the fibril ends first.
 #pragma once
 
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -15,8 +14,8 @@ namespace m31::runtime {
 class Migration {
  public:
   // `workers` are the agents that `node` stands for, and `before` is what the fibril goes back to after a refusal.
-  Migration(std::shared_ptr<PendingCall> caller, std::string node, std::vector<WorkerId> workers, Steering before)
-      : caller_(std::move(caller)), node_(std::move(node)), workers_(std::move(workers)), before_(std::move(before)) {}
+  Migration(Answer answer, std::string node, std::vector<WorkerId> workers, Steering before)
+      : answer_(std::move(answer)), node_(std::move(node)), workers_(std::move(workers)), before_(std::move(before)) {}
   ~Migration();
   Migration(const Migration&) = delete;
   Migration& operator=(const Migration&) = delete;
@@ -29,7 +28,7 @@ class Migration {
  private:
   void answer(Reply reply);
 
-  std::shared_ptr<PendingCall> caller_;  // It is null once it has its answer.
+  Answer answer_;  // It is null once it has been called.
   const std::string node_;
   const std::vector<WorkerId> workers_;
   const Steering before_;

@@ -132,7 +132,7 @@ void find_fibril(Processor& home, SessionState& session, const Request& request,
 
 Page page_of_idle_session(SessionGate& gate, const Request& request) {
   if (request.kind == Kind::fibrils) return fibrils_page(request.key, {});
-  const bool wants_rows = request.kind == Kind::rows || request.kind == Kind::frames;
+  const bool wants_rows = request.kind == Kind::rows || request.kind == Kind::frames || request.kind == Kind::steer;
   if (!wants_rows && request.kind != Kind::headline && request.kind != Kind::overview) return page_for_ended(request);
   Page page{"the session is ending"};
   gate.if_open([&](SessionState& session) {
@@ -158,6 +158,7 @@ void answer(SessionGate& gate, const Request& request, const std::function<void(
   const SessionGate::Entry entry = gate.post([request, reply](Processor& home, SessionState& session) {
     if (request.kind == Kind::fibrils) return list_fibrils_of(home, session, request.key, reply);
     if (request.kind == Kind::rows) return list_rows(home, session, reply);
+    if (request.kind == Kind::steer) return steer_fibril(home, session, request.key, reply);
     if (request.kind != Kind::overview) return find_fibril(home, session, request, reply);
     survey_work(home, {&session},
                 [&session, reply](const std::vector<WorkRow>& work) { reply(overview_of(session, work)); });

@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <map>
 
+#include "runtime/execution/fibrils/host_steering.h"
 #include "runtime/execution/inspect/fibril_walk.h"
 #include "runtime/execution/top/source.h"
 
@@ -81,12 +83,46 @@ void list_rows(Processor& home, SessionState& session, std::function<void(Page)>
       });
 }
 
-runtime::Reply ask_sessions(const std::string& pid, const std::string& uri) {
+void steer_fibril(Processor& home, SessionState& session, const std::string& key,
+                  const std::function<void(Page)>& reply) {
+  const Page no_rows = page_of_rows(session, {});
+  const auto answer = [no_rows, reply](const runtime::Reply& result) {
+    Page page = no_rows;
+    page.tables[0].rows = {result ? std::vector<std::string>{"", std::string(result->text.view())}
+                                  : std::vector{std::string(name_of(result.error().kind)), result.error().message}};
+    reply(std::move(page));
+  };
+  struct Search {
+    bool has_found = false;
+  };
+  const std::size_t blank = key.find(' ');
+  const auto visit = [answer, id = fibril_named(key.substr(0, blank)), action = key.substr(blank + 1)](
+                         Search& search, Processor& processor, FibrilRecord& fibril) {
+    if (fibril.id != id) return;
+    search.has_found = true;
+    if (action.starts_with("migrate ")) return migrate(processor, fibril, action.substr(action.find(' ') + 1), answer);
+    if (action == "pause") fibril.extra().pause_token = fibril.part->session->pause_token;
+    if (action != "kill")
+      processor.set_paused(fibril, action == "pause");
+    else
+      processor.end(fibril, ErrorKind::killed,
+                    (fibril.is_root ? "the program" : name_of(fibril)) + " was killed by another session");
+    answer(data::Datum());
+  };
+  walk_fibrils<Search>(home, {&session}, visit, [no_rows, reply](const std::vector<Search>& searches) {
+    if (std::ranges::none_of(searches, &Search::has_found)) reply(no_rows);
+  });
+}
+
+runtime::Reply ask_sessions(const std::string& pid, const std::string& key) {
+  const Request::Kind kind = pid.empty()         ? Request::Kind::rows
+                             : key.contains(' ') ? Request::Kind::steer
+                                                 : Request::Kind::frames;
   const auto sources = local_sessions(pid);
   if (!sources) return std::unexpected(Failure{ErrorKind::io_error, sources.error()});
   std::vector<data::Datum> answers;
   for (const std::unique_ptr<Source>& source : *sources) {
-    const auto page = source->ask({pid.empty() ? Request::Kind::rows : Request::Kind::frames, uri});
+    const auto page = source->ask({kind, key});
     if (!page || page->tables.size() != 1 || page->tables[0].keys.size() != 1) {
       const std::string why = page ? page->headline : "a session has ended, or belongs to an earlier release";
       answers.push_back(answer_value("", {.notes = {why}}));

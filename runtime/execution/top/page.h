@@ -33,7 +33,7 @@ struct Page {
 
 // Each request is answered with one Page. No request runs code.
 struct Request {
-  // The last two are for `sys.fibrils` and `sys.inspect` of another session (fibril_rows.h).
+  // The last three are for `sys.fibrils`, `sys.inspect`, `sys.kill` and the like in another session (fibril_rows.h).
   enum class Kind : std::uint8_t {
     headline,
     overview,
@@ -43,7 +43,8 @@ struct Request {
     kill,
     rows,
     frames,
-    last = frames
+    steer,
+    last = steer
   };
   Kind kind = Kind::overview;
   std::string key;  // This is the name of a function, or the URI of a fibril.
