@@ -14,7 +14,7 @@ using syntax::Span;
 
 namespace {
 
-constexpr std::string_view methods[] = {"log", "on", "policy", "record", "revoke", "run", "spawn"};
+constexpr std::string_view methods[] = {"load", "log", "on", "policy", "record", "revoke", "run", "spawn"};
 
 // What happens in a sandbox, and is no operation of a capability.
 struct Event {
@@ -35,6 +35,14 @@ bool Inference::is_sandbox_method(std::string_view name) { return std::ranges::f
 Expr* Inference::call_sandbox(std::string_view name, Expr* box, std::vector<Arg> args, const Node& node, Span name_span) {
   if (name == "spawn") return call_spawn(std::move(args), node, box);
   if (name == "on") return sandbox_on(box, args, node, name_span);
+  if (name == "load") {
+    const Type* const wanted = args.size() >= 2 && args[1].name.empty() ? vars.zonk(value_of(args[1])->type) : nullptr;
+    if (!wanted || wanted->kind != TypeKind::type_value || wanted->args[0]->kind != TypeKind::fn || wanted->args[0]->args.size() > 5)
+      return error(name_span, "`load` takes the path of a module, and the type of a function with at most four parameters",
+                   "write `box.load(\"shout.m31\", fn(String) -> String)`");
+    args.insert(args.begin(), {.value = box, .span = node.span});
+    return call_overloads(functions_named("_load", context, checker.library.find("sandbox"), args), args, node, name_span);
+  }
   if (name == "revoke" || name == "record" || name == "log" || name == "policy") {
     const std::string called(name);
     if (!args.empty()) return error(args[0].span, called + " takes no arguments", "write `box." + called + "()`");

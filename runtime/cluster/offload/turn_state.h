@@ -10,8 +10,17 @@
 #include "kernel/vm/fibril.h"
 #include "kernel/vm/reach.h"
 #include "runtime/cluster/offload/messages.h"
+#include "runtime/drivers/driver.h"
 
 namespace m31::runtime {
+
+// What `box.load` asks for: the function `name` of a module, with this type, for a sandbox with these rights.
+struct PluginRequest {
+  std::string path, text, name;
+  const types::Type* type = nullptr;
+  std::vector<std::string> grants;
+  std::vector<std::pair<std::string, const types::Type*>> functions;
+};
 
 // The code of a session. Thread: any.
 class CodeSource {
@@ -19,6 +28,11 @@ class CodeSource {
   virtual const code::FnCode* find(std::string_view identity) = 0;
   virtual std::string listing(std::string_view name) = 0;  // bytecode of every instance of this name, as text
   virtual std::optional<std::string> exported_cell(std::size_t index) = 0;  // kept for M31_TORMENT_PEER only
+  // Returns the code of a function without parameters and captures, which returns the requested one.
+  virtual std::expected<const code::FnCode*, Failure> load_plugin(const PluginRequest& /*request*/) {
+    return std::unexpected(
+        Failure{ErrorKind::denied, "box.load cannot be used in a call on another node; load the plug-in in the shell"});
+  }
 
   static const code::FnCode* find_in(void* source, std::string_view identity, std::uint64_t) {  // a vm::FindCode
     return static_cast<CodeSource*>(source)->find(identity);

@@ -5,6 +5,8 @@
 
 #include "kernel/base/ensure.h"
 #include "kernel/code/operations.h"
+#include "kernel/vm/layout.h"
+#include "runtime/cluster/offload/turn_state.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/store/write_buffer.h"
 #include "runtime/execution/fibrils/callback.h"
@@ -29,11 +31,24 @@ using vm::HostStatus;
 
 namespace {
 
+// args: sandbox, path, text, name. Checking is not charged to any limit, so a sandbox must not ask for it.
+HostStatus load_plugin(HostCall& call, const Sandbox& box) {
+  const FibrilRecord& fibril = record_of(call.fibril);
+  if (fibril.sandbox) return call.raise(ErrorKind::denied, "box.load: only code outside all sandboxes can load a plug-in");
+  const SessionState& session = *fibril.part->session;
+  const auto text = [&](int argument) { return std::string(vm::text_of(call.args[argument])); };
+  const auto getter = session.code->load_plugin({text(1), text(2), text(3), call.result_type->args.back(),
+                                                 box.only_limits() ? session.capabilities : box.names_granted(), environment_functions(box)});
+  if (!getter) return call.raise(getter.error().kind, getter.error().message);
+  return call.answer(vm::make_closure(vm::heap_of(call.fibril), *getter));
+}
+
 // What an operation is about: the space, path or address that it names first.
 std::string_view subject_of(const HostCall& call, std::string_view operation) {
   if (call.arg_count == 0) return {};
-  const types::Type* type = call.types[0];
-  if (type->kind == types::TypeKind::string) return vm::text_of(call.args[0]);
+  const std::uint32_t place = operation.starts_with("db.") ? call.arg_count - 1 : 0;
+  const types::Type* type = call.types[place];
+  if (type->kind == types::TypeKind::string) return vm::text_of(call.args[place]);
   const int name = operation == "fs.addSpace" ? types::field_index(type, "name") : -1;
   return name < 0 ? std::string_view() : vm::text_of(vm::field_slot(call.args[0], static_cast<std::uint32_t>(name)));
 }
@@ -202,6 +217,7 @@ HostStatus FibrilHost::sandbox_operation(HostCall& call, std::string_view name) 
     if (std::ranges::min(limits) < no_limit) return call.raise(ErrorKind::value_error, "net.serve: a limit cannot be negative");
     return put_sandbox(call, std::nullopt, limits, &sandbox_of(call), nullptr);
   }
+  if (name == "sandbox.load") return load_plugin(call, sandbox_of(call));
   if (name == "sandbox.revoke") {
     sandbox_of(call).revoke();
     return HostStatus::done;

@@ -32,6 +32,7 @@ enum class RowKind : char {
   aliases = 'a',
   writes = 'w',
   server = 'n',
+  plugin = 'l',
 };
 inline bool is_portable(RowKind kind) { return static_cast<char>(kind) < 'a'; }
 

@@ -159,6 +159,8 @@ std::expected<std::optional<types::Checked>, std::string> DurableSession::restor
     tell_(fmt::format("{}its fibrils have ended, because {}", progress_.is_running ? "the running cell and " : "",
                       why_ended));
 
+  code.plugins().restore(checkpoint.rows);
+  code.share_cells();
   restore_servers(parts_.state, checkpoint.rows, epoch_, tell_);
   auto unrestored = services_.restore(checkpoint.rows, !is_same_build);
   if (!unrestored) return std::unexpected(unrestored.error());
@@ -339,6 +341,7 @@ bool DurableSession::may_take_checkpoint() {
 
 void DurableSession::write_changes(StateWriter& writer, Rows& rows) {
   cells_.write_changes(rows);
+  parts_.plugins.write_changes(rows);
   if (std::exchange(has_new_names_, false))
     for (const std::string& warning : names_.write_changes(writer, rows)) tell_(warning);
   write_output_(rows);

@@ -5,6 +5,7 @@
 #include "runtime/sessions/durable/durable_host.h"
 #include "runtime/sessions/services/session_services.h"
 #include "runtime/sessions/session/background_driver.h"
+#include "runtime/sessions/session/plugins.h"
 #include "runtime/sessions/session/saved_cells.h"
 #include "runtime/sessions/session/saved_names.h"
 
@@ -37,6 +38,7 @@ class DurableSession final : private CheckpointOwner {
     BackgroundDriver& driver;
     Globals& globals;
     std::vector<SessionState::Entered>& entered;
+    Plugins& plugins;
   };
   // ---- These are for the session, whose thread has to drive the processor.
   DurableSession(const Parts& parts, DurableStart& start);

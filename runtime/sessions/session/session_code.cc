@@ -2,6 +2,7 @@
 
 #include <chrono>
 
+#include "kernel/checker/program_state.h"
 #include "kernel/jit/jit.h"
 #include "runtime/cluster/constellation/constellation.h"
 #include "runtime/execution/node/node.h"
@@ -60,6 +61,26 @@ void SessionCode::share_cells() {
   if (Constellation* const agents = session_.node->constellation())
     for (shipping::PackedCell& cell : std::exchange(unshared_cells_, {}))
       agents->add_cell(session_.id(), std::move(cell));
+  share_plugins();
+}
+
+void SessionCode::share_plugins() {
+  if (Constellation* const agents = session_.node->constellation())
+    for (shipping::PackedCell& cell : plugins_.take_unshared()) agents->add_cell(session_.id(), std::move(cell));
+}
+
+// A plug-in gets the modules of the program as they were loaded, so that both mean the same types. It reads no others.
+std::expected<const code::FnCode*, Failure> SessionCode::load_plugin(const PluginRequest& request) {
+  std::vector<types::FoundModule> modules;
+  {
+    const std::lock_guard lock(program_mutex_);
+    for (const auto& [name, module] : program_.implementation().library.user_modules())
+      if (module->source)
+        modules.push_back({.name = name, .module = {module->source->name(), std::string(module->source->text())}});
+  }
+  auto getter = plugins_.load(request, std::move(modules), *session_.node);
+  share_plugins();
+  return getter;
 }
 
 const code::FnCode* SessionCode::generate(const core::FnInstance* instance) {

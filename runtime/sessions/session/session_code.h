@@ -15,6 +15,7 @@
 #include "kernel/shipping/code_index.h"
 #include "kernel/shipping/packer.h"
 #include "runtime/cluster/offload/turn_state.h"
+#include "runtime/sessions/session/plugins.h"
 
 namespace m31::runtime {
 
@@ -41,6 +42,8 @@ class SessionCode final : public CodeSource {
   const code::FnCode* find(std::string_view identity) override;
   std::string listing(std::string_view name) override;
   std::optional<std::string> exported_cell(std::size_t index) override;
+  std::expected<const code::FnCode*, Failure> load_plugin(const PluginRequest& request) override;
+  Plugins& plugins() { return plugins_; }
   std::vector<std::string> names() const;
 
   // The assistant sees the program from this environment, which is that of the next cell.
@@ -54,6 +57,7 @@ class SessionCode final : public CodeSource {
 
  private:
   std::unique_lock<std::timed_mutex> lock_for_assistant();
+  void share_plugins();
   void pack_cell(const types::Checked& checked);
 
   const SessionState& session_;
@@ -68,6 +72,7 @@ class SessionCode final : public CodeSource {
   std::vector<std::string> exported_cells_;
   std::vector<shipping::PackedCell> unshared_cells_;  // Agents that `:connect` adds will need these.
   bool packs_all_ = false;
+  Plugins plugins_{*this};
   std::mutex code_mutex_;  // Any processor restores fibrils.
   code::Code code_;
 };
