@@ -9,12 +9,12 @@
 #include <string>
 #include <vector>
 
+#include "runtime/base/io/job_owner.h"
+
 namespace m31::runtime {
 
-struct Cell;
-
 struct ProgramOptions {
-  const Cell* cell = nullptr;    // Interrupting this cell stops the program.
+  JobOwner owner;
   bool may_clean_up = false;     // Otherwise it is killed at once when it is stopped, as it is in a sandbox.
   bool is_stream = false;        // It sees a closed pipe when its output is no longer read.
   bool has_live_errors = false;  // Its standard error is shown as it is written, and not at its end.

@@ -26,7 +26,9 @@ class Retry(shell.ShellTest):
         done = self.code(
             FLAKY + "sys.retry(() => flaky(numbers, 3), pause: 1ms)")
         self.assertEqual((done.status, done.text), (0, "3\n"))
-        self.assertEqual(done.complaint.splitlines(), [
+        lines = done.complaint.splitlines()
+        self.assertEqual(lines[1::3], ["  in flaky (-c:6)"] * 2)
+        self.assertEqual(lines[::3], [
             f"sys.retry: try {n} of 3 failed, and the next is in {n}ms: "
             f"ValueError: call {n}" for n in (1, 2)])
 
@@ -53,7 +55,7 @@ class Every(shell.ShellTest):
                          "if flaky(numbers, 2) == 4: shell.exit(5))")
         self.assertEqual(done.status, 5)
         self.assertRegex(done.complaint, r"^sys.every: the run at .* "
-                         r"failed: ValueError: call 1\n$")
+                         r"failed: ValueError: call 1\n  in flaky .*\n.*\n$")
 
     def due_times(self, start, period, at, zone, count):
         """Calls the library's own step, as a test cannot wait for days."""

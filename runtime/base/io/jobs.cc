@@ -24,7 +24,7 @@ constexpr std::chrono::milliseconds same_interrupt_within{10}, signalling_time_m
 constexpr std::chrono::seconds last_writes_time_max{5};
 
 struct ProcessJobs {
-  std::atomic<int> count{0}, exit_delays{0}, stop_signal{0}, fatal_signal{0};
+  std::atomic<int> count{0}, exit_delays{0}, cleanup_delays{0}, stop_signal{0}, fatal_signal{0};
   std::atomic<int> stop_event{-1};  // It stays readable once all jobs are to stop.
   std::atomic<bool> exits_after_signalling{false};
   std::atomic<SteadyTime> ctrl_c_at{}, fatal_signal_at{};
@@ -39,7 +39,7 @@ int stop_event() {
 
 void die_if_due() {
   const int signal = process_jobs.fatal_signal;
-  if (signal == 0 || process_jobs.count > 0 || process_jobs.exit_delays > 0) return;
+  if (signal == 0 || process_jobs.count > 0 || process_jobs.exit_delays > 0 || process_jobs.cleanup_delays > 0) return;
   std::signal(signal, SIG_DFL);
   ::kill(::getpid(), signal);
 }
@@ -50,6 +50,7 @@ void give_up_last_writes(int /*signal*/) {
       "m31sh: the last writes to the store may be lost, because it has not confirmed them\n";
   if (process_jobs.exit_delays.exchange(INT_MIN / 2) > 0)
     std::ignore = ::write(STDERR_FILENO, loss.data(), loss.size());
+  process_jobs.cleanup_delays = INT_MIN / 2;
   die_if_due();
 }
 
@@ -67,8 +68,18 @@ ExitDelay::~ExitDelay() {
   die_if_due();
 }
 
-Job::Job(Jobs& jobs, const Cell* cell, std::function<void(int)> on_stop)
-    : jobs_(jobs), cell_(cell), on_stop_(std::move(on_stop)), place_(jobs.all_.insert(jobs.all_.end(), this)) {
+void add_cleanup_delay(int count) {
+  process_jobs.cleanup_delays += count;
+  die_if_due();
+}
+
+Job::Job(Jobs& jobs, const JobOwner& owner, std::function<void(int)> on_stop)
+    : jobs_(jobs),
+      cell_(owner.cell),
+      is_cleanup_(owner.is_cleanup),
+      on_stop_(std::move(on_stop)),
+      place_(jobs.all_.insert(jobs.all_.end(), this)) {
+  member_.join(owner.scope);
   ++process_jobs.count;
   jobs_.was_used_ = true;
   jobs_.watch_process();
@@ -110,10 +121,18 @@ void Jobs::interrupt(const Cell& cell) {
 
 void Jobs::interrupt_here(const Cell* only) {
   for (Job* const job : all_) {
-    if (only && job->cell_ != only) continue;
+    if (job->is_cleanup_ || (only && job->cell_ != only)) continue;
     job->is_interrupted_ = true;
     job->stop(SIGINT);
   }
+}
+
+void Jobs::stop_those_of_stopped_scopes() {
+  if (!was_used_) return;
+  io_.post([this] {
+    for (Job* const job : all_)
+      if (job->member_.is_stopped() && !job->is_cleanup_) job->stop(SIGTERM);
+  });
 }
 
 std::string Jobs::await_stopped() {
@@ -155,9 +174,11 @@ void die_after_jobs(int signal) {
 bool is_dying() { return process_jobs.fatal_signal != 0; }
 
 // After a fatal signal, the process gives up as a whole, because it would die before it could report a fibril's error.
-bool may_wait_for_last_writes(SteadyTime since) {
-  return is_dying() || (std::chrono::steady_clock::now() < since + last_writes_time_max &&
-                        last_ctrl_c() <= since + same_interrupt_within);
+bool may_wait_for_last_writes(SteadyTime since) { return is_dying() || may_clean_up(since); }
+
+bool may_clean_up(SteadyTime since) {
+  return std::chrono::steady_clock::now() < since + last_writes_time_max &&
+         last_ctrl_c() <= since + same_interrupt_within;
 }
 
 void signal_jobs_and_exit(int signal) {

@@ -15,20 +15,21 @@
 #include <string>
 #include <string_view>
 
+#include "runtime/base/concurrency/scope.h"
 #include "runtime/base/io/event_loop.h"
+#include "runtime/base/io/job_owner.h"
 
 namespace m31::runtime {
 
 class IoThread;
 class Jobs;
-struct Cell;
 
 inline constexpr std::chrono::milliseconds cleanup_time{3000}, cleanup_look_every{2};
 
 class Job {
  public:
-  // `cell` has started it, and may be null. `on_stop` is called at most once, and must not destroy a job.
-  Job(Jobs& jobs, const Cell* cell, std::function<void(int signal)> on_stop);
+  // `on_stop` is called at most once, and must not destroy a job.
+  Job(Jobs& jobs, const JobOwner& owner, std::function<void(int signal)> on_stop);
   ~Job();
   Job(const Job&) = delete;
 
@@ -46,6 +47,8 @@ class Job {
   friend class Jobs;
   Jobs& jobs_;
   const Cell* cell_;
+  const bool is_cleanup_;
+  ScopeMember member_;
   const std::function<void(int)> on_stop_;
   const std::list<Job*>::iterator place_;
   int signal_ = 0;
@@ -60,6 +63,7 @@ class Jobs {
 
   // Sends SIGINT to the jobs that the cell has started. Any thread may call it.
   void interrupt(const Cell& cell);
+  void stop_those_of_stopped_scopes();  // They get SIGTERM. Any thread may call it.
   // Blocks until the stopped jobs have ended, and returns their standard error. The I/O thread must not call it.
   std::string await_stopped();
 
@@ -84,6 +88,8 @@ bool are_all_jobs_stopped();
 // for five seconds, or until a second signal.
 void die_after_jobs(int signal);
 bool is_dying();
+// Such a signal also waits, for as long, while fibrils run their `finally` blocks. The argument is 1 or -1.
+void add_cleanup_delay(int count);
 // Returns whether a fibril that was killed at that time may still wait for the store. A second Ctrl-C ends that wait.
 bool may_wait_for_last_writes(SteadyTime since);
 // Sends the signal to all jobs, and exits before any fibril can notice that.
@@ -91,5 +97,7 @@ bool may_wait_for_last_writes(SteadyTime since);
 // A front end calls this for each Ctrl-C. It kills the jobs that are cleaning up.
 void note_ctrl_c();
 SteadyTime last_ctrl_c();
+// Returns whether a fibril that was stopped at that time may still run its `finally` blocks.
+bool may_clean_up(SteadyTime since);
 
 }  // namespace m31::runtime

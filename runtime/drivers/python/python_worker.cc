@@ -148,7 +148,7 @@ Failure PythonWorker::await_failure(NativeFibril& self) {
 Reply PythonWorker::ask(NativeFibril& self, std::string_view request, const Call& call) {
   show_output_ = call.show_errors;
   shown_bytes_ = 0;
-  program_->set_cell(call.program.cell);
+  program_->set_cell(call.program.owner.cell);
   const auto size = static_cast<std::uint32_t>(request.size());
   const std::string head = std::exchange(unsent_, {}).append(reinterpret_cast<const char*>(&size), sizeof size);
   Reply reply = send(self, head, request) ? receive_reply(self) : std::unexpected(await_failure(self));

@@ -119,6 +119,7 @@ class FibrilHost final : public vm::Host {
   vm::HostStatus trace(vm::HostCall& call, std::string_view name);        // trace.begin, trace.enter, profile.end, ..
   vm::HostStatus remote(vm::HostCall& call, std::string_view name);       // `on:`
   vm::HostStatus own_operation(vm::HostCall& call, std::string_view name);   // host_fibril.cc
+  vm::HostStatus scope_operation(vm::HostCall& call, std::string_view name);   // host_scopes.cc
   static void limit_call(FibrilRecord& fibril, const std::shared_ptr<PendingCall>& pending);   // likewise
   vm::HostStatus call_driver(vm::HostCall& call, std::string_view name, bool may_be_stale = false);
   vm::HostStatus after_output(vm::HostCall& call);
@@ -136,8 +137,8 @@ class FibrilHost final : public vm::Host {
   vm::HostStatus import_files(vm::HostCall& call);
   // Programs of the machine (host_programs.cc). The first may move what the arguments of the call are.
   std::shared_ptr<Sandbox> sandbox_for_program(vm::HostCall& call);   // to which it is charged; null: none
-  vm::HostStatus open_program(vm::HostCall& call);
-  vm::HostStatus flow_through_program(vm::HostCall& call);
+  vm::HostStatus open_program(vm::HostCall& call, std::string_view operation);
+  vm::HostStatus flow_through_program(vm::HostCall& call, std::string_view operation);
   vm::HostStatus stop_program(vm::HostCall& call);
   vm::HostStatus lines_of_program(vm::HostCall& call);
   vm::HostStatus write_to_program(vm::HostCall& call);

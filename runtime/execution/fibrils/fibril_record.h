@@ -7,6 +7,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -16,8 +17,10 @@
 #include "kernel/vm/fibril.h"
 #include "runtime/execution/channels/channel.h"
 #include "runtime/execution/channels/fibril_ids.h"
+#include "runtime/base/concurrency/scope.h"
 #include "runtime/base/concurrency/timer_heap.h"
 #include "runtime/base/io/exit_delay.h"
+#include "runtime/base/io/job_owner.h"
 
 namespace m31::store {
 struct Token;
@@ -170,6 +173,11 @@ struct FibrilExtra {
   std::uint32_t first_write_line = 0;  // of what is buffered
   std::unique_ptr<PendingMessage> pending_message;
   std::unique_ptr<Trouble> ended;      // while it was detached: why
+  bool is_of_service = false;          // It answers the calls of a service, or descends from one that does.
+  ScopeMember member;
+  std::shared_ptr<FibrilScope> opened;       // It is in a call of `sys.scope`, and its children belong to this one.
+  // It was stopped then, and may run its `finally` blocks for a while. The fibrils that those spawn have the same time.
+  std::optional<std::chrono::steady_clock::time_point> stopped_at;
 };
 
 struct FibrilRecord {
@@ -238,6 +246,14 @@ void add_writes_of_turn(FibrilRecord& fibril, std::unique_ptr<WriteBuffer> write
                         std::uint32_t first_line);
 store::Token next_token(FibrilRecord& fibril);   // for its next flush
 inline bool is_transacting(const FibrilRecord& fibril) { return fibril.extra_ && fibril.extra_->transaction; }
+
+inline bool is_cleaning_up(const FibrilRecord& fibril) { return fibril.extra_ && fibril.extra_->stopped_at; }
+inline JobOwner as_job_owner(const FibrilRecord& fibril) {
+  if (!fibril.extra_) return {fibril.cell};
+  return {fibril.extra_->is_of_service ? nullptr : fibril.cell, fibril.extra_->member.scope(), is_cleaning_up(fibril)};
+}
+void hand_down_scope(const FibrilRecord& parent, FibrilRecord& child);   // host_scopes.cc
+void mark_as_of_service(FibrilRecord& fibril);                           // likewise
 
 inline bool has_run_to_end(const FibrilRecord& fibril) {
   const vm::RunStatus status = vm::status_of(*fibril.vm);

@@ -73,6 +73,7 @@ FibrilRecord* FibrilHost::start_callback(FibrilRecord& caller, Callback& callbac
   FibrilRecord& fibril = *processor_.make_record(child.born(), session, cell, child_id(caller.id, caller.spawned++));
   fibril.instance = callback.instance();
   fibril.parent = caller.id;
+  hand_down_scope(caller, fibril);
   if (callback.sandbox()) SandboxAccounting(fibril).enter(*callback.sandbox());
   if (last) {
     caller.sandbox->charge(Resource::fibrils, 1, last);

@@ -152,6 +152,7 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, Built
     case Builtin::sandbox: return sandbox_operation(call, name);
     case Builtin::remote: return remote(call, name);
     case Builtin::fibril: return own_operation(call, name);
+    case Builtin::scope: return scope_operation(call, name);
     case Builtin::resident: return resident_operation(processor_, call, name);
     case Builtin::print:
       if (flush_first(call)) return HostStatus::blocked;
@@ -264,8 +265,8 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, Built
     case Builtin::records: return open_space(call, name, may_be_stale);
     case Builtin::stored_files: return open_stored(call);
     case Builtin::stored_import: return import_files(call);
-    case Builtin::sh_start: return open_program(call);
-    case Builtin::sh_flow: return flow_through_program(call);
+    case Builtin::sh_start: return open_program(call, name);
+    case Builtin::sh_flow: return flow_through_program(call, name);
     case Builtin::sh_map: return flush_first(call) ? HostStatus::blocked : map_through_program(call, sandbox_for_program(call));
     case Builtin::sh_stop: return stop_program(call);
     case Builtin::sh_lines: return lines_of_program(call);

@@ -132,6 +132,7 @@ void FibrilHost::start_child(HostCall& call, vm::Fibril* state, const Child& chi
   fibril.parent = parent.id;
   options.give_to(fibril);
   hand_down_lineage(parent, fibril);
+  if (parent.extra_) hand_down_scope(parent, fibril);
   if (parent.extra_ && has_observer(parent)) [[unlikely]]
     hand_down_tracing(parent, fibril);
   if (sandbox) {

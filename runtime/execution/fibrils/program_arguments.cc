@@ -85,7 +85,7 @@ bool is_program_options(const types::Type* argument) { return argument->kind == 
 std::expected<ProgramOptions, Failure> program_options_of(const vm::HostCall& call) {
   warn_of_jail(call);
   const FibrilRecord& fibril = record_of(call.fibril);
-  ProgramOptions options{.cell = fibril.cell, .may_clean_up = !fibril.sandbox};
+  ProgramOptions options{.owner = as_job_owner(fibril), .may_clean_up = !fibril.sandbox};
   if (!is_program_options(call.types[call.arg_count - 2])) return options;
   const auto field = [&](OptionField which) { return vm::field_slot(call.args[call.arg_count - 2], which); };
   const std::string_view folder = vm::text_of(field(dir_option));

@@ -19,7 +19,8 @@ constexpr std::uint64_t early_recall_ns_max = 250'000'000;
 bool is_observed_or_bound(const FibrilExtra& extra) {
   return extra.trace || extra.profile || !extra.followed.empty() || extra.span_reading || extra.log ||
          extra.transaction || extra.has_watched || extra.awaits_clone || extra.call_limit || extra.resident ||
-         extra.answers || extra.recording || extra.sealed_run || extra.pending_message;
+         extra.answers || extra.recording || extra.sealed_run || extra.pending_message || extra.opened ||
+         extra.stopped_at;
 }
 
 }  // namespace

@@ -81,6 +81,7 @@ FibrilRecord& GroupTurn::adopt(Processor& processor, const ReturnedFibril& row, 
   child.is_unwatched = returned.spawn->result_unused;
   child.is_hidden = founder.is_hidden;
   decide_whether_awaited(child, founder);
+  hand_down_scope(founder, child);
   SpawnOptions options;
   options.inherit_from(founder, founder.sandbox);
   options.give_to(child);

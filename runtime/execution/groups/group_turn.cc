@@ -37,7 +37,7 @@ bool may_spawn_there(const FibrilRecord& leader) {
 }  // namespace
 
 bool is_to_stop(const FibrilRecord& fibril) {
-  return fibril.is_paused || vm::is_killed(*fibril.vm) || vm::is_over_memory(*fibril.vm) ||
+  return fibril.is_paused || is_cleaning_up(fibril) || vm::is_killed(*fibril.vm) || vm::is_over_memory(*fibril.vm) ||
          fibril.part->session->is_cancelled(fibril) || (fibril.sandbox && fibril.sandbox->over());
 }
 

@@ -33,6 +33,7 @@ bool is_send_error(vm::Slot error, std::string_view message) {
 bool was_ended(const FibrilRecord& fibril) {
   if (vm::is_killed(*fibril.vm)) return true;
   const vm::Slot error = vm::error(*fibril.vm);
+  if (is_cleaning_up(fibril) && vm::is_error_kind(error, ErrorKind::killed)) return true;
   if (is_send_error(error, ended_channel_message)) return false;  // Its receiver did not leave, and misses the message.
   if (is_send_error(error, closed_end_message)) return false;  // It had closed its own sender, so the message is lost.
   return vm::is_error_kind(error, ErrorKind::ended) || vm::is_error_kind(error, ErrorKind::closed) ||
@@ -52,6 +53,10 @@ void Processor::finish(FibrilRecord& fibril, bool failed) {
     fibril.extra_->transaction.reset();     // It was killed there, and a root fibril goes on with the next cell.
   if (flush_at_end(fibril, false)) return;  // comes back when the verdict is in
   const bool is_ended = failed && was_ended(fibril);
+  // Only a new error in one of its `finally` blocks is worth a report.
+  if (is_cleaning_up(fibril) && vm::is_stopping(*fibril.vm) && (!failed || is_ended) &&
+      !(fibril.is_root && session.trouble))
+    return dispose(fibril);
   const bool is_heard = failed && fibril.sandbox && host_.tell_failure(fibril);
   if (fibril.is_root) {
     fibril.state = FibrilState::ending;
@@ -79,6 +84,7 @@ void Processor::send_error(FibrilRecord& fibril, vm::Slot error, bool is_heard) 
   } catch (const std::bad_alloc&) {
     packed = pack(vm::heap_of(*fibril.vm), vm::memory_error(), true);
   }
+  if (!is_heard && fails_scope(fibril, packed)) return;
   if (!fibril.out || fibril.is_unwatched) return discard_packed(packed, true);  // which tells of it
   SessionState& session = *fibril.part->session;
   session.messages_in_flight.fetch_add(1, std::memory_order_relaxed);
@@ -144,12 +150,15 @@ void Processor::destroy(FibrilRecord& fibril) {
     answer(fibril, pack(heap, vm::make_error(heap, ErrorKind::killed, "the sandbox's hook was terminated"), true), true,
            true);
   }
+  if (fibril.extra_ && fibril.extra_->opened) [[unlikely]]
+    abandon_scope(fibril);
   if (journal_) journal_->ended(fibril);
   vm::destroy(fibril.vm);  // drops every end it held
   SandboxAccounting(fibril).leave();
   if (fibril.out) fibril.out->sender_end.drop();
   if (fibril.in) fibril.in->receiver_end.drop();
   const Cell& cell = *fibril.cell;
+  if (fibril.extra_ && fibril.extra_->is_of_service) --cell.service_fibrils;
   release(fibril);
   records_.destroy(&fibril);
   const bool is_awaited =
@@ -158,10 +167,35 @@ void Processor::destroy(FibrilRecord& fibril) {
   if ((session.fibrils.fetch_sub(1, std::memory_order_acq_rel) == 1 || is_awaited) && home != this) home->interrupt();
 }
 
-// The root of a cell is kept: its session reads what it leaves behind.
+void Processor::begin_cleanup(FibrilRecord& fibril) {
+  fibril.extra().stopped_at = std::chrono::steady_clock::now();
+  fibril.extra_->log.reset();
+  fibril.is_paused = false;
+  fibril.part->session->has_stopped_fibrils = true;
+}
+
+// A stop must not cut a `finally` block short that has already begun.
+bool Processor::finishes_finally(FibrilRecord& fibril) {
+  const SessionState& session = *fibril.part->session;
+  if (!session.is_cancelled(fibril) || !session.may_run_finally(fibril) || !vm::stop_after_finally(*fibril.vm))
+    return false;
+  begin_cleanup(fibril);
+  return true;
+}
+
 void Processor::terminate(FibrilRecord& fibril) {
   if (fibril.is_restarting) return restart(fibril);
   const bool is_unheard = fibril.part->session->is_cancelled(fibril);
+  if (is_unheard && fibril.part->session->may_run_finally(fibril)) {
+    if (vm::can_run(*fibril.vm) && finishes_finally(fibril)) return make_runnable(fibril);
+    if (vm::stop_through_finally(*fibril.vm)) {
+      begin_cleanup(fibril);
+      fibril.extra_->transaction.reset();
+      fibril.extra_->pending_message.reset();
+      fibril.extra_->sealed_run.reset();
+      return make_runnable(fibril);
+    }
+  }
   const bool has_why = vm::is_killed(*fibril.vm) || (fibril.sandbox && fibril.sandbox->over());
   if (has_why && !has_run_to_end(fibril) && !is_unheard) return make_runnable(fibril);  // it says why
   // During a replay, the store may already have a flush with the same token and more writes.
@@ -175,6 +209,11 @@ void Processor::terminate(FibrilRecord& fibril) {
     else if (vm::used_bytes(*fibril.vm) > heap_bytes_freed_at_once)
       return make_runnable(fibril);
   }
+  dispose(fibril);
+}
+
+// The root of a cell is kept: its session reads what it leaves behind.
+void Processor::dispose(FibrilRecord& fibril) {
   if (!fibril.is_root) return destroy(fibril);
   SessionState& session = *fibril.part->session;
   if (session.trouble) {
@@ -188,6 +227,7 @@ void Processor::terminate(FibrilRecord& fibril) {
 
 void Processor::forget_root(FibrilRecord& fibril) {
   ENSURE(fibril.is_root && fibril.state == FibrilState::ending, fibril.id);
+  if (fibril.extra_ && fibril.extra_->opened) abandon_scope(fibril);
   if (journal_) journal_->ended(fibril);
   fibril.cell->fibrils.fetch_sub(1, std::memory_order_acq_rel);
   fibril.part->session->fibrils.fetch_sub(1, std::memory_order_acq_rel);
@@ -198,6 +238,9 @@ void Processor::forget_root(FibrilRecord& fibril) {
 
 void Processor::kill(FibrilRecord& fibril) {
   if (journal_) journal_->changed(fibril);
+  const bool is_waiting = fibril.state > FibrilState::held && fibril.state != FibrilState::offloaded &&
+                          fibril.state != FibrilState::ending && fibril.dying == FibrilRecord::Dying::no;
+  if (is_waiting && finishes_finally(fibril)) return;
   switch (fibril.state) {
     case FibrilState::running:
       fibril.kill_pending = true;

@@ -346,7 +346,7 @@ vm::RunStatus Processor::run_slice(FibrilRecord& fibril, std::int64_t fuel) {
     const DetachedSection detached(fibril, false);
     return vm::run(*fibril.vm, *slice_host_, fuel);
   }
-  if (vm::is_killed(*fibril.vm)) return vm::run(*fibril.vm, host_, 1);   // that it was is no part of what travels
+  if (vm::is_killed(*fibril.vm) || is_cleaning_up(fibril)) return vm::run(*fibril.vm, *slice_host_, 1);   // that it was is no part of what travels
   vm::Host* host = slice_host_;
   if (fibril.extra_ && fibril.extra_->log) host = &replay_host_;
   return run_elsewhere(fibril, *host, fuel);

@@ -122,7 +122,7 @@ class Processor final : public ChannelHome {
   }
   void resume(FibrilRecord& fibril, const data::Datum& value);
   void resume_select(FibrilRecord& fibril, std::uint32_t arm, vm::Slot message, bool is_ref);
-  void resume_error(FibrilRecord& fibril, vm::Slot boxed);
+  void resume_error(FibrilRecord& fibril, vm::Slot boxed, std::vector<vm::FrameInfo> raised_at = {});
   void resume_error(FibrilRecord& fibril, ErrorKind kind, std::string_view message, std::int64_t code = 0);
   void resume_again(FibrilRecord& fibril);
   void destroy(FibrilRecord& fibril);            // frees it and what it holds
@@ -132,6 +132,9 @@ class Processor final : public ChannelHome {
   void kill_in(Sandbox& sandbox);                // that is over
   // Ends it with an error of that kind, which it cannot catch and who waits for it gets.
   void end(FibrilRecord& fibril, ErrorKind kind, std::string_view message);
+  // host_scopes.cc: the first stops the members of the scope that the fibril has opened, and the second forgets it.
+  void stop_scope(FibrilRecord& opener);
+  std::uint64_t close_scope(FibrilRecord& opener);   // Returns the packed error that has failed it, or 0.
   void set_paused(FibrilRecord& fibril, bool paused);
   Offloader* offloader() { return offloader_.get(); }   // null without agents
   SessionPart& part_of(SessionState& session);
@@ -295,6 +298,11 @@ class Processor final : public ChannelHome {
   std::uint32_t cpu_bound_ = 0;                  // movable fibrils in the queue that used up a slice
   std::uint32_t detached_ = 0;                   // fibrils that run without it
   bool slices_are_long_ = false;                 // any fibril in the queue is worth moving
+  bool fails_scope(FibrilRecord& fibril, std::uint64_t packed_error);
+  void abandon_scope(FibrilRecord& opener);
+  void dispose(FibrilRecord& fibril);            // of one that sends no last message
+  bool finishes_finally(FibrilRecord& fibril);
+  void begin_cleanup(FibrilRecord& fibril);
   vm::Slot error_to_raise_ = 0;                  // in the heap of the fibril that has just blocked
   bool replayed_error_ = false;                  // that one came from its log
   FibrilRecord* leaving_ = nullptr;              // has just blocked in a call that it will do elsewhere

@@ -115,8 +115,7 @@ void Processor::copy_in_pending_message(FibrilRecord& fibril) {
   pending_message->is_select ? complete_select(fibril, pending_message->arm, value, true) : complete(fibril, value);
 }
 
-void Processor::resume_error(FibrilRecord& fibril, vm::Slot received) {
-  std::vector<vm::FrameInfo> raised_at;          // by another fibril
+void Processor::resume_error(FibrilRecord& fibril, vm::Slot received, std::vector<vm::FrameInfo> raised_at) {
   vm::Slot boxed = open_error(received, raised_at);
   note(fibril, types::basic(types::TypeKind::any), boxed, true);
   if (ReplayLog* log = log_of(fibril)) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "runtime/base/io/jobs.h"
 #include "runtime/drivers/sources/stream_source.h"
 #include "runtime/isolation/sandbox/sandbox.h"
 #include "runtime/execution/scheduler/processor.h"
@@ -30,7 +31,34 @@ void SessionState::forget_root() {
 
 void SessionState::kill_running_cell() {
   if (!root->cell->is_stopped.exchange(true)) ++stops;
-  home->kill_cancelled(*this, stops);
+  if (is_cancelled(*root)) home->kill_cancelled(*this, stops);
+}
+
+bool SessionState::is_rare_one_cancelled(const FibrilRecord& fibril) const {
+  if (const auto& since = fibril.extra_->stopped_at) return !may_clean_up(*since);
+  if (fibril.extra_->member.is_stopped()) return true;
+  if (fibril.extra_->is_of_service && fibril.cell->is_replaced) return fibril.cell->generation < oldest_alive.load(std::memory_order_relaxed);
+  return is_cell_cancelled(*fibril.cell);
+}
+
+bool SessionState::may_run_finally(const FibrilRecord& fibril) const {
+  if (is_cleaning_up(fibril) || is_in_trouble.load(std::memory_order_relaxed) || (fibril.sandbox && fibril.sandbox->over())) return false;
+  return cleans_up_all || fibril.cell->is_stopped || (fibril.extra_ && fibril.extra_->member.is_stopped());
+}
+
+void SessionState::kill_cancelled_everywhere(Processor& here) {
+  const std::uint32_t request = ++stops;
+  for (std::uint16_t i = 0; i < here.scheduler().processor_count(); ++i)
+    if (Processor& other = here.scheduler().processor(i); &other != &here && (other.takes_work() || &other == home))
+      here.post(other, {.kind = MessageKind::stop, .number = request, .subject = this});
+  here.kill_cancelled(*this, request);
+}
+
+void SessionState::end_for_signal() {
+  if (!delays_exit) return;
+  stop_all();
+  emit({.kind = Event::Kind::pause});  // The front end flushes its output.
+  if (delays_exit.exchange(false)) add_cleanup_delay(-1);
 }
 
 void SessionState::emit(Event event) {
@@ -131,7 +159,7 @@ void SessionState::fail_all(Trouble what) {
 void SessionState::stop_cell(const Cell& cell) {
   cell.is_stopped.store(true);
   // While fibrils of other cells go on, there may always be some message under way.
-  end_cancelled([&] { return cell.fibrils.load() > 0 || (fibrils.load() == 0 && has_something_out()); });
+  end_cancelled([&] { return cell.fibrils.load() > (cell.is_replaced ? cell.service_fibrils.load() : 0) || (fibrils.load() == 0 && has_something_out()); });
 }
 
 void SessionState::stop_all() {
@@ -140,16 +168,15 @@ void SessionState::stop_all() {
 }
 
 void SessionState::end_cancelled(const std::function<bool()>& is_left) {
-  if (is_left()) {
-    ++stops;
-    for (std::uint16_t i = 0; i < home->scheduler().processor_count(); ++i)
-      if (Processor& other = home->scheduler().processor(i); other.takes_work())
-        home->post(other, {.kind = MessageKind::stop, .number = stops, .subject = this});
-    home->kill_cancelled(*this, stops);
-    while (is_left()) {
-      home->run_once();
-      if (is_left()) home->idle(monotonic_ns() + 10'000'000);
+  constexpr std::uint64_t look_again_ns = 100'000'000;
+  for (std::uint64_t next_pass_ns = 0; is_left();) {
+    // A fibril that waits in a `finally` block does not notice that its time is over.
+    if (next_pass_ns == 0 || (has_stopped_fibrils && monotonic_ns() >= next_pass_ns)) {
+      kill_cancelled_everywhere(*home);
+      next_pass_ns = monotonic_ns() + look_again_ns;
     }
+    home->run_once();
+    if (is_left()) home->idle(monotonic_ns() + 10'000'000);
   }
   next_trouble.reset();
 }

@@ -44,9 +44,11 @@ struct Flow;
 struct Cell {
   std::uint32_t generation = 0;
   std::string name;                              // that eval was given
-  std::string id;                                // A notebook gives the same one to each run of a cell.
+  std::string id;                                // A notebook gives the same one to each run of a cell, and a shell to those of a script.
   mutable std::atomic<std::uint64_t> fibrils{0};   // that are alive: its root and all that descend from it
   mutable std::atomic<bool> is_stopped{false};     // It was interrupted, so its fibrils are to end.
+  mutable std::atomic<bool> is_replaced{false};    // It was stopped because its script runs again, which spares its services.
+  mutable std::atomic<std::uint64_t> service_fibrils{0};   // These are among `fibrils`.
   mutable std::atomic<bool> has_live_stream{false};   // It reads a stream that follows a file or the clock.
   // These are the headline of the last error that `parallel` has raised, and the item whose call has failed.
   mutable Guarded<std::pair<std::string, std::string>> failed_item;
@@ -104,6 +106,10 @@ struct SessionState {
   std::atomic<std::uint32_t> generation{0};      // of the cell that runs or ran last
   std::atomic<const Cell*> running_cell{nullptr};   // null between cells
   std::atomic<bool> interrupted{false};          // It applies to the running cell, and is reset when the next one begins.
+  std::atomic<std::uint32_t> stops{0};           // numbers the requests to end fibrils
+  std::atomic<bool> cleans_up_all{false};        // The fibrils that `cancel_all` ends run their `finally` blocks.
+  std::atomic<bool> has_stopped_fibrils{false};  // Some have begun to do that, and may have to be ended later.
+  std::atomic<bool> delays_exit{false};          // A fatal signal waits for them; see `end_for_signal`.
   std::atomic<bool> has_awaited_fibrils{false};  // or has had some; see liveness/pending_work.h
   std::atomic<std::uint64_t> counted{0}, to_count{0};   // by the word `progress`
   std::atomic<std::uint64_t> messages_in_flight{0};   // output and troubles on their way home
@@ -159,7 +165,6 @@ struct SessionState {
   std::function<bool(std::string_view)> takes_line;   // See SessionOptions.
   std::deque<Event> unheard;                     // what fibrils said while nobody was in eval
   std::vector<std::unique_ptr<Cell>> cells;
-  std::uint32_t stops = 0;                       // numbers the requests to end fibrils
   bool stops_all_after_cell = false;             // by shell.stop
   bool has_spoken = false;                       // since the last Event::Kind::pause
 
@@ -179,21 +184,32 @@ struct SessionState {
   // Both end fibrils, here and elsewhere, and wait until they are gone. On the home, between two iterations.
   void stop_cell(const Cell& cell);
   void stop_all();
+  void end_for_signal();                         // If it delays the exit, it stops all fibrils and lets the process die.
 
   void emit(Event event);
   void set_trouble(Trouble what);                // on the home
   void forget_trouble();                         // on the home
   // On the home: ends every fibril of the running cell; its root says why. The first trouble counts.
   void fail_all(Trouble trouble);
+  // It is to end, and has no `finally` blocks for which there is still time.
   bool is_cancelled(const FibrilRecord& fibril) const {
-    return fibril.cell->generation < oldest_alive.load(std::memory_order_relaxed) || fibril.cell->is_stopped.load(std::memory_order_relaxed);
+    if (fibril.extra_ && (fibril.extra_->stopped_at || fibril.extra_->member.scope() || fibril.extra_->is_of_service)) [[unlikely]] return is_rare_one_cancelled(fibril);
+    return is_cell_cancelled(*fibril.cell);
   }
   // Ctrl-C applies to this fibril, although the home may not have noticed yet.
   bool is_interrupted(const FibrilRecord& fibril) const {
-    return interrupted.load(std::memory_order_relaxed) && fibril.cell == running_cell.load(std::memory_order_relaxed);
+    return interrupted.load(std::memory_order_relaxed) && fibril.cell == running_cell.load(std::memory_order_relaxed) && !is_cleaning_up(fibril);
   }
+  // Returns whether this cancelled fibril was stopped in one of the ways that let it run its `finally` blocks.
+  bool may_run_finally(const FibrilRecord& fibril) const;
+  // Any processor: has each one end its cancelled fibrils. Unlike `stop_cell`, it does not wait.
+  void kill_cancelled_everywhere(Processor& here);
 
  private:
+  bool is_cell_cancelled(const Cell& cell) const {
+    return cell.generation < oldest_alive.load(std::memory_order_relaxed) || cell.is_stopped.load(std::memory_order_relaxed);
+  }
+  bool is_rare_one_cancelled(const FibrilRecord& fibril) const;
   void end_cancelled(const std::function<bool()>& is_left);
 };
 

@@ -1,5 +1,8 @@
 #include "runtime/sessions/durable/fibril_rows.h"
 
+#include <map>
+#include <set>
+
 #include "kernel/data/codec.h"
 #include "runtime/cluster/offload/turn_state.h"
 #include "runtime/drivers/store/write_buffer.h"
@@ -34,6 +37,9 @@ struct FibrilRow {
   std::string limit_message, writes;
   SpawnOptions options;
   std::optional<SavedAnswering> answers;
+  std::vector<std::uint64_t> scopes;  // The outermost comes first.
+  std::optional<std::uint64_t> opened_scope;
+  bool is_of_service = false;
   std::string lost;
   SavedState state;
   auto fields() {
@@ -41,7 +47,8 @@ struct FibrilRow {
     return std::tie(standing, function, generation, spawned, first_write_line, parent, in, out, sandbox, leave,
                     resident, since_ticks, is_root, is_unwatched, is_hidden, is_paused, has_failed, has_watched,
                     is_calling, wakes_ticks, deadline_ticks, limit_ticks, limit_message, writes, options.name,
-                    wishes.anchor, wishes.on, wishes.memory_bytes, wishes.near, answers, lost, state);
+                    wishes.anchor, wishes.on, wishes.memory_bytes, wishes.near, answers, scopes, opened_scope,
+                    is_of_service, lost, state);
   }
 };
 
@@ -54,6 +61,7 @@ std::uint64_t local_deadline(std::uint64_t ticks, const SessionState& session) {
 void save_extra(const FibrilRecord& fibril, std::uint64_t offset_ns, FibrilRow& row) {
   const FibrilExtra& extra = *fibril.extra_;
   row.has_watched = extra.has_watched;
+  row.is_of_service = extra.is_of_service;
   row.first_write_line = extra.first_write_line;
   if (extra.leave) row.leave = extra.leave->identity();
   if (extra.resident) row.resident = extra.resident->identity();
@@ -65,6 +73,9 @@ void save_extra(const FibrilRecord& fibril, std::uint64_t offset_ns, FibrilRow& 
   }
   if (const Answering* const answers = extra.answers.get(); answers && answers->call->fibril)
     row.answers = {answers->call->fibril->id, answers->is_ref, answers->is_leave, answers->converts};
+  for (const FibrilScope* scope = extra.member.scope().get(); scope; scope = scope->outer.get())
+    row.scopes.insert(row.scopes.begin(), scope->id);
+  if (extra.opened) row.opened_scope = extra.opened->id;
   row.options = SpawnOptions::of(fibril);
   if (row.options.deadline_ns != UINT64_MAX) row.deadline_ticks = row.options.deadline_ns + offset_ns;
 }
@@ -74,6 +85,7 @@ void restore_extra(FibrilRow& row, FibrilRecord& fibril, StateReader& reader) {
   if (row.deadline_ticks) row.options.deadline_ns = local_deadline(*row.deadline_ticks, session);
   row.options.give_to(fibril);
   if (row.has_watched) fibril.extra().has_watched = true;
+  if (row.is_of_service) mark_as_of_service(fibril);
   if (row.first_write_line) fibril.extra().first_write_line = row.first_write_line;
   if (row.leave) fibril.extra().leave = reader.sandbox(row.leave);
   if (Resident* const resident = reader.resident(row.resident))
@@ -85,6 +97,30 @@ void restore_extra(FibrilRow& row, FibrilRecord& fibril, StateReader& reader) {
   fibril.extra().writes = std::make_unique<WriteBuffer>();
   if (!fibril.extra_->writes->merge(row.writes)) row.lost = "writes that cannot be read again";
 }
+
+class RestoredScopes {
+ public:
+  void add(const FibrilRow& row, FibrilRecord& fibril) {
+    std::shared_ptr<FibrilScope> scope;
+    for (const std::uint64_t id : row.scopes) scope = find(id, scope);
+    if (scope) fibril.extra().member.join(scope);
+    if (!row.opened_scope) return;
+    fibril.extra().opened = find(*row.opened_scope, scope);
+    with_opener_.insert(*row.opened_scope);
+  }
+  void stop_abandoned() {
+    for (const auto& [id, scope] : all_)
+      if (!with_opener_.contains(id)) scope->stop();
+  }
+
+ private:
+  std::shared_ptr<FibrilScope> find(std::uint64_t id, const std::shared_ptr<FibrilScope>& outer) {
+    return all_.try_emplace(id, std::make_shared<FibrilScope>(id, outer)).first->second;
+  }
+
+  std::map<std::uint64_t, std::shared_ptr<FibrilScope>> all_;
+  std::set<std::uint64_t> with_opener_;
+};
 
 FibrilRecord* make_saved_record(std::uint64_t id, FibrilRow& row, StateReader& reader,
                                 const std::function<vm::Fibril*(const Cell&)>& make_root) {
@@ -129,6 +165,7 @@ SavingResult save_state_of(FibrilRecord& fibril, StateWriter& writer) {
   if (const FibrilExtra* const extra = fibril.extra_.get()) {
     if (extra->trace || extra->profile || !extra->followed.empty() || fibril.is_recorded || extra->span_reading)
       return std::unexpected("a trace, a profile or spans");
+    if (extra->stopped_at) return std::unexpected("the state of a fibril that was being stopped");
     if (extra->transaction) return std::unexpected("an unfinished transaction");
     if (extra->pending_message) return std::unexpected("a large message that it had not read");
   }
@@ -164,11 +201,13 @@ std::vector<RestoredFibril> restore_fibrils(const Rows& rows, StateReader& reade
   Processor& home = *reader.session().home;
   std::vector<RestoredFibril> all;
   std::vector<std::pair<FibrilRecord*, SavedAnswering>> hooks;
+  RestoredScopes scopes;
   for (const auto& [key, bytes] : rows_of_kind(rows, RowKind::fibril)) {
     auto row = codec::decode<FibrilRow>(bytes);
     if (!row) continue;
     FibrilRecord* const record = make_saved_record(key.id, *row, reader, make_root);
     if (!record) continue;
+    scopes.add(*row, *record);
     RestoredFibril& fibril = all.emplace_back(record, row->standing, row->lost);
     fibril.since_ticks = row->since_ticks;
     fibril.save_logs = row->state.save_logs();
@@ -180,6 +219,7 @@ std::vector<RestoredFibril> restore_fibrils(const Rows& rows, StateReader& reade
                                           : row->is_calling       ? FibrilState::calling
                                                                   : FibrilState::flushing);
   }
+  scopes.stop_abandoned();
   // The fibrils are still in the order of their ids.
   for (auto& [record, saved] : hooks) {
     const auto caller =

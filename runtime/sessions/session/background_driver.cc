@@ -9,7 +9,7 @@
 namespace m31::runtime {
 
 bool BackgroundDriver::has_work() const {
-  return session_.has_something_out() || session_.errors->has_some() || session_.is_durable;
+  return session_.has_something_out() || session_.errors->has_some() || session_.is_durable || session_.delays_exit;
 }
 
 void BackgroundDriver::acquire() {
@@ -45,6 +45,7 @@ void BackgroundDriver::serve() {
     Processor& home = *session_.home;
     home.enter();
     while (!is_wanted_.load() && !ending_.load() && has_work()) {
+      session_.end_for_signal();
       home.run_once();
       session_.errors->tell(session_, home.now_ns());
       if (is_wanted_.load()) break;

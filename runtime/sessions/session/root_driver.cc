@@ -16,8 +16,8 @@ constexpr std::uint64_t pause_after_ns = 2'000'000, pause_when_busy_after_ns = 5
 // fibrils are killed, which would send SIGTERM.
 void interrupt_cell(SessionState& session) {
   if (const Cell& cell = *session.root->cell; !cell.is_stopped.exchange(true)) {
-    ++session.stops;
     session.node->io().jobs().interrupt(cell);
+    session.kill_cancelled_everywhere(*session.home);
   }
   session.kill_running_cell();
 }
