@@ -11,6 +11,7 @@
 //   sessions     logins           - or only_jobs        ListedSession of each
 //                run and work     only_shared           the same for the sessions of the shared store
 //   end_session  logins           its name              -
+//   session_log  logins           LogRequest            a part of that log
 //   keep_session logins           SessionTicket         the number of this machine, which may now adopt the session
 //   kept_sessions members         -                     KeptSession of each session of the shared store
 //   top          logins           its name              the socket on which the session answers `m31sh top`
@@ -53,6 +54,7 @@ bool needs_same_build(Service service) {
     case Service::attach:
     case Service::sessions:
     case Service::end_session:
+    case Service::session_log:
     case Service::keep_session:
     case Service::kept_sessions:
     case Service::top:
@@ -117,6 +119,7 @@ Agent::Served Agent::serve(const Identity& peer, Service service, const std::str
     case Service::call:
     case Service::attach:
     case Service::end_session:
+    case Service::session_log:
     case Service::keep_session:
     case Service::top:
       return log_in(peer, service, argument);
@@ -219,6 +222,8 @@ Agent::Served Agent::log_in(const Identity& peer, Service service, const std::st
   }
   if (service == Service::sessions) return codec::encode(list_sessions(argument));
   if (service == Service::keep_session) return keep_session_ticket(argument);
+  if (service == Service::session_log)
+    return part_of_session_log(codec::decode<LogRequest>(argument).value_or(LogRequest()));
   const LoginOptions options = login_options();
   log_("login", who + (map.is_import                ? " imports files"
                        : service == Service::call   ? " uses programs and files"

@@ -127,7 +127,7 @@ using EventSink = std::function<void(Event)>;
 enum class Outcome { ok, ill_typed, failed, interrupted };
 
 struct SessionOptions {
-  std::vector<std::string> capabilities = {"clock", "fs", "host", "http", "net", "print", "random", "sh", "stdin", "sys"};
+  std::vector<std::string> capabilities = {"clock", "db", "fs", "host", "http", "net", "print", "random", "sh", "stdin", "sys"};
   std::vector<std::string> arguments;   // of the script: sys.args()
   int stdin_fd = 0;
   bool interactive = false;
@@ -148,6 +148,9 @@ struct SessionOptions {
   std::function<bool(std::string_view)> takes_line;
   std::function<int()> open_stdin;      // in place of stdin_fd, when `stdin` is first used; the descriptor is duplicated
 };
+
+// The id of a cell begins with this if it is a script that replaces its previous run.
+inline constexpr std::string_view script_id_prefix = "script ";
 
 class LocalSession;
 

@@ -3,6 +3,7 @@
 #include <cerrno>
 #include <csignal>
 #include <cstdio>
+#include <filesystem>
 #include <cstring>
 #include <fcntl.h>
 #include <optional>
@@ -39,11 +40,13 @@ void on_interrupt(int) {
   errno = saved;
 }
 
-// The signal still ends the shell, but its programs get it first, and its buffered writes are committed.
+// The signal still ends the shell, but its programs get it first, `finally` blocks run, and its buffered writes are committed.
 void on_fatal_signal(int signal) {
   const int saved = errno;
+  m31::runtime::add_cleanup_delay(1);   // The session may add its own.
   m31::runtime::die_after_jobs(signal);
   if (auto* session = running.load()) session->interrupt();
+  m31::runtime::add_cleanup_delay(-1);
   errno = saved;
 }
 
@@ -73,6 +76,14 @@ std::optional<Program> read_program(const Options& options) {
     return std::nullopt;
   }
   return Program{from_file ? options.file : "<stdin>", std::move(*text)};
+}
+
+// In a session that outlives it, a script replaces its previous run with the same file name and arguments.
+std::string cell_id_of(const Options& options, const std::vector<std::string>& arguments) {
+  if (!options.attach || options.input != Options::Input::file) return {};
+  std::string id = std::string(m31::runtime::script_id_prefix) + std::filesystem::path(options.file).filename().string();
+  for (const std::string& each : arguments) id += '\0' + each;
+  return id;
 }
 
 int exit_code(Outcome outcome) {
@@ -230,7 +241,8 @@ int run(Options options) {
     face.on_write_error([&] { session->interrupt(); });
     script_face = &face;
     code = exit_code(session->eval(program->name, std::move(program->text),
-                                   [&](const m31::runtime::Event& event) { face.on(event); }));
+                                   [&](const m31::runtime::Event& event) { face.on(event); },
+                                   cell_id_of(options, session_options.arguments)));
     script_face = nullptr;
     const bool is_written = face.finish();
     const auto status = session->exit_status();

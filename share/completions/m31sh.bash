@@ -15,8 +15,9 @@ _m31sh() {
       case $prev in
         --connect) return ;;
         --end) return ;;
+        --log) return ;;
       esac
-      flags='--connect --end --jobs --help' files=0 ;;
+      flags='--connect --end --log --jobs --help' files=0 ;;
     'store '*)
       case $prev in
         --store) return ;;
@@ -29,8 +30,10 @@ _m31sh() {
       case $prev in
         --only) return ;;
         --timeout) return ;;
+        --connect) return ;;
+        --place) return ;;
       esac
-      flags='--only --timeout --help' files=0 ;;
+      flags='--only --timeout --connect --place --help' files=0 ;;
     'top '*)
       case $prev in
         --connect) return ;;

@@ -37,10 +37,11 @@ complete -c m31sh -n '__fish_seen_subcommand_from fmt' -l help
 complete -c m31sh -n __fish_is_first_arg -a lsp -d 'run the language server for editors over standard input and output'
 complete -c m31sh -n '__fish_seen_subcommand_from lsp' -f
 complete -c m31sh -n '__fish_seen_subcommand_from lsp' -l help
-complete -c m31sh -n __fish_is_first_arg -a sessions -d 'list the sessions on agents, or end one'
+complete -c m31sh -n __fish_is_first_arg -a sessions -d 'list the sessions on agents, end one, or show its log'
 complete -c m31sh -n '__fish_seen_subcommand_from sessions' -f
 complete -c m31sh -n '__fish_seen_subcommand_from sessions' -l connect -x
 complete -c m31sh -n '__fish_seen_subcommand_from sessions' -l end -x
+complete -c m31sh -n '__fish_seen_subcommand_from sessions' -l log -x
 complete -c m31sh -n '__fish_seen_subcommand_from sessions' -l jobs
 complete -c m31sh -n '__fish_seen_subcommand_from sessions' -l help
 complete -c m31sh -n __fish_is_first_arg -a store -d 'check, inspect, back up, restore, export or upgrade the store, even while it is in use'
@@ -56,6 +57,8 @@ complete -c m31sh -n __fish_is_first_arg -a test -d 'run the `test "name": ..` b
 complete -c m31sh -n '__fish_seen_subcommand_from test' -f
 complete -c m31sh -n '__fish_seen_subcommand_from test' -l only -x
 complete -c m31sh -n '__fish_seen_subcommand_from test' -l timeout -x
+complete -c m31sh -n '__fish_seen_subcommand_from test' -l connect -x
+complete -c m31sh -n '__fish_seen_subcommand_from test' -l place -x
 complete -c m31sh -n '__fish_seen_subcommand_from test' -l help
 complete -c m31sh -n __fish_is_first_arg -a top -d 'watch a running script, notebook or session, or the machines of the agents'
 complete -c m31sh -n '__fish_seen_subcommand_from top' -f

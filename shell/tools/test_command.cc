@@ -46,32 +46,37 @@ struct Ran {
 struct TestOptions {
   std::string only;                      // A test runs if its name or its example contains this.
   unsigned timeout_s = 600;
+  runtime::NodeOptions node;             // It has the agents.
   Arguments paths;
 };
 
 std::expected<TestOptions, std::string> test_options(const Arguments& arguments) {
   TestOptions options;
+  std::string connect, place;
   for (auto each = arguments.begin(); each != arguments.end(); ++each) {
     const std::string& name = *each;
-    if (name != "--only" && name != "--timeout") {
+    if (name != "--only" && name != "--timeout" && name != "--connect" && name != "--place") {
       if (name != "--") options.paths.push_back(name);
     } else if (++each == arguments.end()) {
       return std::unexpected(name + " needs a value");
-    } else if (name == "--only") {
-      options.only = *each;
+    } else if (name != "--timeout") {
+      (name == "--only" ? options.only : name == "--connect" ? connect : place) = *each;
     } else if (const char* const end = each->data() + each->size(); std::from_chars(each->data(), end, options.timeout_s = 0).ptr != end || options.timeout_s == 0) {
       return std::unexpected("--timeout needs a whole number of seconds, not " + *each);
     }
   }
   if (options.paths.empty()) return std::unexpected("test needs at least one file or folder");
-  return options;
+  // Tests only use agents if they are named here, so that M31_CONSTELLATION cannot send them to machines in production.
+  if (connect.empty() && place.empty()) return options;
+  if (connect.empty()) return std::unexpected("--place needs agents: name them with --connect");
+  return runtime::choose_agents(connect, place, options.node).transform([&] { return options; });
 }
 
 class FileTests {
  public:
   FileTests(const TestOptions& chosen, std::string name, std::string text)
       : chosen_(chosen), source_(std::make_shared<const syntax::Source>(std::move(name), std::move(text))), folder_(std::filesystem::temp_directory_path() / "m31-test-XXXXXX") {
-    runtime::NodeOptions options;
+    runtime::NodeOptions options = chosen.node;
     std::string path = folder_.string();
     if (::mkdtemp(path.data())) folder_ = path;
     options.store_directory = folder_.string();
@@ -309,6 +314,10 @@ bool FileTests::run(Face& face, bool is_named) {
       return false;
     }
   }
+  if (const auto problems = runtime::await_agents(*node_, true).problems; !problems.empty()) {
+    for (const std::string& each : problems) complain(each);
+    return false;
+  }
   for (const Node* statement : parsed.tree->root->kids) {
     if (statement->is(Kind::test) && statement->text.contains(chosen_.only)) run_test(*statement);
     if (!statement->doc.empty())
@@ -321,7 +330,7 @@ bool FileTests::run(Face& face, bool is_named) {
 }  // namespace
 
 int run_test(const Arguments& arguments) {
-  if (const int answered = answer_options("test", arguments, {"--only", "--timeout"}); answered >= 0) return answered;
+  if (const int answered = answer_options("test", arguments, {"--only", "--timeout", "--connect", "--place"}); answered >= 0) return answered;
   const auto options = test_options(arguments);
   if (!options) return shell::complain(options.error() + "\ntry: m31sh test --help", 2);
   Face face({}, false);

@@ -12,9 +12,9 @@ constexpr Tool tools[] = {
     {"doc", "[NAME...]", "show help for a library function, type or module; without NAME, list them all", run_doc},
     {"fmt", "[--check] PATH...|-", "format programs in place; with --check, list unformatted files and exit with status 1", run_fmt},
     {"lsp", "", "run the language server for editors over standard input and output", run_lsp},
-    {"sessions", "[--connect AGENTS] [--end NAME] [--jobs]", "list the sessions on agents, or end one", run_sessions},
+    {"sessions", "[--connect AGENTS] [--end NAME] [--log NAME] [--jobs]", "list the sessions on agents, end one, or show its log", run_sessions},
     {"store", "check|stats|backup|restore|export [FILE] [--store PATH] [--replace] [--no-files] [--anywhere] [--spread SPACE] [--whole SPACE]", "check, inspect, back up, restore, export or upgrade the store, even while it is in use", run_store},
-    {"test", "[--only TEXT] [--timeout SECONDS] PATH...", "run the `test \"name\": ..` blocks and the examples in doc comments, of files or below folders", run_test},
+    {"test", "[--only TEXT] [--timeout SECONDS] [--connect AGENTS] [--place WHERE] PATH...", "run the `test \"name\": ..` blocks and the examples in doc comments, of files or below folders", run_test},
     {"top", "[PID|SESSION] [--connect AGENTS] [--attach NAME] [--once]", "watch a running script, notebook or session, or the machines of the agents", run_top},
 };
 

@@ -37,7 +37,8 @@ enum class Service : std::uint8_t {
   parcels,
   questions,
   forward,
-  last = forward
+  session_log,
+  last = session_log
 };
 
 // This is the argument of Service::forward. Without a member, the answer lists the members that can be named.

@@ -4,6 +4,7 @@
 #include <sodium/randombytes.h>
 
 #include <algorithm>
+#include <future>
 
 #include "runtime/base/concurrency/random.h"
 #include "runtime/drivers/publish/server.h"
@@ -103,6 +104,24 @@ void NetDriver::retire(std::uint64_t session) {
     for (auto& [id, entry] : servers_)
       if (entry.session == session) stop(id);
   });
+}
+
+std::size_t NetDriver::stop_those_of(std::uint64_t session, std::string_view cell) {
+  std::promise<std::vector<std::future<void>>> stopping;
+  io_.post([&] {
+    std::vector<std::future<void>> ends;
+    for (auto& [id, entry] : servers_) {
+      if (entry.session != session || entry.origin.cell != cell) continue;
+      const auto ended = std::make_shared<std::promise<void>>();
+      ends.push_back(ended->get_future());
+      entry.server->await_stop([ended](const Reply&) { ended->set_value(); });
+      stop(id);
+    }
+    stopping.set_value(std::move(ends));
+  });
+  const auto ends = stopping.get_future().get();
+  for (const std::future<void>& each : ends) each.wait();
+  return ends.size();
 }
 
 void NetDriver::stop(std::int64_t id) {

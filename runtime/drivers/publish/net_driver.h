@@ -26,6 +26,8 @@ class NetDriver final : public Driver {
   void call(Call call, Answer answer) override;
   void cancel(std::uint64_t fibril) override;
   void retire(std::uint64_t session);  // Stops the servers of a session that ends.
+  // Stops those that the cells with this id have created, waits until their ports are free, and returns their number.
+  std::size_t stop_those_of(std::uint64_t session, std::string_view cell);
 
   // ---- for a durable session
   // A change is noted before its call is answered, so a checkpoint has at least what its fibrils have seen.

@@ -6,7 +6,7 @@
 
 namespace m31::runtime::publish {
 
-// The run of a notebook's cell that has created a server. The id is empty elsewhere.
+// The run of a notebook's cell or of an attached script that has created a server. The id is empty elsewhere.
 struct ServerOrigin {
   std::string cell;
   std::int64_t run = 0;

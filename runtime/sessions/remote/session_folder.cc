@@ -106,6 +106,8 @@ void SessionFiles::set_busy(bool is_busy) const {
     ::unlink(path(".busy").c_str());
 }
 
+std::string SessionFiles::log_path() const { return path(".log"); }
+
 std::string SessionFiles::state_file(std::string_view ending) const {
   return "sessions/" + host_ + "/" + name_ + std::string(ending);
 }
@@ -226,6 +228,25 @@ std::expected<std::string, std::string> end_session(const std::string& name) {
   if (!info) return std::unexpected("no session is called " + printable(name));
   if (files->read_ticket()) files->mark_ending();
   if (!files->stop_process()) files->remove();
+  return {};
+}
+
+std::expected<std::string, std::string> part_of_session_log(const LogRequest& request) {
+  constexpr std::size_t log_part_bytes_max = std::size_t{1} << 20;
+  const auto files = SessionFiles::of(request.session);
+  if (!files) return std::unexpected(files.error());
+  std::uint64_t offset = request.offset;
+  for (const std::string& path : {files->log_path() + std::string(older_log_ending), files->log_path()}) {
+    std::ifstream file(path, std::ios::ate);
+    if (const std::uint64_t size = file ? static_cast<std::uint64_t>(file.tellg()) : 0; offset >= size) {
+      offset -= size;
+      continue;
+    }
+    std::string part(log_part_bytes_max, '\0');
+    file.seekg(static_cast<std::streamoff>(offset)).read(part.data(), log_part_bytes_max);
+    part.resize(static_cast<std::size_t>(file.gcount()));
+    return part;
+  }
   return {};
 }
 

@@ -1,6 +1,6 @@
 // Where the named sessions of a user are found, whichever agent has started them: NAME.socket and NAME.info in
 // sessions/HOST of the state files. Not in $XDG_RUNTIME_DIR, which is emptied at the last logout.
-// NAME.busy exists while the session has fibrils between two cells.
+// NAME.busy exists while the session has fibrils between two cells. NAME.log and NAME.log.1 are its log.
 //
 // A durable session also has these files:
 //   NAME.ticket   on its own machine, and on each that may adopt it
@@ -37,6 +37,7 @@ class SessionFiles {
   void remove_info() const;
   bool is_busy() const;
   void set_busy(bool is_busy) const;
+  std::string log_path() const;
 
   std::optional<SessionTicket> read_ticket() const;
   std::expected<void, std::string> write_ticket(const SessionTicket& ticket) const;
@@ -81,5 +82,14 @@ inline constexpr std::string_view only_jobs = "jobs";
 inline constexpr std::string_view only_shared = "shared";
 std::vector<ListedSession> list_sessions(std::string_view which = {});
 std::expected<std::string, std::string> end_session(const std::string& name);
+
+inline constexpr std::string_view older_log_ending = ".1";
+struct LogRequest {
+  std::string session;
+  std::uint64_t offset = 0;
+  auto fields() { return std::tie(session, offset); }
+};
+// Returns the next part of a session's log, which is empty at its end.
+std::expected<std::string, std::string> part_of_session_log(const LogRequest& request);
 
 }  // namespace m31::runtime

@@ -16,6 +16,27 @@ DirectoryOptions agents_with_sessions(const std::string& connect) {
   return {parse_addresses(connect).value_or(std::vector<Address>())};
 }
 
+std::expected<std::string, std::string> read_log(Constellation& agents, const std::string& agent,
+                                                 const std::string& name) {
+  const auto part_at = [&](std::uint64_t offset) {
+    const LogRequest request{name, offset};
+    return agent == "here" ? part_of_session_log(request)
+                           : agents.ask(agent, Service::session_log, codec::encode(request));
+  };
+  for (std::string log;;) {
+    auto part = part_at(log.size());
+    if (part && !part->empty()) {
+      log += *part;
+      continue;
+    }
+    // If the beginning has changed, the older file was replaced while the log was read.
+    if (part) part = part_at(0);
+    if (!part) return part;
+    if (part->starts_with(std::string_view(log).substr(0, part->size()))) return log;
+    log.clear();
+  }
+}
+
 }  // namespace
 
 struct SessionSurvey::AskedAgent {
@@ -102,6 +123,30 @@ std::expected<void, std::string> end_found_session(const std::string& connect, c
     std::this_thread::sleep_for(pause);
   }
   return {};
+}
+
+FoundLogs find_session_logs(const std::string& connect, const std::string& name) {
+  SessionSurvey survey(connect);
+  FoundLogs found{.problems = survey.agents().await_agents()};
+  std::vector<std::string> agents;
+  for (const AgentInfo& agent : survey.agents().agents())
+    if (agent.status.state == WorkerStatus::State::ready)
+      agents.push_back(agent.status.address.kind == Address::Kind::local ? "here" : agent.status.name);
+  if (connect.empty()) agents.emplace_back("here");
+  const std::size_t colon = name.rfind(':');
+  for (const std::string& agent : agents) {
+    if (colon != std::string::npos && agent != name.substr(0, colon)) continue;
+    auto log = read_log(survey.agents(), agent, name.substr(colon + 1));
+    // The agents of one machine have the same log, which may have grown in between.
+    const auto is_repeated = [&](const auto& each) { return log->starts_with(each.second); };
+    if (!log)
+      found.problems.push_back(agent + ": " + printable(log.error()));
+    else if (!log->empty() && std::ranges::none_of(found.logs, is_repeated))
+      found.logs.emplace_back(agent, std::move(*log));
+  }
+  // A log begins with its time.
+  std::ranges::sort(found.logs, {}, [](const auto& each) { return std::string_view(each.second); });
+  return found;
 }
 
 }  // namespace m31::runtime

@@ -42,4 +42,11 @@ class SessionSurvey {
 // `name` may begin with its agent: "big:work".
 std::expected<void, std::string> end_found_session(const std::string& connect, const std::string& name);
 
+// A session that has moved has a log on each of its machines.
+struct FoundLogs {
+  std::vector<std::pair<std::string, std::string>> logs;  // with the names of their agents
+  std::vector<std::string> problems;
+};
+FoundLogs find_session_logs(const std::string& connect, const std::string& name);  // `name` is as above.
+
 }  // namespace m31::runtime

@@ -129,6 +129,7 @@ void SessionServer::run_cells(LocalSession& session) {
     NextCell cell = std::move(*next_cell_);
     next_cell_.reset();
     lock.unlock();
+    if (cell.eval.cell_id.starts_with(script_id_prefix)) text_log_.add("[running " + printable(cell.eval.name) + "]\n");
     if (cell.options) session.change_face(*cell.options);
     session.prefer_modules(std::move(cell.eval.modules));
     if (durable_) durable_->session->expect_cell(cell.eval.number, std::move(cell.label));
@@ -155,6 +156,7 @@ void SessionServer::say(const Event& event) {
     io_.post([this, line = first_line_of_error(event.text)] {
       if (failure_.empty()) failure_ = line;
     });
+  text_log_.add(event);
   console_.drain_if_lent();
   std::string bytes = attach::encode_event(event);
   if (bytes.size() > session_message_bytes_max / 2) throw std::bad_alloc();

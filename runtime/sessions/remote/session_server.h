@@ -12,6 +12,7 @@
 #include "runtime/sessions/remote/event_log.h"
 #include "runtime/sessions/remote/session_claim.h"
 #include "runtime/sessions/remote/session_console.h"
+#include "runtime/sessions/remote/session_log.h"
 
 namespace m31::runtime {
 
@@ -86,6 +87,7 @@ class SessionServer {
   const std::expected<SessionFiles, std::string> files_;  // none without a name
   IoThread io_;
   EventLog log_;
+  SessionLog text_log_{files_ ? files_->log_path() : std::string()};
   std::atomic<bool> is_flush_due_{false};
   SessionConsole console_;
 

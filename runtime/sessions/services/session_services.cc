@@ -45,6 +45,7 @@ vm::HostStatus SessionServices::open(vm::HostCall& call) {
     return call.raise(ErrorKind::io_error, "net.service: " + listening.error());
   ServiceState state{.name = terms->offer.name, .fibril = terms->fibril, .limit_ns = call.args[3]};
   if (call.args[4]) state.set(call, 5);
+  mark_as_of_service(record_of(call.fibril));
   enqueue(
       {std::move(*terms), session_.home->open_call(record_of(call.fibril), FibrilState::calling), std::move(state)});
   return vm::HostStatus::blocked;

@@ -29,8 +29,16 @@ struct CellRow {
   };
   std::string name;
   std::vector<Global> globals;  // Only release 0.4.0 fills this.
-  auto fields() { return std::tie(name, globals); }
+  std::string id;
+  auto fields() { return std::tie(name, globals, id); }
 };
+
+// The rows of release 0.6.0 end before the id.
+CellRow decode_cell(const std::string& bytes) {
+  return codec::decode<CellRow>(bytes)
+      .or_else([&] { return codec::decode<CellRow>(bytes + codec::encode(std::string())); })
+      .value_or(CellRow());
+}
 
 std::vector<SourceRow::Defined> defined_by(const types::Checked& checked) {
   std::vector<SourceRow::Defined> all;
@@ -62,7 +70,7 @@ void SavedCells::write_changes(Rows& rows) {
   rows.merge(added_);
   for (; saved_cells_ < session_.cells.size(); ++saved_cells_) {
     const Cell& cell = *session_.cells[saved_cells_];
-    rows[{RowKind::cell, cell.generation}] = codec::encode(CellRow{cell.name});
+    rows[{RowKind::cell, cell.generation}] = codec::encode(CellRow{.name = cell.name, .id = cell.id});
   }
 }
 
@@ -98,10 +106,11 @@ std::expected<SavedCells::Restored, std::string> SavedCells::restore(const Rows&
   for (auto& [name, type] : restored.retyped)
     type = is_last_running && types_before.contains(name) ? types_before[name] : types_now[name];
   for (const auto& [key, bytes] : rows_of_kind(rows, RowKind::cell)) {
-    const CellRow row = codec::decode<CellRow>(bytes).value_or(CellRow());
+    const CellRow row = decode_cell(bytes);
     Cell& cell = *session_.cells.emplace_back(std::make_unique<Cell>());
     cell.generation = static_cast<std::uint32_t>(key.id);
     cell.name = row.name;
+    cell.id = row.id;
     generation = std::max(generation, cell.generation);
   }
   session_.generation = generation;

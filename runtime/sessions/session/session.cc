@@ -35,6 +35,7 @@
 #include "runtime/drivers/publish/net_driver.h"
 #include "runtime/isolation/sandbox/sandbox.h"
 #include "runtime/execution/scheduler/session_state.h"
+#include "runtime/execution/top/numbers.h"
 #include "runtime/sessions/session/background_driver.h"
 #include "runtime/sessions/session/cell_error.h"
 #include "runtime/sessions/session/cell_result.h"
@@ -120,6 +121,7 @@ class SessionImplementation final : public LocalSession, private KeptRoots {
     state_.home->enter();
     durable_.reset();
     state_.stop_all();
+    state_.end_for_signal();
     if (node_->constellation()) node_->constellation()->forget(state_.id());
     state_.errors->close();
     globals_.clear();
@@ -157,6 +159,10 @@ class SessionImplementation final : public LocalSession, private KeptRoots {
 
   void interrupt() noexcept override {
     state_.interrupted.store(true);
+    if (is_dying() && has_finally_ && state_.fibrils > 0 && !state_.is_durable && !state_.cleans_up_all.exchange(true)) {
+      add_cleanup_delay(1);
+      state_.delays_exit = true;
+    }
     if (is_dying()) state_.cancel_all();         // The fibrils of earlier cells have to commit their writes, too.
     if (state_.home) state_.home->interrupt();
   }
@@ -182,6 +188,7 @@ class SessionImplementation final : public LocalSession, private KeptRoots {
   const types::Type* type_of_local(std::string_view cell, std::uint32_t offset, std::string_view name);
   void see_environment();                        // what is completed is seen from the place that the next cell runs in
   Outcome run_cell(const types::Checked& checked, const std::string& name, std::string_view cell_id, const EventSink& sink);
+  void stop_previous_run(std::string_view cell_id, const EventSink& sink);
   void take_back(const types::Unfinished& unfinished);
   Outcome finish_cell(const types::Checked& checked, const EventSink& sink);
   vm::Fibril* make_root(const types::Checked& checked);
@@ -194,6 +201,7 @@ class SessionImplementation final : public LocalSession, private KeptRoots {
   SessionCode code_{state_};
   SessionState state_;
   std::optional<int> exit_status_;
+  std::atomic<bool> has_finally_{false};         // Otherwise a fatal signal need not wait for the fibrils.
   std::vector<SessionState::Entered> entered_;   // the innermost last
   Watchable watchable_{state_};
   DataCompletion data_completion_{*node_, watchable_.gate(), std::bind_front(&SessionImplementation::type_of_local, this)};
@@ -217,7 +225,7 @@ std::expected<DurableSession*, std::string> SessionImplementation::make_durable(
   code_.pack_all_cells();
   {
     const ProcessorScope scope(state_, background_driver_, state_.between_cells, false);
-    durable_ = std::make_unique<DurableSession>(DurableSession::Parts{state_, background_driver_, globals_, entered_}, start);
+    durable_ = std::make_unique<DurableSession>(DurableSession::Parts{state_, background_driver_, globals_, entered_, code_.plugins()}, start);
     auto restored = durable_->restore(std::move(start.checkpoint), code_);
     if (!restored) return std::unexpected(restored.error());
     restored_cell_ = std::move(*restored);
@@ -318,11 +326,13 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
   }
   // This works in any sandbox, too, and does not wait for a long step of the fibrils that it stops.
   if (is_command(source, ":stop")) {
+    state_.cleans_up_all = true;
     state_.cancel_all();
     {
       const ProcessorScope scope(state_, background_driver_, sink, options_.interactive);
       state_.stop_all();
     }
+    state_.cleans_up_all = false;
     sink({.kind = Event::Kind::done});
     return Outcome::ok;
   }
@@ -366,6 +376,8 @@ Outcome SessionImplementation::run_cell(const types::Checked& checked, const std
     sink(std::move(state_.unheard.front()));
     state_.unheard.pop_front();
   }
+  if (cell_id.starts_with(script_id_prefix)) stop_previous_run(cell_id, sink);
+  if (checked.has_finally) has_finally_ = true;
   globals_.begin_cell(checked, name);
   if (checked.undoes) {
     const auto [cell, names] = globals_.undo();
@@ -385,6 +397,27 @@ Outcome SessionImplementation::run_cell(const types::Checked& checked, const std
   run_root(made, checked.cell, entered_.empty() ? nullptr : entered_.back().sandbox.get());
   if (options_.is_script) root_driver_.await_pending_work();
   return finish_cell(checked, sink);
+}
+
+// Services stay, because `net.service` replaces them without losing a question.
+void SessionImplementation::stop_previous_run(std::string_view cell_id, const EventSink& sink) {
+  std::uint64_t fibrils = 0;
+  std::vector<const Cell*> replaced;
+  for (const std::unique_ptr<Cell>& cell : state_.cells) {
+    if (cell->id != cell_id || cell->fibrils == cell->service_fibrils) continue;
+    fibrils += cell->fibrils - cell->service_fibrils;
+    cell->is_replaced = true;
+    cell->is_stopped = true;
+    node_->io().jobs().interrupt(*cell);
+    replaced.push_back(cell.get());
+  }
+  auto* const net = static_cast<publish::NetDriver*>(node_->driver_if_made("net"));
+  const std::size_t servers = net ? net->stop_those_of(state_.id(), cell_id) : 0;
+  for (const Cell* const cell : replaced) root_driver_.stop_cell(*cell);
+  if (fibrils == 0 && servers == 0) return;
+  node_->io().jobs().await_stopped();
+  sink({.kind = Event::Kind::note,
+        .text = "[stopped " + top::counted(fibrils, "fibril") + (servers ? " and " + top::counted(servers, "server") : "") + " of the previous run]\n"});
 }
 
 void SessionImplementation::take_back(const types::Unfinished& unfinished) {
@@ -437,6 +470,7 @@ Outcome SessionImplementation::finish_cell(const types::Checked& checked, const 
   }
   const Cell& cell = *root.cell;
   state_.forget_root();
+  state_.end_for_signal();
   // What a program leaves running ends with it; at a prompt it goes on.
   const bool has_run_away = state_.trouble && state_.trouble->kind != ErrorKind::deadlock;
   if (std::exchange(state_.stops_all_after_cell, false) || !options_.interactive || has_run_away) state_.stop_all();
