@@ -22,7 +22,7 @@ std::string clock_text(std::uint64_t ns) {
 }
 
 std::string moment_text(__int128 ns, char separator) {
-  constexpr __int128 whole_day_ns = seconds_per_day * 1'000'000'000, days_max = std::int64_t{1} << 50;
+  constexpr __int128 whole_day_ns = __int128{seconds_per_day} * 1'000'000'000, days_max = std::int64_t{1} << 50;
   const auto in_day = static_cast<std::uint64_t>((ns % whole_day_ns + whole_day_ns) % whole_day_ns);
   const auto days = static_cast<std::int64_t>(std::clamp((ns - in_day) / whole_day_ns, -days_max, days_max));
   return day_text(days) + separator + clock_text(in_day);

@@ -106,9 +106,9 @@ void collect_declared(const Type* type, std::vector<const Type*>& found) {
 std::string declaration_of(const Type* type) {
   std::vector<std::string> cases;
   for (const types::Constructor& each : type->constructors) {
-    std::vector<std::string> fields;
+    std::vector<std::string> fields(each.types.size());
     for (std::size_t i = 0; i < each.types.size(); ++i)
-      fields.push_back((i < each.fields.size() ? std::string(each.fields[i]) + ": " : "") + types::show(each.types[i]));
+      fields[i] = (i < each.fields.size() ? std::string(each.fields[i]) + ": " : "") + types::show(each.types[i]);
     cases.push_back(type->decl->is_sum ? fmt::format("{}({})", without_module(each.name), fmt::join(fields, ", "))
                                        : fmt::format("{{{}}}", fmt::join(fields, ", ")));
   }

@@ -12,7 +12,9 @@ import linters
 from selection import ROOT
 
 CLANG_TIDY = ["clang-tidy-22", "--quiet"]
-FLAGS = ["-std=gnu++23", "-I.", '-DM31_VERSION="0"', "-DUTF8PROC_STATIC", "-w"]
+FLAGS = ["-std=gnu++23", "-I.", '-DM31_VERSION="0"', "-DUTF8PROC_STATIC", "-w",
+         "-isystem", "/usr/include/mariadb",
+         "-isystem", "/usr/include/postgresql"]
 BATCH_FILES_MAX = 16
 
 

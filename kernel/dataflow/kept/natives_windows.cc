@@ -14,6 +14,9 @@ namespace {
 using vm::CellForm;
 using vm::ColumnTable;
 using vm::FlatCell;
+using vm::NativeCall;
+using vm::NativeStatus;
+using vm::Slot;
 
 // Applies a function to each group of a column. The methods return nothing for cells that they do not handle.
 class Window {

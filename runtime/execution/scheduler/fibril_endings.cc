@@ -16,6 +16,7 @@
 #include "runtime/execution/scheduler/scheduler.h"
 #include "runtime/execution/scheduler/session_state.h"
 #include "runtime/isolation/sandbox/sandbox.h"
+#include "runtime/isolation/secrets/sealed_run.h"
 
 namespace m31::runtime {
 namespace {

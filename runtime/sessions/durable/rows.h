@@ -37,7 +37,7 @@ enum class RowKind : char {
 inline bool is_portable(RowKind kind) { return static_cast<char>(kind) < 'a'; }
 
 struct RowKey {
-  RowKind kind{};
+  RowKind kind = RowKind::manifest;
   std::uint64_t id = 0;
   auto operator<=>(const RowKey&) const = default;
 };
