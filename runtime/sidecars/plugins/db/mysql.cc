@@ -349,7 +349,7 @@ class Mysql final : public Connection, private Libmariadb {
         for (std::size_t i = 0; i < row.size(); values += ++i < row.size() ? ',' : ')')
           append_mysql_value(cell_for(row[i], columns[i].kind, columns[i].name, room), columns[i], values);
       }
-      run(start + values + end);
+      run(fmt::format("{}{}{}", start, values, end));
     }
   } catch (Error& error) {
     if (plan.upserts && mysql_errno(connection_) == ER_BAD_NULL_ERROR)

@@ -295,7 +295,7 @@ class Postgres final : public Connection, private Libpq {
     if (state.empty())
       throw Error{ErrorKind::io_error, "the connection was lost: " + on_one_line(PQerrorMessage(connection_))};
     std::string message = field(PG_DIAG_MESSAGE_PRIMARY);
-    for (const int code : {PG_DIAG_MESSAGE_DETAIL, PG_DIAG_MESSAGE_HINT, PG_DIAG_CONTEXT})
+    for (const unsigned char code : {PG_DIAG_MESSAGE_DETAIL, PG_DIAG_MESSAGE_HINT, PG_DIAG_CONTEXT})
       if (const std::string more = field(code); !more.empty()) message += " (" + more + ")";
     if (state == "42P01" || (state == "42703" && field(PG_DIAG_MESSAGE_HINT).empty()))
       message += advice_for_missing_table;

@@ -19,7 +19,10 @@ class ResultWriter {
   void begin(std::vector<Column> columns);
   const std::vector<Column>& columns() const { return columns_; }
   // Each row adds one value to each column for which this is not null.
-  formats::ColumnBuilder* cells_of(std::size_t column) { return cells_[column] ? &*cells_[column] : nullptr; }
+  formats::ColumnBuilder* cells_of(std::size_t column) {
+    auto& cells = cells_[column];
+    return cells ? &*cells : nullptr;
+  }
   void end_row(std::size_t size_bytes);
   void finish();
 

@@ -50,7 +50,7 @@ std::optional<__int128> take_clock(std::string_view& text) {
   std::size_t places = take_prefix(text, ".") ? take_digits(text, fraction) : 9;
   if (places > 9 || minutes > 59 || seconds > 59) return std::nullopt;
   for (; places < 9; ++places) fraction *= 10;
-  return sign * ((__int128{hours} * 3600 + minutes * 60 + seconds) * second_ns + fraction);
+  return sign * (((__int128{hours} * 60 + minutes) * 60 + seconds) * second_ns + fraction);
 }
 
 bool add_decimal(std::string_view text, ColumnKind kind, ColumnBuilder& to) {
