@@ -92,6 +92,7 @@ struct Liveness {
   // What the handler of a block needs, whatever instruction of the block raises. The caller needs the var parameters.
   void add_handler(const Block& block, Bits& live) const {
     for (Reg r : d.var_parameters) set(live, r);
+    for (Reg r : d.kept_for_debugging) set(live, r);
     if (block.handler == none_index) return;
     const DraftHandler& handler = d.handlers[block.handler];
     Bits needed = blocks[block_at[d.labels[handler.handler]]].in;

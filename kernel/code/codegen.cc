@@ -5,6 +5,7 @@
 
 #include "kernel/base/ensure.h"
 #include "kernel/code/symbols.h"
+#include "kernel/code/traced.h"
 #include "kernel/vm/value_ops.h"
 
 namespace m31::code {
@@ -60,6 +61,10 @@ void Codegen::run() {
     drafts_.register_count = reg + 1u;
     emit(Op::native, reg, site_index(native_site("vm.too_large", types::basic(types::TypeKind::none))), reg);
     emit(Op::ret, reg);
+  } else if (code_.identity.starts_with(traced_prefix) && function_.locals.size() >= 2 * code_.instance->locals.size()) {
+    const auto count = static_cast<std::uint32_t>(code_.instance->locals.size());
+    for (std::uint32_t i = 0; i < count; ++i)
+      if (is_kept_when_traced(*code_.instance, i)) drafts_.kept_for_debugging.insert(drafts_.kept_for_debugging.end(), {local(i), local(count + i)});
   }
   assemble(drafts_, code_);
 }

@@ -53,6 +53,7 @@ struct Drafts {
   std::vector<RegisterType> register_types;     // with an index in list for each pc
   std::uint32_t last_label_at = 0;              // the index in list at which a label was bound last
   std::vector<Reg> var_parameters;              // They are live throughout.
+  std::vector<Reg> kept_for_debugging;          // So are these.
   Reg temp_base = 0;
   std::uint32_t register_count = 0;
   std::uint32_t parameter_count = 0;            // with captures: defined at entry

@@ -10,6 +10,7 @@
 #include "kernel/code/invariants.h"
 #include "kernel/code/purity.h"
 #include "kernel/code/small_values.h"
+#include "kernel/code/traced.h"
 
 namespace m31::code {
 namespace {
@@ -203,6 +204,26 @@ bool Inliner::stands_for_itself(const Expr& argument, const Expr& body, std::uin
   return is_constant(argument) || (argument.op == Op::local && reads_late);
 }
 
+void Inliner::note_variables(const Expr& call, const Frame& frame, bool reads_late) {
+  using Place = InlinedVariable::Place;
+  const FnInstance& callee = *call.callee;
+  std::vector<InlinedVariable>& noted = to_.sites[frame.site].variables;
+  for (std::uint32_t i = 0; i < callee.locals.size(); ++i) {
+    if (callee.locals[i].name.empty()) continue;
+    const bool is_argument = i < callee.parameter_count && reads_late && call.kids[i]->type == callee.locals[i].type &&
+                             !changes(*callee.body, i);
+    const Op op = is_argument ? call.kids[i]->op : Op::none;
+    if (op == Op::local)
+      noted.push_back({i, Place::local, call.kids[i]->index});
+    else if (op == Op::boolean || op == Op::integer || op == Op::real)
+      noted.push_back({i, Place::word, static_cast<std::uint64_t>(call.kids[i]->integer)});
+    else if (op == Op::string || op == Op::global)
+      noted.push_back({i, op == Op::string ? Place::text : Place::global, 0, std::string(call.kids[i]->text)});
+    else if (!frame.arguments[i])
+      noted.push_back({i, Place::local, frame.locals[i]});
+  }
+}
+
 const Expr* Inliner::inlined(const Expr& call, std::uint32_t site) {
   const FnInstance& callee = *call.callee;
   if (!callee.body || callee.capture_count > 0 || stack_.size() > depth_max) return nullptr;
@@ -212,7 +233,7 @@ const Expr* Inliner::inlined(const Expr& call, std::uint32_t site) {
   std::uint32_t nodes = nodes_of(*callee.body);
   if (nodes > body_nodes_max || added_ + nodes > added_nodes_max) return nullptr;
   if (to_.function.locals.size() + callee.locals.size() > original_.locals.size() + locals_max) return nullptr;
-  if (!invariants_of(callee).empty()) return nullptr;
+  if (!invariants_of(callee).empty() || traces_what_it_calls(callee)) return nullptr;
   added_ += nodes;
 
   Frame frame;
@@ -233,6 +254,7 @@ const Expr* Inliner::inlined(const Expr& call, std::uint32_t site) {
     if (argument && !changes(*callee.body, i)) to_.function.locals.back().name = "";   // it stays what it is set to
     if (argument) statements.push_back(set_local(frame.locals[i], argument));
   }
+  if (!callee.is_of_library) note_variables(call, frame, reads_late);
   stack_.push_back(&callee);
   const Expr* body = rewrite(*callee.body, &frame);
   stack_.pop_back();

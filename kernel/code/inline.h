@@ -10,6 +10,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "kernel/base/arena.h"
@@ -19,10 +20,20 @@ namespace m31::code {
 
 class FlowRules;
 
+// Where a variable of an inlined function of the program can be found when that function fails.
+struct InlinedVariable {
+  enum class Place : std::uint8_t { local, word, text, global };
+  std::uint32_t local = 0;                      // in the inlined function
+  Place place = Place::local;
+  std::uint64_t word = 0;                       // the caller's local, or the constant
+  std::string text{};                           // the constant, or the symbol
+};
+
 struct InlineSite {
   const core::FnInstance* function = nullptr;   // whose body this is
   std::uint32_t parent = 0;                     // the site of the call
   std::uint32_t offset = 0;                     // of the call, in the parent's source
+  std::vector<InlinedVariable> variables{};
 };
 
 struct Inlined {

@@ -58,6 +58,7 @@ class Inliner {
   const Expr* rewrite(const Expr& expr, const Frame* frame);
   const Expr* copied(const Expr& expr, const Frame* frame);          // with its kids, none of them inlined or fused
   void rename(Expr& expr, const Frame& frame);
+  void note_variables(const Expr& call, const Frame& frame, bool reads_late);
   const core::Place* place_of(const core::Place& place, const Frame& frame);
   const Expr* inlined(const Expr& call, std::uint32_t site);
   // Whether parameter i of a body may be the argument itself; else it is a local with that value.

@@ -4,6 +4,7 @@
 
 #include "kernel/checker/library.h"
 #include "kernel/code/flows/plan_text.h"
+#include "kernel/data/shape.h"
 
 namespace m31::code {
 
@@ -21,12 +22,15 @@ std::string_view library_module(const FnInstance& function) {
 
 class Rewriter {
  public:
-  explicit Rewriter(Traced& to) : to_(to), tells_itself_(library_module(to.function).empty() && to.function.source) {}
+  Rewriter(Traced& to, const FnInstance& original)
+      : to_(to), original_(original), tells_itself_(library_module(to.function).empty() && to.function.source) {}
 
   void run() {
     const Expr& original = *to_.function.body;
     std::vector<const Expr*> parts;
     if (tells_itself_) {
+      to_.function.locals.resize(2 * original_.locals.size(), {"", types::basic(TypeKind::boolean)});
+      for (std::uint32_t i = 0; i < original_.parameter_count + original_.capture_count; ++i) note_assigned(i, original, parts);
       std::vector<const Expr*> said{text_of(to_.function.name, original)};
       for (std::uint32_t i = 0; i < to_.function.parameter_count; ++i)
         said.push_back(read(i, original));
@@ -83,10 +87,31 @@ class Rewriter {
     return block({set, tell("trace.leave", {read(local, like)}, like), read(local, like)}, like);
   }
 
+  const Expr* set_flag(std::uint32_t local, bool has_value, const Expr& like) {
+    Expr* const flag = make(Op::boolean, types::basic(TypeKind::boolean), like);
+    flag->integer = has_value;
+    Expr* const set = make(Op::set_local, types::basic(TypeKind::none), like, {flag});
+    set->index = static_cast<std::uint32_t>(original_.locals.size()) + local;
+    return set;
+  }
+  // Of several locals with one name, the one that was assigned last is meant.
+  void note_assigned(std::uint32_t local, const Expr& like, std::vector<const Expr*>& statements) {
+    if (!is_kept_when_traced(original_, local)) return;
+    for (std::uint32_t i = 0; i < original_.locals.size(); ++i)
+      if (original_.locals[i].name == original_.locals[local].name) statements.push_back(set_flag(i, i == local, like));
+  }
+  const Expr* after_assigning(std::uint32_t local, const Expr* body) {
+    std::vector<const Expr*> parts;
+    note_assigned(local, *body, parts);
+    parts.push_back(body);
+    return block(parts, *body);
+  }
+
   const Expr* rewrite(const Expr& expr);
   const core::Place* rewrite(const core::Place& place);
 
   Traced& to_;
+  const FnInstance& original_;
   const bool tells_itself_;
 };
 
@@ -109,8 +134,12 @@ const Expr* Rewriter::rewrite(const Expr& expr) {
     if (arm.value) arm.value = rewrite(*arm.value);
     arm.body = rewrite(*arm.body);
     if (arm.kind == core::SelectArm::Kind::receive && arm.local != UINT32_MAX)
-      arm.body = block({tell("trace.received", {read(arm.local, expr)}, expr), arm.body}, expr);
+      arm.body = block({tell("trace.received", {read(arm.local, expr)}, expr), after_assigning(arm.local, arm.body)}, expr);
   }
+  const bool is_loop = expr.op == Op::for_range || expr.op == Op::for_list || expr.op == Op::for_map || expr.op == Op::for_stream ||
+                       expr.op == Op::for_receiver;
+  if (is_loop || expr.op == Op::try_) kids[1] = after_assigning(expr.index, kids[1]);
+  if (expr.op == Op::for_map && expr.integer >= 0) kids[1] = after_assigning(static_cast<std::uint32_t>(expr.integer), kids[1]);
   if (expr.op == Op::return_ && !kids.empty()) kids[0] = left_with(kids[0], expr);
   if (expr.op == Op::for_receiver) kids[1] = block({tell("trace.received", {read(expr.index, expr)}, expr), kids[1]}, expr);
   std::uint32_t sent = 0;
@@ -133,13 +162,23 @@ const Expr* Rewriter::rewrite(const Expr& expr) {
     const Expr* set = keep(copy, local);
     return block({set, tell("trace.received", {read(local, expr)}, expr), read(local, expr)}, expr);
   }
-  return copy;
+  std::vector<const Expr*> parts{copy};
+  if (expr.op == Op::set_local && expr.type->kind == TypeKind::none) note_assigned(expr.index, expr, parts);
+  if (is_loop && expr.type->kind == TypeKind::none && is_kept_when_traced(original_, expr.index)) parts.push_back(set_flag(expr.index, false, expr));
+  return block(parts, expr);
 }
 
 }  // namespace
 
-bool traces_what_it_calls(const FnInstance& function) { return function.name == "trace" && library_module(function) == "output"; }
+bool traces_what_it_calls(const FnInstance& function) {
+  return (function.name == "trace" || function.name == "_debugged") && library_module(function) == "output";
+}
 
-Traced::Traced(const FnInstance& original) : function(original) { Rewriter(*this).run(); }
+bool is_kept_when_traced(const FnInstance& original, std::uint32_t local) {
+  return local < original.locals.size() && !original.locals[local].name.empty() && original.source && library_module(original).empty() &&
+         data::is_storable(original.locals[local].type);
+}
+
+Traced::Traced(const FnInstance& original) : function(original) { Rewriter(*this, original).run(); }
 
 }  // namespace m31::code

@@ -6,6 +6,9 @@
 //
 // A function that is left by an error says nothing: whoever listens sees it by the depth of the stack of what comes next. All that a
 // traced function calls, makes closures of or spawns is traced code, too. Deterministic, like all code.
+//
+// It also keeps the user's variables until their function ends, for `:debug`. In a function with n locals, the local n + i says whether
+// the local i has a value.
 #pragma once
 
 #include <string_view>
@@ -17,8 +20,11 @@ namespace m31::code {
 
 inline constexpr std::string_view traced_prefix = "traced ";   // of the identity of such code
 
-// The word `trace` of the library: what it calls is traced.
+// `trace`, and the function behind `:debug`: what they call is traced.
 bool traces_what_it_calls(const core::FnInstance& function);
+
+// A handle is not kept, because a sender would hold its channel open.
+bool is_kept_when_traced(const core::FnInstance& original, std::uint32_t local);
 
 struct Traced {
   core::FnInstance function;           // the original with another body and more locals
