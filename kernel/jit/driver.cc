@@ -75,10 +75,13 @@ std::optional<vm::RunStatus> take_outcome(Activation& activation) {
       break;
     case Outcome::out_of_fuel:
       return vm::refuel(f, activation.fuel);
-    case Outcome::raised:
+    case Outcome::raised: {
       if (f.killed) return vm::end_killed(f, f.rare->kill_kind, f.rare->kill_message);
+      const std::size_t globals = f.globals ? f.globals->count : 0;
       if (!vm::unwind(f)) return vm::end_trapped(f);
+      if (f.globals && f.globals->count != globals) find_globals(activation);  // See vm/failed_variables.h.
       break;
+    }
     case Outcome::ended:
       return activation.stepper.status;
     case Outcome::threw:

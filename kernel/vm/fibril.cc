@@ -268,8 +268,10 @@ std::vector<FrameInfo> take_trace(Fibril& fibril) {
 std::vector<FrameInfo> told(const std::vector<FrameInfo>& taken) {
   std::vector<FrameInfo> told;
   for (const FrameInfo& frame : taken) {
+    std::uint8_t level = 0;
     code::for_each_function_at(*frame.code, frame.pc, [&](const core::FnInstance& function, std::uint32_t offset) {
-      if (!function.is_hidden) told.push_back({frame.code, frame.pc, &function, offset, code::line_of(function, offset)});
+      if (!function.is_hidden) told.push_back({frame.code, frame.pc, &function, offset, code::line_of(function, offset), false, level, frame.variables});
+      ++level;
     });
     if (frame.is_outermost && !told.empty()) told.back().is_outermost = true;
   }

@@ -40,6 +40,8 @@ struct FrameInfo {                       // for error traces and inspection
   const core::FnInstance* function = nullptr;   // perhaps inlined in that code; set by trace()
   std::uint32_t offset = 0, line = 0;           // in the function's source
   bool is_outermost = false;                    // of a fibril whose error another one received: what follows are that one's
+  std::uint8_t level = 0;                       // So many functions are inlined in `function` at this place.
+  std::shared_ptr<const std::string> variables{};   // See failed_variables.h.
 };
 
 // The interface; its layout is the VM's own (fibril_impl in kernel/vm/*.cc).

@@ -27,6 +27,9 @@ class Scratch;
 
 enum class HostStatus : std::uint8_t { done, raised, blocked };
 
+// What becomes of the variables in the calls that an uncaught error leaves (failed_variables.h).
+enum class KeptVariables : std::uint8_t { none, copies, values };
+
 struct HostCall {
   Fibril& fibril;
   Slot* args;                                    // VM registers: roots; refreshed if the stack moves
@@ -75,6 +78,7 @@ class Host {
   // Returns the agents that can read splits of this source, or null. REQUIRES: any_flow_threads is not null.
   virtual std::shared_ptr<MapperProxies> mapper_proxies(const Fibril&, const ChunkSource&) { return nullptr; }
   virtual Insight insight(const Fibril&) { return {}; }
+  virtual KeptVariables kept_variables(const Fibril&) { return KeptVariables::none; }
   // Returns whether this fibril may pack large tables (packed_list.h).
   virtual bool may_pack(const Fibril&) { return false; }
   // Returns what wakes the fibril after a native function has returned `blocked`. REQUIRES: may_pack.

@@ -258,10 +258,13 @@ bool Reader::read_trace() {
   std::uint64_t n;
   if (!number(trace_number_) || !count(n)) return false;
   for (std::uint64_t i = 0; i < n; ++i) {
-    std::uint64_t code, pc;
-    bool is_outermost;
-    if (!number_below(code, codes_.size()) || !number_below(pc, codes_[code]->instructions.size()) || !flag(is_outermost)) return false;
-    trace_.push_back({.code = codes_[code], .pc = static_cast<std::uint32_t>(pc), .is_outermost = is_outermost});
+    std::uint64_t code, pc, flags;
+    if (!number_below(code, codes_.size()) || !number_below(pc, codes_[code]->instructions.size()) || !number_below(flags, 4)) return false;
+    trace_.push_back({.code = codes_[code], .pc = static_cast<std::uint32_t>(pc), .is_outermost = (flags & 1) != 0});
+    if ((flags & 2) == 0) continue;
+    std::string_view variables;
+    if (!data::read_sized(bytes_, variables)) return fail("the data is truncated");
+    trace_.back().variables = std::make_shared<const std::string>(variables);
   }
   return true;
 }

@@ -187,7 +187,9 @@ void write_trace(const Fibril& fibril, Writer& writer, std::string& to) {
   for (const FrameInfo& place : fibril.rare->trace) {
     write_varint(writer.code_number(place.code), to);
     write_varint(place.pc, to);
-    write_varint(place.is_outermost, to);
+    const bool has_variables = place.variables && writer.purpose != Purpose::checkpoint;
+    write_varint(place.is_outermost + 2 * has_variables, to);
+    if (has_variables) write_sized(*place.variables, to);
   }
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "kernel/base/cancel.h"
+#include "kernel/vm/failed_variables.h"
 #include "kernel/vm/frozen.h"
 #include "kernel/vm/raise.h"
 
@@ -147,9 +148,14 @@ bool unwind(Fibril& f) {
   // The function that raises it again stands there already, with the line that the error came from.
   bool is_known = has_trace && trace.back().code == f.code && !trace.back().is_outermost;
   const std::size_t most = std::min(trace.size() + trace_frames_max, 2 * trace_frames_max);
-  for (;;) {
+  std::optional<VariableKeeper> keeper = rare.stop || trace.size() >= trace_frames_max ? std::nullopt : VariableKeeper::for_error(f);
+  for (bool under_way = false;; under_way = static_cast<code::Op>(f.pc->op) != code::Op::native) {
     std::uint32_t pc = f.pc_index();
-    if (trace.size() < most && !std::exchange(is_known, false)) trace.push_back({f.code, pc});
+    if (trace.size() < most && !std::exchange(is_known, false)) {
+      trace.push_back({f.code, pc});
+      if (keeper) [[unlikely]]
+        trace.back().variables = keeper->keep(f.base, *f.code, pc, under_way);
+    }
     for (const code::HandlerRange& range : f.code->handlers) {
       if (!covers(range, pc) || (rare.stop && !enters_while_stopping(f, *rare.stop, range))) continue;
       name_trace(f);

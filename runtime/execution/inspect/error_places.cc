@@ -15,7 +15,8 @@ struct ErrorPlace {
   std::string code;
   std::uint32_t pc = 0;
   bool is_outermost = false;
-  auto fields() { return std::tie(code, pc, is_outermost); }
+  std::string variables;
+  auto fields() { return std::tie(code, pc, is_outermost, variables); }
 };
 
 }  // namespace
@@ -26,7 +27,7 @@ std::string encode_places(const std::vector<vm::FrameInfo>& frames) {
   std::vector<ErrorPlace> places;
   places.reserve(frames.size());
   for (const vm::FrameInfo& frame : frames)
-    places.push_back({std::string(frame.code->identity), frame.pc, frame.is_outermost});
+    places.push_back({std::string(frame.code->identity), frame.pc, frame.is_outermost, frame.variables ? *frame.variables : ""});
   return codec::encode(places);
 }
 
@@ -34,7 +35,8 @@ std::vector<vm::FrameInfo> decode_places(std::string_view bytes, CodeSource& cod
   std::vector<vm::FrameInfo> frames;
   for (const ErrorPlace& place : codec::decode<std::vector<ErrorPlace>>(bytes).value_or(std::vector<ErrorPlace>()))
     if (const code::FnCode* const found = code.find(place.code); found && place.pc < found->instructions.size())
-      frames.push_back({.code = found, .pc = place.pc, .is_outermost = place.is_outermost});
+      frames.push_back({.code = found, .pc = place.pc, .is_outermost = place.is_outermost,
+ .variables = std::make_shared<const std::string>(place.variables)});
   return frames;
 }
 

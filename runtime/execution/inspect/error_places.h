@@ -1,4 +1,4 @@
-// The calls in which an error was raised, in a form that another node with the same code can read.
+// The calls in which an error was raised, with their variables, for another node that has the same code.
 #pragma once
 
 #include <string>

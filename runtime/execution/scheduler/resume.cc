@@ -117,6 +117,8 @@ void Processor::copy_in_pending_message(FibrilRecord& fibril) {
 
 void Processor::resume_error(FibrilRecord& fibril, vm::Slot received, std::vector<vm::FrameInfo> raised_at) {
   vm::Slot boxed = open_error(received, raised_at);
+  if (fibril.sandbox)  // The error may come from a hook outside it.
+    for (vm::FrameInfo& frame : raised_at) frame.variables.reset();
   note(fibril, types::basic(types::TypeKind::any), boxed, true);
   if (ReplayLog* log = log_of(fibril)) {
     vm::Root root(vm::heap_of(*fibril.vm), boxed);
