@@ -43,13 +43,14 @@ std::span<const std::string_view> keywords() {
 }
 
 std::span<const std::string_view> built_in_names() {
-  static constexpr std::string_view all[] = {"print", "help", "reflect", "explain", "stdin", "PARENT"};
+  static constexpr std::string_view all[] = {"print", "help", "reflect", "explain", "breakpoint", "stdin", "PARENT"};
   return all;
 }
 
 std::span<const std::string_view> commands() {
-  static constexpr std::string_view all[] = {"bench", "bytecode", "connect", "edit", "effects", "enter", "exit", "explain", "forget", "help", "history", "keys",
-                                             "leave", "names", "profile", "quit", "results", "save", "source", "top", "trace", "type", "undo"};
+  static constexpr std::string_view all[] = {"bench", "bytecode", "connect", "continue", "debug", "down", "edit", "effects", "enter", "exit", "explain",
+                                             "forget", "help", "history", "keys", "leave", "names", "profile", "quit", "results", "save",
+                                             "source", "top", "trace", "type", "undo", "up"};
   return all;
 }
 

@@ -1,8 +1,9 @@
 // The stored form of a cell of a durable session, with all that it was checked against.
 //
 //   saved  = 'p' cell | 'z' zstd(cell)          a short cell is not compressed
-//   cell   = source n capability* n space* n (name source)* n (function type)* stream_value flags sandbox id
-//   flags  = at_prompt + 2 * is_last
+//   cell   = source n capability* n space* n (name source)* n (function type)* stream_value flags sandbox id [frame]
+//   flags  = at_prompt + 2 * is_last + 4 * has_frame
+//   frame  = n (variable type)*
 //   source = name text                          of the cell; of its modules, in the order in which they need each other
 //   space  = name key type n (attribute type)*  type: encode_type
 //
@@ -111,6 +112,14 @@ struct Reader {
   }
 };
 
+void write_typed_names(const std::vector<std::pair<std::string, const Type*>>& names, std::string& bytes) {
+  write_varint(names.size(), bytes);
+  for (const auto& [name, type] : names) {
+    write_sized(name, bytes);
+    write_sized(encode_type(type), bytes);
+  }
+}
+
 void write_environment(const Environment& environment, std::span<const UserModule> modules, std::string& bytes) {
   write_varint(environment.capabilities.size(), bytes);
   for (const std::string& each : environment.capabilities) write_sized(each, bytes);
@@ -121,15 +130,12 @@ void write_environment(const Environment& environment, std::span<const UserModul
     write_sized(each.name, bytes);
     write_source(*each.source, bytes);
   }
-  write_varint(environment.functions.size(), bytes);
-  for (const auto& [name, type] : environment.functions) {
-    write_sized(name, bytes);
-    write_sized(encode_type(type), bytes);
-  }
+  write_typed_names(environment.functions, bytes);
   write_varint(static_cast<std::uint64_t>(environment.stream_value), bytes);
-  write_varint(environment.at_prompt + 2 * environment.is_last, bytes);
+  write_varint(environment.at_prompt + 2 * environment.is_last + 4 * !environment.frame.empty(), bytes);
   write_sized(environment.sandbox, bytes);
   write_sized(environment.cell_id, bytes);
+  if (!environment.frame.empty()) write_typed_names(environment.frame, bytes);
 }
 
 Environment read_environment(Reader& reader, std::vector<UserModule>& modules) {
@@ -140,16 +146,20 @@ Environment read_environment(Reader& reader, std::vector<UserModule>& modules) {
   repeat([&] { environment.capabilities.emplace_back(reader.text()); });
   repeat([&] { environment.spaces.push_back(reader.space()); });
   repeat([&] { modules.push_back(reader.module()); });
-  repeat([&] {
-    std::string name(reader.text());
-    environment.functions.emplace_back(std::move(name), reader.type());
-  });
+  const auto read_typed_names = [&](auto& names) {
+    repeat([&] {
+      std::string name(reader.text());
+      names.emplace_back(std::move(name), reader.type());
+    });
+  };
+  read_typed_names(environment.functions);
   environment.stream_value = static_cast<StreamValue>(reader.count(static_cast<std::uint64_t>(StreamValue::last)));
-  const std::uint64_t flags = reader.count(3);
+  const std::uint64_t flags = reader.count(7);
   environment.at_prompt = (flags & 1) != 0;
   environment.is_last = (flags & 2) != 0;
   environment.sandbox = reader.text();
   environment.cell_id = reader.text();
+  if ((flags & 4) != 0) read_typed_names(environment.frame);
   return environment;
 }
 

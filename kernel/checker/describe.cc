@@ -219,6 +219,8 @@ Description describe_built_in(std::string_view name) {
   static constexpr BuiltIn all[] = {
       {"print", "print(x, ...)", "Prints its arguments on one line, each formatted by `display`.", true},
       {"help", "help(x)", "Shows the documentation of a function, type, module or value. `help(\"topic\")` searches the library and the manual. At a prompt, `x?` and `:help x` do the same.", true},
+      {"breakpoint", "breakpoint()", "Pauses the cell, and opens a prompt on the variables in scope; `:continue` goes on. In a script, a sandbox\n"
+                                     "or a durable session, it prints them and goes on."},
       {"reflect", "reflect(x)", "Returns a record that describes a value (type, fields, methods, size, rows, memory, columns, shape, details) or a function\n"
                                 "(type, parameters, effects, doc, source, fingerprint, overloads).", false},
       {"explain", "explain(flow, run = False)", "Returns the plan of a pipeline without running it: its source and the size of the source, which stages share\n"

@@ -33,6 +33,7 @@ constexpr std::string_view prompt_commands =
     "  name??      show the help and the source of a function or type; :source name does the same\n"
     "  :names      list your own variables, functions and types\n"
     "  :results    list the earlier results; `_3` is the result of cell 3\n"
+    "  :debug      look at the variables of the call that has failed; `:debug e` runs an expression and keeps all of them\n"
     "  :edit       edit the previous cell in $EDITOR; Alt-E edits the current one\n"
     "  :type e     show the type of an expression\n"
     "  :effects f  show the side effects that a function may have\n"

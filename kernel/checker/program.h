@@ -49,6 +49,8 @@ struct Environment {
   // The sandbox around it: its name at the prompt (empty: none), and the functions that its maker put in, with their types.
   std::string sandbox;
   std::vector<std::pair<std::string, const Type*>> functions;
+  // The variables of the call that `:debug` shows. The cell itself and its lambdas see them in place of those of the session.
+  std::vector<std::pair<std::string, const Type*>> frame;
   // A cell is refused if it reads a variable of one of these names, or replaces any of them. They change nothing else, so they are not exported.
   std::vector<std::string> hidden_names;
   // A line that is nothing but a dotted name and `?`, or `help`, asks for help.

@@ -3,6 +3,7 @@
 // while it runs.
 #include <algorithm>
 
+#include "kernel/checker/calls/debugging.h"
 #include "kernel/checker/describe.h"
 #include "kernel/checker/help_pages.h"
 #include "kernel/checker/help_search.h"
@@ -19,7 +20,8 @@ using syntax::Span;
 
 namespace {
 
-constexpr std::string_view commands[] = {"bench", "bytecode", "connect", "effects", "enter", "explain", "help", "leave", "names", "profile", "results", "source", "top", "trace", "type"};
+constexpr std::string_view commands[] = {"bench", "bytecode", "connect", "continue", "debug", "down", "effects", "enter", "explain", "help", "leave",
+                                         "names", "profile", "results", "source", "top", "trace", "type", "up"};
 
 constexpr std::string_view this_node = "/node/local";
 
@@ -38,12 +40,18 @@ bool is_placed(const Type* type) {
 }  // namespace
 
 bool Inference::is_reflection(std::string_view name) const {
-  if (name != "help" && name != "reflect" && name != "explain") return false;
+  if (name != "help" && name != "reflect" && name != "explain" && name != "breakpoint") return false;
   return !context.module->fns.contains(name) && (context.module->is_library || !checker.globals.contains(name));
 }
 
 Expr* Inference::reflection(std::string_view name, std::vector<Arg> args, const Node& node) {
   if (name == "help") return help(std::move(args), node);
+  if (name == "breakpoint") {
+    if (!args.empty()) return error(node.span, "breakpoint takes no argument", "write `if condition: breakpoint()`");
+    std::vector<Var*> in_scope;
+    for (const Scope& scope : scopes_) in_scope.append_range(scope.vars);
+    return call_breakpoint(*this, in_scope, node.span);
+  }
   return name == "explain" ? explain(std::move(args), node) : reflect(std::move(args), node);
 }
 
@@ -304,9 +312,9 @@ Expr* Inference::shell_word(std::string_view name, std::vector<Arg> args, const 
   }
   if (name == "names" || name == "source") checker.library.lookups.has_all_names = checker.library.lookups.has_source_text = true;
   if (name == "names") return list_own_names(*this, args, node);
-  if (name == "results")                            // The session answers it, because only it knows which values are kept.
-    return error(span, "`:results` must be the only statement in its cell", "type it on its own at a prompt");
-  if (name == "leave") return error(span, "`:leave` must be the only statement in its cell", "type it on its own at a prompt");
+  // The session answers these itself.
+  if (name == "results" || name == "leave" || name == "up" || name == "down" || name == "continue" || (name == "debug" && args.empty()))
+    return error(span, "`:" + std::string(name) + "` must be the only statement in its cell", "type it on its own at a prompt");
   if (name == "connect") return error(span, "`:connect` must be the only line of its cell", "type it on its own at a prompt, or run a script with `--connect`");
   if (name == "source") return show_source(*this, std::move(args), node);
   if (name == "top") {
@@ -314,13 +322,13 @@ Expr* Inference::shell_word(std::string_view name, std::vector<Arg> args, const 
     return call_overloads(functions_named("_printTop", context, checker.library.find("sys_rows"), args), args, node, span);
   }
   if (name == "enter") return enter_sandbox(args, node);
-  const bool takes_expression = name == "type" || name == "trace" || name == "profile" || name == "bench";
+  const bool takes_expression = name == "type" || name == "debug" || name == "trace" || name == "profile" || name == "bench";
   if (args.size() != 1 || !args[0].node)
     return error(span, "`:" + std::string(name) + "` takes one " + (takes_expression ? "expression" : "function"));
-  if (name == "trace" || name == "profile" || name == "bench") {    // trace(() => e)
+  if (takes_expression && name != "type") {    // trace(() => e)
     const Node* lambda = node_with_kids(checker.arena, {.kind = Kind::lambda, .span = args[0].span}, {args[0].node});
     std::vector<Arg> wrapped{{.node = lambda, .span = args[0].span}};
-    return call_overloads(functions_named(name == "bench" ? "_printBench" : name, context, nullptr, wrapped), wrapped, node, span);
+    return call_overloads(functions_named(name == "bench" ? "_printBench" : name == "debug" ? "_debugged" : name, context, nullptr, wrapped), wrapped, node, span);
   }
   std::vector<const FnDef*> defs;
   const Description of = described(*args[0].node, &defs);

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "kernel/base/ensure.h"
+#include "kernel/checker/calls/debugging.h"
 #include "kernel/checker/infer/earlier_variables.h"
 #include "kernel/checker/flows/grouped_flows.h"
 #include "kernel/checker/infer/inference.h"
@@ -450,7 +451,9 @@ void Inference::run_cell(const Node& root) {
   checker.last_result = nullptr;
   core_fn.parameter_count = core_fn.capture_count = 0;
   std::vector<Expr*> parts = prepare_earlier_variables(*this, root);
+  const std::vector<Var*> frame = declare_frame_variables(*this);
   parts.push_back(infer_block(root, nullptr, true));
+  parts.insert_range(parts.begin(), fetch_frame_variables(*this, frame));
   Expr* body = block_of(parts, parts.back()->span);
   for (const Var& var : var_store_)
     if (var.earlier_type) settle_earlier_variable(*this, var, *body);
@@ -524,7 +527,7 @@ std::vector<std::string> Inference::names_in_scope() const {
   for (const auto& [name, def] : context.module->types) all.emplace_back(name);
   for (const auto& [name, def] : context.module->constructors) all.emplace_back(name);
   for (std::string_view name : checker.library.names()) all.emplace_back(name);
-  for (std::string_view name : {"print", "help", "reflect", "stdin", "PARENT", "db", "fs", "http", "sys", "clock", "random", "host", "sh", "Int", "Float",
+  for (std::string_view name : {"print", "help", "reflect", "breakpoint", "stdin", "PARENT", "db", "fs", "http", "sys", "clock", "random", "host", "sh", "Int", "Float",
                                 "String", "Bool", "Bytes", "List", "Map", "Set", "None", "Any"})
     all.emplace_back(name);
   return all;
