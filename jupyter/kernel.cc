@@ -171,7 +171,7 @@ Json Kernel::evaluate(const std::string& code, bool silent, const Json& expressi
   const Json id = request_.metadata().value("cellId", Json());
   const std::string expanded = runtime::expand_line(*session_, code, false);
   if (const std::string place = session_->place(); !place.empty() && !is_blank(code))
-    publisher_.badge(cell_, sandbox_badge(place, runtime::is_command(expanded, ":leave") || runtime::is_command(expanded, ":exit")));
+    publisher_.badge(cell_, place_badge(place, runtime::is_command(expanded, ":leave") || runtime::is_command(expanded, ":exit")));
   const auto sink = [&](Event event) {
     runtime::advise_on_habit(event);
     runtime::quote_as_typed(event, code, expanded);

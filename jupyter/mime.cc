@@ -125,8 +125,9 @@ json mime_bundle(const types::Type* type, const Datum& value, const data::TableS
   return {{"text/plain", cut(text)}, {"text/html", data::html_table(grid_within(html_table_width))}};
 }
 
-nlohmann::json sandbox_badge(const std::string& name, bool is_leaving) {
-  const std::string label = is_leaving ? "left the sandbox " : "in the sandbox ";
+nlohmann::json place_badge(const std::string& place, bool is_leaving) {
+  const std::string name = place.substr(place.find(' ') + 1);
+  const std::string label = std::string(is_leaving ? "left the " : "in the ") + (place.contains(' ') ? "call of " : "sandbox ");
   const std::string style = "border: 1px solid #d08a00; border-radius: 4px; padding: 1px 6px; font-size: smaller";
   return {{"text/plain", "[" + label + name + "]"},
           {"text/html", std::string("<span class=\"") + data::no_formulas + "\" style=\"" + style + "\">" + label + "<b>" + data::escaped(name) + "</b></span>"}};

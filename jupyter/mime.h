@@ -17,6 +17,6 @@ namespace m31::jupyter {
 
 nlohmann::json mime_bundle(const types::Type* type, const data::Datum& value, const data::TableSettings& settings = {}, std::size_t all_rows = 0);
 // Returns the bundle that marks the output of a cell that runs in a sandbox, or leaves it.
-nlohmann::json sandbox_badge(const std::string& name, bool is_leaving);
+nlohmann::json place_badge(const std::string& name, bool is_leaving);
 
 }  // namespace m31::jupyter

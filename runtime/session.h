@@ -173,6 +173,7 @@ class Session {
   virtual std::optional<std::string> inspect(std::string_view text, std::uint32_t offset, int detail_level) = 0;
   virtual std::optional<syntax::Diagnostic> first_problem(std::string_view text) = 0;   // that it is unfinished is none
   // The sandbox that the next cell runs in, as `:enter` named it, with those around it: "box", "box/inner"; empty: none.
+  // While `:debug` shows a call, a space and the name of its function follow.
   virtual std::string place() const = 0;
   virtual std::string location() const { return {}; }   // of a session at an agent: "big:work"
   virtual void stop_recording_spans() {}                // Later cells can still read those of earlier ones.

@@ -32,7 +32,7 @@ bool names_shared_store(const Options& options) {
 std::string prompt_text(const runtime::Session& session, bool has_person, bool uses_shared_store) {
   const std::string store = has_person && uses_shared_store ? "shared" : "";
   std::string text = "m31";
-  for (const std::string& part : {has_person ? session.location() : "", store, session.place()})
+  for (const std::string& part : {has_person ? session.location() : "", store, std::string(words::trim(session.place()))})
     if (!part.empty()) text += " " + part;
   return text + "> ";
 }
@@ -159,7 +159,7 @@ bool Prompt::run_command(const std::string& line) {
     show_history(operand);
   } else if (name == ":save") {
     const char* home = std::getenv("HOME");
-    tell(!session_.place().empty() ? "not saved: leave the sandbox first\n"
+    tell(!session_.place().empty() ? (session_.place().contains(' ') ? "not saved: `:leave` the call first\n" : "not saved: leave the sandbox first\n")
                                    : transcript_.save(operand.empty()                     ? "session.m31"
                                                       : operand.starts_with("~/") && home ? home + operand.substr(1)
                                                                                           : operand));

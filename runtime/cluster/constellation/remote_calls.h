@@ -50,7 +50,8 @@ struct CallRequest {
   bool has_input = false;
   CallKind kind = CallKind::library;
   std::vector<SliceLimit> limits;  // It has one for each Resource, or none.
-  auto fields() { return std::tie(code, state, has_input, kind, limits); }
+  bool keeps_variables = false;    // See kernel/vm/failed_variables.h.
+  auto fields() { return std::tie(code, state, has_input, kind, limits, keeps_variables); }
 };
 
 struct CallBatch {
@@ -91,6 +92,7 @@ class RemoteCalls {
     JobOwner owner;
     CallStore store = CallStore::none;
     std::vector<SliceLimit> limits;
+    bool keeps_variables = false;
   };
   // Returns the name of the node with the fewest calls for its cores, and counts one more call there for `start`.
   std::string choose_node(std::span<const Constellation::Candidate> candidates);

@@ -69,10 +69,12 @@ struct TurnOrder {
   NodeCalls node_calls{};
   bool has_distant_streams = false;   // See kernel/vm/distant_streams.h.
   std::optional<GroupOrder> group{};  // Without it, the turn ends at each call on a channel.
+  bool keeps_variables = false;       // See kernel/vm/failed_variables.h.
   std::size_t state_bytes() const { return state.size() + (group ? group->state_bytes() : 0); }
   auto fields() {
     return std::tie(id, session, state, handles, has_parent, calls, checkpoint_ns, time_ns_max, memory_bytes_max,
-                    stack_bytes_max, may_grow, now_ns, ticks_ns, is_profiled, node_calls, has_distant_streams, group);
+                    stack_bytes_max, may_grow, now_ns, ticks_ns, is_profiled, node_calls, has_distant_streams, group,
+ keeps_variables);
   }
 };
 

@@ -59,6 +59,7 @@ class FibrilHost final : public vm::Host {
   std::shared_ptr<vm::Scratch> scratch(vm::Fibril& fibril) override;
   bool pauses_live_read(vm::Fibril& fibril) override;
   vm::Insight insight(const vm::Fibril& fibril) override;
+  vm::KeptVariables kept_variables(const vm::Fibril& fibril) override;
   vm::ColumnSource* open_parquet(vm::Fibril& fibril, vm::ChunkSource& files) override;
 
   bool tell_failure(FibrilRecord& fibril);     // whether somebody had asked for it. REQUIRES: in a sandbox

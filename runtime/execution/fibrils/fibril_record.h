@@ -266,5 +266,7 @@ std::string plain_name_of(const FibrilRecord& fibril);   // It is the name that 
 std::string name_of(const FibrilRecord& fibril);
 // Returns whether it runs in a sandbox that may not print. No warning or report may then quote its data or its names.
 bool is_muted(const FibrilRecord& fibril);
+// Returns whether `:debug` may want to see the variables of its calls.
+bool keeps_variables(const FibrilRecord& fibril);
 
 }  // namespace m31::runtime

@@ -31,8 +31,20 @@ data::Datum calls_of_error(const FibrilRecord& fibril, vm::Slot error) {
 
 }  // namespace
 
+bool keeps_variables(const FibrilRecord& fibril) {
+  return fibril.part->session->kept_variables != vm::KeptVariables::none && !is_muted(fibril);
+}
+
+vm::KeptVariables FibrilHost::kept_variables(const vm::Fibril& vm) {
+  const FibrilRecord& fibril = record_of(vm);
+  if (!keeps_variables(fibril)) return vm::KeptVariables::none;
+  return fibril.is_root ? fibril.part->session->kept_variables : vm::KeptVariables::copies;
+}
+
 vm::HostStatus FibrilHost::own_operation(vm::HostCall& call, std::string_view name) {
   FibrilRecord& fibril = record_of(call.fibril);
+  if (name == "fibril.breakpoint")
+    return flush_first(call) ? vm::HostStatus::blocked : fibril.part->session->breakpoints.reach(processor_, call);
   if (name == "fibril.fingerprint")
     return call.answer(vm::make_string(vm::heap_of(call.fibril), fingerprint_of_call(call.fibril, call.args[0])));
   if (name == "fibril.calls") return return_value(call, calls_of_error(fibril, call.args[0]));

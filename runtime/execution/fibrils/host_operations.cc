@@ -182,6 +182,8 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, Built
     case Builtin::script: return call.answer(vm::make_string(vm::heap_of(call.fibril), record_of(call.fibril).cell->name));
     case Builtin::show: return show(call, name);
     case Builtin::variable:
+      if (name == "variable.ofFrame")
+        return record_of(call.fibril).is_root ? session.kept->read_frame_variable(call) : call.raise(ErrorKind::denied, "`:debug` is not open");
       if (name == "variable.keepStream") {
         keep_unread_stream(call.fibril, std::string(vm::text_of(call.args[0])), session, record_of(call.fibril).sandbox);
         return call.answer(0);

@@ -228,6 +228,7 @@ bool Offloader::leave(FibrilRecord& fibril, const Reservation& slot) {
     groups_.circles.unseat(fibril);
   else
     GroupTurn::begin(groups_, fibril, slot, order);
+  order.keeps_variables = keeps_variables(fibril);
   const std::shared_ptr<GroupTurn> group = record.group;
   if (group) group->freeze();
   // While the state is written, another thread may take over the processor and change the fibril's wishes.

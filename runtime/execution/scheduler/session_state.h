@@ -18,6 +18,7 @@
 #include "runtime/execution/fibrils/fibril_record.h"
 #include "runtime/execution/fibrils/told_warnings.h"
 #include "runtime/execution/fibrils/unreceived.h"
+#include "runtime/execution/inspect/breakpoints.h"
 #include "runtime/execution/liveness/deadlock.h"
 #include "runtime/execution/liveness/quiescence.h"
 #include "runtime/execution/liveness/reclaim.h"
@@ -72,6 +73,8 @@ class KeptRoots {
  public:
   virtual void each_kept(const std::function<void(vm::Fibril&)>& visit) = 0;   // on the home
   virtual std::string size_of(std::string_view /*variable*/) { return {}; }    // for `:names`; any thread
+  // Gives the root a variable of the call that `:debug` shows.
+  virtual vm::HostStatus read_frame_variable(vm::HostCall& call) { return call.raise(ErrorKind::denied, "`:debug` is not open"); }
 
  protected:
   ~KeptRoots() = default;
@@ -87,6 +90,8 @@ struct SessionState {
   std::uint64_t ticks_offset_ns = 0;             // clock.ticks adds it to the machine's clock, modulo 2^64, to go on after a restart.
   bool is_durable = false;
   bool runs_program_of_login = false;            // It is a resident or a call of `sys.on`.
+  vm::KeptVariables kept_variables = vm::KeptVariables::none;   // of its root; other fibrils make copies
+  Breakpoints breakpoints;                       // any thread
   FibrilLimit fibril_limit;
   std::vector<std::string> capabilities;         // of the session itself; sorted
   std::shared_ptr<SpanRecorder> spans;           // It is null unless every cell is recorded.

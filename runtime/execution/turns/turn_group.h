@@ -52,6 +52,7 @@ class TurnGroup final : public vm::Host, private ChannelHome {
   vm::HostStatus select(vm::HostCall& call, std::uint32_t arm_count) override;
   vm::HostStatus parent(vm::HostCall& call, bool receiver) override;
   vm::HostStatus operation(vm::HostCall& call, std::string_view name) override;
+  vm::KeptVariables kept_variables(const vm::Fibril& fibril) override { return outside_.kept_variables(fibril); }
   bool is_to_end(const vm::Fibril& fibril) override { return outside_.is_to_end(fibril); }
   void warn(const vm::Fibril& fibril, std::string_view message) override { outside_.warn(fibril, message); }
 

@@ -58,6 +58,9 @@ class TurnHost final : public vm::Host {
   vm::HostStatus operation(vm::HostCall& call, std::string_view name, TurnWrites& writes);
   bool is_to_end(const vm::Fibril&) override { return is_to_end_(); }
   void warn(const vm::Fibril&, std::string_view message) override;
+  vm::KeptVariables kept_variables(const vm::Fibril&) override {
+    return order_.keeps_variables ? vm::KeptVariables::copies : vm::KeptVariables::none;
+  }
 
  private:
   struct Proxy final : vm::HostObject {

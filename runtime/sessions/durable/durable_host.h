@@ -40,6 +40,7 @@ class DurableHost final : public vm::Host {
     return host_.mapper_proxies(fibril, source);
   }
   vm::Insight insight(const vm::Fibril& fibril) override { return host_.insight(fibril); }
+  vm::KeptVariables kept_variables(const vm::Fibril& fibril) override { return host_.kept_variables(fibril); }
   bool pauses_live_read(vm::Fibril& fibril) override { return host_.pauses_live_read(fibril); }
   bool takes_checkpoints() const override { return true; }
   // A checkpoint can only save data that is in the heap.

@@ -79,6 +79,7 @@ class CallServer final : private CodeSource, private KeptRoots {
       if (pollfd hangup{.fd = socket_, .events = POLLRDHUP}; ::poll(&hangup, 1, 0) > 0) return vm::destroy(*restored);
       if (request->has_input) state_.stdin_fd = reader.input();
       state_.runs_program_of_login = request->kind != CallKind::library;
+      state_.kept_variables = request->keeps_variables ? vm::KeptVariables::copies : vm::KeptVariables::none;
       if (request->kind == CallKind::resident) state_.inbox = &reader.inbox();
       state_.interrupted ? vm::destroy(*restored) : run(*restored, request->kind, sandbox_with(request->limits).get());
       state_.inbox = nullptr;

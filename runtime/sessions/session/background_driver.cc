@@ -9,6 +9,7 @@
 namespace m31::runtime {
 
 bool BackgroundDriver::has_work() const {
+  if (session_.breakpoints.is_open) return false;
   return session_.has_something_out() || session_.errors->has_some() || session_.is_durable || session_.delays_exit;
 }
 

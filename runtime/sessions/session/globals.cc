@@ -9,6 +9,7 @@
 #include "kernel/checker/cell_marks.h"
 #include "kernel/checker/numbered_results.h"
 #include "kernel/code/aliased_globals.h"
+#include "kernel/data/shape.h"
 #include "kernel/data/size_text.h"
 #include "kernel/dataflow/splits/stream_parts.h"
 #include "kernel/vm/environment.h"
@@ -161,6 +162,7 @@ void Globals::lend_to(vm::Fibril& root, const types::Checked& checked, std::uint
   const std::set<std::string_view> aliased = code::aliased_globals(*checked.cell);
   const auto lend = [&](std::string_view symbol) {
     const Kept value = values_.contains(symbol) ? find(symbol) : results_.find(symbol);
+    if (!value && lend_outer) lend_outer(root, symbol);
     if (!value || is_hidden(symbol)) return;
     if (const types::Type* const type = value->type(); aliased.contains(symbol))
       return vm::set_global(root, symbol, type, vm::copy_to(vm::heap_of(root), value->slot(), type->is_ref));
@@ -201,17 +203,19 @@ void Globals::leave_out_of_undo(std::span<const std::string> names) {
   if (steps_.back().before.empty()) steps_.pop_back();
 }
 
-void Globals::keep(const types::Checked& checked, Holder root, std::span<const std::string> unassigned) {
+void Globals::keep(const types::Checked& checked, Holder root, std::span<const std::string> unassigned,
+ std::span<const std::string> failed) {
   const std::lock_guard lock(mutex_);
   for (const std::string& name : checked.changed) results_.forget(name);
-  take_changes(checked, root, unassigned);
+  take_changes(checked, root, unassigned, failed);
   lent_.clear();
   if (checked.cell->is_last_cell && !checked.defined.empty()) last_root_ = root;
   root.reset();
   free_old_values();
 }
 
-void Globals::take_changes(const types::Checked& checked, const Holder& root, std::span<const std::string> unassigned) {
+void Globals::take_changes(const types::Checked& checked, const Holder& root, std::span<const std::string> unassigned,
+ std::span<const std::string> failed) {
   std::vector<std::string_view> names;
   std::string_view result;
   const bool has_result = vm::status_of(*root) == vm::RunStatus::done && vm::global_type(*root, "_");
@@ -234,10 +238,14 @@ void Globals::take_changes(const types::Checked& checked, const Holder& root, st
   std::vector<std::string> sources(assigned_count);
   for (std::size_t i = 0; is_interactive_ && i < assigned_count; ++i) sources[i] = source_of_variable(*root, names[i]);
 
+  const std::size_t own_count = names.size();
+  names.append_range(failed);
   const auto lent = std::views::values(lent_);
   const std::vector<Kept> taken =
       vm::KeptValue::take(root, names, std::vector<Kept>(lent.begin(), lent.end()), checked.cell->is_last_cell);
-  for (std::size_t i = 0; i < names.size(); ++i) {
+  for (std::size_t i = own_count; i < names.size(); ++i)
+    if (!taken[i]->holder()) failed_[std::string(names[i])] = taken[i];
+  for (std::size_t i = 0; i < own_count; ++i) {
     if (const Kept known = find(names[i])) taken[i]->inherit_from(*known);
     if (i < assigned_count) {
       set(std::string(names[i]), taken[i]);
@@ -263,10 +271,37 @@ void Globals::free_old_values() {
       for (const auto& [name, value] : step.before)
         if (value) all.push_back(value.get());
     results_.append_values(all);
+    for (const auto& [symbol, value] : failed_) all.push_back(value.get());
     vm::free_unreachable(all);
     has_dropped = limit_steps();
     has_dropped |= results_.limit();
   }
+}
+
+std::optional<vm::Slot> Globals::lend_failed_value(vm::Fibril& root, const std::string& symbol,
+                                                   const types::Type* type) {
+  const auto found = failed_.find(symbol);
+  if (found == failed_.end() || found->second->type() != type) return std::nullopt;
+  lent_.insert(*found);
+  vm::note_borrowed(root, *found->second);
+  return found->second->slot();
+}
+
+void Globals::forget_failed_values(std::size_t bytes_min) {
+  std::erase_if(failed_, [&](const auto& each) { return each.second->owned_bytes() >= bytes_min; });
+}
+
+void Globals::copy_variable(vm::Fibril& to, std::string_view symbol, const types::Checked& cell,
+                            vm::Fibril* root) const {
+  const Kept kept = values_.contains(symbol) ? find(symbol) : results_.find(symbol);
+  const types::Type* const changed = root ? vm::global_type(*root, symbol) : nullptr;
+  const types::Type* const type = changed ? changed : kept ? kept->type() : nullptr;
+  // The checker already has the types that the variables will have at the end of the cell.
+  const auto defined = std::ranges::find(cell.defined, symbol, &types::GlobalBinding::symbol);
+  if (!type || (defined != cell.defined.end() && (!root || defined->type != type))) return;
+  if (!data::is_storable(type) && type->kind != types::TypeKind::fn) return;
+  const vm::Slot value = changed ? vm::get_global(*root, symbol) : kept->slot();
+  vm::set_global(to, symbol, type, vm::copy_to(vm::heap_of(to), value, type->is_ref));
 }
 
 void Globals::each_value(const std::function<void(const NamedValue&)>& visit) const {
@@ -321,6 +356,7 @@ void Globals::clear() {
   last_root_.reset();
   lent_.clear();
   values_.clear();
+  failed_.clear();
   steps_.clear();
   results_ = {};
 }

@@ -22,8 +22,9 @@ class Globals {
   void lend_to(vm::Fibril& root, const types::Checked& checked, std::uint32_t cell);
   // Returns the variables that the cell would have created or given another type, and has not assigned.
   std::vector<std::string> unassigned(const types::Checked& checked, vm::Fibril* root) const;
-  // The `unassigned` variables keep their old values.
-  void keep(const types::Checked& checked, Holder root, std::span<const std::string> unassigned);
+  // The `unassigned` variables keep their old values. The `failed` globals hold the variables of failed calls.
+  void keep(const types::Checked& checked, Holder root, std::span<const std::string> unassigned,
+            std::span<const std::string> failed);
   void leave_out_of_undo(std::span<const std::string> names);
   void each_holder(const std::function<void(vm::Fibril&)>& visit) const;
   void clear();
@@ -36,6 +37,14 @@ class Globals {
   // These are for `:names` and Shift-Tab, and any thread may call them. They return "" if there is nothing to report.
   std::string size_of(std::string_view name) const;
   std::string contents_of(std::string_view name) const;
+
+  // ---- for `:debug` and breakpoints
+  std::optional<vm::Slot> lend_failed_value(vm::Fibril& root, const std::string& symbol, const types::Type* type);
+  void forget_failed_values(std::size_t bytes_min);
+  // Copies a variable into the root of another session. The present cell, which is paused, may have changed it.
+  void copy_variable(vm::Fibril& to, std::string_view symbol, const types::Checked& cell, vm::Fibril* root) const;
+  // It is asked for the variables that this session lacks.
+  std::function<void(vm::Fibril& root, std::string_view symbol)> lend_outer;
 
   // ---- for checkpoints
   void each_value(const std::function<void(const NamedValue&)>& visit) const;  // It includes the numbered results.
@@ -71,7 +80,8 @@ class Globals {
   bool is_hidden(std::string_view name) const;
   bool is_result_of(const types::Checked& checked, std::string_view symbol) const;
   Kept find(std::string_view name) const;
-  void take_changes(const types::Checked& checked, const Holder& root, std::span<const std::string> unassigned);
+  void take_changes(const types::Checked& checked, const Holder& root, std::span<const std::string> unassigned,
+ std::span<const std::string> failed);
   bool limit_steps();
   void free_old_values();
 
@@ -80,6 +90,7 @@ class Globals {
   mutable std::mutex mutex_;  // It is held while `values_` changes or their objects move, and by other threads.
   std::map<std::string, Value, std::less<>> values_;
   std::vector<std::string> hidden_;
+  KeptByName failed_;
   KeptByName lent_;   // The running cell refers to these.
   Holder last_root_;  // The process may end without taking the time to free it.
   std::uint64_t last_version_ = 0;

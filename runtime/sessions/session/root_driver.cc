@@ -74,6 +74,7 @@ void RootDriver::drive() {
       progress_ns = processor.now_ns() + progress_every_ns;
     }
     if (state_.root_state != SessionState::Root::running) break;
+    if (state_.breakpoints.has_reached() && !state_.interrupted && !state_.trouble) return hear_the_rest();
     if (state_.next_trouble) state_.fail_all(std::move(*std::exchange(state_.next_trouble, nullptr)));
     state_.reclaim.look_if_due(processor, state_);
     if (state_.interrupted.load(std::memory_order_relaxed)) interrupt_cell(state_);

@@ -12,7 +12,7 @@ class RootDriver {
  public:
   RootDriver(SessionState& state, Watchable& watchable) : state_(state), watchable_(watchable) {}
 
-  void drive();
+  void drive();  // It also returns when a fibril has reached a breakpoint.
   // Lets the fibrils of a script finish their work (liveness/pending_work.h), if its root has succeeded.
   void await_pending_work();
   // Waits briefly for output that fibrils on other processors sent before the root ended. A fibril that goes on

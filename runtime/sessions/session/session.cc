@@ -12,6 +12,7 @@
 #include <map>
 #include <mutex>
 #include <new>
+#include <thread>
 #include <sys/random.h>
 #include <unistd.h>
 
@@ -40,6 +41,7 @@
 #include "runtime/sessions/session/cell_error.h"
 #include "runtime/sessions/session/cell_result.h"
 #include "runtime/sessions/session/connect_command.h"
+#include "runtime/sessions/session/debugger.h"
 #include "runtime/sessions/session/durable_session.h"
 #include "runtime/sessions/session/globals.h"
 #include "runtime/sessions/session/ignored_files.h"
@@ -88,7 +90,11 @@ class SessionImplementation final : public LocalSession, private KeptRoots {
       : node_(std::move(node)), options_(std::move(options)), module_files_(stored_modules(*node_, options_)) {
     state_.node = node_.get();
     state_.code = &code_;
-    if (options_.interactive) code_.pack_all_cells();
+    if (options_.interactive) {
+      code_.pack_all_cells();
+      code_.remember_cells();
+      state_.kept_variables = vm::KeptVariables::values;
+    }
     state_.kept = this;
     state_.home = node_->scheduler().claim_processor();
     state_.fibril_limit.set(node_->options().fibrils_max, has_spare_memory);
@@ -114,6 +120,7 @@ class SessionImplementation final : public LocalSession, private KeptRoots {
 
   ~SessionImplementation() override {
     if (!state_.home) return;
+    if (paused_) leave_breakpoint(false, [](const Event&) {});
     watchable_.close();
     // A checkpoint must not record that the fibrils were stopped.
     if (!durable_) state_.cancel_all();
@@ -159,7 +166,10 @@ class SessionImplementation final : public LocalSession, private KeptRoots {
 
   void interrupt() noexcept override {
     state_.interrupted.store(true);
-    if (is_dying() && has_finally_ && state_.fibrils > 0 && !state_.is_durable && !state_.cleans_up_all.exchange(true)) {
+    ++interrupting_;
+    if (SessionImplementation* const inner = session_at_breakpoint_) inner->interrupt();
+    --interrupting_;
+    if (is_dying() && has_finally_ && state_.fibrils > 0 && !state_.is_durable && !state_.breakpoints.is_open && !state_.cleans_up_all.exchange(true)) {
       add_cleanup_delay(1);
       state_.delays_exit = true;
     }
@@ -176,13 +186,19 @@ class SessionImplementation final : public LocalSession, private KeptRoots {
   std::string place() const override {
     std::string names;
     for (const SessionState::Entered& each : entered_) names += (names.empty() ? "" : "/") + each.name;
-    return names;
+    return debugger().is_open() ? names + " " + debugger().function_name() : names;
   }
   Dumped dump(std::string_view stage, std::string name, std::string source) override;
 
  private:
   void each_kept(const std::function<void(vm::Fibril&)>& visit) override { globals_.each_holder(visit); }
   std::string size_of(std::string_view variable) override { return globals_.size_of(variable); }
+  vm::HostStatus read_frame_variable(vm::HostCall& call) override { return debugger_.read_variable(call); }
+  const Debugger& debugger() const { return paused_ ? paused_->session->debugger_ : debugger_; }
+  std::optional<Outcome> answer_command(const std::string& source, const EventSink& sink);
+  Outcome pause_or_finish(const types::Checked& checked, const EventSink& sink);
+  Outcome eval_at_breakpoint(std::string name, std::string source, const EventSink& sink);
+  Outcome leave_breakpoint(bool continues, const EventSink& sink);
   types::Environment environment() override;
   types::Checked check(const syntax::SourcePtr& text, std::string_view cell_id = {});
   const types::Type* type_of_local(std::string_view cell, std::uint32_t offset, std::string_view name);
@@ -206,12 +222,24 @@ class SessionImplementation final : public LocalSession, private KeptRoots {
   Watchable watchable_{state_};
   DataCompletion data_completion_{*node_, watchable_.gate(), std::bind_front(&SessionImplementation::type_of_local, this)};
   Globals globals_{options_.interactive, data_completion_};
+  Debugger debugger_{globals_};
+  bool debugs_cell_ = false;                     // The running cell is `:debug EXPR`.
   lineage::SessionOrigins origins_;
   MemoryTrimmer trimmer_;
   RootDriver root_driver_{state_, watchable_};
   BackgroundDriver background_driver_{state_};
   std::unique_ptr<DurableSession> durable_;
   std::optional<types::Checked> restored_cell_;  // It was running, and catch_up goes on with it.
+  // A session has one root, and its checker has already assumed that the paused cell has ended. So what is typed at a
+  // breakpoint runs in another session, which has the same definitions and gets copies of the variables.
+  struct Paused {
+    types::Checked cell;
+    Breakpoints::Reached reached;
+    std::unique_ptr<SessionImplementation> session;
+  };
+  std::optional<Paused> paused_;
+  std::atomic<SessionImplementation*> session_at_breakpoint_{nullptr};   // for `interrupt`, which cannot take a lock
+  std::atomic<int> interrupting_{0};
 };
 
 types::Checked SessionImplementation::check(const syntax::SourcePtr& text, std::string_view cell_id) {
@@ -290,11 +318,52 @@ types::Environment SessionImplementation::environment() {
     environment.functions = environment_functions(sandbox);
     environment.hidden_names = entered_.back().hidden;
   }
+  environment.frame = debugger().frame();
   environment.modules = &module_files_;
   // A program that does not name `fs` opens no store.
   environment.context = node_.get();
   environment.load_spaces = [](void* node) { return shapes_of_spaces(*static_cast<Node*>(node)); };
   return environment;
+}
+
+// Returns nothing unless the cell is one of the commands that are neither checked nor compiled.
+std::optional<Outcome> SessionImplementation::answer_command(const std::string& source, const EventSink& sink) {
+  const auto note = [&](std::string text) { sink({.kind = Event::Kind::note, .text = std::move(text)}); };
+  // Whatever the sandbox grants, or has used up, one gets out of it.
+  if (is_command(source, ":leave") || (!place().empty() && is_command(source, ":exit"))) {
+    if (debugger_.is_open()) {
+      debugger_.close();
+    } else if (entered_.empty()) {
+      note("the session is not in a sandbox\n");
+    } else {
+      entered_.pop_back();
+      debugger_.note_calls({});
+    }
+    if (!entered_.empty()) note("the session is still in the sandbox " + place() + "\n");
+    see_environment();
+  } else if (options_.interactive && (is_command(source, ":debug") || is_command(source, ":up") || is_command(source, ":down"))) {
+    sink(is_command(source, ":debug") ? debugger_.open() : debugger_.move(is_command(source, ":up")));
+    see_environment();
+  } else if (options_.interactive && is_command(source, ":continue")) {
+    note(debugger_.is_open() ? "this call has failed, and cannot continue: `:leave` closes it\n" : "no cell is at a breakpoint\n");
+  } else if (is_command(source, ":results")) {
+    if (!entered_.empty() && !entered_.back().hidden.empty()) note("the results are hidden until you `:leave` the sandbox\n");
+    else sink(globals_.results().listing());
+  } else if (const auto agents = agents_to_connect(source)) {
+    return connect_session(state_, *agents, !entered_.empty(), [this] { code_.share_cells(); }, sink);
+  } else if (is_command(source, ":stop")) {
+    // This works in any sandbox, too, and does not wait for a long step of the fibrils that it stops.
+    state_.cleans_up_all = true;
+    state_.cancel_all();
+    {
+      const ProcessorScope scope(state_, background_driver_, sink, options_.interactive);
+      state_.stop_all();
+    }
+    state_.cleans_up_all = false;
+  } else {
+    return std::nullopt;
+  }
+  return Outcome::ok;
 }
 
 Outcome SessionImplementation::eval(std::string name, std::string source, const EventSink& sink, std::string_view cell_id) {
@@ -304,38 +373,12 @@ Outcome SessionImplementation::eval(std::string name, std::string source, const 
     return Outcome::failed;
   }
   state_.interrupted.store(false);               // from here on one stops this cell, also while it is checked
-  // Whatever the sandbox grants, or has used up, one gets out of it.
-  if (is_command(source, ":leave") || (!entered_.empty() && is_command(source, ":exit"))) {
-    if (entered_.empty()) sink({.kind = Event::Kind::note, .text = "the session is not in a sandbox\n"});
-    else entered_.pop_back();
-    if (!entered_.empty()) sink({.kind = Event::Kind::note, .text = "the session is still in the sandbox " + place() + "\n"});
-    see_environment();
-    sink({.kind = Event::Kind::done});
-    return Outcome::ok;
-  }
-  if (is_command(source, ":results")) {
-    const bool are_hidden = !entered_.empty() && !entered_.back().hidden.empty();
-    sink(are_hidden ? Event{.kind = Event::Kind::note, .text = "the results are hidden until you `:leave` the sandbox\n"} : globals_.results().listing());
-    sink({.kind = Event::Kind::done});
-    return Outcome::ok;
-  }
-  if (const auto agents = agents_to_connect(source)) {
-    const Outcome outcome = connect_session(state_, *agents, !entered_.empty(), [this] { code_.share_cells(); }, sink);
+  if (paused_) return eval_at_breakpoint(std::move(name), std::move(source), sink);
+  if (const std::optional<Outcome> outcome = answer_command(source, sink)) {
     sink({.kind = Event::Kind::done, .ok = outcome == Outcome::ok});
-    return outcome;
+    return *outcome;
   }
-  // This works in any sandbox, too, and does not wait for a long step of the fibrils that it stops.
-  if (is_command(source, ":stop")) {
-    state_.cleans_up_all = true;
-    state_.cancel_all();
-    {
-      const ProcessorScope scope(state_, background_driver_, sink, options_.interactive);
-      state_.stop_all();
-    }
-    state_.cleans_up_all = false;
-    sink({.kind = Event::Kind::done});
-    return Outcome::ok;
-  }
+  debugs_cell_ = words::trim(source).starts_with(":debug");
   const auto text = std::make_shared<const syntax::Source>(std::move(name), std::move(source));
   if (auto refusal = options_.interactive ? refusal_of_code_after_enter(text) : std::nullopt) {
     sink({.kind = Event::Kind::diagnostics, .diagnostics = {std::move(*refusal)}, .ok = false});
@@ -378,6 +421,7 @@ Outcome SessionImplementation::run_cell(const types::Checked& checked, const std
   }
   if (cell_id.starts_with(script_id_prefix)) stop_previous_run(cell_id, sink);
   if (checked.has_finally) has_finally_ = true;
+  if (!debugger_.is_open()) globals_.forget_failed_values(vm::copied_variables_bytes_max);
   globals_.begin_cell(checked, name);
   if (checked.undoes) {
     const auto [cell, names] = globals_.undo();
@@ -394,9 +438,73 @@ Outcome SessionImplementation::run_cell(const types::Checked& checked, const std
   }
   state_.cells.back()->id = cell_id;
   if (durable_) durable_->begin_root(*made);
+  // A durable session could not save a cell that is paused, and a script that is attached has nobody to continue it.
+  if (options_.interactive && !durable_ && !globals_.lend_outer && !cell_id.starts_with(script_id_prefix))
+    state_.breakpoints.pause_in(state_.cells.back().get());
   run_root(made, checked.cell, entered_.empty() ? nullptr : entered_.back().sandbox.get());
   if (options_.is_script) root_driver_.await_pending_work();
+  return pause_or_finish(checked, sink);
+}
+
+// The root driver has returned.
+Outcome SessionImplementation::pause_or_finish(const types::Checked& checked, const EventSink& sink) {
+  while (state_.root_state == SessionState::Root::running) {
+    Breakpoints::Reached reached = state_.breakpoints.take().value();
+    SessionOptions options{.capabilities = options_.capabilities, .interactive = true, .abridges = options_.abridges, .stream_value = options_.stream_value};
+    auto inner = std::make_unique<SessionImplementation>(node_, std::move(options));
+    const auto imported = inner->state_.home ? inner->code_.import_cells_of(code_) : std::unexpected("there are too many sessions on one node");
+    if (!imported) {
+      sink({.kind = Event::Kind::note, .text = "the cell cannot pause at its breakpoint, because " + imported.error() + "\n"});
+      reached.resume();
+      root_driver_.drive();
+      continue;
+    }
+    inner->globals_.lend_outer = [this](vm::Fibril& to, std::string_view symbol) {
+      globals_.copy_variable(to, symbol, paused_->cell, state_.root->is_detached ? nullptr : state_.root->vm);
+    };
+    for (const std::string& name : names()) inner->origins_.note_unknown(name);
+    inner->debugger_.note_calls(std::move(reached.calls));
+    sink(inner->debugger_.open());
+    session_at_breakpoint_ = inner.get();
+    state_.breakpoints.is_open = true;
+    paused_.emplace(checked, std::move(reached), std::move(inner));
+    see_environment();
+    // It is an error so that a notebook does not run its next cells at the breakpoint.
+    sink({.kind = Event::Kind::error, .text = "paused: `:continue` goes on, and `:leave` stops the cell\n", .ok = false});
+    return Outcome::failed;
+  }
+  state_.breakpoints.pause_in(nullptr);
   return finish_cell(checked, sink);
+}
+
+Outcome SessionImplementation::eval_at_breakpoint(std::string name, std::string source, const EventSink& sink) {
+  SessionImplementation& inner = *paused_->session;
+  const bool continues = is_command(source, ":continue");
+  if (!continues && (!inner.entered_.empty() || !(is_command(source, ":leave") || is_command(source, ":exit")))) {
+    const Outcome outcome = inner.eval(std::move(name), std::move(source), sink, {});
+    exit_status_ = inner.exit_status_;
+    see_environment();
+    return outcome;
+  }
+  const Outcome outcome = leave_breakpoint(continues, sink);
+  sink({.kind = Event::Kind::done, .ok = outcome == Outcome::ok});
+  return outcome;
+}
+
+Outcome SessionImplementation::leave_breakpoint(bool continues, const EventSink& sink) {
+  session_at_breakpoint_ = nullptr;
+  while (interrupting_ > 0) std::this_thread::yield();
+  const types::Checked cell = std::move(paused_->cell);
+  const Breakpoints::Reached reached = std::move(paused_->reached);
+  paused_.reset();
+  see_environment();
+  const ProcessorScope scope(state_, background_driver_, sink, true);
+  state_.breakpoints.is_open = false;
+  if (continues) reached.resume();
+  else state_.interrupted = true;
+  root_driver_.drive();
+  const Outcome outcome = pause_or_finish(cell, sink);
+  return !continues && outcome == Outcome::interrupted ? Outcome::ok : outcome;
 }
 
 // Services stay, because `net.service` replaces them without losing a question.
@@ -434,7 +542,8 @@ Outcome SessionImplementation::finish_cell(const types::Checked& checked, const 
   Globals::Holder holder(root.vm, &vm::destroy);
   Outcome outcome = Outcome::ok;
   Event last;
-  bool has_last = false;
+  bool has_last = false, opens_debugger = false;
+  std::vector<std::string> failed_variables;
   if (state_.trouble && state_.trouble->exit_status) {
     exit_status_ = state_.trouble->exit_status;
     outcome = exit_status_ == 0 ? Outcome::ok : Outcome::failed;
@@ -459,6 +568,11 @@ Outcome SessionImplementation::finish_cell(const types::Checked& checked, const 
     }
   } else if (ended == SessionState::Root::trapped) {
     last = error_of_cell(root, state_);
+    // A mistake that is typed while a call is shown does not replace that call.
+    if (options_.interactive && (debugs_cell_ || !debugger_.is_open())) {
+      failed_variables = debugger_.note_failure(*root.vm, !entered_.empty());
+      opens_debugger = debugs_cell_;
+    }
     has_last = true;
     outcome = Outcome::failed;
   } else if (ended == SessionState::Root::unflushed) {
@@ -480,7 +594,7 @@ Outcome SessionImplementation::finish_cell(const types::Checked& checked, const 
   put_back_unread_streams(*holder);
   const types::Unfinished unfinished{globals_.unassigned(checked, holder.get()), ended != SessionState::Root::done};
   take_back(unfinished);
-  globals_.keep(checked, std::exchange(holder, nullptr), unfinished.unassigned);
+  globals_.keep(checked, std::exchange(holder, nullptr), unfinished.unassigned, failed_variables);
   origins_.end_cell(checked, {ended != SessionState::Root::done, cell.fibrils.load() > 0,
                               [&](std::string_view name) { return globals_.is_set_after(name, version); }});
   if (options_.interactive) state_.errors->tell(state_, monotonic_ns());
@@ -495,6 +609,7 @@ Outcome SessionImplementation::finish_cell(const types::Checked& checked, const 
     if (!entering.hidden.empty()) entering.hidden = names();
     else if (!entered_.empty()) entering.hidden = entered_.back().hidden;
     entered_.push_back(std::move(entering));
+    debugger_.note_calls({});
     see_environment();
   }
   try {
@@ -502,6 +617,10 @@ Outcome SessionImplementation::finish_cell(const types::Checked& checked, const 
   } catch (const std::bad_alloc&) {
     sink(lacks_memory("to show the value"));
     outcome = Outcome::failed;
+  }
+  if (opens_debugger) {
+    sink(debugger_.open());
+    see_environment();
   }
   if (outcome == Outcome::interrupted && !cell.is_stopped.load()) root_driver_.stop_cell(cell);   // while its value was shown
   if (std::string errors = outcome == Outcome::interrupted ? node_->io().jobs().await_stopped() : ""; !errors.empty())

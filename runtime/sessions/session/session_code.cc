@@ -24,6 +24,7 @@ types::Checked SessionCode::check(const syntax::SourcePtr& text, const types::En
   assistant_.forget();
   if (checked.ok()) pack_cell(checked);
   if (checked.ok() && exported) exported(program_.export_last_cell(), checked);
+  if (checked.ok() && !exported && remembers_cells_) remembered_cells_.push_back({program_.export_last_cell(), {}});
   return checked;
 }
 
@@ -36,8 +37,17 @@ std::expected<types::Checked, std::string> SessionCode::import_cell(const std::s
   return checked;
 }
 
+std::expected<void, std::string> SessionCode::import_cells_of(const SessionCode& other) {
+  for (const auto& [cell, unfinished] : other.remembered_cells_) {
+    if (const auto imported = import_cell(cell); !imported) return std::unexpected(imported.error());
+    take_back(unfinished);
+  }
+  return {};
+}
+
 std::vector<std::string> SessionCode::take_back(const types::Unfinished& unfinished) {
   const std::lock_guard lock(program_mutex_);
+  if (!remembered_cells_.empty()) remembered_cells_.back().second = unfinished;
   assistant_.forget();
   return program_.take_back(unfinished);
 }

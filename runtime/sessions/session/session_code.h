@@ -30,6 +30,9 @@ class SessionCode final : public CodeSource {
 
   // Cells are then packed although there is no agent yet, because one may be added later.
   void pack_all_cells() { packs_all_ = true; }
+  // The cells are then remembered, so that a session at a breakpoint can `import_cells_of` this one.
+  void remember_cells() { remembers_cells_ = true; }
+  std::expected<void, std::string> import_cells_of(const SessionCode& other);
   using Exported = std::function<void(std::string cell, const types::Checked& checked)>;
   // `exported` may be null. It gets a correct cell in the form that `import_cell` reads.
   types::Checked check(const syntax::SourcePtr& text, const types::Environment& environment, const Exported& exported);
@@ -71,7 +74,8 @@ class SessionCode final : public CodeSource {
   shipping::Piece::Ptr packed_cell_;  // It has been checked, but not compiled yet.
   std::vector<std::string> exported_cells_;
   std::vector<shipping::PackedCell> unshared_cells_;  // Agents that `:connect` adds will need these.
-  bool packs_all_ = false;
+  std::vector<std::pair<std::string, types::Unfinished>> remembered_cells_;
+  bool packs_all_ = false, remembers_cells_ = false;
   Plugins plugins_{*this};
   std::mutex code_mutex_;  // Any processor restores fibrils.
   code::Code code_;
