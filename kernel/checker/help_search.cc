@@ -84,7 +84,8 @@ std::map<std::string, Entry> entries_of(Library& library) {
     }
   }
   for (const StoreWord& each : store_words) entries[fmt::format("fs.{}", each.name)].add(each.doc);
-  for (const char* const name : {"breakpoint", "explain", "net.serve", "reflect", "sys.quota", "sys.slice", "sys.spawn"})
+  for (const char* const name :
+       {"breakpoint", "explain", "net.serve", "reflect", "sys.quota", "sys.slice", "sys.spawn"})
     entries[name].add(describe_built_in(name).doc);
   return entries;
 }

@@ -12,7 +12,7 @@
 #include "kernel/data/codec.h"
 #include "runtime/drivers/call_queue.h"
 #include "runtime/drivers/drivers.h"
-#include "runtime/drivers/hidden_variables.h"
+#include "runtime/drivers/environment_variables.h"
 #include "runtime/drivers/sources/file_search.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/host_tables.h"
@@ -160,8 +160,8 @@ class HostDriver {
     if (path.find('\0') != std::string::npos)
       return std::unexpected(Failure{ErrorKind::not_found, "a path or name cannot contain a NUL byte"});
     if (operation == "env") {
-      const char* value = is_hidden_variable(path) ? nullptr : std::getenv(path.c_str());
-      return value ? Datum::of_text(std::string_view(value)) : call.args[1];
+      const auto value = is_hidden_variable(path) ? std::nullopt : environment_variable(path);
+      return value ? Datum::of_text(std::string_view(*value)) : call.args[1];
     }
     if (operation == "ls") return on_pool(self, call, [&] { return file_table(path, call.sandbox.get()); });
     if (operation != "list" && operation != "sized") path = with_home(path);

@@ -18,6 +18,8 @@ struct ProgramOptions {
   bool may_clean_up = false;     // Otherwise it is killed at once when it is stopped, as it is in a sandbox.
   bool is_stream = false;        // It sees a closed pipe when its output is no longer read.
   bool has_live_errors = false;  // Its standard error is shown as it is written, and not at its end.
+  bool prefers_bash = false;     // It was typed after `!`.
+  bool is_job = false;           // It also gets the terminal at once, and Ctrl-Z only stops this program.
   bool needs_shell = true;       // Otherwise the command is the quoted path of a program, and its quoted arguments.
 
   std::map<std::string, std::optional<std::string>, std::less<>> variables;  // A variable without a value is removed.

@@ -76,6 +76,16 @@ std::optional<std::string> TerminalLoan::lend(pid_t group, const std::string& co
   return {};
 }
 
+std::optional<termios> TerminalLoan::present_settings() const {
+  termios settings{};
+  return tcgetattr(terminal_.get(), &settings) == 0 ? std::optional(settings) : std::nullopt;
+}
+
+void TerminalLoan::change_settings(const termios& settings) {
+  const BlockedSignals blocked(signal_set({SIGTTOU}));
+  tcsetattr(terminal_.get(), TCSADRAIN, &settings);
+}
+
 void TerminalLoan::take_back(pid_t group) {
   if (!is_lent_to(group)) return;
   group_ = -1;

@@ -30,6 +30,9 @@ class TerminalLoan {
   // To the process group of a program. Nothing, or why not.
   std::optional<std::string> lend(pid_t group, const std::string& command);
   void take_back(pid_t group);  // if it has it
+  // These two require that it is lent.
+  std::optional<termios> present_settings() const;
+  void change_settings(const termios& settings);
   bool is_lent_to(pid_t group) const { return group_ == group && group > 0; }
   static bool is_lent();  // to anybody. Any thread
   bool is_ours() const;   // this process is in the foreground

@@ -6,6 +6,8 @@
 #include "kernel/assist/assist.h"
 #include "kernel/assist/source_question.h"
 #include "kernel/syntax/lexer.h"
+#include "runtime/sessions/session/typed_lines.h"
+#include "runtime/sessions/session/unix_commands.h"
 
 namespace m31::shell {
 
@@ -18,7 +20,9 @@ constexpr std::size_t highlighted_bytes_max = std::size_t{1} << 20;
 // Its operands are paths: `cd ..` and `ls *` wait for no second line.
 bool is_command(std::string_view text) {
   text.remove_prefix(std::min(text.find_first_not_of(' '), text.size()));
-  return text.starts_with('!') ||
+  const bool has_command =
+      !text.contains('\n') && runtime::with_unix_commands(text, true, [](std::string_view) { return false; });
+  return text.starts_with('!') || has_command || runtime::changes_environment(text) ||
          ((text.starts_with("cd ") || text.starts_with("ls ")) && text.find_first_of("=([") == std::string_view::npos);
 }
 

@@ -8,6 +8,7 @@
 #include "kernel/checker/numbered_results.h"
 #include "kernel/data/width.h"
 #include "runtime/base/io/fd.h"
+#include "runtime/drivers/environment_variables.h"
 #include "runtime/sessions/session/command_errors.h"
 #include "runtime/sessions/session/typed_lines.h"
 #include "shell/editor/word_wrap.h"
@@ -28,11 +29,26 @@ bool names_shared_store(const Options& options) {
   return chosen.uses_shared_store;
 }
 
-// It says which sandbox the prompt is in, and to a person also which session at an agent, and which store.
-std::string prompt_text(const runtime::Session& session, bool has_person, bool uses_shared_store) {
+// Returns the last parts of the working folder, or nothing if it is still the first one.
+std::string folder_for_prompt(const std::string& first_folder) {
+  constexpr std::size_t bytes_max = 30;
+  std::string folder = runtime::logical_folder();
+  if (folder == first_folder) return {};
+  const std::string home = runtime::environment_variable("HOME").value_or("");
+  if (home.size() > 1 && (folder + "/").starts_with(home + "/")) folder.replace(0, home.size(), "~");
+  if (folder.size() > bytes_max)
+    folder.replace(0, std::min(folder.find('/', folder.size() - bytes_max), folder.rfind('/')), "..");
+  return data::without_controls(folder);
+}
+
+// It says which sandbox or call the prompt is in, and to a person also which session at an agent, store and folder.
+std::string prompt_text(const runtime::Session& session, bool has_person, bool uses_shared_store,
+                        const std::string& first_folder) {
+  const std::string folder = has_person && session.location().empty() ? folder_for_prompt(first_folder) : "";
   const std::string store = has_person && uses_shared_store ? "shared" : "";
   std::string text = "m31";
-  for (const std::string& part : {has_person ? session.location() : "", store, std::string(words::trim(session.place()))})
+  for (const std::string& part :
+       {has_person ? session.location() : "", store, folder, std::string(words::trim(session.place()))})
     if (!part.empty()) text += " " + part;
   return text + "> ";
 }
@@ -53,7 +69,8 @@ Prompt::Prompt(runtime::Session& session, const Options& options, LateEvents& la
       face_(options, true),
       history_(runtime::history_path()),
       has_person_(::isatty(0) == 1),
-      uses_shared_store_(names_shared_store(options)) {
+      uses_shared_store_(names_shared_store(options)),
+      first_folder_(runtime::logical_folder()) {
   face_.on_write_error([this] { session_.interrupt(); });
 }
 
@@ -159,7 +176,8 @@ bool Prompt::run_command(const std::string& line) {
     show_history(operand);
   } else if (name == ":save") {
     const char* home = std::getenv("HOME");
-    tell(!session_.place().empty() ? (session_.place().contains(' ') ? "not saved: `:leave` the call first\n" : "not saved: leave the sandbox first\n")
+    tell(!session_.place().empty() ? (session_.place().contains(' ') ? "not saved: `:leave` the call first\n"
+                                                                     : "not saved: leave the sandbox first\n")
                                    : transcript_.save(operand.empty()                     ? "session.m31"
                                                       : operand.starts_with("~/") && home ? home + operand.substr(1)
                                                                                           : operand));
@@ -228,8 +246,8 @@ int Prompt::run() {
     history_.refresh();
     std::string text = std::exchange(edited_, {});
     late_.set_slowing(true);
-    const auto got =
-        reader->read(prompt_text(session_, has_person_, uses_shared_store_), std::exchange(proposed_, {}), text);
+    const auto got = reader->read(prompt_text(session_, has_person_, uses_shared_store_, first_folder_),
+                                  std::exchange(proposed_, {}), text);
     late_.set_slowing(false);
     if (got == CellReader::Got::end) break;
     if (got == CellReader::Got::cell)

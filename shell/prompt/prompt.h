@@ -36,6 +36,7 @@ class Prompt {
   Keymap keymap_;
   Transcript transcript_;
   const bool has_person_, uses_shared_store_;
+  const std::string first_folder_;
   std::string proposed_;
   std::string previous_, edited_;  // the cell that `:edit` opens, and what the next prompt begins with
   std::uint64_t cells_ = 0;

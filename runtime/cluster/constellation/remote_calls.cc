@@ -140,7 +140,11 @@ void RemoteCalls::start_waiting(const std::string& node) {
       Process& process = *(call.process = *found);
       const std::vector<std::string> identities = vm::identities_in_state(call.order.state);
       const CallRequest request{constellation_.code_for(call.order.session, identities, process.code),
-                                std::move(call.order.state), call.order.has_input, call.order.kind, call.order.limits, call.order.keeps_variables};
+                                std::move(call.order.state),
+                                call.order.has_input,
+                                call.order.kind,
+                                call.order.limits,
+                                call.order.keeps_variables};
       io_.loop().cancel_timer(process.timer);
       process.call = queue.front();
       process.job = std::make_unique<Job>(io_.jobs(), call.order.owner,

@@ -6,7 +6,7 @@
 
 #include "runtime/base/addresses/command_words.h"
 #include "runtime/cluster/launchers/slurm_step.h"
-#include "runtime/drivers/hidden_variables.h"
+#include "runtime/drivers/environment_variables.h"
 
 namespace m31::runtime {
 namespace {
@@ -89,12 +89,7 @@ bool reports_exit_status(const std::string& line) {
 
 }  // namespace
 
-Words launcher_environment() {
-  Words settings;
-  for (const char* const each : visible_environment())
-    if (each) settings.emplace_back(each);
-  return settings;
-}
+Words launcher_environment() { return inherited_environment(); }
 
 KeptCommand launch_command(const Address& address, const std::vector<AgentFile>& files) {
   const std::string script =

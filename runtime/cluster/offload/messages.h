@@ -74,7 +74,7 @@ struct TurnOrder {
   auto fields() {
     return std::tie(id, session, state, handles, has_parent, calls, checkpoint_ns, time_ns_max, memory_bytes_max,
                     stack_bytes_max, may_grow, now_ns, ticks_ns, is_profiled, node_calls, has_distant_streams, group,
- keeps_variables);
+                    keeps_variables);
   }
 };
 

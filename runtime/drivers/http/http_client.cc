@@ -11,9 +11,16 @@
 #include "runtime/base/processes/beside.h"
 #include "runtime/drivers/bundled_libraries.h"
 #include "runtime/drivers/call_queue.h"
+#include "runtime/drivers/environment_variables.h"
 
 namespace m31::runtime {
 namespace {
+
+std::string first_variable_of(std::initializer_list<const char*> names) {
+  for (const char* const name : names)
+    if (std::string value = environment_variable(name).value_or(""); !value.empty()) return value;
+  return {};
+}
 
 constexpr unsigned requests_at_once_max = 64, to_one_host_max = 16;
 constexpr std::int64_t connect_timeout_ms_max = 15'000;
@@ -229,8 +236,13 @@ std::expected<HttpResponse, Failure> HttpClient::fetch_one(NativeFibril& self, c
   std::uint64_t request = next_request_++;
   transfers_[request] = &transfer;
   const std::string headers = asked.header_lines();
+  // These are the variables that libcurl would read, but the session may have changed them.
+  const std::string proxy = asked.avoids_proxy || is_loopback(url.host) ? ""
+                            : address.starts_with("https:")             ? first_variable_of({"https_proxy", "HTTPS_PROXY", "all_proxy", "ALL_PROXY"})
+                                                                        : first_variable_of({"http_proxy", "all_proxy", "ALL_PROXY"});
+  const std::string no_proxy = first_variable_of({"no_proxy", "NO_PROXY"});
   const M31HttpRequest what{address.c_str(), asked.method.c_str(), headers.c_str(), asked.body.view().data(), asked.body.view().size(),
-                            asked.avoids_proxy || is_loopback(url.host), transfer.sink != nullptr,
+                            proxy.c_str(), no_proxy.c_str(), transfer.sink != nullptr,
                             asked.ca_bundle.empty() ? trusted_file() : asked.ca_bundle.c_str()};
   const bool started = plugin_->start(http_, request, &what);
   const Wake wake = started ? wait_for_answer(self, request, transfer, turn, deadline) : Wake::ready;

@@ -8,14 +8,15 @@
 #include "kernel/data/query_text.h"
 #include "kernel/data/rows.h"
 #include "runtime/base/io/fd.h"
+#include "runtime/drivers/environment_variables.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/or_throw.h"
 
 namespace m31::runtime {
 
 std::string aws_variable(const char* name, const std::string& otherwise) {
-  const char* const value = std::getenv(name);
-  return value && !words::trim(value).empty() ? std::string(words::trim(value)) : otherwise;
+  const std::string value(words::trim(environment_variable(name).value_or("")));
+  return value.empty() ? otherwise : value;
 }
 
 std::string aws_setting(const AwsSection& section, const std::string& name, const std::string& otherwise) {

@@ -6,6 +6,7 @@
 
 #include "runtime/base/io/descriptor_limit.h"
 #include "runtime/drivers/call_queue.h"
+#include "runtime/drivers/environment_variables.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/python/python_worker.h"
 #include "runtime/isolation/sandbox/sandbox.h"
@@ -21,7 +22,7 @@ constexpr std::string_view outdated_reply = "o";
 
 struct PoolKey {
   std::string module, interpreter, working_folder, folder;
-  decltype(ProgramOptions::variables) variables;
+  ChangedVariables variables, of_session;
   const Sandbox* sandbox = nullptr;
   std::uint64_t session = 0;
   bool is_spread = false, in_jail = true;
@@ -101,6 +102,7 @@ class PythonDriver final : public Driver {
                 working_folder().value_or(""),
                 call.program.folder,
                 call.program.variables,
+                changed_variables(),
                 call.sandbox.get(),
                 call.session_low,
                 call.args.at(workers).integer > 0,
@@ -132,7 +134,8 @@ class PythonDriver final : public Driver {
 
   std::expected<std::shared_ptr<PythonWorker>, Failure> start_worker(const WorkerPool& pool, ProgramOptions options) {
     // Each core has a worker, so their numerical libraries must not each start a thread for every core.
-    if (pool.key.is_spread && !std::getenv("OMP_NUM_THREADS")) options.variables.try_emplace("OMP_NUM_THREADS", "1");
+    if (pool.key.is_spread && !environment_variable("OMP_NUM_THREADS"))
+      options.variables.try_emplace("OMP_NUM_THREADS", "1");
     ShCommand command{.text = PythonWorker::command_for(pool.key.interpreter),
                       .in_jail = pool.key.in_jail,
                       .options = std::move(options),

@@ -3,7 +3,7 @@
 #include <cctype>
 
 #include "kernel/data/rows.h"
-#include "runtime/drivers/hidden_variables.h"
+#include "runtime/drivers/environment_variables.h"
 #include "runtime/sidecars/jail/jail_report.h"
 
 namespace m31::runtime {
@@ -35,10 +35,10 @@ bool is_variable_value(std::string_view value) { return value.size() <= variable
 
 std::vector<std::string> environment_for(const ProgramOptions& options, bool is_for_jail, bool is_in_sandbox) {
   std::vector<std::string> settings;
-  for (const char* const each : visible_environment()) {
-    const std::string_view setting = each ? each : "", name = setting.substr(0, setting.find('='));
-    if (each && !options.variables.contains(name) && (!is_in_sandbox || is_basic_variable(name)))
-      settings.emplace_back(setting);
+  for (std::string& setting : visible_environment()) {
+    const std::string_view name = std::string_view(setting).substr(0, setting.find('='));
+    if (!options.variables.contains(name) && (!is_in_sandbox || is_basic_variable(name)))
+      settings.push_back(std::move(setting));
   }
   for (const auto& [name, value] : options.variables)
     if (value) settings.emplace_back(is_for_jail ? jail_variable_prefix : "").append(name).append("=").append(*value);

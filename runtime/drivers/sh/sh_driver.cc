@@ -19,6 +19,7 @@
 #include "kernel/base/growing_bytes.h"
 #include "kernel/words/streams/native_state.h"
 #include "runtime/drivers/drivers.h"
+#include "runtime/drivers/environment_variables.h"
 #include "runtime/drivers/sh/error_output.h"
 #include "runtime/base/io/descriptor_limit.h"
 
@@ -53,6 +54,15 @@ struct ShDriver::Run {
     if (!too_much) too_much = std::move(why);
     program->kill();
   }
+};
+
+// The program of a `!` line. It has a native fibril of its own, because it outlives the call if Ctrl-Z stops it.
+struct ShDriver::TerminalJob {
+  std::string command;
+  std::weak_ptr<NativeFibril> runner;
+  NativeFibril* waiter = nullptr;
+  ShProgram* suspended = nullptr;
+  std::optional<Reply> reply;
 };
 
 namespace {
@@ -93,8 +103,7 @@ void pump_out(NativeFibril& self, Fd& fd, const bool& wants_rest, const std::fun
 ScriptSearch script_search_for(const ProgramOptions& options) {
   return {{options.folder}, [&options](const std::string& name) {
             if (const auto given = options.variables.find(name); given != options.variables.end()) return given->second;
-            const char* const inherited = std::getenv(name.c_str());
-            return inherited ? std::optional<std::string>(inherited) : std::nullopt;
+            return environment_variable(name);
           }};
 }
 
@@ -146,14 +155,56 @@ ShDriver::ShDriver(IoThread& io, std::string jail_path, EndSandbox end_sandbox)
 Reply ShDriver::perform(NativeFibril& self, const Call& call) {
   if (call.operation == "sh.runFor") return run_for(self, call);
   if (call.operation == "sh.map") return run_block(self, call);
+  if (call.operation == "sh.resume") return resume_job(self);
   constexpr DatumKind wanted[] = {DatumKind::text, DatumKind::text, DatumKind::boolean};
   const bool gives_status = call.operation == "sh.run" || call.operation == "sh.runWith";
   if ((call.operation != "sh.text" && !gives_status) || !std::ranges::equal(call.args, wanted, {}, &Datum::kind))
     return std::unexpected(Failure{ErrorKind::unknown, call.operation + " is not an operation of sh with these arguments"});
   ShCommand command{std::string(call.args[1].text.view()), call.args[2].integer != 0, call.program, std::make_shared<ProgramCharges>(call.sandbox, end_sandbox_)};
   command.strictness = strictness_of(command.options);
+  return command.options.is_job ? start_job(self, std::move(command)) : run_command(self, command, call.args[0].text, gives_status, &call);
+}
+
+Reply ShDriver::start_job(NativeFibril& self, ShCommand command) {
+  const auto job = std::make_shared<TerminalJob>(command.text.substr(command.text.find('\n') + 1));   // The first line opens the terminal.
+  command.on_suspend = [it = job.get()](ShProgram& program) {
+    it->suspended = &program;
+    if (it->waiter) it->waiter->wake();
+  };
+  job->runner = io_.fibrils().start([this, job, command = std::move(command)](NativeFibril& runner) {
+    job->reply = run_command(runner, command, {}, false, nullptr);
+    std::erase(suspended_, job);
+    if (job->waiter) job->waiter->wake();
+  });
+  return await_job(self, job);
+}
+
+Reply ShDriver::resume_job(NativeFibril& self) {
+  if (suspended_.empty()) return std::unexpected(Failure{ErrorKind::not_found, "there is no stopped program to resume"});
+  const std::shared_ptr<TerminalJob> job = suspended_.back();
+  suspended_.pop_back();
+  std::exchange(job->suspended, nullptr)->resume();
+  return await_job(self, job);
+}
+
+// Returns the command if it has been stopped, and otherwise an empty string.
+Reply ShDriver::await_job(NativeFibril& self, const std::shared_ptr<TerminalJob>& job) {
+  job->waiter = &self;
+  while (!job->reply && !job->suspended && self.park() != Wake::cancelled) {
+  }
+  job->waiter = nullptr;
+  if (job->reply) return *job->reply;
+  if (self.cancelled()) {
+    if (const auto runner = job->runner.lock()) runner->cancel();
+    return std::unexpected(call_was_cancelled());
+  }
+  suspended_.push_back(job);
+  return Datum::of_text(std::string_view(job->command));
+}
+
+Reply ShDriver::run_command(NativeFibril& self, const ShCommand& command, const data::Text& input, bool gives_status, const Call* call) {
   auto run = std::make_shared<Run>();
-  run->given = call.args[0].text;
+  run->given = input;
   auto status = run_to_its_end(self, command, run, gives_status);
   if (!status) return std::unexpected(status.error());
   const bool is_ok = command.options.is_ok(exit_status_of(*status));
@@ -163,7 +214,7 @@ Reply ShDriver::perform(NativeFibril& self, const Call& call) {
     return Datum::of_items({Datum::of_int(fault ? fault->status : exit_status_of(*status)), Datum::of_text(text_of(run->taken)), Datum::of_text(data::Text(run->said))});
   if (fault) return std::unexpected(failure_of_step(command, *fault, run->errors.last(tail_bytes_max)));
   if (!is_ok) return std::unexpected(shell_failure(command, *status, run->errors.last(tail_bytes_max)));
-  if (std::string errors = run->errors.take_rest(); !errors.empty() && call.show_errors) call.show_errors(std::move(errors));
+  if (std::string errors = run->errors.take_rest(); !errors.empty() && call && call->show_errors) call->show_errors(std::move(errors));
   return Datum::of_text(text_of(run->taken));
 }
 

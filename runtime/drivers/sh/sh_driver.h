@@ -35,6 +35,11 @@ class ShDriver final : public Driver {
 
  private:
   struct Run;
+  struct TerminalJob;
+  Reply run_command(NativeFibril& self, const ShCommand& command, const data::Text& input, bool gives_status, const Call* call);
+  Reply start_job(NativeFibril& self, ShCommand command);
+  Reply resume_job(NativeFibril& self);
+  Reply await_job(NativeFibril& self, const std::shared_ptr<TerminalJob>& job);
   Reply perform(NativeFibril& self, const Call& call);
   Reply run_block(NativeFibril& self, const Call& call);
   Reply run_for(NativeFibril& self, const Call& call);
@@ -46,6 +51,7 @@ class ShDriver final : public Driver {
   const std::string jail_path_;
   const EndSandbox end_sandbox_;
   TerminalLoan terminal_;
+  std::vector<std::shared_ptr<TerminalJob>> suspended_;  // The latest is the last.
   std::atomic<unsigned> open_{0};                        // programs that run on
   unsigned logged_ = 0;                                  // So many calls of run_with_log are under way.
   CallQueue queue_;

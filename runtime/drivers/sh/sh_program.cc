@@ -99,6 +99,10 @@ std::expected<std::unique_ptr<ShProgram>, Failure> ShProgram::start(const ShComm
   const bool is_in_sandbox = is_guarded(command.charges->sandbox());
   ProcessCommand process{"/bin/sh", shell_arguments(script), {{0, in.get()}, {1, out.get()}, {2, err.get()}, {jail_report_fd, report.get()}},
                          environment_for(command.options, command.in_jail, is_in_sandbox && !command.has_credentials), command.in_jail ? "" : folder};
+  if (command.options.prefers_bash && ::access("/bin/bash", X_OK) == 0) {
+    process.path = "/bin/bash";
+    process.arguments[0] = "bash";
+  }
   if (has_steps) process.descriptors[checked->report_fd()] = steps.get();
   if (command.in_jail) {
     const std::vector<std::string> words = script.size() < command_bytes_max ? command.words : process.arguments;
@@ -205,6 +209,8 @@ bool ShProgram::await_end(NativeFibril& self) {
 Wake ShProgram::await_exit(NativeFibril& self, SteadyTime deadline) {
   if (!process_.is_open()) return Wake::ready;
   const bool can_have_terminal = TerminalLoan::is_possible();
+  // Ctrl-Z goes to whoever has the terminal. The program may have been stopped for reading it already.
+  if (on_suspend_ && !terminal_.lend(pid_, command_)) ::kill(-pid_, SIGCONT);
   for (;;) {
     const SteadyTime until = can_have_terminal || is_measured_here_ ? std::min(deadline, deadline_after(stop_look_every)) : deadline;
     const Wake wake = self.await_fd(process_.get(), EPOLLIN, until);
@@ -244,21 +250,31 @@ void ShProgram::charge_confined_helper() {
 
 // Of a program without a jail. The kernel tells nobody but who asks.
 void ShProgram::look_whether_stopped() {
+  if (is_held_) return;
   siginfo_t stop{};
   const bool has_stopped = waitid(P_PID, static_cast<id_t>(pid_), &stop, WSTOPPED | WNOHANG) == 0 && stop.si_pid == pid_;
   const bool wants_terminal = has_stopped ? stop.si_status == SIGTTIN || stop.si_status == SIGTTOU : !is_suspended_ && is_member_stopped(pid_);
   if (has_stopped && !wants_terminal) {
     if (!terminal_.is_lent_to(pid_)) return;             // somebody's will, and not ours
+    own_settings_ = terminal_.present_settings();
     terminal_.take_back(pid_);
     is_suspended_ = true;
-    ::kill(0, SIGTSTP);                                  // nothing, where no shell could let us go on
+    is_held_ = on_suspend_ != nullptr;
+    if (is_held_) on_suspend_(*this);
+    else ::kill(0, SIGTSTP);                             // nothing, where no shell could let us go on
     return;
   }
   if (!wants_terminal && !(is_suspended_ && terminal_.is_ours())) return;
   if (auto why_not = terminal_.lend(pid_, command_))
     return end_for({ErrorKind::io_error, "sh: `" + shown_command(command_) + "` needs the terminal, but " + *why_not});
+  if (const auto settings = std::exchange(own_settings_, std::nullopt)) terminal_.change_settings(*settings);
   is_suspended_ = false;
   ::kill(-pid_, SIGCONT);
+}
+
+void ShProgram::resume() {
+  is_held_ = false;
+  if (pid_ >= 0) look_whether_stopped();
 }
 
 void ShProgram::end_for(Failure why) {

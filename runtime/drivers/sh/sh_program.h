@@ -4,8 +4,8 @@
 // A checked command has ended when its shell has, and its output is closed, as for `$(..)`. A task also waits for its other processes.
 // Those that are left have a moment more if they are in a jail, and are ended by finish() then. They stay if not.
 //
-// One that wants the terminal gets it, if it is in no jail and nobody else has it (terminal_loan.h). Ctrl-Z stops it and this process, as one
-// job; Ctrl-C that ends it is for this process, too.
+// One that wants the terminal gets it, if it is in no jail and nobody else has it (terminal_loan.h). Ctrl-Z stops it and this process, unless it
+// is a job of its own; Ctrl-C that ends it is for this process, too.
 //
 // Thread: the I/O thread.
 #pragma once
@@ -15,6 +15,7 @@
 #include <chrono>
 #include <cstdint>
 #include <expected>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -32,6 +33,8 @@ inline constexpr std::size_t pipe_step_bytes = std::size_t{64} << 10;   // read 
 inline constexpr std::size_t tail_bytes_max = 2000;                    // of standard error, in an error's message
 inline constexpr std::chrono::milliseconds left_behind_lasts{200};     // how long what a program left running may still write errors
 
+class ShProgram;
+
 struct ShCommand {
   std::string text;
   bool in_jail = true;
@@ -47,6 +50,7 @@ struct ShCommand {
   bool is_database = false;
   bool has_credentials = false;                          // It gets all environment variables, even in a sandbox.
   std::string first_input;                               // ShDriver::open writes this before anything else.
+  std::function<void(ShProgram&)> on_suspend;            // It makes the program a job, which stays stopped until it is resumed.
 };
 
 class ShProgram {
@@ -76,11 +80,12 @@ class ShProgram {
   // Kills what is left, and gives the program's wait status; or why it could not run, or was ended here: Denied when there was no jail for it. Once.
   std::expected<int, Failure> finish(NativeFibril& self, IoThread& io);
   void kill();
+  void resume();                                         // of a job that Ctrl-Z has stopped
 
  private:
   explicit ShProgram(const ShCommand& command, TerminalLoan& terminal) : command_(command.text), charges_(command.charges), terminal_(terminal),
         may_clean_up_(command.options.may_clean_up), is_stream_(command.options.is_stream),
-        time_limit_(command.options.time_limit), folder_(command.options.folder) {}
+        time_limit_(command.options.time_limit), folder_(command.options.folder), on_suspend_(command.on_suspend) {}
   enum class Phase : std::uint8_t { starting, running, ended, refused, lost };   // lost: its jail said no more
   Wake await_phase_after(NativeFibril& self, Phase phase, SteadyTime deadline);
   Wake await_exit(NativeFibril& self, SteadyTime deadline);
@@ -99,6 +104,7 @@ class ShProgram {
   const bool may_clean_up_, is_stream_;
   const std::chrono::nanoseconds time_limit_;
   const std::string folder_;
+  const std::function<void(ShProgram&)> on_suspend_;
   std::string jail_path_;
   std::optional<Job> job_;                               // It lasts until the program is finished.
   NativeFibril* waiter_ = nullptr;                       // This fibril is in await_end.
@@ -114,6 +120,8 @@ class ShProgram {
   int status_ = 0;                                       // of ended
   std::string why_not_;                                  // of refused
   bool is_suspended_ = false;                            // by Ctrl-Z
+  bool is_held_ = false;                                 // It is a suspended job.
+  std::optional<termios> own_settings_;                  // The terminal had these when it was suspended.
   std::optional<Failure> ended_for_;                     // what it did, or wanted
 };
 

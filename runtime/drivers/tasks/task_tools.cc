@@ -6,6 +6,7 @@
 #include <set>
 
 #include "kernel/syntax/fingerprint.h"
+#include "runtime/drivers/environment_variables.h"
 #include "runtime/drivers/sh/checked_command.h"
 
 namespace m31::runtime {
@@ -46,8 +47,8 @@ std::string path_in_word(std::string word) {
   if (word.starts_with("~/")) word.replace(0, 1, "$HOME");
   if (!word.starts_with('$')) return word;
   const std::string name(variable_name_at(std::string_view(word).substr(1)));
-  const char* const value = std::ranges::count(passing_variables, name) > 0 ? nullptr : std::getenv(name.c_str());
-  return value ? word.replace(0, name.size() + 1, value) : "";
+  const auto value = std::ranges::count(passing_variables, name) > 0 ? std::nullopt : environment_variable(name);
+  return value ? word.replace(0, name.size() + 1, *value) : "";
 }
 
 }  // namespace
@@ -58,15 +59,15 @@ std::map<std::string, std::string> variables_of(std::string_view command) {
     at = std::min(command.find_first_not_of("{#", at + 1), command.size());
     const std::string name(variable_name_at(command.substr(at)));
     if (name.empty() || std::ranges::count(passing_variables, name) > 0) continue;
-    const char* const value = std::getenv(name.c_str());
-    hashes["$" + name] = value ? syntax::hash_bytes(value).hex() : "unset";
+    const auto value = environment_variable(name);
+    hashes["$" + name] = value ? syntax::hash_bytes(*value).hex() : "unset";
   }
   return hashes;
 }
 
 std::vector<TaskInput> tools_of(std::string_view command, std::string_view search_path) {
-  if (const char* const inherited = std::getenv("PATH"); search_path.empty())
-    search_path = inherited ? inherited : "/usr/local/bin:/usr/bin:/bin";
+  const std::string inherited = environment_variable("PATH").value_or("/usr/local/bin:/usr/bin:/bin");
+  if (search_path.empty()) search_path = inherited;
   std::set<std::string> seen(std::begin(shell_builtins), std::end(shell_builtins));
   std::vector<TaskInput> tools;
   const auto add_those_of = [&](const ShellStage& stage) {

@@ -17,9 +17,11 @@
 #include "runtime/base/concurrency/event_count.h"
 #include "runtime/base/concurrency/random.h"
 #include "runtime/base/processes/beside.h"
+#include "runtime/drivers/environment_variables.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/json_loader.h"
 #include "runtime/drivers/objects/object_driver.h"
+#include "runtime/drivers/sh/program_environment.h"
 #include "runtime/drivers/store/authors.h"
 #include "runtime/drivers/store/fs_call.h"
 #include "runtime/drivers/store/fs_transaction.h"
@@ -70,6 +72,16 @@ std::string refusal_to_read_stdin(vm::Fibril& vm, std::string_view capability) {
 }
 
 // The cells of a session count as one fibril.
+// args: the name, the value, and whether it has one. Bash exports functions under names such as BASH_FUNC_f%%.
+HostStatus set_variable(HostCall& call, const std::string& name) {
+  const std::string_view value = vm::text_of(call.args[1]);
+  if (!is_variable_name(name) && !(name.starts_with("BASH_FUNC_") && is_variable_value(name) && !name.contains('=')))
+    return call.raise(ErrorKind::value_error, about_variable_name(name));
+  if (!is_variable_value(value)) return call.raise(ErrorKind::value_error, "the value of " + name + " contains a NUL byte or is too long");
+  change_variable(name, call.args[2] ? std::optional<std::string>(value) : std::nullopt);
+  return call.answer(0);
+}
+
 std::uint64_t owner_of_reader(const vm::Fibril& vm) { return record_of(vm).is_root ? 0 : record_of(vm).id; }
 
 bool prints_directly(SessionState& session, const Processor& processor, std::string_view line) {
@@ -159,13 +171,15 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, Built
       processor_.say(record_of(call.fibril), {.kind = Event::Kind::output, .text = std::string(vm::text_of(call.args[0])) + "\n"});
       return after_output(call);
     case Builtin::cd: {
+      const std::string given(vm::text_of(call.args[0]));
+      if (name == "shell.setVariable") return set_variable(call, given);
       const std::lock_guard lock(session.face_mutex);
-      const std::string given(vm::text_of(call.args[0])), folder = given == "-" ? session.last_folder : given, here = working_folder().value_or(".");
-      if (::chdir(folder.c_str()) != 0) {
-        const Failure failure = file_failure("enter", folder, errno);
+      const std::string folder = given == "-" ? session.last_folder : given, here = logical_folder();
+      if (const int error = folder.empty() || folder.contains('\0') ? ENOENT : change_folder(folder)) {
+        const Failure failure = file_failure("enter", folder, error);
         return call.raise(failure.kind, failure.message);
       }
-      session.last_folder = here;
+      change_variable("OLDPWD", session.last_folder = here);
       return call.answer(0);
     }
     case Builtin::args: {

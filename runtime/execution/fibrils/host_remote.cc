@@ -184,9 +184,9 @@ vm::HostStatus start_remote_call(vm::HostCall& call, CallKind kind) {
   RemoteCalls& calls = *node.remote_calls();
   const std::string name = calls.choose_node(*candidates);
   const bool has_input = call.arg_count > 3 && call.args[3] != 0;
-  const auto id =
-      calls.start(name, {fibril.part->session->id(), std::move(*state), std::chrono::nanoseconds(call.args[2]),
-                         has_input, kind, as_job_owner(fibril), store_at(node, name), limits_for_call(fibril.sandbox), keeps_variables(fibril)});
+  const auto id = calls.start(
+      name, {fibril.part->session->id(), std::move(*state), std::chrono::nanoseconds(call.args[2]), has_input, kind,
+             as_job_owner(fibril), store_at(node, name), limits_for_call(fibril.sandbox), keeps_variables(fibril)});
   return call.answer(vm::make_handle(vm::heap_of(call.fibril), new RemoteCallHandle(calls, id, name, kind)));
 }
 

@@ -3,7 +3,7 @@
 #include <cstdlib>
 
 #include "kernel/data/rows.h"
-#include "runtime/drivers/hidden_variables.h"
+#include "runtime/drivers/environment_variables.h"
 #include "runtime/execution/fibrils/host_secrets.h"
 #include "runtime/execution/inspect/inspect.h"
 #include "runtime/execution/node/node.h"
@@ -44,14 +44,14 @@ vm::HostStatus seal_value(vm::HostCall& call, std::string label) {
 
 vm::HostStatus seal_variable(vm::HostCall& call, const std::string& name, std::string label) {
   const bool is_name = name.find_first_of(std::string_view("=\0", 2)) == std::string::npos;
-  const char* const value = is_name ? std::getenv(name.c_str()) : nullptr;
+  const auto value = is_name ? environment_variable(name) : std::nullopt;
   if (!value)
     return call.raise(ErrorKind::not_found, "sys.secretEnv: the environment variable `" +
                                                 data::without_controls(name.substr(0, name.find('='))) +
                                                 "` is not set: export it before the session starts");
   hide_variable(name);
   return return_secret(call, seal_text(std::move(label), std::string(variable_origin) + name,
-                                       data::Text(std::string_view(value)), record_of(call.fibril).sandbox));
+                                       data::Text(std::string_view(*value)), record_of(call.fibril).sandbox));
 }
 
 // Asks a driver for the text with an ordinary operation, and seals its reply.

@@ -21,8 +21,9 @@ enum OptionField : std::uint8_t {
   limit_option,
   live_option,
   strict_option,
-  option_count
+  style_option  // Most calls lack it.
 };
+enum ProgramStyle : std::uint8_t { in_sh, without_shell, in_bash, as_job };  // See share/m31/program_streams.m31.
 
 std::unexpected<Failure> wrong_option(std::string message) {
   return std::unexpected(Failure{ErrorKind::value_error, "sh: " + std::move(message)});
@@ -95,7 +96,10 @@ std::expected<ProgramOptions, Failure> program_options_of(const vm::HostCall& ca
     auto& statuses = options.ok_statuses.emplace(vm::list_count(ok.value));
     for (std::size_t i = 0; i < statuses.size(); ++i) statuses[i] = static_cast<std::int64_t>(vm::list_at(ok.value, i));
   }
-  options.needs_shell = call.types[call.arg_count - 2]->args.size() == option_count;
+  const vm::Slot style = call.types[call.arg_count - 2]->args.size() > style_option ? field(style_option) : 0;
+  options.needs_shell = style != without_shell;
+  options.prefers_bash = style >= in_bash;
+  options.is_job = style == as_job;
   options.time_limit = std::chrono::nanoseconds(field(limit_option));
   options.is_stream = options.has_live_errors = field(live_option) != 0;
   if (const vm::Held strict = vm::held(field(strict_option)); strict.type->kind == types::TypeKind::boolean)

@@ -27,7 +27,8 @@ std::string encode_places(const std::vector<vm::FrameInfo>& frames) {
   std::vector<ErrorPlace> places;
   places.reserve(frames.size());
   for (const vm::FrameInfo& frame : frames)
-    places.push_back({std::string(frame.code->identity), frame.pc, frame.is_outermost, frame.variables ? *frame.variables : ""});
+    places.push_back(
+        {std::string(frame.code->identity), frame.pc, frame.is_outermost, frame.variables ? *frame.variables : ""});
   return codec::encode(places);
 }
 
@@ -35,8 +36,10 @@ std::vector<vm::FrameInfo> decode_places(std::string_view bytes, CodeSource& cod
   std::vector<vm::FrameInfo> frames;
   for (const ErrorPlace& place : codec::decode<std::vector<ErrorPlace>>(bytes).value_or(std::vector<ErrorPlace>()))
     if (const code::FnCode* const found = code.find(place.code); found && place.pc < found->instructions.size())
-      frames.push_back({.code = found, .pc = place.pc, .is_outermost = place.is_outermost,
- .variables = std::make_shared<const std::string>(place.variables)});
+      frames.push_back({.code = found,
+                        .pc = place.pc,
+                        .is_outermost = place.is_outermost,
+                        .variables = std::make_shared<const std::string>(place.variables)});
   return frames;
 }
 

@@ -22,6 +22,7 @@ enum class RowKind : char {
   lane = 'L',
   service_state = 'T',
   repeatable_questions = 'R',
+  environment = 'X',
   surroundings = 'e',
   cell = 'c',
   fibril = 'f',

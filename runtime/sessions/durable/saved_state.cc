@@ -5,7 +5,7 @@
 #include "kernel/formats/saving/saver.h"
 #include "kernel/vm/saved_state.h"
 #include "runtime/cluster/offload/turn_state.h"
-#include "runtime/drivers/hidden_variables.h"
+#include "runtime/drivers/environment_variables.h"
 #include "runtime/execution/channels/closed_end.h"
 #include "runtime/execution/fibrils/resident.h"
 #include "runtime/execution/node/node.h"

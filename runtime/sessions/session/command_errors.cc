@@ -77,7 +77,7 @@ void quote_as_typed(Event& event, std::string_view typed, std::string_view code)
   if (event.diagnostics.empty() || (event.kind != Event::Kind::diagnostics && event.kind != Event::Kind::error)) return;
   typed = words::trim(typed);
   const bool is_generated = typed != words::trim(code);
-  if (!is_generated && (!typed.starts_with(':') || typed.contains('\n'))) return;
+  if (typed.contains('\n') || (!is_generated && !typed.starts_with(':'))) return;
   for (syntax::Diagnostic& each : event.diagnostics) {
     std::erase_if(each.notes, [](const syntax::Note& note) {
       return note.source && starts_with_library_file(note.source->name());

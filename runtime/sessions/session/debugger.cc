@@ -96,9 +96,9 @@ Event Debugger::move(bool is_up) {
 
 Event Debugger::describe() const {
   const ShownCall& call = calls_.at(selected_.value_or(0));
-  std::string text = fmt::format("{}: {}\n{}", call.heading(),
-                                 words::escape_controls(words::trim(call.function->source->line(call.line))),
-                                 variable_lines(call));
+  std::string text =
+      fmt::format("{}: {}\n{}", call.heading(),
+                  words::escape_controls(words::trim(call.function->source->line(call.line))), variable_lines(call));
   std::vector<std::string_view> lost;
   for (const ShownVariable& each : call.variables)
     if (each.kept.glimpse.empty()) lost.push_back(each.name);

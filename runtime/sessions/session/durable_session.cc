@@ -10,6 +10,7 @@
 #include "kernel/data/codec.h"
 #include "runtime/cluster/launchers/build_id.h"
 #include "runtime/cluster/offload/turn_state.h"
+#include "runtime/drivers/environment_variables.h"
 #include "runtime/drivers/host_files.h"
 #include "runtime/drivers/store/write_buffer.h"
 #include "runtime/sessions/durable/server_rows.h"
@@ -54,6 +55,13 @@ struct SurroundingsRow {
   std::vector<DroppedField> unused;  // Only checkpoints of release 0.6.0 and earlier have any.
   auto fields() { return std::tie(next_channel, next_sandbox, entered, entering, unused); }
 };
+
+struct SavedVariable {
+  std::string name;
+  std::optional<std::string> value;
+  auto fields() { return std::tie(name, value); }
+};
+using SavedVariables = std::vector<SavedVariable>;
 
 template <class Row>
 std::optional<Row> only_row(const Rows& rows, RowKind kind) {
@@ -143,6 +151,8 @@ std::expected<std::optional<types::Checked>, std::string> DurableSession::restor
   const bool is_same_build = checkpoint.build == build_id();
   if (!cells)
     return std::unexpected(is_same_build ? cells.error() : "it needs m31 " + checkpoint.build + ": " + cells.error());
+  for (auto& [name, value] : only_row<SavedVariables>(checkpoint.rows, RowKind::environment).value_or(SavedVariables()))
+    change_variable(std::move(name), std::move(value));
   restore_state(*state);
 
   const bool had_fibrils = !rows_of_kind(checkpoint.rows, RowKind::fibril).empty();
@@ -370,6 +380,12 @@ void DurableSession::write_state(StateWriter& writer, Rows& rows, bool has_effec
     state.last_folder = session.last_folder;
   }
   rows[{RowKind::state}] = codec::encode(state);
+  if (const ChangedVariables changed = changed_variables(); !changed.empty()) {
+    SavedVariables saved;
+    for (const auto& [name, value] : changed)
+      if (!is_hidden_variable(name)) saved.push_back({name, value});
+    rows[{RowKind::environment}] = codec::encode(saved);
+  }
   SurroundingsRow row{session.home->next_channel(), Sandbox::next_id()};
   for (const auto& each : entered_)
     row.entered.push_back(SurroundingsRow::Entered::of(writer.refer_to(each.sandbox.get()), each));

@@ -204,7 +204,7 @@ void Globals::leave_out_of_undo(std::span<const std::string> names) {
 }
 
 void Globals::keep(const types::Checked& checked, Holder root, std::span<const std::string> unassigned,
- std::span<const std::string> failed) {
+                   std::span<const std::string> failed) {
   const std::lock_guard lock(mutex_);
   for (const std::string& name : checked.changed) results_.forget(name);
   take_changes(checked, root, unassigned, failed);
@@ -215,7 +215,7 @@ void Globals::keep(const types::Checked& checked, Holder root, std::span<const s
 }
 
 void Globals::take_changes(const types::Checked& checked, const Holder& root, std::span<const std::string> unassigned,
- std::span<const std::string> failed) {
+                           std::span<const std::string> failed) {
   std::vector<std::string_view> names;
   std::string_view result;
   const bool has_result = vm::status_of(*root) == vm::RunStatus::done && vm::global_type(*root, "_");

@@ -81,7 +81,7 @@ class Globals {
   bool is_result_of(const types::Checked& checked, std::string_view symbol) const;
   Kept find(std::string_view name) const;
   void take_changes(const types::Checked& checked, const Holder& root, std::span<const std::string> unassigned,
- std::span<const std::string> failed);
+                    std::span<const std::string> failed);
   bool limit_steps();
   void free_old_values();
 

@@ -7,14 +7,16 @@
 #include <ranges>
 #include <set>
 
+#include "runtime/drivers/environment_variables.h"
+
 namespace m31::runtime {
 
 namespace {
 
 std::vector<std::string> program_folders() {
-  const char* path = std::getenv("PATH");
+  const std::string path = environment_variable("PATH").value_or("");
   std::vector<std::string> folders;
-  for (const auto folder : std::views::split(std::string_view(path ? path : ""), ':'))
+  for (const auto folder : std::views::split(path, ':'))
     folders.push_back(folder.empty() ? "." : std::string(folder.begin(), folder.end()));
   return folders;
 }

@@ -3,6 +3,7 @@
 #include <re2/re2.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "kernel/assist/bindings.h"
 #include "kernel/assist/source_question.h"
@@ -10,6 +11,7 @@
 #include "kernel/checker/numbered_results.h"
 #include "kernel/syntax/parser.h"
 #include "runtime/sessions/session/programs.h"
+#include "runtime/sessions/session/unix_commands.h"
 
 namespace m31::runtime {
 
@@ -80,6 +82,21 @@ void explain_lost_result(Event& event) {
       syntax::render(place, {}) + event.text.substr(std::min(event.text.find("\n  in "), event.text.size() - 1) + 1);
 }
 
+// A cell that parses has none, whatever its strings contain.
+std::string with_commands_in_lines(const std::string& text, bool has_terminal, const IsOwnName& is_own) {
+  if (!text.contains('!') || syntax::parse(std::make_shared<const syntax::Source>("", text)).ok()) return text;
+  std::string cell;
+  bool is_in_string = false;
+  for (const auto each : std::views::split(text, '\n')) {
+    const std::string line(each.begin(), each.end());
+    const bool is_code = !is_in_string && !words::trim(line).starts_with("!=");
+    cell.append(is_code ? with_unix_commands(line, has_terminal, is_own).value_or(line) : line) += '\n';
+    for (std::size_t at = 0; (at = line.find(R"(""")", at)) != line.npos; at += 3) is_in_string = !is_in_string;
+  }
+  cell.pop_back();
+  return cell;
+}
+
 // Several plain words are no expression, as in `help sliding window`.
 bool is_topic(const std::string& text) {
   return text.contains(' ') &&
@@ -114,14 +131,19 @@ std::optional<syntax::Diagnostic> refusal_of_code_after_enter(const syntax::Sour
   return refusal;
 }
 
+bool changes_environment(std::string_view line) {
+  static const RE2 command(
+      R"((?:(?:export|unset) +[\w-]|(?:source|eval|\.) +[\w~.$/"'\\]|cd +(?:~\w|(?:[^=:,(].*)?(?:[$*?`]|\\\())).*)");
+  static const RE2 definition(R"(export +(?:fn|function|const|default|type|class|let)\b.*)");
+  return RE2::FullMatch(line, command) && !RE2::FullMatch(line, definition);
+}
+
 std::string expand_line(Session& session, const std::string& text, bool has_terminal) {
   const std::string line(words::trim(text)), word = line.substr(0, line.find_first_of(" ("));
   const std::string rest(words::trim(std::string_view(line).substr(word.size())));
-  const auto command = [&](const std::string& words) {
-    return "shell.run(" + literal(words) + (has_terminal ? ")" : ", terminal: False)");
-  };
-  if (line.contains('\n')) return text;
-  if (line.starts_with('!')) return command(line.substr(1));
+  const auto is_own = [&](std::string_view name) { return std::ranges::contains(session.names(), name); };
+  if (line.contains('\n')) return with_commands_in_lines(text, has_terminal, is_own);
+  if (auto cell = with_unix_commands(line, has_terminal, is_own)) return std::move(*cell);
   if (const std::string name(assist::source_asked_for(line)); !name.empty())
     return (std::ranges::count(assist::keywords(), name) ? ":help " : ":source ") + name;
   if (line.starts_with('?')) return ":help " + line.substr(1);
@@ -132,13 +154,15 @@ std::string expand_line(Session& session, const std::string& text, bool has_term
   std::string cell;
   if (line == "exit" || line == "exit()") cell = ":exit";
   if (line == "quit" || line == "quit()" || line == "q()" || line == ".exit") cell = ":quit";
-  if (line == "pwd") cell = "host.folder()";
+  if (line == "pwd") cell = R"(host.env("PWD"))";
+  if (line == "fg") cell = "shell.fg()";
   if (has_terminal && (line == "clear" || line == "history")) cell = ":" + line;
-  if (word == "ls" && has_operands) cell = command(line);
+  if (word == "ls" && has_operands) cell = *with_unix_commands("!" + line, has_terminal, is_own);
   if (word == "cd" && has_operands) cell = "shell.cd(" + (rest.empty() ? "" : literal(unquoted(rest))) + ")";
+  if (changes_environment(line)) cell = "shell.eval(" + command_literal(line) + ")";
   if ((word == "help" || word == "man") && has_operands && !rest.empty())
     cell = ":help " + (is_topic(rest) ? literal(rest) : rest);
-  return cell.empty() || std::ranges::count(session.names(), word) ? text : cell;
+  return cell.empty() || is_own(word) ? text : cell;
 }
 
 void advise_on_habit(Event& event) {

@@ -9,6 +9,9 @@ namespace m31::runtime {
 // The cell that a line stands for; any other text as it is. A name of the session comes first.
 std::string expand_line(Session& session, const std::string& text, bool has_terminal);
 
+// Returns whether the line is `export`, `source` or the like, or a `cd` whose argument a Unix shell has to expand.
+bool changes_environment(std::string_view line);
+
 // Returns whether the whole cell is this command, apart from comments.
 bool is_command(std::string_view cell, std::string_view command);
 

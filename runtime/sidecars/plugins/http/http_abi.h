@@ -16,7 +16,7 @@
 extern "C" {
 #endif
 
-#define M31_HTTP_ABI 8u
+#define M31_HTTP_ABI 9u
 
 enum M31HttpOutcome {
   M31_HTTP_OK = 0,         /* an answer came, whatever its status */
@@ -41,7 +41,8 @@ typedef struct M31HttpRequest {
   const char* headers;     /* "name: value\n" each, checked by the host */
   const char* body;        /* lives until the request is finished or cancelled */
   size_t body_bytes;
-  int direct;              /* through no proxy */
+  const char* proxy;       /* It is empty for none. */
+  const char* no_proxy;    /* The hosts that do not use it, as in the variable of that name. */
   int is_raw;              /* The body is neither decoded nor limited in size, and the host may pause it. */
   const char* ca_bundle;   /* The path of a file of trusted certificates, or null. */
 } M31HttpRequest;

@@ -247,7 +247,8 @@ int start(M31Http* http, std::uint64_t id, const M31HttpRequest* what) {
   curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, on_header);
   curl_easy_setopt(easy, CURLOPT_HEADERDATA, request.get());
   if (what->ca_bundle) curl_easy_setopt(easy, CURLOPT_CAINFO, what->ca_bundle);
-  if (what->direct) curl_easy_setopt(easy, CURLOPT_NOPROXY, "*");
+  curl_easy_setopt(easy, CURLOPT_PROXY, what->proxy);
+  curl_easy_setopt(easy, CURLOPT_NOPROXY, what->no_proxy);
   // The first is called for a new connection, and the second also for one that is used again.
   curl_easy_setopt(easy, CURLOPT_SOCKOPTFUNCTION, +[](void* request, curl_socket_t, curlsocktype) { return on_resolved(request); });
   curl_easy_setopt(easy, CURLOPT_SOCKOPTDATA, request.get());
