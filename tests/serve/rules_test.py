@@ -218,7 +218,7 @@ net.serve({f, rows: [[text: text]], sums: [{cell: "=1+1"}], fs}).wait()''')
             self.assertEqual(page.status, 200, page.text)
             self.assertNotIn("<script", page.text)
             self.assertIsNone(page.headers["X"])
-            self.assertEqual(page.headers["Referrer-Policy"], "no-referrer")
+            self.assertEqual(page.headers["Referrer-Policy"], "same-origin")
             self.assertIn("default-src 'none'",
                           page.headers["Content-Security-Policy"])
         file = served.get(served.get("/fs//").json[0]["uri"],

@@ -66,14 +66,15 @@ class ServeCall {
   }
 
   void plan(std::string_view word, const Node& field, Expr* value, const Type* type,
-            const PublishedFunction& function = {}) {
+            const PublishedFunction& function = {}, bool may_need_post = false) {
     const auto type_value = [this](const Type* of) {
       return in_.make(Op::type_const, unary_of(TypeKind::type_value, of), span_);
     };
     in_.instance.named_calls += function.doc;  // Another doc comment makes other code.
-    Expr* const about = tuple({in_.string_const(field.text, span_), in_.string_const(function.doc, span_),
-                               in_.text_list(function.defaults, span_),
-                               type_value(record_of(function.names, function.types)), type_value(type)});
+    Expr* const about =
+        tuple({in_.string_const(field.text, span_), in_.string_const(function.doc, span_),
+               in_.text_list(function.defaults, span_), type_value(record_of(function.names, function.types)),
+               type_value(type), in_.bool_const(may_need_post, span_)});
     routes_.push_back({word, about, kept(value)});
   }
 
@@ -123,8 +124,12 @@ class ServeCall {
     }
     const bool is_stream = trial.type->kind == TypeKind::stream;
     const Type* const result = is_stream ? trial.type->args[0] : trial.type;
+    constexpr std::array<const char*, 5> limited_in_get{"db", "fs", "host", "http", "sh"};
+    const bool may_need_post =
+        std::ranges::any_of(limited_in_get, [&](const char* each) { return trial.effects.contains(each); });
     if (check_json(field, result, "in its result"))
-      plan(is_stream ? "_publishStream" : "_publishFunction", field, value, in_.vars.runtime(result), *function);
+      plan(is_stream ? "_publishStream" : "_publishFunction", field, value, in_.vars.runtime(result), *function,
+           may_need_post);
   }
 
   void add_route(const Node& field) {

@@ -109,6 +109,7 @@ Inference::Trial Inference::try_inferring(const std::function<Expr*()>& step) {
     const bool is_only_moment_method = each.effects.size() == 1 && each.effects.contains("any") && each.core &&
                                        each.core->body && !code::calls_stored_function(*each.core->body);
     trial.has_effects |= (!each.effects.empty() && !is_only_moment_method) || each.state == Instance::State::running;
+    for (const auto& effect : each.effects) trial.effects.emplace(effect);
     for (const auto& [name, type] : each.globals) trial.globals.push_back(type);
     for (const Instance* used : each.uses)
       if (seen.insert(used).second) reached.push_back(used);

@@ -389,6 +389,7 @@ class Inference {
   struct Trial {                           // of an expression and all that it calls
     const Type* type = nullptr;
     bool has_errors = false, has_effects = false;
+    std::set<std::string> effects;
     std::vector<const Type*> globals;
   };
   Trial try_inferring(const std::function<Expr*()>& step);   // and forgets what it has found

@@ -45,10 +45,13 @@ ReadValue match_arguments(const Route& route, const std::vector<std::string_view
 
 }  // namespace
 
-ReadValue arguments_of_query(const Route& route, const data::QueryPairs& pairs) {
+ReadValue arguments_of_query(const Route& route, const data::QueryPairs& pairs, bool is_of_form) {
   std::vector<std::string_view> names(pairs.size());
   std::ranges::transform(pairs, names.begin(), [](const data::QueryPair& pair) { return std::string_view(pair.name); });
   return match_arguments(route, names, [&](const Parameter& parameter, std::size_t at) -> std::optional<ReadValue> {
+    const bool is_optional = parameter.type->kind == types::TypeKind::union_ &&
+                             types::is_subset(types::basic(types::TypeKind::none), parameter.type);
+    if (is_of_form && is_optional && pairs[at].value.empty()) return Datum();
     ReadValue value = data::read_parameter(parameter.type, pairs[at].value, parameter.name);
     // A form also sends the fields that were left empty.
     if (!value && pairs[at].value.empty()) return std::nullopt;

@@ -2,9 +2,12 @@
 
 #include <fmt/format.h>
 
+#include <ranges>
+
 #include "kernel/data/markup.h"
 #include "kernel/data/moment.h"
 #include "kernel/data/plot_svg.h"
+#include "kernel/data/rich.h"
 
 namespace m31::runtime::publish {
 namespace {
@@ -30,6 +33,12 @@ Written json_lines(Typed value) {
   return lines;
 }
 
+std::string escaped_lines(std::string_view text) {
+  std::string html;
+  for (const auto line : std::views::split(text, '\n')) html.append(data::escaped(std::string_view(line))) += '\n';
+  return html;
+}
+
 std::string html_cell(Typed cell) {
   if (!cell.value || data::unboxed(cell).value->kind == data::DatumKind::none) return "<td></td>";
   cell = data::unboxed(cell);
@@ -37,7 +46,19 @@ std::string html_cell(Typed cell) {
                      data::escaped(data::one_line(cell)));
 }
 
+// The page's policy keeps scripts from running, and a picture is not a part of its document.
+std::string html_of_rich(const data::Rich& rich) {
+  const std::string_view mime = rich.mime.view(),
+                         content = rich.bytes.view().empty() ? rich.text.view() : rich.bytes.view();
+  if (mime == "text/html") return std::string(content) + "\n";
+  if (!mime.starts_with("image/")) return fmt::format("<pre>{}</pre>\n", escaped_lines(rich.plain.view()));
+  return fmt::format("<img alt=\"picture\" src=\"data:{};base64,{}\">\n", data::escaped(mime), data::base64(content));
+}
+
 std::string html_of(Typed value) {
+  if (const auto rich = data::rich_of(value.type, *value.value)) return html_of_rich(*rich);
+  if (value.type->kind == TypeKind::string && value.value->text.view().contains('\n'))
+    return fmt::format("<pre>\n{}</pre>\n", escaped_lines(value.value->text.view()));
   if (const auto plot = data::plot_of(value.type, *value.value)) return data::draw_svg(*plot) + "\n";
   const bool is_record = !types::field_names(value.type).empty() && !data::is_moment(value.type);
   if (value.type->kind != TypeKind::list && value.type->kind != TypeKind::map && !is_record)

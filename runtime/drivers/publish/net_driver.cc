@@ -38,7 +38,8 @@ std::string random_token() {
   return fmt::format("{}{:016x}{:016x}", token_prefix, words[0], words[1]);
 }
 
-// The arguments are the server, the kind, (name, doc, defaults, parameters, type), the value and the links.
+// The arguments are the server, the kind, (name, doc, defaults, parameters, type, may_need_post), the value and the
+// links.
 Route route_of(Call& call) {
   const Datum& about = call.args[2];
   const types::Type* const parameters = call.types[2]->args[3]->args[0];
@@ -47,7 +48,8 @@ Route route_of(Call& call) {
               .doc = text_in(about.items[1]),
               .type = call.types[2]->args[4]->args[0],
               .value = std::make_shared<const Datum>(std::move(call.args[3])),
-              .links = texts_in(call.args[4])};
+              .links = texts_in(call.args[4]),
+              .may_need_post = about.items[5].integer != 0};
   for (std::size_t i = 0; i < parameters->names.size(); ++i) {
     const std::string fallback = text_in(about.items[2].items[i]);
     route.parameters.push_back({std::string(parameters->names[i]), parameters->args[i],

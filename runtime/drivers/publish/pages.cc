@@ -9,6 +9,7 @@
 #include "kernel/data/query_text.h"
 #include "kernel/data/typed_json.h"
 #include "runtime/base/concurrency/random.h"
+#include "runtime/drivers/publish/accept.h"
 
 namespace m31::runtime::publish {
 namespace {
@@ -23,7 +24,8 @@ section { border-top: 1px solid #8884; padding: .8em 0 } section p { margin: .3e
 small, .type { color: gray; font-weight: normal } label { margin-right: 1em; white-space: nowrap }
 table { border-collapse: collapse } th, td { border-bottom: 1px solid #8884; padding: .2em .8em; text-align: left }
 th { background: Canvas; position: sticky; top: 0 } .number { font-variant-numeric: tabular-nums; text-align: right }
-.top { margin: 1em 0; white-space: nowrap } .top th, .top td { padding: .2em .6em } .note { color: #c60; margin: 0 }
+.top { display: block; margin: 1em 0; overflow-x: auto; white-space: nowrap } img, svg { max-width: 100% }
+.top th, .top td { padding: .2em .6em } .note { color: #c60; margin: 0 }
 pre, ol { font-family: ui-monospace, monospace; overflow-wrap: anywhere; white-space: pre-wrap }
 )";
 
@@ -66,7 +68,7 @@ Response whole_page(const Request& request, std::string_view content, std::strin
   return {request.id,
           200,
           {{"Content-Type", "text/html; charset=utf-8"},
-           {"Referrer-Policy", "no-referrer"},
+           {"Referrer-Policy", "same-origin"},  // With no-referrer, a form would send no origin.
            {"Content-Security-Policy", policy}},
           std::move(text)};
 }
@@ -82,6 +84,9 @@ std::string call_form(const Route& route, const Request& request) {
                         ? escaped(data::parameter_text({parameter.type, &*fallback}))
                         : "");
   }
+  if (route.may_need_post && route.kind == Route::Kind::function)
+    return fmt::format(R"(<form action="{}" method="post">{}<button>Call</button></form>)",
+                       link_target("/" + data::percent_encoded(route.name), request), fields);
   // The server takes the first `token` as its own, so a parameter of that name still arrives.
   return fmt::format(
       R"(<form action="./{}">{}{}<button>Call</button></form>)", data::percent_encoded(route.name),
@@ -113,6 +118,24 @@ std::string route_section(const Route& route, const Request& request) {
 Response value_page(const Request& request, std::string_view content, std::string_view next) {
   if (next.empty()) return whole_page(request, content);
   return whole_page(request, fmt::format("{}<p><a href=\"?{}\">Next rows</a></p>\n", content, escaped(next)));
+}
+
+Response with_page_for_browser(const Request& request, Response response) {
+  const bool is_problem = std::ranges::contains(response.headers, "application/problem+json", &Header::value);
+  if ((response.status != 204 && !is_problem) || accepted_format(request.accept) != data::TextFormat::html ||
+      accepts_events(request.accept))
+    return response;
+  if (!is_problem) return whole_page(request, "<p>Done.</p>\n");
+  // These are its status, title and detail.
+  const std::vector<data::Datum> parts = data::read_json_tree(response.text).value().items;
+  const auto text_at = [&](std::size_t i) {
+    return escaped(data::unboxed({types::basic(types::TypeKind::any), &parts.at(i)}).value->text.view());
+  };
+  Response page = whole_page(request, fmt::format("<p class=\"note\">{}</p><pre>{}</pre>\n", text_at(3), text_at(5)));
+  page.status = response.status;
+  std::ranges::copy_if(response.headers, std::back_inserter(page.headers),
+                       [](const Header& each) { return each.name != "Content-Type"; });
+  return page;
 }
 
 Response report_response(const Request& request, std::string_view text) {

@@ -15,5 +15,7 @@ Response report_response(const Request& request, std::string_view text);
 Response index_page(const Request& request, std::span<const Route> routes);
 // The page opens its own URL as a stream of events, and lists them.
 Response events_page(const Request& request);
+// A browser would show an error as JSON, and nothing at all for a call without a result.
+Response with_page_for_browser(const Request& request, Response response);
 
 }  // namespace m31::runtime::publish

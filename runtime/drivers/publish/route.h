@@ -31,6 +31,7 @@ struct Route {
   const types::Type* type = nullptr;         // of the value, the result, an item or a message
   std::shared_ptr<const data::Datum> value;  // as an Any
   std::vector<std::string> links;            // the paths that the index lists
+  bool may_need_post = false;                // It uses something that a GET could be refused.
   bool has_ended = false;                    // of events
 
   bool takes_get() const { return kind != Kind::messages; }

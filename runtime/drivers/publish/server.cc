@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "kernel/base/strings.h"
+#include "kernel/base/utf8.h"
 #include "kernel/data/secret_text.h"
 #include "runtime/drivers/publish/arguments.h"
 #include "runtime/drivers/publish/openapi.h"
@@ -71,9 +72,10 @@ void Server::on_request(Request request) {
   const auto route = std::ranges::find_if(routes_, [&](const Route& each) {
     return each.serves(first, end < request.path.size()) || each.has_report_at(request.path);
   });
+  const Request head{.id = request.id, .path = request.path, .accept = request.accept, .token = request.token};
   const auto send = [&](Response response) {
     count_response(static_cast<std::size_t>(route - routes_.begin()), response.status);
-    process_.send(std::move(response));
+    process_.send(with_page_for_browser(head, std::move(response)));
   };
   const bool is_index = request.path == "/", is_description = request.path == "/openapi.json";
   if (route == routes_.end() && !is_index && !is_description)
@@ -102,7 +104,7 @@ Datum Server::response_counts() const {
 std::optional<Response> Server::begin(std::size_t index, Request request) {
   const Route& route = routes_[index];
   const std::uint64_t id = request.id;
-  const std::string body = std::exchange(request.body, {});
+  std::string body = std::exchange(request.body, {});
   Asked asked{std::move(request), {}, route.kind == Kind::store};
   data::QueryPairs pairs = data::read_query_pairs(asked.request.query);
   if (asked.request.is_post || std::ranges::count(route.parameters, "fmt", &Parameter::name) == 0) {
@@ -116,11 +118,14 @@ std::optional<Response> Server::begin(std::size_t index, Request request) {
   if (route.kind == Kind::events) return wants_page ? events_page(asked.request) : events_response(id, index + 1);
 
   const bool is_call = route.kind == Kind::function || route.kind == Kind::stream;
+  // A form has its fields in the body, in the syntax of a query.
+  if (is_call && asked.is_of_browser() && pairs.empty() && !words::trim(body).starts_with('{'))
+    pairs = data::read_query_pairs(std::exchange(body, {}));
   data::ReadValue arguments = route.kind == Kind::messages ? message_of_body(route, body)
                               : !is_call                   ? Datum::of_pairs({})
                               : asked.request.is_post && (!body.empty() || pairs.empty())
                                   ? arguments_of_body(route, body)
-                                  : arguments_of_query(route, pairs);
+                                  : arguments_of_query(route, pairs, asked.is_of_browser());
   if (is_call && asked.request.is_post && !body.empty() && !pairs.empty())
     arguments = std::unexpected("the arguments must be either in the body or in the query");
   if (!arguments) return problem(id, 400, "BadData", arguments.error());
@@ -138,7 +143,8 @@ std::optional<Response> Server::begin(std::size_t index, Request request) {
   }
   Datum made = Datum::of_items({Datum::of_int(static_cast<std::int64_t>(id)), Datum::of_bool(kept.request.is_post),
                                 Datum::of_text(kept.request.path), Datum::of_text(kept.request.query),
-                                Datum::of_text(kept.request.traceparent)});
+                                Datum::of_text(kept.request.traceparent),
+                                Datum::of_bool(kept.wanted_format() == data::TextFormat::html)});
   made.items.push_back(std::move(*arguments));
   Queue& queue = queues_[index];
   queue.requests.push_back(std::move(made));
@@ -226,6 +232,7 @@ void Server::respond(Response response) {
   const std::uint64_t id = response.id;
   Exchange* const exchange = exchange_of(id);
   if (exchange) count_response(exchange->route, response.status);
+  if (exchange) response = with_page_for_browser(exchange->asked.request, std::move(response));
   if (!exchange || exchange->has_left || response.text.size() <= body_piece_bytes) {
     if (exchange && !exchange->has_left) process_.send(std::move(response));
     exchanges_.erase(id);

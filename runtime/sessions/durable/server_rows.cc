@@ -15,7 +15,7 @@ struct ServerRow {
     std::string value;
     auto fields() {
       return std::tie(route.kind, route.name, route.doc, route.parameters, route.type, route.links, route.has_ended,
-                      value);
+                      route.may_need_post, value);
     }
   };
   struct Token {
