@@ -122,7 +122,7 @@ void Kernel::show(const std::string& cell, const Event& event) {
       if (event.ok) return publisher_.text(cell, "stderr", warnings_text(event));
       [[fallthrough]];
     case Event::Kind::error: return publisher_.error(cell, error_content(event));
-    case Event::Kind::note:
+    case Event::Kind::note: return publisher_.text(cell, event.done == 1 ? "stdout" : "stderr", event.text);   // The latter is red.
     case Event::Kind::lost_error: return publisher_.text(cell, "stderr", event.text);   // the cell itself may be in order
     case Event::Kind::progress:                    // of what is read; that a cell runs is seen beside it
       if (event.done > 0 || event.total > 0) publisher_.progress(cell, event.done, event.total, event.text);

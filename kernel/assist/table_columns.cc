@@ -23,6 +23,7 @@ constexpr std::string_view take_rows[] = {
     "filter",    "sortBy", "topBy", "uniqBy",  "takeWhile", "dropWhile", "map",     "flatMap", "each",
     "any",       "all",    "find",  "count",   "countBy",   "sumBy",     "groupBy", "minBy",   "maxBy",
     "partition", "bar",    "line",  "scatter", "columns",   "changes",   "joinBy"};
+constexpr std::string_view take_names[] = {"keepColumns", "dropColumns", "renameColumns", "dropMissing", "unpivot"};
 
 // f(x, a), x.f(a) and x | f(a) alike.
 struct Application {
@@ -98,6 +99,8 @@ class ColumnUses {
     }
     for (std::size_t i = 1; cursor_ && i < args.size(); ++i)
       complete_in(args[i]->is(Kind::named_arg) ? (*args[i])[0] : *args[i], *args[word == "joinBy" && i == 3]);
+    for (std::size_t i = 1; cursor_ && i < args.size() && std::ranges::contains(take_names, word); ++i)
+      names_in(*args[i], table_of(*args[0], statement_));
     if (node.is(Kind::for_) && node[0].is(Kind::pat_bind)) uses_in(node[2], node[0].text, node[1]);
     if (node.is(Kind::member) && node[0].is(Kind::index)) tell(node, table_of(node[0][0], statement_));
     for (const Node* kid : word.empty() ? node.kids : std::span(args)) walk(*kid);
@@ -122,6 +125,11 @@ class ColumnUses {
       const bool may_be_row = !type || type->kind == types::TypeKind::any || type->kind == types::TypeKind::record;
       if (may_be_row && !is_grouped) uses_of(body, name, columns);
     }
+  }
+
+  void names_in(const Node& argument, const KnownColumns& columns) {
+    if (argument.is(Kind::string_lit)) visit_(argument.text, argument.span, columns);
+    for (const Node* kid : argument.kids) names_in(*kid, columns);
   }
 
   void uses_in(const Node& body, std::string_view row, const Node& table) {
@@ -194,19 +202,19 @@ KnownColumns columns_in_text(std::string_view text, std::string_view reader) {
   return columns;
 }
 
-std::vector<std::string> columns_at(std::string_view before, char quote, const TableSources& sources) {
+KnownColumns columns_at(std::string_view before, char quote, const TableSources& sources) {
   constexpr std::string_view wanted = "m31column";
   const std::string closers = place_at(before, before.size() - (quote != 0)).closers;
-  std::vector<std::string> names;
+  KnownColumns columns;
   ColumnUses(
       sources,
       [&](std::string_view name, syntax::Span, const KnownColumns& of) {
-        if (name == wanted) names = of.names;
+        if (name == wanted) columns = of;
       },
       before.size())
       .walk_cell(std::make_shared<const syntax::Source>(
           "", std::string(before).append(wanted).append(quote != 0, quote) + closers));
-  return names;
+  return columns;
 }
 
 std::vector<syntax::Diagnostic> misspelt_columns(const syntax::SourcePtr& source, const TableSources& sources) {

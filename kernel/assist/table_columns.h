@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 
 #include "kernel/assist/assist.h"
 
@@ -11,6 +12,8 @@ namespace m31::assist {
 struct KnownColumns {
   std::vector<std::string> names;
   bool are_all = false;  // no row has another
+  std::map<std::string, const types::Type*, std::less<>>
+      types{};  // of the first cell that has a value, if that is known
 };
 
 struct TableSources {
@@ -25,7 +28,7 @@ struct TableSources {
 KnownColumns columns_in_text(std::string_view first_block, std::string_view reader);
 
 // At the end of `before`: behind a dot, or in a string that `quote` would close.
-std::vector<std::string> columns_at(std::string_view before, char quote, const TableSources& sources);
+KnownColumns columns_at(std::string_view before, char quote, const TableSources& sources);
 std::vector<syntax::Diagnostic> misspelt_columns(const syntax::SourcePtr& source, const TableSources& sources);
 
 }  // namespace m31::assist

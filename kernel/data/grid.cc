@@ -40,7 +40,8 @@ std::string shown_cell(Typed cell, const GridLimits& limits) {
   if (cell.type->kind == TypeKind::float_) return float_text(cell, limits.settings.digits);
   if (cell.type->kind != TypeKind::string) return one_line(cell);
   const std::string_view text = cell.value->text.view().substr(0, std::max(limits.width, limits.width * 16));
-  return limits.quotes_strings ? show(cell.type, Datum::of_text(text)) : without_controls(text);
+  if (limits.quotes_strings) return show(cell.type, Datum::of_text(text));
+  return limits.width == SIZE_MAX ? without_controls(text) : with_visible_ends(without_controls(text));
 }
 
 void align_points(Grid::Column& column) {
@@ -183,6 +184,13 @@ Grid make_grid(Typed value, const GridLimits& limits) {
   };
   grid.count = size(all, cells.size()) + " (" + size(shown, columns) + " shown)";
   return grid;
+}
+
+std::string with_visible_ends(std::string text) {
+  for (std::size_t at = text.size(); at > 0 && text[at - 1] == ' '; --at) text.replace(at - 1, 1, "·");
+  for (std::size_t at = 0; at < text.size() && text[at] == ' '; at += std::string_view("·").size())
+    text.replace(at, 1, "·");
+  return text;
 }
 
 std::string grid_text(const Grid& grid, bool has_color, std::size_t width) {

@@ -38,6 +38,9 @@ struct Grid {
 Grid make_grid(Typed rows, const GridLimits& limits);
 std::string grid_text(const Grid& grid, bool has_color = false, std::size_t width = SIZE_MAX);
 
+// Replaces the spaces at its ends with middle dots, because "East" and " East" would look the same.
+std::string with_visible_ends(std::string text);
+
 // A text of several lines as they stand, without what a terminal would take for commands. Nothing: it has one line.
 std::optional<std::string> as_lines(std::string_view text);
 

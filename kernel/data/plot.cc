@@ -7,6 +7,7 @@
 #include <ranges>
 #include <unordered_map>
 
+#include "kernel/data/grid.h"
 #include "kernel/data/plot_scale.h"
 #include "kernel/data/rows.h"
 
@@ -192,6 +193,7 @@ void divide_into_panels(Plot& plot) {
 void apply_options(Plot& plot, std::string_view words) {
   plot.is_stacked = plot.kind == PlotKind::bar && words.contains(" stacked");
   plot.has_dates = words.contains(" dates");
+  for (PlotSeries& each : plot.series) std::ranges::transform(each.labels, each.labels.begin(), with_visible_ends);
   plot.x_limits = bounds_of_option(words, " x=");
   plot.y_limits = bounds_of_option(words, " y=");
   for (const double color : numbers_of_option(words, " colors=")) plot.colors.push_back(color > 0 && color < cells_max ? static_cast<std::size_t>(color) : 0);

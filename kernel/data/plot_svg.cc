@@ -201,7 +201,7 @@ class Picture {
     draw_x_axis(page_, area_, x, true);
     const double step = area_.height() / static_cast<double>(places), group = step * 0.76, high = group / static_cast<double>(side_by_side());
     for (std::size_t i = 0; i < places; ++i) {
-      page_.text(area_.left - 6, area_.top + (static_cast<double>(i) + 0.5) * step + 4, plot_.place(i), Anchor::end, 30);
+      page_.text(area_.left - 6, area_.top + (static_cast<double>(i) + 0.5) * step + 4, short_label(plot_.place(i), 30), Anchor::end, 30);
       for (std::size_t s = 0; s < count_; ++s) {
         if (i >= plot_.series[s].y.size() || !std::isfinite(plot_.series[s].y[i])) continue;
         const double base = base_of_bar(plot_, s, i), zero = area_.x(x, base), end = area_.x(x, base + plot_.series[s].y[i]);

@@ -111,6 +111,17 @@ void draw_y_axis(SvgPage& page, const SvgArea& area, const Scale& scale) {
   }
 }
 
+std::string short_label(const std::string& label, std::size_t letters_max) {
+  if (display_width(label) <= letters_max) return label;
+  std::size_t tail = 0;
+  for (std::size_t width = display_width(label); width >= letters_max / 2 && tail < label.size();) {
+    const std::size_t next = next_character(label, tail);
+    width -= std::min(width, display_width(std::string_view(label).substr(tail, next - tail)));
+    tail = next;
+  }
+  return cut_to_width(label, letters_max / 2) + label.substr(tail);
+}
+
 void draw_x_places(SvgPage& page, const SvgArea& area, const Plot& plot, std::size_t count, double (*at)(const SvgArea&, std::size_t i, std::size_t count)) {
   page.rule(area.left, area.bottom, area.right, area.bottom, true);
   const double room = area.width() / static_cast<double>(std::max<std::size_t>(count, 1));
@@ -121,7 +132,7 @@ void draw_x_places(SvgPage& page, const SvgArea& area, const Plot& plot, std::si
   for (std::size_t i = 0; i < count; i += every) {
     const double x = at(area, i, count);
     page.rule(x, area.bottom, x, area.bottom + 4, true);
-    page.text(x, area.bottom + 16, plot.place(i), SvgPage::Anchor::middle, letters_max);
+    page.text(x, area.bottom + 16, short_label(plot.place(i), letters_max), SvgPage::Anchor::middle, letters_max);
   }
 }
 

@@ -46,6 +46,8 @@ double tick_width(const Scale& scale);
 void draw_x_axis(SvgPage& page, const SvgArea& area, const Scale& scale, bool has_grid);
 void draw_y_axis(SvgPage& page, const SvgArea& area, const Scale& scale);
 // Names along an axis, as many as there is room for.
+// Long names often differ only at their ends, so the middle is left out.
+std::string short_label(const std::string& label, std::size_t letters_max);
 void draw_x_places(SvgPage& page, const SvgArea& area, const Plot& plot, std::size_t count, double (*at)(const SvgArea&, std::size_t i, std::size_t count));
 
 }  // namespace m31::data

@@ -11,7 +11,8 @@ inline constexpr std::size_t cell_globals_max = 64;
 
 // Returns whether this native function or host operation sets globals, so that their table may move.
 inline bool sets_globals(std::string_view call) {
-  return call.starts_with("brought.") || call == "ahead.begin" || call == "ahead.end" || call == "variable.keepStream";
+  return call.starts_with("brought.") || call == "ahead.begin" || call == "ahead.end" ||
+         call == "variable.keepStream" || call == "variable.refresh";
 }
 
 struct MachineCode final : code::Compiled {

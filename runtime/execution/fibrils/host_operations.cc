@@ -196,6 +196,7 @@ HostStatus FibrilHost::do_operation(HostCall& call, std::string_view name, Built
     case Builtin::script: return call.answer(vm::make_string(vm::heap_of(call.fibril), record_of(call.fibril).cell->name));
     case Builtin::show: return show(call, name);
     case Builtin::variable:
+      if (name == "variable.refresh") return call.answer(session.kept ? session.kept->refresh_view(record_of(call.fibril), call.args[0]) : 0);
       if (name == "variable.ofFrame")
         return record_of(call.fibril).is_root ? session.kept->read_frame_variable(call) : call.raise(ErrorKind::denied, "`:debug` is not open");
       if (name == "variable.keepStream") {

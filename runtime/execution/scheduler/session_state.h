@@ -75,6 +75,8 @@ class KeptRoots {
   virtual std::string size_of(std::string_view /*variable*/) { return {}; }    // for `:names`; any thread
   // Gives the root a variable of the call that `:debug` shows.
   virtual vm::HostStatus read_frame_variable(vm::HostCall& call) { return call.raise(ErrorKind::denied, "`:debug` is not open"); }
+  // Updates the variables of a fibril of `live` that cells have set since that version, and returns the present one. Any thread.
+  virtual std::uint64_t refresh_view(FibrilRecord&, std::uint64_t /*version*/) { return 0; }
 
  protected:
   ~KeptRoots() = default;

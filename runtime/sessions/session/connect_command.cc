@@ -90,8 +90,9 @@ Outcome connect_session(SessionState& session, std::string_view agents, bool is_
   const std::vector<std::string> problems = all.await_agents(std::chrono::seconds(1), false), names = ready_names(all);
   if (names.size() <= ready_before && !problems.empty()) return fail(fmt::to_string(fmt::join(problems, "\n")));
   for (const std::string& problem : problems) tell("warning: " + problem);
-  tell("connected to " +
-       (names.size() > named_nodes_max ? top::counted(names.size(), "node") : fmt::to_string(fmt::join(names, ", "))));
+  const std::string nodes =
+      names.size() > named_nodes_max ? top::counted(names.size(), "node") : fmt::to_string(fmt::join(names, ", "));
+  sink({.kind = Event::Kind::note, .text = "[connected to " + nodes + "]\n", .done = 1});
   if (session.is_durable) tell("after a restart, this session only connects to the nodes with which it was created");
   return Outcome::ok;
 }

@@ -3,6 +3,7 @@
 #include <re2/re2.h>
 #include <strings.h>
 
+#include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <set>
@@ -42,6 +43,10 @@ assist::KnownColumns columns_of_rows(vm::Held rows) {
     const vm::Held row = vm::held(items.at(i));
     if (row.type->kind == types::TypeKind::record) {
       if (std::exchange(last, row.type) != row.type) std::ranges::for_each(row.type->names, add);
+      for (std::uint32_t k = 0; i < sampled_rows && k < std::min(row.type->names.size(), assist::suggestions_max); ++k)
+        if (const vm::Held cell = vm::held(row.type->args[k], vm::field_slot(row.value, k));
+            cell.type->kind != types::TypeKind::none)
+          columns.types.try_emplace(std::string(row.type->names[k]), cell.type);
     } else if (row.type->kind == types::TypeKind::map && row.type->args[0]->kind == types::TypeKind::string &&
                i < sampled_rows) {
       for (const vm::MapEntry& entry : vm::entries_of(row.value))
@@ -126,8 +131,9 @@ OpenText open_text(std::string_view before, bool is_command) {
 assist::Suggestions suggested(const std::vector<std::string>& names, const OpenText& open, std::size_t end,
                               const char* kind, std::string_view special) {
   assist::Suggestions made{static_cast<std::uint32_t>(open.begin), static_cast<std::uint32_t>(end)};
+  const auto compare = std::ranges::contains(names, open.value) ? ::strncmp : ::strncasecmp;
   for (const std::string& name : names) {
-    if (::strncasecmp(name.c_str(), open.value.c_str(), open.value.size()) != 0) continue;
+    if (compare(name.c_str(), open.value.c_str(), open.value.size()) != 0) continue;
     // The last one stays, so that the list has no longer a common beginning than all have.
     if (made.items.size() == assist::suggestions_max) made.items.pop_back();
     std::string text;
@@ -137,7 +143,34 @@ assist::Suggestions suggested(const std::vector<std::string>& names, const OpenT
   return made;
 }
 
+std::string type_of_column(const assist::KnownColumns& columns, std::string_view name) {
+  const auto known = columns.types.find(name);
+  return known == columns.types.end() ? "" : types::show(known->second);
+}
+
+assist::Suggestions suggested_columns(const assist::KnownColumns& columns, const OpenText& open, std::size_t end) {
+  assist::Suggestions found = suggested(columns.names, open, end, "column", open.quote ? "\\" : "");
+  for (assist::Suggestion& each : found.items) {
+    each.signature = type_of_column(columns, each.text);
+    const bool is_word =
+        std::ranges::all_of(each.text, assist::is_word_byte) && (each.text[0] > '9' || each.text[0] < 0);
+    if (!open.quote && !is_word)
+      each.text = data::show(types::basic(types::TypeKind::string), data::Datum::of_text(std::string_view(each.text)));
+  }
+  return found;
+}
+
 }  // namespace
+
+std::optional<DataCompletion::Column> DataCompletion::column_ending_at(std::string_view text, std::size_t end) {
+  std::size_t begin = end;
+  while (begin > 0 && assist::is_word_byte(text[begin - 1])) --begin;
+  if (begin == 0 || begin == end || text[begin - 1] != '.') return std::nullopt;
+  const assist::KnownColumns columns = assist::columns_at(text.substr(0, begin), 0, sources());
+  const std::string name(text.substr(begin, end - begin));
+  if (!std::ranges::contains(columns.names, name)) return std::nullopt;
+  return Column{name, columns.types.contains(name) ? columns.types.at(name) : nullptr};
+}
 
 void DataCompletion::set_environment(const types::Environment& environment) {
   const std::lock_guard lock(mutex_);
@@ -230,7 +263,7 @@ std::optional<assist::Suggestions> DataCompletion::complete_in_database(std::str
 }
 
 std::optional<assist::Suggestions> DataCompletion::complete(std::string_view before) {
-  constexpr std::string_view commands[] = {"!", "cd ", "ls ", ":save "};
+  constexpr std::string_view commands[] = {"!", "cd ", "ls ", "source ", ":save "};
   const std::string_view line = before.substr(std::min(before.find_first_not_of(' '), before.size()));
   const bool is_command = std::ranges::any_of(commands, [&](std::string_view each) { return line.starts_with(each); });
   const OpenText open = open_text(before, is_command);
@@ -249,19 +282,16 @@ std::optional<assist::Suggestions> DataCompletion::complete(std::string_view bef
   }
   if (const assist::Place place = assist::place_at(before, before.size());
       place.kind == assist::Place::Kind::field || place.kind == assist::Place::Kind::member) {
-    std::vector<std::string> names = assist::columns_at(before.substr(0, place.word.begin), 0, sources());
-    std::erase_if(names, [](const std::string& name) {
-      return !std::ranges::all_of(name, assist::is_word_byte) || (name[0] <= '9' && name[0] >= 0);
-    });
-    auto found = suggested(names, {place.word.begin, 0, std::string(before.substr(place.word.begin))}, before.size(),
-                           "column", "");
+    auto found = suggested_columns(assist::columns_at(before.substr(0, place.word.begin), 0, sources()),
+                                   {place.word.begin, 0, std::string(before.substr(place.word.begin))}, before.size());
     return found.items.empty() ? std::nullopt : std::optional(std::move(found));
   } else if (!open.quote || place.kind != assist::Place::Kind::nothing) {
     return std::nullopt;
   }
   if (auto names = complete_in_database(before, open.begin)) return names;
-  if (const auto names = assist::columns_at(before.substr(0, open.begin), open.quote, sources()); !names.empty())
-    return suggested(names, open, before.size(), "column", "\\");
+  if (const auto columns = assist::columns_at(before.substr(0, open.begin), open.quote, sources());
+      !columns.names.empty())
+    return suggested_columns(columns, open, before.size());
   const std::string callee = assist::qualified(before, assist::place_at(before, open.begin - 1).callee);
   if (takes_node_name(before.substr(0, open.begin - 1), callee) && may_use("sys"))
     return suggested(node_names_and_labels(node_), open, before.size(), "node", "\\");

@@ -24,6 +24,11 @@ class DataCompletion {
   void forget(const std::string& name);
 
   std::optional<assist::Suggestions> complete(std::string_view before);  // nothing: no data is meant there
+  struct Column {
+    std::string name;
+    const types::Type* type = nullptr;  // It is null unless the rows are loaded.
+  };
+  std::optional<Column> column_ending_at(std::string_view text, std::size_t end);  // as in `.day`
   std::vector<syntax::Diagnostic> misspelt_columns(const syntax::SourcePtr& source);
 
  private:

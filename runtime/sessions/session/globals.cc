@@ -278,6 +278,17 @@ void Globals::free_old_values() {
   }
 }
 
+std::uint64_t Globals::refresh(vm::Fibril& fibril, std::uint64_t version) const {
+  const std::lock_guard lock(mutex_);
+  for (const auto& [symbol, old_type] : vm::global_types(fibril)) {
+    const auto known = values_.find(symbol);
+    if (known == values_.end() || known->second.version <= version || known->second.kept->holder()) continue;
+    const vm::KeptValue& value = *known->second.kept;
+    vm::set_global(fibril, symbol, value.type(), vm::copy_to(vm::heap_of(fibril), value.slot(), value.type()->is_ref));
+  }
+  return last_version_;
+}
+
 std::optional<vm::Slot> Globals::lend_failed_value(vm::Fibril& root, const std::string& symbol,
                                                    const types::Type* type) {
   const auto found = failed_.find(symbol);

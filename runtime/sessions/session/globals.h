@@ -38,6 +38,9 @@ class Globals {
   std::string size_of(std::string_view name) const;
   std::string contents_of(std::string_view name) const;
 
+  // Replaces the fibril's copies of plain variables that have been set after this version. Any thread may call it.
+  std::uint64_t refresh(vm::Fibril& fibril, std::uint64_t version) const;
+
   // ---- for `:debug` and breakpoints
   std::optional<vm::Slot> lend_failed_value(vm::Fibril& root, const std::string& symbol, const types::Type* type);
   void forget_failed_values(std::size_t bytes_min);

@@ -65,12 +65,13 @@ void RootDriver::drive() {
   state_.counted = state_.to_count = 0;
   const std::uint64_t began_ns = monotonic_ns();
   std::uint64_t progress_ns = began_ns + first_progress_ns, spoken_ns = 0;
+  LastProgress last_progress;
   while (state_.root_state == SessionState::Root::running) {
     processor.run_once();
     state_.errors->tell(state_, processor.now_ns());
     if (processor.now_ns() >= progress_ns) {
       watchable_.cell_has_run_for(processor.now_ns() - began_ns);
-      report_progress(state_, processor.now_ns() - began_ns);
+      report_progress(state_, processor.now_ns() - began_ns, last_progress);
       progress_ns = processor.now_ns() + progress_every_ns;
     }
     if (state_.root_state != SessionState::Root::running) break;

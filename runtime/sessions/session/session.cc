@@ -12,6 +12,7 @@
 #include <map>
 #include <mutex>
 #include <new>
+#include <set>
 #include <thread>
 #include <sys/random.h>
 #include <unistd.h>
@@ -194,6 +195,7 @@ class SessionImplementation final : public LocalSession, private KeptRoots {
   void each_kept(const std::function<void(vm::Fibril&)>& visit) override { globals_.each_holder(visit); }
   std::string size_of(std::string_view variable) override { return globals_.size_of(variable); }
   vm::HostStatus read_frame_variable(vm::HostCall& call) override { return debugger_.read_variable(call); }
+  std::uint64_t refresh_view(FibrilRecord& fibril, std::uint64_t version) override;
   const Debugger& debugger() const { return paused_ ? paused_->session->debugger_ : debugger_; }
   std::optional<Outcome> answer_command(const std::string& source, const EventSink& sink);
   Outcome pause_or_finish(const types::Checked& checked, const EventSink& sink);
@@ -223,6 +225,8 @@ class SessionImplementation final : public LocalSession, private KeptRoots {
   DataCompletion data_completion_{*node_, watchable_.gate(), std::bind_front(&SessionImplementation::type_of_local, this)};
   Globals globals_{options_.interactive, data_completion_};
   Debugger debugger_{globals_};
+  std::mutex views_mutex_;                       // guards:
+  std::set<std::string, std::less<>> cells_with_views_;   // Their ids.
   bool debugs_cell_ = false;                     // The running cell is `:debug EXPR`.
   lineage::SessionOrigins origins_;
   MemoryTrimmer trimmer_;
@@ -281,6 +285,17 @@ void SessionImplementation::see_environment() {
 
 assist::Suggestions SessionImplementation::complete(std::string_view text, std::uint32_t offset) {
   if (auto of_data = data_completion_.complete(text.substr(0, assist::at_character(text, offset)))) return std::move(*of_data);
+  // A cell of a table is an Any to the checker, so the assistant is asked about a variable with the type of the data.
+  const assist::Place place = assist::place_at(text, offset);
+  const auto column = place.kind == assist::Place::Kind::member ? data_completion_.column_ending_at(text, place.left.end) : std::nullopt;
+  if (column && column->type)
+    return code_.ask_assistant(assist::Suggestions{offset, offset, {}}, [&](auto& assistant, types::Environment seen) {
+      seen.frame = {{"m31cell", column->type}};
+      const std::string probe = "m31cell." + std::string(text.substr(place.word.begin, place.word.end - place.word.begin));
+      assistant.forget();
+      assist::Suggestions found = assistant.complete(probe, static_cast<std::uint32_t>(probe.size()), seen);
+      return assist::Suggestions{place.word.begin, place.word.end, std::move(found.items)};
+    });
   return code_.ask_assistant(assist::Suggestions{offset, offset, {}},
                              [&](auto& assistant, const auto& seen) { return assistant.complete(text, offset, seen); });
 }
@@ -291,6 +306,10 @@ const types::Type* SessionImplementation::type_of_local(std::string_view cell, s
 }
 
 std::optional<std::string> SessionImplementation::inspect(std::string_view text, std::uint32_t offset, int detail_level) {
+  std::size_t word_end = assist::at_character(text, offset);
+  while (word_end < text.size() && assist::is_word_byte(text[word_end])) ++word_end;
+  if (const auto column = data_completion_.column_ending_at(text, word_end))
+    return column->name + (column->type ? ": " + types::show(column->type) : "") + "\n  a column of these rows\n";
   auto found = code_.ask_assistant<std::optional<assist::Inspection>>(
       std::nullopt, [&](auto& assistant, const auto& seen) { return assistant.inspect(text, offset, detail_level, seen); });
   if (found && !found->variable.empty()) found->text.insert(found->text.find('\n') + 1, globals_.contents_of(found->variable));
@@ -420,6 +439,10 @@ Outcome SessionImplementation::run_cell(const types::Checked& checked, const std
     state_.unheard.pop_front();
   }
   if (cell_id.starts_with(script_id_prefix)) stop_previous_run(cell_id, sink);
+  else if (std::unique_lock lock(views_mutex_); cells_with_views_.erase(std::string(cell_id)) > 0) {
+    lock.unlock();
+    stop_previous_run(cell_id, [](const Event&) {});
+  }
   if (checked.has_finally) has_finally_ = true;
   if (!debugger_.is_open()) globals_.forget_failed_values(vm::copied_variables_bytes_max);
   globals_.begin_cell(checked, name);
@@ -505,6 +528,12 @@ Outcome SessionImplementation::leave_breakpoint(bool continues, const EventSink&
   root_driver_.drive();
   const Outcome outcome = pause_or_finish(cell, sink);
   return !continues && outcome == Outcome::interrupted ? Outcome::ok : outcome;
+}
+
+// A root has the present values already, and a sandbox keeps those that it was given.
+std::uint64_t SessionImplementation::refresh_view(FibrilRecord& fibril, std::uint64_t version) {
+  if (const std::lock_guard lock(views_mutex_); version == UINT64_MAX && !fibril.cell->id.empty()) cells_with_views_.insert(fibril.cell->id);
+  return globals_.refresh(*fibril.vm, fibril.is_root || fibril.sandbox || !options_.interactive ? UINT64_MAX : version);
 }
 
 // Services stay, because `net.service` replaces them without losing a question.
