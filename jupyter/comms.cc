@@ -82,6 +82,7 @@ void Comms::perform(Call call, Answer answer) {
     char id[40];
     std::snprintf(id, sizeof id, "m31-%016llx%08llx", static_cast<unsigned long long>(call.session_low), static_cast<unsigned long long>(++opened_));
     comms_[id].target = first;
+    comms_[id].ends_with_receiver = first == WidgetState::comm_target && data.erase("endsWithReceiver") > 0;
     if (first == WidgetState::comm_target) comms_[id].widget.emplace(data);
     lock.unlock();
     publish("comm_open", {{"comm_id", id}, {"target_name", first}, {"data", std::move(data)}});
@@ -136,11 +137,18 @@ void Comms::cancel(std::uint64_t fibril) {
       return true;
     });
   };
+  std::vector<std::string> ended;
   {
     const std::lock_guard lock(mutex_);
-    for (auto& [id, comm] : comms_) take(comm.receivers);
+    for (auto& [id, comm] : comms_) {
+      const std::size_t receivers = comm.receivers.size();
+      take(comm.receivers);
+      if (comm.ends_with_receiver && receivers == 1 && comm.receivers.empty()) ended.push_back(id);
+    }
+    for (const std::string& id : ended) comms_.erase(id);
     for (auto& [name, target] : targets_) take(target.acceptors);
   }
+  for (const std::string& id : ended) publish("comm_close", {{"comm_id", id}, {"data", Json::object()}});
   for (Answer& each : gone) each(failed(ErrorKind::unknown, "comm: cancelled"));
 }
 

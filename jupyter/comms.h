@@ -47,6 +47,7 @@ class Comms {
   struct Comm {
     std::string target;
     bool is_closed = false;                       // by the front end
+    bool ends_with_receiver = false;              // It is a control of `live`, which would look as if it still worked.
     std::size_t bytes = 0;
     std::deque<Message> messages;
     std::deque<Waiting> receivers;

@@ -100,6 +100,7 @@ struct Expr {
 struct Local {
   std::string_view name;              // "" for the checker's own
   const types::Type* type = nullptr;
+  bool has_lambda = false;            // The type then only describes what the lambda has captured.
 };
 
 // One way to call a function that went into an Any (kernel/checker/infer/dynamic_call.cc).

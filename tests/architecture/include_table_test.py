@@ -86,7 +86,7 @@ HOMES = [
     (r"xxhash\.h", r"(kernel|store|runtime)/.*\.cc"),
     (r"md5\.h", r"runtime/drivers/objects/s3_checksum\.cc"),
     (r"sodium/.*", r"(kernel/(data|words|formats/parquet/file)|store/sessions|runtime/(cluster/(wire|constellation)|drivers/(lineage|objects|publish|sources)|sidecars/serve|sessions/durable))/.*\.cc"),
-    (r"re2/re2\.h", r"kernel/words/regex/regex_cache\.h|(kernel/words/.*|runtime/sessions/session/(data_completion|typed_lines))\.cc"),
+    (r"re2/re2\.h", r"kernel/words/regex/regex_cache\.h|(kernel/words/.*|runtime/sessions/session/(data_completion|typed_lines|unix_commands))\.cc"),
     (r"re2/stringpiece\.h", r"kernel/words/regex/regex_search\.h"),
     (r"re2/filtered_re2\.h", r"kernel/words/regex/simple_pattern\.cc"),
     (r"CLI/.*", r"(shell|agent)/.*\.cc"),

@@ -53,7 +53,8 @@ void Inference::check_names(const Node& fn) {
   for (const auto& [name, import] : context.module->imports) bound.insert({name, import.path.substr(0, import.path.find('.'))});
   const auto is_known = [&](std::string_view name) {
     constexpr std::string_view built_in[] = {"Any", "Bool", "Bytes", "Duration", "Fibril", "Float", "Int", "List", "Map", "Never", "None", "PARENT",
-                                             "Range", "Receiver", "Sender", "Space", "Stream", "String", "Type", "help", "reflect", "sandbox"};
+                                             "Range", "Receiver", "Sender", "Space", "Stream", "String", "Type", "breakpoint", "explain", "help", "reflect",
+                                             "sandbox"};
     return lookup(name) || checker.globals.contains(name) || context.module->constants.contains(name) || checker.library.has(name) ||
            is_capability(name) || std::ranges::find(built_in, name) != std::end(built_in);
   };

@@ -157,7 +157,7 @@ void Inference::finish_core(Expr* body) {
     step->part = vars.runtime(step->part);
   }
   for (core::Place* place : made_places_) place->type = vars.runtime(place->type);
-  for (core::Local& local : core_fn.locals) local.type = vars.runtime(local.type);
+  for (core::Local& local : core_fn.locals) local = {local.name, vars.runtime(local.type), !local.name.empty() && holds_template(local.type)};
   core_fn.body = body;
 }
 

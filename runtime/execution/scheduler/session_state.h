@@ -18,7 +18,7 @@
 #include "runtime/execution/fibrils/fibril_record.h"
 #include "runtime/execution/fibrils/told_warnings.h"
 #include "runtime/execution/fibrils/unreceived.h"
-#include "runtime/execution/inspect/breakpoints.h"
+#include "runtime/execution/fibrils/breakpoints.h"
 #include "runtime/execution/liveness/deadlock.h"
 #include "runtime/execution/liveness/quiescence.h"
 #include "runtime/execution/liveness/reclaim.h"

@@ -18,7 +18,7 @@ namespace {
 
 using Form = vm::FailedVariable::Form;
 
-constexpr std::string_view keep_all_advice = "`:debug` followed by the failed expression keeps all variables";
+constexpr std::string_view keep_all_advice = "`:debug EXPRESSION` keeps all variables";
 
 Event debugger_note(std::string text) { return {.kind = Event::Kind::note, .text = std::move(text) + "\n"}; }
 
@@ -102,7 +102,9 @@ Event Debugger::describe() const {
   std::vector<std::string_view> lost;
   for (const ShownVariable& each : call.variables)
     if (each.kept.glimpse.empty()) lost.push_back(each.name);
-  if (!lost.empty()) text += fmt::format("  not kept: {}\n", fmt::join(lost, ", "));
+  if (!lost.empty())
+    text += fmt::format("  not kept: {}{}\n", fmt::join(lost, ", "),
+                        call.keeps_all ? "" : fmt::format(" ({})", keep_all_advice));
   return {.kind = Event::Kind::output, .text = std::move(text)};
 }
 

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "runtime/execution/inspect/shown_calls.h"
+#include "runtime/execution/fibrils/shown_calls.h"
 #include "runtime/session.h"
 #include "runtime/sessions/session/globals.h"
 

@@ -42,8 +42,10 @@ void report_progress(SessionState& session, std::uint64_t elapsed_ns, LastProgre
   if (const auto place = rows && !flows.is_records ? formats::place_of_row(*rows) : std::nullopt)
     slow_text = "line " + std::to_string(place->line) + ", " + std::to_string(elapsed_ns / 1'000'000'000) + " s";
   if (!slow_text.empty())
-    return session.emit(
-        {.kind = Event::Kind::progress, .text = slow_text + nodes, .done = flows.done, .total = flows.total});
+    return session.emit({.kind = Event::Kind::progress,
+                         .text = slow_text + nodes,
+                         .done = std::max<std::uint64_t>(flows.done, 1),
+                         .total = flows.total});
   if (flows.flows > 0)
     return session.emit(
         {.kind = Event::Kind::progress,

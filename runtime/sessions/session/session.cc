@@ -287,7 +287,8 @@ assist::Suggestions SessionImplementation::complete(std::string_view text, std::
   if (auto of_data = data_completion_.complete(text.substr(0, assist::at_character(text, offset)))) return std::move(*of_data);
   // A cell of a table is an Any to the checker, so the assistant is asked about a variable with the type of the data.
   const assist::Place place = assist::place_at(text, offset);
-  const auto column = place.kind == assist::Place::Kind::member ? data_completion_.column_ending_at(text, place.left.end) : std::nullopt;
+  const bool is_after_dot = place.kind == assist::Place::Kind::member || place.kind == assist::Place::Kind::field;
+  const auto column = is_after_dot ? data_completion_.column_ending_at(text, place.word.begin - 1) : std::nullopt;
   if (column && column->type)
     return code_.ask_assistant(assist::Suggestions{offset, offset, {}}, [&](auto& assistant, types::Environment seen) {
       seen.frame = {{"m31cell", column->type}};

@@ -54,9 +54,12 @@ std::size_t command_end(std::string_view command) {
 bool looks_like_command(std::string_view text, const IsOwnName& is_own) {
   static const RE2 first_word(R"(([\w./~$+=-]+)(?:[ )].*)?)");
   static const RE2 shell_word(R"(.*[/$=].*|cd|command|for|if|type|until|while)");
+  static const RE2 with_argument(R"(\S+ +(?:--?\w|[\w"'./~$]).*)"),
+      with_operator(R"(\S+ +(?:and|or|in|not|if|else)\b.*)");
+  const bool has_argument = RE2::FullMatch(text, with_argument) && !RE2::FullMatch(text, with_operator);
   std::string word;
   return RE2::FullMatch(text, first_word, &word) && !word.starts_with('=') && !word.contains("==") && !is_own(word) &&
-         (RE2::FullMatch(word, shell_word) || is_program(word));
+         (has_argument || RE2::FullMatch(word, shell_word) || is_program(word));
 }
 
 // Returns the position of the next `!` that begins a command in the middle of a line, outside of strings and comments.

@@ -248,7 +248,7 @@ class Postgres final : public Connection, private Libpq {
       run("alter table m31_rows add m31_number bigserial");
     }
     write_copied_rows("copy " + (plan.upserts ? "m31_rows" : plan.table) + " (" + list + ") from stdin", columns, rows);
-    // Of several rows with the same key, the last one counts.
+    // If several rows have the same key, only the last is saved.
     if (plan.upserts)
       run(
           fmt::format("insert into {0} ({1}) overriding system value select distinct on ({2}) {1} from m31_rows "

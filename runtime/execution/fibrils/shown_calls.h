@@ -18,6 +18,7 @@ struct ShownVariable {
 struct ShownCall {
   const core::FnInstance* function = nullptr;
   std::uint32_t line = 0;
+  bool keeps_all = false;
   std::vector<ShownVariable> variables{};
 
   std::string heading() const;  // "in dist (vec.m31:4)"

@@ -1,10 +1,11 @@
-#include "runtime/execution/inspect/shown_calls.h"
+#include "runtime/execution/fibrils/shown_calls.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
 #include "kernel/base/utf8.h"
+#include "kernel/code/traced.h"
 #include "runtime/isolation/recording/function_names.h"
 
 namespace m31::runtime {
@@ -12,11 +13,6 @@ namespace {
 
 // A captured variable has a suffix that begins with `@`.
 std::string written_name(const core::Local& local) { return std::string(local.name.substr(0, local.name.find('@'))); }
-
-// A lambda that is passed to a generic function becomes the tuple of its captures.
-bool is_function_without_captures(const types::Type* type) {
-  return type->kind == types::TypeKind::tuple && type->args.empty();
-}
 
 }  // namespace
 
@@ -28,16 +24,19 @@ std::vector<ShownCall> shown_calls(std::span<const vm::FrameInfo> frames) {
   std::vector<ShownCall> calls;
   for (const vm::FrameInfo& frame : frames) {
     if (!is_users(*frame.function)) continue;
-    std::vector<ShownVariable>& shown = calls.emplace_back(frame.function, frame.line).variables;
+    std::vector<ShownVariable>& shown =
+        calls.emplace_back(frame.function, frame.line, frame.code->identity.starts_with(code::traced_prefix)).variables;
     const auto variable_for = [&](const core::Local& local) -> ShownVariable& {
       const auto known = std::ranges::find(shown, written_name(local), &ShownVariable::name);
       return known != shown.end() ? *known : shown.emplace_back(written_name(local), local.type);
     };
-    for (const core::Local& local : frame.function->locals) variable_for(local);
+    for (const core::Local& local : frame.function->locals) {
+      ShownVariable& variable = variable_for(local);
+      if (local.has_lambda) variable = {variable.name, types::basic(types::TypeKind::any), {.glimpse = "<fn>"}};
+    }
     for (vm::FailedVariable& kept : vm::variables_of(frame)) {
       const core::Local& local = frame.function->locals[kept.local];
-      if (is_function_without_captures(local.type)) kept = {.glimpse = "<fn>"};
-      variable_for(local) = {written_name(local), local.type, std::move(kept)};
+      if (!local.has_lambda) variable_for(local) = {written_name(local), local.type, std::move(kept)};
     }
     std::erase_if(shown, [](const ShownVariable& each) {
       return each.name.empty() || each.name == "_" || each.name.find_first_of("<$# ") != std::string::npos ||

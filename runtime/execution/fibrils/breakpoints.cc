@@ -1,4 +1,4 @@
-#include "runtime/execution/inspect/breakpoints.h"
+#include "runtime/execution/fibrils/breakpoints.h"
 
 #include <fmt/format.h>
 

@@ -8,7 +8,7 @@
 #include <optional>
 #include <vector>
 
-#include "runtime/execution/inspect/shown_calls.h"
+#include "runtime/execution/fibrils/shown_calls.h"
 
 namespace m31::runtime {
 
