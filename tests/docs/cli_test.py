@@ -19,7 +19,7 @@ PAGE = (ROOT / "docs/reference/cli.md").read_text()
 PROGRAMS = ("m31sh", "m31d", "m31-kernel")
 FOLDERS = ("agent", "jupyter", "kernel", "runtime", "shell", "store")
 OPTION = re.compile(r"(?<![\w-])--?[A-Za-z][\w-]*")
-LITERAL_READ = re.compile(r'(?:getenv|host\.env)\("(\w+)"')
+LITERAL_READ = re.compile(r'(?:getenv|_variable|host\.env)\("(\w+)"')
 SHELL_READ = re.compile(r"\$\{([A-Z0-9_]+):-")
 NAME = re.compile(r'"([A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+|[a-z]+_proxy)"')
 
@@ -61,13 +61,13 @@ def variables():
     """
     found = {"ALL_PROXY", "HTTPS_PROXY", "NO_PROXY"}  # libcurl reads these.
     paths = subprocess.check_output(
-        ["grep", "-rlIE", r"getenv|aws_variable|host\.env\(", *FOLDERS,
-         "share/m31"],
+        ["grep", "-rlIE", r"getenv|(aws|environment)_variable\(|host\.env\(",
+         *FOLDERS, "share/m31"],
         cwd=ROOT, text=True)
     for path in paths.splitlines():
         code = re.sub(r"(?m)^\s*(//|##).*", "", (ROOT / path).read_text())
         found.update(LITERAL_READ.findall(code))
-        if "getenv" in code or "aws_variable" in code:
+        if re.search("getenv|(aws|environment)_variable\\(", code):
             found.update(NAME.findall(code))
     # The library also reads variables in the commands that it gives to `sh`.
     for path in (ROOT / "share/m31").glob("*.m31"):

@@ -213,7 +213,7 @@ class Usual(AnyTerminal, ScreenTest):
     def test_columns(self):
         self.completes('files("sales.csv") | csv | map(r => r.ci', "r.city")
         self.cell('s = files("sales.csv") | csv | list')
-        self.gives("s | map(.<Tab>", "city    column\namount  column")
+        self.gives("s | map(.<Tab>", "city    String\namount  Int")
         self.gives("<Tab><Tab>)<Enter>", "[2, 1]\nm31>")
         self.type("s | map(.cty)")
         self.shows("no column `cty`")

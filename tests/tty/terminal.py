@@ -54,7 +54,7 @@ class Terminal:
 
         def answer():
             lines = self.all_lines()[len(before) - 1:]
-            is_done = len(lines) > 1 and re.fullmatch(r'm31( \S+)?>( .*)?', lines[-1])
+            is_done = len(lines) > 1 and re.fullmatch(r'm31( \S+| [~./][^>]*)?>( .*)?', lines[-1])
             return is_done and (lines[0].split('>')[0] + '>', lines[1:-1])
         return shell.eventually(answer, lambda: f'a prompt after {text!r}:\n{self.screen()}')
 

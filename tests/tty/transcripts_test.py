@@ -63,6 +63,7 @@ def replay(path, face):
                 if name not in terminals:
                     terminals[name] = face(home, name)
                 prompt, shown = terminals[name].run(text)
+                prompt = re.sub(r' [~./].*?(?=( box)?>)', '', prompt)   # The folder has a random name.
                 came += [f'{name} {prompt or written} {text}'] + shown
         finally:
             for terminal in terminals.values():
