@@ -2,6 +2,7 @@
 """Tab and Shift-Tab know the values of a session's variables."""
 import json
 import pathlib
+import re
 import unittest
 
 import kernel_client
@@ -39,6 +40,36 @@ class Columns(kernel_client.KernelCase):
         for call in "ofLength(n => n.", "summarizeBy(.kind, g => g.":
             with self.subTest(call):
                 self.assertNotIn("mass", self.matches("t | " + call))
+
+    def test_odd_names_and_types_of_columns(self):
+        self.kernel.run(
+            'u = csv("Region,region,unit price,day,product\\n'
+            'a,b,1.5,2024-01-31,pen") | typed')
+        self.assertEqual(self.matches("u | countBy(.region"), ["region"])
+        reply = self.answer(self.kernel.client.complete("u | countBy(."))
+        self.assertIn(('"unit price"', "Float"),
+                      [(each["text"], each["signature"]) for each in
+                       reply["metadata"]["_jupyter_types_experimental"]])
+        self.assertEqual(self.matches('u | keepColumns(["day", "u'),
+                         ["unit price"])
+        of_day = self.matches("u | map(.day.")
+        self.assertTrue("weekday" in of_day and "abs" not in of_day, of_day)
+        self.assertRegex(self.tooltip("u | countBy(.product"),
+                         "^product: String\n  a column")
+
+    def test_blanks_at_the_ends_of_a_cell_are_visible(self):
+        for code in "counts", "bar(counts)":
+            self.assertRegex(self.kernel.text_of(
+                'counts = ["East": 1, " East": 2, "East ": 3]; ' + code),
+                r"(?s)East .*·East .*East· ")
+
+    def test_long_labels_of_bars_stay_different(self):
+        _, outputs = self.kernel.run(
+            'bar(["the name of a product with the number \\(n)": n '
+            "for n in 0..50])")
+        picture = outputs[-1]["content"]["data"]["image/svg+xml"]
+        self.assertEqual(len(set(re.findall(r">(the [^<]*)</text>", picture))),
+                         50)
 
     def test_a_tooltip_describes_the_value(self):
         self.assertRegex(self.tooltip("t"), r"(?s)2 rows.*mass +Int +1 +9")

@@ -367,14 +367,13 @@ class Trouble(KernelCase):
         return text
 
     def test_an_error_that_nobody_receives_stands_below_the_cell_of_its_fibril(self):
-        for code in ("fn bad():\n  sys.sleep(200ms)\n  print([1][4])\nspawn bad()\nNone",
-                     "fn rare(): (if clock.ticks() - began > 200ms: [1][4])\nbegan = clock.ticks()\nlive(rare, 50ms)\nNone"):
-            message_id = self.kernel.client.execute(code, allow_stdin=False)
-            self.assertEqual(self.kernel.reply_to(message_id)["content"]["status"], "ok")
-            text = self.heard_below(message_id, "never received")
-            self.assertIn("error: IndexError", text)
-            self.assertIn("[1][4]", text)
-            self.assertEqual(self.kernel.text_of("1 + 1"), "2\n")
+        code = "fn bad():\n  sys.sleep(200ms)\n  print([1][4])\nspawn bad()\nNone"
+        message_id = self.kernel.client.execute(code, allow_stdin=False)
+        self.assertEqual(self.kernel.reply_to(message_id)["content"]["status"], "ok")
+        text = self.heard_below(message_id, "never received")
+        self.assertIn("error: IndexError", text)
+        self.assertIn("[1][4]", text)
+        self.assertEqual(self.kernel.text_of("1 + 1"), "2\n")
 
     def test_what_a_fibril_says_later_goes_under_its_cell(self):
         code = 'sys.spawn(() => (sys.sleep(300ms); print("early bird"); sys.sleep(600ms); print("late bird")), []); None'

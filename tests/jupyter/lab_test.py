@@ -108,6 +108,17 @@ class FrontEnd:
         self.page.wait_for_colour(self.page.cell(5) + ".renderer.node", "fn",
                                   "keyword")
 
+    def test_a_failure_is_examined(self):
+        self.page.run(1, "fn g(xs, i): xs[i]\nys = !echo a\ng(ys, 7)")
+        self.page.wait_for_output(1, "IndexError")
+        self.page.run(1, ":debug g(ys, 6 + 2)")
+        self.page.wait_for_output(1, 'xs = ["a"]')
+        self.page.run(1, "i * 111")
+        self.page.wait_for_output(1, "in the call of g")
+        self.page.wait_for_output(1, "888")
+        self.page.run(1, ":leave")
+        self.page.wait_for_output(1, "left the call of g")
+
     def move_slider(self, n):
         self.page.ask("drag", handle=".noUi-handle", track=".noUi-base",
                       fraction=(n - 1) / 8)
@@ -117,6 +128,9 @@ class FrontEnd:
         self.page.run(0, 'live(n => (print("at \\(n)"); "is \\(n * n)"), '
                          'slider(1..=9, "n"))')
         self.move_slider(2)
+        self.page.wait_until(
+            "(caption => caption?.textContent === 'n 2' && !caption."
+            "checkVisibility())(document.querySelector('.m31-chosen'))")
         # The file has an older output than the kernel.
         self.page.save_and_reload(lambda: self.move_slider(3))
         self.page.wait_for_output(0, "is 9")

@@ -25,6 +25,16 @@ class Live(KernelCase):
         )
         self.assertEqual(self.kernel.text_of("len(fibrils())"), "1\n")
 
+    def test_a_slow_flow_shows_its_line(self):
+        self.kernel.run(
+            'host.write("slow.csv", "n\\n" + repeat("1\\n", 9999))')
+        kernel = self.fresh()
+        kernel.begin('files("slow.csv") | csv | each(_ => sys.sleep(10ms))')
+        shown = ""
+        while "line " not in shown:
+            shown = str(kernel.client.get_iopub_msg(timeout=TIMEOUT_S))
+        self.assertRegex(shown, r"line [1-9]\d+, \d+ s")
+
     def test_an_interrupt_lets_a_program_clean_up(self):
         target = pathlib.Path(self.home.path, "target")
         command = (

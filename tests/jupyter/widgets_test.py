@@ -2,7 +2,7 @@
 """What a page that was reloaded needs in order to restore its widgets."""
 import unittest
 
-from kernel_client import KernelCase, TIMEOUT_S
+from kernel_client import KernelCase, TIMEOUT_S, text_in
 
 
 class Widgets(KernelCase):
@@ -30,7 +30,15 @@ class Widgets(KernelCase):
     def move(self, comm_id, index):
         self.send("comm_msg", comm_id,
                   data={"method": "update", "state": {"index": index}})
-        return self.hear("update_display_data")["content"]
+        return self.next_result()
+
+    def next_result(self):
+        """The caption of the controls is updated with each result."""
+        updates = [self.hear("update_display_data")["content"]
+                   for _ in range(2)]
+        updates.sort(key=lambda each: "m31-chosen" in str(each))
+        self.caption = updates[1]["data"]["text/plain"]
+        return updates[0]
 
     def state_of(self, comm_id):
         request = self.send("comm_msg", comm_id,
@@ -69,7 +77,55 @@ class Widgets(KernelCase):
         self.assertEqual(moved["metadata"], {"m31": first["transient"]})
         self.assertEqual(moved["metadata"], first["metadata"])
         self.send("comm_msg", slider, data={"method": "request_state"})
-        self.assertEqual(self.hear("update_display_data")["content"], moved)
+        self.assertEqual(self.next_result(), moved)
+
+    def run_cell(self, code, cell_id):
+        client = self.kernel.client
+        request = client.session.msg(
+            "execute_request",
+            {"code": code, "silent": False, "store_history": True},
+            metadata={"cellId": cell_id})
+        client.shell_channel.send(request)
+        self.kernel.outputs_of(request["header"]["msg_id"])
+        return self.kernel.reply_to(request["header"]["msg_id"])["content"]
+
+    def test_what_is_saved_names_the_chosen_value(self):
+        _, outputs = self.kernel.run(
+            'live(len, choice(["pen", "stapler"], "product"))')
+        self.assertEqual(text_in(outputs).split(), ["product", "pen", "3"])
+        moved = self.move(outputs[0]["content"]["comm_id"], 1)
+        self.assertEqual((self.caption, moved["data"]["text/plain"]),
+                         ("product stapler", "7"))
+
+    def test_a_view_uses_the_present_variables_and_recovers(self):
+        self.kernel.run("rate = 10")
+        (slider,), first = self.open_controls(
+            "live(n => rate // n, slider(0..=5))")
+        self.assertIn("error: ", first["data"]["text/plain"])
+        self.assertEqual(self.move(slider, 2)["data"], {"text/plain": "5"})
+        self.kernel.run("rate = 60")
+        self.assertEqual(self.move(slider, 3)["data"], {"text/plain": "20"})
+        self.kernel.run('rate = "text"')
+        self.assertIn("rate", self.move(slider, 4)["data"]["text/plain"])
+
+    def test_a_timed_view_does_too(self):
+        self.kernel.run("n = 1; live(() => 6 // n, 20ms)")
+        for n, shown in (0, "error: "), (2, "3"):
+            self.kernel.run(f"n = {n}")
+            while shown not in text_in([self.hear("update_display_data")]):
+                pass
+
+    def test_a_repeated_cell_replaces_its_views(self):
+        self.run_cell("spawn sys.sleep(1h)", "other")
+        counts = []
+        for _ in range(3):
+            self.run_cell("live(n => n, slider(1..=3)); live(() => 1, 1h)",
+                          "views")
+            counts.append(self.kernel.text_of("len(sys.fibrils())"))
+        self.assertEqual(counts, ["5\n"] * 3)
+        listed = self.kernel.reply_to(
+            self.kernel.client.comm_info("jupyter.widget"))
+        self.assertEqual(len(listed["content"]["comms"]), 1)
 
     def test_a_control_outlasts_many_cells(self):
         (slider,), _ = self.open_controls("live(n => n * 10, slider(1..=3))")

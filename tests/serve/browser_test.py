@@ -29,6 +29,15 @@ report, alerts = chan({level: String, text: String})
 fs.addSpace({key: "log", value: {level: String}})
 net.serve({price, countdown, draw, stock, alerts, report,
            fs: fs.only("log"), sys}%%s).wait()""" % MARKUP
+RESULTS = """fs.addSpace({key: "note", value: {n: Int}})
+fn orders(item: String? = None): item == None
+fn note(text: String = "a & b"): (fs.put({note: text, n: 1}); None)
+fn notes(): fs.count("note")
+fn poem(): "one\\n<two>"
+fn prose(): markdown("*bold*")
+fn charts(): beside([bar([1]), line([1, 2])])
+fn broken() -> Int: raise errors.NotFound("no such order")
+net.serve({orders, note, notes, poem, prose, charts, broken}).wait()"""
 
 
 @unittest.skipIf(notebook.missing("node"), notebook.missing("node"))
@@ -38,8 +47,8 @@ class Pages(serving.ServeTest):
         self.packages = notebook.install_packages(
             os.path.join(shell.SOURCE_DIR, "build"))
 
-    def open_index(self):
-        self.served = self.serve(PROGRAM % "")
+    def open_index(self, program=PROGRAM % ""):
+        self.served = self.serve(program)
         self.browser = notebook.Browser(
             self.folder, self.packages, notebook.environment_in(self.folder))
         self.addCleanup(self.browser.close)
@@ -73,6 +82,26 @@ class Pages(serving.ServeTest):
         self.click("text=All routes", "form")
         self.click("form[action='./countdown'] button", "text=has ended")
         self.assertEqual(self.texts("li"), ["3", "2", "1"])
+
+    def test_forms_write_and_show_each_kind_of_result(self):
+        self.open_index(RESULTS)
+        for name, selector, text in [
+                ("orders", "pre", "True"), ("note", "p", "Done."),
+                ("notes", "pre", "1"), ("poem", "pre", "one\n<two>"),
+                ("prose", "em", "bold"), ("charts", "img", ""),
+                ("broken", "pre", "no such order")]:
+            with self.subTest(name):
+                self.click(f"form[action^='./{name}'] button >> nth=0",
+                           "text=All routes")
+                self.assertEqual(self.texts(selector)[0].strip(), text)
+                self.click("text=All routes", "form")
+
+    def test_the_session_fits_a_narrow_window(self):
+        self.open_index()
+        self.click("text=/top", ".top")
+        self.assertEqual(self.browser.ask(
+            "evaluate", code="(document.body.style.width = '390px', "
+            "document.body.scrollWidth - document.body.clientWidth)"), 0)
 
     def test_a_table_shows_markup_as_text_and_links_its_next_page(self):
         self.open_index()
