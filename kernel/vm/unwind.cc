@@ -70,12 +70,12 @@ Slot make_stop_error(Fibril& f) {
 void set_trace_aside(RareParts& rare) {
   if (rare.trace.empty()) return;
   std::vector<KeptTrace>& kept = rare.earlier_traces;
-  if (kept.size() < earlier_traces_max)
-    kept.emplace_back();
-  else
-    std::ranges::rotate(kept, kept.begin() + 1);
-  kept.back().number = std::exchange(rare.trace_number, 0);
-  std::swap(kept.back().frames, rare.trace);
+  if (kept.size() < earlier_traces_max) kept.emplace_back();
+  // It replaces the oldest in place, because each caught error comes here.
+  const auto age = [&](const KeptTrace& each) { return each.number == 0 ? UINT32_MAX : rare.named_traces - each.number; };
+  KeptTrace& oldest = *std::ranges::max_element(kept, {}, age);
+  oldest.number = std::exchange(rare.trace_number, 0);
+  oldest.frames.swap(rare.trace);
   rare.trace.clear();
 }
 
