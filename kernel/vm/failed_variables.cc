@@ -31,8 +31,9 @@ const core::FnInstance* first_catcher(const Fibril& f) {
   for (std::uint32_t pc = f.pc_index();;) {
     for (const code::HandlerRange& range : code->handlers)
       if (range.kind == code::HandlerRange::Kind::catch_ && pc >= range.begin && pc < range.end) return code->instance;
-    code = reinterpret_cast<const code::FnCode*>(frame[-2]);
+    code = reinterpret_cast<const code::FnCode*>(frame[-2]);  // NOLINT(performance-no-int-to-ptr): a slot holds it
     if (!code) return nullptr;
+    // NOLINTNEXTLINE(performance-no-int-to-ptr): likewise
     const auto* const call = reinterpret_cast<const code::Instruction*>(frame[-1]) - 1;
     frame -= distance_to_callee(*code, *call);
     pc = static_cast<std::uint32_t>(call - code->instructions.data());

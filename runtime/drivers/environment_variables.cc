@@ -74,7 +74,7 @@ std::vector<std::string> inherited_environment() { return environment_with({}); 
 
 std::string logical_folder() {
   std::error_code error;
-  const std::string named = stored_variable("PWD").value_or("");
+  std::string named = stored_variable("PWD").value_or("");
   if (named.starts_with('/') && std::filesystem::equivalent(named, ".", error)) return named;
   const std::string real = std::filesystem::current_path(error);
   return error ? named : real;  // The folder has been removed.

@@ -7,7 +7,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <cstdio>
 #include <sstream>
 #include <utility>
 #include <vector>
@@ -29,9 +28,9 @@ bool is_stopped_in(pid_t group, const std::string& process) {
   const std::size_t name_end = stat.rfind(')');
   char state = 0;
   int parent = 0, its_group = 0;
-  return name_end != std::string::npos &&
-         std::sscanf(stat.c_str() + name_end + 1, " %c %d %d", &state, &parent, &its_group) == 3 && state == 'T' &&
-         its_group == group;
+  if (name_end == std::string::npos) return false;
+  std::istringstream fields(stat.substr(name_end + 1));
+  return fields >> state >> parent >> its_group && state == 'T' && its_group == group;
 }
 
 }  // namespace

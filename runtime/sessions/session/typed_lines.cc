@@ -157,7 +157,7 @@ std::string expand_line(Session& session, const std::string& text, bool has_term
   if (line == "pwd") cell = R"(host.env("PWD"))";
   if (line == "fg") cell = "shell.fg()";
   if (has_terminal && (line == "clear" || line == "history")) cell = ":" + line;
-  if (word == "ls" && has_operands) cell = *with_unix_commands("!" + line, has_terminal, is_own);
+  if (word == "ls" && has_operands) cell = with_unix_commands("!" + line, has_terminal, is_own).value_or(text);
   if (word == "cd" && has_operands) cell = "shell.cd(" + (rest.empty() ? "" : literal(unquoted(rest))) + ")";
   if (changes_environment(line)) cell = "shell.eval(" + command_literal(line) + ")";
   if ((word == "help" || word == "man") && has_operands && !rest.empty())
