@@ -82,7 +82,7 @@ struct RareParts {                   // what most fibrils never have
   std::vector<FrameInfo> trace;
   std::uint32_t trace_number = 0;    // the error that it is of has the same in its box's header (unwind.h); 0: none
   std::uint32_t named_traces = 0;    // The next number follows this one.
-  std::vector<KeptTrace> earlier_traces;   // The latest is the last.
+  std::vector<KeptTrace> earlier_traces;   // A new one replaces the one with the oldest number.
   std::optional<StopPlace> stop;
   bool was_cancelled = false;        // It is only `killed` because a step was cancelled.
   std::vector<Space> full_spaces;    // of the heap, since its last collection; counted in outside_bytes
