@@ -69,6 +69,16 @@ class ExactSums(ShellTest):
         for mode in ("off", "now"):
             self.check(cases, M31_JIT=mode)
 
+    def test_long_lists_are_added_by_the_block(self):
+        r = seeds.generator("blocks")
+        lists = []
+        for size in 31, 32, 2047, 2049, 6200:
+            xs = [r.uniform(-1e6, 1e6) for _ in range(size)]
+            odd = r.randrange(size)
+            for x in 0.5, 1e-200, 1e300, LARGEST, math.inf:
+                lists.append(xs[:odd] + [x] + xs[odd + 1:])
+        self.check([(xs, math.fsum(xs)) for xs in lists])
+
     def test_a_running_total_may_exceed_the_largest_float(self):
         lists = [[LARGEST, LARGEST, -LARGEST], [1e308] * 9 + [-1e308] * 9,
                  [-LARGEST, -LARGEST, 0.5, LARGEST, LARGEST]]

@@ -4,6 +4,7 @@
 #include <numeric>
 #include <utility>
 
+#include "kernel/base/ensure.h"
 #include "kernel/base/wide_vectors.h"
 #include "kernel/dataflow/splits/mapper.h"
 
@@ -12,8 +13,6 @@ namespace {
 
 using vm::Slot;
 
-// The sums on a Grid are exact for so many terms.
-constexpr std::size_t grid_terms_max = 2048;
 // Consecutive terms of a group go to different partial sums, so that none has to wait for the addition before it.
 constexpr std::size_t partial_sums = 4, terms_per_group_min = 8;
 
@@ -35,16 +34,41 @@ class Grid {
   std::uint64_t cut(std::span<const Slot> terms, std::array<double, 2>* __restrict to) const {
     std::uint64_t lost = 0;
     for (std::size_t i = 0; i < terms.size(); ++i) {
-      const double x = vm::float_of(terms[i]), high = (x + upper_) - upper_, rest = x - high;
-      const double low = (rest + lower_) - lower_;
-      lost |= vm::slot_of_float(rest - low) << 1;
-      to[i][0] = high;
-      to[i][1] = low;
+      const Parts parts = parts_of(terms[i]);
+      lost |= parts.lost;
+      to[i][0] = parts.high;
+      to[i][1] = parts.low;
     }
     return lost;
   }
 
+  std::optional<data::FloatPair> sum(std::span<const Slot> terms) const {
+    constexpr std::size_t lanes = 8;
+    std::array<double, lanes> highs{}, lows{};
+    std::array<std::uint64_t, lanes> lost{};
+    const auto add = [&](std::size_t lane, Slot term) {
+      const Parts parts = parts_of(term);
+      highs[lane] += parts.high;
+      lows[lane] += parts.low;
+      lost[lane] |= parts.lost;
+    };
+    for (; terms.size() >= lanes; terms = terms.subspan(lanes))
+      for (std::size_t lane = 0; lane < lanes; ++lane) add(lane, terms[lane]);
+    for (const Slot term : terms) add(0, term);
+    if (std::ranges::max(lost) != 0) return std::nullopt;
+    return data::FloatPair{std::reduce(highs.begin(), highs.end()), std::reduce(lows.begin(), lows.end())};
+  }
+
  private:
+  struct Parts {
+    double high, low;
+    std::uint64_t lost;
+  };
+  Parts parts_of(Slot term) const {
+    const double x = vm::float_of(term), high = (x + upper_) - upper_, rest = x - high, low = (rest + lower_) - lower_;
+    return {high, low, vm::slot_of_float(rest - low) << 1};
+  }
+
   double upper_, lower_;  // Adding one of these rounds to its grid.
 };
 
@@ -89,6 +113,11 @@ double float_of_int(Slot x) { return static_cast<double>(static_cast<std::int64_
 
 }  // namespace
 
+std::optional<data::FloatPair> sum_on_grid(std::span<const Slot> terms) {
+  ENSURE(terms.size() <= grid_terms_max, terms.size());
+  return with_wide_vectors([&] { return Grid(terms).sum(terms); });
+}
+
 BlockTerms::BlockTerms(const vm::NativeCall& call)
     : terms_(VectorRun::at(call.args[1]).words(call.args[call.arg_count - 2])),
       are_floats_(call.args[call.arg_count - 1] != 0) {
@@ -103,6 +132,11 @@ std::vector<FlatSum> BlockTerms::totals_by_group() const {
   if (!are_floats_) {
     for (const auto& [total, count] : add_by_group<Slot>(terms_, groups_, group_count_))
       totals.push_back({.pair = {float_of_int(total)}, .count = count, .has_items = 1});
+    return totals;
+  }
+  if (groups_.empty()) {
+    if (const auto pair = sum_on_grid(terms_))
+      totals.push_back({.pair = *pair, .count = terms_.size(), .has_floats = 1, .has_items = 1});
     return totals;
   }
   std::array<std::array<double, 2>, grid_terms_max> parts;  // NOLINT(*-member-init): `cut` fills it

@@ -1,6 +1,7 @@
 // BlockTerms: the numbers that the rows of a block add to a sum for each group. They are outputs of a VectorRun.
 #pragma once
 
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -8,6 +9,12 @@
 #include "kernel/vm/native.h"
 
 namespace m31::dataflow {
+
+// The sums on a grid are exact for so many terms.
+inline constexpr std::size_t grid_terms_max = 2048;
+
+// Returns two Floats that add up to exactly the sum of so many Floats, unless their magnitudes differ too much.
+std::optional<data::FloatPair> sum_on_grid(std::span<const vm::Slot> terms);
 
 class BlockTerms {
  public:

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "kernel/base/cancel.h"
+#include "kernel/dataflow/sums/block_terms.h"
 #include "kernel/dataflow/sums/running_sum.h"
 #include "kernel/vm/cell_box.h"
 #include "kernel/vm/convert.h"
@@ -25,14 +26,21 @@ NativeStatus sum_of_floats(NativeCall& call) {
   data::FloatPair pair{vm::float_of(saved(high)), vm::float_of(saved(low))};
   vm::Root rest(call.heap, saved(wide));
   const std::size_t count = vm::list_count(words::first_argument(call));
+  const auto add = [&](double x) {
+    if (!pair.try_add(x)) rest.set(add_to_wide(call.heap, rest.get(), x));
+  };
+  const auto items = [&] { return vm::items_of(words::first_argument(call)); };
+  constexpr std::size_t grid_terms_min = 32;
   for (std::size_t at = saved(position); at < count;) {
-    const Slot* items = vm::items_of(words::first_argument(call));
-    for (const std::size_t end = std::min(count, at + 4 * words::quantum_items); at < end; ++at) {
-      if (pair.try_add(vm::float_of(items[at]))) continue;
-      rest.set(add_to_wide(call.heap, rest.get(), vm::float_of(items[at])));
-      items = vm::items_of(words::first_argument(call));
+    const std::size_t size = std::min(count - at, grid_terms_max);
+    if (const auto total = size < grid_terms_min ? std::nullopt : sum_on_grid({items() + at, size})) {
+      add(total->high);
+      add(total->low);
+    } else {
+      for (std::size_t i = 0; i < size; ++i) add(vm::float_of(items()[at + i]));
     }
-    if (at == count || !words::spent(call, 16 * words::quantum_items)) continue;
+    at += size;
+    if (at == count || !words::spent(call, 4 * grid_terms_max)) continue;
     if (!words::resumed(call)) words::suspend_with(call, slot_count, 2);
     words::state_slot(call, wide) = rest.get();
     words::state_slot(call, high) = vm::slot_of_float(pair.high);
