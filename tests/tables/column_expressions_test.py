@@ -650,7 +650,8 @@ class SmallForms(Tables):
                      "if t.f > 9: 1 elif t.z > 1: False else: lag(t.i)",
                      "if t.z: 1 else: 2", "t.i > word", "t.f == nothing",
                      "(t.i > 0) + 1", "if t.i > 0: word else: t.price",
-                     "if t.i > 0: t.price else: 0.0"):
+                     "if t.i > 0: t.price else: 0.0", "lag(t.f, 600) * 2",
+                     "lead(t.i, 3) - t.f", "(t.f - mean(t.f)) / stdev(t.i)"):
             plain, packed = (
                 done for _, done in self.runs(
                     'limit, word, nothing = 2.5, "+", json("null")\n'

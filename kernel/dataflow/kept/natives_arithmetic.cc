@@ -53,38 +53,15 @@ struct NumberBlock {
     return is_usual(constant.form) && !std::isnan(numbers[0]) && is_exact();
   }
 
-  // Returns false unless the cells of the column have one kind, besides None. A long decimal has a note.
-  bool read(const vm::TableColumn& column, RowSpan rows) {
-    const auto [first, count] = rows;
-    const vm::CellStore& store = *column.values;
-    const auto present = std::ranges::find_if(store.forms, [](CellForm form) { return form != CellForm(); });
-    kind = present == store.forms.end() ? Kind::real : present->kind;
-    const auto fits = [&](CellForm form) { return form == CellForm() || (form.kind == kind && is_usual(form)); };
-    if (!std::ranges::all_of(store.forms, fits)) return false;
-    const std::size_t gap = std::ranges::find(store.forms, CellForm()) - store.forms.begin();
-    std::array<std::uint32_t, block_rows> values;  // NOLINT(*-member-init): it is filled if it is read
-    if (column.rows || column.codes || gap < store.forms.size())
-      column.write_value_numbers(first, {values.data(), count});
-    const auto convert = [&, words = store.words.begin(), is_real = kind == Kind::real](auto word_at) {
-      for (std::size_t i = 0; i < count; ++i)
-        numbers[i] = is_real ? vm::float_of(word_at(words, i))
-                             : static_cast<double>(static_cast<std::int64_t>(word_at(words, i)));
-    };
-    if (column.rows || column.codes)
-      convert([&](const Slot* words, std::size_t i) { return values[i] == vm::no_row ? 0 : words[values[i]]; });
-    else
-      convert([from = column.first + first](const Slot* words, std::size_t i) { return words[from + i]; });
-    std::fill(numbers.begin() + count, numbers.end(), 1);
-    if (has([limit = exact_limit()](double x) { return !(std::abs(x) < limit); })) return false;
-    std::fill(numbers.begin() + count, numbers.end(), NAN);
-    for (std::size_t i = 0; column.rows && i < count; ++i) numbers[i] = values[i] == vm::no_row ? NAN : numbers[i];
-    for (std::size_t i = 0; gap < store.forms.size() && i < count; ++i)
-      if (values[i] != vm::no_row && store.form_number(values[i]) == gap) numbers[i] = NAN;
-    return true;
-  }
-
-  void combine(const NumberBlock& right, auto operation) {
-    for (std::size_t i = 0; i < block_rows; ++i) numbers[i] = operation(numbers[i], right.numbers[i]);
+  // Returns whether all results are exact.
+  bool combine(const NumberBlock& right, auto operation) {
+    std::uint64_t found = 0;
+    const double limit = exact_limit();
+    for (std::size_t i = 0; i < block_rows; ++i) {
+      numbers[i] = operation(numbers[i], right.numbers[i]);
+      found |= std::abs(numbers[i]) >= limit ? UINT64_MAX : 0;
+    }
+    return found == 0;
   }
   bool compare(const NumberBlock& right, auto test) {
     combine(right, [test](double x, double y) { return std::isunordered(x, y) ? NAN : test(x, y) ? 1.0 : 0.0; });
@@ -114,21 +91,91 @@ struct NumberBlock {
     if (sign == "==") return compare(right, std::equal_to());
     if (sign == "!=") return compare(right, std::not_equal_to());
     if (right.kind == Kind::real || sign == "/") kind = Kind::real;
-    if (sign == "/" && right.has([](double x) { return x == 0; })) return false;
-    if (sign == "/") combine(right, std::divides());
-    if (sign == "+") combine(right, std::plus());
-    if (sign == "-") combine(right, std::minus());
+    if (sign == "/") return combine(right, [](double x, double y) { return y == 0 ? HUGE_VAL : x / y; });
+    if (sign == "+") return combine(right, std::plus());
+    if (sign == "-") return combine(right, std::minus());
     // An Int has no negative zero.
-    if (sign == "*" && kind == Kind::integer) combine(right, [](double x, double y) { return x * y + 0.0; });
-    if (sign == "*" && kind == Kind::real) combine(right, std::multiplies());
-    return is_exact();
+    if (kind == Kind::integer) return combine(right, [](double x, double y) { return x * y + 0.0; });
+    return combine(right, std::multiplies());
   }
 
-  void write_words(Slot* to, std::size_t count) const {
-    std::ranges::transform(std::span(numbers.data(), count), to, [is_real = kind == Kind::real](double x) {
-      return std::isnan(x) ? 0 : is_real ? vm::slot_of_float(x) : static_cast<Slot>(static_cast<std::int64_t>(x));
-    });
+  void write_words(Slot* __restrict to, std::size_t count) const {
+    if (kind == Kind::real)
+      for (std::size_t i = 0; i < count; ++i) to[i] = std::isnan(numbers[i]) ? 0 : vm::slot_of_float(numbers[i]);
+    else
+      for (std::size_t i = 0; i < count; ++i)
+        to[i] = std::isnan(numbers[i]) ? 0 : static_cast<Slot>(static_cast<std::int64_t>(numbers[i]));
   }
+};
+
+// Reads a column whose cells have one kind, besides None. A long decimal has a note, and is not usual.
+class NumberColumn {
+ public:
+  NumberColumn(const vm::TableColumn& column, std::size_t row_count)
+      : column_(column),
+        store_(*column.values),
+        gap_(std::ranges::find(store_.forms, CellForm()) - store_.forms.begin()) {
+    const auto present = std::ranges::find_if(store_.forms, [](CellForm form) { return form != CellForm(); });
+    if (present != store_.forms.end()) kind_ = present->kind;
+    is_usual_ = std::ranges::all_of(store_.forms, [&](CellForm form) {
+      return form == CellForm() || (form.kind == kind_ && NumberBlock::is_usual(form));
+    });
+    if (!is_usual_ || store_.size() > vm::coded_values_max || !column.repeats_in(row_count)) return;
+    for (std::size_t value = 0; value < store_.size(); ++value) by_value_.push_back(number_of(value));
+    by_value_.push_back(NAN);
+  }
+
+  // Returns false if a cell is not usual.
+  bool read(RowSpan rows, NumberBlock& to) const {
+    if (!is_usual_) return false;
+    to.kind = kind_;
+    const std::span numbers(to.numbers.data(), rows.count);
+    std::fill(to.numbers.begin() + rows.count, to.numbers.end(), NAN);
+    std::array<std::uint32_t, block_rows> values;  // NOLINT(*-member-init): it is filled if it is read
+    const bool is_indirect = column_.rows || column_.codes;
+    if (is_indirect) column_.write_value_numbers(rows.first, {values.data(), rows.count});
+    if (is_indirect && !by_value_.empty()) {
+      for (std::size_t i = 0; i < rows.count; ++i)
+        numbers[i] = by_value_[std::min<std::size_t>(values[i], by_value_.size() - 1)];
+    } else if (!is_indirect || is_run({values.data(), rows.count})) {
+      read_run(is_indirect ? values[0] : column_.first + rows.first, numbers);
+    } else {
+      for (std::size_t i = 0; i < rows.count; ++i) numbers[i] = values[i] == vm::no_row ? NAN : number_of(values[i]);
+    }
+    return to.is_exact();
+  }
+
+ private:
+  // A NaN of the data must not pass for a gap, so it becomes a number that is refused.
+  static double checked(Slot word) { return std::isnan(vm::float_of(word)) ? HUGE_VAL : vm::float_of(word); }
+  // Most blocks of `lag` are consecutive values.
+  static bool is_run(std::span<const std::uint32_t> values) {
+    std::uint32_t differences = 0;
+    for (std::uint32_t i = 0; i < values.size(); ++i) differences |= (values[i] - i) ^ values[0];
+    return differences == 0 && values[0] < vm::no_row - values.size();
+  }
+  void read_run(std::size_t first, std::span<double> to) const {
+    const std::span words(&store_.words[first], to.size());
+    if (kind_ == Kind::real)
+      std::ranges::transform(words, to.begin(), [](Slot word) { return checked(word); });
+    else
+      std::ranges::transform(words, to.begin(),
+                             [](Slot word) { return static_cast<double>(static_cast<std::int64_t>(word)); });
+    if (gap_ == store_.forms.size()) return;
+    for (std::size_t i = 0; i < to.size(); ++i) to[i] = store_.form_number(first + i) == gap_ ? NAN : to[i];
+  }
+  double number_of(std::size_t value) const {
+    const Slot word = store_.words[value];
+    if (store_.form_number(value) == gap_) return NAN;
+    return kind_ == Kind::real ? checked(word) : static_cast<double>(static_cast<std::int64_t>(word));
+  }
+
+  const vm::TableColumn& column_;
+  const vm::CellStore& store_;
+  const std::size_t gap_;  // the number of that form
+  Kind kind_ = Kind::real;
+  bool is_usual_ = false;
+  std::vector<double> by_value_;  // It is empty unless there are few values. The last one stands for `no_row`.
 };
 
 // Computes an expression in postfix order (kernel/checker/calls/arithmetic_steps.h). The steps ".name", "=" before a
@@ -136,7 +183,7 @@ struct NumberBlock {
 class ColumnComputation {
  public:
   ColumnComputation(const vm::ColumnTable& table, std::span<const Slot> steps)
-      : table_(table), steps_(steps), numbers_(steps.size()), cells_(steps.size()) {
+      : table_(table), steps_(steps), numbers_(steps.size()), cells_(steps.size()), columns_(steps.size()) {
     result.words = GrowingArray<Slot>(table.row_count);
   }
 
@@ -167,7 +214,10 @@ class ColumnComputation {
     const auto column = [&] -> const auto& {
       return table_.columns.at(types::field_index(table_.row_type, step.substr(1)));
     };
-    if (step[0] == '.') return numbers_[number_count_++].read(column(), rows_);
+    if (step[0] == '.') {
+      std::optional<NumberColumn>& numbers = columns_[next_step_ - 1];
+      return (numbers ? *numbers : numbers.emplace(column(), table_.row_count)).read(rows_, numbers_[number_count_++]);
+    }
     if (step[0] == ':') return read_cells(column(), cells_[cell_count_++]);
     if (step == "=") {
       vm::FlatCell constant;
@@ -204,6 +254,11 @@ class ColumnComputation {
       forms[i] = number_of(store.forms[i]);
     }
     const std::uint16_t gap = column.rows ? number_of(CellForm()) : 0;
+    if (const std::size_t from = column.first + rows_.first; !column.rows && !column.codes) {
+      std::copy_n(&store.words[from], rows_.count, to.words.begin());
+      for (std::size_t i = 0; i < rows_.count; ++i) to.forms[i] = forms[store.form_number(from + i)];
+      return true;
+    }
     std::array<std::uint32_t, block_rows> values;  // NOLINT(*-member-init): the next line fills it
     column.write_value_numbers(rows_.first, {values.data(), rows_.count});
     for (std::size_t i = 0; i < rows_.count; ++i) {
@@ -221,20 +276,21 @@ class ColumnComputation {
   void convert(const NumberBlock& from, CellBlock& to) {
     from.write_words(to.words.data(), rows_.count);
     const std::uint16_t usual = number_of({from.kind}), gap = has_gap(from) ? number_of(CellForm()) : usual;
+    if (gap == usual) return to.forms.fill(usual);
     std::ranges::transform(from.numbers, to.forms.begin(), [=](double x) { return std::isnan(x) ? gap : usual; });
   }
 
   bool choose() {
-    const NumberBlock& condition = numbers_[--number_count_];
-    const CellBlock& otherwise = cells_[--cell_count_];
-    CellBlock& chosen = cells_[cell_count_ - 1];
+    const NumberBlock& __restrict condition = numbers_[--number_count_];
+    const CellBlock& __restrict otherwise = cells_[--cell_count_];
+    CellBlock& __restrict chosen = cells_[cell_count_ - 1];
     const std::uint16_t gap = has_gap(condition) ? number_of(CellForm()) : 0;
+    // Masks, because the processor cannot predict the conditions.
     for (std::size_t i = 0; i < block_rows; ++i) {
-      const bool is_true = condition.numbers[i] == 1, is_false = condition.numbers[i] == 0;
-      const Slot word = chosen.words[i], other_word = otherwise.words[i];
-      const std::uint16_t form = chosen.forms[i], other_form = otherwise.forms[i];
-      chosen.words[i] = is_true ? word : is_false ? other_word : 0;
-      chosen.forms[i] = is_true ? form : is_false ? other_form : gap;
+      const Slot if_true = condition.numbers[i] == 1 ? UINT64_MAX : 0,
+                 if_false = condition.numbers[i] == 0 ? UINT64_MAX : 0;
+      chosen.words[i] = (chosen.words[i] & if_true) | (otherwise.words[i] & if_false);
+      chosen.forms[i] = (chosen.forms[i] & if_true) | (otherwise.forms[i] & if_false) | (gap & ~(if_true | if_false));
     }
     return condition.kind == Kind::boolean;
   }
@@ -258,6 +314,7 @@ class ColumnComputation {
   const std::span<const Slot> steps_;
   std::vector<NumberBlock> numbers_;
   std::vector<CellBlock> cells_;
+  std::vector<std::optional<NumberColumn>> columns_;  // by step
   std::size_t number_count_ = 0, cell_count_ = 0, next_step_ = 0;
   RowSpan rows_{};
 };

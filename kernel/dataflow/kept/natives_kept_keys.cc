@@ -221,9 +221,16 @@ NativeStatus numbers_of_cells(NativeCall& call) {
   if (!cells || !std::ranges::all_of(cells->columns[0].values->forms, is_plain)) return no_numbers(call);
   const Slot list = vm::make_list(call.heap, false, cells->row_count);
   Slot* end = vm::items_of(list);
-  for_each_value(*cells, 0, [&, &store = *cells->columns[0].values](std::size_t, std::uint32_t value) {
-    if (const FlatCell cell = store.at(value); cell.form.is_number()) *end++ = vm::slot_of_float(cell.number());
-  });
+  const vm::CellStore& store = *cells->columns[0].values;
+  const auto is_float = [](CellForm form) { return form.kind == CellForm::Kind::real && !form.has_note; };
+  if (std::ranges::all_of(store.forms, is_float))
+    for_each_value(*cells, 0, [&, words = store.words.begin()](std::size_t, std::uint32_t value) {
+      if (value != vm::no_row) *end++ = words[value];
+    });
+  else
+    for_each_value(*cells, 0, [&](std::size_t, std::uint32_t value) {
+      if (const FlatCell cell = store.at(value); cell.form.is_number()) *end++ = vm::slot_of_float(cell.number());
+    });
   vm::as<vm::List>(list)->count = end - vm::items_of(list);
   return done(call, list);
 }
