@@ -7,6 +7,7 @@
 #include "kernel/base/strings.h"
 #include "kernel/code/expr_builder.h"
 #include "kernel/code/flows/flow_effects.h"
+#include "kernel/code/flows/flow_roles.h"
 #include "kernel/code/flows/pass_text.h"
 #include "kernel/code/flows/used_fields.h"
 #include "kernel/code/purity.h"
